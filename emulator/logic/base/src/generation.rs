@@ -93,6 +93,9 @@ impl Generation {
             } else {
                 self.threshold_before_2016()
             },
+            interface_threshold: (self == Self::V2003).then_some(2),
+            sponsor_wait: (self == Self::V2003).then_some(Duration::from_secs(27)),
+            quorum_arbitration_time_min: (self == Self::V2003).then_some(Duration::from_secs(7)),
             restart_threshold: if self == Self::V2003 { 3 } else { 1 },
             failover_threshold: if self == Self::V2003 { Some(10) } else { None },
             restart_delay: Duration::from_millis(if self >= Self::V2012 { 500 } else { 0 }),
@@ -167,6 +170,14 @@ pub struct Defaults {
     pub cross_site_delay: Duration,
     /// CrossSiteThreshold (2016 and later).
     pub cross_site_threshold: u32,
+    /// Missed heartbeats until communication over one interface counts as lost, sooner than the node
+    /// behind it: 2 in 2003 (section 13). Later releases have no such step.
+    pub interface_threshold: Option<u32>,
+    /// How long a node of 2003 waits for sponsors that do not answer before it forms a cluster: 27 s
+    /// in a published log, the network's own time-out (section 13).
+    pub sponsor_wait: Option<Duration>,
+    /// QuorumArbitrationTimeMin: 7 s in 2003, which the owner of the quorum disk waits out as well.
+    pub quorum_arbitration_time_min: Option<Duration>,
     /// LooksAlivePollInterval of a resource type: 5 s.
     pub looks_alive_poll_interval: Duration,
     /// IsAlivePollInterval of a resource type: 60 s.
@@ -255,6 +266,9 @@ impl Defaults {
         cross_subnet_threshold: 20,
         cross_site_delay: Duration::from_secs(1),
         cross_site_threshold: 20,
+        interface_threshold: None,
+        sponsor_wait: None,
+        quorum_arbitration_time_min: None,
         looks_alive_poll_interval: Duration::from_secs(5),
         is_alive_poll_interval: Duration::from_secs(60),
         pending_timeout: Duration::from_secs(180),

@@ -67,6 +67,18 @@ pub enum Notice {
         last_heard: Timestamp,
         missed: u32,
     },
+    /// Communication with `peer` over `network` is lost (event 1123) or back (event 1122); 2003.
+    Communication {
+        network: NetworkId,
+        peer: NodeId,
+        up: bool,
+    },
+    /// A regroup found that no interface of a member is reached (event 1126); 2003.
+    NodeUnreachable { node: NodeId },
+    /// This node starts and asks the others to let it join; 2003.
+    SponsorsAsked { nodes: NodeSet },
+    /// None of them has answered from a running cluster, so this node tries to form one; 2003.
+    SponsorsSilent,
     /// The last route to `peer` is down.
     PeerLost { peer: NodeId, last_heard: Timestamp },
     /// A first route to `peer` is up.

@@ -131,4 +131,8 @@ codec!(enum Notice {
     115 = ShareTolerated { resource, readable },
     116 = HostStarted { host },
     120 = LostOwnerAwaited { group, node, span },
+    121 = Communication { network, peer, up },
+    122 = NodeUnreachable { node },
+    123 = SponsorsAsked { nodes },
+    124 = SponsorsSilent,
 });

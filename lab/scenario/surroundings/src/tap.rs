@@ -135,7 +135,7 @@ impl FrameSeen {
             Frame::Host(message) => {
                 let word = match **message {
                     host::Message::Connect { .. } => "connect",
-                    host::Message::Refused { .. } => "refused",
+                    host::Message::Refused { .. } | host::Message::NoMember { .. } => "refused",
                     host::Message::Unknown => "unknown",
                     host::Message::Introduction { .. } => "introduction",
                 };

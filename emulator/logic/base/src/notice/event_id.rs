@@ -35,6 +35,9 @@ impl Notice {
             Self::RestartsExhausted { .. } => Some(1069),
             Self::NotAMember => Some(1093),
             Self::CheckpointNotRestored { crypto: true, .. } => Some(1121),
+            Self::Communication { up: true, .. } => Some(1122),
+            Self::Communication { up: false, .. } => Some(1123),
+            Self::NodeUnreachable { .. } => Some(1126),
             Self::NodeRemoved { .. } => Some(1135),
             Self::DrainMoveFailed { .. } => Some(1137),
             Self::HostExited { .. } => Some(1146),
@@ -73,6 +76,8 @@ impl Notice {
             | Self::ViewInstalled { .. }
             | Self::ViewClosed { .. }
             | Self::CausallyDelivered { .. }
+            | Self::SponsorsAsked { .. }
+            | Self::SponsorsSilent
             | Self::Joined { .. }
             | Self::NodeAdded { .. }
             | Self::QuorumForced { .. }

@@ -10,11 +10,11 @@ pub enum HaltReason {
     /// The surviving view excludes this node; it must rejoin.
     RemovedFromMembership,
     /// The local replica of the cluster database could not be written; ending avoids that it
-    /// differs from the others (seed 001, Database Manager; event 1073).
+    /// differs from the others (event 1073).
     DatabaseFailed,
     /// The cluster database could not be read at start: it is missing or corrupt (event 1057).
     DatabaseUnreadable,
-    /// A global update failed here while it succeeded elsewhere (seed 001, Global Update Manager).
+    /// A global update failed here while it succeeded elsewhere.
     UpdateFailed,
     /// An administrator stopped the service.
     Stopped,

@@ -27,6 +27,8 @@ pub struct Peer {
     pub delay: Duration,
     /// Missed ones until a route is down.
     pub threshold: u32,
+    /// Missed ones until communication over a route is told as lost, where that comes first.
+    pub interface_threshold: Option<u32>,
 }
 
 /// A cluster network that this node shares with others.
@@ -86,6 +88,18 @@ pub enum Output {
         peer: NodeId,
         last_heard: Timestamp,
         missed: u32,
+    },
+    /// To the event log: a route has missed its first few heartbeats, or is answered after that.
+    Communication {
+        network: NetworkId,
+        peer: NodeId,
+        up: bool,
+    },
+    /// To topology: the same where it is the network's fault, because the peer answers on another.
+    Contact {
+        network: NetworkId,
+        peer: NodeId,
+        up: bool,
     },
     /// To membership: a first route to the peer is up.
     PeerFound { peer: NodeId },

@@ -19,6 +19,7 @@
 //!
 //! Publishes `reachable`. Deliberately not done here: deciding who is a member (membership).
 
+mod ladder;
 mod lives;
 mod messages;
 mod routes;
@@ -41,6 +42,7 @@ use crate::Context;
 struct Rhythm {
     delay: Duration,
     threshold: u32,
+    interface_threshold: Option<u32>,
     peers: NodeSet,
     next: Timestamp,
 }
@@ -111,6 +113,7 @@ impl Netft {
                 None => self.rhythms.push(Rhythm {
                     delay: peer.delay,
                     threshold: peer.threshold,
+                    interface_threshold: peer.interface_threshold,
                     peers: NodeSet::one(peer.node),
                     next: cx.now.mono,
                 }),
@@ -246,6 +249,9 @@ impl Netft {
             route.peer_losses = heartbeat.losses;
             self.raise(slot, from, out);
         }
+        if missed == 0 {
+            self.tell_answered(slot, from, out);
+        }
     }
 
     /// How many requests went to `peer` after the one of then, which is answered now; nothing if
@@ -343,10 +349,16 @@ impl Netft {
     /// One beat: count what the last one left unanswered, then ask again.
     fn beat(&mut self, cx: &Context<'_>, index: usize, out: &mut Outbox<Output>) {
         let Rhythm {
-            peers, threshold, ..
+            peers,
+            threshold,
+            interface_threshold,
+            ..
         } = self.rhythms[index];
         for slot in 0..self.links.len() {
             let asked = self.links[slot].peers.intersection(peers);
+            if let Some(limit) = interface_threshold {
+                self.tell_silent(slot, asked, limit, out);
+            }
             if !self.links[slot].up || asked.is_empty() {
                 continue;
             }

@@ -12,6 +12,8 @@ pub(super) struct Route {
     pub(super) missed: u32,
     /// Replies come.
     pub(super) up: bool,
+    /// It was told that communication is lost, and not yet that it is back.
+    pub(super) silent: bool,
     /// When the last reply came.
     pub(super) last_heard: Timestamp,
     /// When the last request or reply came.

@@ -35,6 +35,7 @@ impl Bench {
         bench.handle(Input::Configure {
             incarnation: Incarnation(1),
             peers: vec![Peer {
+                interface_threshold: None,
                 node: node(2),
                 delay: Duration::from_secs(1),
                 threshold: 5,

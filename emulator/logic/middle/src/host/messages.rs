@@ -1,6 +1,6 @@
 //! What the host manager hears, says and puts on the wire.
 
-use base::{ConnectionRefusal, Generation, Incarnation, NetworkId, NodeId, Notice};
+use base::{ConnectionRefusal, Generation, Incarnation, NetworkId, NodeId, Notice, PaxosTag};
 use bottom::security::{Ends, Refusal};
 
 use crate::settings::NodeSettings;
@@ -35,6 +35,13 @@ pub enum Message {
     /// To a node that the sender does not know. The sender is in no cluster yet, so the node may
     /// have been added while it was away. Answered by `Introduction`.
     Unknown,
+    /// From an active member to a node that its database, at `tag`, does not know. The sender may
+    /// be the one that is out of date.
+    NoMember {
+        ends: Ends,
+        cluster: String,
+        tag: PaxosTag,
+    },
     /// What the sender's replica says of the sender itself.
     Introduction {
         /// The cluster that it belongs to.
@@ -88,6 +95,8 @@ pub enum Output {
         node: NodeId,
         settings: NodeSettings,
     },
+    /// To the node: it was evicted while it was away, so it ends and cleans up.
+    Evicted,
     /// To the event log.
     Notice(Notice),
 }
@@ -97,4 +106,5 @@ wire::codec!(enum Message {
     1 = Refused { ends, reason },
     2 = Unknown,
     3 = Introduction { cluster, node },
+    4 = NoMember { ends, cluster, tag },
 });

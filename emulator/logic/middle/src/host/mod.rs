@@ -28,7 +28,7 @@ pub use messages::{Input, Message, Output};
 use crate::Context;
 
 /// Version of the frames that this emulator speaks. Both ends must have the same.
-pub const VERSION: u32 = 6;
+pub const VERSION: u32 = 7;
 /// The port that connections are opened to, TCP, and heartbeats are sent to, UDP.
 pub const PORT: u16 = 3343;
 /// A wish that nobody answered is repeated with the next heartbeat after so long.
@@ -191,6 +191,12 @@ impl Host {
                     self.accept(cx, network, from, ends, attempt, out);
                 }
             }
+            Message::NoMember { ends, cluster, tag } => {
+                let is_newer = cluster == cx.facts.settings.cluster_name && tag > cx.facts.tag;
+                if self.disowned(cx, ends, out) && is_newer {
+                    out.push(Output::Evicted);
+                }
+            }
             Message::Unknown => Self::introduce(cx, network, from, out),
             Message::Introduction { cluster, node } => {
                 let fits = cluster == cx.facts.settings.cluster_name;
@@ -248,12 +254,14 @@ impl Host {
     }
 
     /// A member does not know this node, whichever end it is: it was evicted, or has another name.
-    fn disowned(&mut self, cx: &Context<'_>, ends: Ends, out: &mut Outbox<Output>) {
+    /// True if this life was meant and is in no cluster.
+    fn disowned(&mut self, cx: &Context<'_>, ends: Ends, out: &mut Outbox<Output>) -> bool {
         let me = (cx.facts.me, cx.facts.incarnation);
-        let mine = ends.connector == me || ends.acceptor == me;
-        if mine && !cx.facts.active && !std::mem::replace(&mut self.disowned, true) {
+        let is_meant = (ends.connector == me || ends.acceptor == me) && !cx.facts.active;
+        if is_meant && !std::mem::replace(&mut self.disowned, true) {
             out.push(Output::Notice(Notice::NotAMember));
         }
+        is_meant
     }
 
     fn refuse(
@@ -403,9 +411,9 @@ impl Manager for Host {
 /// What a node that is no member hears. Whether this node itself is still one, only an active one
 /// knows.
 fn unknown(cx: &Context<'_>, ends: Ends) -> Message {
-    let reason = ConnectionRefusal::NodeName;
+    let (cluster, tag) = (cx.facts.settings.cluster_name.clone(), cx.facts.tag);
     match cx.facts.active {
-        true => Message::Refused { ends, reason },
+        true => Message::NoMember { ends, cluster, tag },
         false => Message::Unknown,
     }
 }

@@ -18,6 +18,7 @@ mod join;
 mod messages;
 mod quarantine;
 mod regroup;
+mod sponsors;
 #[cfg(test)]
 mod tests;
 mod view;
@@ -109,6 +110,8 @@ pub struct Membership {
     opening_ends: Timestamp,
     /// When this life began to look for others.
     started: Timestamp,
+    /// Until when it waits for a sponsor before it forms a cluster.
+    sponsors_due: Option<Timestamp>,
     holds_witness: bool,
     /// The administrator's word that the cluster this node is active in rests on.
     forced: Option<NodeSet>,
@@ -179,15 +182,24 @@ impl Membership {
             members: view.members,
         }));
         if self.active {
-            for node in gone.iter().filter(|node| !has_left(cx, *node)) {
-                out.push(Output::Notice(Notice::NodeRemoved { node }));
-            }
+            tell_removed(cx, gone, out);
         }
         self.tell_restored(view, out);
         out.push(Output::Publish {
             view: Arc::clone(view),
         });
         self.rearm_join(cx);
+    }
+}
+
+/// Tells of the members that a new view lacks and that went without a word.
+fn tell_removed(cx: &Context<'_>, gone: NodeSet, out: &mut Outbox<Output>) {
+    let defaults = cx.facts.settings.generation.defaults();
+    for node in gone.iter().filter(|node| !has_left(cx, *node)) {
+        if defaults.interface_threshold.is_some() && cx.facts.knows(node) {
+            out.push(Output::Notice(Notice::NodeUnreachable { node }));
+        }
+        out.push(Output::Notice(Notice::NodeRemoved { node }));
     }
 }
 
@@ -212,6 +224,7 @@ impl Manager for Membership {
             Input::Start => {
                 self.started = cx.now.mono;
                 self.configured = cx.facts.settings.nodes.keys().copied().collect();
+                self.ask_sponsors(cx, out);
                 self.open(cx, self.epoch + 1, out);
             }
             Input::PeerFound { peer } => self.peer_found(cx, peer, out),
@@ -254,7 +267,7 @@ impl Manager for Membership {
         while let Some(timer) = self.timers.pop_due(cx.now.mono) {
             match timer {
                 TICK => self.tick(cx, out),
-                OPENING => self.close(cx, out),
+                OPENING => self.opening_over(cx, out),
                 STAGE => {
                     self.notice_stage(RegroupStage::Pruning, out);
                     self.open(cx, self.epoch + 1, out);

@@ -231,7 +231,7 @@ impl Membership {
 
     /// Whether the opening stage need not last its time. Without an active member this is a cluster
     /// about to form: whoever else is configured gets the whole stage to show up.
-    fn may_end_early(&self, cx: &Context<'_>) -> bool {
+    pub(super) fn may_end_early(&self, cx: &Context<'_>) -> bool {
         let everybody = cx.facts.settings.nodes.keys().copied().collect::<NodeSet>();
         let running = self.gossip.values().any(|row| row.active);
         running || everybody.is_subset(clique::component(cx.facts.me, &self.gossip))
@@ -455,7 +455,7 @@ impl Membership {
 
     /// The administrator's word that this node brings along. In 2003 a list of nodes stands for the
     /// votes of a majority node set, and FixQuorum for a quorum disk.
-    fn word(&self, cx: &Context<'_>) -> Option<NodeSet> {
+    pub(super) fn word(&self, cx: &Context<'_>) -> Option<NodeSet> {
         if self.active {
             return self.forced;
         }

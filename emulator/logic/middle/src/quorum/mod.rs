@@ -16,6 +16,7 @@
 //! Publishes the quorum state and the tally. Deliberately not done here: what makes a node form a
 //! cluster by force or not at all (membership), the database of such a cluster (gum, database).
 
+mod defender;
 mod failures;
 mod forced;
 mod leave;
@@ -72,6 +73,8 @@ enum Timer {
     Vacancy,
     /// A node that stops waits no longer for its vote to be with the others.
     Leave,
+    /// The owner of the quorum disk has waited out QuorumArbitrationTimeMin.
+    Defence,
 }
 
 /// The manager's state.
@@ -110,7 +113,11 @@ pub struct Quorum {
     leaving: bool,
     /// What was said in this life of forming that failed.
     failures: BTreeSet<ServiceEvent>,
-    timers: Timers<4>,
+    /// The members of the last view.
+    members: NodeSet,
+    /// Until when a member that was lost may challenge the quorum disk.
+    contested_until: Timestamp,
+    timers: Timers<5>,
 }
 
 impl Quorum {
@@ -165,6 +172,7 @@ impl Quorum {
                 .filter(|node| *node != cx.facts.me)
                 .collect()
         });
+        self.note_challengers(cx);
         self.consider(cx, out);
     }
 
@@ -246,7 +254,7 @@ impl Quorum {
                 out.push(Output::Arbitrating);
                 if arbiter == cx.facts.me {
                     self.asked_by = Some(from);
-                    self.need_witness(tally, out);
+                    self.arbitrate(cx, tally, out);
                 }
             }
             Message::WitnessWon { .. } if self.is_passing_on() => {
@@ -464,6 +472,8 @@ impl Manager for Quorum {
                 self.give_up(cx, out);
             } else if timer == Timer::Vacancy as usize {
                 self.vacant(cx, out);
+            } else if timer == Timer::Defence as usize && self.arbitrating {
+                out.push(Output::WitnessNeeded);
             } else if timer == Timer::Leave as usize {
                 self.left(out);
             } else if timer == Timer::Retry as usize && self.state == State::Absent {

@@ -135,12 +135,14 @@ impl Topology {
 
     fn configure(&self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let settings = &cx.facts.neighbourhood();
+        let interface_threshold = settings.generation.defaults().interface_threshold;
         let peer = |node: NodeId| {
             let beat = settings.heartbeat(cx.facts.me, node);
             Peer {
                 node,
                 delay: beat.delay,
                 threshold: beat.threshold,
+                interface_threshold,
             }
         };
         let used = settings.networks.iter().filter(|(network, known)| {

@@ -6,11 +6,12 @@
 //! | host Secure, Abandon | security |
 //! | host Admit | netft |
 //! | host Introduced | facts; topology, security |
+//! | host Evicted | node |
 //! | host Notice | event log |
 
 use std::sync::Arc;
 
-use base::NodeSet;
+use base::{HaltReason, NodeSet};
 use bottom::{netft, security};
 use middle::host;
 
@@ -41,6 +42,7 @@ impl Node {
                 self.middle.introduced.insert(node, settings);
                 self.configure();
             }
+            host::Output::Evicted => self.halt(HaltReason::Evicted),
             host::Output::Notice(notice) => self.notice(notice),
         }
     }

@@ -5,6 +5,8 @@
 //! | netft Send | shell |
 //! | netft Stranger | host, rcm |
 //! | netft RouteUp, RouteDown | event log, topology |
+//! | netft Communication | event log |
+//! | netft Contact | topology |
 //! | netft PeerFound | event log, membership, rcm |
 //! | netft PeerLost | event log, membership, rcm |
 //! | netft PeerLeft | membership |
@@ -100,6 +102,10 @@ impl Node {
                 });
                 self.route_changed(network, peer, false);
             }
+            netft::Output::Communication { network, peer, up } => {
+                self.notice(Notice::Communication { network, peer, up });
+            }
+            netft::Output::Contact { network, peer, up } => self.route_changed(network, peer, up),
             netft::Output::PeerFound { peer } => {
                 self.notice(Notice::PeerFound { peer });
                 middle!(

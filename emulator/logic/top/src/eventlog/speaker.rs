@@ -149,7 +149,10 @@ fn spoken(notice: &Notice) -> (Component, ClusterLogLevel) {
     match notice {
         Notice::ServiceStarted { .. } | Notice::Halted { .. } => (Core, Info),
         Notice::OfService { event } => (of_service(*event), Info),
-        Notice::InterfaceChanged { .. } | Notice::NetworkState { .. } => (Nm, Info),
+        Notice::InterfaceChanged { .. }
+        | Notice::NetworkState { .. }
+        | Notice::Communication { .. }
+        | Notice::NodeUnreachable { .. } => (Nm, Info),
         Notice::InterfaceState { .. } | Notice::RouteUp { .. } => (Im, Info),
         Notice::RouteDown { .. } => (Im, Warning),
         Notice::PeerFound { .. } => (Ndp, Info),
@@ -164,6 +167,8 @@ fn spoken(notice: &Notice) -> (Component, ClusterLogLevel) {
         Notice::Regroup { .. } | Notice::ViewInstalled { .. } => (Rgp, Info),
         Notice::ViewClosed { .. } | Notice::CausallyDelivered { .. } => (Gem, Debug),
         Notice::Joined { .. }
+        | Notice::SponsorsAsked { .. }
+        | Notice::SponsorsSilent
         | Notice::NodeAdded { .. }
         | Notice::JoinerQuarantined { .. }
         | Notice::Quarantined

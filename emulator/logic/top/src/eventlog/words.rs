@@ -91,6 +91,20 @@ pub fn notice_words(notice: &Notice, names: &dyn Naming) -> String {
             let (peer, over, heard) = (node(peer), network(over), last_heard.as_millis());
             format!("route to {peer} over {over} is down; last heartbeat at {heard} ms")
         }
+        Notice::Communication {
+            network: over,
+            peer,
+            up,
+        } => {
+            let (peer, over) = (node(peer), network(over));
+            let state = if *up { "back" } else { "lost" };
+            format!("communication with node {peer} over {over} is {state}")
+        }
+        Notice::NodeUnreachable { node: id } => {
+            format!("no interface of node {} is reached", node(id))
+        }
+        Notice::SponsorsAsked { nodes } => format!("asks for a sponsor: {}", names.nodes(*nodes)),
+        Notice::SponsorsSilent => "no sponsor has answered: tries to form a cluster".to_owned(),
         Notice::PeerLost { peer, last_heard } => {
             let (peer, heard) = (node(peer), last_heard.as_millis());
             format!("node {peer} is down; last heartbeat at {heard} ms")

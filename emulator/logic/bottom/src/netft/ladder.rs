@@ -1,0 +1,45 @@
+//! The first rung of the heartbeat ladder of 2003: communication over one network counts as lost
+//! some heartbeats before the route is down (reference section 13; events 1122 and 1123).
+
+use base::{NodeId, NodeSet, Outbox};
+
+use super::{Netft, Output};
+
+impl Netft {
+    /// Tells of those `peers` that have missed `limit` heartbeats on a link, or have lost it.
+    pub(super) fn tell_silent(
+        &mut self,
+        slot: usize,
+        peers: NodeSet,
+        limit: u32,
+        out: &mut Outbox<Output>,
+    ) {
+        let (network, linked, up) = (self.links[slot].network, self.links[slot].up, false);
+        for peer in peers.iter() {
+            let unplugged = !linked && self.lives[peer.index()].answers.is_some();
+            let route = self.links[slot].route_mut(peer);
+            let lost = unplugged || (route.up && route.missed >= limit);
+            if lost && !std::mem::replace(&mut route.silent, true) {
+                out.push(Output::Communication { network, peer, up });
+                if self.answers_somewhere(peer, limit) {
+                    out.push(Output::Contact { network, peer, up });
+                }
+            }
+        }
+    }
+
+    /// A heartbeat was answered in time.
+    pub(super) fn tell_answered(&mut self, slot: usize, peer: NodeId, out: &mut Outbox<Output>) {
+        let link = &mut self.links[slot];
+        if std::mem::take(&mut link.route_mut(peer).silent) {
+            let (network, up) = (link.network, true);
+            out.push(Output::Communication { network, peer, up });
+            out.push(Output::Contact { network, peer, up });
+        }
+    }
+
+    fn answers_somewhere(&self, peer: NodeId, limit: u32) -> bool {
+        let mut routes = self.links.iter().filter_map(|link| link.route(peer));
+        routes.any(|route| route.up && route.missed < limit)
+    }
+}

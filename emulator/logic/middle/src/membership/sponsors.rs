@@ -1,0 +1,33 @@
+//! Join before form: a node of 2003 asks every other one to be its sponsor, and forms a cluster only
+//! when each has said that it is in none or has failed to answer (reference section 13).
+
+use base::{Notice, Outbox};
+
+use super::{Membership, Output, Timer};
+use crate::Context;
+
+impl Membership {
+    /// This life begins. One that an administrator has told to form waits for nobody.
+    pub(super) fn ask_sponsors(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
+        let settings = &cx.facts.settings;
+        let nodes = self.configured.without(cx.facts.me);
+        let asks = !nodes.is_empty() && !settings.regroup.early && self.word(cx).is_none();
+        if let Some(wait) = settings.generation.defaults().sponsor_wait.filter(|_| asks) {
+            self.sponsors_due = Some(cx.now.mono + wait);
+            out.push(Output::Notice(Notice::SponsorsAsked { nodes }));
+        }
+    }
+
+    /// The opening stage has lasted its time; it goes on while a sponsor may still answer.
+    pub(super) fn opening_over(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
+        if let Some(due) = self.sponsors_due.filter(|_| !self.may_end_early(cx)) {
+            if cx.now.mono < due {
+                self.opening_ends = due.min(cx.now.mono + cx.facts.settings.regroup.opening);
+                return self.timers.set(Timer::Opening as usize, self.opening_ends);
+            }
+            self.sponsors_due = None;
+            out.push(Output::Notice(Notice::SponsorsSilent));
+        }
+        self.close(cx, out);
+    }
+}
