@@ -20,6 +20,7 @@ pub(super) fn cases() -> Vec<Case> {
         one_of_two_addresses_is_enough(),
         two_nodes_that_miss_each_other_both_lose_the_interface(),
         an_address_needs_a_network_for_clients(),
+        any_node_forms_from_a_disk_and_none_from_a_share(),
     ]
 }
 
@@ -273,6 +274,34 @@ fn an_address_needs_a_network_for_clients() -> Case {
             trial.run(secs(60));
             let told = trial.events(mark, |it| it.event_id() == Some(1223));
             trial.check("event 1223", !told.is_empty())
+        }),
+    }
+}
+
+fn any_node_forms_from_a_disk_and_none_from_a_share() -> Case {
+    Case {
+        id: "observed/any-node-forms-from-a-disk-and-none-from-a-share".into(),
+        title: "After a full stop a node with an old database forms with a disk witness only"
+            .into(),
+        clauses: &["DM-4", "QRM-3"],
+        source: &[("13", Mark::Secondary)],
+        generations: DYNAMIC_WITNESS,
+        run: Box::new(|trial| {
+            for (witness, forms) in [(Witness::Disk, true), (Witness::Share, false)] {
+                with_witness(trial, &Lab::of(2).witness(witness).dynamic())?;
+                for action in [
+                    "stop, node: n1",
+                    "set, property: AddEvictDelay, value: 7",
+                    "stop, node: n2",
+                    "start, node: n1",
+                ] {
+                    trial.act(format!("{{ do: {action} }}"))?;
+                    trial.run(secs(30));
+                }
+                let formed = trial.seen().quorate();
+                trial.check("the kind of witness decides", formed == forms)?;
+            }
+            Ok(())
         }),
     }
 }

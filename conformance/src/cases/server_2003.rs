@@ -18,6 +18,11 @@ pub(super) fn cases() -> Vec<Case> {
         the_owner_of_the_quorum_disk_is_the_cluster(),
         a_list_of_nodes_forms_by_force(),
         a_defender_that_lost_its_reservation_ends_at_once(),
+        the_heartbeat_ladder(),
+        sponsors_are_asked_before_forming(),
+        the_defender_waits_seven_seconds_too(),
+        a_planned_stop_hands_the_quorum_disk_over(),
+        an_evicted_node_cleans_up(),
     ]
 }
 
@@ -274,6 +279,134 @@ fn a_defender_that_lost_its_reservation_ends_at_once() -> Case {
             trial.within(EVENTUALLY, "the cluster goes on", |seen| {
                 seen.quorate() && seen.online("app")
             })
+        }),
+    }
+}
+
+fn the_heartbeat_ladder() -> Case {
+    Case {
+        id: "server-2003/the-heartbeat-ladder".into(),
+        title: "Two missed heartbeats are event 1123, the regroup 1126, the return 1122".into(),
+        clauses: &["MM-5", "TM-5"],
+        source: &[("13", Mark::Excerpt)],
+        generations: ONLY,
+        run: Box::new(|trial| {
+            trial.form(&Lab::of(3))?;
+            let (mark, start) = (trial.mark(), trial.seen().at);
+            trial.fault("{ node: n3, do: power-off, for: 20s }")?;
+            trial.run(secs(20));
+            trial.within(EVENTUALLY, "the node is back", |seen| seen.up("n3"))?;
+            let event = |id| move |it: &Notice| it.event_id() == Some(id);
+            let lost = trial.first(mark, "event 1123", event(1123))?;
+            let removed = trial.first(mark, "event 1126", event(1126))?;
+            let back = trial.first(mark, "event 1122", event(1122))?;
+            trial.between(
+                "the first rung",
+                lost.saturating_sub(start),
+                (secs(2), secs(4)),
+            )?;
+            trial.check("they come in this order", lost < removed && removed < back)
+        }),
+    }
+}
+
+fn sponsors_are_asked_before_forming() -> Case {
+    Case {
+        id: "server-2003/sponsors-are-asked-before-forming".into(),
+        title: "A node that starts alone goes for the quorum disk when no sponsor has answered"
+            .into(),
+        clauses: &["MM-13", "QRM-10"],
+        source: &[("13", Mark::Excerpt)],
+        generations: ONLY,
+        run: Box::new(|trial| {
+            owner_and_challenger(trial)?;
+            trial.power_off(&["n2".into()])?;
+            trial.fault("{ node: n1, do: crash }")?;
+            let mark = trial.mark();
+            trial.needs(secs(30), "the cluster is gone", |seen| !seen.quorate())?;
+            trial.within(EVENTUALLY, "it forms the cluster", |seen| seen.up("n1"))?;
+            let silent = trial.first(mark, "the end of asking", |it| {
+                *it == Notice::SponsorsSilent
+            })?;
+            let needed = |it: &Notice| matches!(it, Notice::WitnessNeeded { .. });
+            let needed = trial.first(mark, "the arbitration", needed)?;
+            trial.check("sponsors come first", silent <= needed)
+        }),
+    }
+}
+
+fn the_defender_waits_seven_seconds_too() -> Case {
+    Case {
+        id: "server-2003/the-defender-waits-seven-seconds-too".into(),
+        title: "The owner of the quorum disk waits out QuorumArbitrationTimeMin after a loss"
+            .into(),
+        clauses: &["DISK-2", "QRM-10"],
+        source: &[("13", Mark::Inferred)],
+        generations: ONLY,
+        run: Box::new(|trial| {
+            let (_, other) = owner_and_challenger(trial)?;
+            let mark = trial.mark();
+            trial.power_off(&[other.into()])?;
+            trial.run(secs(30));
+            let needed = |it: &Notice| matches!(it, Notice::WitnessNeeded { .. });
+            let needed = trial.first(mark, "the arbitration", needed)?;
+            let won = |it: &Notice| matches!(it, Notice::WitnessArbitrated { .. });
+            let won = trial.first(mark, "its end", won)?;
+            trial.between(
+                "the defence",
+                won.saturating_sub(needed),
+                (secs(7), secs(8)),
+            )
+        }),
+    }
+}
+
+fn a_planned_stop_hands_the_quorum_disk_over() -> Case {
+    Case {
+        id: "server-2003/a-planned-stop-hands-the-quorum-disk-over".into(),
+        title: "An owner that is stopped releases the quorum disk and does not arbitrate for it"
+            .into(),
+        clauses: &["DISK-2", "QRM-10"],
+        source: &[("5.1", Mark::Stated)],
+        generations: ONLY,
+        run: Box::new(|trial| {
+            let (owner, other) = owner_and_challenger(trial)?;
+            let mark = trial.mark();
+            trial.act(format!("{{ do: stop, node: {owner} }}"))?;
+            trial.within(secs(60), "the other one has the disk", |seen| {
+                quorum_owner(seen).as_deref() == Some(other) && !seen.up(&owner)
+            })?;
+            let tried = trial.events(mark, |it| matches!(it, Notice::WitnessNeeded { .. }));
+            trial.check(
+                "the owner let it go",
+                tried.iter().all(|it| it.node != owner),
+            )
+        }),
+    }
+}
+
+fn an_evicted_node_cleans_up() -> Case {
+    Case {
+        id: "server-2003/an-evicted-node-cleans-up".into(),
+        title: "A node that was evicted while it was away ends, and competes for no disk".into(),
+        clauses: &["MM-13", "QRM-10"],
+        source: &[("13", Mark::Excerpt)],
+        generations: ONLY,
+        run: Box::new(|trial| {
+            let (owner, other) = owner_and_challenger(trial)?;
+            trial.act(format!("{{ do: stop, node: {other} }}"))?;
+            trial.run(secs(30));
+            trial.act(format!("{{ do: evict, node: {other} }}"))?;
+            let mark = trial.mark();
+            trial.act(format!("{{ do: start, node: {other} }}"))?;
+            trial.run(secs(60));
+            let reason = HaltReason::Evicted;
+            trial.first(mark, "its end", |it| *it == Notice::Halted { reason })?;
+            let tried = trial.events(mark, |it| matches!(it, Notice::WitnessNeeded { .. }));
+            trial.check(
+                "it left the disk alone",
+                tried.iter().all(|it| it.node == owner),
+            )
         }),
     }
 }

@@ -116,7 +116,8 @@ pub fn at_online(
     completed
 }
 
-fn address(provider: &ResourceParameters) -> Option<String> {
+/// The address that a resource stands for, if it does.
+pub(crate) fn address(provider: &ResourceParameters) -> Option<String> {
     match provider {
         ResourceParameters::IpAddress { address, .. }
         | ResourceParameters::Ipv6Address { address, .. } => Some(address.clone()),

@@ -35,6 +35,9 @@ pub struct NameSettings {
     /// One of its addresses has a NetBT device, so the name is registered with NetBIOS. Known when
     /// it comes online.
     pub netbios: bool,
+    /// The addresses of all its providers, where it has several and its records follow those that
+    /// are online. Known when it comes online.
+    pub alternatives: Vec<String>,
     /// The name's computer object, as far as there is one.
     pub account: NameAccount,
 }
@@ -54,6 +57,7 @@ impl Default for NameSettings {
             require_kerberos: false,
             delete_object: false,
             netbios: false,
+            alternatives: Vec::new(),
             account: NameAccount::default(),
         }
     }
@@ -155,7 +159,7 @@ impl NameReport {
 
 wire::codec!(struct NameSettings {
     host_record_ttl, publish_ptr, all_providers, require_dns, require_kerberos, delete_object,
-    netbios, account,
+    netbios, alternatives, account,
 });
 wire::codec!(struct NameAccount { object_guid, creating_dc, password, changed });
 wire::codec!(struct NameEvent { number, status });

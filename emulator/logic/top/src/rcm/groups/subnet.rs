@@ -11,6 +11,7 @@ use middle::settings::{NetworkRole, Settings};
 use crate::rcm::model::Model;
 use crate::rcm::turn::Turn;
 use crate::rcm::{Rcm, ResourceParameters};
+use crate::restype;
 
 impl Rcm {
     /// Learns which networks this node is on.
@@ -27,6 +28,19 @@ impl Rcm {
             .and_then(|it| settings.networks.get(&it));
         settings.generation >= Generation::V2008
             && network.is_some_and(|it| it.role != NetworkRole::ClusterAndClient)
+    }
+
+    /// The addresses that may come and go while a name stays online and publishes those that run.
+    pub(crate) fn alternatives(&self, name: ResourceId) -> Vec<String> {
+        let resources = &self.model.resources;
+        let name = resources
+            .get(&name)
+            .filter(|it| !it.parameters.publishes_all());
+        let name = name.filter(|it| it.dependencies.0.iter().any(|item| item.len() > 1));
+        let providers = name.into_iter().flat_map(|it| it.dependencies.providers());
+        providers
+            .filter_map(|id| restype::address(&resources.get(&id)?.parameters))
+            .collect()
     }
 
     /// Whether a resource is one of several addresses and its network is not here.

@@ -41,6 +41,7 @@ pub(super) fn read(hive: &Hive, key: &str) -> NameSettings {
         require_dns: is_set(REQUIRE_DNS),
         require_kerberos: is_set(REQUIRE_KERBEROS),
         delete_object: is_set(DELETE_OBJECT),
+        alternatives: Vec::new(),
         netbios: false,
         account: account(hive, key),
     }

@@ -152,6 +152,7 @@ impl Rcm {
             self.has_netbios(turn, id) || shown.iter().any(|it| self.has_netbios(turn, *it));
         if let ResourceParameters::NetworkName { settings, .. } = &mut parameters {
             settings.netbios = netbios;
+            settings.alternatives = self.alternatives(id);
         }
         let generation = turn.middle().settings.generation;
         let swapped = self.model.cluster.swapped_checks;
@@ -173,6 +174,10 @@ impl Rcm {
     }
 
     fn begin_offline(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+        if self.keeps_quorum_disk(turn, id) {
+            self.transition(turn, id, Cause::WentOffline);
+            return;
+        }
         let Some(resource) = self.resources.get_mut(&id) else {
             return;
         };

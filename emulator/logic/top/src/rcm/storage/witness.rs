@@ -4,7 +4,7 @@
 //! Facts: QRM-3 to QRM-5, DM-9. The witness resource of the core group finds
 //! the witness held when it comes online here; until then it is only lent to quorum.
 
-use base::{Generation, GroupId, NodeSet, RequestId, ResourceId, ResourceState};
+use base::{Generation, GroupId, NodeSet, QuorumModel, RequestId, ResourceId, ResourceState};
 use bottom::{clusdisk, share};
 use middle::settings::Witness;
 
@@ -156,6 +156,20 @@ impl Rcm {
             }
             Witness::Share | Witness::Cloud => self.share_healthy,
         }
+    }
+
+    /// Whether a resource that goes offline is a quorum disk on its way to another node. The update
+    /// that moves it has to be written there first, so it stays reserved until then, lent to quorum.
+    pub(crate) fn keeps_quorum_disk(&mut self, turn: &Turn<'_, '_>, id: ResourceId) -> bool {
+        let leaving = self.groups.get(&CORE_GROUP).and_then(|group| group.leaving);
+        let keeps = turn.middle().settings.model == QuorumModel::DiskOnly
+            && leaving.is_some_and(|it| it.to.is_some())
+            && self.witness_resource(turn) == Some(id)
+            && self.holds_witness(turn);
+        if keeps {
+            (self.witness_lent, self.lent_while_open) = (true, self.open);
+        }
+        keeps
     }
 
     /// The core group got another owner: what was lent to quorum here is that node's to take.
