@@ -7,8 +7,10 @@ use file::model::Lab;
 use play::report::{RunReport, Verdict};
 use sim::Options;
 
-fn labs() -> Vec<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../topologies");
+fn labs(folder: &str) -> Vec<PathBuf> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("../..")
+        .join(folder);
     let files = fs::read_dir(folder).unwrap().map(|it| it.unwrap().path());
     let mut labs: Vec<PathBuf> = files
         .filter(|path| path.to_string_lossy().ends_with(".lab.yaml"))
@@ -47,7 +49,7 @@ fn show(report: &RunReport) -> String {
 
 #[test]
 fn every_lab_of_the_repository_passes_with_several_seeds() {
-    for path in labs() {
+    for path in [labs("topologies"), labs("fixtures/observed")].concat() {
         let lab = lab(&path);
         for seed in 1..=3 {
             let report = sim::play(&lab, Options::new(seed)).unwrap();
@@ -60,7 +62,7 @@ fn every_lab_of_the_repository_passes_with_several_seeds() {
 
 #[test]
 fn a_run_repeats_to_the_byte() {
-    let path = labs().remove(0);
+    let path = labs("topologies").remove(0);
     let lab = lab(&path);
     let run = |seed| {
         let report = sim::play(&lab, Options::new(seed)).unwrap();
@@ -68,4 +70,14 @@ fn a_run_repeats_to_the_byte() {
     };
     assert_eq!(run(5), run(5));
     assert_ne!(run(5), run(6));
+}
+
+#[test]
+fn a_client_that_tries_addresses_in_turn_waits_for_the_dead_one() {
+    let labs = labs("fixtures/observed");
+    let path = labs
+        .iter()
+        .find(|it| it.ends_with("a-dead-address-costs-21-seconds.lab.yaml"));
+    let report = sim::play(&lab(path.unwrap()), Options::new(1)).unwrap();
+    assert_eq!(report.workloads[0].longest_outage_s, 21.0);
 }

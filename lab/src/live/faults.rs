@@ -110,6 +110,7 @@ impl Breakable for Live {
             | MachineFault::Crash
             | MachineFault::Freeze
             | MachineFault::Reboot
+            | MachineFault::ShutDown
             | MachineFault::StopService
             | MachineFault::KillService
             | MachineFault::ServiceHangs => {}

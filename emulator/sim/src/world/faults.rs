@@ -85,6 +85,7 @@ impl<S: Service> Breakable for World<S> {
             | MachineFault::Crash
             | MachineFault::Freeze
             | MachineFault::Reboot
+            | MachineFault::ShutDown
             | MachineFault::StopService
             | MachineFault::KillService
             | MachineFault::ServiceHangs => {}

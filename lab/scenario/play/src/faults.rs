@@ -169,6 +169,7 @@ pub trait Breakable: Machines {
             MachineFault::Crash => self.crash(node),
             MachineFault::Freeze => self.freeze(node)?,
             MachineFault::Reboot => self.reboot(node),
+            MachineFault::ShutDown => self.shut_down(node),
             MachineFault::StopService => self.stop(node),
             MachineFault::KillService => self.kill_service(node),
             MachineFault::ServiceHangs => self.hang(node)?,
@@ -198,7 +199,7 @@ pub trait Breakable: Machines {
             return Ok(());
         }
         match fault {
-            MachineFault::PowerOff => self.power_on(node),
+            MachineFault::PowerOff | MachineFault::ShutDown => self.power_on(node),
             MachineFault::Freeze | MachineFault::ServiceHangs => self.thaw(node)?,
             MachineFault::StopService => self.start(node),
             MachineFault::DiskFails | MachineFault::ClockRuns(_) | MachineFault::ClockJumps(_) => {

@@ -40,6 +40,8 @@ pub struct MachineState {
     pub(crate) evicted: bool,
     /// The next end of the service is followed by a restart of the machine.
     pub(crate) reboots: bool,
+    /// It does not boot again by itself once it has shut down.
+    pub(crate) stays_off: bool,
     /// The last life could not read its cluster database.
     pub(crate) unreadable: bool,
     /// Damage to its cluster database was healed: one that cannot be read is replaced.
@@ -66,6 +68,7 @@ impl MachineState {
             start_after_stop: false,
             evicted: false,
             reboots: false,
+            stays_off: false,
             unreadable: false,
             restores: false,
         }

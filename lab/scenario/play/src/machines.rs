@@ -122,6 +122,9 @@ pub trait Machines: Stage {
 
     /// The power of a member comes back; it boots, and its cluster service starts.
     fn power_on(&mut self, node: NodeId) {
+        if let Some(machine) = self.machine_mut(node) {
+            machine.stays_off = false;
+        }
         let Some(machine) = self.machine_mut(node).filter(|it| !it.powered) else {
             return;
         };
@@ -135,12 +138,15 @@ pub trait Machines: Stage {
         self.surroundings_changed();
     }
 
-    /// The machine stops at once and boots again.
+    /// The machine stops at once and boots again, unless it was being shut down.
     fn crash(&mut self, node: NodeId) {
         if let Some(machine) = self.machine_mut(node).filter(|it| it.powered) {
             machine.reboots = false;
+            let boots = !machine.stays_off;
             self.power_off(node);
-            self.power_on(node);
+            if boots {
+                self.power_on(node);
+            }
         }
     }
 
@@ -159,6 +165,14 @@ pub trait Machines: Stage {
             Duration::ZERO
         };
         self.schedule(patience, node, Due::ForceOff { order });
+    }
+
+    /// The operating system shuts down: the service stops in order, and then the machine is off.
+    fn shut_down(&mut self, node: NodeId) {
+        if let Some(machine) = self.machine_mut(node) {
+            machine.stays_off = true;
+            self.reboot(node);
+        }
     }
 
     /// The machine restarts with another release. What it keeps of the cluster stays.

@@ -362,6 +362,7 @@ fn is_told(fault: MachineFault) -> bool {
             | MachineFault::Crash
             | MachineFault::Freeze
             | MachineFault::Reboot
+            | MachineFault::ShutDown
             | MachineFault::StopService
             | MachineFault::KillService
     )

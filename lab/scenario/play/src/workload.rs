@@ -4,13 +4,16 @@
 //! Where machines have adapters of their own a client's looks are real; elsewhere an address
 //! answers while a machine that is awake serves it and both reach each other.
 
+mod by_name;
 mod calls;
 mod files;
 mod history;
+mod resolver;
 
 use std::time::Duration;
 
 use base::{NetworkId, NodeId, ResourceId, Timestamp};
+use by_name::Connector;
 use calls::Caller;
 use file::model::{Verify, Workload, WorkloadKind};
 use files::Writer;
@@ -140,6 +143,7 @@ impl Findings {
 #[derive(Clone, Debug)]
 enum Worker {
     Looking(Box<Client>),
+    Connecting(Box<Connector>),
     Writing(Box<Writer>),
     Calling(Box<Caller>),
 }
@@ -170,6 +174,9 @@ impl Record {
             WorkloadKind::Ping | WorkloadKind::Connect => {
                 Worker::Looking(Box::new(Client::of(workload, station, target?, plan)?))
             }
+            WorkloadKind::ConnectByName => {
+                Worker::Connecting(Box::new(Connector::new(workload, station, target?, plan)?))
+            }
             WorkloadKind::SmbIo => {
                 Worker::Writing(Box::new(Writer::new(workload, station, target?, plan)?))
             }
@@ -199,6 +206,7 @@ impl Record {
     pub(crate) fn work(&mut self, stage: &mut impl Stage) {
         let looks = match &mut self.worker {
             Worker::Looking(client) => stage.look(client),
+            Worker::Connecting(client) => client.work(stage),
             Worker::Writing(writer) => writer.work(stage),
             Worker::Calling(caller) => caller.work(stage),
         };
@@ -209,6 +217,7 @@ impl Record {
     pub(crate) fn next(&self) -> Option<Timestamp> {
         match &self.worker {
             Worker::Looking(_) => None,
+            Worker::Connecting(client) => Some(client.next),
             Worker::Writing(writer) => Some(writer.next),
             Worker::Calling(caller) => Some(caller.next),
         }
@@ -217,7 +226,7 @@ impl Record {
     /// What had to be true of the answers and was not.
     pub(crate) fn broken(&self) -> Vec<Broken> {
         match &self.worker {
-            Worker::Looking(_) => Vec::new(),
+            Worker::Looking(_) | Worker::Connecting(_) => Vec::new(),
             Worker::Writing(writer) => writer.findings().filter_map(Findings::broken).collect(),
             Worker::Calling(caller) => caller.findings().broken().into_iter().collect(),
         }

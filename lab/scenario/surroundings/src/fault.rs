@@ -23,6 +23,8 @@ pub enum MachineFault {
     Freeze,
     /// The machine shuts down in order and boots again by itself.
     Reboot,
+    /// The machine shuts down in order; healing switches it on again.
+    ShutDown,
     /// The cluster service is stopped; healing starts it.
     StopService,
     /// The process of the cluster service dies; it is started again by itself.

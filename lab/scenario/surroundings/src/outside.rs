@@ -1,12 +1,14 @@
 //! What resources put into the world: addresses, names, servers, shares, processes, and who serves
 //! each of them now. The truth that expectations and checkers are judged by.
 
+mod addresses;
+mod records;
 mod thing;
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
-use base::{NetworkId, NodeId, NodeSet, ResourceId, code};
+use base::{NodeId, NodeSet, ResourceId, code};
 use plan::Plan;
 use top::rcm::ResourceParameters;
 use top::restype::Check;
@@ -33,8 +35,12 @@ pub struct Outside {
     served: BTreeMap<Thing, NodeSet>,
     /// The addresses that machines have of their own, with the members among those.
     machines: BTreeMap<Thing, (Station, Option<NodeId>)>,
+    /// Whom each machine has last heard announce an address.
+    neighbours: BTreeMap<(Station, String), NodeId>,
     /// Where names are registered; records stay when their name goes offline.
     names: Names,
+    /// Names that are online and whose records follow their addresses, as last published.
+    following: BTreeMap<(NodeId, ResourceId), ResourceParameters>,
     /// The share that each resource has served last.
     shares: BTreeMap<ResourceId, Thing>,
     /// The flags of shares that are served.
@@ -139,6 +145,7 @@ impl Outside {
         networks: &Networks,
         clocks: Clocks,
     ) {
+        let parameters = &*self.at_present(node, parameters);
         let asker = self.asker(node, resource, parameters, networks, clocks);
         let outcome = self.names.again(&asker, parameters);
         self.reports.insert(resource, outcome);
@@ -157,6 +164,7 @@ impl Outside {
         networks: &Networks,
         clocks: Clocks,
     ) -> Result<Vec<u8>, u32> {
+        let parameters = &*self.at_present(node, parameters);
         let asker = self.asker(node, resource, parameters, networks, clocks);
         let (answer, outcome) = self.names.control(&asker, parameters, code, input)?;
         let refused = outcome.refused;
@@ -173,6 +181,8 @@ impl Outside {
         networks: &Networks,
         clocks: Clocks,
     ) {
+        self.update_records(node, networks, clocks);
+        let parameters = &*self.at_present(node, parameters);
         let asker = self.asker(node, resource, parameters, networks, clocks);
         let report = self.names.examine(&asker, parameters);
         if !report.is_empty() {
@@ -231,8 +241,9 @@ impl Outside {
         let Some(thing) = Thing::of(resource, parameters) else {
             return Ok(());
         };
-        if let Thing::Address(network, _) = &thing {
+        if let Thing::Address(network, address) = &thing {
             self.check_address(node, *network, &thing, networks, awake)?;
+            self.announce(node, *network, address, networks, awake);
         }
         if let ResourceParameters::NetworkName { .. } = parameters {
             let asker = self.asker(node, resource, parameters, networks, clocks);
@@ -240,8 +251,10 @@ impl Outside {
             let refused = outcome.refused;
             self.reports.insert(resource, outcome);
             refused.map_or(Ok(()), Err)?;
+            self.follow_addresses(node, resource, parameters);
         }
         self.serve(node, resource, parameters);
+        self.update_records(node, networks, clocks);
         Ok(())
     }
 
@@ -284,6 +297,7 @@ impl Outside {
         let asker = self.asker(node, resource, parameters, networks, clocks);
         self.names.offline(&asker, parameters);
         self.release(node, resource, parameters);
+        self.update_records(node, networks, clocks);
     }
 
     /// The resource no longer runs on the node.
@@ -294,6 +308,7 @@ impl Outside {
             nodes.remove(node);
         }
         self.names.forget(resource);
+        self.following.remove(&(node, resource));
         self.set_running(node, resource, false);
     }
 
@@ -403,29 +418,6 @@ impl Outside {
 
     pub fn has_changes(&self) -> bool {
         !self.changes.is_empty()
-    }
-
-    /// Duplicate address detection: whoever can be heard on the network and has the address.
-    fn check_address(
-        &self,
-        node: NodeId,
-        network: NetworkId,
-        thing: &Thing,
-        networks: &Networks,
-        awake: NodeSet,
-    ) -> Result<(), u32> {
-        if !networks.is_linked(node.into(), network) {
-            return Err(code::NETWORK_NOT_AVAILABLE);
-        }
-        let others = self.served(thing).without(node).intersection(awake);
-        let answers = |other: Station| networks.reaches(network, other, node.into());
-        let owner = self.machines.get(thing);
-        let owner = owner.filter(|(_, member)| member.is_none_or(|it| awake.contains(it)));
-        let owner = owner.map(|(station, _)| *station);
-        if others.iter().map(Station::from).chain(owner).any(answers) {
-            return Err(code::ADDRESS_IN_USE);
-        }
-        Ok(())
     }
 
     fn set_running(&mut self, node: NodeId, resource: ResourceId, runs: bool) {

@@ -115,6 +115,15 @@ pub enum Claim {
         /// Every address that it must resolve to, and no other.
         resolves: Vec<IpAddr>,
     },
+    /// What the neighbour tables of machines have for an address.
+    Neighbour {
+        /// The address.
+        address: IpAddr,
+        /// The machines.
+        at: Selector,
+        /// The node that they believe to have it; `None` is `none`.
+        holder: Option<Selector>,
+    },
     /// A background client.
     Workload {
         /// Its name.

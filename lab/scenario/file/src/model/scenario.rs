@@ -215,6 +215,8 @@ pub enum NodeFault {
     Pause,
     /// The machine shuts down in order and boots again.
     Reboot,
+    /// The machine shuts down in order and stays off; `for` switches it on again.
+    ShutDown,
     /// The cluster service is stopped; `for` starts it again.
     StopService,
     /// The process of the cluster service dies; it is started again by itself.

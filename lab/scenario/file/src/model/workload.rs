@@ -32,6 +32,8 @@ pub enum WorkloadKind {
     Ping,
     /// A new connection of TCP, and a byte there and back.
     Connect,
+    /// Connects to a name, trying its addresses one after the other.
+    ConnectByName,
     /// Writes to a share and reads from it.
     SmbIo,
     /// Reads and sets a property of the cluster.
@@ -45,6 +47,7 @@ impl WorkloadKind {
         match self {
             Self::Ping => "ping",
             Self::Connect => "connect",
+            Self::ConnectByName => "connect-by-name",
             Self::SmbIo => "smb-io",
             Self::ManagementCalls => "management-calls",
         }

@@ -236,6 +236,19 @@ forms! {
             let resolves = addresses.into_iter().map(|at| at.value).collect();
             Some(Claim::Dns { name: dns.value.0, resolves })
         };
+        /// The neighbour table (ARP cache) of machines.
+        "" {
+            /// The address of a resource.
+            required neighbour: At<IpAddr>,
+            /// The machines whose tables are asked.
+            required asked as "where": SelectorSpec,
+            /// The node that they last heard announce it, or none.
+            required holder: NoneOr<SelectorSpec>,
+        } => Some(Claim::Neighbour {
+            address: neighbour.value,
+            at: cx.check(&asked, Domain::Nodes, decoder),
+            holder: holder.0.map(|node| cx.check(&node, Domain::Nodes, decoder)),
+        });
         /// A background client.
         "" {
             /// The client.

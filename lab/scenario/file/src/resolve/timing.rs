@@ -338,6 +338,7 @@ fn untouchable(claim: &Claim, known: &Known<'_>, lab: &Lab) -> Option<String> {
         | Claim::Nic { .. }
         | Claim::Witness(_)
         | Claim::Votes { .. }
+        | Claim::Neighbour { .. }
         | Claim::Workload { .. }
         | Claim::Event { .. }
         | Claim::Log { .. }

@@ -99,6 +99,11 @@ fn target(
             "file-share",
             "this client uses a share; name the resource of type file-share, or `//NAME/share`",
         ),
+        WorkloadKind::ConnectByName => (
+            resource.is_some_and(|it| matches!(it.kind, ResourceKind::NetworkName { .. })),
+            "network-name",
+            "this client asks DNS for a name; name the resource of type network-name",
+        ),
         _ => (
             resource.is_some_and(|it| matches!(it.kind, ResourceKind::IpAddress { .. })),
             "ip-address",

@@ -20,7 +20,8 @@ record! {
         /// What it does.
         required kind: At<WorkloadKind>,
         /// For ping and connect: the address resource that it looks at, as `group/resource`. For
-        /// smb-io: the share, as `group/resource` or `//NAME/share`.
+        /// smb-io: the share, as `group/resource` or `//NAME/share`. For connect-by-name: the
+        /// network name, as `group/resource`.
         optional target: At<TargetWord>,
         /// Time between two looks or calls; default 100 ms. For ping and connect an answer may take
         /// as long.
@@ -52,6 +53,8 @@ words! {
         "ping" => Self::Ping, "Looks at an address with an echo request of ICMP.";
         "connect" => Self::Connect,
             "Looks at an address with a new connection of TCP, and a byte there and back.";
+        "connect-by-name" => Self::ConnectByName,
+            "Tries the addresses of a network name in turn, and loses 21 s at each that is dead.";
         "smb-io" => Self::SmbIo, "Writes to a share and reads from it. Backend `sim`.";
         "management-calls" => Self::ManagementCalls,
             "Reads and sets a property of the cluster, as management tools do.";

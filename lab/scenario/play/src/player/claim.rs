@@ -58,6 +58,11 @@ pub(super) fn judge<W: Stage>(
             let wanted = resolves.iter().map(ToString::to_string).collect();
             judge.dns(name, &wanted)
         }
+        Claim::Neighbour {
+            address,
+            at,
+            holder,
+        } => judge.neighbour(&address.to_string(), at, holder.as_ref()),
         Claim::Event { id, node } => judge.event(*id, node.as_ref()),
         // The player knows its clients.
         Claim::Workload { name, .. } => Err(format!("nobody has looked for {name}")),
@@ -383,20 +388,6 @@ impl<W: Stage> Judge<'_, W> {
         let names = &self.session.world().plan().names;
         let held = held.map_or("nobody".to_owned(), |node| names.of_node(node));
         Err(format!("{lun} is held by {held}"))
-    }
-
-    fn dns(&self, name: &str, wanted: &BTreeSet<String>) -> Found {
-        let label = self.session.lab().dns_label(name);
-        let found = self.session.world().outside().resolve(label);
-        let found: BTreeSet<String> = found.into_iter().collect();
-        if found == *wanted {
-            return Ok(());
-        }
-        let found: Vec<String> = found.into_iter().collect();
-        Err(match found.as_slice() {
-            [] => format!("{name} does not resolve"),
-            found => format!("{name} resolves to {}", found.join(", ")),
-        })
     }
 
     fn event(&mut self, id: u32, node: Option<&Selector>) -> Found {

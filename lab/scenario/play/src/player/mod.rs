@@ -5,6 +5,7 @@
 
 mod action;
 mod acts;
+mod addresses;
 mod answers;
 mod claim;
 mod failover;

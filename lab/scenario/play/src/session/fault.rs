@@ -352,6 +352,7 @@ fn machine_fault(fault: NodeFault, stays_off: bool) -> MachineFault {
         NodeFault::Crash => MachineFault::Crash,
         NodeFault::Pause => MachineFault::Freeze,
         NodeFault::Reboot => MachineFault::Reboot,
+        NodeFault::ShutDown => MachineFault::ShutDown,
         NodeFault::StopService => MachineFault::StopService,
         NodeFault::KillService => MachineFault::KillService,
         NodeFault::KillMonitors => MachineFault::KillMonitors,

@@ -59,7 +59,7 @@ impl<W: Stage> Session<W> {
     ///
     /// # Errors
     /// It picks none.
-    pub(super) fn stations(&mut self, selector: &Selector) -> Result<Vec<Station>, Unfit> {
+    pub(crate) fn stations(&mut self, selector: &Selector) -> Result<Vec<Station>, Unfit> {
         let picked = match self.pick_nodes(selector) {
             Ok(nodes) => nodes,
             Err(Unfit::PicksNothing(_)) => NodeSet::EMPTY,

@@ -18,6 +18,7 @@ pub fn fault_words(fault: &Fault, names: &Names) -> String {
                 MachineFault::Crash => "crash",
                 MachineFault::Freeze => "pause",
                 MachineFault::Reboot => "reboot",
+                MachineFault::ShutDown => "shutdown",
                 MachineFault::StopService => "stop-service",
                 MachineFault::KillService => "service process dies",
                 MachineFault::KillMonitors => "resource host processes die",

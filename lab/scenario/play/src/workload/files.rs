@@ -1,7 +1,4 @@
 //! A client that writes to a share and reads from it, one request at a time.
-//!
-//! It finds its server as people's computers do: it asks for the addresses of the name and
-//! remembers them for as long as their record says, whether they still answer or not.
 
 use std::time::Duration;
 
@@ -11,6 +8,7 @@ use plan::{Plan, WrittenShare};
 use surroundings::files::{FileIo, SLOTS};
 use surroundings::net::Station;
 
+use super::resolver::Resolver;
 use super::{Findings, Look, server_at};
 use crate::stage::Stage;
 
@@ -21,8 +19,7 @@ pub(super) struct Writer {
     share: WrittenShare,
     every: Duration,
     pub(super) next: Timestamp,
-    /// The addresses of the server, and until when they are remembered.
-    known: Option<(Timestamp, Vec<String>)>,
+    resolver: Resolver,
     /// How many requests have been answered.
     answered: u64,
     /// What was acknowledged last, by place.
@@ -44,7 +41,7 @@ impl Writer {
             share: share.clone(),
             every: workload.every,
             next: Timestamp::ZERO,
-            known: None,
+            resolver: Resolver::new(station, &share.server, share.ttl_seconds),
             answered: 0,
             acknowledged: vec![0; SLOTS],
             lost: Findings::new(Verify::NoLostAck, workload),
@@ -64,7 +61,7 @@ impl Writer {
         }
         self.next = now + self.every;
         let io = self.request();
-        let server = self.server(stage, now);
+        let server = self.server(stage);
         let answer = server.and_then(|at| stage.file_io(self.share.share, at, io).ok().flatten());
         let Some(answer) = answer else {
             return vec![(now, false)];
@@ -107,21 +104,8 @@ impl Writer {
     }
 
     /// The node that answers at an address of the server's name.
-    fn server(&mut self, stage: &impl Stage, now: Timestamp) -> Option<NodeId> {
-        if self.known.as_ref().is_none_or(|(until, _)| *until <= now) {
-            self.known = self.ask(stage, now);
-        }
-        let (_, addresses) = self.known.as_ref()?;
-        addresses
-            .iter()
-            .find_map(|address| server_at(stage, self.station, address))
-    }
-
-    fn ask(&self, stage: &impl Stage, now: Timestamp) -> Option<(Timestamp, Vec<String>)> {
-        let outside = stage.outside();
-        let reach = outside.names().reached(self.station, stage.networks());
-        let addresses = outside.resolve(&self.share.server);
-        let until = now + Duration::from_secs(self.share.ttl_seconds.into());
-        (reach.directory && !addresses.is_empty()).then_some((until, addresses))
+    fn server(&mut self, stage: &impl Stage) -> Option<NodeId> {
+        let mut addresses = self.resolver.addresses(stage).iter();
+        addresses.find_map(|address| server_at(stage, self.station, address))
     }
 }

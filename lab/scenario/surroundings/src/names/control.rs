@@ -77,6 +77,20 @@ impl Names {
         }
     }
 
+    /// A name that is online has other addresses now.
+    pub(crate) fn republish(&mut self, asker: &Asker, parameters: &ResourceParameters) -> Outcome {
+        let mut outcome = Outcome::default();
+        if let ResourceParameters::NetworkName {
+            name,
+            addresses,
+            settings,
+        } = parameters
+        {
+            self.publish(asker, name, addresses, settings, &mut outcome);
+        }
+        outcome
+    }
+
     /// The resource is deleted: the records that it has published go, and its computer object is
     /// disabled or deleted. What fails only warns (events 1149 to 1151, 1192, 1197).
     fn delete(&mut self, asker: &Asker, name: &str, settings: &NameSettings) -> NameReport {

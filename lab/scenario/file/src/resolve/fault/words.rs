@@ -24,6 +24,8 @@ forms! {
         "pause" {} => Some(NodeFault::Pause);
         /// Node: shuts down in order and boots again.
         "reboot" {} => Some(NodeFault::Reboot);
+        /// Node: shuts down in order and stays off; `for` switches it on again.
+        "shut-down" {} => Some(NodeFault::ShutDown);
         /// Node: the cluster service is stopped; `for` starts it again.
         "stop-service" {} => Some(NodeFault::StopService);
         /// Node: the process of the cluster service dies; it is started again.

@@ -1,0 +1,45 @@
+//! How a client finds its server, as people's computers do: it asks for the addresses of the name
+//! and remembers them for as long as their record says, whether they still answer or not.
+
+use std::time::Duration;
+
+use base::Timestamp;
+use surroundings::net::Station;
+
+use crate::stage::Stage;
+
+/// What one machine knows of one name.
+#[derive(Clone, Debug)]
+pub(super) struct Resolver {
+    station: Station,
+    name: String,
+    ttl: Duration,
+    addresses: Vec<String>,
+    until: Timestamp,
+}
+
+impl Resolver {
+    pub(super) fn new(station: Station, name: &str, ttl_seconds: u32) -> Self {
+        Self {
+            station,
+            name: name.to_owned(),
+            ttl: Duration::from_secs(ttl_seconds.into()),
+            addresses: Vec::new(),
+            until: Timestamp::ZERO,
+        }
+    }
+
+    /// The addresses as the machine has them now; none while it gets no answer.
+    pub(super) fn addresses(&mut self, stage: &impl Stage) -> &[String] {
+        if self.addresses.is_empty() || self.until <= stage.now() {
+            let outside = stage.outside();
+            let reach = outside.names().reached(self.station, stage.networks());
+            self.addresses = match reach.directory {
+                true => outside.resolve(&self.name),
+                false => Vec::new(),
+            };
+            self.until = stage.now() + self.ttl;
+        }
+        &self.addresses
+    }
+}

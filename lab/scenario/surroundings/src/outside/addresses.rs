@@ -1,0 +1,61 @@
+//! An address that comes online: the same broadcast finds out whether somebody has it and tells the
+//! neighbours who has it now (reference section 2; Q168567).
+
+use base::{NetworkId, NodeId, NodeSet, code};
+
+use super::{Outside, Thing};
+use crate::net::{Networks, Station, Stations};
+
+impl Outside {
+    /// The node that a machine has last heard announce an address; none if it never has.
+    #[must_use]
+    pub fn neighbour(&self, station: Station, address: &str) -> Option<NodeId> {
+        self.neighbours.get(&(station, address.to_owned())).copied()
+    }
+
+    /// Whoever is on the segment and hears the node believes it.
+    pub(super) fn announce(
+        &mut self,
+        node: NodeId,
+        network: NetworkId,
+        address: &str,
+        networks: &Networks,
+        awake: NodeSet,
+    ) {
+        let members: NodeSet = self.machines.values().filter_map(|(_, it)| *it).collect();
+        let asleep = Stations::from(members.difference(awake));
+        let hears =
+            |it: &Station| !asleep.contains(*it) && networks.reaches(network, node.into(), *it);
+        for station in networks
+            .attached(network)
+            .iter()
+            .filter(hears)
+            .chain([node.into()])
+        {
+            self.neighbours.insert((station, address.to_owned()), node);
+        }
+    }
+
+    /// Duplicate address detection: whoever can be heard on the network and has the address.
+    pub(super) fn check_address(
+        &self,
+        node: NodeId,
+        network: NetworkId,
+        thing: &Thing,
+        networks: &Networks,
+        awake: NodeSet,
+    ) -> Result<(), u32> {
+        if !networks.is_linked(node.into(), network) {
+            return Err(code::NETWORK_NOT_AVAILABLE);
+        }
+        let others = self.served(thing).without(node).intersection(awake);
+        let answers = |other: Station| networks.reaches(network, other, node.into());
+        let owner = self.machines.get(thing);
+        let owner = owner.filter(|(_, member)| member.is_none_or(|it| awake.contains(it)));
+        let owner = owner.map(|(station, _)| *station);
+        if others.iter().map(Station::from).chain(owner).any(answers) {
+            return Err(code::ADDRESS_IN_USE);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,74 @@
+//! The records of a name over several addresses: every address that is online has one, also when it
+//! comes or goes while the name stays (reference section 13).
+
+use std::borrow::Cow;
+
+use base::{NodeId, ResourceId};
+use top::rcm::ResourceParameters;
+
+use super::Outside;
+use crate::names::Clocks;
+use crate::net::Networks;
+
+impl Outside {
+    /// A name has come online.
+    pub(super) fn follow_addresses(
+        &mut self,
+        node: NodeId,
+        resource: ResourceId,
+        name: &ResourceParameters,
+    ) {
+        if !alternatives(name).is_empty() {
+            self.following.insert((node, resource), name.clone());
+        }
+    }
+
+    /// A name with the addresses that its node serves now. Without any it is about to end, and its
+    /// records stay.
+    pub(super) fn at_present<'a>(
+        &self,
+        node: NodeId,
+        name: &'a ResourceParameters,
+    ) -> Cow<'a, ResourceParameters> {
+        let served = alternatives(name)
+            .iter()
+            .filter(|it| self.has_address(node, it));
+        let served: Vec<String> = served.cloned().collect();
+        let mut name = Cow::Borrowed(name);
+        if !served.is_empty()
+            && let ResourceParameters::NetworkName { addresses, .. } = name.to_mut()
+        {
+            *addresses = served;
+        }
+        name
+    }
+
+    /// Publishes those names of a node again whose addresses have changed. Their hosts tell of
+    /// trouble at the next check.
+    pub(super) fn update_records(&mut self, node: NodeId, networks: &Networks, clocks: Clocks) {
+        for (resource, name) in self.outdated(node) {
+            let asker = self.asker(node, resource, &name, networks, clocks);
+            let outcome = self.names.republish(&asker, &name);
+            if !outcome.report.events.is_empty() {
+                self.reports.entry(resource).or_insert(outcome);
+            }
+            self.following.insert((node, resource), name);
+        }
+    }
+
+    fn outdated(&self, node: NodeId) -> Vec<(ResourceId, ResourceParameters)> {
+        let here = self.following.iter().filter(|((at, _), _)| *at == node);
+        let changed = here.filter_map(|((_, resource), published)| {
+            let now = self.at_present(node, published);
+            (*now != *published).then(|| (*resource, now.into_owned()))
+        });
+        changed.collect()
+    }
+}
+
+fn alternatives(name: &ResourceParameters) -> &[String] {
+    match name {
+        ResourceParameters::NetworkName { settings, .. } => &settings.alternatives,
+        _ => &[],
+    }
+}
