@@ -2,6 +2,7 @@
 //! world itself use smaller ones.
 
 use base::{Incarnation, NetworkId, NodeId, Now, QuorumState, Timestamp};
+use bottom::netft::{Heartbeat, Routine};
 use node::{Effect, Event, Frame, Node, NodeConfig, Picture};
 
 /// One life of a cluster service. The driving rule: after any call, take all effects, then come
@@ -30,6 +31,10 @@ pub trait Service: Sized {
     fn seal(&mut self, _to: NodeId, _frame: &Frame) -> Option<Vec<u8>> {
         None
     }
+    /// Takes in a heartbeat if nothing but a reply follows from it.
+    fn routine(&mut self, _: Timestamp, _: NetworkId, _: NodeId, _: Heartbeat) -> Option<Routine> {
+        None
+    }
     /// What bytes from a network are.
     fn unseal(&mut self, _network: NetworkId, _bytes: &[u8]) -> Option<Event> {
         None
@@ -45,6 +50,17 @@ impl Service for Node {
 
     fn handle(&mut self, now: Now, event: Event) {
         self.handle(now, event);
+    }
+
+    #[inline]
+    fn routine(
+        &mut self,
+        now: Timestamp,
+        network: NetworkId,
+        from: NodeId,
+        heartbeat: Heartbeat,
+    ) -> Option<Routine> {
+        self.routine(now, network, from, heartbeat)
     }
 
     fn advance(&mut self, now: Now) {

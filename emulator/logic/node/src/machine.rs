@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use base::limits::NODES_MAX;
 use base::{
-    DiskId, HaltReason, Incarnation, Manager, NodeId, NodeStanding, NodeState, Notice, Now, Outbox,
-    PaxosTag, QuorumState, Rng, Timestamp,
+    DiskId, HaltReason, Incarnation, Manager, NetworkId, NodeId, NodeStanding, NodeState, Notice,
+    Now, Outbox, PaxosTag, QuorumState, Rng, Timestamp,
 };
 use bottom::clusdisk::Clusdisk;
 use bottom::csvfs::Csvfs;
-use bottom::netft::Netft;
+use bottom::netft::{Heartbeat, Netft, Routine};
 use bottom::partmgr::Partmgr;
 use bottom::security::Security;
 use bottom::share::Share;
@@ -146,6 +146,22 @@ impl Node {
             self.take(event);
         }
         self.settle();
+    }
+
+    /// Takes in a heartbeat that brings no news: no effect follows, and the deadline stays. Nothing
+    /// for any other, which goes to [`Self::handle`]; that takes these as well, more slowly.
+    #[inline]
+    pub fn routine(
+        &mut self,
+        now: Timestamp,
+        network: NetworkId,
+        from: NodeId,
+        heartbeat: Heartbeat,
+    ) -> Option<Routine> {
+        match self.halted {
+            None => self.netft.manager.routine(now, network, from, heartbeat),
+            Some(_) => None,
+        }
     }
 
     /// Runs everything that is due at `now`; calling it early or twice does nothing.

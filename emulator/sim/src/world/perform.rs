@@ -17,13 +17,7 @@ use crate::storage::{NO_PATH_AFTER, PATH_DELAY};
 impl<S: Service> World<S> {
     pub(super) fn perform(&mut self, node: NodeId, effect: Effect) {
         match effect {
-            Effect::Send { network, to, frame } => {
-                if self.by_bytes || self.tap.is_some() {
-                    self.send_watched(network, node, to, &frame);
-                } else {
-                    self.send(network, node, to, &frame);
-                }
-            }
+            Effect::Send { network, to, frame } => self.send_frame(network, node, to, frame),
             Effect::Disk { io, request } => {
                 let file = file_of(&request);
                 let seat = &mut self.seats[node.index()];
@@ -40,6 +34,30 @@ impl<S: Service> World<S> {
             Effect::Reply { request, reply } => self.replied(node, request, reply),
             Effect::Notice(notice) => self.noticed(node, notice),
             Effect::Halt(reason) => self.ended(node, Some(reason)),
+        }
+    }
+
+    #[inline]
+    pub(super) fn send_frame(
+        &mut self,
+        network: base::NetworkId,
+        from: NodeId,
+        to: NodeSet,
+        frame: Frame,
+    ) {
+        if self.by_bytes || self.tap.is_some() {
+            self.send_watched(network, from, to, &frame);
+        } else if let Some(delay) = self.networks.clear_way(network, from, to) {
+            let frames = Happening::Frames {
+                network,
+                from,
+                to,
+                frame,
+            };
+            self.queue
+                .push_lane(usize::from(network.0), self.now + delay, frames);
+        } else {
+            self.send(network, from, to, &frame);
         }
     }
 

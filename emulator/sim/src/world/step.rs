@@ -4,6 +4,7 @@ use play::{Breakable, Machines};
 use std::time::Duration;
 
 use base::{NetworkId, NodeId, NodeSet, Timestamp};
+use bottom::netft::Routine;
 use bottom::txlog::DiskOutcome;
 use node::{Event, Frame};
 use play::Stop;
@@ -111,6 +112,15 @@ impl<S: Service> World<S> {
             let Some(service) = &mut seat.service else {
                 continue;
             };
+            if let Frame::Heartbeat(heartbeat) = frame
+                && let Some(done) =
+                    service.routine(seat.clock.mono(self.now), network, from, heartbeat)
+            {
+                if let Routine::Reply(reply) = done {
+                    self.send_frame(network, node, NodeSet::one(from), Frame::Heartbeat(reply));
+                }
+                continue;
+            }
             let event = Event::Frame {
                 network,
                 from,

@@ -42,10 +42,17 @@ impl Clock {
     /// What this clock shows at world time `at`.
     #[must_use]
     pub fn read(self, at: Timestamp) -> Now {
-        let mono = Timestamp(self.scale(at.0).saturating_add_signed(self.offset_nanos));
+        let mono = self.mono(at);
         let wall = WALL_START.0 + mono.as_millis();
         let wall = WallTime(wall.saturating_add_signed(self.jump_millis));
         Now { mono, wall }
+    }
+
+    /// The part of [`Self::read`] that only goes forward.
+    #[inline]
+    #[must_use]
+    pub fn mono(self, at: Timestamp) -> Timestamp {
+        Timestamp(self.scale(at.0).saturating_add_signed(self.offset_nanos))
     }
 
     /// The first world time at which this clock shows `mono` or more.
@@ -60,6 +67,7 @@ impl Clock {
         Timestamp(u64::try_from(at).unwrap_or(u64::MAX))
     }
 
+    #[inline]
     fn scale(self, nanos: u64) -> u64 {
         if self.drift_ppb == 0 {
             return nanos;

@@ -18,6 +18,19 @@ pub struct Heartbeat {
     pub losses: u32,
 }
 
+impl Heartbeat {
+    /// What a life answers to this request, having declared the route down `losses` times.
+    #[inline]
+    pub(super) fn reply_of(self, incarnation: Incarnation, losses: u32) -> Self {
+        Self {
+            incarnation,
+            reply: true,
+            losses,
+            ..self
+        }
+    }
+}
+
 /// A peer and how to watch it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Peer {

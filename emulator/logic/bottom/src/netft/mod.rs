@@ -23,6 +23,7 @@ mod ladder;
 mod lives;
 mod messages;
 mod routes;
+mod routine;
 #[cfg(test)]
 mod tests;
 pub mod tunnel;
@@ -34,6 +35,7 @@ use std::time::Duration;
 use lives::Lives;
 pub use messages::{Heartbeat, Input, Network, Output, Peer};
 use routes::{Link, Route};
+pub use routine::Routine;
 
 use crate::Context;
 
@@ -192,12 +194,7 @@ impl Netft {
         let losses = route.losses;
         let told = heartbeat.reply && route.up && heartbeat.losses > route.peer_losses;
         if !heartbeat.reply {
-            let heartbeat = Heartbeat {
-                incarnation: self.incarnation,
-                reply: true,
-                losses,
-                ..heartbeat
-            };
+            let heartbeat = heartbeat.reply_of(self.incarnation, losses);
             out.push(Output::Send {
                 network,
                 to: NodeSet::one(from),

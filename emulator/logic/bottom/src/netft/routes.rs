@@ -54,6 +54,7 @@ impl Link {
     }
 
     /// The route to `peer`, which is on this network.
+    #[inline]
     pub(super) fn route_mut(&mut self, peer: NodeId) -> &mut Route {
         &mut self.routes[peer.index()]
     }

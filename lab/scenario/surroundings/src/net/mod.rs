@@ -265,6 +265,18 @@ impl Networks {
         NodeSet(u64::MAX).iter().filter(hears).collect()
     }
 
+    /// How long a datagram takes that reaches all of `to` on its own segment with nothing in its way,
+    /// as nearly all do; nothing where [`Self::route`] has to be asked.
+    #[inline]
+    #[must_use]
+    pub fn clear_way(&self, network: NetworkId, from: NodeId, to: NodeSet) -> Option<Duration> {
+        let number = usize::from(network.0);
+        let reached = self.reach.get(number)?.get(from.index())?.members();
+        let direct = reached.intersection(self.linked[number].members());
+        let is_clear = !to.is_empty() && to.is_subset(direct) && !self.impaired[number];
+        is_clear.then(|| self.segments[number].delay)
+    }
+
     /// Where a datagram arrives, and when. Appends to `arrivals`.
     pub fn route(
         &mut self,
