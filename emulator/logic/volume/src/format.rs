@@ -177,7 +177,7 @@ impl Write for Window {
     fn write(&mut self, from: &[u8]) -> IoResult<usize> {
         let (block, within, len) = self.span(from.len());
         let blank = || vec![0; usize::try_from(self.block_bytes).unwrap_or_default()];
-        if from[..len].iter().any(|byte| *byte != 0) || self.blocks.contains_key(&block) {
+        if !is_blank(&from[..len]) || self.blocks.contains_key(&block) {
             let bytes = self.blocks.entry(block).or_insert_with(blank);
             bytes[within..within + len].copy_from_slice(&from[..len]);
         }
@@ -188,6 +188,15 @@ impl Write for Window {
     fn flush(&mut self) -> IoResult<()> {
         Ok(())
     }
+}
+
+/// Nearly all that formatting writes is zeros, and comparing slices is many times faster than
+/// looking at bytes.
+fn is_blank(bytes: &[u8]) -> bool {
+    const ZEROS: [u8; 512] = [0; 512];
+    bytes
+        .chunks(ZEROS.len())
+        .all(|part| ZEROS.starts_with(part))
 }
 
 impl Seek for Window {

@@ -16,7 +16,7 @@ pub(crate) fn text(hive: &Hive) -> String {
         let separator = if key.is_empty() { "" } else { "\\" };
         // Writing to a text cannot fail.
         let _written = writeln!(text, "\n[{ROOT}{separator}{key}]");
-        for (name, value) in values {
+        for (name, value) in values.iter() {
             let name = match name.as_str() {
                 "" => "@".to_owned(),
                 name => quoted(name),

@@ -188,14 +188,15 @@ fn see_node<W: Stage>(world: &W, pictures: &[&Picture], node: NodeId) -> NodeSee
 
 fn see_resource<W: Stage>(world: &W, pictures: &[&Picture], resource: ResourceId) -> ResourceSeen {
     let mut seen = ResourceSeen::default();
+    let (really, is_hosted) = (really_on(world, resource), is_hosted(world, resource));
     for picture in pictures {
         let believed = picture.running.get(&resource).copied().unwrap_or_default();
-        let runs = really_runs(world, picture.node, resource);
+        let runs = really.contains(picture.node);
         let works = runs && works(world, picture.node, resource);
         let state = match believed {
             ResourceState::Online if !works => ResourceState::Failed,
             // Nobody's table has it, and yet it is there.
-            ResourceState::Offline if is_hosted(world, resource) && runs => ResourceState::Online,
+            ResourceState::Offline if is_hosted && runs => ResourceState::Online,
             believed => believed,
         };
         if runs {
@@ -214,8 +215,7 @@ fn see_resource<W: Stage>(world: &W, pictures: &[&Picture], resource: ResourceId
 
 /// Where a resource really runs: on live nodes, and on machines that lost their cluster service.
 pub fn running_on<W: Stage>(world: &W, resource: ResourceId) -> NodeSet {
-    let runs = |node: &NodeId| really_runs(world, *node, resource);
-    let live: NodeSet = world.live().iter().filter(runs).collect();
+    let live = world.live().intersection(really_on(world, resource));
     live.union(left_alone(world, resource))
 }
 
@@ -285,15 +285,16 @@ fn is_hosted<W: Stage>(world: &W, resource: ResourceId) -> bool {
     )
 }
 
-/// Whether a node really has what the resource stands for.
-fn really_runs<W: Stage>(world: &W, node: NodeId, resource: ResourceId) -> bool {
-    match parameters(world, resource) {
-        Some(ResourceParameters::PhysicalDisk { disk, .. }) => world.holder(*disk) == Some(node),
+/// The nodes that really have what the resource stands for.
+fn really_on<W: Stage>(world: &W, resource: ResourceId) -> NodeSet {
+    let holder = match parameters(world, resource) {
+        Some(ResourceParameters::PhysicalDisk { disk, .. }) => world.holder(*disk),
         Some(ResourceParameters::FileShareWitness | ResourceParameters::CloudWitness) => {
-            world.share().and_then(surroundings::share::Share::holder) == Some(node)
+            world.share().and_then(surroundings::share::Share::holder)
         }
-        _ => world.outside().runs(resource).contains(node),
-    }
+        _ => return world.outside().runs(resource),
+    };
+    holder.into_iter().collect()
 }
 
 /// Whether a client could use it.

@@ -1,6 +1,7 @@
 //! The hive: keys with named values, as under HKLM\Cluster (reference section 7).
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// A value, by registry type.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -40,7 +41,8 @@ pub enum HiveChange {
 /// written in the documented spelling.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Hive {
-    keys: BTreeMap<String, BTreeMap<String, Value>>,
+    /// Every update makes a copy, which shares the keys that it leaves alone.
+    keys: BTreeMap<String, Arc<BTreeMap<String, Value>>>,
 }
 
 impl Hive {
@@ -99,16 +101,14 @@ impl Hive {
         self.keys
             .get(key)
             .into_iter()
-            .flatten()
+            .flat_map(|values| values.iter())
             .map(|(name, value)| (name.as_str(), value))
     }
 
     /// Sets a value, making its key where it is missing.
     pub fn set(&mut self, key: &str, name: &str, value: Value) {
-        self.keys
-            .entry(key.to_owned())
-            .or_default()
-            .insert(name.to_owned(), value);
+        let values = self.keys.entry(key.to_owned()).or_default();
+        Arc::make_mut(values).insert(name.to_owned(), value);
     }
 
     /// Makes a key without values.
@@ -124,7 +124,7 @@ impl Hive {
             HiveChange::Set { key, name, value } => self.set(key, name, value.clone()),
             HiveChange::Unset { key, name } => {
                 if let Some(values) = self.keys.get_mut(key) {
-                    values.remove(name);
+                    Arc::make_mut(values).remove(name);
                 }
             }
             HiveChange::DeleteKey { key } => {
@@ -143,6 +143,23 @@ impl Hive {
         };
         let object = parts.next().and_then(|at| key.get(..at)).unwrap_or(key);
         matches!(kind, "Groups" | "Resources") && !self.keys.contains_key(object)
+    }
+
+    /// The keys whose values are others than `before`; nothing if keys have come or gone.
+    #[must_use]
+    pub fn touched_since(&self, before: &Self) -> Option<Vec<&str>> {
+        let pairs = self.keys.iter().zip(before.keys.values());
+        let touched = pairs.filter(|((_, now), then)| now != then);
+        let same_keys = self.keys.keys().eq(before.keys.keys());
+        same_keys.then(|| touched.map(|((key, _), _)| key.as_str()).collect())
+    }
+
+    /// Whether nothing but values of groups, resources and their types are others than `before`.
+    #[must_use]
+    pub fn has_settings_of(&self, before: &Self) -> bool {
+        let is_object = |key: &&str| key.starts_with("Groups\\") || key.starts_with("Resource");
+        self.touched_since(before)
+            .is_some_and(|keys| keys.iter().all(is_object))
     }
 
     /// The changes that make another one of this.
@@ -179,7 +196,7 @@ impl Hive {
 
     /// Every key with its values, in order, for encoding and comparison.
     #[must_use]
-    pub fn keys(&self) -> &BTreeMap<String, BTreeMap<String, Value>> {
+    pub fn keys(&self) -> &BTreeMap<String, Arc<BTreeMap<String, Value>>> {
         &self.keys
     }
 }

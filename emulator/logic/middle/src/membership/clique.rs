@@ -28,10 +28,10 @@ pub(super) fn eligible(gossip: &BTreeMap<NodeId, Gossip>) -> BTreeMap<NodeId, Go
 pub(super) fn component(me: NodeId, gossip: &BTreeMap<NodeId, Gossip>) -> NodeSet {
     let mut found = NodeSet::one(me);
     loop {
-        let next = found
+        let next = gossip
             .iter()
-            .filter_map(|node| gossip.get(&node))
-            .fold(found, |all, row| all.union(row.reachable));
+            .filter(|(node, _)| found.contains(**node))
+            .fold(found, |all, (_, row)| all.union(row.reachable));
         if next == found {
             return found;
         }

@@ -164,8 +164,11 @@ impl Settings {
     /// Nodes with an interface on `network`.
     #[must_use]
     pub fn attached(&self, network: NetworkId) -> NodeSet {
-        let on = |node: &&NodeId| self.nodes[node].interfaces.contains_key(&network);
-        self.nodes.keys().filter(on).copied().collect()
+        let on = self
+            .nodes
+            .iter()
+            .filter(|(_, it)| it.interfaces.contains_key(&network));
+        on.map(|(node, _)| *node).collect()
     }
 }
 

@@ -390,7 +390,8 @@ impl Node {
         applied: u64,
         prepared: Option<database::Update>,
     ) {
-        let changed = !Arc::ptr_eq(&hive, &self.middle.hive);
+        let before = &self.middle.hive;
+        let changed = !Arc::ptr_eq(&hive, before) && !hive.has_settings_of(before);
         let facts = &mut self.middle;
         (facts.hive, facts.tag, facts.applied, facts.prepared) = (hive, tag, applied, prepared);
         if changed {

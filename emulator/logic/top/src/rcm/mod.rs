@@ -65,6 +65,8 @@ pub struct Rcm {
     trace_polls: bool,
     /// Groups and resources as configured.
     model: Arc<Model>,
+    /// What the model was read from.
+    model_source: Arc<middle::database::Hive>,
     /// The view is open: decisions and proposals may be made.
     open: bool,
     /// When this node saw the cluster form.
@@ -149,6 +151,7 @@ impl Rcm {
             defaults,
             trace_polls: false,
             model: Arc::default(),
+            model_source: Arc::default(),
             open: false,
             formed_at: None,
             members: NodeSet::EMPTY,

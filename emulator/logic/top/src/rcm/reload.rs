@@ -15,7 +15,12 @@ use crate::rcm::resources::resource::{Place, Resource};
 impl Rcm {
     /// Reads groups and resources anew; a hive that makes no sense leaves the old ones in force.
     pub(crate) fn reload_model(&mut self, turn: &mut Turn<'_, '_>) {
-        match Model::read(&turn.middle().hive) {
+        let hive = &turn.middle().hive;
+        let read = self.model.reread(&self.model_source, hive);
+        if read.is_ok() {
+            self.model_source = Arc::clone(hive);
+        }
+        match read {
             Ok(model) if model == *self.model => {}
             Ok(model) => self.adopt(turn, model),
             Err(error) => turn.notice(Notice::Refused {

@@ -51,7 +51,7 @@ impl Grace {
     }
 
     fn takes_side(&mut self, scene: &Scene<'_>, node: NodeId, authority: Option<u64>) {
-        let (now, bound) = (scene.now, stop_bound(scene.plan));
+        let now = scene.now;
         let sides = self.sides.entry(node).or_default();
         let present = sides.iter_mut().find(|side| side.until.is_none());
         match (present, authority) {
@@ -59,6 +59,7 @@ impl Grace {
             (Some(side), _) => side.until = Some(now),
             (None, _) => {}
         }
+        let bound = stop_bound(scene.plan);
         sides.retain(|side| side.counts(now, bound));
         sides.extend(authority.map(|authority| Side {
             authority,

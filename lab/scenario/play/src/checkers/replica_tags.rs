@@ -15,7 +15,7 @@ const REMEMBERED_MAX: usize = 64;
 #[derive(Debug, Default)]
 pub(super) struct ReplicaTags {
     contents: BTreeMap<PaxosTag, Arc<Hive>>,
-    last: BTreeMap<NodeId, PaxosTag>,
+    last: BTreeMap<NodeId, (PaxosTag, Arc<Hive>)>,
 }
 
 impl Checker for ReplicaTags {
@@ -35,7 +35,11 @@ impl Checker for ReplicaTags {
             return Ok(());
         }
         let (node, tag) = (picture.node, picture.tag);
-        let before = self.last.insert(node, tag).unwrap_or_default();
+        let last = self.last.insert(node, (tag, Arc::clone(&picture.hive)));
+        let (before, judged) = last.unwrap_or_default();
+        if tag == before && Arc::ptr_eq(&judged, &picture.hive) {
+            return Ok(());
+        }
         if tag < before {
             let node = scene.node(node);
             return Err(format!("the replica of {node} went from {before} to {tag}"));

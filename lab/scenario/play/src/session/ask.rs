@@ -193,7 +193,7 @@ impl<W: Stage> Session<W> {
     pub fn database(&self, node: &str) -> Option<BTreeMap<String, BTreeMap<String, String>>> {
         let node = self.world.plan().names.node(node)?;
         let picture = self.world.picture(node)?;
-        let shown = |(key, values): (&String, &BTreeMap<String, Value>)| {
+        let shown = |(key, values): (&String, &std::sync::Arc<BTreeMap<String, Value>>)| {
             let values = values.iter().map(|(name, it)| (name.clone(), text(it)));
             (key.clone(), values.collect())
         };

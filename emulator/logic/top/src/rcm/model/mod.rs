@@ -7,6 +7,7 @@ mod cluster;
 mod group;
 pub(super) mod network_name;
 mod parameters;
+mod reread;
 mod resource;
 #[cfg(test)]
 mod tests;

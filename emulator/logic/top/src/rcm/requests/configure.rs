@@ -84,7 +84,7 @@ impl Rcm {
     fn forget_owner(&self, hive: &mut Hive, node: NodeId) {
         let (gone, keys) = (node.to_string(), hive.keys().clone());
         for (key, values) in keys {
-            for (name, value) in values {
+            for (name, value) in (*values).clone() {
                 let list = matches!(name.as_str(), "PossibleOwners" | "PreferredOwners");
                 match value {
                     Value::Texts(mut owners) if list && owners.contains(&gone) => {
