@@ -298,3 +298,21 @@ fn a_member_takes_nobodys_word_for_who_is_in_the_cluster() {
     assert_eq!(member.hear(4, introduction("CLU1")), []);
     assert_eq!(Bench::new(1).hear(4, introduction("CLU2")), []);
 }
+
+#[test]
+fn a_node_cleans_up_only_on_the_word_of_a_newer_database_of_its_own_cluster() {
+    let cleans_up = |cluster: &str, sequence| {
+        let mut bench = Bench::new(2);
+        bench.facts.tag.sequence = 5;
+        let tag = base::PaxosTag {
+            sequence,
+            ..bench.facts.tag
+        };
+        let (ends, cluster) = (ends(1), cluster.to_owned());
+        let said = bench.hear(1, Message::NoMember { ends, cluster, tag });
+        said.contains(&Output::Evicted)
+    };
+    assert!(cleans_up("CLU1", 6));
+    assert!(!cleans_up("CLU1", 4), "a member that has missed its return");
+    assert!(!cleans_up("CLU2", 6));
+}

@@ -255,3 +255,21 @@ fn an_unknown_type_is_refused_by_name() {
         "resource 4 has the unknown type `Toaster`"
     );
 }
+
+#[test]
+fn reading_only_what_was_touched_gives_what_reading_all_does() {
+    let mut before = Hive::default();
+    model().write(&mut before);
+    let known = Model::read(&before).expect("a model");
+    for (key, values) in before.keys() {
+        for name in values.keys() {
+            let mut hive = before.clone();
+            hive.set(key, name, Value::Dword(7));
+            assert_eq!(
+                known.reread(&before, &hive),
+                Model::read(&hive),
+                "{key}: {name}"
+            );
+        }
+    }
+}
