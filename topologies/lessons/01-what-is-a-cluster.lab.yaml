@@ -54,4 +54,15 @@ scenario:
   - name: back
     do: resume
     node: n2
-    expect: { node: n2, is: up, within: 30s }
+    then:
+      - expect: { node: n2, is: up, within: 30s }
+      - { do: move, group: web, to: n2 }
+      - expect: { group: web, is: online, node: n2, within: 60s }
+    ask:
+      text: The update is done. Let web run on n2 again.
+      deed: true
+      answer: { group: web, is: online, node: n2, within: 30s }
+      hint: It takes two orders. A paused node takes no groups.
+    explain: >-
+      Resume-ClusterNode lets n2 take groups again, and Move-ClusterGroup gives it one:
+      https://learn.microsoft.com/en-us/powershell/module/failoverclusters/

@@ -28,6 +28,8 @@ scenario:
       text: web prefers n3, then n1. n3 loses power. Where does web go?
       answer: owner-of(web)
       hint: The list is read from the owner downwards.
+      try:
+        - { name: n3 and n1 lose power together, fault: { node: [n1, n3], do: power-off } }
     explain: >-
       To n1, the next one in its list that is up.
       https://learn.microsoft.com/en-us/troubleshoot/windows-server/high-availability/groups-fail-logic-three-more-cluster-node-members
@@ -54,3 +56,4 @@ scenario:
       hint: Every move interrupts the clients once more.
     explain: >-
       No. Failback is off unless a group says otherwise, and then it can be kept to the night hours.
+      https://learn.microsoft.com/en-us/previous-versions/windows/desktop/mscs/failback

@@ -5,9 +5,7 @@ about:
   title: "8. The witness"
   level: intermediate
   objectives: [two nodes need a third vote, the witness votes for one side only]
-networks:
-  lan:  { subnet: 10.30.8.0/24 }
-  room: { subnet: 10.30.18.0/24, role: none }
+networks: { lan: { subnet: 10.30.8.0/24 } }
 nodes: { "n[1-2]": { networks: [lan] } }
 storage: { san: { kind: iscsi, luns: { quorum: 1GiB, data: 10GiB } } }
 cluster:
@@ -49,7 +47,9 @@ scenario:
       answer: { cluster: quorate }
       hint: Count the votes that are left.
       try:
-        - { name: and n1 loses power as well, fault: { node: n1, do: power-off } }
+        - name: n1 loses power as well
+          fault: { lun: san/quorum, do: offline }
+          then: { fault: { node: n1, do: power-off } }
     explain: >-
       Yes: both nodes are there. A witness that has failed has no vote, and of two nodes only one keeps
       its own then. If that one fails as well, the cluster stops, so event 1558 asks you to look after the

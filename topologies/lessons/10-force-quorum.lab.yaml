@@ -28,6 +28,8 @@ scenario:
       text: n1, n2 and n3 are lost at once and will not be back today. Do n4 and n5 take web over?
       answer: { cluster: quorate }
       hint: What do n4 and n5 know? Could the other three be running web somewhere?
+      try:
+        - { name: the three are only cut off, fault: { partition: { between: [[n1, n2, n3], [n4, n5]] } } }
     explain: >-
       No. For all they know, three nodes go on without them. If both sides ran web, clients would write
       to two copies: a split brain. A cluster rather stands still.
@@ -38,18 +40,19 @@ scenario:
     then:
       - expect: { group: web, is: online, within: 3m }
     ask:
-      text: You have looked, and the other three are off. You start n4 with ForceQuorum. Which nodes are in the cluster then?
-      answer: [n4, n5]
-      hint: n5 has been looking for a cluster to join all the time.
+      text: You have looked, and the other three are really off. Bring web back.
+      deed: true
+      answer: { group: web, is: online, within: 3m }
+      hint: Without quorum nobody takes orders about groups. A node can be told to go on all the same.
     explain: >-
-      n4 forms the cluster by your word, and n5 joins it. Only a person can know that the others are
-      really off, so only a person may do this: Start-ClusterNode n4 -ForceQuorum.
+      One node forms the cluster by your word, and the other joins it. Only a person can know that the
+      rest are really off, so only a person may do this: Start-ClusterNode n4 -ForceQuorum.
       https://learn.microsoft.com/en-us/windows-server/failover-clustering/manage-cluster-quorum
   - name: the others come back
     run: 20m
     expect: { node: all, is: up, within: 10m }
     ask:
-      text: The other three get power again. Whose configuration counts, if it was changed meanwhile?
+      text: The other three get power again. n4 was forced. Whose configuration counts, if it was changed meanwhile?
       answer: that of n4
       options: [that of n4, that of the majority, the older one]
       hint: Who was declared to be the cluster?

@@ -161,8 +161,7 @@ fn page_of(film: &Film) -> anyhow::Result<String> {
 
 /// Plays a lab and puts its questions to who sits at the terminal.
 pub(crate) fn teach(lab: Lab, seed: u64) -> anyhow::Result<RunReport> {
-    let mut reader = lesson::Reader::default();
-    reader.begin(&lab);
+    let mut reader = lesson::Reader::begin(lab.clone(), seed);
     let session = sim::open(lab, Options::new(seed))?;
     let report = play::play_lesson(session, seed, &mut reader);
     reader.end()?;

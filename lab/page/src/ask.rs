@@ -1,5 +1,6 @@
 //! Questions of a lab as a page puts them: by clicking, and judged by what came of the step.
 
+use file::Position;
 use file::model::{Answer, Lab, Question, Step, StepKind};
 use play::ahead;
 use play::report::{RunReport, StepWord};
@@ -12,6 +13,8 @@ use crate::film::Frame;
 pub struct Ask {
     /// When it is put: its step begins at this moment.
     at: f64,
+    /// The place of the frame that shows the lab as the question finds it.
+    frame: usize,
     /// Its line in the lab file.
     line: u32,
     /// Name of the step.
@@ -20,7 +23,8 @@ pub struct Ask {
     text: String,
     /// What the step is about to do, in the words of the file.
     ahead: Vec<String>,
-    /// `nodes`: any number of them; else one of `options`, or any words where there are none.
+    /// `nodes`: any number of them; `deed`: orders; else one of `options`, or any words where there
+    /// are none.
     kind: &'static str,
     /// What to choose from.
     options: Vec<String>,
@@ -37,14 +41,14 @@ pub struct Ask {
 /// All questions of a run that were answered by it, in its order.
 pub(crate) fn all(lab: &Lab, report: &RunReport, frames: &[Frame]) -> Vec<Ask> {
     let rows = report.steps.iter().filter(|row| row.step == StepWord::Ask);
-    let asks = rows.filter_map(|row| {
-        let (step, question, steps) = find(&lab.scenario, row.line)?;
-        // A row has microseconds, a frame the very moment.
-        let frame = frames.iter().find(|frame| frame.at >= row.at.0)?;
+    let moments = frames.iter().enumerate().filter(|(_, it)| it.asks);
+    let asks = rows.zip(moments).filter_map(|(row, (place, frame))| {
+        let (step, question, steps) = find(&lab.scenario, &|it| it.line == row.line)?;
         let (kind, options) = choice(lab, question);
         let name = |step: &Step| step.name.clone().unwrap_or_else(|| step.text.clone());
         Some(Ask {
             at: frame.at,
+            frame: place,
             line: row.line,
             step: step.name.clone(),
             text: question.text.clone(),
@@ -65,26 +69,30 @@ fn choice(lab: &Lab, question: &Question) -> (&'static str, Vec<String>) {
     match &question.answer {
         Answer::Holds(_) => ("one", words(["yes", "no"])),
         Answer::Nodes(_) => ("nodes", lab.cluster.members.clone()),
+        Answer::Deed(_) => ("deed", Vec::new()),
         Answer::Words(_) => ("one", question.options.clone()),
     }
 }
 
 /// The question on a line of the lab file.
 pub(crate) fn question(steps: &[Step], line: u32) -> Option<&Question> {
-    find(steps, line).map(|(_, question, _)| question)
+    find(steps, &|it| it.line == line).map(|(_, question, _)| question)
 }
 
 /// A question with the step that it belongs to and what that step does.
-fn find(steps: &[Step], line: u32) -> Option<(&Step, &Question, &[Step])> {
+pub(crate) fn find<'s>(
+    steps: &'s [Step],
+    is_at: &dyn Fn(Position) -> bool,
+) -> Option<(&'s Step, &'s Question, &'s [Step])> {
     steps.iter().find_map(|step| match &step.kind {
-        StepKind::Ask { question, steps } if question.position.line == line => {
+        StepKind::Ask { question, steps } if is_at(question.position) => {
             Some((step, question, steps.as_slice()))
         }
         StepKind::Ask { steps, .. }
         | StepKind::When { steps, .. }
         | StepKind::Serial(steps)
         | StepKind::Parallel(steps)
-        | StepKind::Repeat { steps, .. } => find(steps, line),
+        | StepKind::Repeat { steps, .. } => find(steps, is_at),
         _ => None,
     })
 }

@@ -3,13 +3,14 @@
 use base::Timestamp;
 use file::model::{Lab, Level};
 use play::log::{Entry, What, WorldEvent};
-use play::report::{Event, RunReport};
+use play::report::{Event, RunReport, StepWord};
 use play::story::{Sentence, Story};
 use play::{Session, Stage, words};
 use serde::Serialize;
 
 use crate::ask::{self, Ask};
 use crate::copy;
+use crate::deed::Outcome;
 use crate::scene::{Changes, Scenery};
 use crate::topology::Topology;
 
@@ -43,6 +44,9 @@ pub struct Film {
     pub chapters: Vec<Chapter>,
     /// The run was longer than a film can be.
     pub cut_short: bool,
+    /// What came of the orders that were given for a deed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deed: Option<Outcome>,
 }
 
 /// What a lab file says of itself.
@@ -108,6 +112,9 @@ pub struct Frame {
     /// What is not as it was at the moment before.
     #[serde(flatten)]
     pub changes: Changes,
+    /// It ends with a question, whose step begins in the next frame at the same time.
+    #[serde(skip)]
+    pub(crate) asks: bool,
 }
 
 /// One thing that was said: a line of the timeline, and its sentence in the story if it has one.
@@ -132,6 +139,7 @@ impl Film {
             topology: Topology::of(lab, world),
             cut_short: frames.len() >= FRAMES_MAX,
             frames,
+            deed: None,
             asks: Vec::new(),
             copy: String::new(),
             chapters: lab
@@ -177,9 +185,11 @@ impl Recorder {
             return;
         }
         let at = millis(world.now());
+        let asks = !events.is_empty() && world.log().entries().last().is_some_and(is_question);
         match self.frames.last_mut() {
             // One moment, looked at twice.
-            Some(last) if last.at.to_bits() == at.to_bits() => {
+            Some(last) if last.at.to_bits() == at.to_bits() && !last.asks => {
+                last.asks = asks;
                 last.events.extend(events);
                 last.changes.extend(changes);
             }
@@ -187,6 +197,7 @@ impl Recorder {
                 at,
                 events,
                 changes,
+                asks,
             }),
         }
     }
@@ -215,6 +226,11 @@ impl Recorder {
         };
         new.iter().filter(|it| !it.is_routine()).map(said).collect()
     }
+}
+
+fn is_question(entry: &Entry) -> bool {
+    let word = StepWord::Ask.label();
+    matches!(&entry.what, What::World(WorldEvent::Step(text)) if text.starts_with(word))
 }
 
 /// The number of the fault that begins with an entry; below zero where it ends.

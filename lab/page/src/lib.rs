@@ -7,6 +7,7 @@
 pub mod ask;
 mod copy;
 pub mod course;
+pub mod deed;
 pub mod film;
 pub mod html;
 #[cfg(target_family = "wasm")]

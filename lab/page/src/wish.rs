@@ -3,12 +3,13 @@
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{Lab, Seed, Step, StepKind};
+use file::model::{Lab, Seed, StepKind};
 use play::{Act, Acts, play_with};
 use serde::{Deserialize, Serialize};
 use sim::{Options, Session};
 
 use crate::ask;
+use crate::deed::{self, Outcome};
 use crate::film::{Film, Recorder};
 
 /// Longest wish in bytes: a lab file and its acts.
@@ -31,15 +32,17 @@ pub struct Wish {
     /// Decides every draw; beats the lab file. As text, because scripts round large numbers.
     pub seed: Option<String>,
     /// What somebody does beside the scenario, in any order.
-    pub acts: Vec<Deed>,
+    pub acts: Vec<Wished>,
     /// The run does not end before, in milliseconds of virtual time.
     pub until: f64,
+    /// The line of a question that asks for a deed, and the orders that are tried on it.
+    pub deed: Option<(u32, String)>,
 }
 
 /// One thing that somebody does.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct Deed {
+pub struct Wished {
     /// When, in milliseconds of virtual time.
     pub at: f64,
     /// As after `fault:` in a lab file.
@@ -74,6 +77,7 @@ impl Wish {
         let Some(lab) = checked.lab else {
             return Err(file::render::render(&checked, false));
         };
+        let lab = self.with_deed(lab)?;
         let seed = self.seed(&lab)?;
         let acts = self.acts(&lab)?;
         let session = sim::open(lab, Options::new(seed)).map_err(|why| why.to_string())?;
@@ -88,7 +92,19 @@ impl Wish {
         if is_left {
             return Err("nobody waits for this film any more".to_owned());
         }
-        Ok(recorder.end(&session, report))
+        let deed = self.deed.as_ref().map(|_| Outcome::of(&report, &session));
+        Ok(Film {
+            deed,
+            ..recorder.end(&session, report)
+        })
+    }
+
+    fn with_deed(&self, lab: Lab) -> Result<Lab, String> {
+        let Some((line, orders)) = &self.deed else {
+            return Ok(lab);
+        };
+        let question = ask::question(&lab.scenario, *line).ok_or("this lab asks nothing there")?;
+        deed::with_orders(&lab, question.position, orders)
     }
 
     fn seed(&self, lab: &Lab) -> Result<u64, String> {
@@ -103,7 +119,7 @@ impl Wish {
         if self.acts.len() > ACTS_MAX {
             return Err(format!("more than {ACTS_MAX} acts are too many"));
         }
-        let acts = self.acts.iter().map(|deed| deed.read(lab));
+        let acts = self.acts.iter().map(|act| act.read(lab));
         let mut list: Vec<Act> = acts.collect::<Result<_, String>>()?;
         list.sort_by_key(|act| act.at);
         let until = moment(self.until)?;
@@ -114,8 +130,12 @@ impl Wish {
     }
 }
 
-impl Deed {
-    fn read(&self, lab: &Lab) -> Result<Act, String> {
+impl Wished {
+    /// What it is in a lab.
+    ///
+    /// # Errors
+    /// What is wrong with its words, ready to print.
+    pub fn read(&self, lab: &Lab) -> Result<Act, String> {
         // Groups and resources that were made by hand before are not in the file.
         let known = &[];
         let at = moment(self.at)?;
@@ -140,13 +160,7 @@ impl Deed {
             }
             _ => return Err("an act has one of `fault`, `step` and `offer`".to_owned()),
         };
-        let step = Step {
-            name: None,
-            position: file::Position::default(),
-            text: text.clone(),
-            explain: None,
-            kind,
-        };
+        let step = deed::by_hand(kind, text);
         Ok(Act { at, step })
     }
 }
@@ -173,10 +187,10 @@ mod tests {
                    nodes: { n1: { networks: [lan] } }\ncluster: { name: C, address: 10.1.0.100 }\n\
                    scenario:\n  - expect: { cluster: quorate, within: 60s }\n\
                    \x20 - expect: { cluster: quorate, always: true }\n  - run: 5m\n";
-        let broken = Deed {
+        let broken = Wished {
             at: 100_000.0,
             fault: Some("{ node: n1, do: power-off }".to_owned()),
-            ..Deed::default()
+            ..Wished::default()
         };
         let wish = Wish {
             lab: lab.to_owned(),

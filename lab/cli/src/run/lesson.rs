@@ -4,24 +4,43 @@
 use std::fmt::Write;
 use std::io::{self, BufRead, IsTerminal};
 
+use file::Position;
 use file::model::{About, Lab, Step as LabStep, StepKind};
+use page::deed::{self, Outcome};
 use play::report::{RunReport, Step};
-use play::{Answered, Asking, Pupil};
+use play::{Answered, Asking, Attempt, Pupil};
 
 use crate::output;
 
 /// Who sits at the terminal, or a file of answers.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Reader {
+    /// What deeds are tried on.
+    lab: Lab,
+    seed: u64,
+    /// The last question asked for a deed.
+    was_deed: bool,
     /// Why standard output could not be written.
     failure: Option<io::Error>,
 }
 
+/// How orders are given.
+const ORDERS: &str = "  Give orders as a lab file does, one a line; an empty line gives up.
+  do: online, group: GROUP   also offline, and move with to: NODE
+  do: start, node: NODE      also stop, drain, resume; start takes force-quorum: true
+";
+
 impl Reader {
     /// Tells what the lab is about.
-    pub(super) fn begin(&mut self, lab: &Lab) {
-        let text = format!("{}\n{}", heading(lab), about(&lab.about));
-        self.say(&text);
+    pub(super) fn begin(lab: Lab, seed: u64) -> Self {
+        let text = format!("{}\n{}", heading(&lab), about(&lab.about));
+        let failure = output::print(&text).err();
+        Self {
+            lab,
+            seed,
+            was_deed: false,
+            failure,
+        }
     }
 
     /// What went wrong with standard output meanwhile.
@@ -34,10 +53,8 @@ impl Reader {
             self.failure = output::print(text).err();
         }
     }
-}
 
-impl Pupil for Reader {
-    fn ask(&mut self, asking: &Asking<'_>) -> Option<String> {
+    fn put(&mut self, asking: &Asking<'_>) {
         let mut text = String::from("\n");
         if let Some(step) = asking.step {
             let _ = writeln!(text, "{step}");
@@ -57,19 +74,65 @@ impl Pupil for Reader {
         if watched && asking.hint.is_some() {
             text.push_str("  ? is a hint\n");
         }
-        self.say(&(text + "> "));
-        match answer() {
-            Some(line) if line == "?" => {
-                let hint = asking.hint.unwrap_or("There is no hint for this one.");
-                self.say(&format!("{hint}\n> "));
-                answer()
+        self.say(&text);
+    }
+
+    /// The next line that does not ask for the hint.
+    fn listen(&mut self, asking: &Asking<'_>) -> Option<String> {
+        loop {
+            self.say("> ");
+            let line = answer()?;
+            if line != "?" {
+                return Some(line);
             }
-            answer => answer,
+            let hint = asking.hint.unwrap_or("There is no hint for this one.");
+            self.say(&format!("{hint}\n"));
         }
+    }
+
+    fn tell(&mut self, outcome: &Outcome) {
+        for line in &outcome.picture {
+            self.say(&format!("  | {line}\n"));
+        }
+        if !outcome.is_done {
+            self.say(&format!("Not yet: {}\n", outcome.why_not.join("; ")));
+        }
+    }
+}
+
+impl Pupil for Reader {
+    fn ask(&mut self, asking: &Asking<'_>) -> Option<String> {
+        self.was_deed = false;
+        self.put(asking);
+        self.listen(asking)
+    }
+
+    fn attempt(&mut self, asking: &Asking<'_>, question: Position) -> Option<Attempt> {
+        self.was_deed = true;
+        self.put(asking);
+        self.say(ORDERS);
+        let mut last: Option<Attempt> = None;
+        while last.as_ref().is_none_or(|it| !it.is_done)
+            && let Some(order) = self.listen(asking)
+        {
+            let before = last.as_ref().map(|it| format!("{}; ", it.orders));
+            let orders = before.unwrap_or_default() + &order;
+            match deed::attempt(&self.lab, self.seed, question, &orders) {
+                Ok(outcome) => {
+                    self.tell(&outcome);
+                    let is_done = outcome.is_done;
+                    last = Some(Attempt { orders, is_done });
+                }
+                Err(why) => self.say(&format!("{}\n", why.trim_end())),
+            }
+        }
+        last
     }
 
     fn hear(&mut self, answered: &Answered, explain: Option<&str>) {
         let verdict = match answered.right {
+            Some(true) if self.was_deed => "Done. The lesson goes on with",
+            _ if self.was_deed => "Not done. One way is",
             Some(true) => "Right",
             Some(false) => "Wrong, the answer is",
             None => "No answer",

@@ -27,8 +27,8 @@ pub use machine_state::MachineState;
 pub use machines::{Due, Machines};
 pub use node::Picture;
 pub use player::{
-    Act, Acts, Answered, Asking, Nobody, Pupil, ahead, play_in, play_lesson, play_watched,
-    play_with,
+    Act, Acts, Answered, Asking, Attempt, Nobody, Pupil, ahead, picture, play_in, play_lesson,
+    play_watched, play_with,
 };
 pub use session::Session;
 pub use stage::{Asked, Stage, Stop, Unable};

@@ -88,6 +88,8 @@ pub enum Answer {
     Nodes(Selector),
     /// Yes, if this holds when the steps are over, otherwise no.
     Holds(Claim),
+    /// Any orders, given in place of the steps, after which this holds.
+    Deed(Box<Expectation>),
     /// These words.
     Words(String),
 }

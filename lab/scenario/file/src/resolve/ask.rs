@@ -17,7 +17,10 @@ pub(super) fn question(
     let options = ask.options.iter().flatten();
     let options: Vec<String> = options.map(|it| it.value.0.trim().to_owned()).collect();
     let tries = ask.r#try.as_deref().unwrap_or_default();
-    let answer = answer(ask.answer.as_ref()?, selecting, decoder)?;
+    let answer = match &ask.deed {
+        Some(deed) if deed.value => goal(ask, selecting, decoder)?,
+        _ => answer(ask.answer.as_ref()?, selecting, decoder)?,
+    };
     if let Answer::Words(words) = &answer
         && !options.is_empty()
         && !options.contains(words)
@@ -33,6 +36,21 @@ pub(super) fn question(
         hint: ask.hint.as_ref().map(|hint| hint.value.0.clone()),
         tries: scenario::list(tries, selecting, decoder),
     })
+}
+
+/// What a deed has to bring about.
+fn goal(ask: &AskSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Option<Answer> {
+    if let AnswerSpec::Holds(spec) = ask.answer.as_ref()? {
+        let goal = expectation::resolve(spec, selecting, decoder)?;
+        if goal.timing.within.is_some() && !goal.timing.always {
+            return Some(Answer::Deed(Box::new(goal)));
+        }
+    }
+    let message = "the answer of a deed is an expectation with `within` and without `always`";
+    let problem = Diagnostic::error(Rule::BadStep, ask.span, message);
+    let example = "for example `answer: { group: web, is: online, within: 2m }`";
+    decoder.sink.report(problem.hint(example));
+    None
 }
 
 fn answer(

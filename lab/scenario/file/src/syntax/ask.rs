@@ -20,6 +20,9 @@ record! {
         /// Nodes, as a selector that is looked up once the step is over; an expectation, for yes or
         /// no; or a plain value.
         required answer: AnswerSpec,
+        /// Who learns has to give orders until the expectation in `answer` holds; the step shows
+        /// one way.
+        optional deed: At<bool>,
         /// What to choose from; left out: any answer can be typed.
         optional options: Vec<At<AnyScalar>>,
         /// Something to think of, shown when it is asked for.

@@ -1,6 +1,7 @@
 //! Questions to who learns from a lab: put before a step is played, judged by what came of it.
 
 use base::NodeId;
+use file::Position;
 use file::model::{Answer, Question, Selector, Step, StepKind};
 use serde::Serialize;
 use surroundings::Life;
@@ -16,8 +17,23 @@ pub trait Pupil {
     /// A step with a question is about to be played. Nothing: no answer.
     fn ask(&mut self, asking: &Asking<'_>) -> Option<String>;
 
+    /// As [`Self::ask`], where the question at a place of the file asks for a deed. It is tried in
+    /// a run of its own, so that the lesson goes on whatever it does to the cluster.
+    fn attempt(&mut self, _asking: &Asking<'_>, _question: Position) -> Option<Attempt> {
+        None
+    }
+
     /// The step is over: what was right, and why things went as they did.
     fn hear(&mut self, answered: &Answered, explain: Option<&str>);
+}
+
+/// What somebody did who was asked for a deed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Attempt {
+    /// The orders, as they were given.
+    pub orders: String,
+    /// What was asked for came of them.
+    pub is_done: bool,
 }
 
 /// Nobody learns: questions stay open.
@@ -88,8 +104,16 @@ pub fn ahead(steps: &[Step]) -> Vec<String> {
     steps.iter().flat_map(of_step).collect()
 }
 
+/// The orders of a step, as somebody would give them who is asked for its deed.
+fn orders(step: &Step) -> String {
+    let mut orders = ahead(std::slice::from_ref(step));
+    orders.retain(|it| it.starts_with("do: "));
+    orders.join("; ")
+}
+
 /// A line for each node, with its groups, and one for the votes.
-pub(super) fn picture<W: Stage>(session: &Session<W>) -> Vec<String> {
+#[must_use]
+pub fn picture<W: Stage>(session: &Session<W>) -> Vec<String> {
     let seen = session.observe();
     let names = &session.world().plan().names;
     let owned = |node: &NodeId| {
@@ -121,17 +145,39 @@ pub(super) fn picture<W: Stage>(session: &Session<W>) -> Vec<String> {
 }
 
 impl<W: Stage> Player<'_, W> {
+    /// Puts the question of a step: what was said, and whether that did the deed, if it is one.
+    pub(super) fn put(&mut self, step: &Step, question: &Question) -> (Option<String>, bool) {
+        // Whoever watches sees the world as the question finds it, and is asked again after this.
+        self.goes_on();
+        let mut asking = Asking {
+            step: step.name.as_deref(),
+            ahead: Vec::new(),
+            text: &question.text,
+            options: &question.options,
+            hint: question.hint.as_deref(),
+            picture: picture(&self.session),
+        };
+        if let Answer::Deed(_) = question.answer {
+            let attempt = self.pupil.attempt(&asking, question.position);
+            return attempt.map_or((None, false), |it| (Some(it.orders), it.is_done));
+        }
+        asking.ahead = ahead(std::slice::from_ref(step));
+        (self.pupil.ask(&asking), false)
+    }
+
     /// Judges what was said to a question by what is true now.
     ///
     /// # Errors
     /// The right answer cannot be known now.
     pub(super) fn answered(
         &mut self,
+        step: &Step,
         question: &Question,
-        given: Option<String>,
+        (given, is_done): (Option<String>, bool),
     ) -> Result<Answered, Unfit> {
         let (answer, right) = match &question.answer {
             Answer::Words(words) => (words.clone(), given.as_deref().map(|it| same(it, words))),
+            Answer::Deed(_) => (orders(step), given.is_some().then_some(is_done)),
             Answer::Holds(claim) => {
                 let holds = self.judge(claim).is_ok();
                 let said = given.as_deref().map(|it| truth(it) == Some(holds));

@@ -31,7 +31,7 @@ use crate::{cluster_log, database_text, words};
 
 use acts::Hands;
 pub use acts::{Act, Acts};
-pub use lesson::{Answered, Asking, Nobody, Pupil, ahead};
+pub use lesson::{Answered, Asking, Attempt, Nobody, Pupil, ahead, picture};
 use task::Task;
 pub(crate) use task::Watch;
 

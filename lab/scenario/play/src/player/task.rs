@@ -5,9 +5,9 @@ use std::collections::VecDeque;
 use base::Timestamp;
 use file::model::{Expectation, Question, RandomFaults, Step, StepKind};
 
+use super::Player;
 use super::action::action_words;
 use super::answers::Answers;
-use super::{Asking, Player, lesson};
 use crate::report::{StepWord, Verdict};
 use crate::session::{Drawing, Unfit};
 use crate::stage::Stage;
@@ -216,7 +216,8 @@ pub(super) struct Asked<'s> {
     step: &'s Step,
     question: &'s Question,
     row: usize,
-    given: Option<String>,
+    /// What was said, and whether that did the deed, if it is one.
+    given: (Option<String>, bool),
     /// What the answer is judged by.
     inner: Box<Task<'s>>,
 }
@@ -230,14 +231,7 @@ impl<'s> Asked<'s> {
     ) -> Self {
         let name = step.name.as_ref();
         let row = player.begin(question.position, name, StepWord::Ask, &question.text);
-        let given = player.pupil.ask(&Asking {
-            step: name.map(String::as_str),
-            ahead: lesson::ahead(steps),
-            text: &question.text,
-            options: &question.options,
-            hint: question.hint.as_deref(),
-            picture: lesson::picture(&player.session),
-        });
+        let given = player.put(step, question);
         let inner = Box::new(Task::serial(steps));
         Self {
             step,
@@ -253,7 +247,7 @@ impl<'s> Asked<'s> {
         if !self.inner.poll(player) {
             return false;
         }
-        match player.answered(self.question, self.given.take()) {
+        match player.answered(self.step, self.question, std::mem::take(&mut self.given)) {
             Err(why) => player.decide(self.row, Verdict::Inconclusive, Some(why.to_string())),
             Ok(answered) => {
                 player.decide(self.row, Verdict::Passed, None);
