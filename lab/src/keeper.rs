@@ -18,6 +18,7 @@ use play::session::Unfit;
 use play::{Session, Stage, words};
 use serde_json::{Value, json};
 
+use crate::camera::Camera;
 use crate::capacity::Capacity;
 use crate::mending::Mending;
 use crate::settled::Goal;
@@ -42,11 +43,13 @@ pub fn keep(
     live: Live,
     seed: u64,
     patience: Duration,
+    camera: Box<dyn Camera>,
     ready: impl FnOnce(Result<&Value, Option<String>>),
 ) {
     let capacity = Capacity::watch(live.folder().path());
     let mut keeper = Keeper {
         session: Session::on(lab, live, seed),
+        camera,
         followers: Vec::new(),
         waiting: Vec::new(),
         mending: None,
@@ -75,6 +78,7 @@ struct Follower {
 
 struct Keeper {
     session: Session<Live>,
+    camera: Box<dyn Camera>,
     followers: Vec<Follower>,
     waiting: Vec<Waiting>,
     /// Somebody looks after the cluster since all faults are over.
@@ -108,6 +112,7 @@ impl Keeper {
         let session = &mut self.session;
         self.watches.retain_mut(|watch| !watch.serve(session));
         self.tell_followers();
+        self.camera.look(&self.session);
         false
     }
 
@@ -134,6 +139,7 @@ impl Keeper {
                 self.watches.push(Watch::now(now, answers));
                 return false;
             }
+            "film" => self.camera.film(&self.session, &what),
             "event-log" => logs::events(self.session.world(), &text("node")),
             "cluster-log" => logs::cluster(self.session.world(), &what),
             "cluster" => {

@@ -6,6 +6,7 @@
 //! behind can be taken away. Deliberately not done here: deciding anything that a node decides, and
 //! judging expectations.
 
+mod camera;
 mod capacity;
 pub mod client;
 pub mod docker;
@@ -32,6 +33,7 @@ mod uid;
 mod waiting;
 mod watch;
 
+pub use camera::Camera;
 pub use capacity::Capacity;
 pub use error::LabError;
 pub use folder::{LabFolder, root};
