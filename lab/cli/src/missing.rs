@@ -40,3 +40,21 @@ pub(crate) fn play(
     let backend = backend.label();
     bail!("this build plays labs in the simulator, not on backend `{backend}`; {WHOLE}")
 }
+
+/// This build sees no lab that is up.
+pub(crate) mod live {
+    pub(crate) fn watched(_: Option<&str>) -> anyhow::Result<crate::open::Watched> {
+        anyhow::bail!(
+            "this build shows labs in the simulator only; {}",
+            super::WHOLE
+        )
+    }
+
+    pub(crate) fn names() -> Vec<String> {
+        Vec::new()
+    }
+
+    pub(crate) fn shown(_: Option<&str>) -> Option<serde_json::Value> {
+        None
+    }
+}

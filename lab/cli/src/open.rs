@@ -3,6 +3,7 @@
 //! The page asks for films; they are played here, which is quicker than inside the page.
 
 mod http;
+mod live;
 
 use std::io::IsTerminal;
 use std::net::{Ipv4Addr, TcpListener};
@@ -19,14 +20,19 @@ use page::html::{self, Contents};
 
 use crate::exit::Exit;
 use crate::run::lesson;
-use crate::{check, output};
+use crate::{check, output, real};
 use http::{Request, Response};
+pub(crate) use live::Watched;
 
 /// Show a lab on a web page, to watch it, break it and rewind it
 #[derive(Debug, Args)]
 pub(crate) struct Open {
-    /// The lab file; without one the lessons are opened
+    /// A lab file, or the name of a lab that is up or built in; without one the lessons are opened
+    #[arg(value_name = "LAB")]
     file: Option<PathBuf>,
+    /// Show a lab that is up, by its name or id; both may be left out while one is up
+    #[arg(long, conflicts_with = "ask")]
+    live: bool,
     /// Ask the questions of the lab before their steps are shown
     #[arg(long, requires = "file")]
     ask: bool,
@@ -40,6 +46,26 @@ pub(crate) struct Open {
 
 impl Open {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        let name = self.file.as_ref().map(|it| it.display().to_string());
+        let is_file = self.file.as_ref().is_some_and(|it| it.is_file());
+        let is_up = |name: &String| real::live::names().contains(name);
+        match self.live || (!is_file && !self.ask && name.as_ref().is_some_and(is_up)) {
+            true => self.watch(name.as_deref()),
+            false => self.simulate(),
+        }
+    }
+
+    fn watch(&self, name: Option<&str>) -> anyhow::Result<Exit> {
+        let lab = real::live::watched(name).inspect_err(|why| output::error(&why.to_string()));
+        let Ok(lab) = lab else {
+            return Ok(Exit::Usage);
+        };
+        let site = live::Site::new(lab)?;
+        let more = "This lab is up: clicks happen to it. Ctrl-C ends the page, and the lab stays.";
+        self.serve(&site.path, more, &|request, _| site.answer(request))
+    }
+
+    fn simulate(&self) -> anyhow::Result<Exit> {
         let mut labs = course::cards();
         if let Some(path) = &self.file {
             let Some(lab) = check::load(path) else {
@@ -51,18 +77,23 @@ impl Open {
             labs.insert(0, Card::of(&lab));
         }
         let site = Site::new(labs, self.ask || self.file.is_none())?;
+        self.serve("/", "Ctrl-C ends it.", &|request, is_there| {
+            site.answer(request, is_there)
+        })
+    }
+
+    /// Prints the address with a line `more`, and answers until the program ends.
+    fn serve(&self, path: &str, more: &str, answer: &http::Answer<'_>) -> anyhow::Result<Exit> {
         let place = (Ipv4Addr::LOCALHOST, self.port);
         let listener = TcpListener::bind(place);
         let listener = listener.with_context(|| format!("cannot listen at port {}", self.port))?;
         let port = listener.local_addr()?.port();
-        let address = format!("http://127.0.0.1:{port}/");
-        output::print(&format!("{address}\nCtrl-C ends it.\n"))?;
+        let address = format!("http://127.0.0.1:{port}{path}");
+        output::print(&format!("{address}\n{more}\n"))?;
         if !self.no_browser && std::io::stdout().is_terminal() {
             browse(&address);
         }
-        http::serve(&listener, port, &|request, is_there| {
-            site.answer(request, is_there)
-        });
+        http::serve(&listener, port, answer);
         Ok(Exit::Good)
     }
 }

@@ -210,7 +210,7 @@ pub(crate) fn seed(lab: &Lab, given: Option<u64>) -> u64 {
 }
 
 /// A seed that nobody chose; it is printed with the result.
-fn random_seed() -> u64 {
+pub(crate) fn random_seed() -> u64 {
     use std::hash::{BuildHasher, Hasher, RandomState};
     RandomState::new().build_hasher().finish()
 }

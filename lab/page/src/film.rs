@@ -117,6 +117,15 @@ pub struct Frame {
     pub(crate) asks: bool,
 }
 
+impl Frame {
+    /// Becomes one with the frame after it.
+    pub(crate) fn extend(&mut self, next: Self) {
+        (self.at, self.asks) = (next.at, next.asks);
+        self.events.extend(next.events);
+        self.changes.extend(next.changes);
+    }
+}
+
 /// One thing that was said: a line of the timeline, and its sentence in the story if it has one.
 #[derive(Debug, Serialize)]
 pub struct Said {
@@ -155,7 +164,7 @@ impl Film {
 /// Films a world that somebody else plays.
 #[derive(Debug, Default)]
 pub struct Recorder {
-    frames: Vec<Frame>,
+    pub(crate) frames: Vec<Frame>,
     heard: usize,
     seen: Option<u64>,
     scenery: Scenery,
@@ -186,19 +195,16 @@ impl Recorder {
         }
         let at = millis(world.now());
         let asks = !events.is_empty() && world.log().entries().last().is_some_and(is_question);
+        let frame = Frame {
+            at,
+            events,
+            changes,
+            asks,
+        };
         match self.frames.last_mut() {
             // One moment, looked at twice.
-            Some(last) if last.at.to_bits() == at.to_bits() && !last.asks => {
-                last.asks = asks;
-                last.events.extend(events);
-                last.changes.extend(changes);
-            }
-            _ => self.frames.push(Frame {
-                at,
-                events,
-                changes,
-                asks,
-            }),
+            Some(last) if last.at.to_bits() == at.to_bits() && !last.asks => last.extend(frame),
+            _ => self.frames.push(frame),
         }
     }
 

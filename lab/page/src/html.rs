@@ -38,6 +38,8 @@ pub struct Contents<'f> {
     pub teach: bool,
     /// The program that serves the page plays what is wished.
     pub api: bool,
+    /// It shows a lab that is up, which the program that serves it talks to.
+    pub live: bool,
     /// The address of the simulator's module, beside the page.
     pub module: Option<String>,
     /// The simulator's module, packed with gzip, to be put into the page.

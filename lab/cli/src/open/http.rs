@@ -76,7 +76,7 @@ impl Response {
 }
 
 /// Answers a request; the other argument says whether the browser still waits.
-type Answer<'a> = dyn Fn(&Request, &dyn Fn() -> bool) -> Response + Sync + 'a;
+pub(super) type Answer<'a> = dyn Fn(&Request, &dyn Fn() -> bool) -> Response + Sync + 'a;
 
 /// Answers requests until the program ends.
 pub(super) fn serve(listener: &TcpListener, port: u16, answer: &Answer<'_>) {

@@ -14,6 +14,7 @@ mod events;
 mod fault;
 mod image;
 mod job;
+pub(crate) mod live;
 mod local;
 mod machine;
 mod merge;

@@ -124,7 +124,8 @@ impl Up {
             }
         };
         speak_into(&local.folder().log("lab"))?;
-        lab::keep(lab, local, seed, QUORATE_MAX, |shown| match shown {
+        let camera = Box::new(super::live::Camera::default());
+        lab::keep(lab, local, seed, QUORATE_MAX, camera, |shown| match shown {
             Ok(shown) => say(shown),
             Err(Some(lacks)) => say(&json!({ "error": format!(
                 "the lab did not become quorate and was taken down: {lacks}"

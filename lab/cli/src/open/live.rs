@@ -1,0 +1,47 @@
+//! What is served for a lab that is up.
+
+use page::html::{self, Contents};
+use serde_json::{Value, json};
+
+use super::http::{Request, Response};
+use crate::run::random_seed;
+
+/// A lab that is up: answers what its page has posted.
+pub(crate) type Watched = Box<dyn Fn(&[u8]) -> anyhow::Result<Value> + Sync>;
+
+/// The page of such a lab.
+pub(super) struct Site {
+    /// Every user of a machine reaches its loopback, so the page has a path that none can guess.
+    pub(super) path: String,
+    page: String,
+    lab: Watched,
+}
+
+impl Site {
+    pub(super) fn new(lab: Watched) -> anyhow::Result<Self> {
+        let contents = Contents {
+            live: true,
+            ..Contents::default()
+        };
+        Ok(Self {
+            path: format!("/{:016x}{:016x}/", random_seed(), random_seed()),
+            page: html::page(&contents)?,
+            lab,
+        })
+    }
+
+    pub(super) fn answer(&self, request: &Request) -> Response {
+        match (
+            request.method.as_str(),
+            request.path.strip_prefix(&self.path),
+        ) {
+            ("GET", Some("")) => Response::ok("text/html; charset=utf-8", self.page.clone()),
+            ("POST", Some("api/live")) => {
+                let answer = (self.lab)(&request.body);
+                let answer = answer.unwrap_or_else(|why| json!({ "error": why.to_string() }));
+                Response::ok("application/json", answer.to_string())
+            }
+            _ => Response::refused(404, "take the whole address that `looksalive open` printed"),
+        }
+    }
+}

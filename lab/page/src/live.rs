@@ -1,0 +1,88 @@
+//! The film of a lab that is up: it has no end, and a page gets it piece by piece.
+
+use play::{Session, Stage};
+use serde::Serialize;
+
+use crate::film::{Card, Frame, Recorder, millis};
+use crate::topology::Topology;
+
+/// Moments that are kept; those before them become one.
+const FRAMES_MAX: usize = 2_000;
+/// Lines of the timeline that the first moment has, of all that was said until then.
+const PAST_MAX: usize = 1_000;
+
+/// The latest moments of a lab.
+#[derive(Debug, Default)]
+pub struct Reel(Recorder);
+
+/// What a page has not seen of them.
+#[derive(Debug, Serialize)]
+pub struct News<'r> {
+    lab: Card,
+    backend: &'static str,
+    generation: &'static str,
+    topology: Topology,
+    /// Milliseconds since the lab began.
+    now: f64,
+    frames: &'r [Frame],
+}
+
+impl Reel {
+    /// Looks at the world after something may have changed.
+    pub fn look<W: Stage>(&mut self, world: &W) {
+        self.0.look(world);
+        shorten(&mut self.0.frames, FRAMES_MAX);
+    }
+
+    /// The moments after a time in milliseconds. The first one that is kept has all that there is.
+    #[must_use]
+    pub fn since<W: Stage>(&self, time: f64, session: &Session<W>) -> News<'_> {
+        let (lab, world, frames) = (session.lab(), session.world(), &self.0.frames);
+        News {
+            lab: Card::of(lab),
+            backend: world.backend(),
+            generation: world.functional_level().label(),
+            topology: Topology::of(lab, world),
+            now: millis(world.now()),
+            frames: &frames[frames.partition_point(|it| it.at <= time)..],
+        }
+    }
+}
+
+fn shorten(frames: &mut Vec<Frame>, most: usize) {
+    if frames.len() > most {
+        let later = frames.split_off(most / 2);
+        let past = std::mem::replace(frames, later)
+            .into_iter()
+            .reduce(|mut past, next| {
+                past.extend(next);
+                past
+            });
+        frames.splice(..0, past);
+    }
+    if let Some(Frame { events, .. }) = frames.first_mut() {
+        events.drain(..events.len().saturating_sub(PAST_MAX));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Wish;
+    use crate::course::LESSONS;
+
+    #[test]
+    fn moments_that_are_dropped_leave_what_came_of_them() {
+        let wish = Wish {
+            lab: LESSONS[2].to_owned(),
+            ..Wish::default()
+        };
+        let mut frames = wish.play(&|| true).unwrap().frames;
+        while frames.len() > 4 {
+            shorten(&mut frames, 4);
+        }
+        let first = serde_json::to_value(&frames[0]).unwrap();
+        assert_eq!(first["nodes"]["n1"]["life"], "off");
+        assert_eq!(first["disks"]["san/data"], "n2");
+    }
+}
