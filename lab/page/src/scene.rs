@@ -62,6 +62,9 @@ pub struct Changes {
     /// Who holds each disk, and the witness share under the word `witness`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     disks: BTreeMap<String, Option<String>>,
+    /// Whether each disk serves no node.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    dead: BTreeMap<String, bool>,
     /// What is wrong with networks.
     #[serde(skip_serializing_if = "Option::is_none")]
     wounds: Option<Wounds>,
@@ -73,9 +76,14 @@ impl Changes {
             nodes,
             groups,
             disks,
+            dead,
             wounds,
         } = self;
-        nodes.is_empty() && groups.is_empty() && disks.is_empty() && wounds.is_none()
+        nodes.is_empty()
+            && groups.is_empty()
+            && disks.is_empty()
+            && dead.is_empty()
+            && wounds.is_none()
     }
 
     /// Adds what has changed since.
@@ -83,9 +91,13 @@ impl Changes {
         self.nodes.extend(later.nodes);
         self.groups.extend(later.groups);
         self.disks.extend(later.disks);
+        self.dead.extend(later.dead);
         self.wounds = later.wounds.or(self.wounds.take());
     }
 }
+
+/// A node as it is seen, with the replica, quorum and witness of its picture.
+type Source = (NodeSeen, Option<(PaxosTag, QuorumState, bool)>);
 
 /// What was seen last.
 #[derive(Debug, Default)]
@@ -93,6 +105,9 @@ pub(crate) struct Scenery {
     nodes: BTreeMap<String, NodeScene>,
     groups: BTreeMap<String, Option<GroupScene>>,
     disks: BTreeMap<String, Option<String>>,
+    dead: BTreeMap<String, bool>,
+    /// What the scene of each node was made from: most changes are of one node among many.
+    sources: BTreeMap<NodeId, Source>,
     rules: Vec<(FaultId, Rule)>,
     /// Who has a vote, by the version of the database that says so.
     voters: BTreeMap<PaxosTag, Vec<String>>,
@@ -105,7 +120,9 @@ impl Scenery {
         let names = &world.plan().names;
         let mut nodes = BTreeMap::new();
         for (node, of_node) in &seen.nodes {
-            nodes.insert(names.of_node(*node), self.node(world, *node, of_node));
+            if self.is_new(world, *node, of_node) {
+                nodes.insert(names.of_node(*node), self.node(world, *node, of_node));
+            }
         }
         let groups = seen.groups.keys();
         let groups = groups.map(|it| (names.of_group(*it), Some(group_scene(world, &seen, *it))));
@@ -120,6 +137,11 @@ impl Scenery {
             .share()
             .map(|share| ("witness".to_owned(), share.holder().map(name)));
         let disks = holders.chain(share).collect();
+        let is_dead = |disk| !seen.nodes.keys().any(|node| world.serves(*node, disk));
+        let dead = seen
+            .holders
+            .keys()
+            .map(|it| (names.of_disk(*it), is_dead(*it)));
         let rules = world.networks().rules();
         let is_new = rules != self.rules.as_slice();
         if is_new {
@@ -129,8 +151,18 @@ impl Scenery {
             nodes: news(&mut self.nodes, nodes),
             groups: news(&mut self.groups, groups),
             disks: news(&mut self.disks, disks),
+            dead: news(&mut self.dead, dead.collect()),
             wounds: is_new.then(|| Wounds::of(world)),
         }
+    }
+
+    fn is_new<W: Stage>(&mut self, world: &W, node: NodeId, seen: &NodeSeen) -> bool {
+        let picture = world.picture(node);
+        let source = (
+            seen.clone(),
+            picture.map(|it| (it.tag, it.quorum, it.witness_held)),
+        );
+        self.sources.insert(node, source.clone()) != Some(source)
     }
 
     fn node<W: Stage>(&mut self, world: &W, node: NodeId, seen: &NodeSeen) -> NodeScene {
@@ -184,15 +216,11 @@ fn voters(settings: &Settings, names: &Names) -> Vec<String> {
 /// Takes over what is there now, and gives back what is not as it was.
 fn news<T: Clone + PartialEq>(
     before: &mut BTreeMap<String, T>,
-    now: BTreeMap<String, T>,
+    mut now: BTreeMap<String, T>,
 ) -> BTreeMap<String, T> {
-    let is_new = |(name, scene): &(&String, &T)| before.get(*name) != Some(scene);
-    let news = now.iter().filter(is_new);
-    let news = news
-        .map(|(name, scene)| (name.clone(), scene.clone()))
-        .collect();
-    *before = now;
-    news
+    now.retain(|name, scene| before.get(name) != Some(scene));
+    before.extend(now.clone());
+    now
 }
 
 fn group_scene<W: Stage>(world: &W, seen: &Observation, group: base::GroupId) -> GroupScene {
