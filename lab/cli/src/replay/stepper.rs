@@ -1,184 +1,258 @@
-//! Goes through a run stop by stop, and takes commands at each of them.
+//! Goes through a run stop by stop, on and back, and takes commands at each of them.
 
 use std::io::{self, BufRead, IsTerminal};
+use std::time::Duration;
 
+use anyhow::{Context, anyhow, bail};
 use base::Timestamp;
-use play::snapshot::Snapshot;
-use play::words;
-use sim::World;
+use page::deed::braced;
+use page::wish::Wished;
 
+use super::again::Run;
+use super::tape::{Tape, millis};
+use crate::exit::Exit;
 use crate::{output, units};
 
 /// What `--help` says about stepping.
 pub(crate) const HELP: &str = "\
-Commands while stepping: s [N] (one or N steps), c (on to the next stop), t TIME (on to a moment),
-b TEXT (stop when that is said), p [SUBJECT] (the picture, or what it says of a node, group,
-resource or disk), d (what changed since the last stop), q (end).";
+Commands while stepping:
+  s [N], r [N]  one or N steps on, or back
+  c             on to the next stop
+  t TIME        to exactly that moment, later or earlier
+  b TEXT        stop when that is said
+  p [SUBJECT]   the picture, or what it says of a node, group, resource or disk
+  d             what changed since the last stop
+  f FAULT       break something now, for example f node: n1, do: power-off
+  o ORDER       give an order now, for example o do: move, group: app
+  u             undo the last f or o
+  q             end";
 
 /// Lines shown when a run stops without anybody asking for commands.
 const LINES_SHOWN: usize = 20;
-
-/// Why a replay is over.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Stop {
-    /// It ran to its end.
-    Never,
-    /// At something that was looked for.
-    Reached,
-    /// By command.
-    Asked,
-}
-
-/// How far to go before the next stop.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Going {
-    Steps(u64),
-    Until(Timestamp),
-    On,
-}
+/// What is done by hand comes so much after all that happened at the moment shown.
+const JUST_AFTER: Duration = Duration::from_nanos(1);
 
 /// Where a replay stands.
 pub(super) struct Stepper {
+    run: Run,
+    tape: Tape,
+    /// The runs before each thing that was done by hand, with where they stood.
+    earlier: Vec<(Run, Tape, Timestamp)>,
     breaks: Vec<String>,
-    asks: bool,
-    going: Going,
-    stop: Stop,
-    /// Lines of the log that were looked at.
-    looked: usize,
-    /// Broken rules that were told.
-    broken: usize,
-    last: Snapshot,
+    /// The last look until now.
+    place: usize,
+    now: Timestamp,
+    /// The look of the stop before.
+    before: usize,
+    has_ended: bool,
 }
 
 impl Stepper {
-    pub(super) fn new(breaks: Vec<String>, asks: bool) -> Self {
-        Self {
-            breaks: breaks.iter().map(|text| text.to_lowercase()).collect(),
-            asks,
-            going: if asks { Going::Steps(1) } else { Going::On },
-            stop: Stop::Never,
-            looked: 0,
-            broken: 0,
-            last: Snapshot::default(),
-        }
+    /// At the beginning of a run. Unless it `asks` for commands, the first stop is its end.
+    pub(super) fn new(run: Run, breaks: &[String], asks: bool) -> anyhow::Result<Self> {
+        let breaks: Vec<String> = breaks.iter().map(|text| text.to_lowercase()).collect();
+        Ok(Self {
+            tape: Tape::of(&run, |look| asks || !look.is_stop(&breaks))?,
+            run,
+            earlier: Vec::new(),
+            breaks,
+            place: 0,
+            now: Timestamp::ZERO,
+            before: 0,
+            has_ended: false,
+        })
     }
 
-    /// How the replay ended.
-    pub(super) fn stop(&self) -> Stop {
-        self.stop
+    /// Shows the first stop with what led to it.
+    pub(super) fn seek(self) -> anyhow::Result<Exit> {
+        let looks = &self.tape.looks;
+        if let Some(stop) = looks.last().filter(|it| it.is_stop(&self.breaks)) {
+            let lines: Vec<_> = looks.iter().flat_map(|it| &it.lines).collect();
+            let left_out = lines.len().saturating_sub(LINES_SHOWN);
+            lines
+                .into_iter()
+                .skip(left_out)
+                .chain(&stop.broken)
+                .for_each(|line| say(line));
+            say(&format!("\nat {}:", millis(stop.at)));
+            say(self.run.snapshot(self.tape.last())?.to_string().trim_end());
+        }
+        self.tell_failure();
+        Ok(self.exit(&self.breaks))
     }
 
-    /// Looks at the world after a change; whether to go on.
-    pub(super) fn look(&mut self, world: &World) -> bool {
-        let new = lines(world, self.looked);
-        self.looked = world.log().entries().len();
-        let broken = world.jury().violations();
-        let news: Vec<String> = broken.iter().skip(self.broken).map(rule_words).collect();
-        self.broken = broken.len();
-        let hit = !news.is_empty() || new.iter().any(|line| self.is_looked_for(line));
-        if matches!(self.going, Going::Steps(_)) {
-            new.iter().for_each(|line| say(line));
-        }
-        let there = match &mut self.going {
-            Going::Steps(_) if new.is_empty() => false,
-            Going::Steps(left) => {
-                *left = left.saturating_sub(1);
-                *left == 0
-            }
-            Going::Until(at) => world.now() >= *at,
-            Going::On => false,
-        };
-        if !hit && !there {
-            return true;
-        }
-        if !matches!(self.going, Going::Steps(_)) {
-            let all = lines(world, 0);
-            let shown = if self.asks { new.len() } else { LINES_SHOWN };
-            let from = all.len().saturating_sub(shown);
-            all.iter().skip(from).for_each(|line| say(line));
-        }
-        news.iter().for_each(|line| say(line));
-        if !self.asks {
-            say(&format!("\nat {}:", millis(world.now())));
-            say(Snapshot::of(world).to_string().trim_end());
-            self.stop = Stop::Reached;
-            return false;
-        }
-        let on = self.take_commands(world);
-        self.last = Snapshot::of(world);
-        on
-    }
-
-    fn is_looked_for(&self, line: &str) -> bool {
-        let line = line.to_lowercase();
-        self.breaks.iter().any(|text| line.contains(text))
-    }
-
-    /// Takes commands until one of them goes on; whether to go on at all.
-    fn take_commands(&mut self, world: &World) -> bool {
-        loop {
-            let Some(line) = ask(world.now()) else {
-                self.stop = Stop::Asked;
-                return false;
-            };
+    /// Takes commands until there are no more.
+    pub(super) fn converse(mut self) -> anyhow::Result<Exit> {
+        let breaks = self.breaks.clone();
+        let first = self.tape.steps().next().unwrap_or_default();
+        self.tell(0, first);
+        self.stand(first, self.tape.time_of(first));
+        while let Some(line) = ask(self.now).filter(|line| line != "q") {
             let (word, rest) = line.split_once(' ').unwrap_or((line.as_str(), ""));
-            let rest = rest.trim();
-            match word {
-                "" | "s" => {
-                    self.going = Going::Steps(rest.parse().unwrap_or(1).max(1));
-                    return true;
-                }
-                "c" => {
-                    self.going = Going::On;
-                    return true;
-                }
-                "t" => match units::duration(rest) {
-                    Ok(at) => {
-                        self.going = Going::Until(Timestamp::ZERO + at);
-                        return true;
-                    }
-                    Err(why) => say(&format!("{why}, for example t 12s")),
-                },
-                "b" if !rest.is_empty() => self.breaks.push(rest.to_lowercase()),
-                "p" if rest.is_empty() => say(Snapshot::of(world).to_string().trim_end()),
-                "p" => match Snapshot::of(world).about(rest).as_slice() {
-                    [] => say(&format!("there is nothing called {rest}")),
-                    rows => rows.iter().for_each(|row| say(row)),
-                },
-                "d" => match Snapshot::of(world).changes_since(&self.last).as_slice() {
-                    [] => say("nothing differs"),
-                    changes => changes.iter().for_each(|change| say(change)),
-                },
-                "q" => {
-                    self.stop = Stop::Asked;
-                    return false;
-                }
-                _ => say(HELP),
+            if let Err(why) = self.obey(word, rest.trim()) {
+                say(why.to_string().trim_end());
             }
         }
+        Ok(if self.has_ended {
+            self.exit(&breaks)
+        } else {
+            Exit::Good
+        })
+    }
+
+    fn obey(&mut self, word: &str, rest: &str) -> anyhow::Result<()> {
+        let count = rest.parse().unwrap_or(1_usize).max(1);
+        let words = |of: &str| (word == of).then(|| braced(rest));
+        match word {
+            "" | "s" => self.step(count),
+            "r" => self.step_back(count),
+            "c" => self.go_on(self.tape.last(), None),
+            "t" => self.go_to(rest)?,
+            "b" if !rest.is_empty() => self.breaks.push(rest.to_lowercase()),
+            "p" => self.picture(rest)?,
+            "d" => differences(&self.run, self.before, self.place)?,
+            "f" | "o" if !rest.is_empty() => {
+                self.act(&Wished {
+                    fault: words("f"),
+                    step: words("o"),
+                    ..Wished::default()
+                })?;
+            }
+            "u" => self.undo()?,
+            _ => say(HELP),
+        }
+        Ok(())
+    }
+
+    fn step(&mut self, count: usize) {
+        let to = self
+            .tape
+            .steps()
+            .filter(|it| *it > self.place)
+            .nth(count - 1);
+        let to = to.unwrap_or(self.tape.last());
+        let to = self.stop_until(to).unwrap_or(to);
+        self.tell(self.place + 1, to);
+        self.stand(to, self.tape.time_of(to));
+    }
+
+    fn step_back(&mut self, count: usize) {
+        let is_before = |it: &usize| *it < self.place || self.tape.time_of(*it) < self.now;
+        let to = self.tape.steps().filter(is_before).nth_back(count - 1);
+        let to = to.unwrap_or_default();
+        self.tell(to, to);
+        self.stand(to, self.tape.time_of(to));
+    }
+
+    fn go_to(&mut self, time: &str) -> anyhow::Result<()> {
+        let time = units::duration(time).map_err(|why| anyhow!("{why}, for example t 12s"))?;
+        let end = self.tape.time_of(self.tape.last());
+        let time = Timestamp::ZERO + time.min(end.since(Timestamp::ZERO));
+        self.go_on(self.tape.place_at(time), Some(time));
+        say(&format!("at {}", millis(self.now)));
+        Ok(())
+    }
+
+    /// Goes to a look, or to a time after it, unless there is a stop on the way.
+    fn go_on(&mut self, to: usize, time: Option<Timestamp>) {
+        let stop = self.stop_until(to).inspect(|it| self.tell(*it, *it));
+        let (to, time) = stop.map_or((to, time), |stop| (stop, None));
+        self.stand(to, time.unwrap_or(self.tape.time_of(to)));
+    }
+
+    fn stop_until(&self, to: usize) -> Option<usize> {
+        let looks = self.tape.looks.iter().enumerate().take(to + 1);
+        let stop = looks
+            .skip(self.place + 1)
+            .find(|(_, it)| it.is_stop(&self.breaks));
+        stop.map(|(place, _)| place)
+    }
+
+    fn stand(&mut self, place: usize, now: Timestamp) {
+        (self.before, self.place, self.now) = (self.place, place, now);
+        if place == self.tape.last() {
+            self.has_ended = true;
+            self.tell_failure();
+            say("the run is over; r and t go back, q ends");
+        }
+    }
+
+    fn picture(&self, subject: &str) -> anyhow::Result<()> {
+        let snapshot = self.run.snapshot(self.place)?;
+        match snapshot.about(subject).as_slice() {
+            _ if subject.is_empty() => say(snapshot.to_string().trim_end()),
+            [] => bail!("there is nothing called {subject}"),
+            rows => say(&rows.join("\n")),
+        }
+        Ok(())
+    }
+
+    /// The past stays, and the rest is played anew.
+    fn act(&mut self, what: &Wished) -> anyhow::Result<()> {
+        let at = self.now + JUST_AFTER;
+        let run = self.run.with(what, at, self.tape.place_at(self.now))?;
+        let tape = Tape::of(&run, |_| true)?;
+        if let Some(why) = &tape.end.refusal {
+            bail!("nothing was done: {why}");
+        }
+        let run = std::mem::replace(&mut self.run, run);
+        let tape = std::mem::replace(&mut self.tape, tape);
+        self.earlier.push((run, tape, self.now));
+        self.has_ended = false;
+        self.place = self.tape.place_at(self.now);
+        self.step(1);
+        Ok(())
+    }
+
+    fn undo(&mut self) -> anyhow::Result<()> {
+        (self.run, self.tape, self.now) = self.earlier.pop().context("nothing was done by hand")?;
+        self.place = self.tape.place_at(self.now);
+        (self.before, self.has_ended) = (self.place, false);
+        say(&format!("at {}", millis(self.now)));
+        Ok(())
+    }
+
+    fn tell(&self, from: usize, to: usize) {
+        let looks = self.tape.looks.iter().take(to + 1).skip(from);
+        looks
+            .flat_map(|it| it.lines.iter().chain(&it.broken))
+            .for_each(|line| say(line));
+    }
+
+    fn tell_failure(&self) {
+        if let Some(failure) = &self.tape.end.failure {
+            say(&format!("failed: {failure}"));
+        }
+    }
+
+    /// The exit code of a run in which the command line has looked for `breaks`.
+    fn exit(&self, breaks: &[String]) -> Exit {
+        if self.tape.has_crashed {
+            return Exit::Bug;
+        }
+        if !breaks.is_empty() && !self.tape.looks.iter().any(|it| it.is_stop(breaks)) {
+            say("nothing of that was said");
+            return Exit::Inconclusive;
+        }
+        self.tape
+            .end
+            .failure
+            .as_ref()
+            .map_or(Exit::Good, |_| Exit::Failed)
     }
 }
 
-/// The lines of the timeline from an entry of the log on.
-fn lines(world: &World, from: usize) -> Vec<String> {
-    let entries = world.log().entries().iter().skip(from);
-    let told = entries.filter(|entry| !entry.is_routine());
-    let line = |entry| {
-        let event = words::event(entry, &world.plan().names);
-        let who = event.node.as_deref().unwrap_or("-");
-        format!("{:>14.3}  {who:<4}  {}", event.at.0, event.text)
-    };
-    told.map(line).collect()
-}
-
-fn rule_words(broken: &play::checkers::Violation) -> String {
-    let at = millis(broken.at);
-    format!("rule {} is broken at {at}: {}", broken.checker, broken.what)
-}
-
-fn millis(at: Timestamp) -> String {
-    let micros = at.0 / 1_000;
-    format!("{}.{:03} ms", micros / 1_000, micros % 1_000)
+/// Says what differs between two looks at a run.
+pub(super) fn differences(run: &Run, from: usize, to: usize) -> anyhow::Result<()> {
+    match run
+        .snapshot(to)?
+        .changes_since(&run.snapshot(from)?)
+        .as_slice()
+    {
+        [] => say("nothing differs"),
+        changes => say(&changes.join("\n")),
+    }
+    Ok(())
 }
 
 fn ask(now: Timestamp) -> Option<String> {

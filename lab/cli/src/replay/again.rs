@@ -1,0 +1,130 @@
+//! A run that can be played any number of times, and the same with one more fault or order.
+
+use std::time::Duration;
+
+use anyhow::{Error, bail, ensure};
+use base::Timestamp;
+use file::model::{Lab, Step, StepKind};
+use page::wish::Wished;
+use play::log::{What, WorldEvent};
+use play::report::{RunReport, Verdict};
+use play::snapshot::Snapshot;
+use play::{Act, Acts, Session};
+use sim::swarm::{self, Failure, SwarmPlan, run_watched};
+use sim::{Options, World};
+
+/// How long a scenario goes on after the last thing that was done by hand.
+const AFTER_ACTS: Duration = Duration::from_secs(600);
+
+/// All that decides a run.
+#[derive(Clone)]
+pub(super) enum Run {
+    /// A lab with its seed, and what was done by hand.
+    Scenario(Box<Lab>, u64, Acts),
+    Swarm(Box<SwarmPlan>),
+}
+
+/// How a run has ended.
+#[derive(Default)]
+pub(super) struct End {
+    pub(super) failure: Option<String>,
+    /// Why the last thing that was done by hand came to nothing.
+    pub(super) refusal: Option<String>,
+}
+
+impl Run {
+    /// Plays it; `watch` looks after every change and at the end, until it says no.
+    pub(super) fn play(&self, watch: &mut dyn FnMut(&World) -> bool) -> anyhow::Result<End> {
+        let mut goes_on = true;
+        let mut watch = |world: &World| {
+            goes_on = goes_on && watch(world);
+            goes_on
+        };
+        match self {
+            Self::Scenario(lab, seed, acts) => {
+                let session = sim::open((**lab).clone(), Options::new(*seed))?;
+                let (report, session) = play::play_with(session, *seed, acts, &mut watch);
+                watch(session.world());
+                Ok(end_of(&report))
+            }
+            Self::Swarm(plan) => {
+                let (outcome, world) = run_watched(plan, &mut watch)?;
+                watch(&world);
+                Ok(End {
+                    failure: outcome.failure.map(failure_words),
+                    refusal: None,
+                })
+            }
+        }
+    }
+
+    /// The world at a look, counted from zero.
+    pub(super) fn snapshot(&self, place: usize) -> anyhow::Result<Snapshot> {
+        let (mut places, mut taken) = (0.., None);
+        self.play(&mut |world| {
+            taken = (places.next() == Some(place)).then(|| Snapshot::of(world));
+            taken.is_none()
+        })?;
+        Ok(taken.unwrap_or_default())
+    }
+
+    /// The same run up to a time, which follows the look at `place`, when something is done.
+    pub(super) fn with(&self, what: &Wished, at: Timestamp, place: usize) -> anyhow::Result<Self> {
+        let mut run = self.clone();
+        match &mut run {
+            Self::Scenario(lab, _, acts) => {
+                let step = what.read(lab).map_err(Error::msg)?.step;
+                acts.list.retain(|it| it.at < at);
+                acts.list.push(Act { at, step });
+                acts.until = at + AFTER_ACTS;
+            }
+            Self::Swarm(plan) => {
+                let at = at.since(Timestamp::ZERO);
+                ensure!(
+                    at < plan.length,
+                    "the time of faults is over; go back first"
+                );
+                let step = what.read(&plan.lab).map_err(Error::msg)?.step;
+                let act = of_swarm(plan, &step, place)?;
+                plan.acts.push((at, act));
+            }
+        }
+        Ok(run)
+    }
+}
+
+/// What the words of a fault come to at a look: they are tried there, and the log tells.
+fn of_swarm(plan: &SwarmPlan, step: &Step, place: usize) -> anyhow::Result<swarm::Act> {
+    let StepKind::Fault(fault) = &step.kind else {
+        bail!("a seed of the swarm takes faults, and no orders");
+    };
+    let mut before = 0..place;
+    let (_, world) = run_watched(plan, &mut |_| before.next().is_some())?;
+    let mut session = Session::on(plan.lab.clone(), world, plan.seed);
+    let said = session.world().log().entries().len();
+    session.fault(fault)?;
+    let news = session.world().log().entries().iter().skip(said);
+    let faults = news.filter_map(|entry| match entry.what {
+        What::World(WorldEvent::Fault(_, fault)) => Some(fault),
+        _ => None,
+    });
+    let faults: Vec<_> = faults.collect();
+    ensure!(!faults.is_empty(), "this breaks nothing");
+    let lasts = fault.heal_after.unwrap_or(plan.length);
+    Ok(swarm::Act::Break { faults, lasts })
+}
+
+fn end_of(report: &RunReport) -> End {
+    let by_hand = report.steps.iter().rfind(|row| row.line == 0);
+    let refused = by_hand.filter(|row| row.verdict != Verdict::Passed);
+    End {
+        failure: report.failure.map(|kind| kind.label().to_owned()),
+        refusal: refused.and_then(|row| row.detail.clone()),
+    }
+}
+
+fn failure_words(failure: Failure) -> String {
+    let rule = failure.invariant.unwrap_or_default();
+    let (kind, at) = (failure.kind.label(), failure.at.0);
+    format!("{kind}, {rule} at {at:.3} ms: {}", failure.what)
+}
