@@ -73,6 +73,14 @@ fn find(path: &Path) -> Option<&'static str> {
         .find(|file| file.strip_suffix(ENDING) == Some(name))
 }
 
+/// The names of the built-in labs.
+pub(crate) fn names() -> Vec<String> {
+    let names = FILES
+        .iter()
+        .filter_map(|(file, _)| file.strip_suffix(ENDING));
+    names.map(str::to_owned).collect()
+}
+
 /// The built-in labs, easy ones first.
 pub(crate) fn labs() -> Vec<Lab> {
     let whole = FILES.iter().filter(|(name, _)| name.ends_with(ENDING));

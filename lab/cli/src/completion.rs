@@ -1,4 +1,8 @@
 //! `looksalive completion SHELL`: completions for the shell of one's choice.
+//!
+//! Commands and flags stand in the script. For names it asks the program at every Tab.
+
+mod names;
 
 use clap::{Args, CommandFactory};
 use clap_complete::Shell;
@@ -12,14 +16,41 @@ pub(crate) struct Completion {
     /// The shell
     #[arg(value_enum)]
     shell: Shell,
+    /// The words of a command line before the cursor: print the names that may come next
+    #[arg(last = true, hide = true)]
+    line: Vec<String>,
 }
 
 impl Completion {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let mut script = Vec::new();
         let mut program = crate::Arguments::command();
+        if let [_program, words @ ..] = self.line.as_slice() {
+            program.build();
+            for name in names::after(&program, words) {
+                output::print(&format!("{name}\n"))?;
+            }
+            return Ok(Exit::Good);
+        }
+        let mut script = Vec::new();
         clap_complete::generate(self.shell, &mut program, "looksalive", &mut script);
-        output::print(&String::from_utf8(script)?)?;
+        output::print(&with_names(self.shell, String::from_utf8(script)?))?;
         Ok(Exit::Good)
+    }
+}
+
+/// Adds what asks for names to the script of a shell.
+fn with_names(shell: Shell, script: String) -> String {
+    match shell {
+        Shell::Bash => script + include_str!("completion/names.bash"),
+        Shell::Fish => script + include_str!("completion/names.fish"),
+        // The function of the file's name is what zsh calls, so ours takes that name.
+        Shell::Zsh => {
+            let ours = concat!(
+                include_str!("completion/names.zsh"),
+                "\n_looksalive_words() {"
+            );
+            script.replacen("_looksalive() {", ours, 1)
+        }
+        _ => script,
     }
 }

@@ -1,0 +1,1 @@
+complete -c looksalive -a '(looksalive completion fish -- (commandline -opc) 2>/dev/null)'

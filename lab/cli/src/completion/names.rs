@@ -1,0 +1,111 @@
+//! The labs, lessons, nodes, groups and resources that may come next on a command line.
+
+use clap::{Arg, Command};
+use page::course;
+use serde_json::Value;
+
+use crate::built_in;
+use crate::real::live;
+
+/// A command line as far as it is typed.
+struct Line<'l> {
+    command: &'l Command,
+    /// The words of the last command that belong to no flag.
+    plain: Vec<&'l str>,
+    /// The flag whose value comes next.
+    flag: Option<&'l Arg>,
+    lab: Option<&'l str>,
+}
+
+/// The names that may follow these words.
+pub(super) fn after(program: &Command, words: &[String]) -> Vec<String> {
+    let mut line = Line {
+        command: program,
+        plain: Vec::new(),
+        flag: None,
+        lab: None,
+    };
+    // To bash the sign in `--lab=name` is a word.
+    words
+        .iter()
+        .filter(|it| *it != "=")
+        .for_each(|word| line.take(word));
+    let mut names = line.next().map(|it| line.names(it)).unwrap_or_default();
+    names.sort();
+    names.dedup();
+    names
+}
+
+impl<'l> Line<'l> {
+    fn take(&mut self, word: &'l str) {
+        if let Some(flag) = self.flag.take() {
+            self.lab = self.lab.or((flag.get_id() == "lab").then_some(word));
+        } else if let Some(long) = word.strip_prefix("--") {
+            let mut flags = self.command.get_arguments();
+            self.flag =
+                flags.find(|it| it.get_long() == Some(long) && it.get_action().takes_values());
+            self.lab = self.lab.or(long.strip_prefix("lab="));
+        } else if let Some(command) = self.command.find_subcommand(word) {
+            self.command = command;
+        } else {
+            self.plain.push(word);
+        }
+    }
+
+    /// The argument that the next word is for.
+    fn next(&self) -> Option<&'l Arg> {
+        let most = |it: &Arg| it.get_num_args().map_or(1, |range| range.max_values());
+        let plain = self.command.get_positionals();
+        let mut places = plain.flat_map(|it| std::iter::repeat_n(it, most(it)));
+        self.flag.or_else(|| places.nth(self.plain.len()))
+    }
+
+    fn names(&self, argument: &Arg) -> Vec<String> {
+        let things = |kinds: &[&str]| things(self.lab, kinds);
+        match (
+            self.command.get_name(),
+            argument.get_id().as_str(),
+            self.plain.as_slice(),
+        ) {
+            ("image" | "import" | "grade", ..) => Vec::new(),
+            ("open", "file", _) => [live::names(), built_in::names()].concat(),
+            (_, "file" | "files", _) | ("new", "from", _) => built_in::names(),
+            (_, "lesson", _) => course::labs().map(|it| it.name).collect(),
+            (_, "lab", _) | ("fault", "words", []) => live::names(),
+            ("logs" | "exec", "words", []) => [live::names(), things(&["node"])].concat(),
+            ("logs" | "exec", "words", [lab]) => self::things(Some(lab), &["node"]),
+            ("move", "to", [what]) if what.contains('/') => things(&["group"]),
+            (_, "node" | "nodes", _) | ("move" | "pause", "to", _) => things(&["node"]),
+            (_, "group" | "what", _) => things(&["group", "resource"]),
+            (_, "resource", _) => things(&["resource"]),
+            ("show", "name", [kind]) | ("set", "words", [kind]) => things(&[kind]),
+            _ => Vec::new(),
+        }
+    }
+}
+
+/// What a lab that is up has of these kinds now.
+fn things(lab: Option<&str>, kinds: &[&str]) -> Vec<String> {
+    let shown = live::shown(lab).unwrap_or_default();
+    let of_kind = |kind: &&str| match *kind {
+        "resource" => list(&shown["groups"]).iter().flat_map(resources).collect(),
+        _ => list(&shown[format!("{kind}s")])
+            .iter()
+            .map(name)
+            .collect::<Vec<_>>(),
+    };
+    kinds.iter().flat_map(of_kind).collect()
+}
+
+fn resources(group: &Value) -> impl Iterator<Item = String> {
+    let all = list(&group["resources"]).iter();
+    all.map(|it| format!("{}/{}", name(group), name(it)))
+}
+
+fn list(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+fn name(thing: &Value) -> String {
+    thing["name"].as_str().unwrap_or_default().to_owned()
+}
