@@ -18,6 +18,10 @@ use crate::topology::Topology;
 const VERSION: u32 = 1;
 /// A film with more moments than this ends early: nobody watches them, and a page has to hold them.
 const FRAMES_MAX: usize = 20_000;
+/// More nodes than this would fill a film while they form their cluster.
+const FINE_NODES_MAX: usize = 16;
+/// What they say within this time is one moment.
+const GRAIN_MILLIS: f64 = 50.0;
 
 /// A run as a page shows it.
 #[derive(Debug, Serialize)]
@@ -118,6 +122,14 @@ pub struct Frame {
 }
 
 impl Frame {
+    /// Whether the next frame is this moment once more. A fault keeps its very time.
+    fn takes(&self, next: &Self, is_coarse: bool) -> bool {
+        let breaks = |frame: &Self| frame.events.iter().any(|it| it.fault.is_some());
+        let grain = |frame: &Self| (frame.at / GRAIN_MILLIS).floor().to_bits();
+        let is_near = is_coarse && grain(self) == grain(next) && !breaks(self) && !breaks(next);
+        !self.asks && (is_near || self.at.to_bits() == next.at.to_bits())
+    }
+
     /// Becomes one with the frame after it.
     pub(crate) fn extend(&mut self, next: Self) {
         (self.at, self.asks) = (next.at, next.asks);
@@ -165,6 +177,8 @@ impl Film {
 #[derive(Debug, Default)]
 pub struct Recorder {
     pub(crate) frames: Vec<Frame>,
+    /// Frames are handed out while it films, so they have to stay as they are.
+    pub(crate) is_live: bool,
     heard: usize,
     seen: Option<u64>,
     scenery: Scenery,
@@ -201,9 +215,9 @@ impl Recorder {
             changes,
             asks,
         };
+        let is_coarse = !self.is_live && world.plan().members.len() > FINE_NODES_MAX;
         match self.frames.last_mut() {
-            // One moment, looked at twice.
-            Some(last) if last.at.to_bits() == at.to_bits() && !last.asks => last.extend(frame),
+            Some(last) if last.takes(&frame, is_coarse) => last.extend(frame),
             _ => self.frames.push(frame),
         }
     }

@@ -8,7 +8,7 @@ use crate::film::{Card, Film};
 
 const PAGE: &str = include_str!("../web/page.html");
 const STYLE: &str = include_str!("../web/page.css");
-const SCRIPTS: [&str; 10] = [
+const SCRIPTS: &[&str] = &[
     include_str!("../web/dom.js"),
     include_str!("../web/engine.js"),
     include_str!("../web/film.js"),
@@ -17,12 +17,13 @@ const SCRIPTS: [&str; 10] = [
     include_str!("../web/lanes.js"),
     include_str!("../web/acts.js"),
     include_str!("../web/log.js"),
+    include_str!("../web/report.js"),
+    include_str!("../web/question.js"),
     include_str!("../web/lesson.js"),
-    concat!(
-        include_str!("../web/report.js"),
-        "\n",
-        include_str!("../web/main.js")
-    ),
+    include_str!("../web/address.js"),
+    include_str!("../web/tools.js"),
+    include_str!("../web/live.js"),
+    include_str!("../web/main.js"),
 ];
 
 /// What a page has and can do.

@@ -30,6 +30,7 @@ pub struct News<'r> {
 impl Reel {
     /// Looks at the world after something may have changed.
     pub fn look<W: Stage>(&mut self, world: &W) {
+        self.0.is_live = true;
         self.0.look(world);
         shorten(&mut self.0.frames, FRAMES_MAX);
     }

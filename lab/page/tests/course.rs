@@ -175,7 +175,10 @@ fn a_deed_is_done_by_the_orders_of_its_step_and_not_by_idle_ones_or_by_healing()
 
 #[test]
 fn a_deed_says_how_long_its_goal_is_waited_for() {
-    let lab = LESSONS[0].replace("node: n2, within: 30s }\n      hint", "node: n2 }\n      hint");
+    let lab = LESSONS[0].replace(
+        "node: n2, within: 30s }\n      hint",
+        "node: n2 }\n      hint",
+    );
     let checked = file::check("a lesson", lab.as_bytes());
     let said = file::render::render(&checked, false);
     assert!(said.contains("an expectation with `within`"), "{said}");

@@ -68,7 +68,7 @@ function networkActs(film, state, name) {
   const between = `between: [${list(one)}, ${list(other)}]`;
   return [
     fault("It carries nothing any more", `{ network: ${name}, do: down }`),
-    other.length > 0 && fault(`Cut it between ${one.join(", ")} and ${other.join(", ")}`,
+    other.length > 0 && fault(`Cut it between ${listed(one)} and ${listed(other)}`,
       `{ partition: { ${between}, networks: ${name} } }`),
     fault("It loses a third of all packets", `{ network: ${name}, impair: { loss: 33% } }`),
   ];
@@ -104,23 +104,24 @@ const ACTS = {
 /** Everything that makes sense for a thing now. */
 function actsFor(kind, film, state, name) {
   const mend = order("Mend everything that is broken", "{ do: heal }");
-  return [...ACTS[kind](film, state, name), film.mends ? mend : undefined].filter(Boolean);
+  return [...ACTS[kind](film, state, name), state.faults.length > 0 && mend].filter(Boolean);
 }
 
-/** The menu of a thing. */
-function chooseAct(kind, name, acts, can, done) {
+/** The menu of a thing; without words for `when` it happens, nothing of it can be done. */
+function chooseAct(name, acts, when, done) {
   const copy = (text) => el("button", {
     class: "copy",
     title: `Copy ${text}`,
     "aria-label": `Copy ${text}`,
-    click: () => navigator.clipboard?.writeText(text).then(() => note(`Copied: ${text}`)),
+    click: ({ target }) => navigator.clipboard?.writeText(text).then(() => target.replaceChildren("copied")),
   }, "copy");
-  const line = (before, text) => text && el("p", { class: "code" }, el("span", {}, before + text), copy(text));
+  const line = (before, text) => text && el("p", { class: "code" }, el("span", {}, before + text),
+    copy(before === "PS> " ? text : before + text));
   const item = (act) => el("li", {},
-    el("button", { class: "act", disabled: !can, click: () => (shut(), done(act)) }, act.say),
-    line("fault: ", act.fault), line("", act.step), line("PS> ", act.shell));
-  const why = can ? "It happens at the moment shown. What came before stays."
-    : "This page holds a film only. To go on, save its lab file and use `looksalive open FILE`.";
-  const nothing = "Nothing can be done to it now.";
+    el("button", { class: "act", disabled: !when, click: () => (shut(), done(act)) }, act.say),
+    line("- fault: ", act.fault), line("- ", act.step), line("PS> ", act.shell));
+  const why = when ||
+    "This page holds a film only. To go on, save its lab file and use `looksalive open FILE`.";
+  const nothing = "Nothing can be done to it now. Try another node or group.";
   open(name, el("p", {}, acts.length ? why : nothing), el("ul", { class: "acts" }, acts.map(item)));
 }

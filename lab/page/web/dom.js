@@ -29,6 +29,30 @@ function keepFocus(draw) {
 
 const seconds = (millis, digits = 1) => `${(millis / 1000).toFixed(digits)} s`;
 
+/** Names for people: `n1–n8, n12` where they count on. */
+function listed(names) {
+  const runs = [];
+  const after = (name) => name.replace(/\d+$/, (it) => `${Number(it) + 1}`.padStart(it.length, "0"));
+  for (const name of names) {
+    if (runs.length && after(runs.at(-1).at(-1)) === name) runs.at(-1).push(name);
+    else runs.push([name]);
+  }
+  return runs.map((it) => (it.length > 3 ? `${it[0]}–${it.at(-1)}` : it.join(", "))).join(", ");
+}
+
+/** Lists of those that have the same key, in the order of their first ones. */
+function grouped(all, key) {
+  const groups = new Map();
+  for (const it of all) groups.set(key(it), [...(groups.get(key(it)) ?? []), it]);
+  return [...groups.values()];
+}
+
+/** Puts new children into an element, leaving out what is not there. */
+function refill(id, ...children) {
+  $(id).replaceChildren();
+  fill($(id), {}, children);
+}
+
 /** Says something that is no part of the story. */
 function note(text) {
   $("note").textContent = text;
@@ -42,7 +66,7 @@ function open(title, ...content) {
     ...content.flat().filter(Boolean),
   );
   if (!$("dialog").open) $("dialog").showModal();
-  $("dialog").querySelector(".act:enabled, textarea")?.focus();
+  $("dialog").querySelector(".act:enabled, textarea, input")?.focus();
 }
 
 function shut() {
@@ -53,7 +77,7 @@ $("dialog").addEventListener("click", (event) => event.target === $("dialog") &&
 
 /** Text to take away: copied where the browser lets us, and there to be copied by hand. */
 async function handOut(title, text, file) {
-  const area = el("textarea", { readonly: true, rows: 18, "aria-label": title });
+  const area = el("textarea", { readonly: true, rows: file ? 18 : 4, "aria-label": title });
   area.value = text;
   const url = URL.createObjectURL(new Blob([text], { type: "text/plain" }));
   const save = file && el("a", { class: "button", href: url, download: file }, `Save ${file}`);

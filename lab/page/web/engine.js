@@ -13,11 +13,11 @@ function simulator() {
     const packed = new Uint8Array(code)[0] === 0x1f;
     const stream = new Blob([code]).stream();
     const bytes = packed ? stream.pipeThrough(new DecompressionStream("gzip")) : stream;
-    module = await WebAssembly.compile(await new Response(bytes).arrayBuffer());
+    return WebAssembly.compile(await new Response(bytes).arrayBuffer());
   };
   const play = async (wish) => {
     try {
-      it ??= (await WebAssembly.instantiate(module, {})).exports;
+      it ??= (await WebAssembly.instantiate(await module, {})).exports;
       const bytes = new TextEncoder().encode(JSON.stringify(wish));
       // Making room may move the memory, so this comes first.
       const at = it.room(bytes.length);
@@ -35,7 +35,7 @@ function simulator() {
     }
   };
   onmessage = async ({ data }) => {
-    if (data.code) await load(data.code);
+    if (data.code) module = load(data.code);
     else postMessage({ id: data.id, answer: await play(data.wish) });
   };
 }
@@ -65,11 +65,11 @@ function inPage(code) {
   };
 }
 
-async function byProgram(wish) {
+async function post(path, wish) {
   const body = JSON.stringify(wish);
   const headers = { "content-type": "application/json" };
   try {
-    const answer = await fetch("api/play", { method: "POST", headers, body });
+    const answer = await fetch(path, { method: "POST", headers, body });
     if (answer.ok) return await answer.json();
     return { error: `looksalive refuses this: ${await answer.text()}` };
   } catch {
@@ -81,5 +81,5 @@ function engine(data) {
   const inside = $("module")?.textContent;
   if (inside) return inPage(Uint8Array.from(atob(inside), (it) => it.charCodeAt(0)).buffer);
   if (data.module) return inPage(fetch(data.module).then((answer) => answer.arrayBuffer()));
-  return data.api ? byProgram : undefined;
+  return data.api ? (wish) => post("api/play", wish) : undefined;
 }

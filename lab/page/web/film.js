@@ -1,6 +1,6 @@
 // A film: what there is at each of its moments, the sentences of its story, and its time axis.
 
-const NOTHING = { nodes: {}, groups: {}, disks: {}, wounds: {} };
+const NOTHING = { nodes: {}, groups: {}, disks: {}, dead: {}, wounds: {}, faults: [] };
 
 /** Works out what there is at every moment, and where a sentence is told. */
 function develop(film) {
@@ -12,26 +12,53 @@ function develop(film) {
       groups: merge("groups"),
       disks: merge("disks"),
       wounds: frame.wounds ?? now.wounds,
+      dead: merge("dead"),
+      faults: (frame.events ?? []).reduce(faultsAfter, now.faults),
     };
     return now;
   });
-  film.stops = film.frames.flatMap((frame, at) =>
-    (frame.events ?? []).filter((it) => it.say).map((event) => ({ at, event })),
-  );
   film.members = film.topology.machines.filter((it) => it.member).map((it) => it.name);
+  film.stops = stopsOf(film);
   return film;
 }
 
-/** The last moment of a film that is not later than a time. */
-function momentAt(film, time) {
-  let [low, high] = [0, film.frames.length - 1];
+/** The faults that nobody has mended, by number. */
+function faultsAfter(faults, { fault }) {
+  if (!fault || faults.includes(fault)) return faults;
+  return fault > 0 ? [...faults, fault] : faults.filter((it) => it !== -fault);
+}
+
+/** The sentences of a film. What is said of one node after the other is told once. */
+function stopsOf(film) {
+  const stops = [];
+  film.frames.forEach((frame, at) => {
+    for (const event of (frame.events ?? []).filter((it) => it.say)) {
+      const words = event.say.split(" ");
+      const node = words.find((it) => film.members.includes(it));
+      const form = words.filter((it) => it !== node).join(" ");
+      const last = stops.at(-1);
+      const isSame = node && last?.form === form && event.at - last.event.at < 1500 &&
+        !film.asks.some((it) => last.at <= it.frame && it.frame < at);
+      if (isSame) Object.assign(last, { at, also: [...last.also, node] });
+      else stops.push({ at, event, form, also: [] });
+    }
+  });
+  return stops;
+}
+
+/** The place of the last one that `holds` of a list that begins with all of those; else 0. */
+function lastOf(list, holds) {
+  let [low, high] = [0, list.length - 1];
   while (low < high) {
     const middle = Math.ceil((low + high) / 2);
-    if (film.frames[middle].at <= time) low = middle;
+    if (holds(list[middle])) low = middle;
     else high = middle - 1;
   }
   return low;
 }
+
+/** The last moment of a film that is not later than a time. */
+const momentAt = (film, time) => lastOf(film.frames, (it) => it.at <= time);
 
 /** Where times are from 0 to 1 for all of these films: silence shrinks, bursts stretch. */
 function axis(...films) {
@@ -39,7 +66,7 @@ function axis(...films) {
   for (const film of films) {
     for (const frame of film.frames) {
       const told = frame.events?.some((it) => it.say);
-      weights.set(frame.at, Math.max(weights.get(frame.at) ?? 0, told ? 0.3 : 0.01));
+      weights.set(frame.at, Math.max(weights.get(frame.at) ?? 0, told ? 0.3 : 0.002));
     }
   }
   const times = [...weights.keys()].sort((a, b) => a - b);
@@ -50,8 +77,7 @@ function axis(...films) {
   }
   const whole = places.at(-1) || 1;
   const between = (value, from, to) => {
-    let i = from.findIndex((it) => it >= value);
-    if (i < 0) i = from.length - 1;
+    const i = Math.min(lastOf(from, (it) => it < value) + 1, from.length - 1);
     if (i === 0 || from[i] === value) return to[i];
     const part = (value - from[i - 1]) / (from[i] - from[i - 1]);
     return to[i - 1] + part * (to[i] - to[i - 1]);

@@ -18,21 +18,25 @@ function laneRows(film) {
     },
   });
   const groups = [...film.topology.groups].sort((a, b) => a.core - b.core);
-  return [...film.members.map(node), ...groups.map(group)];
+  // Of many nodes, those with the same fate share a lane.
+  const fate = (name) => stretches(film, node(name).of).filter((it) => !it.value && it.from > 2000)
+    .map((it) => Math.round(it.from / 5000)).join();
+  const nodes = grouped(film.members, film.members.length > 16 ? fate : (it) => it);
+  return [...nodes.map((all) => ({ ...node(all[0]), name: listed(all) })), ...groups.map(group)];
 }
 
 function drawLanes({ film, old, at, veil }) {
   const width = $("lanes").clientWidth || 900;
-  const names = width < 600 ? 62 : 120;
-  const rows = laneRows(film);
-  const high = rows.length > 48 ? 7 : rows.length > 16 ? 15 : 24;
+  const names = width < 600 ? 96 : 120;
+  const rows = (film.rows ??= laneRows(film));
+  const high = rows.length > 16 ? (old ? 19 : 15) : 24;
   const time = film.axis;
   const x = (millis) => names + time.place(millis) * (width - names - 10);
   const end = rows.length * high + 6;
   const drawn = rows.map((row, i) => lane(film, old, row, x, 4 + i * high, high));
   const now = x(film.frames[at].at);
   const dark = veil === undefined ? [] : [
-    shape("rect", { class: "veil", x: x(veil), y: 0, width: width - x(veil), height: end }),
+    shape("rect", { class: "veil", x: x(veil), y: 0, width: width - x(veil), height: end + 40 }),
     shape("text", { class: "small", x: x(veil) + 8, y: 18 }, "after your answer"),
   ];
   $("lanes").setAttribute("viewBox", `0 0 ${width} ${end + 40}`);
@@ -40,7 +44,7 @@ function drawLanes({ film, old, at, veil }) {
   $("lanes").setAttribute("aria-label", `Nodes and groups, at ${seconds(film.frames[at].at)}`);
   $("lanes").replaceChildren(
     ...drawn,
-    ...marks(film, x, end, width),
+    ...marks(film.frames.filter((it) => !(it.at >= veil)), x, end, width),
     ...silences(film, x, end),
     ...dark,
     shape("line", { class: "now", x1: now, x2: now, y1: 0, y2: end }),
@@ -63,7 +67,7 @@ function lane(film, old, row, x, y, high) {
   });
   return shape("g", {},
     shape("title", {}, row.name),
-    high > 12 && shape("text", { class: "label", x: 0, y: y + Math.min(high - 4, 15) },
+    shape("text", { class: "label", x: 0, y: y + Math.min(high - 4, 15) },
       short(row.name)),
     bars(film, false), old ? bars(old, true) : []);
 }
@@ -71,10 +75,10 @@ function lane(film, old, row, x, y, high) {
 const short = (name) => (name.length > 14 ? `${name.slice(0, 13)}…` : name);
 
 /** Where something breaks, and where it is mended. */
-function marks(film, x, end, width) {
+function marks(frames, x, end, width) {
   let free = -Infinity;
   const found = [];
-  for (const frame of film.frames) {
+  for (const frame of frames) {
     const faults = (frame.events ?? []).filter((it) => it.fault);
     if (!faults.length) continue;
     const heals = faults[0].fault < 0;
@@ -83,12 +87,12 @@ function marks(film, x, end, width) {
     found.push(shape("line", { class: kind, x1: place, x2: place, y1: 0, y2: end }));
     const more = new Set(faults.map((it) => it.fault)).size - 1;
     const first = faults[0].text.replace(/^fault \d+: /, "");
-    const words = heals ? "✓ mended" : `⚡ ${first}${more ? ` and ${more} more` : ""}`;
+    const words = heals ? "✓ mended" : `✕ ${first}${more ? ` and ${more} more` : ""}`;
     const long = words.length * 7;
-    const left = place + long > width ? width - long : place;
+    const left = Math.max(0, Math.min(place, width - long));
     if (left < free) continue;
     free = left + long + 8;
-    found.push(shape("text", { class: kind, x: left, y: end + 16 }, words));
+    found.push(shape("text", { class: kind, x: left, y: end + 19 }, words));
   }
   return found;
 }

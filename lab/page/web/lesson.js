@@ -1,83 +1,91 @@
-// Questions of a lab, asked before their step is shown and judged by what came of it.
+// The way through a lesson, and the answers to all lessons, which outlive a reload of the page.
 
-const plain = (text) => text.trim().toLowerCase();
+const KEPT = "looksalive answers";
 
-function isRight(ask, given) {
-  if (ask.kind !== "nodes") return plain(given[0] ?? "") === plain(ask.answer);
-  const right = ask.answer === "none" ? [] : ask.answer.split(", ");
-  return [...given].sort().join() === right.sort().join();
+/** By lab: `{ seed, answers: [{ line, question, given, right }] }`. */
+const notebook = new Map();
+try {
+  for (const entry of JSON.parse(sessionStorage.getItem(KEPT)) ?? []) notebook.set(...entry);
+} catch {}
+
+function keepNotebook() {
+  // A browser that keeps nothing has them until the page is left.
+  try {
+    sessionStorage.setItem(KEPT, JSON.stringify([...notebook]));
+  } catch {}
 }
 
-/** The question that has to be answered before the film goes on. */
-const openAsk = (film, answers) => film.asks.find((it) => !answers.has(it.line));
+const answersTo = (lab) => notebook.get(lab.name)?.answers ?? [];
 
-/** What is shown now: it is left alone, with a hint that is open and nodes that are chosen. */
-let asked = [];
+const lesson = {
+  /** The run that the questions are about, whatever is tried beside it. */
+  film: () => (show.undo[0] ?? show).film,
+  answerTo: (ask) =>
+    answersTo(show.film.lab).find((it) => it.line === ask.line && it.question === ask.text),
+  /** The question that has to be answered before the film goes on. */
+  open: () => lesson.film().asks.find((it) => !lesson.answerTo(it)),
+  /** The question of the moment shown; before the first one, that one. */
+  shown() {
+    if (!show.teach) return undefined;
+    const { asks } = lesson.film();
+    if (show.wish.deed) return asks.find((it) => it.line === show.wish.deed[0]);
+    return asks.findLast((it) => it.frame <= show.at) ?? asks[0];
+  },
+  /** The deed that clicks are orders for. */
+  deed() {
+    const ask = lesson.shown();
+    return ask?.kind === "deed" && !lesson.answerTo(ask) ? ask : undefined;
+  },
+  answer(ask, given, right) {
+    const { lab, seed } = show.film;
+    const answer = { line: ask.line, question: ask.text, given, right };
+    notebook.set(lab.name, { seed, answers: [...answersTo(lab), answer] });
+    keepNotebook();
+    draw();
+  },
+  async order(ask, { say, step }) {
+    const orders = [show.wish.deed?.[1], step].filter(Boolean).join("; ");
+    if (!(await perform({ ...show.wish, deed: [ask.line, orders], until: 0 }, say))) return;
+    show.undo.push(show.before);
+    go(Infinity);
+    if (show.film.deed.is_done) lesson.answer(ask, orders, true);
+  },
+  back() {
+    show.undo.splice(1);
+    if (show.undo.length) undo();
+  },
+  next() {
+    pause();
+    lesson.back();
+    go(lesson.open().frame);
+  },
+  again() {
+    notebook.delete(show.film.lab.name);
+    keepNotebook();
+    lesson.next();
+  },
+  skip() {
+    show.teach = false;
+    draw();
+  },
+  watch(ask) {
+    go(ask.frame);
+    if (!show.timer) toggle();
+    $("map").scrollIntoView({ block: "nearest" });
+  },
+  offer(ask, place, name) {
+    lesson.back();
+    act({ offer: [ask.line, place], say: name }, ask.at);
+  },
+};
 
-function drawAsk(ask, answers, acts) {
-  $("ask").hidden = !ask;
-  const answer = answers.get(ask?.line);
-  if (!ask || (asked[0] === ask && asked[1] === answer)) return;
-  asked = [ask, answer];
-  const given = new Set();
-  const choose = (option) => el("button", {
-    class: "option",
-    "data-key": `option ${option}`,
-    "aria-pressed": ask.kind === "nodes" ? "false" : null,
-    click: ({ currentTarget }) => {
-      if (ask.kind !== "nodes") return acts.answer(ask, [option]);
-      if (!given.delete(option)) given.add(option);
-      currentTarget.setAttribute("aria-pressed", given.has(option));
-    },
-  }, option);
-  const ready = el("button", { class: "main", click: () => acts.answer(ask, [...given]) },
-    "That is my answer");
-  const none = el("p", { class: "small" }, "Choose any number of nodes, or none.");
-  const typed = el("form", { submit: (event) => {
-    event.preventDefault();
-    acts.answer(ask, [new FormData(event.target).get("answer")]);
-  } }, el("input", { name: "answer", required: true, "aria-label": "Your answer" }),
-  el("button", { class: "main" }, "Answer"));
-  const hint = ask.hint && el("details", {}, el("summary", {}, "A hint"), ask.hint);
-  const open = [
-    ask.options.length ? el("div", { class: "options" }, ask.options.map(choose)) : typed,
-    ask.kind === "nodes" && [none, ready],
-    hint,
-    el("button", { class: "quiet", click: () => acts.skip() }, "Skip all questions"),
-  ];
-  $("ask").replaceChildren(
-    el("h2", {}, ask.text),
-    ask.ahead.length > 0 && !answer
-      ? el("p", {}, "What happens next: ", el("code", {}, ask.ahead.join("; "))) : "",
-    ...(answer ? [outcome(ask, answer, acts)] : open.flat().filter(Boolean)),
-  );
-}
-
-function outcome(ask, answer, acts) {
-  const right = isRight(ask, answer);
-  const mine = answer.join(", ") || "none";
-  const offers = ask.offers.map((name, place) =>
-    el("button", { class: "option", click: () => acts.offer(ask, place, name) }, name));
-  return el("div", { class: right ? "right" : "wrong" },
-    el("p", {}, el("b", {}, right ? "✓ Right: " : "✕ No. "),
-      right ? mine : `You said ${mine}. It is ${ask.answer}.`),
-    ask.explain && el("p", {}, linked(ask.explain)),
-    el("button", { class: "main", click: () => acts.watch(ask) }, "▶ Watch what happens"),
-    offers.length > 0 && [el("h3", {}, "What if …"), el("div", { class: "options" }, offers)],
-    acts.end());
-}
-
-/** A text whose addresses can be followed. */
-const linked = (text) => text.split(/(https:\/\/[^\s<>"]+[^\s<>".,;)])/).map((part, i) =>
-  (i % 2 ? el("a", { href: part, rel: "noreferrer", target: "_blank" }, part) : part));
-
-/** What a class hands in: one JSON for `looksalive lessons grade`. */
-function handIn(film, answers, name) {
-  const given = film.asks.map((ask) => ({
-    line: ask.line,
-    question: ask.text,
-    given: answers.get(ask.line)?.join(", ") || (answers.has(ask.line) ? "none" : null),
+/** One JSON for `looksalive lessons grade`, which judges for itself, with all lessons begun. */
+function handIn() {
+  if (!notebook.size) return open("Hand in answers", el("p", {}, "You have answered nothing yet."));
+  open("Hand in answers", oneLine("Your name", "Make the file", (name) => {
+    const all = [...notebook].map(([lab, { seed, answers }]) =>
+      ({ version: 1, name, lab, seed, answers: answers.map(({ right, ...said }) => said) }));
+    const file = `answers-${name.replace(/[^\p{L}\p{N}]+/gu, "-")}.json`;
+    handOut("My answers", JSON.stringify(all, null, 2), file);
   }));
-  const { lab, seed } = film;
-  return JSON.stringify({ version: 1, name, lab: lab.name, seed, answers: given }, null, 2);
 }

@@ -1,4 +1,4 @@
-// The page: what is shown, what has been done, and the address that leads back here.
+// The page: what is shown, and what has been done.
 
 const data = JSON.parse($("data").textContent);
 const play = engine(data);
@@ -15,111 +15,90 @@ const show = {
   stop: 0,
   wish: undefined,
   undo: [],
-  answers: new Map(),
   teach: data.teach,
   timer: undefined,
 };
 
-const veil = () => (show.teach && !show.wish.acts.length
-  ? openAsk(show.film, show.answers)?.at : undefined);
+/** The last moment that may be seen while a question is open. */
+const veil = () => (show.teach && !show.wish.deed ? lesson.open()?.frame : undefined);
 
-/** Shows a moment; the sentence is the last one told until then, unless one is named. */
-function go(at, stop) {
+/** Shows a moment; the sentence is the last one told until then, unless an earlier one is named. */
+function go(at, stop = Infinity) {
   const { film } = show;
-  const limit = veil();
-  const last = limit === undefined ? film.frames.length - 1 : momentAt(film, limit);
-  show.at = Math.max(0, Math.min(at, last));
-  show.stop = stop ?? film.stops.findLastIndex((it) => it.at <= show.at);
+  const last = veil() ?? film.frames.length - 1;
+  show.at = data.live ? last : Math.max(0, Math.min(at, last));
+  show.stop = Math.min(stop, film.stops.findLastIndex((it) => it.at <= show.at));
   draw();
 }
 
 function step(by) {
-  const { film } = show;
-  const stop = Math.max(0, Math.min(show.stop + by, film.stops.length - 1));
-  if (film.stops[stop]) go(film.stops[stop].at, stop);
+  const stop = Math.max(0, show.stop + by);
+  go(show.film.stops[stop]?.at ?? Infinity, stop);
 }
 
 function draw() {
-  const { film, old, at } = show;
-  const state = film.states[at];
-  film.mends = film.frames.slice(0, at + 1).some((it) => it.events?.some((it) => it.fault > 0));
+  const { film, at } = show;
   keepFocus(() => {
     drawStory();
-    drawTransport();
-    drawMap(film, state, pick);
+    drawMap(film, film.states[at], pick);
     drawVotes(film, at);
-    drawAsk(askNow(), show.answers, asking);
-    show.timeAt = drawLanes({ film, old, at, veil: veil() });
-    drawLog(film, at, veil(), (at) => go(at));
+    drawAsk(lesson.shown());
+    drawTime();
+    drawLog(film, at, veil(), go);
     // It would give away what is asked.
-    $("report").hidden = veil() !== undefined;
+    $("report").hidden = data.live || Boolean(show.teach && lesson.open());
   });
-  remember();
+  if (!data.live) remember();
 }
 
 function drawStory() {
-  const told = show.film.stops[show.stop]?.event;
-  const before = show.film.stops.slice(Math.max(0, show.stop - 2), Math.max(0, show.stop));
-  $("story").className = told?.topic ?? "";
-  $("story").replaceChildren(
-    ...before.map(({ event }) => el("p", { class: "before" }, event.say)),
-    el("p", { class: "say" }, told?.say ?? "The machines start."),
-    el("p", { class: "why" }, told?.why ?? ""),
-  );
+  const { stops, members } = show.film;
+  const { event, also = [] } = stops[show.stop] ?? {};
+  const before = stops.slice(Math.max(0, show.stop - (data.live ? 6 : 2)), Math.max(0, show.stop));
+  const others = (also) =>
+    also.length > 0 && ` The same for ${listed(members.filter((it) => also.includes(it)))}.`;
+  $("story").className = event?.topic ?? "";
+  refill("before", before.map((it) => el("p", {}, it.event.say, others(it.also))));
+  const told = el("div", {},
+    el("p", { class: "say" }, event?.say ?? "The machines start.", others(also)),
+    el("p", { class: "why" }, event?.why));
+  // A screen reader says whatever is put here, new or not.
+  if (told.textContent !== $("told").textContent) refill("told", told);
 }
 
-function drawTransport() {
-  const { film, at, wish, old } = show;
+function drawTime() {
+  const { film, old, at } = show;
+  const clock = el("span", { class: "clock" }, seconds(film.frames[at].at, data.live ? 0 : 3));
+  const live = el("b", { class: show.ended ? "bad" : "good" }, show.ended ? "✕ Ended" : "● Live");
+  refill("transport", data.live ? [live, clock] : transport(clock));
+  show.timeAt = drawLanes({ film, old, at, veil: film.frames[veil()]?.at });
+}
+
+function transport(clock) {
+  const { film, wish, old } = show;
   const button = (key, title, text, click, attributes = {}) =>
-    el("button", { "data-key": key, title, "aria-label": title, click, ...attributes }, text);
+    el("button", { "data-key": key, title, click, ...attributes }, text);
   const difference = old && firstDifference(film, old, wish.acts.at(-1)?.at ?? 0);
-  $("transport").replaceChildren(...[
-    button("back", "One sentence back (←)", "◀", () => step(-1)),
-    button("play", "Play or stop (space)", show.timer ? "⏸" : "▶", toggle, { class: "main" }),
-    button("next", "One sentence on (→)", "▶|", () => step(1)),
-    el("output", { class: "clock" }, seconds(film.frames[at].at, 3)),
-    play && button("more", "Let another minute pass at the end", "+ 1 min", longer),
-    wish.acts.length > 0 && button("undo", "Undo the last act (u)", "↶ Undo", undo),
+  return [
+    button("back", "One sentence back (←)", "Back", () => step(-1)),
+    button("play", "Play or stop (space)", show.timer ? "■ Stop" : "▶ Play", toggle, { class: "main" }),
+    button("next", "One sentence on (→)", "Next", () => step(1)),
+    clock,
+    play && !show.teach && button("more", "Let another minute pass at the end", "+ 1 min", longer),
+    (wish.acts.length > 0 || wish.deed) && button("undo", "Undo the last act (u)", "↶ Undo", undo),
     difference !== undefined && button("difference", "Where the run first went another way (d)",
       "First difference", () => go(momentAt(film, difference))),
+    data.teach && !show.teach && button("lesson", "To the questions", "Back to the lesson",
+      () => openLab(film.lab)),
+    show.at === veil() && el("span", { class: "small" }, "It goes on after your answer."),
     old && el("span", { class: "small" }, "Pale: what would have come."),
-  ].filter(Boolean));
+  ];
 }
 
-const askNow = () => {
-  const now = show.film.frames[show.at].at;
-  const due = show.film.asks.filter((it) => it.at <= now && !show.wish.acts.length);
-  const open = show.teach && due.find((it) => !show.answers.has(it.line));
-  return open || due.findLast((it) => show.answers.has(it.line));
-};
-
-const asking = {
-  answer(ask, given) {
-    show.answers.set(ask.line, given);
-    draw();
-  },
-  /** After the last question: the score, and where to go on. */
-  end() {
-    const { asks } = show.film;
-    if (asks.some((it) => !show.answers.has(it.line))) return undefined;
-    const next = data.labs[data.labs.findIndex((it) => it.text === show.wish.lab) + 1];
-    const go = data.teach && next && play && el("button", { class: "main",
-      click: () => openLab(next) }, `Next lesson: ${next.title ?? next.name}`);
-    return [el("p", {}, el("b", {}, `${score()} of ${asks.length} right.`)), go];
-  },
-  skip() {
-    show.teach = false;
-    draw();
-  },
-  watch(ask) {
-    go(momentAt(show.film, ask.at));
-    if (!show.timer) toggle();
-  },
-  offer: (ask, place, name) => act({ offer: [ask.line, place], say: name }, ask.at),
-};
-
-const score = () => show.film.asks.filter((ask) =>
-  show.answers.has(ask.line) && isRight(ask, show.answers.get(ask.line))).length;
+function pause() {
+  clearTimeout(show.timer);
+  show.timer = undefined;
+}
 
 function toggle() {
   clearTimeout(show.timer);
@@ -139,31 +118,46 @@ function playOn() {
 }
 
 function pick(kind, name) {
-  clearTimeout(show.timer);
-  show.timer = undefined;
-  const acts = actsFor(kind, show.film, show.film.states[show.at], name);
-  const at = show.film.frames[show.at].at + JUST_AFTER;
-  chooseAct(kind, name, acts, Boolean(play), (it) => act(it, at));
+  const { film, at } = show;
+  const acts = actsFor(kind, film, film.states[at], name);
+  if (data.live) return chooseAct(name, acts, "It happens now, to the lab that is up.", actLive);
+  pause();
+  drawTime();
+  const deed = lesson.deed();
+  if (deed) {
+    const may = (it) => it.step && (it.step !== "{ do: heal }" || deed.ahead.includes("do: heal"));
+    return chooseAct(name, acts.filter(may), deed.text, (it) => lesson.order(deed, it));
+  }
+  // At a question its step has not begun, and the act comes in its place.
+  const time = film.frames[at].at + (film.asks.some((it) => it.frame === at) ? 0 : JUST_AFTER);
+  const when = play && "It happens at the moment shown. What came before stays.";
+  chooseAct(name, acts, when, (it) => act(it, time));
 }
 
 /** Does something at a time: what came before stays, the rest is played anew. */
 async function act({ say, shell, ...deed }, at) {
+  pause();
   const acts = show.wish.acts.filter((it) => it.at < at);
   const wish = { ...show.wish, acts: [...acts, { ...deed, at }], until: 0 };
-  if (await perform(wish, say)) {
-    show.undo.push(show.before);
-    show.teach = false;
-    const first = show.film.stops.findIndex((it) => show.film.frames[it.at].at >= at);
-    if (first >= 0) go(show.film.stops[first].at, first);
-    if (data.teach) note("You try something else. Undo leads back to the lesson.");
-  }
+  if (!(await perform(wish, say))) return;
+  show.undo.push(show.before);
+  show.teach = false;
+  const { stops, frames, report } = show.film;
+  const isNew = (it) => frames[it.at].at >= at - JUST_AFTER / 2;
+  const first = stops.findIndex(isNew);
+  if (deed.offer || first < 0) go(momentAt(show.film, at));
+  else go(stops[first].at, first);
+  const row = report.steps.findLast((it) => !it.line);
+  if (row?.detail && row.verdict !== "passed") note(`${say}: ${row.detail}`);
+  if (deed.offer) toggle();
 }
 
 /** Plays a wish and shows its film beside the one before; whether that went well. */
 async function perform(wish, say) {
+  if (document.body.hasAttribute("aria-busy")) return false;
   note(say ? `${say} …` : "The lab is played …");
   document.body.setAttribute("aria-busy", "true");
-  const film = await play(wish);
+  const film = (await play?.(wish)) ?? { error: "This page holds one film only, and not that." };
   document.body.removeAttribute("aria-busy");
   if (film.error) {
     note("");
@@ -180,17 +174,27 @@ async function perform(wish, say) {
 function take(film, wish, old) {
   Object.assign(show, { film, wish, old, at: Math.min(show.at, film.frames.length - 1) });
   film.axis = old ? axis(film, old) : axis(film);
-  const { lab, report, seed } = film;
+  head(film.lab, film.report.generation, `seed ${film.seed}`);
+  drawReport(film);
+}
+
+function head(lab, generation, how) {
   document.title = lab.title ?? lab.name;
   $("title").textContent = lab.title ?? lab.name;
-  const facts = [lab.name, `Windows Server ${report.generation}`, `seed ${seed}`, lab.level];
+  const facts = data.teach && lab.objectives.length ? lab.objectives
+    : [lab.name, `Windows Server ${generation}`, how, lab.level];
   $("about").textContent = facts.filter(Boolean).join(" · ");
-  drawReport(film);
 }
 
 function undo() {
   const before = show.undo.pop();
-  if (!before) return;
+  pause();
+  note("");
+  if (!before) {
+    // The acts came with the address.
+    const { acts, seed } = show.wish;
+    return openLab(show.film.lab, { acts: acts.slice(0, -1), seed });
+  }
   Object.assign(show, before);
   take(before.film, before.wish, before.old);
   go(before.at, before.stop);
@@ -208,132 +212,43 @@ async function longer() {
 
 /** Opens a lab from its beginning, or where an address says. The old one stays until then. */
 async function openLab(card, place = {}) {
-  const { acts = [], until = 0, seed } = place;
-  const wish = { lab: card.text, acts, until, ...(seed ? { seed } : {}) };
-  const isHere = data.film && card === data.film.lab && !acts.length && !until;
+  const isOwn = card.text === data.film?.lab.text;
+  const { acts = [], until = 0, deed, seed = isOwn ? data.film.seed : undefined } = place;
+  const wish = { lab: card.text, acts, until, deed, seed };
+  const isHere = isOwn && seed === data.film.seed && !acts.length && !until && !deed;
   if (!isHere && !(await perform(wish))) return;
-  clearTimeout(show.timer);
-  Object.assign(show, { timer: undefined, undo: [], answers: new Map() });
-  show.teach = data.teach && !acts.length;
+  pause();
+  Object.assign(show, { undo: [], teach: data.teach && !acts.length && !deed });
   take(isHere ? develop(data.film) : show.film, wish);
-  if (place.trace && place.trace !== show.film.report.trace) {
+  if (place.time === undefined) return go(opening(show.film));
+  const isSame = place.trace === show.film.report.trace;
+  if (!isSame) {
     note("Another version of looksalive made this link: the run differs, and so may the moment.");
   }
-  go(place.time === undefined ? opening(show.film) : momentAt(show.film, place.time));
+  const at = (isSame ? place.at : undefined) ?? momentAt(show.film, place.time);
+  // Whoever sends a moment wants it seen, though it answers a question.
+  if (at > veil()) show.teach = false;
+  go(at, isSame ? place.stop : undefined);
 }
 
-/** Where a film is most worth opening: at its first question, or else where something breaks. */
+/** Where a film is most worth opening: at a question, or else where something breaks. */
 function opening(film) {
-  const asked = show.teach && film.asks[0]?.at;
-  const broken = film.frames.find((it) => it.events?.some((it) => it.fault > 0))?.at;
-  return momentAt(film, asked || broken || film.frames.at(-1).at);
+  const asked = show.teach && (lesson.open() ?? film.asks.at(-1));
+  const broken = film.states.findIndex((it) => it.faults.length);
+  return asked ? asked.frame : broken < 0 ? Infinity : broken;
 }
 
-const pack = async (what, way) => {
-  const stream = new Blob([what]).stream().pipeThrough(way);
-  return new Uint8Array(await new Response(stream).arrayBuffer());
-};
-/** Whether others have the lab, too. The one that a page is opened with may be anybody's file. */
-const known = (card) => card.name !== data.open &&
-  data.labs.some((it) => it.name === card.name && it.text === card.text);
-
-/** Keeps the address in step, so that it leads whoever gets it to the same moment. */
-async function remember() {
-  const { film, at, wish } = show;
-  const place = { time: film.frames[at].at, trace: film.report.trace, seed: film.seed };
-  if (wish.acts.length) place.acts = wish.acts;
-  if (wish.until) place.until = wish.until;
-  const own = data.film?.lab.text === wish.lab;
-  if (known(film.lab)) place.name = film.lab.name;
-  else if (!own) place.lab = film.lab.text;
-  const bytes = await pack(JSON.stringify(place), new CompressionStream("deflate-raw"));
-  const text = btoa(String.fromCharCode(...bytes)).replaceAll("+", "-").replaceAll("/", "_");
-  if (film !== show.film || at !== show.at) return;
-  history.replaceState(null, "", `#${text.replace(/=+$/, "")}`);
-}
-
-async function remembered() {
-  try {
-    const text = location.hash.slice(1).replaceAll("-", "+").replaceAll("_", "/");
-    const bytes = Uint8Array.from(atob(text), (it) => it.charCodeAt(0));
-    const unpacked = await pack(bytes, new DecompressionStream("deflate-raw"));
-    const place = JSON.parse(new TextDecoder().decode(unpacked));
-    const card = place.lab ? { text: place.lab } : data.labs.find((it) => it.name === place.name);
-    return place.name && !card ? { lost: place.name } : { card, place };
-  } catch {
-    return {};
-  }
-}
-
-const press = (key) => document.querySelector(`[data-key=${key}]`)?.click();
-
-const KEYS = {
-  " ": ["space", "play or stop", toggle],
-  ArrowRight: ["→", "one sentence on", () => step(1)],
-  ArrowLeft: ["←", "one sentence back", () => step(-1)],
-  Home: ["Home", "to the beginning", () => go(0)],
-  End: ["End", "to the end", () => go(show.film.frames.length - 1)],
-  b: ["b", "to the first node, to break it", () => document.querySelector(".name")?.focus()],
-  u: ["u", "undo the last act", undo],
-  d: ["d", "to the first difference", () => press("difference")],
-  p: ["p", "large, for a projector", () => {
-    document.documentElement.classList.toggle("projector");
-    draw();
-  }],
-  "?": ["?", "these keys", () => help()],
-};
-
-function help() {
-  const rows = Object.values(KEYS).map(([key, does]) =>
-    el("tr", {}, el("td", {}, el("kbd", {}, key)), el("td", {}, does)));
-  open("Keys", el("table", {}, rows));
-}
-
-function chooseLab() {
-  const item = (card) => el("li", {},
-    el("button", { class: "act", click: () => (shut(), openLab(card)) }, card.title ?? card.name),
-    el("p", { class: "small" }, card.objectives.join(" · ") || card.name));
-  open(data.teach ? "Lessons" : "Labs", el("ol", { class: "acts" }, data.labs.map(item)));
-}
-
-function tools() {
-  const tool = (text, click) => el("button", { click }, text);
-  const file = () =>
-    handOut("This run as a lab file", show.film.copy, `${show.film.lab.name}.lab.yaml`);
-  const answers = () => {
-    const name = prompt("Your name, for who reads the answers:");
-    // Who tries something else has left the questions behind, not the answers.
-    const { film } = show.undo[0] ?? show;
-    if (name !== null) handOut("My answers", handIn(film, show.answers, name), "answers.json");
-  };
-  $("tools").append(...[
-    data.labs.length > 1 && play && tool(data.teach ? "Lessons" : "Labs", chooseLab),
-    tool("Link to this moment", () => handOut("Link to this moment", location.href)),
-    tool("Copy as lab file", file),
-    data.teach && tool("Hand in answers", answers),
-    tool("Keys", help),
-  ].filter(Boolean));
-}
-
-document.addEventListener("keydown", (event) => {
-  const typing = event.target.closest("input, textarea, dialog");
-  const presses = event.key === " " && event.target.closest("button, a, summary");
-  if (typing || presses || event.ctrlKey || event.metaKey || event.altKey || !show.film) return;
-  const key = KEYS[event.key];
-  if (!key) return;
-  event.preventDefault();
-  key[2]();
-});
-$("filter").addEventListener("input", () => drawLog(show.film, show.at, veil(), (at) => go(at)));
+$("filter").addEventListener("input", () => show.film && drawLog(show.film, show.at, veil(), go));
 const drag = (event) => event.buttons && show.timeAt &&
   go(momentAt(show.film, show.timeAt(event.clientX - $("lanes").getBoundingClientRect().left)));
 $("lanes").addEventListener("pointerdown", drag);
 $("lanes").addEventListener("pointermove", drag);
-new ResizeObserver(() => show.film && draw()).observe(document.querySelector("main"));
+addEventListener("resize", () => show.film && draw());
+new ResizeObserver(() => show.film && drawWires(show.film, show.film.states[show.at])).observe($("map"));
 
 tools();
-remembered().then(async ({ card, place, lost }) => {
-  const first = data.film?.lab ?? data.labs.find((it) => it.name === data.open) ?? data.labs[0];
-  await openLab(card ?? first, place);
-  if (lost) note(`The link leads to the lab ${lost}, which this page does not have.`);
-});
+if (data.live) watchLive();
+else {
+  addEventListener("hashchange", follow);
+  follow();
+}

@@ -57,28 +57,36 @@ function drawMap(film, state, pick) {
   drawWires(film, state);
 }
 
+const ROLES = { clients: "cluster and clients", cluster: "cluster only", none: "not for the cluster" };
+const cutWords = (islands) => islands && `cut: ${islands.map(listed).join(" ✕ ")}`;
+
+/** The letter of a machine's side, while some cannot reach others. */
+function sideOf(state, name) {
+  const place = state.wounds.islands?.findIndex((it) => it.includes(name)) ?? -1;
+  return place < 0 ? undefined : "ABCDEFGHIJKLMNOPQRSTUVWXYZ"[place] ?? `${place + 1}`;
+}
+
 function networkBar(film, state, network, pick) {
   const wound = state.wounds.networks?.[network.name] ?? {};
-  const parts = wound.islands?.map((it) => it.join(" ")).join(" ✕ ");
-  const trouble = (wound.down && "✕ carries nothing") || (parts && `cut: ${parts}`) ||
-    (wound.slow && "slow");
+  const cut = wound.down ? "✕ carries nothing" : cutWords(wound.islands);
+  const trouble = cut ?? (wound.slow && "slow or lossy");
   return el("button", {
-    class: `network ${trouble ? "hurt" : ""}`,
+    class: `network ${cut ? "hurt" : ""} ${wound.slow ? "slow" : ""}`,
     "data-key": `network ${network.name}`,
     "data-wire": network.name,
     click: () => pick("network", network.name),
-  }, `${network.name} `, el("small", {}, network.subnet), trouble && el("b", {}, ` ${trouble}`));
+  }, el("span", {}, `${network.name} `, el("small", {}, `${network.subnet} · ${ROLES[network.role]}`),
+    trouble && el("b", {}, ` ${trouble}`)));
 }
 
 function routerBar(film, state, router, pick) {
-  const { islands } = state.wounds;
-  const parts = islands?.map((it) => it.join(" ")).join(" ✕ ");
+  const cut = cutWords(state.wounds.islands);
   return el("button", {
-    class: `network router ${parts ? "hurt" : ""}`,
+    class: `network router ${cut ? "hurt" : ""} ${router.delay ? "slow" : ""}`,
     "data-key": `router ${router.name}`,
     click: () => pick("router", router.name),
   }, `${router.name} `, el("small", {}, `router${router.delay ? `, ${router.delay} ms` : ""}`),
-  parts && el("b", {}, ` cut: ${parts}`));
+  cut && el("b", {}, ` ${cut}`));
 }
 
 function nodeCard(film, state, machine, pick) {
@@ -89,12 +97,14 @@ function nodeCard(film, state, machine, pick) {
     return el("div", { class: "outside" }, name, el("small", {}, ` ${kind ?? machine.kind}`));
   }
   const life = lifeOf(scene);
+  const side = sideOf(state, name);
   const groups = Object.entries(state.groups).filter(([, it]) => it?.owner === name);
   const click = (event) => event.target.closest(".chip") || pick("node", name);
   return el("div", { class: `card ${life.is} ${tint(film, name)}`, "data-node": name, click },
     el("button", { class: "name", "data-key": `node ${name}` },
       el("b", {}, name), el("span", { class: "state" }, life.word)),
-    el("p", { class: "quorum" }, quorumWords(scene)),
+    el("p", { class: "quorum" }, el("span", {}, quorumWords(scene)),
+      side && el("b", { class: `island ${side}` }, `side ${side}`)),
     groups.map(([group, it]) => groupChip(film, group, it, life.is === "off", pick)),
   );
 }
@@ -107,7 +117,16 @@ function groupChip(film, name, scene, lost, pick) {
     class: `chip ${online ? "online" : ""} ${core ? "core" : ""}`,
     "data-key": `group ${name}`,
     click: () => pick("group", name),
-  }, name, el("small", {}, word));
+    title: name + word,
+  }, name, el("small", {}, word), !core && !lost && resourceRow(scene));
+}
+
+/** What a group consists of, and how far each part is. */
+function resourceRow(scene) {
+  const sign = (state) => ({ Online: "✓", Offline: "○", Failed: "✕" })[state] ?? "…";
+  return el("span", { class: "parts" }, Object.entries(scene.resources).map(([name, state]) =>
+    el("span", { role: "img", "aria-label": `${name} ${state}`, title: state },
+      `${sign(state)} ${name}`)));
 }
 
 /** A disk or the witness, with who holds it. */
@@ -116,11 +135,12 @@ function thing(film, state, name, key, kind, pick) {
   const words = { disk: "disk witness", share: "file share witness", cloud: "cloud witness" };
   const what = kind === "witness" ? words[film.topology.witness.kind] : "disk";
   return el("button", {
-    class: `thing ${kind} ${holder ? tint(film, holder) : ""}`,
+    class: `thing ${kind} ${state.dead[name] ? "dead" : ""} ${holder ? tint(film, holder) : ""}`,
     "data-key": `${kind} ${name}`,
     "data-holder": holder,
     click: () => pick(kind, name),
-  }, el("b", {}, name), el("small", {}, `${what}, ${holder ? `held by ${holder}` : "free"}`));
+  }, el("b", {}, name), el("small", {}, `${what}, ${holder ? `held by ${holder}` : "free"}`),
+  state.dead[name] && el("small", { class: "bad" }, "✕ serves no node"));
 }
 
 /** Lines from networks down to nodes, and from nodes down to what they hold. */
@@ -141,12 +161,13 @@ function drawWires(film, state) {
     const card = cards.get(name);
     networks.forEach((network, i) => {
       const bar = document.querySelector(`[data-wire="${CSS.escape(network)}"]`);
-      if (!card || !bar || !isFree(place(bar).bottom, card.top)) return;
+      if (!card || !bar || film.members.length > 16 || !isFree(place(bar).bottom, card.top)) return;
       const islands = state.wounds.networks?.[network]?.islands ?? [];
       const alone = islands.some((it) => it.length === 1 && it[0] === name);
       const x = card.left + (card.width * (i + 1)) / (networks.length + 1);
       const ends = { x1: x, x2: x, y1: place(bar).bottom, y2: card.top };
-      lines.push(shape("line", { ...ends, class: alone ? "wire cut" : "wire" }));
+      lines.push(shape("line", { ...ends, class: alone ? "wire cut" : "wire" }),
+        shape("circle", { class: "plug", cx: x, cy: ends.y1 - 2, r: 5 }));
     });
   }
   for (const held of document.querySelectorAll("[data-holder]")) {

@@ -1,37 +1,31 @@
 // Votes per side: who has one, what is needed, and what a side believes that is no longer so.
 
+/** More seats than this are told by their kind, not one by one. */
+const COINS_MAX = 9;
+
+/** Nodes that reach each other and count alike. */
 function sidesOf(film, state) {
-  const sides = new Map();
-  for (const name of film.members) {
-    const scene = state.nodes[name];
-    if (scene?.life !== "running" || !scene.votes) continue;
-    const key = scene.view.length ? scene.view.join(" ") : name;
-    if (!sides.has(key)) sides.set(key, []);
-    sides.get(key).push(name);
-  }
-  return [...sides.values()];
+  const counts = (name) => state.nodes[name]?.life === "running" && state.nodes[name].votes;
+  const key = (name) => `${sideOf(state, name)} ${state.nodes[name].view.join(" ") || name}`;
+  return grouped(film.members.filter(counts), key);
 }
 
-/** Since when a node has had no vote, as the film has it up to a moment. */
-function lostSince(film, at, name) {
-  let since;
-  for (let i = at; i >= 0; i -= 1) {
-    const scenes = Object.values(film.states[i].nodes).filter((it) => it.quorum === "held");
-    if (!scenes.length) continue;
-    if (scenes.some((it) => it.voters.includes(name))) break;
-    since = film.frames[i].at;
-  }
-  return since;
+/** Since when a node has had no vote in the count of another, which had one for it before. */
+function lostSince(film, at, counter, name) {
+  const had = film.states.findLastIndex((it, i) => i <= at && it.nodes[counter]?.voters.includes(name));
+  return had < 0 ? undefined : film.frames[had + 1].at;
 }
 
 function drawVotes(film, at) {
-  const state = film.states[at];
-  const sides = sidesOf(film, state).map((names) => side(film, at, names));
-  const none = el("p", {}, "Nobody counts votes: no cluster service is up.");
-  $("votes").replaceChildren(el("h2", {}, "Votes"), ...(sides.length ? sides : [none]));
+  const sides = sidesOf(film, film.states[at]).sort((a, b) => b.length - a.length);
+  const rest = sides.slice(3).flat();
+  refill("votes", el("h2", {}, "Votes"),
+    sides.slice(0, 3).map((names) => side(film, at, names, sides.length > 1)),
+    rest.length > 0 && el("p", { class: "small" }, `Other counts: ${listed(rest)}.`),
+    !sides.length && el("p", {}, "No node is in a cluster, so nobody counts votes."));
 }
 
-function side(film, at, names) {
+function side(film, at, names, isOneOfSeveral) {
   const state = film.states[at];
   const scene = state.nodes[names[0]];
   const { votes, voters } = scene;
@@ -43,17 +37,17 @@ function side(film, at, names) {
   const seats = [...film.members, ...(film.topology.witness ? ["witness"] : [])];
   const here = (it) => (it === "witness" ? holds : scene.view.includes(it));
   const away = (it) => (it === "witness" && asks ? "… is asked" : "✕ missing");
-  const coin = (it) => {
-    const has = voters.includes(it);
-    const kind = has ? (here(it) ? "here" : "away") : "none";
-    return el("li", { class: `coin ${kind} ${tint(film, it)}` }, it,
-      el("small", {}, { here: "✓ votes", away: away(it), none: "no vote" }[kind]));
-  };
+  const kind = (it) => (voters.includes(it) ? (here(it) ? "here" : "away") : "none");
+  const coin = ([it, ...more]) =>
+    el("li", { class: `coin ${kind(it)} ${more.length ? "" : tint(film, it)}` }, listed([it, ...more]),
+      el("small", {}, { here: "✓", away: away(it), none: "no vote" }[kind(it)]));
+  const coins = grouped(seats, (it) => (seats.length > COINS_MAX && it !== "witness" ? kind(it) : it));
   const has = scene.quorum === "held";
   const verdict = has ? "✓ it runs the cluster" : asks
     ? "… one is missing, the witness is asked" : "✕ it runs nothing";
   return el("div", { class: "side" },
-    el("ul", { class: "coins" }, seats.map(coin)),
+    isOneOfSeveral && el("h3", {}, `Counted by ${listed(names)}`),
+    el("ul", { class: "coins" }, coins.map(coin)),
     el("p", {}, el("b", { class: has ? "good" : "bad" }, `${have} of ${votes.total} votes`),
       `, ${votes.needed} needed: ${verdict}`),
     beliefs(film, at, names, scene).map((it) => el("p", { class: "belief" }, it)),
@@ -62,14 +56,14 @@ function side(film, at, names) {
 
 function beliefs(film, at, names, scene) {
   const state = film.states[at];
-  const gone = scene.view.filter((it) => state.nodes[it]?.life !== "running");
-  const said = [];
-  if (gone.length) {
-    said.push(`${names.join(", ")} still ${names.length > 1 ? "count" : "counts"} on ${gone.join(", ")}.`);
-  }
-  for (const name of film.members.filter((it) => !scene.voters.includes(it))) {
-    const since = lostSince(film, at, name);
-    if (since > 0 && said.length < 4) said.push(`${name} has had no vote since ${seconds(since)}.`);
-  }
-  return said;
+  const gone = scene.view.filter((it) =>
+    state.nodes[it]?.life !== "running" || sideOf(state, it) !== sideOf(state, names[0]));
+  const lost = film.members.filter((it) => !scene.voters.includes(it))
+    .map((name) => ({ name, since: lostSince(film, at, names[0], name) })).filter((it) => it.since);
+  const counts = names.length > 1 ? "count" : "counts";
+  return [
+    gone.length > 0 && `${listed(names)} still ${counts} on ${listed(gone)}.`,
+    ...grouped(lost, (it) => seconds(it.since)).slice(0, 3).map((all) =>
+      `No vote since ${seconds(all[0].since)}: ${listed(all.map((it) => it.name))}.`),
+  ].filter(Boolean);
 }
