@@ -128,6 +128,11 @@ impl Run<'_> {
                 self.act(act);
                 acts.pop_front();
             }
+            // Whoever watches sees what the acts did at their time, not at the next change.
+            let failure = self.run_to(until);
+            if failure.is_some() || self.stopped {
+                return failure;
+            }
         }
     }
 
