@@ -215,11 +215,9 @@ impl<W: Stage> Judge<'_, W> {
             return Ok(());
         }
         let names = &self.session.world().plan().names;
-        let before = before.map_or("nobody".to_owned(), |node| names.of_node(node));
-        Err(format!(
-            "{name} is owned by {}, before the fault by {before}",
-            names.of_node(owner)
-        ))
+        let before = before.map(|it| format!(", before the fault by {}", names.of_node(it)));
+        let (owner, before) = (names.of_node(owner), before.unwrap_or_default());
+        Err(format!("{name} is owned by {owner}{before}"))
     }
 
     fn resource(
