@@ -60,6 +60,8 @@ pub struct Story {
     said: BTreeMap<String, Timestamp>,
     chosen: BTreeMap<GroupId, (NodeId, Placement)>,
     broken_at: Option<Timestamp>,
+    /// How many votes there were in all when quorum was last held.
+    total: Option<u32>,
     challenged: Vec<base::DiskId>,
     /// When a group went to another node after the loss of its own.
     orphaned: BTreeMap<GroupId, (Timestamp, NodeId)>,
@@ -168,10 +170,22 @@ impl Story {
     ) -> Option<(Topic, Said)> {
         of_member(at, node, notice, plan)
             .map(|said| (Topic::Node, said))
-            .or_else(|| of_votes(node, notice, plan).map(|said| (Topic::Votes, said)))
+            .or_else(|| Some((Topic::Votes, self.of_count(node, notice, plan)?)))
             .or_else(|| Some((Topic::Disk, self.of_disk(node, notice, plan)?)))
             .or_else(|| Some((Topic::Group, self.of_group(at, node, notice, plan)?)))
             .or_else(|| Some((Topic::Group, self.of_resource(at, notice, plan)?)))
+    }
+
+    fn of_count(&mut self, node: NodeId, notice: &Notice, plan: &Plan) -> Option<Said> {
+        let (say, why) = of_votes(node, notice, plan)?;
+        if let Notice::QuorumCounted { total, held, .. } = *notice
+            && held
+            && let Some(before) = self.total.replace(total).filter(|it| *it != total)
+        {
+            let anew = format!("Votes were given out anew: {total} in all, no longer {before}.");
+            return because(say, &format!("{anew} {}", why.unwrap_or_default()));
+        }
+        Some((say, why))
     }
 
     fn of_disk(&mut self, node: NodeId, notice: &Notice, plan: &Plan) -> Option<Said> {
