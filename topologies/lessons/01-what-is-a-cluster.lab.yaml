@@ -20,6 +20,7 @@ cluster:
 scenario:
   - name: form
     expect: [{ cluster: quorate, within: 60s }, { group: web, is: online, node: n1, within: 60s }]
+  - run: 10s
   - name: move
     do: move
     group: web
@@ -37,6 +38,7 @@ scenario:
       node at a time and takes its name and address along, so clients need not know where it is.
       The command is Move-ClusterGroup:
       https://learn.microsoft.com/en-us/powershell/module/failoverclusters/
+  - run: 10s
   - name: maintenance
     do: drain
     node: n2
@@ -51,6 +53,7 @@ scenario:
     explain: >-
       Draining moves everything away first, and the node takes nothing new until it is resumed. That
       takes a second. An outage without a warning takes much longer, as the third lesson shows.
+  - run: 10s
   - name: back
     do: resume
     node: n2
@@ -66,3 +69,4 @@ scenario:
     explain: >-
       Resume-ClusterNode lets n2 take groups again, and Move-ClusterGroup gives it one:
       https://learn.microsoft.com/en-us/powershell/module/failoverclusters/
+  - run: 10s

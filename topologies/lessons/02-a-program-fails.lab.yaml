@@ -19,6 +19,7 @@ cluster:
 scenario:
   - name: form
     expect: [{ cluster: quorate, within: 60s }, { group: web, is: online, node: n1, within: 60s }]
+  - run: 10s
   - name: it fails once
     fault: { resource: web/prog, do: fail }
     run: 30s

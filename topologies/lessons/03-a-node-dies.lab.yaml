@@ -23,6 +23,7 @@ cluster:
 scenario:
   - name: form
     expect: [{ cluster: quorate, within: 60s }, { group: files, is: online, node: n1, within: 60s }]
+  - run: 10s
   - name: silence
     fault: { node: n1, do: power-off }
     run: 11s
@@ -60,3 +61,4 @@ scenario:
       n2 cannot see that n1 has no power. If only the network were broken, n1 would still answer for
       the address until it notices that it is alone and stops. n2 gives it that time. So 26 seconds
       are 10 for heartbeats, 6 for the witness, 6 for the data disk and the rest for the address.
+  - run: 10s

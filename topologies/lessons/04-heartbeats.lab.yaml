@@ -19,6 +19,7 @@ cluster:
 scenario:
   - name: form
     expect: [{ cluster: quorate, within: 60s }, { group: web, is: online, node: n1, within: 60s }]
+  - run: 10s
   - name: a short silence
     fault: { node: n1, do: pause, for: 6s }
     run: 30s

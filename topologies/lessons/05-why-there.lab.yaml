@@ -21,6 +21,7 @@ scenario:
     expect:
       - { node: all, is: up, within: 60s }
       - { group: web, is: online, node: n3, within: 3m }
+  - run: 10s
   - name: the first preferred owner fails
     fault: { node: n3, do: power-off }
     expect: { group: web, is: online, node: changed, within: 60s }

@@ -21,12 +21,13 @@ scenario:
     expect:
       - { node: all, is: up, within: 60s }
       - { group: web, is: online, node: n1, within: 60s }
+  - run: 10s
   - name: two against three
     fault: { partition: { between: [[n1, n2], [n3, n4, n5]] }, for: 2m }
     run: 60s
     expect: { group: web, is: online, within: 60s }
     ask:
-      text: The network breaks between n1, n2 and n3, n4, n5. All five have power. Which node runs web a minute later?
+      text: The network breaks between n1, n2 and n3, n4, n5. All five have power, and web prefers low numbers. Which node runs web a minute later?
       answer: owner-of(web)
       hint: Each side sees only itself. What can it count?
       try:
@@ -39,7 +40,7 @@ scenario:
     run: 3m
     expect: { node: all, is: up, within: 5m }
     ask:
-      text: The network is repaired. Who runs the cluster now?
+      text: The network is repaired. Who runs the cluster a few minutes later?
       answer: all five together
       options: [all five together, "n3, n4 and n5 only", n1 and n2 again]
       hint: A node that has stopped for want of votes starts its service again after a while.

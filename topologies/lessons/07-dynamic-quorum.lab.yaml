@@ -21,6 +21,7 @@ scenario:
     expect:
       - { node: all, is: up, within: 60s }
       - { group: web, is: online, node: n1, within: 60s }
+  - run: 10s
   - name: an odd number
     run: 30s
     ask:

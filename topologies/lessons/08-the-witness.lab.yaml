@@ -22,6 +22,7 @@ cluster:
 scenario:
   - name: form
     expect: [{ cluster: quorate, within: 60s }, { group: files, is: online, node: n1, within: 60s }]
+  - run: 10s
   - name: they lose each other
     fault: { network: lan, do: down, for: 60s }
     run: 40s

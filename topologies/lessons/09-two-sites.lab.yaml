@@ -35,6 +35,7 @@ scenario:
       - { node: ["e*", "w*"], is: up, within: 60s }
       - { group: web, is: online, site: east, within: 60s }
       - { votes: { total: 5, have: 5 }, within: 60s }
+  - run: 10s
   - name: the line breaks
     fault: { partition: { between: [site(east), [site(west), files]] }, for: 3m }
     run: 100s

@@ -21,6 +21,7 @@ scenario:
     expect:
       - { node: all, is: up, within: 60s }
       - { group: web, is: online, node: n1, within: 60s }
+  - run: 10s
   - name: the server room burns
     fault: { node: [n1, n2, n3], do: power-off, for: 20m }
     run: 3m
