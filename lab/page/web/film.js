@@ -4,6 +4,9 @@ const NOTHING = { nodes: {}, groups: {}, disks: {}, dead: {}, wounds: {}, faults
 
 /** Works out what there is at every moment, and where a sentence is told. */
 function develop(film) {
+  // It lasts to the end of its run, though nothing has happened since its last moment.
+  const end = film.report?.elapsed ?? film.now;
+  if (!film.cut_short && end > film.frames.at(-1).at) film.frames = [...film.frames, { at: end }];
   let now = NOTHING;
   film.states = film.frames.map((frame) => {
     const merge = (of) => (frame[of] ? { ...now[of], ...frame[of] } : now[of]);
@@ -34,13 +37,13 @@ function stopsOf(film) {
   film.frames.forEach((frame, at) => {
     for (const event of (frame.events ?? []).filter((it) => it.say)) {
       const words = event.say.split(" ");
-      const node = words.find((it) => film.members.includes(it));
+      const node = event.topic !== "group" && words.find((it) => film.members.includes(it));
       const form = words.filter((it) => it !== node).join(" ");
-      const last = stops.at(-1);
-      const isSame = node && last?.form === form && event.at - last.event.at < 1500 &&
-        !film.asks.some((it) => last.at <= it.frame && it.frame < at);
-      if (isSame) Object.assign(last, { at, also: [...last.also, node] });
-      else stops.push({ at, event, form, also: [] });
+      const same = node && stops.slice(-2).find((it) => it.form === form &&
+        event.at - it.event.at < 1500 && !film.asks.some((ask) => it.at <= ask.frame && ask.frame < at));
+      if (same) same.also.push(node);
+      else stops.push({ event, form, also: [] });
+      stops.at(-1).at = at;
     }
   });
   return stops;

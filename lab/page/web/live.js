@@ -12,10 +12,9 @@ async function watchLive(frames = []) {
     return show.film && draw();
   }
   frames.push(...news.frames);
-  // The lanes reach to now, though nothing has happened since the last moment.
-  const film = develop({ ...news, frames: [...frames, { at: news.now }], asks: [] });
+  const film = develop({ ...news, frames, asks: [] });
   film.axis = axis(film);
-  show.film = film;
+  Object.assign(show, { film, at: film.frames.length - 1 });
   // What is drawn anew under the pointer loses its click, so the rest waits for news.
   if (news.frames.length) {
     head(film.lab, film.generation, `up on ${film.backend}`);

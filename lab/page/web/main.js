@@ -46,7 +46,7 @@ function draw() {
     drawTime();
     drawLog(film, at, veil(), go);
     // It would give away what is asked.
-    $("report").hidden = data.live || Boolean(show.teach && lesson.open());
+    $("report").hidden = data.live || Boolean(show.wish.deed || (show.teach && lesson.open()));
   });
   if (!data.live) remember();
 }
@@ -90,7 +90,8 @@ function transport(clock) {
       "First difference", () => go(momentAt(film, difference))),
     data.teach && !show.teach && button("lesson", "To the questions", "Back to the lesson",
       () => openLab(film.lab)),
-    show.at === veil() && el("span", { class: "small" }, "It goes on after your answer."),
+    show.at === veil() && button("question", "To the question", "Answer to go on",
+      () => ($("ask").scrollIntoView({ block: "nearest" }), $("ask").focus())),
     old && el("span", { class: "small" }, "Pale: what would have come."),
   ];
 }
@@ -181,8 +182,7 @@ function take(film, wish, old) {
 function head(lab, generation, how) {
   document.title = lab.title ?? lab.name;
   $("title").textContent = lab.title ?? lab.name;
-  const facts = data.teach && lab.objectives.length ? lab.objectives
-    : [lab.name, `Windows Server ${generation}`, how, lab.level];
+  const facts = [lab.name, `Windows Server ${generation}`, how, lab.level];
   $("about").textContent = facts.filter(Boolean).join(" · ");
 }
 
@@ -203,10 +203,10 @@ function undo() {
 async function longer() {
   const { frames, report } = show.film;
   const end = Math.max(frames.at(-1).at, report.elapsed);
-  const { old, at } = show;
+  const { old } = show;
   if (await perform({ ...show.wish, until: end + 60_000 })) {
     take(show.film, show.wish, old);
-    go(at);
+    go(Infinity);
   }
 }
 

@@ -4,7 +4,7 @@ const PHASES = ["detection", "regroup", "quorum", "placement", "arbitration", "o
 const SIGNS = { passed: "✓", failed: "✕", inconclusive: "?", "not-applicable": "–" };
 
 const table = (head, rows) => el("div", { class: "scroll" }, el("table", {},
-  el("tr", {}, head.map((it) => el("th", { scope: "col" }, it))), rows));
+  el("tr", {}, head.map((it) => el("th", { scope: "col", class: /, s$|^Outages$/.test(it) && "number" }, it))), rows));
 const number = (millis) =>
   el("td", { class: "number" }, millis === undefined ? "never" : (millis / 1000).toFixed(3));
 const verdict = (word) =>
@@ -34,9 +34,11 @@ function drawReport(film) {
     style: `width: ${((100 * it.phases[phase]) / longest).toFixed(2)}%`,
     title: `${phase} ${seconds(it.phases[phase], 3)}`,
   }));
+  const inWords = ({ phases }) => el("p", { class: "small" },
+    PHASES.filter((it) => phases[it] >= 50).map((it) => `${it} ${seconds(phases[it])}`).join(", "));
   const failovers = report.failovers.map((it) => el("tr", {},
     el("td", {}, it.group), el("td", {}, `${it.from} → ${it.to}, ${it.cause}`),
-    number(it.at), number(it.total), el("td", { class: "phases" }, bar(it))));
+    number(it.at), number(it.total), el("td", { class: "phases" }, bar(it), inWords(it))));
   const longestOf = (it) => (it.answered ? it.longest_outage_s.toFixed(3) : "never answered");
   const clients = (report.workloads ?? []).map((it) => el("tr", {},
     el("td", {}, it.name), el("td", {}, `${it.from} → ${it.target} (${it.kind})`),

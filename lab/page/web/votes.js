@@ -43,8 +43,8 @@ function side(film, at, names, isOneOfSeveral) {
       el("small", {}, { here: "✓", away: away(it), none: "no vote" }[kind(it)]));
   const coins = grouped(seats, (it) => (seats.length > COINS_MAX && it !== "witness" ? kind(it) : it));
   const has = scene.quorum === "held";
-  const verdict = has ? "✓ it runs the cluster" : asks
-    ? "… one is missing, the witness is asked" : "✕ it runs nothing";
+  const verdict = has ? "✓ quorum" : asks
+    ? "… one is missing, the witness is asked" : "✕ no quorum, nothing may run";
   return el("div", { class: "side" },
     isOneOfSeveral && el("h3", {}, `Counted by ${listed(names)}`),
     el("ul", { class: "coins" }, coins.map(coin)),
@@ -62,7 +62,7 @@ function beliefs(film, at, names, scene) {
     .map((name) => ({ name, since: lostSince(film, at, names[0], name) })).filter((it) => it.since);
   const counts = names.length > 1 ? "count" : "counts";
   return [
-    gone.length > 0 && `${listed(names)} still ${counts} on ${listed(gone)}.`,
+    gone.length > 0 && `${listed(names)} still ${counts} on ${listed(gone)}, now out of reach.`,
     ...grouped(lost, (it) => seconds(it.since)).slice(0, 3).map((all) =>
       `No vote since ${seconds(all[0].since)}: ${listed(all.map((it) => it.name))}.`),
   ].filter(Boolean);
