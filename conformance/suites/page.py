@@ -1,5 +1,7 @@
 """Uses the page of `looksalive open` as people do: by clicking, by keyboard, on a phone."""
 
+import json
+import os
 import re
 import subprocess
 import sys
@@ -10,7 +12,19 @@ from browser import Browser, Failure
 PROGRAM, CHROMIUM, FOLDER, PICTURES = sys.argv[1:5]
 LAB = "topologies/two-node-disk-witness.lab.yaml"
 SHOWN = "document.querySelector('#story .say')?.textContent"
+os.environ["LOOKSALIVE_STATE"] = f"{FOLDER}/labs"
 READY = f"{SHOWN} && !document.body.hasAttribute('aria-busy')"
+# The lowest contrast of any text against what is behind it, as WCAG 2 works it out.
+CONTRAST = """(() => {
+  const light = (colour) => colour.match(/[0-9.]+/g).slice(0, 3).map(it => it / 255)
+    .map(it => it <= 0.04045 ? it / 12.92 : ((it + 0.055) / 1.055) ** 2.4)
+    .reduce((sum, it, i) => sum + it * [0.2126, 0.7152, 0.0722][i], 0.05);
+  const behind = (it) => getComputedStyle(it).backgroundColor.startsWith('rgba')
+    ? behind(it.parentElement) : getComputedStyle(it).backgroundColor;
+  const texts = [...document.querySelectorAll('body *')].filter(it => it.offsetParent && it.innerText);
+  const ratios = texts.map(it => light(getComputedStyle(it).color) / light(behind(it)));
+  return Math.min(...ratios.map(it => Math.max(it, 1 / it)));
+})()"""
 
 
 class Served:
@@ -43,6 +57,20 @@ def click(page, selector):
     page.run(f"document.querySelector({selector!r}).click()")
 
 
+def looksalive(*words):
+    return subprocess.run([PROGRAM, *words], check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def sees(page, selector, words):
+    page.until(f"document.querySelector({selector!r})?.textContent.includes({words!r})")
+
+
+def button(page, words):
+    found = f"[...document.querySelectorAll('button')].find(it => it.textContent === {words!r})"
+    page.until(f"Boolean({found})")
+    page.run(f"{found}.click()")
+
+
 def choose(page, words):
     """Takes an entry of the open menu."""
     found = "[...document.querySelectorAll('dialog .act')].find(it => it.textContent.includes(%r))"
@@ -66,7 +94,7 @@ def breaks_undoes_and_shares(browser):
         check("n2 loses power" in page.run(SHOWN), f"after the click: {page.run(SHOWN)!r}")
         check(page.run("document.querySelectorAll('.pale').length") > 0, "the old future is gone")
         picture(page, "broken")
-        shared = page.run("new Promise(done => setTimeout(() => done(location.href), 300))")
+        shared = page.run("remember().then(() => location.href)")
         other = browser.open(shared)
         other.until(READY)
         check(other.run(SHOWN) == page.run(SHOWN), "the address leads to another moment")
@@ -119,7 +147,8 @@ def a_lesson_by_keyboard(browser):
         check(not page.run("document.querySelector('#ask').hidden"), "no question is asked")
         picture(page, "lesson")
         page.press("End")
-        veiled = page.run("show.at === momentAt(show.film, show.film.asks[0].at)")
+        page.press("ArrowRight")
+        veiled = page.run("show.at === show.film.asks[0].frame") and "move" not in page.run(SHOWN)
         check(veiled, "the answer can be seen before the question is answered")
         page.run("document.querySelector('#ask .option').focus()")
         page.press("Enter")
@@ -137,6 +166,57 @@ def a_lesson_by_keyboard(browser):
         check(not page.errors(), page.errors())
 
 
+def a_deed_is_done_handed_in_and_graded(browser):
+    with Served() as address:
+        page = browser.open(address)
+        for words in ["1", "Next question", "n2", "Answer: n2", "Next question"]:
+            button(page, words)
+        click(page, "[data-node=n2] .name")
+        choose(page, "Resume it")
+        sees(page, "#ask", "Not yet")
+        picture(page, "deed")
+        click(page, "[data-key='group web']")
+        choose(page, "Move it to n2")
+        sees(page, "#ask", "2 of 3 right")
+        picture(page, "done")
+        button(page, "Next lesson: 2. A program fails")
+        sees(page, "#ask", "Question 1 of 2")
+        for words in ["n1", "Answer: n1", "Hand in answers"]:
+            button(page, words)
+        page.run("document.querySelector('dialog input').value = 'Bo'")
+        button(page, "Make the file")
+        with open(f"{FOLDER}/answers.json", "w", encoding="utf-8") as file:
+            file.write(page.until("document.querySelector('textarea')?.value"))
+        rows = json.loads(looksalive("lessons", "grade", file.name, "--format", "json"))
+        check([it["right"] for it in rows] == [True, False, True, True, False], rows)
+        check(not page.errors(), page.errors())
+
+
+def a_lab_that_is_up_is_watched_and_broken(browser):
+    looksalive("up", LAB)
+    try:
+        with Served("two-node-disk-witness") as address:
+            page = browser.open(address)
+            sees(page, "[data-node=n2] .state", "Up")
+            click(page, "[data-node=n2] .name")
+            choose(page, "Cut its power")
+            sees(page, "[data-node=n2] .state", "off")
+            nodes = json.loads(looksalive("inspect", "--format", "json"))["nodes"]
+            check(nodes[1]["machine"] == "off", nodes)
+            picture(page, "live")
+            looksalive("heal")
+            page.until("show.film.stops.some(it => it.event.say.includes('n2 has power again'))")
+            for asked, why in [("'/api/live', { since: 0 }", "whole address"),
+                               ("'api/live', { step: '{ do: create, group: x }' }", "not give")]:
+                said = page.run(f"post({asked})")
+                check(why in said.get("error", ""), said)
+            looksalive("down")
+            sees(page, "#transport", "Ended")
+            check(not page.errors(), page.errors())
+    finally:
+        subprocess.run([PROGRAM, "down"], check=False, capture_output=True)
+
+
 def phone_dark_and_large(browser):
     wide = "document.documentElement.scrollWidth > innerWidth + 1"
     with Served("topologies/two-site-stretch.lab.yaml") as address:
@@ -147,14 +227,17 @@ def phone_dark_and_large(browser):
             page.until(READY)
             picture(page, name)
             check(not page.run(wide), f"the page is wider than the screen: {name}")
+            sees(page, "#votes", "e1, e2 still count on w1, w2")
+            check(page.run(CONTRAST) >= 4.5, f"contrast {page.run(CONTRAST)}: {name}")
             check(not page.errors(), page.errors())
 
 
 def a_file_alone_is_enough(browser):
     path = f"{FOLDER}/run.html"
-    subprocess.run([PROGRAM, "run", LAB, "--html", path], check=True, stdout=subprocess.DEVNULL)
+    looksalive("run", LAB, "--seed", "7", "--html", path)
     page = browser.open(f"file://{path}")
     page.until(READY)
+    check(page.run("show.wish.seed") == "7", "it would be played on with another seed")
     click(page, "[data-node=n2] .name")
     page.until("document.querySelector('dialog').open")
     if page.run("Boolean(play)"):
@@ -170,6 +253,7 @@ def a_file_alone_is_enough(browser):
 def main():
     failed = 0
     cases = [breaks_undoes_and_shares, every_offer_can_be_done, a_lesson_by_keyboard,
+             a_deed_is_done_handed_in_and_graded, a_lab_that_is_up_is_watched_and_broken,
              phone_dark_and_large, a_file_alone_is_enough]
     browser = Browser(CHROMIUM, FOLDER)
     for case in cases:

@@ -1,5 +1,10 @@
 //! The program as scripts see it: exit codes, streams, JSON.
 
+#[path = "commands/lessons.rs"]
+mod lessons;
+#[path = "commands/replay.rs"]
+mod replay;
+
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
@@ -20,6 +25,18 @@ fn command(arguments: &[&str]) -> Command {
 fn looksalive(arguments: &[&str]) -> Output {
     let output = command(arguments).output();
     output.expect("the program starts")
+}
+
+/// What a command that ends well prints for these lines of input.
+fn typed(arguments: &[&str], lines: &str) -> String {
+    let mut program = command(arguments);
+    program.stdin(Stdio::piped()).stdout(Stdio::piped());
+    let mut running = program.spawn().expect("the program starts");
+    let stdin = running.stdin.as_mut().expect("it has an input");
+    std::io::Write::write_all(stdin, lines.as_bytes()).expect("it reads");
+    let output = running.wait_with_output().expect("it ends");
+    assert_eq!(output.status.code(), Some(0), "{}", text(&output.stdout));
+    text(&output.stdout)
 }
 
 fn text(bytes: &[u8]) -> String {
@@ -273,57 +290,6 @@ fn a_machine_with_more_processors_than_there_are_is_warned_of_for_containers() {
     assert_eq!(warned.status.code(), Some(0));
     assert!(text(&warned.stderr).contains("n1 wants 900000 processors"));
     assert_eq!(text(&looksalive(&["check", &path]).stderr), "");
-}
-
-#[test]
-fn a_replay_steps_breaks_and_compares() {
-    let output = looksalive(&["replay", GOOD, "--break", "group fs1 goes from n1 to n2"]);
-    assert_eq!(output.status.code(), Some(0));
-    let shown = text(&output.stdout);
-    assert!(
-        shown.contains("n2    group fs1 goes from n1 to n2 (failover)\n"),
-        "{shown}"
-    );
-    assert!(
-        shown.contains("\nn1: Off\n"),
-        "the picture follows: {shown}"
-    );
-    let never = looksalive(&["replay", GOOD, "--break", "nobody says this"]);
-    assert_eq!(never.status.code(), Some(2));
-    let output = looksalive(&["replay", GOOD, "--diff", "2s", "40s"]);
-    let shown = text(&output.stdout);
-    assert!(shown.contains("san/data held by: n1 -> n2\n"), "{shown}");
-    assert!(
-        shown.contains("group fs1: Offline, owner n1 -> Online, owner n2\n"),
-        "{shown}"
-    );
-}
-
-#[test]
-fn a_stepped_replay_obeys_its_commands() {
-    let mut program = Command::new(env!("CARGO_BIN_EXE_looksalive"));
-    program.args(["replay", GOOD, "--step"]).current_dir(root());
-    program.stdin(Stdio::piped()).stdout(Stdio::piped());
-    let mut running = program.spawn().expect("the program starts");
-    let commands = b"s 2\nb group fs1 is online\nc\np fs1\nt 15s\nd\np nobody\nq\n";
-    let mut stdin = running.stdin.take().expect("it has an input");
-    std::io::Write::write_all(&mut stdin, commands).expect("it reads");
-    let output = running.wait_with_output().expect("it ends");
-    assert_eq!(output.status.code(), Some(0));
-    let shown = text(&output.stdout);
-    assert!(
-        shown.contains("group fs1 is Online\n"),
-        "the break: {shown}"
-    );
-    assert!(shown.contains("fs1/srv: "), "the picture: {shown}");
-    assert!(
-        shown.contains(" -> 2 of n2, not open\n"),
-        "the difference: {shown}"
-    );
-    assert!(
-        shown.contains("there is nothing called nobody\n"),
-        "{shown}"
-    );
 }
 
 #[test]

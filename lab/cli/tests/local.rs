@@ -9,6 +9,8 @@ mod bench;
 mod broken;
 #[path = "local/clean.rs"]
 mod clean;
+#[path = "local/completed.rs"]
+mod completed;
 #[path = "local/killed.rs"]
 mod killed;
 #[path = "local/played.rs"]

@@ -1,0 +1,73 @@
+//! Lessons at a terminal, and the answers of a class.
+
+use std::process::Output;
+
+use serde_json::Value as Json;
+
+use super::{looksalive, text, typed};
+
+fn grade(bytes: &[u8], more: &[&str]) -> Output {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, bytes).unwrap();
+    let path = file.path().to_str().unwrap();
+    looksalive(&[&["lessons", "grade", "--format", "json", path], more].concat())
+}
+
+fn rights(output: &Output) -> Vec<bool> {
+    assert!(output.status.success(), "{}", text(&output.stderr));
+    let rows: Vec<Json> = serde_json::from_slice(&output.stdout).unwrap();
+    rows.iter().map(|row| row["right"] == true).collect()
+}
+
+#[test]
+fn a_deed_takes_orders_until_it_is_done() {
+    let lines = "1\n\ndo: jump\ndo: resume, node: n2\ndo: move, group: web, to: n2\n";
+    let shown = typed(&["lessons", "ask", "1"], lines);
+    for part in ["jump", "Not yet: ", "Done. ", "score: 2 of 3"] {
+        assert!(shown.contains(part), "{part}: {shown}");
+    }
+}
+
+#[test]
+fn a_table_is_graded_as_a_spreadsheet_saves_it() {
+    let table = "\u{feff}Name;Lesson;Question;Given\r\nZoë;1;1;1\r\nBo;1;1;2\r\nBo;1;9;x\r\n\
+                 Zoë;1;3;\"do: resume, node: n2; do: move, group: web, to: n2\"\r\n\
+                 Bo;1;3;do: resume, node: n2\r\n";
+    let bytes: Vec<u8> = table.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let output = grade(&bytes, &[]);
+    assert_eq!(rights(&output), [true, false, true, false, false, false]);
+    let said = text(&output.stderr);
+    assert!(said.contains("Zoë, what-is-a-cluster: 2 of 3"), "{said}");
+    assert!(said.contains("line 4 is left out"), "{said}");
+}
+
+#[test]
+fn answers_to_a_lab_of_the_trainer_need_that_lab() {
+    let handed = br#"{ "version": 1, "name": "Bo", "lab": "three-node-majority",
+        "answers": [{ "question": "Which node runs app afterwards?", "given": "n2" }] }"#;
+    assert_eq!(grade(handed, &[]).status.code(), Some(64));
+    assert!(rights(&grade(handed, &["--lab", "three-node-majority"]))[0]);
+}
+
+#[test]
+fn a_table_that_cannot_be_read_is_refused_with_its_line() {
+    for (table, why) in [
+        ("name,lesson\n", "line 1: no column is called `question`"),
+        (
+            "name,lesson,question,given\nBo,1,2,n1,n2\n",
+            "line 2 has more cells",
+        ),
+        (
+            "name,lesson,question,given\n\n,1,2,n1\n",
+            "line 3 has no name",
+        ),
+    ] {
+        let output = grade(table.as_bytes(), &[]);
+        assert_eq!(output.status.code(), Some(64));
+        assert!(
+            text(&output.stderr).contains(why),
+            "{}",
+            text(&output.stderr)
+        );
+    }
+}
