@@ -40,6 +40,9 @@ function listed(names) {
   return runs.map((it) => (it.length > 3 ? `${it[0]}–${it.at(-1)}` : it.join(", "))).join(", ");
 }
 
+/** A text whose long lists of names are made short. */
+const brief = (text) => text.replace(/[\w-]+(, [\w-]+){3,}/g, (it) => listed(it.split(", ")));
+
 /** Lists of those that have the same key, in the order of their first ones. */
 function grouped(all, key) {
   const groups = new Map();

@@ -58,9 +58,9 @@ function drawStory() {
   const others = (also) =>
     also.length > 0 && ` The same for ${listed(members.filter((it) => also.includes(it)))}.`;
   $("story").className = event?.topic ?? "";
-  refill("before", before.map((it) => el("p", {}, it.event.say, others(it.also))));
+  refill("before", before.map((it) => el("p", {}, brief(it.event.say), others(it.also))));
   const told = el("div", {},
-    el("p", { class: "say" }, event?.say ?? "The machines start.", others(also)),
+    el("p", { class: "say" }, brief(event?.say ?? "The machines start."), others(also)),
     el("p", { class: "why" }, event?.why));
   // A screen reader says whatever is put here, new or not.
   if (told.textContent !== $("told").textContent) refill("told", told);

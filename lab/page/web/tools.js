@@ -12,6 +12,7 @@ function turnLight() {
   const isDark = root.style.colorScheme ? root.style.colorScheme === "dark"
     : matchMedia("(prefers-color-scheme: dark)").matches;
   root.style.colorScheme = isDark ? "light" : "dark";
+  draw();
 }
 
 /** Those that move through time, which a lab that is up does not have. */
