@@ -1,9 +1,9 @@
 #!/bin/sh
-# Does what docs/many-machines.md says on a Kubernetes of its own, and measures what spreading costs.
+# Follows docs/many-machines.md on a Kubernetes of its own, or measures what spreading costs.
 #
 #   conformance/suites/kubernetes.sh [PROGRAM [SEEDS]]
 #
-# SEEDS of ten minutes are played with one, two and four shards; without them nothing is measured.
+# With SEEDS it measures: so many of ten minutes are played with one, two and four shards.
 # The cluster has its own network, mounts, processes and control groups, reaches nothing and pulls
 # nothing. Needs root, cgroup v1, containerd with runc and the plug-ins of CNI in CNI_PATH (Debian:
 # containerd, containernetworking-plugins), and on PATH Kubernetes 1.33 or 1.34 (conda-forge:

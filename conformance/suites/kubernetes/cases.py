@@ -100,12 +100,13 @@ def spreading_costs_little():
 
 def main():
     os.chdir(FOLDER)
-    cases = [shards_of_a_lab_make_one_report, the_suite_is_spread,
-             a_shard_goes_on_and_its_failure_is_an_event]
+    cases = [the_suite_is_spread, a_shard_goes_on_and_its_failure_is_an_event]
+    if int(SEEDS):
+        cases = [spreading_costs_little]
     try:
         looksalive("image looksalive.tar")
         cluster.up("looksalive.tar")
-        for case in cases + ([spreading_costs_little] if int(SEEDS) else []):
+        for case in [shards_of_a_lab_make_one_report, *cases]:
             case()
             print(f"{case.__name__}: passed", flush=True)
     except RuntimeError:

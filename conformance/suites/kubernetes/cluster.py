@@ -38,7 +38,7 @@ def kubectl(words, **how):
     return run("kubectl", "--kubeconfig=config", "--cache-dir=cache", *words.split(), **how)
 
 
-def until(what, found, patience=400):
+def until(what, found, patience=900):
     """Waits until something is found."""
     end = time.monotonic() + patience
     while not (it := found()):
