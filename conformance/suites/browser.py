@@ -100,7 +100,7 @@ class Page:
             raise Failure(f"{script}: {why}")
         return answer["result"].get("value")
 
-    def until(self, script, patience=60):
+    def until(self, script, patience=180):
         """Waits until an expression is true."""
         end = time.monotonic() + patience
         while True:

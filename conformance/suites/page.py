@@ -242,7 +242,7 @@ def a_file_alone_is_enough(browser):
     page.until("document.querySelector('dialog').open")
     if page.run("Boolean(play)"):
         choose(page, "Cut its power")
-        check("n2 loses power" in page.run(SHOWN), f"after the click: {page.run(SHOWN)!r}")
+        sees(page, "[data-node=n2] .state", "off")
     else:
         said = page.run("document.querySelector('dialog').textContent")
         check("looksalive open" in said, said)

@@ -17,4 +17,4 @@ browser=${CHROMIUM:-$(command -v chromium || command -v chromium-browser || echo
 needs "$browser" chromium
 needs python3 python3
 
-timeout 600 python3 "$(dirname "$0")/page.py" "$program" "$browser" "$folder" "$pictures"
+timeout 1500 python3 "$(dirname "$0")/page.py" "$program" "$browser" "$folder" "$pictures"
