@@ -155,6 +155,10 @@ impl Keeper {
                 });
                 return false;
             }
+            "heal-node" => ok(crate::mending::machine(
+                self.session.world_mut(),
+                &text("node"),
+            )),
             "down" => {
                 self.followers.clear();
                 // The connection ends when everything is gone.

@@ -9,6 +9,7 @@ use std::time::Duration;
 use base::{
     DiskId, GroupId, NodeId, NodeSet, NodeStanding, ResourceId, ResourceState, StartMode, Timestamp,
 };
+use play::log::{What, WorldEvent};
 use play::{Breakable, Machines, Session, Stage};
 use surroundings::{Fault, Life};
 use top::api::AdminCommand;
@@ -19,6 +20,24 @@ use crate::Live;
 const PATIENCE: Duration = Duration::from_secs(300);
 /// How often.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
+
+/// Ends the faults of one node's machine, and does nothing else.
+pub(crate) fn machine(world: &mut Live, name: &str) -> Result<(), String> {
+    let node = world.plan().names.node(name);
+    let node = node.ok_or_else(|| format!("there is no node `{name}`"))?;
+    let mut standing = Vec::new();
+    for entry in world.log().entries() {
+        match &entry.what {
+            What::World(WorldEvent::Fault(id, Fault::Machine(of, _))) if *of == node => {
+                standing.push(*id);
+            }
+            What::World(WorldEvent::Healed(id)) => standing.retain(|it| it != id),
+            _ => {}
+        }
+    }
+    standing.into_iter().for_each(|id| world.heal(id));
+    Ok(())
+}
 
 /// Somebody looks after the cluster.
 #[derive(Debug)]

@@ -41,6 +41,9 @@ pub(crate) struct Heal {
     /// The lab; may be left out while one is up
     #[arg(conflicts_with = "control")]
     lab: Option<String>,
+    /// Only those of this node's machine: it gets its power back, for example
+    #[arg(long, conflicts_with = "control")]
+    node: Option<String>,
 }
 
 impl Fault {
@@ -71,7 +74,13 @@ impl Heal {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         match self.control {
             Some(control) => send(&control, &[("heal".to_owned(), vec!["all".to_owned()])]),
-            None => local::order(self.lab.as_deref(), &json!({ "do": "heal" })),
+            None => {
+                let what = self.node.as_ref().map_or("heal", |_| "heal-node");
+                local::order(
+                    self.lab.as_deref(),
+                    &json!({ "do": what, "node": self.node }),
+                )
+            }
         }
     }
 }
