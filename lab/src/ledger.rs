@@ -49,7 +49,7 @@ pub(crate) fn has_containers(path: &Path) -> bool {
 
 /// The ledger of one lab.
 #[derive(Debug)]
-pub(crate) struct Ledger {
+pub struct Ledger {
     file: File,
     gate: Gate,
     written: u32,
@@ -71,10 +71,21 @@ impl Ledger {
         })
     }
 
+    /// A new one for what is done to something that is no lab.
+    ///
+    /// # Errors
+    /// When the file is there already, or cannot be made.
+    pub fn apart(path: &Path) -> io::Result<Self> {
+        Self::create(path, Gate::default())
+    }
+
     /// Writes the deed down and then does it.
-    pub(crate) fn enter<T>(
+    ///
+    /// # Errors
+    /// When it cannot be written, and then it is not done; or when it fails.
+    pub fn enter<T>(
         &mut self,
-        deed: &Deed,
+        deed: &impl Serialize,
         act: impl FnOnce() -> io::Result<T>,
     ) -> io::Result<T> {
         let _open = self.gate.enter();

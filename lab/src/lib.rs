@@ -39,6 +39,7 @@ pub use error::LabError;
 pub use folder::{LabFolder, root};
 pub use gate::take_all_down;
 pub use keeper::{Order, keep};
+pub use ledger::Ledger;
 pub use live::{Backend, Live, LiveOptions, Orderer};
 pub use nic_start::{NicStart, UnknownMachine, every_machine};
 pub use part_logs::copy_log;
