@@ -126,7 +126,7 @@ public class SetClusterStorageSpacesDirectCommand : Absent
           + "ThrottleLimit") { }
 }
 
-[Cmdlet("Set", "ClusterStorageSpacesDirectDisk")]
+[Cmdlet("Set", "ClusterStorageSpacesDirectDisk", SupportsShouldProcess = true)]
 public class SetClusterStorageSpacesDirectDiskCommand : Absent
 {
     public SetClusterStorageSpacesDirectDiskCommand() : base(
@@ -167,7 +167,7 @@ public class ResetClusterVMMonitoredStateCommand : Absent
         "Wait") { }
 }
 
-[Cmdlet("Add", "WorkgroupClusterNode")]
+[Cmdlet("Add", "WorkgroupClusterNode", SupportsShouldProcess = true)]
 public class AddWorkgroupClusterNodeCommand : Absent
 {
     public AddWorkgroupClusterNodeCommand() : base(
@@ -175,7 +175,7 @@ public class AddWorkgroupClusterNodeCommand : Absent
         "Node@1 Credentials@2 Name@3 Credential@4 NoStorage?") { }
 }
 
-[Cmdlet("New", "WorkgroupCluster")]
+[Cmdlet("New", "WorkgroupCluster", SupportsShouldProcess = true)]
 public class NewWorkgroupClusterCommand : Absent
 {
     public NewWorkgroupClusterCommand() : base(
@@ -209,7 +209,7 @@ public class SetWorkgroupClusterRemotingConfigurationCommand : Absent
         "") { }
 }
 
-[Cmdlet("Test", "WorkgroupCluster")]
+[Cmdlet("Test", "WorkgroupCluster", SupportsShouldProcess = true)]
 public class TestWorkgroupClusterCommand : Absent
 {
     public TestWorkgroupClusterCommand() : base(

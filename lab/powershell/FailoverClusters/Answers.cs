@@ -56,7 +56,7 @@ public class ClusterQuorumSettings
     }
 
     public Cluster Cluster { get; }
-    public ClusterResource QuorumResource { get; }
+    public ManagedResource QuorumResource { get; }
     public ClusterQuorumType QuorumType { get; }
 }
 
@@ -81,7 +81,7 @@ public class ClusterOwnerNodeList
 
 public class ClusterResourceDependency
 {
-    internal ClusterResourceDependency(ClusterResource resource, bool byId)
+    internal ClusterResourceDependency(ManagedResource resource, bool byId)
     {
         Resource = resource;
         DependencyExpression = resource.T("DependencyExpression");
@@ -93,7 +93,7 @@ public class ClusterResourceDependency
         }
     }
 
-    public ClusterResource Resource { get; }
+    public ManagedResource Resource { get; }
     public string DependencyExpression { get; }
 }
 

@@ -2,6 +2,7 @@
 using System;
 using System.Collections.Generic;
 using System.Collections.Specialized;
+using System.IO;
 using System.Linq;
 using System.Text.Json.Nodes;
 
@@ -78,6 +79,9 @@ static class Cim
             ("Version", string.Join(".", new[] { "MajorVersion", "MinorVersion", "BuildNumber" }
                 .Select(it.U))),
         }, "CSName"),
+        ["Win32_Process"] = (lab, node) => Directory.GetDirectories("/proc")
+            .Select(it => Process(it, $"LOOKSALIVE_NODE={lab.Uid}/{node}\0"))
+            .Where(it => it != null),
         ["Win32_Service"] = (lab, node) => new[]
         {
             new Row
@@ -87,6 +91,27 @@ static class Cim
             },
         },
     };
+
+    /// A process of this computer belongs to the node whose mark is in its environment.
+    static Row Process(string folder, string mark)
+    {
+        if (!uint.TryParse(Path.GetFileName(folder), out var id)) { return null; }
+        try
+        {
+            // Threads of the kernel have no command line, and refuse to be asked for more.
+            var words = File.ReadAllText(folder + "/cmdline").TrimEnd('\0').Split('\0');
+            var belongs = words[0] != "" && File.ReadAllText(folder + "/environ").Contains(mark);
+            return !belongs ? null : new Row
+            {
+                ("ProcessId", id), ("Name", Path.GetFileName(words[0])),
+                ("CommandLine", string.Join(" ", words)),
+            };
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
 
     static uint Number(Enum state) => unchecked((uint)Convert.ToInt32(state));
 

@@ -23,6 +23,8 @@ public abstract class ClusterObject : IComparable
     internal abstract string Kind { get; }
     /// What the lab knows it by.
     internal virtual string Path => Label;
+    /// What orders call it.
+    internal virtual string InOrders => Path;
     internal virtual string Label => (string)Told["name"];
     /// The same object as another snapshot has it.
     internal abstract ClusterObject In(Snapshot seen);
@@ -57,7 +59,7 @@ public abstract class ClusterObject : IComparable
     internal void Set(string name, object value)
     {
         Seen.Lab.Order(
-            "set", "kind", Kind, "name", Path, "property", name, "value", value);
+            "set", "kind", Kind, "name", InOrders, "property", name, "value", value);
         Refresh();
     }
 

@@ -121,7 +121,7 @@ public class UpdateClusterNetworkNameResourceCommand : ClusterCommand
     protected override void Run()
     {
         var seen = Look();
-        var names = Input is ClusterResource one ? new[] { one.Id } : Names(Name);
+        var names = Input is ManagedResource one ? new[] { one.Id } : Names(Name);
         Each(names ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
         {
             var resource = seen.Resource(name);

@@ -36,7 +36,7 @@ public class GetNodeCommand : ListCommand
     {
         ClusterNode one => seen.Nodes.Where(it => it.Equals(one)),
         ClusterGroup group => seen.Nodes.Where(it => it.Equals(seen.Group(group.Id).OwnerNode)),
-        ClusterResource one => seen.Nodes.Where(it => it.Equals(seen.Resource(one.Id).OwnerNode)),
+        ManagedResource one => seen.Nodes.Where(it => it.Equals(seen.Resource(one.Id).OwnerNode)),
         _ => seen.Nodes,
     };
     internal override ClusterCmdletException Missing(Snapshot seen, string name) =>
@@ -53,7 +53,7 @@ public class GetClusterGroupCommand : ListCommand
     internal override IEnumerable<ClusterObject> All(Snapshot seen) => Input switch
     {
         ClusterNode node => seen.Groups.Where(it => node.Equals(it.OwnerNode)),
-        ClusterResource one => seen.Groups.Where(it => it.Equals(seen.Resource(one.Id).OwnerGroup)),
+        ManagedResource one => seen.Groups.Where(it => it.Equals(seen.Resource(one.Id).OwnerGroup)),
         ClusterGroup one => seen.Groups.Where(it => it.Id == one.Id),
         _ when VMId != Guid.Empty => Machines.Of(seen, VMId).Select(it => it.OwnerGroup),
         _ => seen.Groups,
@@ -74,7 +74,7 @@ public class GetResourceCommand : ListCommand
         ClusterNode node => seen.Resources.Where(it => node.Equals(it.OwnerNode)),
         ClusterGroup group => seen.Resources.Where(it => group.Equals(it.OwnerGroup)),
         ClusterResourceType type => seen.Resources.Where(it => type.Equals(it.ResourceType)),
-        ClusterResource one => seen.Resources.Where(it => it.Id == one.Id),
+        ManagedResource one => seen.Resources.Where(it => it.Id == one.Id),
         _ when VMId != Guid.Empty => Machines.Of(seen, VMId),
         _ => seen.Resources,
     };
@@ -84,7 +84,7 @@ public class GetResourceCommand : ListCommand
 
 static class Machines
 {
-    internal static IEnumerable<ClusterResource> Of(Snapshot seen, Guid id) =>
+    internal static IEnumerable<ManagedResource> Of(Snapshot seen, Guid id) =>
         seen.Resources.Where(it => Lab.Same((string)it.Private["VmID"], id.ToString()));
 }
 
@@ -94,7 +94,7 @@ public class GetClusterResourceTypeCommand : ListCommand
 {
     internal override IEnumerable<ClusterObject> All(Snapshot seen) => Input switch
     {
-        ClusterResource one => seen.Types.Where(it => it.Equals(one.ResourceType)),
+        ManagedResource one => seen.Types.Where(it => it.Equals(one.ResourceType)),
         _ => seen.Types,
     };
     internal override ClusterCmdletException Missing(Snapshot seen, string name) =>
@@ -152,7 +152,7 @@ public class GetClusterSharedVolumeCommand : ListCommand
     internal override IEnumerable<ClusterObject> All(Snapshot seen) => Input switch
     {
         ClusterNode node => seen.Volumes.Where(it => node.Equals(it.OwnerNode)),
-        ClusterResource one => seen.Volumes.Where(it => it.Id == one.Id),
+        ManagedResource one => seen.Volumes.Where(it => it.Id == one.Id),
         _ => seen.Volumes,
     };
     internal override ClusterCmdletException Missing(Snapshot seen, string name) =>
@@ -172,7 +172,7 @@ public class GetClusterSharedVolumeStateCommand : ClusterCommand
     protected override void Run()
     {
         var seen = Look();
-        var all = seen.Volumes.Where(it => Input is not ClusterResource one || it.Id == one.Id);
+        var all = seen.Volumes.Where(it => Input is not ManagedResource one || it.Id == one.Id);
         var volumes = Named(
             all, Names(Name), name => seen.Missing("cluster shared volume", name, 5007));
         var nodes = Names(Node)?.Select(name => seen.Node(name).Name).ToList();
@@ -235,9 +235,9 @@ public class GetClusterOwnerNodeCommand : ClusterCommand
             var group = seen.Group((Input as ClusterGroup)?.Id ?? Group);
             WriteObject(new ClusterOwnerNodeList(group, "preferred-owners"));
         }
-        else if (Input is ClusterResource || Resource != null)
+        else if (Input is ManagedResource || Resource != null)
         {
-            var resource = seen.Resource((Input as ClusterResource)?.Id ?? Resource);
+            var resource = seen.Resource((Input as ManagedResource)?.Id ?? Resource);
             WriteObject(new ClusterOwnerNodeList(resource, "possible-owners"));
         }
         else if (Input is ClusterResourceType || ResourceType != null)
@@ -269,7 +269,7 @@ public class GetClusterResourceDependencyCommand : ClusterCommand
         var seen = Look();
         var all = Input switch
         {
-            ClusterResource one => seen.Resources.Where(it => it.Id == one.Id),
+            ManagedResource one => seen.Resources.Where(it => it.Id == one.Id),
             ClusterGroup group => seen.Resources.Where(it => group.Equals(it.OwnerGroup)),
             _ => seen.Resources,
         };

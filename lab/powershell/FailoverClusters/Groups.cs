@@ -23,7 +23,7 @@ public class MoveClusterGroupCommand : SettlingCommand
     internal virtual ClusterGroup Chosen(Snapshot seen) => Input switch
     {
         ClusterGroup group => seen.Group(group.Id),
-        ClusterResource one => seen.Resource(one.Id).OwnerGroup,
+        ManagedResource one => seen.Resource(one.Id).OwnerGroup,
         _ when Name != null => seen.Group(Name),
         _ => throw GetClusterOwnerNodeCommand.Unnamed(),
     };
@@ -32,7 +32,9 @@ public class MoveClusterGroupCommand : SettlingCommand
     {
         var seen = Look();
         var group = Chosen(seen);
-        var to = Node == null ? null : seen.Node(Node).Name;
+        // What is moved has come through the pipeline, so a first word says where to.
+        var node = Node ?? (Input is ClusterGroup or ManagedResource ? Name : null);
+        var to = node == null ? null : seen.Node(node).Name;
         var now = Settle(
             seen, "move", "group", group.Name, "to", to, "ignore-lock", IgnoreLocked);
         WriteObject(Result(now, group));
@@ -70,7 +72,7 @@ public class MoveClusterVirtualMachineRoleCommand : MoveClusterGroupCommand
 [OutputType(typeof(ClusterSharedVolume))]
 public class MoveClusterSharedVolumeCommand : MoveClusterGroupCommand
 {
-    internal override ClusterGroup Chosen(Snapshot seen) => Name == null
+    internal override ClusterGroup Chosen(Snapshot seen) => Name == null || Input is ManagedResource
         ? base.Chosen(seen)
         : seen.Volumes.FirstOrDefault(it => it.Answers(Name))?.OwnerGroup
             ?? throw seen.Missing("cluster shared volume", Name, 5007);
@@ -133,7 +135,7 @@ public abstract class SwitchResourceCommand : SettlingCommand
     protected override void Run()
     {
         var seen = Look();
-        var names = Input is ClusterResource one ? new[] { one.Id } : Names(Name);
+        var names = Input is ManagedResource one ? new[] { one.Id } : Names(Name);
         Each(names ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
         {
             var resource = seen.Resource(name);

@@ -47,7 +47,7 @@ internal sealed class Lab
         Name = File.ReadAllText(Path.Combine(folder, "name")).Trim();
     }
 
-    string Uid => Path.GetFileName(Folder);
+    internal string Uid => Path.GetFileName(Folder);
 
     [DllImport("libc")]
     static extern uint getuid();
@@ -185,6 +185,19 @@ internal sealed class Lab
             ?? throw Silence();
     }
 
+    /// Whoever says `.` asks the service of this shell's node, and no other answers for it.
+    void DemandMemberHere()
+    {
+        var name = Environment.GetEnvironmentVariable("COMPUTERNAME");
+        var node = Ask(new JsonObject { ["do"] = "show" })["nodes"].AsArray()
+            .FirstOrDefault(it => Same((string)it["name"], name));
+        if (node == null || ((string)node["machine"], (string)node["state"])
+            is ("running", "Up" or "Paused")) { return; }
+        throw new ClusterCmdletException(
+            $"The cluster service of '{name}' does not run, or is no member.",
+            "ClusterEndpointNotRegistered", ErrorCategory.ConnectionError, NotRegistered);
+    }
+
     /// The cluster that a script means: by its name or that of a node, each with or without a
     /// domain; by nothing at all the one of this shell.
     internal static Snapshot Find(string cluster)
@@ -194,6 +207,7 @@ internal sealed class Lab
             var own = Environment.GetEnvironmentVariable("LOOKSALIVE_LAB");
             var any = string.IsNullOrEmpty(own);
             var here = All().FirstOrDefault(it => any || it.Name == own || it.Uid == own);
+            if (!string.IsNullOrEmpty(cluster)) { here?.DemandMemberHere(); }
             return (here ?? throw Silence()).Look();
         }
         var wanted = cluster.Split('.')[0];

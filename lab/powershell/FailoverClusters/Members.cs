@@ -63,7 +63,14 @@ public class SuspendClusterNodeCommand : ClusterCommand
             }
             if (drains && Wait) { words.AddRange(new object[] { "wait", Patience }); }
             seen.Lab.Order(drains ? "drain" : "pause", words.ToArray());
-            WriteObject(seen.Lab.Look().Node(node.Name));
+            var now = seen.Lab.Look().Node(node.Name);
+            // Whoever waits is about to restart the node, with whatever is still on it.
+            if (drains && Wait && now.DrainStatus == ClusterNodeDrainStatus.Failed)
+            {
+                throw new ClusterCmdletException(
+                    $"'{node}' is paused, but not every group could leave it.");
+            }
+            WriteObject(now);
         });
     }
 }

@@ -12,6 +12,11 @@ public class ClusterNetwork : ClusterObject
     internal ClusterNetwork(Snapshot seen, JsonObject told) : base(seen, told) { }
     internal override string Kind => "network";
     internal override ClusterObject In(Snapshot seen) => seen.Networks.First(it => it.Id == Id);
+    /// A lab goes on calling it as its file does when it has got another name.
+    internal override string InOrders => Seen.Lab.Ask(new JsonObject { ["do"] = "show" })["nodes"]
+        .AsArray().SelectMany(it => it["adapters"].AsArray())
+        .Where(it => Has((string)it["address"]))
+        .Select(it => (string)it["network"]).FirstOrDefault() ?? Label;
 
     public Cluster Cluster => Seen.Cluster;
     public string Name { get => Label; set => Set("Name", value); }

@@ -83,9 +83,9 @@ public class SetParameterCommand : ParameterCommand
         }
         else { values.Add((Name ?? known?.Name, Name == null ? known?.Value : Value)); }
         Each(values, one => of.Seen.Lab.Order(
-            "set", "private", true, "kind", of.Kind, "name", of.Path,
+            "set", "private", true, "kind", of.Kind, "name", of.InOrders,
             "property", one.Name, "value", Delete ? null : one.Value ?? "", "create", Create));
-        if (of is ClusterResource { State: not ClusterResourceState.Offline } resource)
+        if (of is ManagedResource { State: not ClusterResourceState.Offline } resource)
         {
             WriteWarning(
                 $"What '{resource.Name}' is started with counts when it comes online next.");

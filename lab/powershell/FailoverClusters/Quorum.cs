@@ -65,7 +65,16 @@ public class SetClusterQuorumCommand : ClusterCommand
                 + "-CloudWitness.", "PSArgument", ErrorCategory.InvalidArgument, 87);
         }
         seen.Lab.Step(step);
+        KeepName(seen);
         WriteObject(new ClusterQuorumSettings(seen.Lab.Look()));
+    }
+
+    /// A disk that has become the witness is called what it was called before.
+    static void KeepName(Snapshot before)
+    {
+        var witness = new ClusterQuorumSettings(before.Lab.Look()).QuorumResource;
+        var disk = before.Disks.FirstOrDefault(it => it.Unit == (string)witness?.Told["disk"]);
+        if (disk?.Resource != null && disk.Resource != witness.Name) { witness.Name = disk.Name; }
     }
 
     /// A disk that waits in Available Storage leaves it: a witness is made by the cluster.
@@ -130,7 +139,7 @@ public class AddClusterDiskCommand : PSCmdlet
     }
 
     /// Makes a free disk a resource of a group, and brings it online.
-    internal static ClusterResource Add(Snapshot seen, ClusterDiskInfo disk, string group)
+    internal static ManagedResource Add(Snapshot seen, ClusterDiskInfo disk, string group)
     {
         if (group == Available) { Storage.HaveRoom(seen); }
         var name = disk.Name;
@@ -167,7 +176,7 @@ public abstract class ShareVolumeCommand : ClusterCommand
     protected override void Run()
     {
         var seen = Look();
-        var names = Input is ClusterResource one ? new[] { one.Id } : Names(Name);
+        var names = Input is ManagedResource one ? new[] { one.Id } : Names(Name);
         Each(names ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
         {
             var disk = seen.Resource(name);

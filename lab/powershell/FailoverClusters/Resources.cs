@@ -64,16 +64,24 @@ public class ClusterResourceType : ClusterObject
     }
 }
 
-public class ClusterResource : ClusterObject
+public class ClusterResource : ManagedResource
 {
     internal ClusterResource(Snapshot seen, JsonObject told) : base(seen, told) { }
+
+    /// A shared volume has no such property, and scripts add one of their own.
+    public Cluster Cluster => Seen.Cluster;
+}
+
+/// What resources and shared volumes have in common.
+public abstract class ManagedResource : ClusterObject
+{
+    internal ManagedResource(Snapshot seen, JsonObject told) : base(seen, told) { }
     internal override string Kind => "resource";
     internal override string Path => (string)Told["group"] + "/" + Label;
     internal override ClusterObject In(Snapshot seen) =>
         seen.Resources.FirstOrDefault(it => it.Id == Id) ?? seen.Resource(Name);
     internal override bool Answers(string name) => base.Answers(name) || Lab.Same(name, Path);
 
-    public Cluster Cluster => Seen.Cluster;
     public string Name { get => Label; set => Set("Name", value); }
     public string Id => (string)Told["id"];
     public ClusterResourceState State => E<ClusterResourceState>((string)Told["state"]);

@@ -14,7 +14,7 @@ internal sealed class Snapshot
     Cluster cluster;
     List<ClusterNode> nodes;
     List<ClusterGroup> groups;
-    List<ClusterResource> resources;
+    List<ManagedResource> resources;
     List<ClusterResourceType> types;
     List<ClusterNetwork> networks;
 
@@ -31,8 +31,8 @@ internal sealed class Snapshot
     internal List<ClusterNode> Nodes => nodes ??= Objects("nodes", it => new ClusterNode(this, it));
     internal List<ClusterGroup> Groups =>
         groups ??= Objects("groups", it => new ClusterGroup(this, it));
-    internal List<ClusterResource> Resources =>
-        resources ??= Objects("resources", it => new ClusterResource(this, it));
+    internal List<ManagedResource> Resources =>
+        resources ??= Objects<ManagedResource>("resources", it => new ClusterResource(this, it));
     internal List<ClusterResourceType> Types =>
         types ??= Objects("types", it => new ClusterResourceType(this, it));
     internal List<ClusterNetwork> Networks =>
@@ -63,7 +63,7 @@ internal sealed class Snapshot
     internal ClusterGroup Group(string name) =>
         Groups.FirstOrDefault(it => it.Answers(name)) ?? throw Missing("group", name, 5013);
 
-    internal ClusterResource Resource(string name) =>
+    internal ManagedResource Resource(string name) =>
         Resources.FirstOrDefault(it => it.Answers(name)) ?? throw Missing("resource", name, 5007);
 
     internal ClusterNetwork Network(string name) =>

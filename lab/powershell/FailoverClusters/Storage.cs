@@ -42,7 +42,7 @@ public class ClusterDiskPartitionInfo
 }
 
 /// A disk whose volume every node uses at the same time.
-public class ClusterSharedVolume : ClusterResource
+public class ClusterSharedVolume : ManagedResource
 {
     internal ClusterSharedVolume(Snapshot seen, JsonObject told) : base(seen, told) { }
     internal override ClusterObject In(Snapshot seen) => seen.Volumes.First(it => it.Id == Id);

@@ -3,14 +3,15 @@ using System.Collections.Generic;
 using System.Collections.Specialized;
 using System.Linq;
 using System.Management.Automation;
+using System.Text.Json.Nodes;
 
 namespace Microsoft.FailoverClusters.PowerShell;
 
 static class Structure
 {
     /// The resource that a cmdlet is about.
-    internal static ClusterResource Resource(Snapshot seen, object input, string name) =>
-        input is ClusterResource one ? seen.Resource(one.Id)
+    internal static ManagedResource Resource(Snapshot seen, object input, string name) =>
+        input is ManagedResource one ? seen.Resource(one.Id)
         : name != null ? seen.Resource(name)
         : throw GetClusterOwnerNodeCommand.Unnamed();
 
@@ -23,7 +24,7 @@ static class Structure
     }
 
     /// Puts a resource into another group; a lab does that with those alone that are offline.
-    internal static void Regroup(ClusterResource resource, string group)
+    internal static void Regroup(ManagedResource resource, string group)
     {
         var lab = resource.Seen.Lab;
         var runs = resource.State != ClusterResourceState.Offline;
@@ -33,8 +34,24 @@ static class Structure
         if (runs) { lab.Order("online", "resource", path, "wait", 180); }
     }
 
+    /// Those that can do with another provider instead no longer depend on this one.
+    internal static void Dispense(ManagedResource provider)
+    {
+        var all = provider.Seen.Lab.Look().Resources;
+        foreach (var one in all.Where(it => it.OwnerGroup.Equals(provider.OwnerGroup)))
+        {
+            var items = one.Told["depends"].AsArray()
+                .Select(any => any.AsArray().Select(it => $"[{(string)it}]").ToList()).ToList();
+            if (items.Count(any => any.Count > 1 && any.Remove($"[{provider.Name}]")) > 0)
+            {
+                var left = items.Select(any => "(" + string.Join(" or ", any) + ")");
+                one.Set("DependencyExpression", string.Join(" and ", left));
+            }
+        }
+    }
+
     /// Brings the possible owners of a resource to what is wanted.
-    internal static void Own(ClusterResource resource, ICollection<string> wanted)
+    internal static void Own(ManagedResource resource, ICollection<string> wanted)
     {
         var now = resource.Told["possible-owners"].AsArray().Select(it => (string)it).ToList();
         void Change(string verb, IEnumerable<string> nodes)
@@ -94,13 +111,14 @@ public class RemoveClusterResourceCommand : ClusterCommand
     protected override void Run()
     {
         var seen = Look();
-        var names = Input is ClusterResource one ? new[] { one.Id } : Names(Name);
+        var names = Input is ManagedResource one ? new[] { one.Id } : Names(Name);
         var resources = Named(
             seen.Resources, names ?? throw GetClusterOwnerNodeCommand.Unnamed(),
             name => seen.Missing("resource", name, 5007));
         Each(resources, resource =>
         {
             if (!Agreed(resource.Name, Force)) { return; }
+            Structure.Dispense(resource);
             if (resource.State != ClusterResourceState.Offline)
             {
                 seen.Lab.Order("offline", "resource", resource.Path, "wait", 180);
@@ -140,55 +158,41 @@ public class MoveClusterResourceCommand : ClusterCommand
 /// Has one resource depend on another, or no longer.
 public abstract class DependencyCommand : ClusterCommand
 {
+    /// ERROR_DEPENDENCY_ALREADY_EXISTS.
+    const int AlreadyExists = 5003;
+
     [Parameter(Position = 0)]
     public string Resource { get; set; }
 
     [Parameter(Position = 1)]
     public string Provider { get; set; }
 
-    /// Another expression for what it depends on.
-    private protected abstract IEnumerable<string> Change(IEnumerable<string> items, string name);
-
     protected override void Run()
     {
         var seen = Look();
         var resource = Structure.Resource(seen, Input, Resource);
-        var provider = seen.Resource(Provider);
-        var items = resource.Told["depends"].AsArray().Select(
-            any => any.AsArray().Select(it => (string)it).ToList());
-        var changed = items
-            .Select(any => Change(any, provider.Name).ToList())
-            .Where(any => any.Count > 0)
-            .Select(any => "(" + string.Join(" or ", any.Select(it => $"[{it}]")) + ")")
-            .ToList();
-        Finish(changed, provider.Name);
-        resource.Set("DependencyExpression", string.Join(" and ", changed));
-        WriteObject(resource);
+        var step = new JsonObject
+        {
+            ["do"] = "depend",
+            ["resource"] = resource.Path,
+            ["provider"] = seen.Resource(Provider).Name,
+            ["remove"] = this is RemoveClusterResourceDependencyCommand,
+        };
+        try { seen.Lab.Step(step); }
+        // In a lab a network name depends on its addresses before a script says so.
+        catch (ClusterCmdletException error)
+            when (error.Code == AlreadyExists && resource.ResourceType.Equals("Network Name")) { }
+        WriteObject(resource.In(seen.Lab.Look()));
     }
-
-    private protected virtual void Finish(List<string> items, string name) { }
 }
 
 [Cmdlet("Add", "ClusterResourceDependency")]
 [OutputType(typeof(ClusterResource))]
-public class AddClusterResourceDependencyCommand : DependencyCommand
-{
-    private protected override IEnumerable<string> Change(IEnumerable<string> items, string name)
-        => items;
-
-    private protected override void Finish(List<string> items, string name)
-    {
-        if (!items.Contains($"([{name}])")) { items.Add($"([{name}])"); }
-    }
-}
+public class AddClusterResourceDependencyCommand : DependencyCommand { }
 
 [Cmdlet("Remove", "ClusterResourceDependency", SupportsShouldProcess = true)]
 [OutputType(typeof(ClusterResource))]
-public class RemoveClusterResourceDependencyCommand : DependencyCommand
-{
-    private protected override IEnumerable<string> Change(IEnumerable<string> items, string name)
-        => items.Where(it => it != name);
-}
+public class RemoveClusterResourceDependencyCommand : DependencyCommand { }
 
 [Cmdlet("Set", "ClusterResourceDependency")]
 public class SetClusterResourceDependencyCommand : ClusterCommand

@@ -1,6 +1,7 @@
 // The Windows around a cluster, as far as scripts for clusters take it for granted: services,
 // events and CIM classes of nodes. The module LabWindows makes cmdlets of it.
 using System;
+using System.Collections;
 using System.Collections.Generic;
 using System.Linq;
 using System.Management.Automation;
@@ -64,23 +65,70 @@ public static class Surroundings
         }
     }
 
-    /// The events of the cluster in the logs of a machine, newest first.
-    public static IEnumerable<PSObject> Events(string computer)
+    /// Ends a machine in order, and with `again` starts it; waits so many seconds for its return.
+    public static void ShutDown(string computer, bool again, int wait)
+    {
+        var (lab, node) = Machine(computer);
+        var name = (string)node["name"];
+        Turn(name, false);
+        var off = new JsonObject { ["node"] = name, ["do"] = "power-off" };
+        if (again) { off["for"] = "1s"; }
+        lab.Demand(new JsonObject { ["do"] = "fault", ["fault"] = off.ToJsonString() });
+        var until = DateTime.UtcNow.AddSeconds(wait);
+        while (DateTime.UtcNow < until)
+        {
+            System.Threading.Thread.Sleep(200);
+            if ((bool?)Lab.Machine(name).Node?["quorate"] != false) { return; }
+        }
+    }
+
+    /// The events of the cluster in the logs of a machine that fit a filter, newest first.
+    public static IEnumerable<PSObject> Events(
+        string computer, Hashtable[] filters, long most, bool oldest)
+    {
+        var found = Events(computer).Where(it => filters.Any(
+            filter => filter.Cast<DictionaryEntry>().All(one => Fits(it, one))));
+        return (oldest ? found : found.Reverse()).Take((int)Math.Min(most, int.MaxValue))
+            .Select(it => Make("System.Diagnostics.Eventing.Reader.EventLogRecord", it)).ToList();
+    }
+
+    static bool Fits((string Name, object Value)[] logged, DictionaryEntry wanted)
+    {
+        T Wanted<T>() => LanguagePrimitives.ConvertTo<T>(wanted.Value);
+        T Its<T>(string name) => (T)logged.First(it => Lab.Same(it.Name, name)).Value;
+        var key = wanted.Key.ToString();
+        return key.ToLowerInvariant() switch
+        {
+            "starttime" => Its<DateTime>("TimeCreated") >= Wanted<DateTime>(),
+            "endtime" => Its<DateTime>("TimeCreated") <= Wanted<DateTime>(),
+            "logname" or "providername" => Wanted<string[]>().Any(it =>
+                new WildcardPattern(it, WildcardOptions.IgnoreCase).IsMatch(Its<string>(key))),
+            "id" or "level" => Wanted<int[]>().Contains(Its<int>(key)),
+            _ => throw new ArgumentException($"Events of a lab are not filtered by '{key}'."),
+        };
+    }
+
+    /// Oldest first. Those of other nodes come late, so each machine numbers its own.
+    static IEnumerable<(string, object)[]> Events(string computer)
     {
         var (lab, node) = Machine(computer);
         var name = (string)node["name"];
         var log = lab.Demand(new JsonObject { ["do"] = "event-log", ["node"] = name });
-        return log["events"].AsArray().Reverse().Select(it =>
+        var records = new Dictionary<string, long>();
+        return log["events"].AsArray().Select(it =>
         {
             var level = Array.IndexOf(Levels, (string)it["level"]);
             var operational = level == 4 ? Provider + "/Operational" : "System";
             var at = DateTimeOffset.FromUnixTimeMilliseconds((long)it["time_ms"]);
-            return Make(
-                "System.Diagnostics.Eventing.Reader.EventLogRecord",
+            var by = (string)it["node"];
+            records[by] = records.GetValueOrDefault(by) + 1;
+            return new (string, object)[]
+            {
                 ("TimeCreated", at.LocalDateTime), ("Id", (int)it["id"]), ("Level", level),
                 ("LevelDisplayName", Levels[level]), ("Message", (string)it["text"]),
-                ("ProviderName", Provider), ("LogName", operational), ("MachineName", name),
-                ("RecordId", (long)it["record"]));
+                ("ProviderName", Provider), ("LogName", operational), ("MachineName", by),
+                ("RecordId", records[by]),
+            };
         });
     }
 

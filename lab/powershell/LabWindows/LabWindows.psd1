@@ -10,7 +10,8 @@
     FunctionsToExport = @(
         'Get-Service', 'Start-Service', 'Stop-Service', 'Restart-Service', 'Get-WinEvent',
         'Get-CimInstance', 'Get-WmiObject', 'New-CimSession', 'Remove-CimSession', 'Invoke-Command',
-        'New-PSSession', 'Remove-PSSession'
+        'New-PSSession', 'Remove-PSSession', 'Restart-Computer', 'Stop-Computer', 'mode',
+        'hostname', 'Get-Volume'
     )
     CmdletsToExport = @()
     VariablesToExport = @()

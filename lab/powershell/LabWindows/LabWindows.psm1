@@ -96,33 +96,42 @@ function Get-WinEvent {
     $filters = if ($FilterHashtable) { $FilterHashtable } else {
         @{ LogName = $LogName; ProviderName = $ProviderName }
     }
-    $found = Try-Node $ComputerName { param($it) [Surroundings]::Events($it) } | Where-Object {
-        $event = $_
-        $filters | Where-Object { Test-Filter $event $_ } | Select-Object -First 1
+    $found = Try-Node $ComputerName {
+        param($it) [Surroundings]::Events($it, $filters, $MaxEvents, $Oldest)
     }
     if (-not $found) {
         return Write-Error 'No event fits what was asked for.' -ErrorId NoMatchingEventsFound `
             -Category ObjectNotFound
     }
-    if ($Oldest) { $found = @($found)[-1.. - @($found).Count] }
-    $found | Select-Object -First ([Math]::Min($MaxEvents, [int]::MaxValue))
+    $found
 }
 
-function Test-Filter($Event, [hashtable]$Filter) {
-    foreach ($key in $Filter.Keys) {
-        $wanted = @($Filter[$key])
-        $fits = switch ($key) {
-            'StartTime' { $Event.TimeCreated -ge $wanted[0] }
-            'EndTime' { $Event.TimeCreated -le $wanted[0] }
-            'LogName' { [bool]($wanted | Where-Object { $Event.LogName -like $_ }) }
-            'ProviderName' { [bool]($wanted | Where-Object { $Event.ProviderName -like $_ }) }
-            'ID' { $Event.Id -in $wanted }
-            'Level' { $Event.Level -in $wanted }
-            default { throw "Events of a lab are not filtered by '$key'." }
+# PowerShell's own two would end the computer that the lab runs on.
+function Restart-Computer {
+    [CmdletBinding(SupportsShouldProcess)]
+    param(
+        [Parameter(Position = 0, ValueFromPipeline)]
+        [Alias('Cn')] [string[]]$ComputerName = $env:COMPUTERNAME,
+        [switch]$Force, [switch]$Wait, [int]$Timeout = 600, $For, $Delay, $Protocol,
+        [pscredential]$Credential
+    )
+    process {
+        $seconds = if ($Wait) { $Timeout } else { 0 }
+        foreach ($computer in $ComputerName | Where-Object { $PSCmdlet.ShouldProcess($_) }) {
+            Try-Node $computer { param($it) [Surroundings]::ShutDown($it, $true, $seconds) }
         }
-        if (-not $fits) { return $false }
     }
-    $true
+}
+
+function Stop-Computer {
+    [CmdletBinding(SupportsShouldProcess)]
+    param(
+        [Alias('Cn')] [string[]]$ComputerName = $env:COMPUTERNAME, [switch]$Force,
+        [pscredential]$Credential
+    )
+    foreach ($computer in $ComputerName | Where-Object { $PSCmdlet.ShouldProcess($_) }) {
+        Try-Node $computer { param($it) [Surroundings]::ShutDown($it, $false, 0) }
+    }
 }
 
 function Get-CimInstance {
@@ -204,18 +213,19 @@ function Remove-PSSession { param([Parameter(ValueFromPipeline)] $Session) }
 
 # Runs a block for each node in turn, in this process: $env:COMPUTERNAME says which node it is.
 function Invoke-Command {
-    [CmdletBinding(DefaultParameterSetName = 'Computer')]
+    [CmdletBinding()]
     param(
-        [Parameter(Position = 0, ParameterSetName = 'Computer')]
-        [Alias('Cn')] [string[]]$ComputerName,
-        [Parameter(Position = 0, ParameterSetName = 'Session')] [object[]]$Session,
-        [Parameter(Position = 1, Mandatory)] [Alias('Command')] [scriptblock]$ScriptBlock,
+        # Names, nodes or sessions; or the block, if it is to run here.
+        [Parameter(Position = 0)] [Alias('Cn', 'Session')] [object[]]$ComputerName,
+        [Parameter(Position = 1)] [Alias('Command')] [scriptblock]$ScriptBlock,
         [object[]]$ArgumentList = @(), [pscredential]$Credential, $Authentication,
         [switch]$HideComputerName, [Parameter(ValueFromPipeline)] $InputObject
     )
     end {
         $before = $env:COMPUTERNAME
-        $computers = @($ComputerName) + @($Session.ComputerName) | Where-Object { $_ }
+        $computers = foreach ($it in $ComputerName) {
+            if ($it -is [scriptblock]) { $ScriptBlock = $it } else { $it.ComputerName ?? "$it" }
+        }
         # `$using:` is for other processes, and this is none: the block sees variables of this scope.
         $block, $used = $ScriptBlock, [regex]'(?i)\$using:(\w+)'
         foreach ($match in $used.Matches("$ScriptBlock")) {
@@ -242,6 +252,30 @@ function Invoke-Command {
     }
 }
 
+# The shared volumes, which every node has; a lab's nodes have no drives of their own.
+function Get-Volume {
+    [CmdletBinding()]
+    param([Alias('FriendlyName')] [string]$FileSystemLabel = '*', $CimSession)
+    foreach ($it in Get-ClusterSharedVolume | Where-Object Name -like $FileSystemLabel) {
+        $part = $it.SharedVolumeInfo[0].Partition
+        [pscustomobject]@{
+            FileSystemLabel = $it.Name; FileSystem = $part.FileSystem; Path = $part.Name
+            Size = $part.Size; SizeRemaining = $part.FreeSpace
+        }
+    }
+}
+
+function hostname { $env:COMPUTERNAME ?? [Environment]::MachineName }
+
+# Scripts widen the console with it, so that lines are not broken; here nothing breaks them.
+function mode { }
+
+# Scripts choose their way by the version of Windows. .NET has no door for saying another one.
+$Version = [Environment].GetField('s_osVersion', [Reflection.BindingFlags]'NonPublic, Static')
+if ($Version -and $env:LOOKSALIVE_WINDOWS) {
+    $Version.SetValue($null, [OperatingSystem]::new('Unix', $env:LOOKSALIVE_WINDOWS))
+}
+
 # Windows has these, and PowerShell elsewhere leaves them to the programs of those names.
 Set-Alias gsv Get-Service
 Set-Alias gwmi Get-WmiObject
@@ -252,4 +286,5 @@ Set-Alias sleep Start-Sleep
 Export-ModuleMember -Function (
     'Get-Service', 'Start-Service', 'Stop-Service', 'Restart-Service', 'Get-WinEvent',
     'Get-CimInstance', 'Get-WmiObject', 'New-CimSession', 'Remove-CimSession', 'Invoke-Command',
-    'New-PSSession', 'Remove-PSSession') -Alias *
+    'New-PSSession', 'Remove-PSSession', 'Restart-Computer', 'Stop-Computer', 'mode',
+    'hostname', 'Get-Volume') -Alias *

@@ -3,6 +3,12 @@ Import-Module "$PSScriptRoot/../FailoverClusters/FailoverClusters.psd1"
 Import-Module "$PSScriptRoot/LabWindows.psd1" -WarningAction Ignore
 $LooksaliveScript, $env:LOOKSALIVE_SCRIPT = $env:LOOKSALIVE_SCRIPT, $null
 if ($LooksaliveScript) {
+    # A name without a folder would be looked for on the PATH alone.
+    $LooksaliveScript = [IO.Path]::GetFullPath($LooksaliveScript, $PWD.ProviderPath)
+    if (-not [IO.File]::Exists($LooksaliveScript)) {
+        [Console]::Error.WriteLine("There is no script $LooksaliveScript.")
+        exit 64
+    }
     & $LooksaliveScript @args
     # Only its own `exit` fails a script; what programs in it ended with does not.
     if (-not $?) { exit $LASTEXITCODE }

@@ -63,6 +63,7 @@ impl Pwsh {
                 return Ok(Exit::Usage);
             };
             shell.env("COMPUTERNAME", node);
+            shell.envs(windows(&shown).map(|it| ("LOOKSALIVE_WINDOWS", it)));
         }
         let first = modules.join("LabWindows/shell.ps1");
         let started = arguments::with(&first.to_string_lossy(), &self.arguments);
@@ -87,6 +88,13 @@ impl Pwsh {
         };
         node["name"].as_str().map(str::to_owned)
     }
+}
+
+/// The version of the Windows that a lab behaves like.
+fn windows(shown: &Value) -> Option<String> {
+    let generation: base::Generation = shown["generation"].as_str()?.parse().ok()?;
+    let (major, minor, build) = generation.system_version();
+    Some(format!("{major}.{minor}.{build}"))
 }
 
 /// Where PowerShell looks for modules: first in ours, for this shell alone.

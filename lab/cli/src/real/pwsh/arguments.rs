@@ -30,6 +30,19 @@ fn is(word: &str, option: &str, shortest: usize) -> bool {
     word.starts_with('-') && name.len() >= shortest && option.starts_with(&name)
 }
 
+/// What an option and the words after it have PowerShell run.
+fn command(option: &str, rest: &[String]) -> Option<String> {
+    let is_base64 = |it: char| it.is_ascii_alphanumeric() || "+/=".contains(it);
+    match rest {
+        [first, ..] if is(option, "command", 1) && first != "-" => Some(rest.join(" ")),
+        [text] if is(option, "encodedcommand", 1) && text.chars().all(is_base64) => Some(format!(
+            "Invoke-Expression ([Text.Encoding]::Unicode.GetString(\
+             [Convert]::FromBase64String('{text}')))"
+        )),
+        _ => None,
+    }
+}
+
 /// Has `first` run before everything else.
 pub(super) fn with(first: &str, arguments: &[String]) -> Started {
     let own = |words: &[&str]| words.iter().map(|it| (*it).to_owned()).collect::<Vec<_>>();
@@ -46,9 +59,9 @@ pub(super) fn with(first: &str, arguments: &[String]) -> Started {
             let arguments = [before, &own(&["-File", first]), rest].concat();
             return Started { arguments, script };
         }
-        if is(word, "command", 1) && after(1).first().is_some_and(|it| it != "-") {
+        if let Some(command) = command(word, after(1)) {
             let quoted = first.replace('\'', "''");
-            let text = format!(". '{quoted}'; {}", after(1).join(" "));
+            let text = format!(". '{quoted}'; {command}");
             let arguments = [before, &own(&["-Command", &text])].concat();
             return Started {
                 arguments,
