@@ -34,7 +34,7 @@ pub use read::{FILE_BYTES_MAX, read};
 pub use resolve::SCHEMA_VERSION;
 pub use rule::Rule;
 pub use source::{Source, Span};
-pub use subject::{ClusterKind, RealCluster, real_cluster};
+pub use subject::{ClusterKind, Hooks, May, RealCluster, real_cluster};
 pub use syntax::span_words;
 pub use yaml::{DEPTH_MAX, VALUES_MAX};
 

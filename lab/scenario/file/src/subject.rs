@@ -5,7 +5,7 @@ use std::path::Path;
 
 use crate::diagnostic::Sink;
 use crate::rule::Rule;
-use crate::syntax::{Decode, Decoder, SubjectFile};
+use crate::syntax::{At, Decode, Decoder, SubjectFile, Text};
 use crate::{Checked, parse, read};
 
 /// What a real cluster runs.
@@ -13,6 +13,55 @@ use crate::{Checked, parse, read};
 pub enum ClusterKind {
     /// Failover clustering of Windows Server.
     Windows,
+    /// Pacemaker on corosync.
+    Pacemaker,
+}
+
+/// What may be done to a real cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum May {
+    /// Read it; always allowed.
+    Read,
+    /// Make groups of one's own, and do anything to them.
+    OwnGroups,
+    /// Set properties of the cluster, its nodes and its types.
+    Settings,
+    /// Pause and drain nodes, and stop their service.
+    StopService,
+    /// End the process of the service.
+    KillService,
+    /// Keep nodes apart.
+    Partition,
+    /// Restart nodes, and take their power.
+    Reboot,
+    /// Do all that though the cluster has roles of others.
+    DisturbRoles,
+}
+
+impl May {
+    /// The word of the file.
+    #[must_use]
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Read => "read",
+            Self::OwnGroups => "own-groups",
+            Self::Settings => "settings",
+            Self::StopService => "stop-service",
+            Self::KillService => "kill-service",
+            Self::Partition => "partition",
+            Self::Reboot => "reboot",
+            Self::DisturbRoles => "disturb-roles",
+        }
+    }
+}
+
+/// Commands of this machine, with `{node}` for the name of a node.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Hooks {
+    /// Takes its power.
+    pub power_off: String,
+    /// Gives it back.
+    pub power_on: String,
 }
 
 /// A real cluster.
@@ -24,6 +73,14 @@ pub struct RealCluster {
     pub name: Option<String>,
     /// Its nodes with what SSH reaches each by, in file order; never empty.
     pub nodes: Vec<(String, String)>,
+    /// What may be done to it besides reading; nothing unless it has a name.
+    pub may: Vec<May>,
+    /// How the power of nodes is switched.
+    pub hooks: Option<Hooks>,
+    /// The command line of the programs of cases, with `{resource}` in it.
+    pub program: Option<String>,
+    /// How many times faster than time its clocks run: 1 to 100.
+    pub speed: u32,
 }
 
 /// Reads and checks the file of a real cluster. There is a cluster when there is no error.
@@ -67,7 +124,25 @@ fn resolve(file: &SubjectFile, decoder: &mut Decoder<'_>) -> Option<RealCluster>
         let message = "a cluster has at least one node";
         decoder.sink.error(Rule::BadValue, file.span, message);
     }
+    let speed = file.speed.as_ref();
+    if let Some(speed) = speed.filter(|it| !(1..=100).contains(&it.value.0)) {
+        let message = "the speed is 1 to 100";
+        decoder.sink.error(Rule::BadValue, speed.span, message);
+    }
+    let may = may(file, decoder);
+    let mut with = |text: &Option<At<Text>>, blank| template(text.as_ref()?, blank, decoder);
+    let hooks = file.hooks.as_ref().and_then(|it| {
+        let both = with(&it.power_off, "{node}").zip(with(&it.power_on, "{node}"));
+        both.map(|(power_off, power_on)| Hooks {
+            power_off,
+            power_on,
+        })
+    });
     Some(RealCluster {
+        may,
+        hooks,
+        program: with(&file.program, "{resource}"),
+        speed: speed.map_or(1, |it| it.value.0),
         kind: file.subject.as_ref()?.value,
         name: file.cluster.as_ref().map(|it| it.value.0.clone()),
         nodes: nodes
@@ -75,6 +150,25 @@ fn resolve(file: &SubjectFile, decoder: &mut Decoder<'_>) -> Option<RealCluster>
             .map(|it| (it.name.clone(), it.value.value.0.clone()))
             .collect(),
     })
+}
+
+/// An address may lead to another cluster tomorrow, so leave to change one goes with its name.
+fn may(file: &SubjectFile, decoder: &mut Decoder<'_>) -> Vec<May> {
+    let changes = file.may.iter().flatten().filter(|it| it.value != May::Read);
+    if let (Some(first), None) = (changes.clone().next(), &file.cluster) {
+        let message = "a cluster that may be changed has to be named: add `cluster: NAME`";
+        decoder.sink.error(Rule::BadValue, first.span, message);
+    }
+    changes.map(|it| it.value).collect()
+}
+
+fn template(text: &At<Text>, blank: &str, decoder: &mut Decoder<'_>) -> Option<String> {
+    if text.value.0.contains(blank) {
+        return Some(text.value.0.clone());
+    }
+    let message = format!("the command needs `{blank}`, where the name is filled in");
+    decoder.sink.error(Rule::BadValue, text.span, message);
+    None
 }
 
 #[cfg(test)]
@@ -105,15 +199,23 @@ mod tests {
     }
 
     #[test]
+    fn power_is_only_taken_from_a_named_node_and_where_it_can_be_given_back() {
+        let hooks = |it| found(&format!("subject: windows\nnodes: {{ a: a }}\nhooks: {it}")).0;
+        assert!(hooks("{ power-off: 'off {node}', power-on: 'on {node}' }").is_some());
+        assert!(hooks("{ power-off: 'off {node}' }").is_none());
+        assert!(hooks("{ power-off: 'off all', power-on: 'on {node}' }").is_none());
+    }
+
+    #[test]
     fn every_mistake_is_shown_at_its_place() {
-        let bad = "subject: pacemaker\nclustre: A\nnodes: { n1: -oProxyCommand=x }\nmay: [read]\n";
+        let bad = "subject: veritas\nclustre: A\nnodes: { n1: -oProxyCommand=x }\nmay: [reboot]\n";
         let (cluster, found) = found(bad);
         assert_eq!(cluster, None);
         let wanted = [
-            "1:10 not-supported",
+            "1:10 unknown-word",
             "2:1 unknown-key",
             "3:14 bad-value",
-            "4:1 not-supported",
+            "4:7 bad-value",
         ];
         assert_eq!(found, wanted);
         assert_eq!(

@@ -1,10 +1,11 @@
 //! The file that names a real cluster.
 
 use super::macros::{record, text_form, words};
+use super::number::Natural;
 use super::plain::Text;
 use super::{At, Pairs, Problem};
 use crate::rule::Rule;
-use crate::subject::ClusterKind;
+use crate::subject::{ClusterKind, May};
 
 record! {
     /// A real cluster, and how its nodes are reached.
@@ -15,16 +16,51 @@ record! {
         optional cluster: At<Text>,
         /// Its nodes, each with what SSH reaches it by.
         required nodes: Pairs<At<Destination>>,
+        /// What the conformance suite may do to it; without this it is only read.
+        optional may: Vec<At<May>>,
+        /// Commands of this machine for what a node cannot do to itself.
+        optional hooks: HooksSpec,
+        /// The command line of the programs that cases run, with `{resource}` in it.
+        optional program: At<Text>,
+        /// How many times faster than time its clocks run: for a lab that stands in for it.
+        optional speed: At<Natural>,
     }
-    later { "may", "hooks" }
+    later {}
+}
+
+record! {
+    /// Commands of this machine; `{node}` stands for the name of a node.
+    HooksSpec {
+        /// Takes the power of a node.
+        required power_off: At<Text>,
+        /// Gives it back.
+        required power_on: At<Text>,
+    }
+    later {}
+}
+
+words! {
+    /// What may be done to a real cluster.
+    May {
+        "read" => Self::Read, "Read states, properties and events.";
+        "own-groups" => Self::OwnGroups, "Make, move, fail and delete groups named la-….";
+        "settings" => Self::Settings, "Set properties of the cluster, its nodes and its types.";
+        "stop-service" => Self::StopService, "Pause and drain nodes, stop their cluster service.";
+        "kill-service" => Self::KillService, "End the process of the cluster service.";
+        "partition" => Self::Partition, "Keep nodes apart by rules of their firewalls.";
+        "reboot" => Self::Reboot, "Restart nodes, and take their power through the hooks.";
+        "disturb-roles" => Self::DisturbRoles, "Do all that though the cluster has other roles.";
+    }
+    later {}
 }
 
 words! {
     /// What a real cluster runs.
     ClusterKind {
         "windows" => Self::Windows, "A failover cluster of Windows Server 2012 or later.";
+        "pacemaker" => Self::Pacemaker, "Pacemaker on corosync.";
     }
-    later { "pacemaker" }
+    later {}
 }
 
 /// What the SSH client takes as its destination.
