@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::case::{Case, Verdict};
 use crate::cases;
-use crate::report::{Report, Row};
+use crate::report::{Report, Row, Timed};
 
 /// What one case on one generation came to.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,6 +28,9 @@ pub struct Kept {
     /// Judged with more time for computing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub slower: bool,
+    /// What was measured on a real cluster.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub times: Vec<Timed>,
 }
 
 impl From<&Row> for Kept {
@@ -38,6 +41,7 @@ impl From<&Row> for Kept {
             verdict: row.verdict,
             why: row.why.clone(),
             slower: row.slower,
+            times: row.times.clone(),
         }
     }
 }
@@ -87,6 +91,7 @@ impl Report {
             let why = one.why.clone();
             let row = Row {
                 slower: one.slower,
+                times: one.times.clone(),
                 ..Row::new(known, generation, one.verdict, why, Duration::ZERO)
             };
             rows.insert((case, generation), row);

@@ -30,16 +30,16 @@ pub use cases::all as all_cases;
 pub use kept::{Kept, UnknownRun};
 pub use lab::{Lab, Witness};
 pub use observation::{
-    Event, Frame, GroupSeen, NodeSeen, Observation, Protection, ResourceSeen, Service, Votes,
+    Event, Frame, GroupSeen, NodeSeen, Observation, Protection, ResourceSeen, Service, Sign, Votes,
     WitnessSeen, WitnessState,
 };
 pub use reference::{Answer, Fact, Reference};
 pub use register::{Clause, Register, Scope, Status};
-pub use report::{Report, Row};
+pub use report::{Report, Row, Timed};
 pub use subject::{
     Check, Database, Factory, Health, Of, Refusal, Simulator, Staged, Subject, Told,
 };
-pub use suite::{Heard, Listed, Selection, judge, list, run_silently, run_with_progress};
+pub use suite::{Heard, Listed, Selection, in_time, judge, list, run_silently, run_with_progress};
 pub use table::{Line, Outcome, Table};
 pub use trial::Trial;
 pub use words::Worded;

@@ -6,6 +6,7 @@
 use base::{
     GroupState, NodeId, NodeState, Notice, PaxosTag, QuorumModel, ResourceId, ResourceState,
 };
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -27,6 +28,31 @@ pub struct Observation {
     /// Frames between nodes since the lab was formed, heartbeats left out, in the order in which
     /// they were sent; nothing where the subject cannot look into them.
     pub frames: Option<Vec<Frame>>,
+    /// Instead of `events`, where nodes are seen from outside alone: signs and their nodes.
+    pub outward: Vec<(String, Sign)>,
+    /// Whether a case has read `events`, and so needs to hear what nodes say to themselves.
+    pub overheard: Cell<bool>,
+}
+
+/// Something that happened and that shows outside the cluster service: real clusters have it too.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Sign {
+    /// An event of this number is in the node's logs.
+    Logged(u16),
+    /// The node has noticed that a resource is broken.
+    Failure(ResourceId),
+    /// A group has come to the node.
+    Moved,
+}
+
+impl Sign {
+    fn of(notice: &Notice) -> Option<Self> {
+        match notice {
+            Notice::IsAliveFailed { resource } => Some(Self::Failure(*resource)),
+            Notice::GroupMoved { .. } => Some(Self::Moved),
+            other => other.event_id().map(Self::Logged),
+        }
+    }
 }
 
 /// A frame that one node sent to another.
@@ -254,7 +280,23 @@ impl Observation {
 
     /// Events from this place in the list on.
     pub fn since(&self, mark: usize) -> impl Iterator<Item = &Event> {
+        self.overheard.set(true);
         self.events.iter().skip(mark)
+    }
+
+    /// Signs after the mark, each with its node.
+    pub fn signs(&self, mark: usize) -> impl Iterator<Item = (&str, Sign)> {
+        let said = self.events.iter().skip(mark);
+        let said = said.filter_map(|it| Some((it.node.as_str(), Sign::of(&it.notice)?)));
+        let outward = self.outward.iter().skip(mark);
+        said.chain(outward.map(|(node, sign)| (node.as_str(), *sign)))
+    }
+
+    /// The node of each such sign after the mark.
+    #[must_use]
+    pub fn showing(&self, mark: usize, sign: Sign) -> Vec<String> {
+        let such = self.signs(mark).filter(|(_, it)| *it == sign);
+        such.map(|(node, _)| node.to_owned()).collect()
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::case::{Case, Mark, Verdict};
 use base::Generation;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
@@ -29,9 +29,34 @@ pub struct Row {
     /// Judged with more time for computing, because it did not pass in a hurry.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub slower: bool,
+    /// What was measured on a real cluster.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub times: Vec<Timed>,
     /// Wall time; left out of JSON, which is equal for equal runs.
     #[serde(skip)]
     pub took: Duration,
+}
+
+/// How long after a fault or an order something came true.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Timed {
+    /// What came true.
+    pub what: String,
+    /// After how long.
+    pub ms: u64,
+    /// How much sooner or later it may have been.
+    pub error_ms: u64,
+}
+
+impl Timed {
+    pub(crate) fn between(what: &str, (least, most): (Duration, Duration)) -> Self {
+        let half = |time: Duration| u64::try_from(time.as_millis().div_ceil(2)).unwrap_or(u64::MAX);
+        Self {
+            what: what.to_owned(),
+            ms: half(least + most),
+            error_ms: half(most.saturating_sub(least)),
+        }
+    }
 }
 
 impl Row {
@@ -51,6 +76,7 @@ impl Row {
             verdict,
             why,
             slower: false,
+            times: Vec::new(),
             took,
         }
     }
@@ -175,6 +201,12 @@ impl fmt::Display for Report {
             .try_for_each(|row| writeln!(f, "{row}"))?;
         for (why, count) in together.iter() {
             writeln!(f, "not applicable: {count} cases\n    {why}")?;
+        }
+        for row in self.cases.iter().filter(|row| !row.times.is_empty()) {
+            writeln!(f, "measured: {}", row.case)?;
+            for Timed { what, ms, error_ms } in &row.times {
+                writeln!(f, "    {what} after {ms} ms ± {error_ms} ms")?;
+            }
         }
         let slower = self.cases.iter().filter(|row| row.slower).count();
         if slower > 0 {

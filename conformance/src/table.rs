@@ -199,6 +199,7 @@ mod tests {
             verdict,
             why: why.map(str::to_owned),
             slower: false,
+            times: Vec::new(),
             took: Duration::ZERO,
         }
     }

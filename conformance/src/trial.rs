@@ -2,7 +2,8 @@
 
 use crate::case::Stop;
 use crate::lab::Lab;
-use crate::observation::{Event, Frame, Observation, Service};
+use crate::observation::{Event, Frame, Observation, Service, Sign};
+use crate::report::Timed;
 use crate::subject::{Check, Database, Health, Of, Subject, Told};
 use crate::words::Worded;
 use base::{Generation, Notice, ResourceId};
@@ -22,6 +23,8 @@ pub struct Trial<'a> {
     assertions: u32,
     /// Walks through every step whatever is seen, to check the words that a case uses.
     rehearsing: bool,
+    /// How long the subject took for what was asserted to come.
+    pub(crate) times: Vec<Timed>,
 }
 
 impl std::fmt::Debug for Trial<'_> {
@@ -40,6 +43,7 @@ impl<'a> Trial<'a> {
             generation,
             assertions: 0,
             rehearsing: false,
+            times: Vec::new(),
         }
     }
 
@@ -74,7 +78,7 @@ impl<'a> Trial<'a> {
     /// # Errors
     /// Inconclusive when the healthy lab does not come up.
     pub fn form(&mut self, lab: &Lab) -> Result<(), Stop> {
-        self.start(lab)?;
+        self.subject.adopt(&lab.text(self.generation))?;
         let names = lab.names();
         self.needs(FORM_BOUND, "the healthy lab comes up", |seen| {
             seen.all_up(names.iter().map(String::as_str))
@@ -264,7 +268,8 @@ impl<'a> Trial<'a> {
 
     /// The number of events so far, to tell later ones from earlier ones.
     pub fn mark(&mut self) -> usize {
-        self.seen().events.len()
+        let seen = self.seen();
+        seen.events.len() + seen.outward.len()
     }
 
     /// The number of frames so far.
@@ -348,6 +353,8 @@ impl<'a> Trial<'a> {
         mut until: impl FnMut(&Observation) -> bool,
     ) -> Result<(), Stop> {
         let held = self.subject.wait(bound, &mut until);
+        let took = self.subject.stopwatch().filter(|_| held);
+        self.times.extend(took.map(|it| Timed::between(what, it)));
         self.check(&format!("{what} within {}", bound.words()), held)
     }
 
@@ -417,6 +424,11 @@ impl<'a> Trial<'a> {
             .collect()
     }
 
+    /// The node of each event of this number that was logged after the mark.
+    pub fn logged(&mut self, mark: usize, id: u16) -> Vec<String> {
+        self.seen().showing(mark, Sign::Logged(id))
+    }
+
     /// Times of the events after the mark whose notice the filter takes.
     pub fn times(&mut self, mark: usize, filter: impl FnMut(&Notice) -> bool) -> Vec<Duration> {
         self.events(mark, filter)
@@ -451,6 +463,9 @@ fn brief(seen: &Observation) -> String {
         let owner = group.owner.as_deref().unwrap_or("nobody");
         format!("{name} {} on {owner}", group.state)
     });
-    let parts: Vec<String> = nodes.chain(groups).collect();
+    let resources = seen.groups.values().flat_map(|group| &group.resources);
+    let twice = resources.filter(|(_, it)| it.running_on.len() > 1);
+    let twice = twice.map(|(name, it)| format!("{name} runs on {}", it.running_on.words()));
+    let parts: Vec<String> = nodes.chain(groups).chain(twice).collect();
     format!("seen: {}", parts.join(", "))
 }

@@ -297,7 +297,7 @@ fn notices(trial: &mut Trial<'_>, looked: &Looked) -> Result<(), Stop> {
     let took = found.saturating_sub(start);
     trial.between("noticing it", took, (secs(0), longest))?;
     if let Some(event) = looked.event {
-        let told = trial.events(mark, |it| it.event_id() == Some(event)).len();
+        let told = trial.logged(mark, event).len();
         trial.check(&format!("event {event} is told"), told > 0)?;
     }
     Ok(())

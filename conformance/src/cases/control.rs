@@ -212,7 +212,7 @@ fn a_drain_that_cannot_be_completed_fails() -> Case {
             trial.act("{ do: drain, node: n1 }")?;
             trial.run(secs(30));
             for id in [1137, 1677] {
-                let told = trial.events(mark, |notice| notice.event_id() == Some(id));
+                let told = trial.logged(mark, id);
                 trial.equal(&format!("the number of events {id}"), told.len(), 1)?;
             }
             let online = trial.seen().online("app");

@@ -97,11 +97,11 @@ fn event(logged: &'static Logged) -> Case {
         run: Box::new(move |trial| {
             trial.form(&(logged.lab)())?;
             trial.run(secs(30));
-            let before = trial.events(0, |notice| notice.event_id() == Some(id));
+            let before = trial.logged(0, id);
             trial.equal(&format!("events {id} of a healthy lab"), before.len(), 0)?;
             let mark = trial.mark();
             (logged.play)(trial)?;
-            let told = trial.events(mark, |notice| notice.event_id() == Some(id));
+            let told = trial.logged(mark, id);
             trial.check(&format!("event {id} is logged"), !told.is_empty())
         }),
     }

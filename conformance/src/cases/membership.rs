@@ -3,7 +3,7 @@
 use super::{EVENTUALLY, SAMPLE, SINCE_2008, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
-use crate::observation::Observation;
+use crate::observation::{Observation, Sign};
 use base::{HaltReason, Notice, RegroupStage};
 use std::collections::BTreeSet;
 
@@ -101,10 +101,9 @@ fn the_minority_logs_the_loss_before_it_stops() -> Case {
             let mark = trial.mark();
             trial.fault("{ partition: { between: [[n1, n2], n3] } }")?;
             trial.run(secs(120));
-            let alone = trial.events(mark, |_| true);
-            let alone = alone.iter().filter(|event| event.node == "n3");
-            let ids: Vec<_> = alone.filter_map(|event| event.notice.event_id()).collect();
-            let place = |id| ids.iter().position(|known| *known == id);
+            let alone = trial.seen().signs(mark).filter(|(node, _)| *node == "n3");
+            let signs: Vec<Sign> = alone.map(|(_, sign)| sign).collect();
+            let place = |id| signs.iter().position(|it| *it == Sign::Logged(id));
             let (lost, stopped) = (place(1135), place(1177));
             trial.check("n3 logs 1135 and 1177", lost.is_some() && stopped.is_some())?;
             trial.check("1135 comes first", lost < stopped)

@@ -53,7 +53,7 @@ mod versions;
 mod witness;
 
 use crate::case::{Case, Stop};
-use crate::observation::Service;
+use crate::observation::{Service, Sign};
 use crate::trial::Trial;
 use base::{Generation, Notice, ResourceId, ResourceState};
 use std::time::Duration;
@@ -192,9 +192,7 @@ fn break_once(trial: &mut Trial<'_>, resource: &str) -> Result<usize, Stop> {
     let mark = trial.mark();
     trial.fault(format!("{{ resource: {resource}, do: fail }}"))?;
     trial.needs(secs(70), "IsAlive sees the fault", |seen| {
-        let seen = seen.since(mark).map(|event| &event.notice);
-        seen.into_iter()
-            .any(|notice| *notice == Notice::IsAliveFailed { resource: id })
+        seen.signs(mark).any(|(_, it)| it == Sign::Failure(id))
     })?;
     Ok(mark)
 }
@@ -208,7 +206,7 @@ fn restarts_in_place(trial: &mut Trial<'_>, resource: &str, group: &str) -> Resu
     })?;
     let now = trial.owner(group)?;
     trial.equal("the owner", now, owner)?;
-    let moved = trial.events(mark, |notice| matches!(notice, Notice::GroupMoved { .. }));
+    let moved = trial.seen().showing(mark, Sign::Moved);
     trial.equal("the number of moves", moved.len(), 0)
 }
 

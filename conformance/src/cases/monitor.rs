@@ -37,7 +37,7 @@ fn the_end_of_a_host_is_not_the_end_of_the_service() -> Case {
             let mark = trial.mark();
             trial.fault("{ node: n1, do: monitor-kill }")?;
             trial.run(secs(20));
-            let ended = trial.events(mark, |it| it.event_id() == Some(1146));
+            let ended = trial.logged(mark, 1146);
             trial.check("event 1146 is logged", !ended.is_empty())?;
             let halted = trial.events(mark, |it| matches!(it, Notice::Halted { .. }));
             trial.equal("services that ended", halted.len(), 0)?;

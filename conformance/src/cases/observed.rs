@@ -272,7 +272,7 @@ fn an_address_needs_a_network_for_clients() -> Case {
             let mark = trial.mark();
             trial.act("{ do: online, group: fs }")?;
             trial.run(secs(60));
-            let told = trial.events(mark, |it| it.event_id() == Some(1223));
+            let told = trial.logged(mark, 1223);
             trial.check("event 1223", !told.is_empty())
         }),
     }

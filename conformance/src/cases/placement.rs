@@ -248,7 +248,7 @@ fn zero_failovers_are_allowed() -> Case {
             let owner = trial.owner("app")?;
             let mark = super::break_once(trial, PROGRAM)?;
             trial.run(secs(30));
-            let told = trial.events(mark, |it| it.event_id() == Some(1254));
+            let told = trial.logged(mark, 1254);
             trial.equal("the number of events 1254", told.len(), 1)?;
             let now = trial.owner("app")?;
             trial.equal("the owner", now, owner)?;

@@ -1,6 +1,6 @@
 //! Quorum beyond arithmetic: when the witness is tried, who wins a split, who comes back.
 
-use super::{EVENTUALLY, SAMPLE, SINCE_2008, secs};
+use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::{Lab, Witness};
 use crate::observation::{Observation, WitnessState};
@@ -14,6 +14,7 @@ pub(super) fn cases() -> Vec<Case> {
         a_split_leaves_the_majority(),
         an_even_split_is_decided_by_the_witness(),
         an_even_split_without_a_witness_ends_both_sides(),
+        never_two_owners(),
         a_failed_witness_does_not_end_the_cluster(),
         the_witness_moves_with_its_owner(),
         dynamic_quorum_follows_sequential_losses(),
@@ -144,6 +145,25 @@ fn an_even_split_without_a_witness_ends_both_sides() -> Case {
             };
             trial.within(secs(120), "no node has quorum and nothing runs", ended)?;
             trial.stays(secs(300), "no node has quorum and nothing runs", ended)
+        }),
+    }
+}
+
+fn never_two_owners() -> Case {
+    Case {
+        id: "quorum/never-two-owners".into(),
+        title: "When two nodes lose each other, a resource never runs on both".into(),
+        clauses: &["QRM-2", "MM-10"],
+        source: &[("4.1", Mark::Stated)],
+        generations: SINCE_2008,
+        run: Box::new(|trial| {
+            trial.form(&Lab::of(2).program(""))?;
+            trial.fault("{ partition: { between: [n1, n2] } }")?;
+            let once = |seen: &Observation| seen.running(PROGRAM) <= 1;
+            trial.needs(secs(120), "both have noticed the cut", |seen| {
+                !once(seen) || seen.nodes.values().all(|node| node.view.len() < 2)
+            })?;
+            trial.stays(secs(30), "the program runs on one node at most", once)
         }),
     }
 }

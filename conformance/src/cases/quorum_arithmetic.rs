@@ -6,9 +6,9 @@
 use super::{EVENTUALLY, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::{Lab, Witness};
-use crate::observation::Observation;
+use crate::observation::{Observation, Sign};
 use crate::trial::Trial;
-use base::{Generation, HaltReason, Notice, QuorumModel};
+use base::{Generation, QuorumModel};
 
 /// The models count alike in all generations; one without dynamic quorum and one with it off.
 const GENERATIONS: &[Generation] = &[Generation::V2008, Generation::V2022];
@@ -281,13 +281,8 @@ fn falls(trial: &mut Trial<'_>, count: Count) -> Result<(), Stop> {
         EVENTUALLY,
         "every service that is left ends for want of quorum",
         |seen| {
-            left.iter().all(|name| {
-                let wanted = Notice::Halted {
-                    reason: HaltReason::QuorumLost,
-                };
-                seen.since(mark)
-                    .any(|event| event.node == *name && event.notice == wanted)
-            })
+            let ended = seen.showing(mark, Sign::Logged(1177));
+            left.iter().all(|name| ended.contains(name))
         },
     )?;
     trial.stays(secs(300), "no node claims quorum", |seen| !seen.quorate())

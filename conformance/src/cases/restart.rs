@@ -189,10 +189,8 @@ fn is_left_failed(trial: &mut Trial<'_>) -> Result<(), Stop> {
     )?;
     let state = trial.seen().group_state("app");
     trial.equal("the state of the group", state, GroupState::Failed)?;
-    trial.first(mark, "the end of the failovers", |notice| {
-        matches!(notice, Notice::FailoversExhausted { .. })
-    })?;
-    Ok(())
+    let told = trial.logged(mark, 1254);
+    trial.check("the end of the failovers was reported", !told.is_empty())
 }
 
 fn failover_threshold() -> Case {

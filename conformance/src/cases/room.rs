@@ -49,7 +49,7 @@ fn a_group_of_a_lower_priority_makes_room() -> Case {
                 let away = seen.owner("low").is_some_and(|owner| owner != "n1");
                 away && seen.group_state("low") == GroupState::Online
             })?;
-            let told = trial.events(mark, |it| it.event_id() == Some(1251));
+            let told = trial.logged(mark, 1251);
             trial.equal("how often 1251 is logged", told.len(), 1)
         }),
     }

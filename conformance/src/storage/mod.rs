@@ -208,6 +208,7 @@ fn judge(case: &Case, array: &Array) -> Row {
         verdict,
         why,
         slower: false,
+        times: Vec::new(),
         took: start.elapsed(),
     }
 }

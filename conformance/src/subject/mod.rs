@@ -6,7 +6,9 @@ mod staged;
 pub use simulator::Simulator;
 pub use staged::Staged;
 
+use crate::case::Case;
 use crate::observation::Observation;
+use base::Generation;
 
 pub use play::session::{Of, Told};
 use std::collections::BTreeMap;
@@ -24,6 +26,29 @@ pub trait Subject {
     /// # Errors
     /// A [`Refusal`] when the subject cannot have such a lab, or failed to build it.
     fn form(&mut self, lab: &str) -> Result<(), Refusal>;
+
+    /// As [`Subject::form`], for a case that begins when the lab is up: a cluster that is there
+    /// already will do.
+    ///
+    /// # Errors
+    /// As [`Subject::form`].
+    fn adopt(&mut self, lab: &str) -> Result<(), Refusal> {
+        self.form(lab)
+    }
+
+    /// The case is over: takes back what it did to a cluster that stays.
+    ///
+    /// # Errors
+    /// A [`Refusal`] when that failed, or when what the case saw cannot be trusted.
+    fn finish(&mut self) -> Result<(), Refusal> {
+        Ok(())
+    }
+
+    /// The least and the most time that can lie between the last fault or order and the moment at
+    /// which the last wait's condition came true; only where looking itself takes time.
+    fn stopwatch(&self) -> Option<(Duration, Duration)> {
+        None
+    }
 
     /// Begins one fault, written as the value of `fault:`, for example
     /// `{ node: n1, do: power-off, for: 3m }`.
@@ -195,6 +220,25 @@ pub trait Factory: Send + Sync {
     /// The longest time that a case may take on this subject; absent where time costs nothing. What
     /// takes longer in the simulator does not apply.
     fn patience(&self) -> Option<Duration> {
+        None
+    }
+
+    /// Whether a case is to be begun at all.
+    ///
+    /// # Errors
+    /// A [`Refusal`] with what it would need on its way.
+    fn admits(&self, _case: &Case, _generation: Generation) -> Result<(), Refusal> {
+        Ok(())
+    }
+
+    /// Whether a case that was inconclusive for this reason gets another try.
+    fn tries_again(&self, _why: &str) -> bool {
+        false
+    }
+
+    /// The release of the one cluster that all cases run on, one after the other; absent where
+    /// each gets its own.
+    fn shared(&self) -> Option<Generation> {
         None
     }
 
