@@ -126,15 +126,23 @@ impl Import {
     }
 }
 
+/// The real cluster of a file; says what is wrong with the file.
+pub(crate) fn real_cluster(path: &Path) -> anyhow::Result<Option<file::RealCluster>> {
+    let read = file::real_cluster(path);
+    let (checked, cluster) = read.with_context(|| format!("cannot read {}", path.display()))?;
+    show(&checked);
+    Ok(cluster)
+}
+
 /// What the cluster of a file lists of itself.
 fn ask(subject: &Path) -> anyhow::Result<Option<Vec<Listing>>> {
-    let checked = file::real_cluster(subject);
-    let (checked, cluster) =
-        checked.with_context(|| format!("cannot read {}", subject.display()))?;
-    show(&checked);
-    let Some(cluster) = cluster else {
+    let Some(cluster) = real_cluster(subject)? else {
         return Ok(None);
     };
+    if cluster.kind != file::ClusterKind::Windows {
+        output::error("only `subject: windows` becomes a lab: labs decide as Windows does");
+        return Ok(None);
+    }
     let (node, bytes) = remote::listings(&cluster)?;
     let listings = listed(&node, &bytes);
     let real = Real::of(listings.clone().unwrap_or_default());

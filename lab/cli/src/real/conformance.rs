@@ -5,6 +5,7 @@ mod kept;
 use std::io::{IsTerminal, stdout};
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use base::Generation;
 use clap::{Args, Subcommand};
@@ -14,12 +15,14 @@ use conformance::{
     run_silently, run_with_progress,
 };
 use libtest_mimic::{Arguments, ColorSetting};
+use remote::Remote;
 use serde_json::json;
 
 use crate::exit::Exit;
 use crate::format::{Format, Judged};
 use crate::github::{self, Finding, Level};
-use crate::real::local;
+use crate::import::real_cluster;
+use crate::real::{local, subject};
 use crate::shard::{self, Shard};
 use crate::{output, units};
 use kept::KeptRuns;
@@ -59,6 +62,9 @@ pub(crate) struct Run {
     /// On a disk array, also run cases that clear all reservations and overwrite blocks
     #[arg(long)]
     destructive: bool,
+    /// On a real cluster, only read it, and print every command that a run would send
+    #[arg(long, conflicts_with_all = ["shard", "report"])]
+    dry_run: bool,
     /// Only the i-th of every n runs, written i/n; without it an Indexed Job of Kubernetes, an
     /// array of Slurm or a parallel job of GitLab says which. A disk array is always tested whole
     #[arg(long, value_name = "I/N", value_parser = units::shard)]
@@ -77,13 +83,14 @@ pub(crate) struct Run {
 pub(crate) struct Suite {
     #[command(flatten)]
     choice: Choice,
-    /// What to test: `sim`, `local`, `docker`, or a unit of an array:
+    /// What to test: `sim`, `local`, `docker`, the file of a real cluster, or a unit of an array:
     /// `iscsi://HOST:PORT/TARGET-NAME/LUN`; several clusters are shown side by side
     #[arg(long = "subject", value_name = "SUBJECT", default_value = "sim")]
     pub(crate) subjects: Vec<String>,
-    /// How many seconds of real time a case may take on `local` and `docker`
-    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
-    patience: u64,
+    /// How many seconds of real time a case may take; default: 60 on `local` and `docker`, 900 on a
+    /// real cluster
+    #[arg(long, value_name = "SECONDS")]
+    patience: Option<u64>,
     /// How many times faster than time the clocks of labs on `local` and `docker` run: every
     /// interval of the cluster is so much shorter, and what is left of it has to do for what
     /// computing takes
@@ -108,12 +115,42 @@ impl Suite {
         for subject in &self.subjects {
             flag("--subject", subject.clone());
         }
-        flag("--patience", self.patience.to_string());
+        let is_real = self.subjects.iter().any(|it| subject::is_file(it));
+        flag("--patience", self.patience(is_real).as_secs().to_string());
         flag("--speed", self.speed.to_string());
         if let Some(jobs) = self.jobs {
             flag("--jobs", jobs.to_string());
         }
         words
+    }
+
+    fn patience(&self, is_real: bool) -> Duration {
+        let usual = if is_real {
+            subject::PATIENCE
+        } else {
+            Duration::from_secs(60)
+        };
+        self.patience.map_or(usual, Duration::from_secs)
+    }
+
+    /// The clusters that are to be tested: none where the subject is a disk array, and no list
+    /// where a file has mistakes.
+    fn clusters(&self) -> anyhow::Result<Option<Vec<Arc<dyn Factory>>>> {
+        let mut factories: Vec<Arc<dyn Factory>> = Vec::new();
+        let labs = |on| local::Subjects::new(on, self.patience(false).as_secs(), self.speed);
+        for subject in &self.subjects {
+            factories.push(match subject.as_str() {
+                "sim" => Arc::new(Simulator),
+                "local" => Arc::new(labs(lab::Backend::Local)?),
+                "docker" => Arc::new(labs(lab::Backend::Docker)?),
+                path if subject::is_file(path) => match real_cluster(path.as_ref())? {
+                    Some(it) => Arc::new(Remote::open(&it, self.patience(true), output::error)?),
+                    None => return Ok(None),
+                },
+                _ => return Ok(Some(Vec::new())),
+            });
+        }
+        Ok(Some(factories))
     }
 }
 
@@ -145,6 +182,7 @@ impl Conformance {
                 ..
             } => show_reference(&choice),
             Verb::List { choice, format, .. } => show(&choice, format),
+            Verb::Run(run) if run.dry_run => run.rehearse(),
             Verb::Run(run) => run.run(),
         }
     }
@@ -160,13 +198,9 @@ impl Conformance {
 
 impl Run {
     fn run(self) -> anyhow::Result<Exit> {
-        let Suite {
-            subjects,
-            patience,
-            speed,
-            ..
-        } = &self.suite;
-        let clusters = clusters(subjects, *patience, *speed)?;
+        let Some(clusters) = self.suite.clusters()? else {
+            return Ok(Exit::Usage);
+        };
         if self.report.is_some() && clusters.len() != 1 {
             output::error("--report keeps what one cluster did; name `sim`, `local` or `docker`");
             return Ok(Exit::Usage);
@@ -178,7 +212,9 @@ impl Run {
             }
             return self.on_arrays();
         }
-        let selection = self.suite.choice.selection();
+        let mut selection = self.suite.choice.selection();
+        let release = clusters.iter().find_map(|it| it.shared());
+        selection.generation = selection.generation.or(release);
         if list(&selection).is_empty() {
             return nothing(&self.suite.choice);
         }
@@ -186,9 +222,28 @@ impl Run {
             shard: shard::own(self.shard),
             ..selection
         };
+        if release.is_some() && selection.shard.is_some() {
+            output::error("a real cluster is tested whole: cases of two shards would disturb it");
+            return Ok(Exit::Usage);
+        }
         match clusters.as_slice() {
             [one] => self.on_one(selection, one),
             several => self.on_all(&selection, several),
+        }
+    }
+
+    fn rehearse(&self) -> anyhow::Result<Exit> {
+        let (suite, format) = (&self.suite, Judged::or_usual(self.format).printed());
+        match suite.subjects.as_slice() {
+            _ if list(&suite.choice.selection()).is_empty() => nothing(&suite.choice),
+            [path] if subject::is_file(path) => {
+                let run = (suite.choice.selection(), suite.patience(true));
+                subject::with(path.as_ref(), |it| subject::show(it, Some(run), format))
+            }
+            _ => {
+                output::error("--dry-run is for one real cluster: name its file with --subject");
+                Ok(Exit::Usage)
+            }
         }
     }
 
@@ -208,7 +263,7 @@ impl Run {
     }
 
     fn play(&self, selection: &Selection, factory: &Arc<dyn Factory>, heard: &Heard) -> Report {
-        let jobs = self.suite.jobs;
+        let jobs = factory.shared().map(|_| 1).or(self.suite.jobs);
         let jobs = jobs.map_or_else(|| factory.jobs(), usize::from);
         match Judged::or_usual(self.format).printed() {
             Format::Json => run_silently(selection, factory.as_ref(), jobs, heard),
@@ -257,7 +312,7 @@ impl Run {
             Ok(address) => address,
             Err(error) => {
                 output::error(&format!(
-                    "{error}; the other subjects are `sim`, `local` and `docker`"
+                    "{error}; the other subjects are `sim`, `local` and `docker`, or a file"
                 ));
                 return Ok(Exit::Usage);
             }
@@ -287,25 +342,6 @@ fn show_reference(choice: &Choice) -> anyhow::Result<Exit> {
     }
     output::print(&format!("{rows}\n{}", reference.table()))?;
     Ok(Exit::Good)
-}
-
-/// The clusters that are to be tested; none where the subject is a disk array.
-fn clusters(
-    subjects: &[String],
-    patience: u64,
-    speed: u32,
-) -> anyhow::Result<Vec<Arc<dyn Factory>>> {
-    let mut factories: Vec<Arc<dyn Factory>> = Vec::new();
-    for subject in subjects {
-        let real = |backend| local::Subjects::new(backend, patience, speed).map(Arc::new);
-        match subject.as_str() {
-            "sim" => factories.push(Arc::new(Simulator)),
-            "local" => factories.push(real(lab::Backend::Local)?),
-            "docker" => factories.push(real(lab::Backend::Docker)?),
-            _ => return Ok(Vec::new()),
-        }
-    }
-    Ok(factories)
 }
 
 fn show(choice: &Choice, format: Format) -> anyhow::Result<Exit> {

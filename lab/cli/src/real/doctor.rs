@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::fs::{self, OpenOptions};
 use std::os::unix::net::UnixListener;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use serde_json::{Value, json};
@@ -12,6 +12,7 @@ use crate::backend::Backend;
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::output;
+use crate::real::subject;
 
 /// What each backend needs, what is missing, and the one command that mends it
 #[derive(Debug, Args)]
@@ -19,6 +20,9 @@ pub(crate) struct Doctor {
     /// Only this backend, and fail when it lacks something
     #[arg(long, value_enum)]
     backend: Option<Backend>,
+    /// Instead of backends, what judging the real cluster of this file needs
+    #[arg(long, value_name = "FILE", conflicts_with = "backend")]
+    subject: Option<PathBuf>,
     /// How to print it
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
@@ -38,6 +42,9 @@ const ADAPTERS: &str = "root and TUN, for `expose: tun`";
 
 impl Doctor {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        if let Some(path) = &self.subject {
+            return subject::with(path, |it| subject::doctor(it, self.format));
+        }
         let mut needs = needs();
         if let Some(backend) = self.backend {
             needs.retain(|it| it.backend == backend);

@@ -1,5 +1,7 @@
 //! `looksalive down` and `gc`: take a lab down, and take away what dead labs have left.
 
+use std::path::PathBuf;
+
 use clap::Args;
 use lab::{Collected, client};
 use serde_json::{Value, json};
@@ -7,7 +9,7 @@ use serde_json::{Value, json};
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::output;
-use crate::real::local;
+use crate::real::{local, subject};
 
 /// Take a lab down, and everything that it has made
 #[derive(Debug, Args)]
@@ -19,6 +21,9 @@ pub(crate) struct Down {
 /// Take away what is left of labs that nobody keeps any more
 #[derive(Debug, Args)]
 pub(crate) struct Gc {
+    /// Instead, take back what a killed run has left on the real cluster of this file
+    #[arg(long, value_name = "FILE")]
+    subject: Option<PathBuf>,
     /// How to print the result
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
@@ -47,6 +52,9 @@ impl Down {
 
 impl Gc {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        if let Some(path) = &self.subject {
+            return subject::with(path, |it| subject::collect(it, self.format));
+        }
         let collected = lab::collect(&lab::root());
         let text = match self.format {
             Format::Json => format!("{:#}\n", document(&collected)),

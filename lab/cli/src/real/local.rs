@@ -28,6 +28,7 @@ impl backend::Backend {
 
 /// What an interrupt does: takes everything down that this process has brought up, and ends it.
 pub(crate) fn end() {
+    remote::take_all_back();
     lab::take_all_down();
     std::process::exit(exit::INTERRUPTED.into());
 }
@@ -39,10 +40,12 @@ pub(crate) fn build(
     lab: &Lab,
     seed: u64,
     (backend, expose): (Backend, Option<Expose>),
+    speed: u32,
 ) -> anyhow::Result<Live> {
     let file = lab.backend.expose.map(|model::Expose::Tun| Expose::Tun);
     let options = LiveOptions {
         expose_tun: expose.or(file) == Some(Expose::Tun),
+        speed,
         ..options(seed, backend)?
     };
     Ok(Live::build(Plan::new(lab)?, &lab.text, options)?)

@@ -25,6 +25,7 @@ mod pwsh;
 mod rhs;
 mod shares;
 mod show;
+mod subject;
 mod target;
 mod up;
 
@@ -125,7 +126,7 @@ pub(crate) fn play(
     let machines = backend
         .machines()
         .context("the simulator has no machines")?;
-    let live = local::build(&lab, seed, (machines, expose))?;
+    let live = local::build(&lab, seed, (machines, expose), 1)?;
     Ok(run::play_session(
         Session::on(lab, live, seed),
         seed,

@@ -1,6 +1,7 @@
 //! `looksalive ps` and `inspect`: what labs are up, and what is in one of them.
 
 use std::fmt::Write;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
@@ -10,7 +11,7 @@ use serde_json::{Value, json};
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::output;
-use crate::real::local;
+use crate::real::{local, subject};
 
 /// Every lab that is up, and what is left of others
 #[derive(Debug, Args)]
@@ -25,6 +26,9 @@ pub(crate) struct Ps {
 pub(crate) struct Inspect {
     /// The lab; may be left out while one is up
     lab: Option<String>,
+    /// Instead of a lab, the real cluster of this file and what would be judged of it
+    #[arg(long, value_name = "FILE", conflicts_with = "lab")]
+    subject: Option<PathBuf>,
     /// How to print it
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
@@ -89,6 +93,9 @@ fn line(shown: &Value) -> String {
 
 impl Inspect {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        if let Some(path) = &self.subject {
+            return subject::with(path, |it| subject::show(it, None, self.format));
+        }
         let folder = match local::find(self.lab.as_deref()) {
             Ok(folder) => folder,
             Err(exit) => return Ok(exit),

@@ -36,6 +36,10 @@ pub(crate) struct Up {
     /// Decides what networks lose and delay; beats the lab file
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
+    /// How many times faster than time the clocks of the lab run
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..=100))]
+    speed: u32,
     /// How to print the result
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
@@ -96,6 +100,7 @@ impl Up {
         let mut command = Command::new(program);
         command.arg("up").arg(&self.file).arg("--keep");
         command.args(["--backend", machines.label()]);
+        command.args(["--speed", &self.speed.to_string()]);
         if let Some(seed) = self.seed {
             command.args(["--seed", &seed.to_string()]);
         }
@@ -113,7 +118,7 @@ impl Up {
         ctrlc::set_handler(local::end)?;
         let seed = crate::run::seed(&lab, self.seed);
         let machines = (machines, self.expose);
-        let local = match local::build(&lab, seed, machines).and_then(|mut local| {
+        let local = match local::build(&lab, seed, machines, self.speed).and_then(|mut local| {
             local.listen()?;
             Ok(local)
         }) {

@@ -1,0 +1,56 @@
+//! How one kind of cluster is spoken to.
+
+use conformance::Refusal;
+use file::{ClusterKind, RealCluster};
+
+use crate::deed::{Deed, Turn};
+use crate::look::{Look, Records, Setup};
+use crate::pacemaker::Pacemaker;
+use crate::unfit;
+use crate::windows::Windows;
+
+pub(crate) trait Dialect {
+    /// The word after `subject:`.
+    fn name(&self) -> &'static str;
+    /// What SSH starts on a node, and the first input, which makes an agent of it.
+    fn agent(&self) -> (String, String);
+    /// The line that has the agent run a command.
+    fn request(&self, command: &str) -> String;
+    /// The command that asks how the cluster is set up.
+    fn ask_setup(&self) -> &'static str;
+    fn setup(&self, answer: &str) -> Result<Setup, String>;
+    /// The command that asks how things are, and for the events after these records.
+    fn ask_look(&self, after: Option<Records>) -> String;
+    fn look(&self, answer: &str) -> Result<Look, String>;
+    /// The command for a deed; nothing where this kind has none.
+    fn command(&self, deed: &Deed, file: &RealCluster) -> Option<String>;
+}
+
+pub(crate) fn of(file: &RealCluster) -> &'static dyn Dialect {
+    match file.kind {
+        ClusterKind::Windows => &Windows,
+        ClusterKind::Pacemaker => &Pacemaker,
+    }
+}
+
+/// The command for a deed, be it a hook or one for a node.
+pub(crate) fn command(deed: &Deed, file: &RealCluster) -> Result<String, Refusal> {
+    let Deed::Node(node, turn @ (Turn::PowerOff | Turn::PowerOn)) = deed else {
+        let lacks = || unfit("it needs a property, policy or order that only Windows has");
+        return of(file).command(deed, file).ok_or_else(lacks);
+    };
+    let hooks = file.hooks.as_ref();
+    let hooks = hooks.ok_or_else(|| unfit("it takes a node's power, which needs `hooks`"))?;
+    let hook = match turn {
+        Turn::PowerOff => &hooks.power_off,
+        _ => &hooks.power_on,
+    };
+    // Nobody knows within which quotes the name will stand.
+    let is_plain = |c: char| c.is_alphanumeric() || "._-".contains(c);
+    match node.alias.chars().all(is_plain) {
+        true => Ok(hook.replace("{node}", &node.alias)),
+        false => Err(unfit(
+            "names of nodes in hooks have letters, digits and `._-` alone",
+        )),
+    }
+}

@@ -1,0 +1,126 @@
+//! A real cluster for a run of the suite: taken, judged case by case, and left as it was found.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::time::Duration;
+
+use base::Generation;
+use conformance::{Case, Factory, Refusal, Subject};
+use file::RealCluster;
+
+use crate::cluster::Cluster;
+use crate::journal::Journal;
+use crate::subject::{QUARANTINED, Real};
+use crate::survey::{self, Survey};
+use crate::undo::Guarded;
+use crate::{broken, dialect};
+
+/// Whoever holds it speaks to the cluster alone: a case, or the handler of a signal.
+pub(crate) type Shared = Arc<Mutex<Guarded>>;
+
+/// The clusters that this process may have changed.
+static TAKEN: Mutex<Vec<Weak<Mutex<Guarded>>>> = Mutex::new(Vec::new());
+
+/// Makes subjects of one real cluster.
+#[derive(Debug)]
+pub struct Remote {
+    shared: Shared,
+    survey: Arc<Survey>,
+    patience: Duration,
+}
+
+impl Remote {
+    /// Connects, and takes back what a killed run has left. Cases may take as long as `patience`.
+    ///
+    /// # Errors
+    /// What keeps the cluster from being judged, a line each.
+    pub fn open(
+        file: &RealCluster,
+        patience: Duration,
+        progress: fn(&str),
+    ) -> Result<Self, Refusal> {
+        let mut guarded = guard(file, progress)?;
+        // A file that allows reading alone is taken at its word.
+        if !file.may.is_empty() && !guarded.take_back().map_err(broken)?.is_empty() {
+            progress("took back what an earlier run had left on the cluster");
+        }
+        let survey = Arc::new(survey::fit(&mut guarded.cluster).map_err(broken)?);
+        let shared = Arc::new(Mutex::new(guarded));
+        lock(&TAKEN).push(Arc::downgrade(&shared));
+        Ok(Self {
+            shared,
+            survey,
+            patience,
+        })
+    }
+}
+
+impl Factory for Remote {
+    fn name(&self) -> &'static str {
+        dialect::of(&self.survey.file).name()
+    }
+
+    fn admits(&self, case: &Case, generation: Generation) -> Result<(), Refusal> {
+        self.survey
+            .rehearse(case, generation, self.patience)
+            .map(drop)
+    }
+
+    /// The node was let in again, and its losses are forgotten.
+    fn tries_again(&self, why: &str) -> bool {
+        why.ends_with(QUARANTINED)
+    }
+
+    fn shared(&self) -> Option<Generation> {
+        Some(self.survey.generation)
+    }
+
+    fn make(&self) -> Result<Box<dyn Subject>, Refusal> {
+        if !lock(&self.shared)
+            .journal
+            .owed()
+            .map_err(broken)?
+            .is_empty()
+        {
+            return Err(broken(
+                "earlier changes stand; see `looksalive gc --subject FILE`",
+            ));
+        }
+        let (shared, survey) = (Arc::clone(&self.shared), Arc::clone(&self.survey));
+        Ok(Box::new(Real::new(shared, survey)))
+    }
+}
+
+/// Takes back what a killed run has left on a cluster, and tells the commands.
+///
+/// # Errors
+/// When a run has the cluster now, or something is left.
+pub fn take_back(file: &RealCluster, progress: fn(&str)) -> Result<Vec<String>, Refusal> {
+    guard(file, progress)?.take_back().map_err(broken)
+}
+
+/// Takes back what this process has done to clusters. It has to end after this: no case goes on.
+pub fn take_all_back() {
+    for shared in lock(&TAKEN).iter().filter_map(Weak::upgrade) {
+        let mut guarded = lock(&shared);
+        if !guarded.cluster.file.may.is_empty() {
+            (guarded.progress)("taking back what was done to the cluster");
+            if let Err(why) = guarded.take_back() {
+                (guarded.progress)(&why);
+            }
+        }
+        std::mem::forget(guarded);
+    }
+}
+
+fn guard(file: &RealCluster, progress: fn(&str)) -> Result<Guarded, Refusal> {
+    let journal = Journal::open(file).map_err(broken)?;
+    Ok(Guarded {
+        cluster: Cluster::new(file.clone()),
+        journal,
+        progress,
+    })
+}
+
+pub(crate) fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
+    shared.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,100 @@
+//! The ledger of a real cluster: how each change is taken back, on the disk before it is made.
+
+use std::fs::{self, DirBuilder, File, TryLockError};
+use std::io;
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
+
+use file::RealCluster;
+use lab::Ledger;
+
+use crate::deed::Deed;
+
+/// The right to change a cluster, which one process has at a time.
+#[derive(Debug)]
+pub(crate) struct Journal {
+    pub(crate) path: PathBuf,
+    ledger: Option<Ledger>,
+    _lock: File,
+}
+
+impl Journal {
+    pub(crate) fn open(file: &RealCluster) -> Result<Self, String> {
+        let folder = folder(file).ok_or("no home for the ledger: set LOOKSALIVE_STATE")?;
+        Self::at(&folder).map_err(|why| format!("{}: {why}", folder.display()))
+    }
+
+    pub(crate) fn at(folder: &Path) -> io::Result<Self> {
+        DirBuilder::new()
+            .recursive(true)
+            .mode(0o700)
+            .create(folder)?;
+        let lock = File::create(folder.join("lock"))?;
+        lock.try_lock().map_err(|why| match why {
+            TryLockError::WouldBlock => io::Error::other("another run has this cluster now"),
+            TryLockError::Error(why) => why,
+        })?;
+        Ok(Self {
+            path: folder.join("ledger.ndjson"),
+            ledger: None,
+            _lock: lock,
+        })
+    }
+
+    /// Writes down what takes a change back, and then makes it.
+    pub(crate) fn enter<T>(&mut self, undo: &[Deed], act: impl FnOnce() -> T) -> io::Result<T> {
+        let ledger = match self.ledger.take() {
+            Some(ledger) => ledger,
+            None => Ledger::apart(&self.path)?,
+        };
+        self.ledger.insert(ledger).enter(&undo, || Ok(act()))
+    }
+
+    /// What is to be taken back, as it was written.
+    pub(crate) fn owed(&self) -> io::Result<Vec<Deed>> {
+        let text = match fs::read(&self.path) {
+            Err(why) if why.kind() == io::ErrorKind::NotFound => Vec::new(),
+            other => other?,
+        };
+        let mut owed = Vec::new();
+        for line in text.split(|it| *it == b'\n') {
+            match serde_json::from_slice::<Vec<Deed>>(line) {
+                // What was not written to its end was not begun.
+                Err(why) if why.is_eof() => {}
+                entry => owed.extend(entry?),
+            }
+        }
+        Ok(owed)
+    }
+
+    /// All was taken back.
+    pub(crate) fn close(&mut self) -> io::Result<()> {
+        self.ledger = None;
+        match self.path.exists() {
+            true => fs::remove_file(&self.path),
+            false => Ok(()),
+        }
+    }
+}
+
+/// Not among temporary files, as labs are: what was done to a cluster outlasts a restart of this
+/// machine. Two clusters may have one name, but not one address as well.
+fn folder(file: &RealCluster) -> Option<PathBuf> {
+    let set = |name| {
+        std::env::var_os(name)
+            .filter(|it| !it.is_empty())
+            .map(PathBuf::from)
+    };
+    let state = set("XDG_STATE_HOME").or_else(|| Some(set("HOME")?.join(".local/state")));
+    let root = set("LOOKSALIVE_STATE").or_else(|| Some(state?.join("looksalive")))?;
+    let first = file
+        .nodes
+        .iter()
+        .map(|(_, destination)| destination)
+        .min()?;
+    let name = format!("{}-{first}", file.name.as_deref().unwrap_or("unnamed"));
+    let name = name
+        .to_lowercase()
+        .replace(|it: char| !it.is_alphanumeric(), "-");
+    Some(root.join("clusters").join(name))
+}

@@ -1,0 +1,40 @@
+//! Real clusters as subjects of the conformance suite: Windows and Pacemaker, reached over SSH.
+//!
+//! A case is first played in the simulator (`rehearsal`), which tells whether it applies and what
+//! it would send. Then `script` turns its words into a `deed` each, the `journal` notes how that is
+//! taken back, a `dialect` words it, and the agent at the end of a `link` runs it. What nodes tell
+//! (`look`) becomes what cases see (`sight`).
+//!
+//! Not done here: forming a cluster, and anything that could not be taken back.
+
+mod cluster;
+mod deed;
+mod dialect;
+mod factory;
+mod journal;
+mod link;
+mod look;
+mod pacemaker;
+mod rehearsal;
+mod script;
+mod sight;
+mod subject;
+mod survey;
+mod undo;
+mod windows;
+
+#[cfg(test)]
+mod tests;
+
+pub use factory::{Remote, take_all_back, take_back};
+pub use survey::{Finding, Survey, examine};
+
+use conformance::Refusal;
+
+fn unfit(why: impl Into<String>) -> Refusal {
+    Refusal::NotApplicable(why.into())
+}
+
+fn broken(why: impl ToString) -> Refusal {
+    Refusal::Broken(why.to_string())
+}

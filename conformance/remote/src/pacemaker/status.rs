@@ -1,0 +1,160 @@
+//! The XML of `crm_mon`, and the elements that the agent puts around it.
+
+use std::collections::BTreeMap;
+
+use base::GroupState;
+use quick_xml::Reader;
+use quick_xml::events::{BytesStart, Event};
+
+use crate::look::{Adapter, Held, Look, Node, Program, Setup};
+use crate::sight::resource_state;
+
+pub(super) fn setup(text: &str) -> Result<Setup, String> {
+    let elements = elements(text)?;
+    let has = |path| elements.iter().any(|it| it.path == path);
+    let mut rings: BTreeMap<String, Vec<Adapter>> = BTreeMap::new();
+    for it in elements.iter().filter(|it| it.path == "adapter") {
+        let (node, address) = (it.text("node"), it.text("address"));
+        rings
+            .entry(it.text("ring"))
+            .or_default()
+            .push(Adapter { node, address });
+    }
+    Ok(Setup {
+        networks: rings.into_values().collect(),
+        witness: if has("device") { "device" } else { "none" }.to_owned(),
+        firewall: has("firewall"),
+        ..Setup::default()
+    })
+}
+
+pub(super) fn look(text: &str) -> Result<Look, String> {
+    let mut look = Look::default();
+    elements(text)?.iter().for_each(|it| take(&mut look, it));
+    for group in &mut look.groups {
+        let own = look.resources.iter().filter(|it| it.by == group.name);
+        let state = GroupState::derive(own.map(|it| resource_state(&it.state)));
+        group.state = state.to_string().replace(' ', "");
+    }
+    Ok(look)
+}
+
+fn take(look: &mut Look, it: &Element) {
+    match it.path.trim_start_matches("pacemaker-result/") {
+        "host" => look.host = it.text("name"),
+        "service" => (look.service, look.cluster) = (true, it.text("cluster")),
+        "count" => match it.text("of").as_str() {
+            "Total votes" => look.votes.have = it.number("is"),
+            "Quorum" => look.votes.needed = it.number("is"),
+            "Expected votes" => look.votes.total = it.number("is"),
+            _ => {}
+        },
+        "program" => look.programs.push(Program {
+            resource: it.text("of"),
+            process: 0,
+        }),
+        "summary/current_dc" => look.quorate = it.is("with_quorum"),
+        "nodes/node" if it.text("type") == "member" => look.nodes.push(node(it)),
+        // Fencing belongs to the cluster, and is nobody's role.
+        "resources/resource" if it.text("resource_agent").starts_with("stonith") => {}
+        "resources/group" | "resources/resource" | "resources/clone" | "resources/bundle" => {
+            look.groups.push(Held {
+                name: it.text("id"),
+                ..Held::default()
+            });
+        }
+        "resources/group/resource" => {
+            look.resources
+                .extend(look.groups.last().map(|group| resource(it, group)));
+        }
+        "resources/group/resource/node" => {
+            if let Some(group) = look.groups.last_mut() {
+                group.by = it.text("name");
+            }
+        }
+        _ => {}
+    }
+}
+
+fn node(it: &Element) -> Node {
+    let state = match (it.is("online") && !it.is("pending"), it.is("standby")) {
+        (false, _) => "Down",
+        (true, true) => "Paused",
+        (true, false) => "Up",
+    };
+    Node {
+        name: it.text("name"),
+        id: it.number("id"),
+        state: state.to_owned(),
+    }
+}
+
+fn resource(it: &Element, group: &Held) -> Held {
+    let state = match it.text("role").as_str() {
+        _ if it.is("failed") => "Failed",
+        "Started" => "Online",
+        "Starting" => "OnlinePending",
+        "Stopping" => "OfflinePending",
+        _ => "Offline",
+    };
+    Held {
+        name: it.text("id"),
+        by: group.name.clone(),
+        state: state.to_owned(),
+    }
+}
+
+/// An element, by the names that lead to it.
+struct Element {
+    path: String,
+    attributes: BTreeMap<String, String>,
+}
+
+impl Element {
+    fn new(parent: Option<&String>, tag: &BytesStart<'_>) -> Self {
+        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+        let (name, attributes) = (text(tag.name().0), tag.attributes().flatten());
+        Self {
+            path: parent.map_or(name.clone(), |it| format!("{it}/{name}")),
+            attributes: attributes
+                .map(|it| (text(it.key.0), text(&it.value)))
+                .collect(),
+        }
+    }
+
+    fn text(&self, name: &str) -> String {
+        self.attributes.get(name).cloned().unwrap_or_default()
+    }
+
+    fn number(&self, name: &str) -> u32 {
+        self.text(name).parse().unwrap_or_default()
+    }
+
+    fn is(&self, name: &str) -> bool {
+        self.text(name) == "true"
+    }
+}
+
+const DEPTH_MAX: usize = 32;
+
+fn elements(text: &str) -> Result<Vec<Element>, String> {
+    let mut reader = Reader::from_str(text);
+    reader.config_mut().expand_empty_elements = true;
+    let (mut open, mut elements) = (Vec::new(), Vec::new());
+    while open.len() < DEPTH_MAX {
+        match reader
+            .read_event()
+            .map_err(|why| format!("its status is no XML: {why}"))?
+        {
+            Event::Start(tag) => {
+                let element = Element::new(open.last(), &tag);
+                open.push(element.path.clone());
+                elements.push(element);
+            }
+            Event::End(_) => drop(open.pop()),
+            Event::Eof => return Ok(elements),
+            _ => {}
+        }
+    }
+    Err("its status is nested too deeply".to_owned())
+}

@@ -1,0 +1,209 @@
+//! A case played in the simulator with no more than a real cluster offers, before that cluster is
+//! touched: a case is never begun that could not be ended, or that would pass by being blind.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use base::{Generation, PaxosTag};
+use conformance::{
+    Case, Factory, Health, Observation, Of, Refusal, Simulator, Stop, Subject, Told, Trial, in_time,
+};
+use file::ClusterKind;
+
+use crate::deed::Deed;
+use crate::script::{FORMS_NONE, Script, UNSCRIPTED, same};
+use crate::survey::Survey;
+use crate::undo::in_order;
+use crate::{dialect, unfit};
+
+const INSIDE: &str = "it needs to see what happens inside the cluster service";
+
+impl Survey {
+    /// The commands that a case would send, those that take it back included.
+    ///
+    /// # Errors
+    /// Why the case does not apply.
+    pub fn rehearse(
+        &self,
+        case: &Case,
+        generation: Generation,
+        patience: Duration,
+    ) -> Result<Vec<String>, Refusal> {
+        same("release", generation, self.generation)?;
+        let mut rehearsal = Rehearsal::new(self)?;
+        let ended = (case.run)(&mut Trial::new(&mut rehearsal, generation));
+        match ended {
+            Err(Stop::NotApplicable(why)) => return Err(unfit(why)),
+            Ok(()) if !rehearsal.veil.seen.overheard.get() => {}
+            _ => return Err(unfit(INSIDE)),
+        }
+        // It would judge where groups begin, which we have chosen.
+        if rehearsal.steps == 0 && !rehearsal.veil.seen.groups.is_empty() {
+            return Err(unfit(FORMS_NONE));
+        }
+        in_time(
+            rehearsal.elapsed(),
+            patience.saturating_mul(self.file.speed),
+        )?;
+        rehearsal.finish()?;
+        Ok(rehearsal.commands)
+    }
+}
+
+struct Rehearsal {
+    simulator: Box<dyn Subject>,
+    script: Script,
+    veil: Veil,
+    commands: Vec<String>,
+    owed: Vec<Deed>,
+    /// Faults, orders and questions so far.
+    steps: u32,
+}
+
+impl Rehearsal {
+    fn new(survey: &Survey) -> Result<Self, Refusal> {
+        let has_logs = survey.file.kind == ClusterKind::Windows;
+        Ok(Self {
+            simulator: Simulator.make()?,
+            script: Script::new(Arc::new(survey.clone())),
+            veil: Veil {
+                has_logs,
+                ..Veil::default()
+            },
+            commands: Vec::new(),
+            owed: Vec::new(),
+            steps: 0,
+        })
+    }
+
+    fn step(
+        &mut self,
+        deeds: impl FnOnce(&mut Script, &Observation) -> Result<Vec<Deed>, Refusal>,
+    ) -> Result<(), Refusal> {
+        self.steps += 1;
+        self.end_faults()?;
+        let deeds = deeds(&mut self.script, self.simulator.observe())?;
+        self.note(&deeds)
+    }
+
+    fn end_faults(&mut self) -> Result<(), Refusal> {
+        let due = self.script.due(self.simulator.observe().at);
+        self.note(&due)
+    }
+
+    fn note(&mut self, deeds: &[Deed]) -> Result<(), Refusal> {
+        let survey = &self.script.survey;
+        for deed in deeds {
+            let place = deed.place().map_or("a member", |it| &it.alias);
+            let place = if deed.is_hook() { "here" } else { place };
+            self.commands.push(format!(
+                "{place}: {}",
+                dialect::command(deed, &survey.file)?
+            ));
+            self.owed
+                .extend(deed.undone_by(Some("<as before>".to_owned()), &survey.members));
+        }
+        Ok(())
+    }
+}
+
+impl Subject for Rehearsal {
+    fn form(&mut self, _lab: &str) -> Result<(), Refusal> {
+        Err(unfit(FORMS_NONE))
+    }
+
+    fn adopt(&mut self, lab: &str) -> Result<(), Refusal> {
+        self.finish()?;
+        let deeds = self.script.adopt(lab)?;
+        self.note(&deeds)?;
+        self.veil.seen.events.clear();
+        self.veil.other_votes = self.script.other_votes;
+        self.simulator.form(lab)
+    }
+
+    fn finish(&mut self) -> Result<(), Refusal> {
+        self.end_faults()?;
+        let owed = in_order(std::mem::take(&mut self.owed));
+        self.note(&owed)
+    }
+
+    fn fault(&mut self, fault: &str) -> Result<(), Refusal> {
+        self.step(|script, seen| script.fault(fault, seen))?;
+        self.simulator.fault(fault)
+    }
+
+    fn act(&mut self, action: &str) -> Result<(), Refusal> {
+        self.step(|script, seen| script.action(action, seen))?;
+        self.simulator.act(action)
+    }
+
+    fn answer(&mut self, action: &str) -> Result<Told, Refusal> {
+        self.step(|script, seen| script.action(action, seen))?;
+        self.simulator.answer(action)
+    }
+
+    fn property(&mut self, through: Option<&str>, of: &Of, name: &str) -> Result<Told, Refusal> {
+        self.step(|script, _| Ok(vec![script.read(of, name)?]))?;
+        self.simulator.property(through, of, name)
+    }
+
+    fn health(&mut self, _resource: &str, _health: Health) -> Result<(), Refusal> {
+        Err(unfit(UNSCRIPTED))
+    }
+
+    fn elapsed(&mut self) -> Duration {
+        self.simulator.elapsed()
+    }
+
+    fn observe(&mut self) -> &Observation {
+        self.veil.over(self.simulator.observe())
+    }
+
+    fn wait(&mut self, bound: Duration, until: &mut dyn FnMut(&Observation) -> bool) -> bool {
+        let is_decided = self.veil.seen.overheard.get();
+        !is_decided
+            && self
+                .simulator
+                .wait(bound, &mut |all| until(self.veil.over(all)))
+    }
+}
+
+/// Hides what a real cluster does not show. What cases compare is made wrong instead, since
+/// nothing would equal nothing.
+#[derive(Default)]
+struct Veil {
+    seen: Observation,
+    has_logs: bool,
+    other_votes: bool,
+    tags: u64,
+}
+
+impl Veil {
+    fn over(&mut self, all: &Observation) -> &Observation {
+        let seen = &mut self.seen;
+        (seen.at, seen.witness) = (all.at, all.witness.clone());
+        (seen.nodes, seen.groups) = (all.nodes.clone(), all.groups.clone());
+        if self.has_logs {
+            seen.events.extend(all.since(seen.events.len()).cloned());
+        }
+        let mut wrong_tag = || {
+            self.tags += 1;
+            Some(PaxosTag {
+                sequence: u64::from(u32::MAX) - self.tags,
+                ..PaxosTag::default()
+            })
+        };
+        for node in seen.nodes.values_mut() {
+            (node.tag, node.cluster_state, node.has_witness_hive) = (wrong_tag(), None, true);
+            (node.log, node.registry) = Default::default();
+            node.votes = node.votes.filter(|it| it.held);
+            if let Some(votes) = node.votes.as_mut().filter(|_| self.other_votes) {
+                (votes.have, votes.needed, votes.total) = (0, 0, 0);
+            }
+        }
+        if let Some(witness) = &mut seen.witness {
+            witness.tag = wrong_tag();
+        }
+        seen
+    }
+}

@@ -1,0 +1,91 @@
+//! What goes wrong in cases.
+
+use conformance::{Observation, Refusal};
+use file::model::{FaultKind, NodeFault, Partition, ResourceFault, Selector, Sides, UpDown};
+
+use super::{Deeds, Script, never};
+use crate::deed::{Deed, Member, Own, Turn};
+use crate::unfit;
+
+impl Script {
+    pub(super) fn of_fault(&mut self, fault: &FaultKind, seen: &Observation) -> Deeds {
+        match fault {
+            FaultKind::Node { nodes, fault } => self.turn(nodes, turn(fault)?, seen),
+            FaultKind::Resource {
+                group,
+                resource,
+                fault: ResourceFault::Fail,
+            } => Ok(vec![Deed::Fail(Own::resource(group, resource))]),
+            FaultKind::Partition(Partition {
+                sides: Sides::Between(sides),
+                networks,
+            }) => self.cut(sides, networks.as_ref(), seen),
+            FaultKind::Link {
+                ways,
+                to: UpDown::Down,
+            } if !ways.one_way => {
+                let sides: [Selector; 2] = ways.between.clone().into();
+                self.cut(&sides, ways.networks.as_ref(), seen)
+            }
+            FaultKind::Lun { .. } | FaultKind::Array { .. } | FaultKind::PathDrop(_) => {
+                Err(never("breaks storage"))
+            }
+            _ => Err(no_such_fault()),
+        }
+    }
+
+    /// A rule acts both ways, so each side is kept from those before it.
+    fn cut(
+        &mut self,
+        sides: &[Selector],
+        networks: Option<&Selector>,
+        seen: &Observation,
+    ) -> Deeds {
+        self.rules += 1;
+        let rule = Own::group(&format!("cut-{}", self.rules));
+        let (mut deeds, mut from) = (Vec::new(), Vec::new());
+        for side in sides {
+            let side = self.picked(side, seen)?;
+            let cut = |node: &Member| Deed::Cut {
+                node: node.clone(),
+                rule: rule.clone(),
+                from: from.clone(),
+            };
+            // A rule without addresses would be one for all, SSH included.
+            deeds.extend(side.iter().filter(|_| !from.is_empty()).map(cut));
+            from.extend(self.addresses(&side, networks));
+        }
+        match deeds.is_empty() {
+            true => Err(unfit(
+                "the cluster does not tell the addresses of its nodes",
+            )),
+            false => Ok(deeds),
+        }
+    }
+
+    fn addresses(&self, nodes: &[Member], networks: Option<&Selector>) -> Vec<String> {
+        let meant = |name| networks.is_none_or(|it| it.surely_picks(name, None, None));
+        let all = self.networks.iter().zip(&self.survey.setup.networks);
+        let adapters = all.filter(|(name, _)| meant(name)).flat_map(|(_, it)| it);
+        let theirs = adapters.filter(|it| nodes.iter().any(|node| node.name == it.node));
+        let addresses = theirs.map(|it| it.address.clone());
+        addresses
+            .filter(|it| it.parse::<std::net::IpAddr>().is_ok())
+            .collect()
+    }
+}
+
+fn turn(fault: &NodeFault) -> Result<Turn, Refusal> {
+    match fault {
+        NodeFault::PowerOff => Ok(Turn::PowerOff),
+        NodeFault::Reboot => Ok(Turn::Reboot),
+        NodeFault::StopService => Ok(Turn::Stop),
+        NodeFault::KillService => Ok(Turn::Kill),
+        NodeFault::Database(_) => Err(never("damages the cluster database")),
+        _ => Err(no_such_fault()),
+    }
+}
+
+fn no_such_fault() -> Refusal {
+    unfit("it needs a fault that only labs have, such as a frozen machine or a pulled cable")
+}

@@ -1,0 +1,138 @@
+//! Whether a cluster is like the lab of a case, and what makes it so.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use base::{Generation, QuorumModel};
+use conformance::{Factory, Observation, Refusal, Simulator};
+use file::May;
+use file::model::{Lab, NetworkRole, Witness};
+
+use super::{Deeds, Script, millis, settings};
+use crate::deed::{Deed, Object, Own};
+use crate::{broken, unfit};
+
+impl Script {
+    /// Begins anew with the lab of this text.
+    pub(crate) fn adopt(&mut self, text: &str) -> Deeds {
+        let lab = file::check("case.lab.yaml", text.as_bytes()).lab;
+        let lab = lab.ok_or_else(|| broken("the lab of the case has mistakes"))?;
+        *self = Self::new(Arc::clone(&self.survey));
+        text.clone_into(&mut self.lab);
+        self.networks = lab.networks.iter().map(|it| it.name.clone()).collect();
+        is_plain(&lab)?;
+        self.is_like(&lab)?;
+        let mut deeds = self.cluster_settings(&lab)?;
+        for group in &lab.cluster.groups {
+            deeds.extend(self.group(group)?);
+        }
+        deeds.extend(self.starts(&lab)?);
+        self.allowed(deeds)
+    }
+
+    fn is_like(&self, lab: &Lab) -> Result<(), Refusal> {
+        let setup = &self.survey.setup;
+        same("nodes", lab.nodes.len(), self.survey.members.len())?;
+        same("witness", witness(lab), setup.witness.as_str())?;
+        same("networks", lab.networks.len(), setup.networks.len())
+    }
+
+    fn cluster_settings(&mut self, lab: &Lab) -> Deeds {
+        let cluster = &lab.cluster;
+        let dynamic = cluster
+            .quorum
+            .dynamic
+            .unwrap_or(cluster.generation >= Generation::V2012);
+        let differs = dynamic != self.survey.setup.dynamic;
+        self.other_votes = differs && !self.survey.allows(May::Settings);
+        let lower = cluster.quorum.lower_priority_node.as_deref();
+        let lower = lower.map(|it| self.member(it)).transpose()?;
+        let lower = lower.and_then(|it| self.survey.look.nodes.iter().find(|n| n.name == it.name));
+        let heartbeat = cluster.heartbeat.same_subnet;
+        let values = [
+            (
+                "DynamicQuorum",
+                (differs && !self.other_votes).then_some(dynamic.into()),
+            ),
+            ("LowerQuorumPriorityNodeID", lower.map(|it| it.id.into())),
+            ("SameSubnetDelay", millis(heartbeat.every)),
+            ("SameSubnetThreshold", heartbeat.missed.map(u128::from)),
+            (
+                "ClusterEnforcedAntiAffinity",
+                cluster.enforced_anti_affinity.then_some(1),
+            ),
+        ];
+        let mut deeds = settings(&Object::Cluster, values);
+        for node in lab.nodes.iter().filter(|it| it.votes == 0) {
+            let node = Object::Node(self.member(&node.name)?);
+            deeds.push(super::setting(&node, "NodeWeight", 0));
+        }
+        Ok(deeds)
+    }
+
+    /// Groups begin where they would in a lab that has just formed.
+    fn starts(&self, lab: &Lab) -> Deeds {
+        let groups = &lab.cluster.groups;
+        let mut formed = Simulator.make()?;
+        formed.form(&self.lab)?;
+        let mut online = |seen: &Observation| groups.iter().all(|it| seen.online(&it.name));
+        formed.wait(Duration::from_secs(300), &mut online);
+        let (mut places, mut starts) = (Vec::new(), Vec::new());
+        for group in groups {
+            let owner = formed.observe().owner(&group.name).unwrap_or("n1");
+            places.push(Deed::Place(Own::group(&group.name), self.member(owner)?));
+            starts.push(Deed::SwitchGroup(Own::group(&group.name), true));
+        }
+        Ok([places, starts].concat())
+    }
+}
+
+/// Whether the lab has nothing that only a lab can be given.
+fn is_plain(lab: &Lab) -> Result<(), Refusal> {
+    let quorum = &lab.cluster.quorum;
+    let witness = usize::from(matches!(lab.cluster.witness, Witness::Disk(_)));
+    let extras = [
+        (lab.disks().count() > witness, "disks of its own"),
+        (lab.directory.is_some(), "a domain of its own"),
+        (!lab.sites.is_empty(), "sites"),
+        (
+            lab.nodes.iter().any(|it| it.memory_bytes.is_some()),
+            "nodes of a given memory",
+        ),
+        (
+            lab.networks.iter().any(|it| it.role == NetworkRole::None),
+            "an unused network",
+        ),
+        (
+            quorum.dynamic.is_none() && quorum.dynamic_witness.is_some(),
+            "a witness of fixed vote",
+        ),
+    ];
+    match extras.into_iter().find(|(has, _)| *has) {
+        Some((_, what)) => Err(unfit(format!("it needs {what}"))),
+        None => Ok(()),
+    }
+}
+
+fn witness(lab: &Lab) -> &'static str {
+    match lab.cluster.witness {
+        _ if lab.cluster.quorum.model == QuorumModel::DiskOnly => "disk-only",
+        Witness::None => "none",
+        Witness::Disk(_) => "disk",
+        Witness::Share(_) => "share",
+        Witness::Cloud(_) => "cloud",
+    }
+}
+
+pub(crate) fn same<T: PartialEq + std::fmt::Display>(
+    what: &str,
+    wanted: T,
+    is: T,
+) -> Result<(), Refusal> {
+    match wanted == is {
+        true => Ok(()),
+        false => Err(unfit(format!(
+            "{what}: the case has {wanted}, the cluster {is}"
+        ))),
+    }
+}

@@ -1,0 +1,135 @@
+//! Groups and resources of lab files, made the way administrators make them.
+
+use conformance::Refusal;
+use file::model::{
+    Checkpoints, ColdStart, Failback, Group, OnFailure, Priority, Resource, ResourcePolicy,
+    ResourceType,
+};
+
+use super::{Deeds, Script, millis, setting, settings};
+use crate::deed::{Deed, Member, Object, Own};
+use crate::unfit;
+
+impl Script {
+    /// A group with its resources, offline.
+    pub(super) fn group(&self, group: &Group) -> Deeds {
+        if !group.after.is_empty() {
+            return Err(unfit("it needs groups that wait for others"));
+        }
+        let (name, own) = (&group.name, Own::group(&group.name));
+        let mut deeds = vec![Deed::AddGroup(own.clone())];
+        for one in &group.resources {
+            deeds.extend(resource(name, one)?);
+            if let Some(possible) = &group.owners.possible {
+                let of = Object::Resource(Own::resource(name, &one.name));
+                deeds.push(Deed::Owners(of, self.members(possible)?));
+            }
+        }
+        deeds.extend(
+            group
+                .resources
+                .iter()
+                .filter_map(|it| dependencies(name, it)),
+        );
+        let of = Object::Group(own);
+        deeds.extend(group_policy(&of, group));
+        if !group.anti_affinity.is_empty() {
+            deeds.push(setting(
+                &of,
+                "AntiAffinityClassNames",
+                group.anti_affinity.join(","),
+            ));
+        }
+        if !group.owners.preferred.is_empty() {
+            deeds.push(Deed::Owners(of, self.members(&group.owners.preferred)?));
+        }
+        Ok(deeds)
+    }
+
+    fn members(&self, names: &[String]) -> Result<Vec<Member>, Refusal> {
+        names.iter().map(|it| self.member(it)).collect()
+    }
+}
+
+/// Programs alone: addresses, names and disks would be taken from whoever else has them.
+pub(super) fn resource(group: &str, resource: &Resource) -> Deeds {
+    let is_program = resource.kind.resource_type() == ResourceType::GenericApplication;
+    let is_plain = resource.properties.is_empty() && resource.checkpoints == Checkpoints::default();
+    if !(is_program && is_plain) {
+        return Err(unfit("it needs other resources than plain programs"));
+    }
+    let own = Own::resource(group, &resource.name);
+    let policy = resource_policy(&Object::Resource(own.clone()), &resource.policy);
+    let made = Deed::AddProgram {
+        group: Own::group(group),
+        resource: own,
+    };
+    Ok([vec![made], policy].concat())
+}
+
+pub(super) fn dependencies(group: &str, resource: &Resource) -> Option<Deed> {
+    let any = |names: &Vec<String>| names.iter().map(|it| Own::resource(group, it)).collect();
+    let all: Vec<_> = resource.depends.iter().map(any).collect();
+    (!all.is_empty()).then(|| Deed::Dependencies(Own::resource(group, &resource.name), all))
+}
+
+/// Defaults are not set: they are among what is judged.
+fn group_policy(of: &Object, group: &Group) -> Vec<Deed> {
+    let priority = match group.priority {
+        Priority::High => Some(3000),
+        Priority::Medium => None,
+        Priority::Low => Some(1000),
+        Priority::NoAutoStart => Some(0),
+    };
+    let cold_start = match group.cold_start {
+        ColdStart::Always => None,
+        ColdStart::DoNotStart => Some(1),
+        ColdStart::Allowed => Some(2),
+    };
+    let (from, to) = match group.failback {
+        Failback::Window { from_hour, to_hour } => (Some(from_hour.into()), Some(to_hour.into())),
+        Failback::Never | Failback::Immediate => (None, None),
+    };
+    let values = [
+        ("Priority", priority),
+        ("ColdStartSetting", cold_start),
+        ("FailoverThreshold", group.failover.limit.map(u128::from)),
+        (
+            "FailoverPeriod",
+            millis(group.failover.within).map(|it| it / 3_600_000),
+        ),
+        (
+            "AutoFailbackType",
+            (group.failback != Failback::Never).then_some(1),
+        ),
+        ("FailbackWindowStart", from),
+        ("FailbackWindowEnd", to),
+        ("LockedFromMoving", group.locked.then_some(1)),
+    ];
+    settings(of, values)
+}
+
+fn resource_policy(of: &Object, policy: &ResourcePolicy) -> Vec<Deed> {
+    let restart = &policy.restart;
+    let action = restart.on_failure.map(|it| match it {
+        OnFailure::DoNothing => 0,
+        OnFailure::Restart => 1,
+        OnFailure::RestartThenFailover => 2,
+    });
+    let retry = restart
+        .retry_after
+        .map(|it| millis(it).unwrap_or(u32::MAX.into()));
+    let values = [
+        ("RestartAction", action),
+        ("RestartThreshold", restart.limit.map(u128::from)),
+        ("RestartPeriod", millis(restart.within)),
+        ("RestartDelay", millis(restart.delay)),
+        ("RetryPeriodOnFailure", retry),
+        ("LooksAlivePollInterval", millis(policy.poll.looks_alive)),
+        ("IsAlivePollInterval", millis(policy.poll.is_alive)),
+        ("PendingTimeout", millis(policy.pending)),
+        ("DeadlockTimeout", millis(policy.deadlock)),
+        ("SeparateMonitor", policy.separate_monitor.map(u128::from)),
+    ];
+    settings(of, values)
+}

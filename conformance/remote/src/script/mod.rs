@@ -1,0 +1,172 @@
+//! From the words of a case to deeds on one real cluster, or to the reason why there are none.
+//! Nothing is done here, so a rehearsal and a run go by the same script.
+
+mod actions;
+mod faults;
+mod forming;
+mod groups;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use conformance::{Observation, Of, Refusal};
+use file::model::Selector;
+
+use crate::deed::{Deed, Member, Object, Own, Property};
+use crate::survey::Survey;
+use crate::{broken, dialect, unfit};
+
+pub(crate) use forming::same;
+
+type Deeds = Result<Vec<Deed>, Refusal>;
+
+pub(crate) const FORMS_NONE: &str = "it watches a cluster form, and a real one has formed before";
+pub(crate) const UNSCRIPTED: &str = "this subject cannot script the answers of health checks";
+const OTHER_VOTES: &str = "it needs another DynamicQuorum, and `settings` in `may` to set that";
+
+#[derive(Debug)]
+pub(crate) struct Script {
+    pub(crate) survey: Arc<Survey>,
+    /// The lab file of the case.
+    lab: String,
+    /// Its networks, in the order of the cluster's.
+    networks: Vec<String>,
+    /// Votes are not counted as the case says, which matters once they are counted.
+    pub(crate) other_votes: bool,
+    /// What ends the faults that stand, and when by itself.
+    standing: Vec<(Option<Duration>, Deed)>,
+    rules: u32,
+}
+
+impl Script {
+    pub(crate) fn new(survey: Arc<Survey>) -> Self {
+        Self {
+            survey,
+            lab: String::new(),
+            networks: Vec::new(),
+            other_votes: false,
+            standing: Vec::new(),
+            rules: 0,
+        }
+    }
+
+    pub(crate) fn fault(&mut self, words: &str, seen: &Observation) -> Deeds {
+        let fault = file::words::fault(&self.lab, &known(seen), words).map_err(broken)?;
+        let deeds = self.of_fault(&fault.kind, seen)?;
+        let deeds = self.allowed(deeds)?;
+        let until = fault.heal_after.map(|it| seen.at + it);
+        let ends = deeds.iter().filter_map(Deed::opposite);
+        self.standing.extend(ends.map(|it| (until, it)));
+        Ok(deeds)
+    }
+
+    pub(crate) fn action(&mut self, words: &str, seen: &Observation) -> Deeds {
+        let action = file::words::action(&self.lab, &known(seen), words).map_err(broken)?;
+        let deeds = self.of_action(&action, seen)?;
+        self.allowed(deeds)
+    }
+
+    /// What ends the faults whose time is over.
+    pub(crate) fn due(&mut self, now: Duration) -> Vec<Deed> {
+        let over = self
+            .standing
+            .extract_if(.., |(until, _)| until.is_some_and(|it| it <= now));
+        over.map(|(_, deed)| deed).collect()
+    }
+
+    pub(crate) fn read(&self, of: &Of, name: &str) -> Result<Deed, Refusal> {
+        let of = match of {
+            Of::Cluster => Object::Cluster,
+            Of::Node(node) => Object::Node(self.member(node)?),
+            Of::Group(group) => Object::Group(Own::group(group)),
+            Of::Resource(group, name) => Object::Resource(Own::resource(group, name)),
+            Of::Type(name) => Object::Type(name.clone()),
+            Of::Network(_) | Of::Interface(..) => return Err(of_networks()),
+        };
+        Ok(Deed::Read(self.property(of, name)?))
+    }
+
+    pub(crate) fn member(&self, in_cases: &str) -> Result<Member, Refusal> {
+        let found = self.survey.named().find(|(name, _)| name == in_cases);
+        let none = || unfit("it needs a machine that is no node of the cluster");
+        found.map(|(_, it)| it.clone()).ok_or_else(none)
+    }
+
+    fn property(&self, of: Object, name: &str) -> Result<Property, Refusal> {
+        if self.other_votes && name.contains("Dynamic") {
+            return Err(unfit(OTHER_VOTES));
+        }
+        if ["Name", "NodeName", "DependencyExpression"].contains(&name) {
+            return Err(unfit("it goes by names, and a real cluster has others"));
+        }
+        Ok(Property {
+            of,
+            name: name.to_owned(),
+        })
+    }
+
+    fn picked(&self, nodes: &Selector, seen: &Observation) -> Result<Vec<Member>, Refusal> {
+        match nodes {
+            Selector::All => Ok(self.survey.members.clone()),
+            Selector::Name(name) => Ok(vec![self.member(name)?]),
+            Selector::OwnerOf(group) => {
+                let owner = seen
+                    .owner(group)
+                    .ok_or_else(|| broken("the group has no owner"))?;
+                Ok(vec![self.member(owner)?])
+            }
+            Selector::List(parts) => {
+                let parts = parts.iter().map(|it| self.picked(it, seen));
+                Ok(parts.collect::<Result<Vec<_>, _>>()?.concat())
+            }
+            other => Err(unfit(format!("this subject cannot pick `{other}`"))),
+        }
+    }
+
+    /// The one gate: what the file does not allow goes no further.
+    fn allowed(&self, deeds: Vec<Deed>) -> Deeds {
+        for deed in &deeds {
+            dialect::command(deed, &self.survey.file)?;
+            if !self.survey.allows(deed.needs()) {
+                return Err(unfit(format!(
+                    "it needs `{}` in `may`",
+                    deed.needs().label()
+                )));
+            }
+            if self.other_votes && deed.disturbs() {
+                return Err(unfit(OTHER_VOTES));
+            }
+        }
+        Ok(deeds)
+    }
+}
+
+fn known(seen: &Observation) -> Vec<(String, Vec<String>)> {
+    let groups = seen.groups.iter();
+    groups
+        .map(|(name, it)| (name.clone(), it.resources.keys().cloned().collect()))
+        .collect()
+}
+
+/// Sets those properties that have a value.
+fn settings<const N: usize>(of: &Object, values: [(&str, Option<u128>); N]) -> Vec<Deed> {
+    let set = |(name, value): (&str, Option<u128>)| Some(setting(of, name, value?));
+    values.into_iter().filter_map(set).collect()
+}
+
+fn setting(of: &Object, name: &str, value: impl ToString) -> Deed {
+    let (of, name) = (of.clone(), name.to_owned());
+    Deed::Set(Property { of, name }, value.to_string())
+}
+
+fn millis(time: Option<Duration>) -> Option<u128> {
+    time.map(|it| it.as_millis())
+}
+
+fn of_networks() -> Refusal {
+    unfit("it goes by the properties of networks, which a real cluster has its own of")
+}
+
+fn never(what: &str) -> Refusal {
+    unfit(format!("it {what}, which is never done to a real cluster"))
+}

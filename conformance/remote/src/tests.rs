@@ -1,0 +1,238 @@
+//! What can be shown without a cluster; `conformance/suites/subject-*.sh` show the rest.
+
+use std::collections::BTreeMap;
+use std::process::Command;
+use std::sync::Arc;
+use std::time::Duration;
+
+use base::Generation::V2022;
+use conformance::{Case, Lab, Observation, Stop, Trial, all_cases};
+use file::{ClusterKind, Hooks, May, RealCluster};
+
+use crate::deed::{Deed, Member, Object, Own, Property, Turn};
+use crate::dialect::Dialect;
+use crate::journal::Journal;
+use crate::link::Link;
+use crate::look::{Adapter, Held, Look, Setup};
+use crate::pacemaker::Pacemaker;
+use crate::script::Script;
+use crate::sight::Sight;
+use crate::survey::{Finding, Survey};
+use crate::undo::in_order;
+
+const HOUR: Duration = Duration::from_secs(3600);
+const ALL: [May; 6] = [
+    May::OwnGroups,
+    May::Settings,
+    May::StopService,
+    May::KillService,
+    May::Partition,
+    May::Reboot,
+];
+
+fn member(number: u8) -> Member {
+    Member {
+        alias: format!("vm{number}"),
+        name: format!("SRV{number}"),
+    }
+}
+
+fn two_nodes(may: &[May]) -> Survey {
+    let adapter = |it| Adapter {
+        node: member(it).name,
+        address: format!("192.0.2.{it}"),
+    };
+    let hooks = Hooks {
+        power_off: "off {node}".into(),
+        power_on: "on {node}".into(),
+    };
+    let file = RealCluster {
+        kind: ClusterKind::Windows,
+        name: Some("CLU1".into()),
+        nodes: Vec::new(),
+        may: may.to_vec(),
+        hooks: Some(hooks),
+        program: None,
+        speed: 1,
+    };
+    let setup = Setup {
+        networks: vec![vec![adapter(1), adapter(2)]],
+        witness: "none".into(),
+        dynamic: true,
+        firewall: true,
+        ..Setup::default()
+    };
+    let (members, records) = (vec![member(1), member(2)], BTreeMap::new());
+    Survey {
+        file,
+        members,
+        setup,
+        look: Look::default(),
+        records,
+        generation: V2022,
+    }
+}
+
+fn two_owners() -> Case {
+    all_cases()
+        .into_iter()
+        .find(|it| it.id == "quorum/never-two-owners")
+        .unwrap()
+}
+
+fn why_not(survey: &Survey, case: &Case) -> String {
+    survey.rehearse(case, V2022, HOUR).unwrap_err().to_string()
+}
+
+#[test]
+fn without_may_no_case_sends_anything_but_reads() {
+    let survey = two_nodes(&[]);
+    let cases = all_cases().into_iter().filter(|it| {
+        ["restart/", "versions/", "drain/"]
+            .iter()
+            .any(|of| it.id.starts_with(of))
+    });
+    for command in cases
+        .flat_map(|it| survey.rehearse(&it, V2022, HOUR))
+        .flatten()
+    {
+        assert!(command.starts_with("a member: Read-Property"), "{command}");
+    }
+    assert_eq!(
+        why_not(&survey, &two_owners()),
+        "it needs `own-groups` in `may`"
+    );
+}
+
+#[test]
+fn a_case_is_not_begun_when_a_later_step_is_not_allowed() {
+    let why = |may| why_not(&two_nodes(&[May::OwnGroups, may]), &two_owners());
+    assert_eq!(why(May::Settings), "it needs `partition` in `may`");
+    assert!(why(May::Partition).contains("another DynamicQuorum"));
+}
+
+#[test]
+fn no_leave_allows_what_cannot_be_taken_back() {
+    let mut script = Script::new(Arc::new(two_nodes(&ALL)));
+    script.adopt(&Lab::of(2).text(V2022)).unwrap();
+    for step in [
+        "{ do: evict, node: n2 }",
+        "{ do: start, node: n1, force-quorum: true }",
+        "{ do: set, property: FixQuorum, value: 1 }",
+        "{ do: quorum, witness: none }",
+        "{ do: update-functional-level }",
+    ] {
+        let why = script.action(step, &Observation::default()).unwrap_err();
+        assert!(why.to_string().contains("never done"), "{step}: {why}");
+    }
+}
+
+#[test]
+fn a_case_that_would_pass_by_being_blind_does_not_apply() {
+    let blind: [fn(&mut Trial<'_>) -> bool; 2] = [
+        |trial| {
+            trial
+                .events(0, |it| matches!(it, base::Notice::PeerLost { .. }))
+                .is_empty()
+        },
+        |trial| trial.seen().tag("n1") == trial.seen().tag("n1"),
+    ];
+    for holds in blind {
+        let run = move |trial: &mut Trial<'_>| -> Result<(), Stop> {
+            trial.form(&Lab::of(2))?;
+            let holds = holds(trial);
+            trial.check("it holds", holds)
+        };
+        let case = Case {
+            run: Box::new(run),
+            ..two_owners()
+        };
+        assert!(why_not(&two_nodes(&ALL), &case).contains("inside the cluster service"));
+    }
+}
+
+#[test]
+fn roles_of_others_need_a_word_and_names_like_ours_are_never_taken() {
+    let complaints = |may: &[May], name: &str| {
+        let mut survey = two_nodes(may);
+        survey.look.groups.push(Held {
+            name: name.into(),
+            ..Held::default()
+        });
+        survey
+            .findings()
+            .iter()
+            .filter_map(Finding::complaint)
+            .collect::<String>()
+    };
+    let beside = [May::OwnGroups, May::DisturbRoles];
+    assert!(complaints(&ALL, "SQL").contains("it has SQL; add `disturb-roles`"));
+    assert_eq!(complaints(&[], "SQL"), "");
+    assert_eq!(complaints(&beside, "SQL"), "");
+    assert!(complaints(&beside, "LA-app").contains("it has LA-app"));
+}
+
+#[test]
+fn a_ledger_cut_off_anywhere_owes_what_was_begun_and_power_comes_first() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut journal = Journal::at(folder.path()).unwrap();
+    assert!(Journal::at(folder.path()).is_err(), "one run at a time");
+    let property = Property {
+        of: Object::Cluster,
+        name: "SameSubnetDelay".into(),
+    };
+    let restore = |value: &str| Deed::Restore(property.clone(), value.into());
+    let (on, discard) = (
+        Deed::Node(member(1), Turn::PowerOn),
+        Deed::Discard(Own::group("app")),
+    );
+    let written = [restore("1000"), on.clone(), restore("250"), discard.clone()];
+    written
+        .chunks(1)
+        .for_each(|it| journal.enter(it, || ()).unwrap());
+    assert_eq!(
+        in_order(journal.owed().unwrap()),
+        [on, discard, restore("1000")]
+    );
+    let text = std::fs::read_to_string(&journal.path).unwrap();
+    for end in 0..text.len() {
+        std::fs::write(&journal.path, &text[..end]).unwrap();
+        let begun = text[..end].matches('\n').count();
+        assert!(journal.owed().unwrap().starts_with(&written[..begun]));
+    }
+}
+
+#[test]
+fn an_agent_answers_past_banners_and_a_session_says_why_it_ended() {
+    let agent = format!("echo welcome\n{}", Pacemaker.agent().1);
+    let mut link = Link::through(Command::new("sh"), &agent).unwrap();
+    link.send(&Pacemaker.request("echo late"));
+    link.send(&Pacemaker.request(r#"printf %s 'a "b" \ $c'; false"#));
+    let answer = link.receive(HOUR).unwrap().unwrap();
+    assert_eq!(answer.done(), Err(r#"a "b" \ $c"#.to_owned()));
+    link.send("echo no route >&2; exit");
+    assert_eq!(link.receive(HOUR).unwrap_err(), "no route");
+}
+
+#[test]
+fn a_program_is_seen_where_it_runs_though_the_cluster_knows_one_owner_or_none() {
+    let program = "<program of='la-app.prog'/>";
+    let status = format!(
+        "<host name='SRV1'/><pacemaker-result><summary><current_dc with_quorum='true'/></summary>
+        <nodes><node name='SRV1' id='1' online='true' type='member'/></nodes><resources>
+        <group id='la-app'><resource id='la-app.prog' role='Started'><node name='SRV1'/></resource>
+        </group></resources></pacemaker-result>{program}"
+    );
+    let looks =
+        |one, two| [("vm1", one), ("vm2", two)].map(|(n, it)| (n.into(), Pacemaker.look(it)));
+    let mut sight = Sight::new(Arc::new(two_nodes(&ALL)));
+    sight.take(&looks(status.as_str(), "").into(), Some("vm1"));
+    assert!(sight.seen.online("app") && sight.seen.up("n1") && !sight.seen.up("n2"));
+    sight.take(&looks(status.as_str(), program).into(), Some("vm1"));
+    assert_eq!(sight.seen.running("app/prog"), 2);
+    sight.take(&looks(program, program).into(), None);
+    assert_eq!(
+        (sight.seen.owner("app"), sight.seen.running("app/prog")),
+        (None, 2)
+    );
+}

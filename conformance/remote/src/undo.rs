@@ -1,0 +1,143 @@
+//! Changes that are taken back: power first, then firewalls and services, and when all nodes are
+//! members again, whatever was ordered.
+
+use std::collections::BTreeMap;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+use crate::cluster::{Cluster, Looks};
+use crate::deed::{Deed, Member, Turn};
+use crate::dialect;
+use crate::journal::Journal;
+use crate::link::Answer;
+use crate::look::Look;
+
+/// How long taking back is tried: servers take minutes to start.
+const UNDO_MAX: Duration = Duration::from_secs(600);
+const AGAIN: Duration = Duration::from_secs(1);
+
+/// A cluster that is changed through its ledger alone.
+#[derive(Debug)]
+pub(crate) struct Guarded {
+    pub(crate) cluster: Cluster,
+    pub(crate) journal: Journal,
+    pub(crate) progress: fn(&str),
+}
+
+impl Guarded {
+    /// Notes what takes a deed back, and does it.
+    pub(crate) fn change(&mut self, deed: &Deed, members: &[Member]) -> Result<Answer, String> {
+        let read = deed.overwrites().cloned().map(Deed::Read);
+        let before = match read.map(|it| self.cluster.run(&it, None)).transpose()? {
+            // What cannot be read could not be put back.
+            Some(refused) if !refused.ok => return Ok(refused),
+            before => before.map(|it| it.text),
+        };
+        let undo = deed.undone_by(before, members);
+        let done = self.journal.enter(&undo, || self.cluster.run(deed, None));
+        done.map_err(|why| self.of_ledger(&why))?
+    }
+
+    /// Takes back all that the ledger has, and tells the commands.
+    pub(crate) fn take_back(&mut self) -> Result<Vec<String>, String> {
+        let owed = in_order(self.journal.owed().map_err(|why| self.of_ledger(&why))?);
+        let (mut left, began) = (owed.clone(), Instant::now());
+        let mut tell_at = AGAIN * 15;
+        while let Some(why) = self.attempt(&mut left, began.elapsed() > UNDO_MAX / 2) {
+            if began.elapsed() > UNDO_MAX {
+                return Err(format!(
+                    "not all was taken back: {why}; `looksalive gc --subject FILE` goes on with {}",
+                    self.journal.path.display()
+                ));
+            }
+            if began.elapsed() > tell_at {
+                tell_at *= 2;
+                (self.progress)(&format!("still taking changes back: {why}"));
+            }
+            sleep(AGAIN);
+        }
+        self.journal.close().map_err(|why| self.of_ledger(&why))?;
+        let words = |it| dialect::command(it, &self.cluster.file).ok();
+        Ok(owed.iter().filter_map(words).collect())
+    }
+
+    /// Does what can be done now, and says why something is left. When it is `late`, a node that
+    /// does not come back no longer keeps the others from being cleaned.
+    fn attempt(&mut self, left: &mut Vec<Deed>, late: bool) -> Option<String> {
+        left.first()?;
+        let looks = self.cluster.look(&BTreeMap::new());
+        let absent = looks
+            .iter()
+            .find(|(_, it)| !it.as_ref().is_ok_and(Look::is_whole));
+        let mut why = absent.map(|(alias, look)| match look {
+            Ok(_) => format!("{alias} does not see all nodes as members"),
+            Err(why) => format!("{alias}: {why}"),
+        });
+        left.retain(|deed| match deed.place() {
+            Some(node) => !self.on_node(deed, node, &looks, &mut why),
+            None if why.is_some() && !late => true,
+            None => !self.succeeds(deed, &mut why),
+        });
+        why.filter(|_| !left.is_empty())
+    }
+
+    /// Whether a node needs this deed no more.
+    fn on_node(
+        &mut self,
+        deed: &Deed,
+        node: &Member,
+        looks: &Looks,
+        why: &mut Option<String>,
+    ) -> bool {
+        let Some(look) = looks.get(&node.alias) else {
+            *why = Some(format!("the file has no node {} any more", node.alias));
+            return false;
+        };
+        match (deed, look) {
+            // A hook may refuse to switch on what is on.
+            _ if deed.is_hook() => look.is_ok() || self.succeeds(deed, why),
+            (_, Err(_)) => false,
+            (Deed::Mend { .. }, _) => self.succeeds(deed, why),
+            (_, Ok(look)) => {
+                let mut kept_out = looks.values().flatten().flat_map(Look::quarantined);
+                if kept_out.any(|it| *it == node.name) {
+                    self.succeeds(&Deed::Node(node.clone(), Turn::Readmit), why);
+                } else if look.member().is_none() {
+                    self.succeeds(deed, why);
+                }
+                why.is_none()
+            }
+        }
+    }
+
+    fn succeeds(&mut self, deed: &Deed, why: &mut Option<String>) -> bool {
+        let done = self.cluster.run(deed, None).and_then(Answer::done);
+        done.map_err(|failure| *why = Some(failure)).is_ok()
+    }
+
+    fn of_ledger(&self, why: &std::io::Error) -> String {
+        format!("{}: {why}", self.journal.path.display())
+    }
+}
+
+/// What a ledger has, in the order in which it is done; of a property only its oldest value.
+pub(crate) fn in_order(written: Vec<Deed>) -> Vec<Deed> {
+    let mut owed: Vec<Deed> = Vec::new();
+    for deed in written {
+        let covers = |known: &Deed| match (known, &deed) {
+            (Deed::Restore(known, _), Deed::Restore(property, _)) => known == property,
+            _ => *known == deed,
+        };
+        if !owed.iter().any(covers) {
+            owed.insert(0, deed);
+        }
+    }
+    owed.sort_by_key(|it| {
+        (
+            !it.is_hook(),
+            !matches!(it, Deed::Mend { .. }),
+            it.place().is_none(),
+        )
+    });
+    owed
+}

@@ -1,0 +1,169 @@
+# Runs on a node: one request a line, one answer a line, until the session ends. Nothing is written
+# to the node's disk. Words of Windows PowerShell 5.1 only.
+$ErrorActionPreference = 'Stop'
+$ConfirmPreference = 'None'
+$ProgressPreference = $WarningPreference = 'SilentlyContinue'
+$Provider = 'Microsoft-Windows-FailoverClustering'
+$Logs = 'System', "$Provider/Operational"
+# This node's own service is asked, and no other answers for it.
+$PSDefaultParameterValues['Get-Cluster:Name'] = '.'
+
+# The last events that this node itself has logged, newest first.
+function Get-Logged([int]$Log) {
+    $filter = @{ LogName = $Logs[$Log]; ProviderName = $Provider }
+    $all = Get-WinEvent -FilterHashtable $filter -MaxEvents 50 -ErrorAction SilentlyContinue
+    foreach ($it in $all) {
+        if ($it.MachineName.Split('.')[0] -eq $env:COMPUTERNAME) { $it }
+    }
+}
+
+# Those after a record, oldest first.
+function Get-News([int]$Log, [long]$After) {
+    $news = @(foreach ($it in Get-Logged $Log) {
+        if ($it.RecordId -gt $After) { @{ log = $Log; record = $it.RecordId; id = $it.Id } }
+    })
+    [array]::Reverse($news)
+    $news
+}
+
+function Get-WitnessKind($Quorum) {
+    if ("$($Quorum.QuorumType)" -eq 'DiskOnly') { return 'disk-only' }
+    switch ("$($Quorum.QuorumResource.ResourceType.Name)") {
+        '' { 'none' }
+        'File Share Witness' { 'share' }
+        'Cloud Witness' { 'cloud' }
+        default { 'disk' }
+    }
+}
+
+function Get-Adapters($Network) {
+    foreach ($it in Get-ClusterNetworkInterface) {
+        if ("$($it.Network)" -ne $Network.Name) { continue }
+        foreach ($address in @($it.Address) + @($it.Ipv6Addresses)) {
+            if ($address) { @{ node = "$($it.Node)"; address = "$address" -replace '%.*' } }
+        }
+    }
+}
+
+function Test-Firewall {
+    try { -not (Get-NetFirewallProfile | Where-Object { "$($_.Enabled)" -ne 'True' }) }
+    catch { $false }
+}
+
+function Get-Setup {
+    # Those for clients come first, as in the labs of cases.
+    $used = Get-ClusterNetwork | Where-Object { [int]$_.Role -ne 0 } |
+        Sort-Object { - [int]$_.Role }, Name
+    ConvertTo-Json -Compress -Depth 5 @{
+        builds = @(foreach ($it in Get-ClusterNode) { [int]$it.BuildNumber })
+        networks = @(foreach ($it in $used) { , @(Get-Adapters $it) })
+        witness = Get-WitnessKind (Get-ClusterQuorum)
+        dynamic = [bool](Get-Cluster).DynamicQuorum
+        records = @(foreach ($log in 0, 1) { [long]@(Get-Logged $log)[0].RecordId })
+        firewall = Test-Firewall
+    }
+}
+
+# No cmdlet tells how many votes are needed: that is taken to be a majority of those it shows.
+function Get-Votes($Cluster, $Nodes, $Witness) {
+    $weight = if ($Cluster.DynamicQuorum) { 'DynamicWeight' } else { 'NodeWeight' }
+    $have = $total = 0
+    foreach ($it in $Nodes) {
+        $total += [int]$it.$weight
+        if ("$($it.State)" -in 'Up', 'Paused') { $have += [int]$it.$weight }
+    }
+    if ($Witness -and -not ($Cluster.DynamicQuorum -and $Cluster.WitnessDynamicWeight -eq 0)) {
+        $total++
+        if ("$($Witness.State)" -eq 'Online') { $have++ }
+    }
+    @{ have = $have; total = $total; needed = ($total -shr 1) + 1 }
+}
+
+function Get-Held($It, $By) { @{ name = $It.Name; by = "$($By.Name)"; state = "$($It.State)" } }
+
+# Only a member with quorum answers these.
+function Get-Membership {
+    $cluster, $nodes = (Get-Cluster), @(Get-ClusterNode)
+    $witness = (Get-ClusterQuorum).QuorumResource
+    $told = @{ cluster = $cluster.Name; quorate = $true }
+    $told.votes = Get-Votes $cluster $nodes $witness
+    $told.nodes = @(foreach ($it in $nodes) {
+        $kept = "$($it.StatusInformation)" -match 'Quarantined'
+        $state = if ($kept) { 'Quarantined' } else { "$($it.State)" }
+        @{ name = $it.Name; id = [int]$it.Id; state = $state }
+    })
+    $told.groups = @(foreach ($it in Get-ClusterGroup) {
+        if ("$($it.GroupType)" -notin 'Cluster', 'AvailableStorage') { Get-Held $it $it.OwnerNode }
+    })
+    $told.resources = @(foreach ($it in Get-ClusterResource) {
+        if ($it.Name -like 'la-*') { Get-Held $it $it.OwnerGroup }
+    })
+    if ($witness) { $told.witness = Get-Held $witness $witness.OwnerNode }
+    $told
+}
+
+function Get-Look([long[]]$After) {
+    $runs = "$((Get-Service ClusSvc).Status)" -ne 'Stopped'
+    $look = @{ why = 'Its cluster service is stopped.' }
+    if ($runs) { try { $look = Get-Membership } catch { $look.why = $_.Exception.Message } }
+    $look.host, $look.service = $env:COMPUTERNAME, $runs
+    $processes = Get-CimInstance Win32_Process -Filter "CommandLine like '%la-%'"
+    $look.programs = @(foreach ($it in $processes) {
+        if ($it.CommandLine -match '\bla-[\w-]+\.[\w-]+') {
+            @{ resource = $Matches[0]; process = [int]$it.ProcessId }
+        }
+    })
+    if ($After.Count) { $look.events = @(foreach ($log in 0, 1) { Get-News $log $After[$log] }) }
+    ConvertTo-Json -Compress -Depth 5 $look
+}
+
+function Read-Property($Of, [string]$Name) {
+    $value = $Of.$Name
+    if ($null -eq $value) { throw "'$Of' has no property $Name." }
+    if ($value -is [enum] -or $value -is [bool]) { "$([long]$value)" } else { @($value) -join ',' }
+}
+
+function Set-Property($Of, [string]$Name, [string]$Value) {
+    $property = $Of.PSObject.Properties[$Name]
+    if (-not $property) { throw "'$Of' has no property $Name." }
+    $before = $property.Value
+    # What the module lets nobody ask for counts as the cluster's ERROR_INVALID_PARAMETER.
+    if (-not $property.IsSettable -or ($before -is [bool] -and $Value -notin '0', '1')) {
+        throw (New-Object ComponentModel.Win32Exception 87, "$Name cannot be set to $Value.")
+    }
+    if ($before -is [Collections.Specialized.StringCollection]) {
+        $texts = New-Object Collections.Specialized.StringCollection
+        if ($Value) { $texts.AddRange($Value.Split(',')) }
+        $Of.$Name = $texts
+    } elseif ($before -is [bool]) { $Of.$Name = $Value -eq '1' } else { $Of.$Name = $Value }
+}
+
+function Restore-Property($Of, [string]$Name, [string]$Value) {
+    if ((Read-Property $Of $Name) -cne $Value) { Set-Property $Of $Name $Value }
+}
+
+function Invoke-Program([string]$Program) {
+    $said = & $Program @args
+    if ($LASTEXITCODE) { throw "$Program ended with ${LASTEXITCODE}: $said" }
+}
+
+function Get-Code($Exception) {
+    for ($it = $Exception; $it; $it = $it.InnerException) {
+        if ($it -is [ComponentModel.Win32Exception]) { return $it.NativeErrorCode -band 0xffff }
+    }
+    0
+}
+
+while ($null -ne ($line = [Console]::In.ReadLine())) {
+    try {
+        $said = & ([scriptblock]::Create((ConvertFrom-Json $line).run))
+        $answer = @{ ok = $true; text = "$said" }
+    } catch {
+        $answer = @{ ok = $false; text = $_.Exception.Message; code = Get-Code $_.Exception }
+    }
+    # In ASCII, whatever the code page of the console is.
+    $escape = { param($it) '\u{0:x4}' -f [int][char]$it.Value }
+    $json = [regex]::Replace((ConvertTo-Json -Compress $answer), '[^ -~]', $escape)
+    [Console]::Out.WriteLine("#la $json")
+    [Console]::Out.Flush()
+}

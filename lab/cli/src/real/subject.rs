@@ -1,0 +1,189 @@
+//! Real clusters: what `conformance`, `inspect`, `doctor` and `gc` do with `--subject FILE`.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::Duration;
+
+use conformance::{Selection, all_cases, list};
+use file::RealCluster;
+use remote::{Finding, Survey};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use crate::exit::Exit;
+use crate::format::Format;
+use crate::import::real_cluster;
+use crate::output;
+
+/// How long a case may take on a real cluster where nobody says how long.
+pub(super) const PATIENCE: Duration = Duration::from_secs(900);
+
+/// Whether a word after `--subject` means the file of a real cluster.
+pub(super) fn is_file(subject: &str) -> bool {
+    let is_named_so = subject.ends_with(".yaml") || subject.ends_with(".yml");
+    !["sim", "local", "docker"].contains(&subject) && (is_named_so || Path::new(subject).exists())
+}
+
+/// Does something with the cluster of a file, or says what is wrong with the file.
+pub(super) fn with(
+    path: &Path,
+    act: impl FnOnce(&RealCluster) -> anyhow::Result<Exit>,
+) -> anyhow::Result<Exit> {
+    real_cluster(path)?.map_or(Ok(Exit::Usage), |it| act(&it))
+}
+
+/// What a run would do with a case.
+#[derive(Serialize)]
+struct Planned {
+    case: String,
+    /// Why it does not apply.
+    why: Option<String>,
+    commands: Vec<String>,
+}
+
+/// Shows the cluster and what would be judged of it; in a dry run with every command.
+pub(super) fn show(
+    cluster: &RealCluster,
+    dry_run: Option<(Selection, Duration)>,
+    format: Format,
+) -> anyhow::Result<Exit> {
+    let (findings, survey) = remote::examine(cluster);
+    let complaints: Vec<String> = findings.iter().filter_map(Finding::complaint).collect();
+    complaints.iter().for_each(|it| output::error(it));
+    let Some(survey) = survey else {
+        return Ok(Exit::NotBuilt);
+    };
+    output::error("rehearsing the cases in the simulator");
+    let is_dry_run = dry_run.is_some();
+    let (selection, patience) = dry_run.unwrap_or((Selection::default(), PATIENCE));
+    let (mut document, cases) = (survey.document(), plan(&survey, selection, patience));
+    let text = head(&document) + &judged(&cases, is_dry_run) + &left_out(&cases);
+    (document["cases"], document["missing"]) = (json!(cases), json!(complaints));
+    print(format, document, &text)?;
+    Ok(if is_dry_run && !complaints.is_empty() {
+        Exit::NotBuilt
+    } else {
+        Exit::Good
+    })
+}
+
+/// Takes back what a killed run has left.
+pub(super) fn collect(cluster: &RealCluster, format: Format) -> anyhow::Result<Exit> {
+    let commands = remote::take_back(cluster, output::error)?;
+    let text = match commands.as_slice() {
+        [] => "nothing was left behind\n".to_owned(),
+        all => format!(
+            "taken back, each where it was needed:\n    {}\n",
+            all.join("\n    ")
+        ),
+    };
+    print(format, json!({ "taken_back": commands }), &text)?;
+    Ok(Exit::Good)
+}
+
+/// Shows what judging the cluster needs, and what of it is missing.
+pub(super) fn doctor(cluster: &RealCluster, format: Format) -> anyhow::Result<Exit> {
+    let (findings, _) = remote::examine(cluster);
+    let line = |it: &Finding| match &it.missing {
+        None => format!("{:<36} ok\n", it.needs),
+        Some(why) => format!(
+            "{:<36} missing: {why}\n{:<36} to mend it: {}\n",
+            it.needs, "", it.mend
+        ),
+    };
+    let need = |it: &Finding| {
+        let mend = it.missing.as_ref().map(|_| it.mend);
+        json!({ "needs": it.needs, "missing": it.missing, "mend": mend })
+    };
+    let document = json!({ "needs": findings.iter().map(need).collect::<Value>() });
+    print(
+        format,
+        document,
+        &findings.iter().map(line).collect::<String>(),
+    )?;
+    let lacks = findings.iter().any(|it| it.missing.is_some());
+    Ok(if lacks { Exit::NotBuilt } else { Exit::Good })
+}
+
+fn print(format: Format, mut document: Value, text: &str) -> std::io::Result<()> {
+    document["version"] = json!(1);
+    match format {
+        Format::Json => output::print(&format!("{document:#}\n")),
+        Format::Text => output::print(text),
+    }
+}
+
+fn plan(survey: &Survey, mut selection: Selection, patience: Duration) -> Vec<Planned> {
+    let generation = *selection.generation.get_or_insert(survey.generation());
+    let wanted = list(&selection);
+    let cases = all_cases()
+        .into_iter()
+        .filter(|case| wanted.iter().any(|it| it.id == case.id));
+    let planned = cases.map(|case| {
+        let commands = survey.rehearse(&case, generation, patience);
+        let why = commands.as_ref().err().map(ToString::to_string);
+        Planned {
+            case: case.id,
+            why,
+            commands: commands.unwrap_or_default(),
+        }
+    });
+    planned.collect()
+}
+
+fn head(document: &Value) -> String {
+    let keys = [
+        "cluster",
+        "subject",
+        "generation",
+        "nodes",
+        "networks",
+        "witness",
+        "roles",
+        "may",
+    ];
+    keys.map(|key| format!("{key:<12}{}\n", words(&document[key])))
+        .concat()
+}
+
+fn words(value: &Value) -> String {
+    match value {
+        Value::String(text) => text.clone(),
+        Value::Array(items) if items.is_empty() => "none".to_owned(),
+        Value::Array(items) => items.iter().map(words).collect::<Vec<_>>().join(", "),
+        Value::Object(_) => format!("{} as {}", words(&value["name"]), words(&value["in_cases"])),
+        other => other.to_string(),
+    }
+}
+
+fn judged(cases: &[Planned], with_commands: bool) -> String {
+    let judged = cases.iter().filter(|it| it.why.is_none());
+    let mut text = format!(
+        "\nwould be judged: {} of {}\n",
+        judged.clone().count(),
+        cases.len()
+    );
+    for Planned { case, commands, .. } in judged {
+        text += &format!("  {case}\n");
+        text.extend(
+            commands
+                .iter()
+                .filter(|_| with_commands)
+                .map(|it| format!("    {it}\n")),
+        );
+    }
+    text
+}
+
+fn left_out(cases: &[Planned]) -> String {
+    let mut reasons: BTreeMap<&String, usize> = BTreeMap::new();
+    cases
+        .iter()
+        .flat_map(|it| &it.why)
+        .for_each(|it| *reasons.entry(it).or_default() += 1);
+    let title = (!reasons.is_empty()).then(|| "\nnot applicable:\n".to_owned());
+    let lines = reasons
+        .iter()
+        .map(|(why, count)| format!("{count:>5}  {why}\n"));
+    title.into_iter().chain(lines).collect()
+}
