@@ -4,54 +4,24 @@
 #
 #   conformance/suites/real-clusters.sh [PROGRAM]
 #
-# Needs sshd and ssh (Debian: openssh-server, openssh-client). Exit code: 0 when all is as it should
-# be, 1 otherwise, 2 when it cannot run.
+# Needs OpenSSH, see with-sshd.sh.
+# Exit code: 0 when all is as it should be, 1 otherwise, 2 when it cannot run.
 set -eu
 
 program=${1:-target/release/looksalive}
-port=${PORT:-13722}
+here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=conformance/suites/common.sh
-. "$(dirname "$0")/common.sh"
-PATH=$PATH:/usr/sbin
-needs sshd openssh-server
-needs ssh openssh-client
+. "$here/common.sh"
+. "$here/with-sshd.sh"
+serve
 
-for key in host user; do
-    ssh-keygen -q -t ed25519 -N '' -f "$folder/$key"
-done
-cp "$folder/user.pub" "$folder/allowed"
-mkdir "$folder/server" "$folder/client"
-cat >"$folder/sshd.conf" <<EOF
-ListenAddress 127.0.0.1:$port
-HostKey $folder/host
-AuthorizedKeysFile $folder/allowed
-PasswordAuthentication no
-UsePAM no
-StrictModes no
-PidFile none
-SetEnv PATH=$folder/server:/usr/bin:/bin
-EOF
-# Whoever runs this as root also needs the folder that the server would run its first half in.
-[ "$(id -u)" != 0 ] || mkdir -p /run/sshd
-"$(command -v sshd)" -D -e -f "$folder/sshd.conf" 2>"$folder/sshd.log" &
-running=$!
-listens "$port"
-
-# The real client, with a key and a list of known hosts of its own.
-real=$(command -v ssh)
-echo "[127.0.0.1]:$port $(cat "$folder/host.pub")" >"$folder/known"
-cat >"$folder/client/ssh" <<EOF
-#!/bin/sh
-exec $real -F none -i $folder/user -o UserKnownHostsFile=$folder/known "\$@"
-EOF
 cat >"$folder/server/powershell" <<EOF
 #!/bin/sh
 echo "\$@" >$folder/arguments
 cat >$folder/commands
 cat $folder/listings
 EOF
-chmod +x "$folder/client/ssh" "$folder/server/powershell"
-PATH=$folder/client:$PATH
+chmod +x "$folder/server/powershell"
 
 cat >"$folder/listings" <<'EOF'
 > Get-Cluster
@@ -107,21 +77,9 @@ EOF
 cat >"$folder/cluster.yaml" <<EOF
 subject: windows
 cluster: clu7
-nodes: { gone: "ssh://$(id -un)@127.0.0.1:1", n1: "ssh://$(id -un)@127.0.0.1:$port" }
+nodes: { gone: gone, n1: "ssh://$(id -un)@127.0.0.1:$port" }
 EOF
 
-failed=0
-check() {
-    what=$1
-    shift
-    if "$@" >"$folder/out" 2>&1; then
-        echo "$what: passed"
-    else
-        echo "$what: failed"
-        tail -n 40 "$folder/out" "$folder/said"
-        failed=1
-    fi
-}
 import() {
     timeout 60 "$program" import --subject "$folder/cluster.yaml" >"$folder/real.lab.yaml" \
         2>"$folder/said"

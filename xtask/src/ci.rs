@@ -31,7 +31,7 @@ const CHECKS: [Stage; 9] = [
 
 /// What judges from outside, with tools of others: target, labs on adapters and containers, and
 /// directory.
-const SUITES: [Stage; 17] = [
+const SUITES: [Stage; 19] = [
     stage("programs", suites::build),
     stage("reservations", suites::reservations),
     stage("iscsi-test-cu", suites::foreign_tests),
@@ -48,6 +48,8 @@ const SUITES: [Stage; 17] = [
     stage("powershell", suites::powershell),
     stage("page", suites::page),
     stage("real clusters", suites::real_clusters),
+    stage("subject windows", suites::subject_windows),
+    stage("subject pacemaker", suites::subject_pacemaker),
     stage("fuzz", suites::fuzz),
 ];
 

@@ -25,7 +25,11 @@ struct Tool {
     packages: &'static [&'static str],
 }
 
-const TOOLS: [Tool; 16] = [
+const TOOLS: [Tool; 17] = [
+    Tool {
+        program: "ssh",
+        packages: &["openssh-client"],
+    },
     // With it comes the library that the reservation suite loads.
     Tool {
         program: "iscsi-test-cu",
@@ -242,10 +246,19 @@ pub(crate) fn page() -> Result<Ended> {
     suite("page", &[binary("looksalive")?])
 }
 
-/// A cluster behind a real SSH server becomes a lab. The server is not installed for that: on most
-/// machines its package starts one that everybody can reach.
+/// A cluster behind a real SSH server becomes a lab.
 pub(crate) fn real_clusters() -> Result<Ended> {
     suite("real-clusters", &[binary("looksalive")?])
+}
+
+/// A lab behind a real SSH server is judged as a cluster of Windows is.
+pub(crate) fn subject_windows() -> Result<Ended> {
+    suite("subject-windows", &[binary("looksalive")?])
+}
+
+/// Pacemaker in namespaces is judged. It is not installed for that: its packages start a cluster.
+pub(crate) fn subject_pacemaker() -> Result<Ended> {
+    suite("subject-pacemaker", &[binary("looksalive")?])
 }
 
 /// Every fuzz target for ten seconds.

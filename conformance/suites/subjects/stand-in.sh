@@ -1,0 +1,85 @@
+# Read with `.`: a lab on `local` behind the SSH server, where a cluster of Windows would be.
+# shellcheck shell=sh
+
+. "$here/common.sh"
+. "$here/with-powershell.sh"
+. "$here/with-sshd.sh"
+needs python3 python3
+trap '"$program" down stand-in >/dev/null 2>&1 || true; cleanup' EXIT
+serve
+cat >"$folder/server/powershell" <<EOF
+#!/bin/sh
+export LOOKSALIVE_STATE="$LOOKSALIVE_STATE" XDG_CACHE_HOME="$XDG_CACHE_HOME" PATH="$PATH"
+export POWERSHELL_TELEMETRY_OPTOUT=1 POWERSHELL_UPDATECHECK=Off PSModulePath="$here/subjects"
+exec "$program" pwsh --node "\$STANDS_FOR" -- "\$@"
+EOF
+chmod +x "$folder/server/powershell"
+# Compiled once, and not by every node at the same time.
+"$program" pwsh -- -NoProfile -Command exit
+everything='read, own-groups, settings, stop-service, kill-service, partition, reboot'
+
+# stand_in NODES WITNESS NETWORKS: brings it up, with other names and addresses than cases have.
+stand_in() {
+    size=$1 networks=front
+    [ "$3" = 1 ] || networks='front, back'
+    case $2 in
+    none) witness='witness: none' ;;
+    disk-only) witness='witness: { disk: san/vote }, quorum: { model: disk-only }' ;;
+    disk) witness='witness: { disk: san/vote }' ;;
+    *) witness="witness: { $2: $2 }" ;;
+    esac
+    cat >"$folder/stand-in.lab.yaml" <<EOF
+lab: 1
+name: stand-in
+networks:
+  front: { subnet: 10.93.1.0/24, role: cluster-and-client }
+  $([ "$3" = 1 ] || echo 'back: { subnet: 10.93.2.0/24, role: cluster }')
+nodes:
+  srv[1-$size]: { networks: [$networks] }
+storage: { san: { kind: iscsi, luns: { vote: 512MiB } } }
+endpoints:
+  share: { kind: smb-share, network: front, address: 10.93.1.8, path: votes }
+  cloud: { kind: cloud-blob, network: front, address: 10.93.1.9 }
+cluster: { name: CLU7, address: 10.93.1.100, generation: 2022, $witness }
+EOF
+    "$program" up "$folder/stand-in.lab.yaml" --backend local --speed "$speed" \
+        >"$folder/said" 2>&1 || { cat "$folder/said" >&2 && exit 1; }
+    for node in $(seq -f srv%g "$size"); do
+        printf 'Host %s\nPort %s\nSetEnv STANDS_FOR=%s\n' "$node" "$port" "$node"
+    done >>"$folder/ssh.conf"
+    may "$everything"
+    soon all_up
+}
+
+all_up() {
+    "$program" ps | grep -q "nodes up $size/$size"
+}
+
+# soon COMMAND...: succeeds within five minutes.
+soon() {
+    for _ in $(seq 1500); do
+        if "$@"; then return; fi
+        sleep 0.2
+    done
+    return 1
+}
+
+# may WORDS: writes the file of the cluster.
+may() {
+    cat >"$folder/cluster.yaml" <<EOF
+subject: windows
+cluster: CLU7
+nodes: { $(seq "$size" | sed 's/.*/srv&: srv&/' | paste -sd, -) }
+may: [$1]
+hooks:
+  power-off: "'$program' fault '{ node: {node}, do: power-off }'"
+  power-on: "'$program' heal --node {node}"
+program: "sh -c 'sleep 86400; : {resource}'"
+speed: $speed
+EOF
+}
+
+# agree FILTER: each such case that applies gets the verdict that it gets on `local`.
+agree() {
+    python3 "$here/subjects/agree.py" "$program" "$folder/cluster.yaml" "$speed" "$1"
+}
