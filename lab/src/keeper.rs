@@ -13,11 +13,12 @@ use std::thread;
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{Action, Lab, MoveHow, Selector};
+use file::model::{Action, Lab, Selector};
 use play::session::Unfit;
 use play::{Session, Stage, words};
 use serde_json::{Value, json};
 
+use crate::action::action;
 use crate::camera::Camera;
 use crate::capacity::Capacity;
 use crate::mending::Mending;
@@ -326,97 +327,6 @@ fn ok(outcome: Result<(), String>) -> Value {
 
 /// Longest wait for something to settle, in seconds.
 const WAIT_MAX: f64 = 86_400.0;
-
-fn page(what: &Value) -> Result<u32, String> {
-    let page = what["page"].as_u64().unwrap_or(0);
-    u32::try_from(page).map_err(|_| format!("there is no page {page}"))
-}
-
-/// What an administrator asks for.
-fn action(what: &Value) -> Result<Action, String> {
-    let text = |key: &str| what[key].as_str().map(str::to_owned);
-    let nodes = || {
-        text("node")
-            .map(Selector::Name)
-            .ok_or("which node?".to_owned())
-    };
-    let resource = || {
-        let named = text("resource").or(text("group")).unwrap_or_default();
-        let parts = named.split_once('/');
-        let parts = parts.ok_or_else(|| format!("`{named}` is not GROUP/RESOURCE"))?;
-        Ok::<_, String>((parts.0.to_owned(), parts.1.to_owned()))
-    };
-    let group = text("group");
-    Ok(match (what["action"].as_str().unwrap_or_default(), group) {
-        ("move", Some(group)) => Action::MoveGroup {
-            group,
-            to: text("to").map(Selector::Name),
-            how: MoveHow {
-                queue: what["queue"] == true,
-                ignore_lock: what["ignore-lock"] == true,
-                return_on_error: what["return-on-error"] == true,
-                ignore_anti_affinity: what["ignore-anti-affinity"] == true,
-            },
-        },
-        ("online", Some(group)) => Action::OnlineGroup(group),
-        ("offline", Some(group)) => Action::OfflineGroup(group),
-        ("online", None) => {
-            let (group, resource) = resource()?;
-            Action::OnlineResource { group, resource }
-        }
-        ("offline", None) => {
-            let (group, resource) = resource()?;
-            Action::OfflineResource { group, resource }
-        }
-        ("fail", _) => {
-            let (group, resource) = resource()?;
-            Action::FailResource { group, resource }
-        }
-        ("repair", _) => {
-            let (group, resource) = resource()?;
-            Action::RepairResource { group, resource }
-        }
-        ("maintenance", _) => {
-            let (group, resource) = resource()?;
-            let on = what["on"] == true;
-            Action::Maintenance {
-                group,
-                resource,
-                on,
-            }
-        }
-        ("write-volume" | "read-volume", _) => on_volume(what, nodes()?, resource()?)?,
-        ("pause", _) => Action::Pause(nodes()?),
-        ("drain", _) => Action::Drain(nodes()?),
-        ("resume", _) => Action::Resume(nodes()?),
-        (other, _) => return Err(format!("an administrator cannot `{other}`")),
-    })
-}
-
-/// A program on a node writes a page of a cluster shared volume, or reads it.
-fn on_volume(
-    what: &Value,
-    nodes: Selector,
-    (group, resource): (String, String),
-) -> Result<Action, String> {
-    let page = page(what)?;
-    if what["action"] == "read-volume" {
-        return Ok(Action::ReadVolume {
-            nodes,
-            group,
-            resource,
-            page,
-            value: String::new(),
-        });
-    }
-    Ok(Action::WriteVolume {
-        nodes,
-        group,
-        resource,
-        page,
-        value: what["value"].as_str().unwrap_or_default().to_owned(),
-    })
-}
 
 /// Listens for commands; each goes to `orders`.
 pub(crate) fn listen(

@@ -6,6 +6,7 @@
 //! behind can be taken away. Deliberately not done here: deciding anything that a node decides, and
 //! judging expectations.
 
+mod action;
 mod camera;
 mod capacity;
 pub mod client;
