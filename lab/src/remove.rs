@@ -6,7 +6,6 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use rhs::family;
-use rustix::process::Pid;
 
 use crate::client::is_kept;
 use crate::{LabError, LabFolder, Uid, docker, ledger};
@@ -84,7 +83,7 @@ pub fn collect(root: &Path) -> Collected {
     for folder in folders {
         // Processes of a lab below another root are that root's affair.
         let has_folder = folder.path().exists();
-        if is_still_kept(&folder) || (!has_folder && is_elsewhere(&folder)) {
+        if is_still_kept(&folder) || (!has_folder && stays_elsewhere(&folder)) {
             continue;
         }
         let processes = family::members(family::LAB, folder.uid().as_str()).len();
@@ -130,27 +129,26 @@ fn is_still_kept(folder: &LabFolder) -> bool {
 /// How long a keeper that was killed may take to end.
 const ENDING_MAX: Duration = Duration::from_secs(30);
 
-/// The words of a process, each with a zero byte behind it. One that is just becoming another
-/// program has none for a moment, and would pass for one without a folder.
-fn command_line(pid: Pid) -> Vec<u8> {
-    let path = format!("/proc/{}/cmdline", pid.as_raw_nonzero());
-    for _look in 0..LOOKS_MAX {
-        match fs::read(&path) {
-            Ok(line) if line.is_empty() => std::thread::sleep(Duration::from_millis(5)),
-            line => return line.unwrap_or_default(),
-        }
-    }
-    Vec::new()
+/// Whether a lab is below another root. A process that is just becoming another program has neither
+/// words nor environment for a moment, and one whose lab is taken down outlives its folder, so one
+/// look is not enough to say no.
+fn stays_elsewhere(folder: &LabFolder) -> bool {
+    (0..LOOKS_MAX).any(|look| {
+        std::thread::sleep(LOOK_PAUSE * look);
+        is_elsewhere(folder)
+    })
 }
 
-/// How often a process without words is looked at.
-const LOOKS_MAX: usize = 20;
+/// How often processes without a folder are looked at, and by how much the pause grows.
+const LOOKS_MAX: u32 = 7;
+const LOOK_PAUSE: Duration = Duration::from_millis(25);
 
 /// Whether a process of the lab works in a folder below another root.
 fn is_elsewhere(folder: &LabFolder) -> bool {
     let members = family::members(family::LAB, folder.uid().as_str());
     members.into_iter().any(|pid| {
-        let line = command_line(pid);
+        let line = fs::read(format!("/proc/{}/cmdline", pid.as_raw_nonzero()));
+        let line = line.unwrap_or_default();
         let words = line.split(|byte| *byte == 0);
         let mut paths = words.filter_map(|word| std::str::from_utf8(word).ok());
         paths.any(|word| {
