@@ -16,10 +16,10 @@ use base::{NetworkId, NodeId, NodeSet};
 use nic::router::{Routed, Routers};
 use plan::Plan;
 use rhs::frames;
-use runtime::Clock;
 use runtime::fabric::{FromFabric, ToFabric};
+use runtime::{Clock, stream};
 use surroundings::net::{Arrival, Load, Networks, Station, Stations, Way};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::io::BufReader;
 use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{Semaphore, mpsc};
@@ -31,9 +31,6 @@ use crate::nic_start;
 const QUEUE_MAX: usize = 1_024;
 /// Datagrams that a network holds back at a time; more are lost.
 const DELAYED_MAX: usize = 1 << 16;
-
-/// How long the switch waits after it could not accept a connection.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
 /// The running switch.
 #[derive(Clone, Debug)]
@@ -121,11 +118,7 @@ impl Fabric {
         let listener = UnixListener::from_std(listener)?;
         let delayed = Arc::new(Semaphore::new(DELAYED_MAX));
         loop {
-            let Ok((stream, _)) = listener.accept().await else {
-                // Out of descriptors, most likely: let others end.
-                tokio::time::sleep(ACCEPT_PAUSE).await;
-                continue;
-            };
+            let stream = stream::accept(&listener).await;
             let carrier = Carrier {
                 fabric: self.clone(),
                 inbox: inbox.clone(),
@@ -194,7 +187,8 @@ struct Carrier {
 
 impl Carrier {
     async fn carry(self, stream: UnixStream) {
-        let (mut reader, writer) = stream.into_split();
+        let (reader, writer) = stream.into_split();
+        let mut reader = BufReader::new(reader);
         let station = match read(&mut reader).await {
             Some(ToFabric::Hello { node }) => Station::from(node),
             Some(ToFabric::Machine { station }) if station < STATIONS_MAX => Station(station),
@@ -238,7 +232,7 @@ impl Carrier {
 
     fn plug_in(&self, station: Station, writer: OwnedWriteHalf) -> u64 {
         let (queue, outgoing) = mpsc::channel(QUEUE_MAX);
-        tokio::spawn(deliver(writer, outgoing));
+        tokio::spawn(stream::write_each(writer, outgoing, |frame| frame));
         let mut switch = self.fabric.lock();
         switch.connections += 1;
         let connection = switch.connections;
@@ -362,19 +356,7 @@ fn node_of(station: Station) -> Option<NodeId> {
     NodeId::new(station.0 + 1)
 }
 
-async fn deliver(mut writer: OwnedWriteHalf, mut outgoing: mpsc::Receiver<Arc<[u8]>>) {
-    while let Some(frame) = outgoing.recv().await {
-        if writer.write_all(&frame).await.is_err() {
-            return;
-        }
-    }
-}
-
 /// The next message; none when the node is gone or says nonsense.
-async fn read(reader: &mut OwnedReadHalf) -> Option<ToFabric> {
-    let mut head = [0; 4];
-    reader.read_exact(&mut head).await.ok()?;
-    let mut body = vec![0; frames::body_len(head).ok()?];
-    reader.read_exact(&mut body).await.ok()?;
-    frames::decode(&body).ok()
+async fn read(reader: &mut BufReader<OwnedReadHalf>) -> Option<ToFabric> {
+    stream::read(reader).await.ok()?
 }

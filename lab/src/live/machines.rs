@@ -37,7 +37,8 @@ impl Machines for Live {
     }
 
     fn judge(&mut self, change: &Change<'_>) {
-        let pictures = self.seats.iter().map(|seat| seat.picture.clone());
+        // Lent, because a copy of all pictures for each word of each node grows with their cube.
+        let pictures = self.seats.iter_mut().map(|seat| seat.picture.take());
         let pictures: Vec<_> = pictures.collect();
         let scene = Scene {
             now: self.clock.mono(),
@@ -50,6 +51,9 @@ impl Machines for Live {
             queued: 0,
         };
         self.jury.see(&scene, change);
+        for (seat, picture) in self.seats.iter_mut().zip(pictures) {
+            seat.picture = picture;
+        }
     }
 
     fn surroundings_changed(&mut self) {

@@ -13,6 +13,8 @@ use base::{IoId, NetworkId, NodeId, NodeSet};
 use bottom::netft::tunnel::VirtualAdapter;
 use bottom::share::{ShareOutcome, ShareRequest};
 use node::Event;
+use rhs::frames;
+use tokio::io::BufReader;
 use tokio::net::UnixStream;
 use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::sync::mpsc;
@@ -158,16 +160,13 @@ impl Port {
     }
 }
 
-async fn send(mut writer: OwnedWriteHalf, mut outgoing: mpsc::Receiver<ToFabric>) {
-    while let Some(message) = outgoing.recv().await {
-        if stream::write(&mut writer, &message).await.is_err() {
-            // The reader tells the driver that the fabric is gone.
-            return;
-        }
-    }
+async fn send(writer: OwnedWriteHalf, outgoing: mpsc::Receiver<ToFabric>) {
+    // The reader tells the driver that the fabric is gone.
+    let _gone = stream::write_each(writer, outgoing, |it| frames::encode(&it)).await;
 }
 
-async fn receive(mut reader: OwnedReadHalf, inbox: mpsc::Sender<Input>) {
+async fn receive(reader: OwnedReadHalf, inbox: mpsc::Sender<Input>) {
+    let mut reader = BufReader::new(reader);
     while let Ok(Some(message)) = stream::read(&mut reader).await {
         let Some(input) = input(message) else {
             continue;

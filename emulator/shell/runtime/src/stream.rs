@@ -6,10 +6,13 @@ use std::time::Duration;
 use rhs::frames;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{UnixListener, UnixStream};
+use tokio::sync::mpsc;
 use wire::Codec;
 
 /// How long a listener waits after it could not accept.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+/// How many frames are written at a time.
+const BURST_MAX: usize = 128;
 
 /// The next connection. Out of descriptors nothing can be accepted, so others get a moment to close
 /// some; a listener that took that for its end would never be reached again.
@@ -44,4 +47,25 @@ pub async fn read<T: Codec>(stream: &mut (impl AsyncRead + Unpin)) -> io::Result
 /// When the stream fails.
 pub async fn write<T: Codec>(stream: &mut (impl AsyncWrite + Unpin), value: &T) -> io::Result<()> {
     stream.write_all(&frames::encode(value)).await
+}
+
+/// Writes what comes in until nothing more can, all that waits in one call: heartbeats come in
+/// bursts, and a call of the system costs more than anything else on their way.
+///
+/// # Errors
+/// When the stream fails.
+pub async fn write_each<T, F: AsRef<[u8]>>(
+    mut stream: impl AsyncWrite + Unpin,
+    mut outgoing: mpsc::Receiver<T>,
+    frame: impl Fn(T) -> F,
+) -> io::Result<()> {
+    let (mut waiting, mut bytes) = (Vec::new(), Vec::new());
+    while outgoing.recv_many(&mut waiting, BURST_MAX).await > 0 {
+        bytes.clear();
+        for value in waiting.drain(..) {
+            bytes.extend_from_slice(frame(value).as_ref());
+        }
+        stream.write_all(&bytes).await?;
+    }
+    Ok(())
 }
