@@ -14,7 +14,6 @@ use std::time::Duration;
 
 use base::Timestamp;
 use file::model::{Action, Lab, Selector};
-use play::session::Unfit;
 use play::{Session, Stage, words};
 use serde_json::{Value, json};
 
@@ -22,6 +21,7 @@ use crate::action::action;
 use crate::camera::Camera;
 use crate::capacity::Capacity;
 use crate::mending::Mending;
+use crate::regroup::{REGROUP_MAX, holds_up};
 use crate::settled::Goal;
 use crate::waiting::{Asked, Refused, Waiting, answer};
 use crate::watch::Watch;
@@ -52,6 +52,7 @@ pub fn keep(
         session: Session::on(lab, live, seed),
         camera,
         followers: Vec::new(),
+        held: Vec::new(),
         waiting: Vec::new(),
         mending: None,
         watches: Vec::new(),
@@ -81,6 +82,8 @@ struct Keeper {
     session: Session<Live>,
     camera: Box<dyn Camera>,
     followers: Vec<Follower>,
+    /// Orders that wait for the end of a regroup, each with the time when it came.
+    held: Vec<(Order, Timestamp)>,
     waiting: Vec<Waiting>,
     /// Somebody looks after the cluster since all faults are over.
     mending: Option<Mending>,
@@ -99,11 +102,13 @@ impl Keeper {
         let now = self.session.world().now();
         let watches = self.watches.iter().map(|watch| watch.due(now));
         let mending = self.mending.iter().map(Mending::next);
-        let due = waiting.chain(watches).chain(mending).min();
+        let held = self.held.iter().map(|(_, since)| *since + REGROUP_MAX);
+        let due = waiting.chain(watches).chain(mending).chain(held).min();
         let limit = due.unwrap_or(limit).min(limit);
         self.session.run_to_change(limit);
         let (mending, session) = (&mut self.mending, &mut self.session);
         mending.take_if(|it| !it.go_on(session));
+        self.release_held();
         while let Some(order) = self.session.world_mut().next_order() {
             if self.obey(order) {
                 return true;
@@ -122,12 +127,9 @@ impl Keeper {
         let text = |key: &str| what[key].as_str().unwrap_or_default().to_owned();
         let reply = match what["do"].as_str().unwrap_or_default() {
             "show" => show::lab(&self.session),
-            "fault" => {
-                let made = self.fault(&text("fault"));
-                if made.is_ok() {
-                    self.mending = None;
-                }
-                ok(made)
+            "fault" | "cluster" => {
+                self.attempt(Order { what, answers }, self.session.world().now());
+                return false;
             }
             "heal" => {
                 self.session.world_mut().note_step("heal");
@@ -143,10 +145,6 @@ impl Keeper {
             "film" => self.camera.film(&self.session, &what),
             "event-log" => logs::events(self.session.world(), &text("node")),
             "cluster-log" => logs::cluster(self.session.world(), &what),
-            "cluster" => {
-                self.administer(&what, answers);
-                return false;
-            }
             "events" => {
                 let follows = what["follow"] == true;
                 self.followers.push(Follower {
@@ -169,27 +167,47 @@ impl Keeper {
         false
     }
 
+    /// Carries out an order that may need an active member, or holds it while the cluster regroups.
+    fn attempt(&mut self, order: Order, since: Timestamp) {
+        let begun = match order.what["do"] == "fault" {
+            true => self.fault(&order),
+            false => self.administer(&order),
+        };
+        match begun {
+            Ok(()) => {}
+            Err(why) if why.is_for_now && holds_up(self.session.world(), since) => {
+                self.held.push((order, since));
+            }
+            Err(why) => {
+                let _gone = order.answers.send(answer(Err(why)));
+            }
+        }
+    }
+
+    fn release_held(&mut self) {
+        for (order, since) in std::mem::take(&mut self.held) {
+            match holds_up(self.session.world(), since) {
+                true => self.held.push((order, since)),
+                false => self.attempt(order, since),
+            }
+        }
+    }
+
     /// An order to the cluster.
-    fn administer(&mut self, what: &Value, answers: Sender<Value>) {
+    fn administer(&mut self, Order { what, answers }: &Order) -> Result<(), Refused> {
         let until = what.get("until").unwrap_or(what);
         let patience = what["wait"].as_f64().map(|it| it.clamp(0.0, WAIT_MAX));
         let goal = patience.and_then(|patience| {
             let goal = Goal::of(until, &show::lab(&self.session))?;
             Some((goal, Duration::from_secs_f64(patience)))
         });
-        match self.cluster(what) {
-            Ok(asked) => {
-                // Nothing has happened yet: the cluster was only asked.
-                let next = self.given_back(what);
-                let now = self.session.world().now();
-                let mut waiting = Waiting::new(asked, now, answers);
-                (waiting.next, waiting.settles) = (next, goal);
-                self.waiting.push(waiting);
-            }
-            Err(why) => {
-                let _gone = answers.send(answer(Err(why.into())));
-            }
-        }
+        let asked = self.cluster(what)?;
+        // Nothing has happened yet: the cluster was only asked.
+        let next = self.given_back(what);
+        let mut waiting = Waiting::new(asked, self.session.world().now(), answers.clone());
+        (waiting.next, waiting.settles) = (next, goal);
+        self.waiting.push(waiting);
+        Ok(())
     }
 
     /// Notes what a node has when it is drained; the moves that bring it back when its pause ends
@@ -222,16 +240,20 @@ impl Keeper {
         }
     }
 
-    fn fault(&mut self, words: &str) -> Result<(), String> {
+    fn fault(&mut self, Order { what, answers }: &Order) -> Result<(), Refused> {
+        let words = what["fault"].as_str().unwrap_or_default();
         let fault = file::words::fault(&self.session.lab().text, &self.session.known(), words)?;
         let one_line = words.split_whitespace().collect::<Vec<_>>().join(" ");
         let world = self.session.world_mut();
         world.note_step(&format!("fault: {one_line}"));
-        self.session.fault(&fault).map_err(|why| why.to_string())
+        self.session.fault(&fault)?;
+        self.mending = None;
+        let _gone = answers.send(ok(Ok(())));
+        Ok(())
     }
 
     /// Asks the cluster for what an order says.
-    fn cluster(&mut self, what: &Value) -> Result<Asked, String> {
+    fn cluster(&mut self, what: &Value) -> Result<Asked, Refused> {
         if let Some(command) = query::command(&self.session, what)? {
             let reads = command.is_read();
             let request = match reads {
@@ -239,7 +261,7 @@ impl Keeper {
                 false => self.session.request(command),
             };
             return Ok(Asked {
-                requests: vec![request.map_err(|why| why.to_string())?],
+                requests: vec![request?],
                 stops: false,
                 reads,
             });
@@ -252,11 +274,10 @@ impl Keeper {
             None => action(what)?,
         };
         if let Some(name) = self.unknown_node(&action) {
-            return Err(format!("there is no node `{name}`"));
+            return Err(format!("there is no node `{name}`").into());
         }
-        let asked = self.session.act(&action);
         Ok(Asked {
-            requests: asked.map_err(|why: Unfit| why.to_string())?,
+            requests: self.session.act(&action)?,
             stops: matches!(action, Action::Stop(_)),
             reads: false,
         })
@@ -291,9 +312,10 @@ impl Keeper {
     /// Somebody's order was carried out or refused: that is told, or what follows begins.
     fn end(&mut self, mut waiting: Waiting, outcome: Result<(), Refused>) {
         if outcome.is_ok() {
-            for order in std::mem::take(&mut waiting.next) {
+            for what in std::mem::take(&mut waiting.next) {
                 // A group that cannot come back stays where it is.
-                let _refused = self.cluster(&order);
+                let (answers, _nobody) = mpsc::channel();
+                self.attempt(Order { what, answers }, self.session.world().now());
             }
             if let Some((goal, patience)) = waiting.settles.take() {
                 let now = self.session.world().now();

@@ -26,6 +26,7 @@ mod nic_start;
 pub mod parity;
 mod part_logs;
 mod query;
+mod regroup;
 mod remove;
 mod settled;
 mod show;

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use surroundings::Life;
 
 use crate::Live;
+use crate::regroup::is_regrouping;
 
 /// Version of the document.
 const VERSION: u32 = 1;
@@ -28,6 +29,7 @@ pub(crate) fn lab(session: &Session<Live>) -> Value {
         "folder": live.folder().path(),
         "up_ms": live.now().as_millis(),
         "quorate": !quorate.is_empty(),
+        "regrouping": is_regrouping(live),
         "votes": votes(&seen, quorate),
         "voters": voters(live, quorate),
         "witness": witness(live, &seen),

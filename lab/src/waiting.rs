@@ -4,6 +4,7 @@ use std::sync::mpsc::Sender;
 use std::time::Duration;
 
 use base::{RequestId, Timestamp};
+use play::session::Unfit;
 use play::{Session, Stage};
 use serde_json::{Value, json};
 use top::api::{AdminReply, code};
@@ -31,17 +32,32 @@ pub(crate) struct Refused {
     pub(crate) error: String,
     /// The product's error number and the reason, where the cluster has refused.
     code: Option<(u32, String)>,
+    /// Nothing was done, for want of a member or an owner that the next view may have.
+    pub(crate) is_for_now: bool,
 }
 
 impl From<String> for Refused {
     fn from(error: String) -> Self {
-        Self { error, code: None }
+        Self {
+            error,
+            code: None,
+            is_for_now: false,
+        }
+    }
+}
+
+impl From<Unfit> for Refused {
+    fn from(why: Unfit) -> Self {
+        Self {
+            is_for_now: matches!(why, Unfit::NobodyToAsk | Unfit::PicksNothing(_)),
+            ..why.to_string().into()
+        }
     }
 }
 
 /// An answer without more to it.
 pub(crate) fn answer(outcome: Result<(), Refused>) -> Value {
-    let Err(Refused { error, code }) = outcome else {
+    let Err(Refused { error, code, .. }) = outcome else {
         return json!({ "ok": true });
     };
     let mut answer = json!({ "ok": false, "error": error });
@@ -99,6 +115,7 @@ impl Waiting {
                     refused = Some(Refused {
                         error: format!("the cluster refused with error {code}: {reason}"),
                         code: Some((*code, reason.clone())),
+                        is_for_now: false,
                     });
                 }
                 Some(reply) => shown.extend(query::shown(reply)),

@@ -12,6 +12,7 @@ use play::{Session, Stage};
 use serde_json::{Value, json};
 use surroundings::Life;
 
+use crate::regroup::{REGROUP_MAX, is_regrouping};
 use crate::settled::Goal;
 
 /// How long those that were asked beside the first are waited for: one may have died just now.
@@ -20,10 +21,8 @@ const OTHERS_MAX: Duration = Duration::from_millis(500);
 const FIRST_MAX: Duration = Duration::from_secs(2);
 /// Between two looks at what has not settled.
 const LOOK_EVERY: Duration = Duration::from_millis(25);
-/// How long nobody may be there to ask, as between two views, where nothing has to settle.
+/// How long nobody may be there to ask, as while a cluster forms, where nothing has to settle.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
-/// How long an answer is waited for where nothing has to settle.
-const ANSWER_MAX: Duration = Duration::from_secs(30);
 
 /// Somebody who waits for a document.
 #[derive(Debug)]
@@ -32,6 +31,8 @@ pub(crate) struct Watch {
     answers: Sender<Value>,
     /// What was asked, and when.
     asked: Option<(Inquiry, Timestamp)>,
+    /// The latest document, which did not show what is waited for.
+    unsettled: Option<Value>,
     since: Timestamp,
     /// Nobody is asked before.
     from: Timestamp,
@@ -45,9 +46,10 @@ impl Watch {
             goal: None,
             answers,
             asked: None,
+            unsettled: None,
             since: at,
             from: at,
-            until: at + ANSWER_MAX,
+            until: at + REGROUP_MAX,
         }
     }
 
@@ -96,6 +98,9 @@ impl Watch {
             if let Some((inquiry, _)) = self.asked.take() {
                 session.forget(inquiry);
             }
+            if let Some(document) = self.unsettled.take() {
+                return self.judge(now, document);
+            }
             let error = "no running node of the cluster answers";
             let _gone = self.answers.send(json!({ "ok": false, "error": error }));
             return true;
@@ -109,7 +114,7 @@ impl Watch {
                     return true;
                 }
                 // Between two views nobody can be asked; without quorum nobody will answer.
-                Err(why) if self.gives_up(now, session.world().live().is_empty()) => {
+                Err(why) if self.gives_up(now, session.world()) => {
                     let error = why.to_string();
                     let _gone = self.answers.send(json!({ "ok": false, "error": error }));
                     return true;
@@ -121,13 +126,13 @@ impl Watch {
     }
 
     /// Whether whoever wants the document now has waited long enough for somebody to ask.
-    fn gives_up(&self, now: Timestamp, all_stopped: bool) -> bool {
-        self.goal.is_none() && self.is_silence(now, all_stopped)
+    fn gives_up(&self, now: Timestamp, world: &impl Stage) -> bool {
+        self.goal.is_none() && self.is_silence(now, world)
     }
 
-    /// Whether nobody can be asked for good: no service runs, or none has for too long.
-    fn is_silence(&self, now: Timestamp, all_stopped: bool) -> bool {
-        all_stopped || now >= self.since + SILENCE_MAX
+    /// Whether nobody can be asked for good: no service runs, or none has been a member for too long.
+    fn is_silence(&self, now: Timestamp, world: &impl Stage) -> bool {
+        world.live().is_empty() || (now >= self.since + SILENCE_MAX && !is_regrouping(world))
     }
 
     /// Whether the services whose end is waited for have all ended.
@@ -139,13 +144,14 @@ impl Watch {
             let node = world.plan().names.node(name);
             node.is_some_and(|it| !matches!(world.life(it), Life::Off | Life::Stopped))
         };
-        self.is_silence(now, world.live().is_empty()) && !nodes.iter().any(runs)
+        self.is_silence(now, world) && !nodes.iter().any(runs)
     }
 
     /// Answers if nothing is waited for any more; whether it is over.
     fn judge(&mut self, now: Timestamp, document: Value) -> bool {
         let settled = self.goal.as_ref().is_none_or(|it| it.is_reached(&document));
         if !settled && now < self.until {
+            self.unsettled = Some(document);
             self.from = now + LOOK_EVERY;
             return false;
         }

@@ -41,7 +41,7 @@ pub(crate) enum Input {
     /// An administrator's request was answered.
     Replied(RequestId, AdminReply),
     /// The node that was asked has ended, or could not be asked.
-    Unanswered(RequestId),
+    Unanswered { request: RequestId, unheard: bool },
     /// The target has another holder for a disk.
     Holder(DiskId, Option<NodeId>),
     /// Somebody has a command for the lab's keeper.

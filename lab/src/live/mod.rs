@@ -5,6 +5,7 @@
 //! serve. As in a real machine room, whoever ends takes nothing with it but its own.
 
 mod administered;
+mod asking;
 mod commands;
 mod directory;
 mod fabric;
@@ -141,6 +142,7 @@ pub struct Live {
     standing: Standing,
     holders: BTreeMap<DiskId, Option<NodeId>>,
     asked: BTreeMap<RequestId, Asked>,
+    doubts: BTreeMap<RequestId, asking::Doubt>,
     /// How many requests there were.
     requests: u64,
     later: Vec<(Timestamp, Later)>,
@@ -253,6 +255,7 @@ impl Live {
             standing: Standing::default(),
             holders: BTreeMap::new(),
             asked: BTreeMap::new(),
+            doubts: BTreeMap::new(),
             requests: 0,
             later: Vec::new(),
             log: Log::new(true),

@@ -30,7 +30,6 @@ use top::api::AdminCommand;
 use top::restype::CheckpointKey;
 
 use super::Live;
-use super::administered::SHOWN_MAX;
 use super::input::Input;
 use super::time::Later;
 use crate::machine::MachineId;
@@ -283,11 +282,8 @@ impl Live {
             Input::Connected(id, stream) => self.connected(id, stream),
             Input::Outside(id, message) => self.heard(id, message),
             Input::Gone(id) => self.gone(id),
-            Input::Replied(request, reply) => {
-                let until = self.now() + SHOWN_MAX * self.clock.speed();
-                self.replied(request, reply, until);
-            }
-            Input::Unanswered(request) => self.unanswered(request),
+            Input::Replied(request, reply) => self.heard_reply(request, reply),
+            Input::Unanswered { request, unheard } => self.unanswered(request, unheard),
             Input::Holder(disk, holder) => {
                 self.changes += 1;
                 self.holders.insert(disk, holder);

@@ -76,6 +76,8 @@ fn line(shown: &Value) -> String {
     let groups = count(&shown["groups"], &|group| group["state"] == "Online");
     let quorum = if shown["quorate"] == true {
         "quorate"
+    } else if shown["regrouping"] == true {
+        "regrouping"
     } else {
         "not quorate"
     };
@@ -188,6 +190,9 @@ pub(crate) fn cluster(shown: &Value) -> String {
 /// Votes and the witness.
 pub(crate) fn quorum(shown: &Value) -> String {
     let votes = &shown["votes"];
+    if shown["regrouping"] == true {
+        return "the cluster is regrouping\n".to_owned();
+    }
     if votes.is_null() {
         return "the cluster has no quorum\n".to_owned();
     }

@@ -1,0 +1,177 @@
+//! An administrator's request on its way to a member, and to the next one when a regroup or the end
+//! of a node comes between.
+//!
+//! Only labs that are kept ask again: a scenario sees what the cluster says, as in the simulator.
+
+use std::io::ErrorKind;
+use std::thread;
+use std::time::Duration;
+
+use base::code::{NO_QUORUM, NODE_DOWN};
+use base::{NodeId, NodeSet, RequestId};
+use play::Stage;
+use play::checkers::is_active;
+use runtime::control::{self, Answer, Request};
+use top::api::{AdminCommand, AdminReply};
+
+use super::Live;
+use super::administered::SHOWN_MAX;
+use super::input::Input;
+use super::time::Later;
+use crate::regroup::{REGROUP_MAX, holds_up};
+
+/// How long an administrator waits for a node's answer before the outcome counts as unknown.
+const ANSWER_MAX: Duration = Duration::from_secs(600);
+/// How long for one that another node can give as well.
+const READ_MAX: Duration = Duration::from_secs(5);
+/// How soon a question is asked again.
+const ASK_AGAIN: Duration = Duration::from_millis(200);
+/// RPC_S_CALL_FAILED: the server has ended during the call, and may have done what it was asked.
+const CALL_FAILED: u32 = 1726;
+
+/// What is known of a change that may have to be asked for again.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Doubt {
+    /// What it makes was seen to be missing before it was first asked for.
+    was_missing: bool,
+    /// An earlier try may have carried it out.
+    may_be_done: bool,
+}
+
+impl Live {
+    /// Asks a node; its answer, or that there is none, comes in as an input.
+    pub(super) fn put_to(&mut self, node: NodeId, request: RequestId, command: AdminCommand) {
+        let Some(path) = self.seat(node).map(|seat| seat.control().to_owned()) else {
+            return;
+        };
+        if self.is_kept && self.shows(node, &command) == Some(false) {
+            self.doubts.entry(request).or_default().was_missing = true;
+        }
+        let patience = match self.is_kept && command.is_read() {
+            true => READ_MAX,
+            false => ANSWER_MAX,
+        };
+        let sender = self.sender.clone();
+        thread::spawn(move || {
+            let heard = match control::ask(&path, &Request::Admin(command), patience) {
+                Ok(Answer::Admin(reply)) => Input::Replied(request, reply),
+                other => Input::Unanswered {
+                    request,
+                    unheard: other.is_err_and(|it| it.kind() == ErrorKind::ConnectionRefused),
+                },
+            };
+            let _closing = sender.send(heard);
+        });
+    }
+
+    /// A node has ended before it answered, or before it heard the request.
+    pub(super) fn unanswered(&mut self, request: RequestId, unheard: bool) {
+        let Some(asked) = self.asked.get(&request).filter(|_| self.is_kept) else {
+            return;
+        };
+        let name = self.plan.names.of_node(asked.node);
+        let reply = AdminReply::Refused {
+            code: CALL_FAILED,
+            reason: format!("{name} ended before it answered"),
+            definite: unheard,
+        };
+        self.heard_reply(request, reply);
+    }
+
+    /// Takes an answer as the last word, unless it is one that passes with a regroup.
+    pub(super) fn heard_reply(&mut self, request: RequestId, reply: AdminReply) {
+        let Some(asked) = self.asked.get(&request) else {
+            return;
+        };
+        let is_patient = self.is_kept && self.now() < asked.at + REGROUP_MAX;
+        let again = is_patient && may_ask_again(&reply, &asked.command);
+        let is_open = matches!(reply, AdminReply::Refused { definite, .. } if !definite);
+        if self.is_kept && is_open && !asked.command.is_read() {
+            self.doubts.entry(request).or_default().may_be_done = true;
+        }
+        match again {
+            true => self.do_later(ASK_AGAIN, Later::AskAgain(request)),
+            false => self.conclude(request, reply),
+        }
+    }
+
+    /// Asks a member once more, as soon as there is one.
+    pub(super) fn ask_again(&mut self, request: RequestId) {
+        let members = self.members();
+        let Some(asked) = self.asked.get_mut(&request) else {
+            return;
+        };
+        let (since, command) = (asked.at, asked.command.clone());
+        if let Some(member) = whom_to_ask(members, &command) {
+            asked.node = member;
+            self.put_to(member, request, command);
+        } else if holds_up(self, since) {
+            self.do_later(ASK_AGAIN, Later::AskAgain(request));
+        } else {
+            let reply = AdminReply::Refused {
+                code: NO_QUORUM,
+                reason: "the cluster has no quorum".to_owned(),
+                definite: true,
+            };
+            self.conclude(request, reply);
+        }
+    }
+
+    /// The active members.
+    pub(super) fn members(&self) -> NodeSet {
+        let active = |it: &NodeId| self.picture(*it).is_some_and(is_active);
+        self.live().iter().filter(active).collect()
+    }
+
+    /// A second try is refused where the first one has done the work; the database tells.
+    fn conclude(&mut self, request: RequestId, reply: AdminReply) {
+        let doubt = self.doubts.remove(&request).unwrap_or_default();
+        let asked = self.asked.get(&request).filter(|_| doubt.was_missing);
+        let is_done = asked.and_then(|it| self.shows(self.members().first()?, &it.command));
+        let reply = match reply {
+            AdminReply::Refused { .. } if doubt.may_be_done && is_done == Some(true) => {
+                AdminReply::Done
+            }
+            AdminReply::Refused { code, reason, .. } if doubt.may_be_done => AdminReply::Refused {
+                code,
+                reason: format!("{reason}; it may be done all the same"),
+                definite: false,
+            },
+            reply => reply,
+        };
+        self.replied(request, reply, self.now() + SHOWN_MAX * self.clock.speed());
+    }
+}
+
+/// The lowest member; one that is evicted would end before it could answer.
+fn whom_to_ask(members: NodeSet, command: &AdminCommand) -> Option<NodeId> {
+    match command {
+        AdminCommand::EvictNode { node } => members.without(*node).first().or(members.first()),
+        _ => members.first(),
+    }
+}
+
+/// Whether a change of the membership was in the way, and asking once more does no harm.
+fn may_ask_again(reply: &AdminReply, command: &AdminCommand) -> bool {
+    let AdminReply::Refused { code, definite, .. } = reply else {
+        return false;
+    };
+    match definite {
+        true => [NO_QUORUM, CALL_FAILED].contains(code),
+        false => [NO_QUORUM, CALL_FAILED, NODE_DOWN].contains(code) && !acts_each_time(command),
+    }
+}
+
+/// Whether a command does something anew when it comes twice; the others say how things shall be.
+fn acts_each_time(command: &AdminCommand) -> bool {
+    matches!(
+        command,
+        AdminCommand::MoveGroup { to: None, .. }
+            | AdminCommand::QueueMove { to: None, .. }
+            | AdminCommand::MoveGroupBy { to: None, .. }
+            | AdminCommand::FailResource { .. }
+            | AdminCommand::ControlResource { .. }
+            | AdminCommand::ControlType { .. }
+            | AdminCommand::ControlCluster { .. }
+    )
+}
