@@ -15,7 +15,7 @@ cluster:
   name: CLU1
   address: 10.92.1.100
   service-restart: 3s
-  heartbeat: { same-subnet: { every: 100ms, missed: 5 } }
+  heartbeat: { same-subnet: { every: 100ms, missed: 15 } }
   groups:
     app:
       resources:

@@ -15,7 +15,7 @@ storage:
 cluster:
   name: CLU1
   address: 10.91.1.100
-  heartbeat: { same-subnet: { every: 100ms, missed: 5 } }
+  heartbeat: { same-subnet: { every: 100ms, missed: 15 } }
   groups:
     app:
       resources:

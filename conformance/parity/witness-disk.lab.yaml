@@ -18,7 +18,7 @@ cluster:
   address: 10.93.1.100
   witness: { disk: san/quorum }
   quorum: { dynamic: false, dynamic-witness: false }
-  heartbeat: { same-subnet: { every: 100ms, missed: 5 } }
+  heartbeat: { same-subnet: { every: 100ms, missed: 15 } }
   groups:
     fs1:
       resources:

@@ -26,12 +26,23 @@ needs() {
     }
 }
 
+# within SECONDS COMMAND...: asks again until the command says yes.
+within() {
+    left=$(($1 * 10))
+    shift
+    until "$@" >/dev/null 2>&1; do
+        left=$((left - 1))
+        [ "$left" -gt 0 ] || return 1
+        sleep 0.1
+    done
+}
+
 # ready PROCESS LOG: waits until a server of ours says that it listens. One that does not start is a
 # failure, and no machine that lacks something.
 ready() {
     waited=0
     until grep -qs '^ready' "$2"; do
-        kill -0 "$1" 2>/dev/null && [ "$waited" -lt 100 ] || {
+        kill -0 "$1" 2>/dev/null && [ "$waited" -lt 600 ] || {
             cat "$2" >&2
             exit 1
         }

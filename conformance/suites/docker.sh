@@ -67,7 +67,8 @@ done
 # Two labs at once.
 timeout 300 "$program" up --backend docker "$here/../parity/node-lost.lab.yaml" || failed=1
 timeout 300 "$program" up --backend docker "$here/../parity/networks-lost.lab.yaml" || failed=1
-[ "$("$program" ps | grep -c ' quorate')" = 2 ] || {
+both() { [ "$("$program" ps | grep -v 'not quorate' | grep -c ' quorate')" = 2 ]; }
+within 60 both || {
     echo "failed: two labs are not quorate side by side"
     "$program" ps
     failed=1

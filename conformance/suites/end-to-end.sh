@@ -45,17 +45,6 @@ complain() {
     exit 1
 }
 
-# within SECONDS COMMAND...: asks again until the command says yes.
-within() {
-    left=$(($1 * 5))
-    shift
-    until "$@"; do
-        left=$((left - 1))
-        [ "$left" -gt 0 ] || return 1
-        sleep 0.2
-    done
-}
-
 client() {
     "$program" exec cli -- timeout 10 "$@"
 }
@@ -134,8 +123,8 @@ hidden() {
     smb ls >"$folder/out" 2>&1 || complain "the share is not listed $1"
     ! grep -q ' plans ' "$folder/out" || complain "everybody sees what only one may read $1"
 }
-"$program" shares "$first" >"$folder/out"
-grep -q 'flags 0x0800' "$folder/out" || complain "access-based enumeration is not set"
+enumerates() { "$program" shares "$1" | grep -q 'flags 0x0800'; }
+within 20 enumerates "$first" || complain "access-based enumeration is not set"
 hidden "before the failover"
 
 for look in $looks; do
@@ -148,13 +137,11 @@ sleep 2
 killed=$(date +%s%3N)
 moved() {
     next=$(owner)
-    [ -n "$next" ] && [ "$next" != "$first" ] && read_back "$folder/out"
+    [ "${next:-nobody}" != nobody ] && [ "$next" != "$first" ] && read_back "$folder/out"
 }
 within 60 moved || complain "the file is not read after the owner's end"
 all "after the failover"
-"$program" shares "$next" >"$folder/out"
-set_again() { "$program" shares "$next" | grep -q 'flags 0x0800'; }
-within 20 set_again || complain "access-based enumeration is not set again"
+within 20 enumerates "$next" || complain "access-based enumeration is not set again"
 hidden "after the failover"
 sleep 2
 : >"$folder/enough"

@@ -34,17 +34,6 @@ complain() {
     exit 1
 }
 
-# within SECONDS COMMAND...: asks again until the command says yes.
-within() {
-    left=$(($1 * 10))
-    shift
-    until "$@" >/dev/null 2>&1; do
-        left=$((left - 1))
-        [ "$left" -gt 0 ] || return 1
-        sleep 0.1
-    done
-}
-
 at() {
     machine=$1
     shift
@@ -56,11 +45,11 @@ has() {
     at "$1" ip -o address show to "$2" | grep -q .
 }
 
-namespaces() {
-    readlink /proc/[0-9]*/ns/net 2>/dev/null | sort -u | wc -l
+# A namespace lasts as long as a process is in it, and those of a lab name its folder.
+nothing_runs() {
+    ! echo "$LOOKSALIVE_STATE" | grep -qsFf - /proc/[0-9]*/cmdline
 }
 
-before=$(namespaces)
 timeout 300 "$program" up "$lab" >"$folder/up" || complain "the lab does not come up"
 owner=
 for node in n1 n2 n3; do
@@ -73,9 +62,9 @@ find_owner() {
     [ -n "$owner" ]
 }
 within 20 find_owner || complain "nobody has $address"
-at cli "$program" nic watch "$address" --count 3 >"$folder/looks" ||
+within 2 at cli "$program" nic watch "$address" --count 3 ||
     complain "$address does not answer the client"
-at n1 "$program" nic watch 169.254.1.2 --by connect --count 3 >"$folder/looks" ||
+within 2 at n1 "$program" nic watch 169.254.1.2 --by connect --count 3 ||
     complain "the virtual adapter of n2 takes no connection from n1"
 if command -v ping >/dev/null; then
     at cli ping -c 3 -W 1 "$address" >"$folder/ping" || complain "ping gets no answer"
@@ -84,10 +73,10 @@ if command -v arping >/dev/null; then
     at cli arping -c 2 -w 3 -I lan "$address" >"$folder/arping" || complain "arping gets no answer"
 fi
 if command -v tcpdump >/dev/null; then
-    at cli timeout 20 tcpdump -n -i lan -c 1 "arp src host $address and arp dst host $address" \
+    at cli timeout 60 tcpdump -n -i lan -c 1 "arp src host $address and arp dst host $address" \
         >"$folder/capture" 2>&1 &
     capture=$!
-    sleep 1
+    within 20 grep -q listening "$folder/capture" || complain "tcpdump does not listen"
 fi
 "$program" fault '{ node: owner-of(app), do: power-off }' || complain "no fault"
 first=$owner
@@ -107,6 +96,6 @@ timeout 300 "$program" run "$lab" --backend local --format json >"$folder/report
 }
 grep -q '"longest_outage_s": [1-9]' "$folder/report" || complain "no client saw the failover"
 [ ! -e "$LOOKSALIVE_STATE" ] || complain "files are left behind"
-[ "$(namespaces)" -le "$before" ] || complain "a network namespace is left behind"
+within 20 nothing_runs || complain "a network namespace is left behind"
 echo "nics: addresses, virtual adapters and failover as they should be"
 grep -E '"(name|longest_outage_s)":' "$folder/report" | tail -n 4

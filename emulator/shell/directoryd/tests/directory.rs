@@ -62,7 +62,7 @@ const UPDATE: &[u8] = b"\x00\x08\x28\x00\0\x01\0\0\0\x01\0\0\x04corp\x07example\
 fn ask(at: SocketAddr, bytes: &[u8]) -> Option<Vec<u8>> {
     let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
     socket
-        .set_read_timeout(Some(Duration::from_millis(1500)))
+        .set_read_timeout(Some(Duration::from_secs(4)))
         .unwrap();
     socket.send_to(bytes, at).unwrap();
     let mut answer = vec![0; 512];

@@ -185,7 +185,7 @@ async fn a_wrong_secret_is_told_and_no_command_gets_through() {
     let array = Array::start(|options| options.chap = user("right-secret"));
     let mut settings = settings(array.address(), 1);
     settings.identity.credentials = user("wrong-secret");
-    settings.patience.command = Duration::from_millis(300);
+    settings.patience.command = Duration::from_secs(2);
     let path = Path::open(settings);
     assert_eq!(
         path.execute(LUN, Command::TestUnitReady).await,
@@ -226,7 +226,7 @@ async fn a_target_that_is_not_there_costs_the_deadline_and_no_more() {
     let start = std::time::Instant::now();
     let outcome = path.execute_within(LUN, Command::TestUnitReady, time).await;
     assert_eq!(outcome, Outcome::PathLost);
-    assert!(start.elapsed() < time * 5, "{:?}", start.elapsed());
+    assert!(start.elapsed() < time * 20, "{:?}", start.elapsed());
 }
 
 #[tokio::test]

@@ -29,10 +29,7 @@ pub(crate) fn a_lab_of_containers_is_broken_and_healed_and_leaves_nothing() {
             group["state"] == "Online" && group["owner"] != owner.as_str()
         });
         assert!(bench.run(&["heal"]).status.success());
-        bench.wait("all nodes are up", |shown| {
-            let nodes = shown["nodes"].as_array().unwrap();
-            nodes.iter().all(|node| node["state"] == "Up")
-        });
+        bench.all_are_members();
     }
     let events = bench.run(&["events"]);
     assert!(String::from_utf8_lossy(&events.stdout).contains(&owner));
@@ -51,9 +48,7 @@ pub(crate) fn a_lab_that_dies_at_any_deed_is_removed_by_gc() {
             .output()
             .unwrap();
         assert_eq!(up.status.code(), Some(3), "deed {deed}");
-        let removed = bench.json(&["gc"]);
-        let removed = removed["removed"].as_array().unwrap();
-        let uid = removed[0]["uid"].as_str().unwrap().to_owned();
+        let uid = bench.collect().remove(0);
         assert_clean(&bench, &uid);
     }
 }
@@ -112,8 +107,7 @@ pub(crate) fn containers_of_a_killed_keeper_end_and_gc_removes_them() {
         family::members(family::LAB, &uid).is_empty().then_some(())
     });
     assert_eq!(engine::containers(&uid).len(), 4);
-    let removed = bench.json(&["gc"]);
-    assert_eq!(removed["removed"][0]["uid"].as_str(), Some(uid.as_str()));
+    assert_eq!(bench.collect(), [uid.as_str()]);
     assert_clean(&bench, &uid);
 }
 
@@ -124,10 +118,11 @@ pub(crate) fn two_labs_are_up_side_by_side() {
     fs::write(bench.file("other.lab.yaml"), text).unwrap();
     let second = bench.json(&["up", "other.lab.yaml", "--backend", "docker"]);
     let second = second["uid"].as_str().unwrap().to_owned();
-    let labs = bench.json(&["ps"]);
-    let labs = labs["labs"].as_array().unwrap();
-    assert_eq!(labs.len(), 2);
-    assert!(labs.iter().all(|it| it["quorate"] == true), "{labs:?}");
+    wait("both are quorate", || {
+        let labs = bench.json(&["ps"]);
+        let labs = labs["labs"].as_array().unwrap().iter();
+        (labs.filter(|it| it["quorate"] == true).count() == 2).then_some(())
+    });
     assert!(bench.run(&["down", "small"]).status.success());
     assert_eq!(engine::containers(&first), Vec::<String>::new());
     assert_eq!(engine::containers(&second).len(), 4);

@@ -81,27 +81,31 @@ pub(crate) fn a_container_that_somebody_kills_is_a_machine_without_power() {
 
 const SCENARIO: &str = "
 scenario:
-  - expect: { group: app, is: online, within: 20s }
+  - expect: { group: app, is: online, within: 90s }
+  - expect: { node: all, is: up, within: 90s }
   - expect: { group: app, owners: { at-most: 1 }, always: true }
-  - fault: { node: owner-of(app), do: power-off, for: 2s }
-  - expect: { group: app, is: online, node: changed, within: 20s }
-  - expect: { node: all, is: up, within: 30s }
+  - fault: { node: owner-of(app), do: power-off }
+  - expect: { group: app, is: online, node: changed, within: 90s }
+  - { do: heal }
+  - expect: { node: all, is: up, within: 90s }
   - { do: move, group: app, to: n1 }
-  - expect: { group: app, is: online, node: n1, within: 10s }
-  - fault: { node: n1, do: pause, for: 3s }
-  - expect: { group: app, is: online, node: changed, within: 20s }
-  - expect: { node: all, is: up, within: 30s }
-  - fault: { partition: { between: [n2, [n1, n3]] }, for: 3s }
-  - expect: { cluster: not-quorate, where: n2, within: 10s }
-  - expect: { node: all, is: up, within: 30s }
+  - expect: { group: app, is: online, node: n1, within: 90s }
+  - fault: { node: n1, do: pause }
+  - expect: { group: app, is: online, node: changed, within: 90s }
+  - { do: heal }
+  - expect: { node: all, is: up, within: 90s }
+  - fault: { partition: { between: [n2, [n1, n3]] } }
+  - expect: { cluster: not-quorate, where: n2, within: 90s }
+  - { do: heal }
+  - expect: { node: all, is: up, within: 90s }
   - { do: stop, node: n3 }
-  - expect: { node: n3, is: down, within: 10s }
+  - expect: { node: n3, is: down, within: 90s }
   - { do: start, node: n3, prevent-quorum: true }
-  - expect: { node: all, is: up, within: 30s }
+  - expect: { node: all, is: up, within: 90s }
   - { do: evict, node: n3 }
-  - expect: { node: n3, is: down, within: 20s }
+  - expect: { node: n3, is: down, within: 90s }
   - { do: add, node: n3 }
-  - expect: { node: all, is: up, within: 30s }
+  - expect: { node: all, is: up, within: 90s }
   - fault: { network: lan, impair: { delay: 20ms, loss: 1% }, for: 2s }
   - expect: { group: app, is: online, for: 1s, node: unchanged }
 ";

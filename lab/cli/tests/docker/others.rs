@@ -21,10 +21,10 @@ workload:
 pub(crate) fn clients_and_the_directory_are_in_containers_of_their_own() {
     let bench = Bench::new("docker");
     let scenario = "scenario:
-  - expect: { group: app, is: online, within: 20s }
+  - expect: { group: app, is: online, within: 90s }
   - expect: { group: app, is: online, for: 2s }
   - fault: { node: owner-of(app), do: power-off }
-  - expect: { group: app, is: online, node: changed, within: 20s }
+  - expect: { group: app, is: online, node: changed, within: 90s }
   - expect: { workload: calls, pause: { at-most: 20s } }
 ";
     fs::write(bench.file("seen.lab.yaml"), lab() + scenario).unwrap();

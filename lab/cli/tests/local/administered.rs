@@ -1,8 +1,8 @@
 //! What an administrator does to nodes and quorum of a lab that is up.
 
-use std::fs;
+use std::{fs, thread};
 
-use crate::bench::{Bench, shown_group, shown_node};
+use crate::bench::{Bench, LAB, shown_group, shown_node};
 
 fn done(bench: &Bench, words: &[&str]) {
     let output = bench.run(&[&["cluster"], words].concat());
@@ -30,9 +30,7 @@ fn a_node_is_stopped_started_evicted_and_added() {
     // `stop` returns when the service has ended, so that it can be started at once.
     done(&bench, &["stop", "n3"]);
     done(&bench, &["start", "n3"]);
-    // The others count it as a member until they notice that it has gone.
-    let votes = |shown: &serde_json::Value| shown["votes"]["total"] == 3;
-    bench.wait("it has its vote again", votes);
+    bench.all_are_members();
     let why = refused(&bench, &["start", "n3"]);
     assert!(why.contains("n3"), "{why}");
 
@@ -40,7 +38,9 @@ fn a_node_is_stopped_started_evicted_and_added() {
     // The others regroup now, and a change waits for the end of that.
     done(&bench, &["set", "cluster", "AddEvictDelay", "0"]);
     wait_for(&bench, "n3", "Down");
-    bench.wait("its vote is gone", |shown| shown["votes"]["total"] != 3);
+    bench.wait("its vote is gone", |shown| {
+        shown["quorate"] == true && shown["votes"]["total"] != 3
+    });
     let folder = bench.json(&["inspect"])["folder"]
         .as_str()
         .unwrap()
@@ -54,7 +54,7 @@ fn a_node_is_stopped_started_evicted_and_added() {
     };
     bench.wait("its database is gone", |_| database().count() == 0);
     done(&bench, &["add", "n3"]);
-    wait_for(&bench, "n3", "Up");
+    bench.all_are_members();
     bench.wait("three votes count", |shown| shown["votes"]["total"] == 3);
     for words in [
         &["evict", "n9"][..],
@@ -85,6 +85,8 @@ fn a_minority_goes_on_by_force_and_the_others_join_it() {
     bench.wait("n3 looks for others", |shown| {
         shown_node(shown, "n3")["state"] == "Joining"
     });
+    let why = refused(&bench, &["list"]);
+    assert!(why.contains("no running node"), "{why}");
     done(&bench, &["start", "n3", "--force-quorum"]);
     bench.wait("n3 goes on alone", |shown| {
         shown["quorate"] == true && shown_node(shown, "n3")["state"] == "Up"
@@ -102,7 +104,10 @@ fn a_node_that_is_drained_twice_gets_back_what_it_had_at_first() {
     let owner = bench.online("app");
     let drain = ["pause", &owner, "--drain", "--wait", "60"];
     done(&bench, &drain);
-    assert_ne!(bench.online("app"), owner);
+    bench.wait("the group has left", |shown| {
+        let app = shown_group(shown, "app");
+        app["owner"] != owner.as_str() && app["state"] == "Online"
+    });
     // Whether the cluster takes it or not, it has nothing left to give.
     let _again = bench.run(&[&["cluster"], &drain[..]].concat());
     done(&bench, &["resume", &owner, "--failback"]);
@@ -112,4 +117,55 @@ fn a_node_that_is_drained_twice_gets_back_what_it_had_at_first() {
     });
     let why = refused(&bench, &["log", "n9"]);
     assert!(why.contains("n9"), "{why}");
+}
+
+/// Gives orders of several kinds side by side, and sees that each was carried out.
+fn orders_are_carried_out(bench: &Bench) {
+    thread::scope(|scope| {
+        for words in [
+            &["set", "cluster", "AddEvictDelay", "7"][..],
+            &["create", "new"],
+            &["pause", "n3"],
+            &["list"],
+            &["snapshot"],
+        ] {
+            scope.spawn(move || done(bench, words));
+        }
+    });
+    let delay = bench.json(&["cluster", "show", "cluster", "--property", "AddEvictDelay"]);
+    assert_eq!(delay, "7");
+    done(bench, &["delete", "new"]);
+    wait_for(bench, "n3", "Paused");
+}
+
+#[test]
+fn orders_wait_for_the_end_of_a_regroup() {
+    let bench = Bench::new("local");
+    let slow = LAB.replace("early: true", "tick: 1s, opening: 10s, stage: 10s");
+    fs::write(bench.file("small.lab.yaml"), slow).unwrap();
+    bench.up();
+    bench.online("app");
+    let off = bench.run(&["fault", "{ node: n1, do: power-off }"]);
+    assert!(off.status.success());
+    bench.wait("the others regroup", |shown| shown["regrouping"] == true);
+    orders_are_carried_out(&bench);
+}
+
+#[test]
+fn orders_are_carried_out_though_a_node_is_lost_that_nobody_misses_yet() {
+    let bench = Bench::new("local");
+    bench.up();
+    bench.online("app");
+    let off = bench.run(&["fault", "{ node: n2, do: power-off }"]);
+    assert!(off.status.success());
+    orders_are_carried_out(&bench);
+}
+
+#[test]
+fn orders_go_to_another_node_than_the_one_that_was_just_evicted() {
+    let bench = Bench::new("local");
+    bench.up();
+    bench.online("app");
+    done(&bench, &["evict", "n1"]);
+    orders_are_carried_out(&bench);
 }

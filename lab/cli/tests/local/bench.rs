@@ -9,8 +9,8 @@ use rhs::family;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
-/// Three nodes, an address and a program; heartbeats that find a loss within half a second, and a
-/// regroup that is over before a service is started again.
+/// Three nodes, an address and a program; heartbeats that find a loss within two seconds, which no
+/// busy machine takes for one, and a regroup that is over before a service is started again.
 pub(crate) const LAB: &str = "
 lab: 1
 name: small
@@ -23,10 +23,10 @@ storage:
 cluster:
   name: CLU1
   address: 10.10.1.100
-  service-restart: 1s
+  service-restart: 5s
   regroup: { early: true }
   heartbeat:
-    same-subnet: { every: 100ms, missed: 5 }
+    same-subnet: { every: 200ms, missed: 10 }
   groups:
     app:
       resources:
@@ -82,15 +82,45 @@ impl Bench {
     pub(crate) fn json(&self, arguments: &[&str]) -> Value {
         let output = self.run(&[arguments, &["--format", "json"]].concat());
         let errors = String::from_utf8_lossy(&output.stderr);
-        assert!(output.status.success(), "{arguments:?}: {errors}");
+        let said = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success(), "{arguments:?}: {errors}{said}");
         serde_json::from_slice(&output.stdout).unwrap()
     }
 
-    /// Brings the small lab up; returns its unique id.
+    /// Brings the small lab up, and waits for the nodes that join it late; returns its unique id.
     pub(crate) fn up(&self) -> String {
         let shown = self.json(&self.up_line());
         assert_eq!(shown["quorate"], true);
+        self.all_are_members();
         shown["uid"].as_str().unwrap().to_owned()
+    }
+
+    /// Waits until every node says itself that it is active. Its state is Up also while the others
+    /// have not noticed its end.
+    pub(crate) fn all_are_members(&self) {
+        self.wait("all nodes are members", |shown| {
+            let nodes = shown["nodes"].as_array().unwrap();
+            nodes.iter().all(|node| node["quorate"] == true)
+        });
+    }
+
+    /// Ids of the labs of this bench that `gc` removes; it may meet processes of other tests too.
+    pub(crate) fn collect(&self) -> Vec<String> {
+        let collected = self.json(&["gc"]);
+        let removed = collected["removed"].as_array().unwrap();
+        let own = removed.iter().filter(|it| it["folder"] == true);
+        own.map(|it| it["uid"].as_str().unwrap().to_owned())
+            .collect()
+    }
+
+    /// What has happened so far.
+    pub(crate) fn events(&self) -> String {
+        String::from_utf8_lossy(&self.run(&["events"]).stdout).into_owned()
+    }
+
+    /// Waits for an event with these words.
+    pub(crate) fn told(&self, words: &str) {
+        wait(words, || self.events().contains(words).then_some(()));
     }
 
     /// Waits until what `inspect` shows fits.
@@ -139,6 +169,9 @@ impl Bench {
 
 impl Drop for Bench {
     fn drop(&mut self) {
+        if std::thread::panicking() {
+            eprintln!("{}", self.events());
+        }
         // A test that failed in the middle leaves nothing either.
         let _down = self.run(&["down"]);
         let _collected = self.run(&["gc"]);
@@ -160,13 +193,13 @@ fn named<'v>(list: &'v Value, name: &str) -> &'v Value {
 
 /// Asks until there is an answer.
 pub(crate) fn wait<T>(what: &str, mut ask: impl FnMut() -> Option<T>) -> T {
-    let until = Instant::now() + Duration::from_secs(30);
+    let until = Instant::now() + Duration::from_secs(120);
     loop {
         if let Some(answer) = ask() {
             return answer;
         }
         assert!(Instant::now() < until, "in vain: {what}");
-        std::thread::sleep(Duration::from_millis(20));
+        std::thread::sleep(Duration::from_millis(50));
     }
 }
 
@@ -187,4 +220,12 @@ pub(crate) fn with_word(uid: &str, word: &str) -> Vec<Pid> {
         .into_iter()
         .filter(has)
         .collect()
+}
+
+/// The one process with a word; one that starts another is there twice for a moment.
+pub(crate) fn the_one_with(uid: &str, word: &str) -> Pid {
+    wait(word, || match with_word(uid, word)[..] {
+        [one] => Some(one),
+        _ => None,
+    })
 }

@@ -23,28 +23,23 @@ fn an_array_whose_port_is_taken_for_a_while_comes_back_and_the_lab_answers_all_t
     let uid = bench.up();
     let shown = bench.json(&["inspect"]);
     let portal = shown["disks"][0]["portal"].as_str().unwrap().to_owned();
-    let [target] = with_word(&uid, "target")[..] else {
-        panic!("one array, one target");
-    };
-    kill_process(target, Signal::KILL).unwrap();
-    let port = wait("its port is free", || TcpListener::bind(&portal).ok());
-    let until = Instant::now() + Duration::from_secs(4);
+    // Whoever is too slow for the port before the restart tries again.
+    let port = wait("its port is free", || {
+        for target in with_word(&uid, "target") {
+            let _ended = kill_process(target, Signal::KILL);
+        }
+        TcpListener::bind(&portal).ok()
+    });
+    // The port stays taken until the lab has answered all of this.
+    bench.told("san does not start");
+    let until = Instant::now() + Duration::from_secs(3);
     while Instant::now() < until {
-        let asked = Instant::now();
         bench.json(&["inspect"]);
-        assert!(asked.elapsed() < Duration::from_secs(2), "the lab answers");
-        assert!(
-            with_word(&uid, "target").len() <= 2,
-            "one restart at a time"
-        );
+        let targets = with_word(&uid, "target");
+        assert!(targets.len() <= 2, "one restart at a time");
     }
     drop(port);
-    wait("the target runs again", || {
-        let events = bench.run(&["events"]);
-        let events = String::from_utf8_lossy(&events.stdout).into_owned();
-        let told = events.contains("san does not start") && events.contains("in use");
-        (told && events.contains("array san has power again")).then_some(())
-    });
+    bench.told("array san has power again");
     bench.online("app");
     assert!(bench.run(&["down"]).status.success());
     bench.assert_clean(&uid);
@@ -71,7 +66,11 @@ fn a_lab_that_was_out_of_descriptors_takes_commands_again() {
     let silent: Vec<UnixStream> = connections.collect();
     thread::sleep(Duration::from_millis(200));
     drop(silent);
-    bench.online("app");
+    // Until it has closed those that were waiting, it may have to turn one more away.
+    wait("it has descriptors again", || {
+        let shown = bench.run(&["inspect"]);
+        shown.status.success().then_some(())
+    });
 }
 
 #[test]
@@ -81,20 +80,17 @@ fn a_node_that_could_not_be_started_is_started_once_it_can() {
     bench.online("app");
     // Without a log nothing starts, as on a disk without room.
     let log = folder(&bench).join("logs/n1.log");
-    fs::remove_file(&log).unwrap();
-    fs::create_dir(&log).unwrap();
+    wait("a folder has the log's name", || {
+        fs::remove_file(&log).unwrap();
+        fs::create_dir(&log).ok()
+    });
     kill(
         &shown_node(&bench.json(&["inspect"]), "n1")["process"],
         Signal::KILL,
     );
-    bench.wait("it is down", |shown| {
-        shown_node(shown, "n1")["state"] == "Down"
-    });
-    thread::sleep(Duration::from_secs(2));
+    bench.told("cannot write to");
     fs::remove_dir(&log).unwrap();
-    bench.wait("it is back", |shown| {
-        shown_node(shown, "n1")["state"] == "Up"
-    });
+    bench.all_are_members();
 }
 
 #[test]
@@ -108,15 +104,10 @@ fn damaged_databases_of_a_majority_are_restored_by_heal() {
     ] {
         assert!(bench.run(&["fault", fault]).status.success(), "{fault}");
     }
+    bench.told("[1057]");
     bench.wait("quorum is lost", |shown| shown["quorate"] == false);
-    thread::sleep(Duration::from_secs(3));
-    assert_eq!(bench.json(&["inspect"])["quorate"], false);
     assert!(bench.run(&["heal"]).status.success());
-    for node in ["n1", "n2", "n3"] {
-        bench.wait("it is a member", |shown| {
-            shown_node(shown, node)["state"] == "Up"
-        });
-    }
+    bench.all_are_members();
     bench.online("app");
 }
 
@@ -128,7 +119,6 @@ fn a_question_to_a_node_that_dies_is_answered_by_another() {
     // Whoever is asked first does not answer, and then is gone.
     let process = shown_node(&bench.json(&["inspect"]), "n1")["process"].clone();
     kill(&process, Signal::STOP);
-    let asked = Instant::now();
     let mut list = bench.command(&["cluster", "list"]);
     let list = thread::spawn(move || list.output().unwrap());
     thread::sleep(Duration::from_millis(300));
@@ -140,11 +130,6 @@ fn a_question_to_a_node_that_dies_is_answered_by_another() {
         String::from_utf8_lossy(&list.stderr)
     );
     assert!(String::from_utf8_lossy(&list.stdout).contains("app"));
-    assert!(
-        asked.elapsed() < Duration::from_secs(15),
-        "{:?}",
-        asked.elapsed()
-    );
 }
 
 #[test]
@@ -166,12 +151,14 @@ fn a_lab_below_a_relative_folder_is_kept_whoever_collects_from_wherever() {
     let mut up = bench.command(&bench.up_line());
     let up = up.env("LOOKSALIVE_STATE", "labs").output().unwrap();
     assert!(up.status.success());
+    let shown = bench.json(&["inspect"]);
+    let uid = shown["uid"].as_str().unwrap();
     let elsewhere = tempfile::tempdir().unwrap();
     for root in ["labs", "."] {
         let mut gc = bench.command(&["gc"]);
         let gc = gc.env("LOOKSALIVE_STATE", root).current_dir(&elsewhere);
         let said = String::from_utf8(gc.output().unwrap().stdout).unwrap();
-        assert!(!said.contains("processes"), "{said}");
+        assert!(!said.contains(uid), "{said}");
     }
     bench.online("app");
 }

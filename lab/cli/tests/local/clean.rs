@@ -27,13 +27,7 @@ fn a_lab_comes_up_is_broken_and_healed_and_leaves_nothing() {
     });
     assert_eq!(moved["faults"].as_array().unwrap().len(), 1);
     assert!(bench.run(&["heal"]).status.success());
-    bench.wait("all nodes are up", |shown| {
-        shown["nodes"]
-            .as_array()
-            .unwrap()
-            .iter()
-            .all(|node| node["state"] == "Up")
-    });
+    bench.all_are_members();
     assert!(bench.run(&["down", "small.lab.yaml"]).status.success());
     bench.assert_clean(&uid);
 }
@@ -84,13 +78,9 @@ fn a_lab_that_is_killed_ends_with_all_its_processes_even_frozen_ones_and_gc_remo
         family::members(family::LAB, &uid).is_empty().then_some(())
     });
     assert!(bench.root().join(&uid).exists());
-    let removed = bench.json(&["gc"]);
-    assert_eq!(removed["removed"][0]["uid"].as_str(), Some(uid.as_str()));
+    assert_eq!(bench.collect(), [uid.as_str()]);
     bench.assert_clean(&uid);
-    assert_eq!(
-        bench.json(&["gc"])["removed"].as_array().map(Vec::len),
-        Some(0)
-    );
+    assert!(bench.collect().is_empty());
 }
 
 #[test]
@@ -104,8 +94,7 @@ fn a_lab_that_dies_at_any_deed_is_removed_by_gc() {
             .output()
             .unwrap();
         assert_eq!(up.status.code(), Some(3), "deed {deed}");
-        let removed = bench.json(&["gc"]);
-        let uid = removed["removed"][0]["uid"].as_str().unwrap().to_owned();
+        let uid = bench.collect().remove(0);
         bench.assert_clean(&uid);
     }
 }

@@ -2,7 +2,7 @@
 
 use rustix::process::{Signal, kill_process};
 
-use crate::bench::{Bench, kill, shown_group, shown_node, wait, with_word};
+use crate::bench::{Bench, kill, shown_group, shown_node, the_one_with, wait, with_word};
 
 #[test]
 fn a_killed_node_loses_its_groups_and_is_started_again() {
@@ -25,9 +25,7 @@ fn a_killed_program_is_started_again_where_it_was() {
     let bench = Bench::new("local");
     let uid = bench.up();
     let owner = bench.online("app");
-    let [before] = with_word(&uid, "600")[..] else {
-        panic!("the program runs once");
-    };
+    let before = the_one_with(&uid, "600");
     kill_process(before, Signal::KILL).unwrap();
     let after = wait("another one runs", || {
         with_word(&uid, "600")
@@ -68,9 +66,7 @@ fn a_killed_resource_host_takes_only_its_resources_with_it() {
 fn a_killed_target_comes_back_with_its_reservations() {
     let bench = Bench::new("local");
     let uid = bench.up();
-    let [target] = with_word(&uid, "target")[..] else {
-        panic!("one array, one target");
-    };
+    let target = the_one_with(&uid, "target");
     kill_process(target, Signal::KILL).unwrap();
     let again = wait("the target runs again", || {
         with_word(&uid, "target")

@@ -6,19 +6,22 @@ use crate::bench::{Bench, LAB};
 
 const SCENARIO: &str = "
 scenario:
-  - expect: { group: app, is: online, within: 20s }
+  - expect: { group: app, is: online, within: 90s }
+  - expect: { node: all, is: up, within: 90s }
   - expect: { group: app, owners: { at-most: 1 }, always: true }
   - fault: { node: owner-of(app), do: monitor-kill }
-  - expect: { group: app, is: online, node: unchanged, within: 20s }
-  - fault: { node: owner-of(app), do: power-off, for: 2s }
-  - expect: { group: app, is: online, node: changed, within: 20s }
-  - expect: { node: all, is: up, within: 30s }
+  - expect: { group: app, is: online, node: unchanged, within: 90s }
+  - fault: { node: owner-of(app), do: power-off }
+  - expect: { group: app, is: online, node: changed, within: 90s }
+  - { do: heal }
+  - expect: { node: all, is: up, within: 90s }
   - { do: move, group: app, to: n1 }
-  - expect: { group: app, is: online, node: n1, within: 10s }
-  - fault: { partition: { between: [n1, [n2, n3]] }, for: 3s }
-  - expect: { cluster: not-quorate, where: n1, within: 10s }
-  - expect: { group: app, is: online, node: changed, within: 20s }
-  - expect: { node: all, is: up, within: 30s }
+  - expect: { group: app, is: online, node: n1, within: 90s }
+  - fault: { partition: { between: [n1, [n2, n3]] } }
+  - expect: { cluster: not-quorate, where: n1, within: 90s }
+  - expect: { group: app, is: online, node: changed, within: 90s }
+  - { do: heal }
+  - expect: { node: all, is: up, within: 90s }
 ";
 
 #[test]
@@ -43,10 +46,13 @@ fn main_events_come_in_the_same_order_for_real_as_in_the_simulator() {
     let bench = Bench::new("local");
     let scenario = "
 scenario:
-  - expect: { group: app, is: online, within: 20s }
+  - expect: { group: app, is: online, within: 90s }
+  - expect: { node: all, is: up, within: 90s }
+  - expect: { group: Cluster Group, is: online, within: 90s }
   - run: 1s
   - fault: { node: owner-of(app), do: power-off }
-  - expect: { group: app, is: online, node: changed, within: 20s }
+  - expect: { group: app, is: online, node: changed, within: 90s }
+  - expect: { group: Cluster Group, is: online, within: 90s }
   - run: 1s
 ";
     fs::write(bench.file("parity.lab.yaml"), format!("{LAB}{scenario}")).unwrap();

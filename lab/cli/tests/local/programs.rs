@@ -22,7 +22,7 @@ cluster:
   name: CLU1
   address: 10.10.1.100
   heartbeat:
-    same-subnet: { every: 100ms, missed: 5 }
+    same-subnet: { every: 200ms, missed: 10 }
   groups:
     app:
       resources:
@@ -30,7 +30,7 @@ cluster:
           type: generic-script
           script: HERE/script
           policy:
-            deadlock: 2s
+            deadlock: 5s
             restart: { delay: 100ms }
             poll: { looks-alive: 200ms, is-alive: 1s }
     plug:
@@ -59,7 +59,7 @@ cluster:
         spool: { type: print-spooler, path: 'D:\spool', depends: name and disk }
 "#;
 
-/// Notes what it is called with; ill while there is a file `sick` beside it.
+/// Notes what it is called with; a file `sick` beside it makes it ill until it is terminated.
 const SCRIPT: &str = r#"#!/bin/sh
 here=$(dirname "$0")
 echo "$1" >>"$here/calls"
@@ -68,6 +68,7 @@ case $1 in
   # Whoever comes first hangs, and nobody after it.
   mv "$here/stuck" "$here/was-stuck" 2>/dev/null && exec sleep 600
   [ ! -e "$here/sick" ] ;;
+Terminate) rm -f "$here/sick" ;;
 esac
 "#;
 
@@ -116,7 +117,10 @@ fn a_script_is_called_by_name_and_its_word_counts() {
     }
     fs::write(bench.file("sick"), "").unwrap();
     wait("it fails and is terminated", || called("Terminate"));
-    fs::remove_file(bench.file("sick")).unwrap();
+    wait("it is started again", || {
+        let calls = fs::read_to_string(bench.file("calls")).unwrap();
+        calls.rsplit("Terminate").next()?.find("Alive")
+    });
     bench.online("app");
     assert!(bench.run(&["cluster", "offline", "app"]).status.success());
     wait("it is taken offline", || called("Offline"));

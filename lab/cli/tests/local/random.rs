@@ -33,7 +33,7 @@ cluster:
   service-restart: 1s
   witness: { disk: san/quorum }
   heartbeat:
-    same-subnet: { every: 100ms, missed: 5 }
+    same-subnet: { every: 250ms, missed: 5 }
   regroup: { tick: 100ms, opening: 1s, halt: 500ms }
   disk-arbitration: { every: 1s }
   groups:
@@ -106,7 +106,7 @@ const FAULTS: &[&str] = &[
 ];
 
 /// How long the cluster may take to be whole, in seconds.
-const WHOLE_MAX: u64 = 120;
+const WHOLE_MAX: u64 = 180;
 
 /// Numbers that look random (Marsaglia's xorshift64).
 struct Draw(u64);
@@ -140,7 +140,7 @@ fn number(variable: &str, usual: u64) -> u64 {
 /// What is not as it was; empty when the cluster is whole.
 fn missing(shown: &Value) -> Vec<String> {
     let list = |key: &str| shown[key].as_array().unwrap().clone();
-    let nodes = list("nodes").into_iter().filter(|it| it["state"] != "Up");
+    let nodes = list("nodes").into_iter().filter(|it| it["quorate"] != true);
     let groups = list("groups").into_iter();
     let groups = groups.filter(|it| it["state"] != "Online" || it["owner"].is_null());
     let broken = nodes
@@ -161,15 +161,18 @@ fn after_faults_at_random_heal_leaves_a_whole_cluster() {
     bench.wait("the cluster is whole", |shown| missing(shown).is_empty());
     let mut draw = Draw(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1);
     let mut made = Vec::new();
-    let until = Instant::now() + Duration::from_secs(seconds);
-    while Instant::now() < until {
+    // Only the pauses count, so that a seed draws the same faults on any machine.
+    let mut left = Duration::from_secs(seconds);
+    while !left.is_zero() {
         let fault = draw.fault();
         let output = bench.run(&["fault", &fault]);
         let why = String::from_utf8_lossy(&output.stderr).into_owned();
         // An account or an array may be gone already.
         assert!(!why.contains("error["), "{fault}: {why}");
         made.push(format!("{fault} {why}"));
-        sleep(Duration::from_millis(100 + 20 * draw.below(100) as u64));
+        let pause = Duration::from_millis(100 + 20 * draw.below(100) as u64);
+        sleep(pause);
+        left = left.saturating_sub(pause);
         if draw.below(4) == 0 {
             assert!(bench.run(&["heal"]).status.success());
         }
@@ -181,11 +184,9 @@ fn after_faults_at_random_heal_leaves_a_whole_cluster() {
         if left.is_empty() {
             break;
         }
-        let events = || String::from_utf8_lossy(&bench.run(&["events"]).stdout).into_owned();
         assert!(
             Instant::now() < until,
-            "seed {seed}, not whole after {WHOLE_MAX} s: {left:#?}\n{made:#?}\n{}",
-            events()
+            "seed {seed}, not whole after {WHOLE_MAX} s: {left:#?}\n{made:#?}"
         );
         sleep(Duration::from_millis(200));
     }

@@ -4,7 +4,6 @@ use std::net::{Ipv4Addr, Ipv6Addr, UdpSocket};
 use std::time::Duration;
 
 use rustix::process::Signal;
-use serde_json::Value;
 
 use crate::Test;
 use crate::bench::{kill, shown_group, shown_node, wait};
@@ -90,20 +89,14 @@ fn a_duplicate_address_keeps_its_resource_offline() {
         "exec", "cli", "--", "ip", "address", "add", &taken, "dev", "lan",
     ]);
     let _refused_later = lab.bench.run(&["cluster", "online", "app"]);
-    let failed = |shown: &Value| {
-        let group = shown_group(shown, "app");
-        group["resources"][0]["state"] == "Failed"
-    };
-    lab.bench.wait("the address fails", failed);
+    lab.bench.told("app/ip is Failed");
+    lab.bench.told("[1049]");
     for node in ["n1", "n2", "n3"] {
         assert!(
             !lab.machine(node).has(ADDRESS),
             "{node} has it all the same"
         );
     }
-    let events = lab.bench.run(&["events"]);
-    let events = String::from_utf8_lossy(&events.stdout).into_owned();
-    assert!(events.contains("[1049]"), "{events}");
 }
 
 /// Somebody takes the address away behind the cluster's back: LooksAlive and IsAlive see it, and
@@ -115,13 +108,7 @@ fn an_address_that_is_taken_from_the_adapter_fails() {
     lab.does(&[
         "exec", &owner, "--", "ip", "address", "del", &there, "dev", "lan",
     ]);
-    let seen = |text: &str| {
-        let events = lab.bench.run(&["events"]);
-        String::from_utf8_lossy(&events.stdout)
-            .contains(text)
-            .then_some(())
-    };
-    wait("IsAlive says no", || seen("app/ip is Failed"));
+    lab.bench.told("app/ip is Failed");
     wait("it is there again", || {
         lab.machine(&owner).has(ADDRESS).then_some(())
     });

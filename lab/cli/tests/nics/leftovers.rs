@@ -11,7 +11,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::Test;
 use crate::bench::{Bench, shown_node, wait, with_word};
-use crate::machine::{LAB, Lab};
+use crate::machine::{ADDRESS, LAB, Lab};
 
 pub(crate) const TESTS: &[Test] = &[
     (
@@ -52,6 +52,10 @@ fn a_lab_leaves_no_namespace_behind() {
         lab.bench.online("app");
         let own = namespaces(&lab.uid);
         assert_eq!(own.len(), 5, "four machines, and where the lab itself is");
+        // The number of a namespace that has gone would be given to one of another test.
+        let open = |pid: Pid| fs::File::open(format!("/proc/{}/ns/net", pid.as_raw_nonzero()));
+        let members = family::members(family::LAB, &lab.uid);
+        let _numbered: Vec<_> = members.into_iter().map(open).collect();
         if killed {
             kill_process(keeper_of(&lab.bench), Signal::KILL).unwrap();
             wait("its processes have ended", || {
@@ -62,8 +66,9 @@ fn a_lab_leaves_no_namespace_behind() {
             lab.does(&["down"]);
         }
         lab.bench.assert_clean(&lab.uid);
-        let left = own.intersection(&everybodys()).count();
-        assert_eq!(left, 1, "only the one where the lab was is there");
+        wait("only the one where the lab was is in use", || {
+            (own.intersection(&everybodys()).count() == 1).then_some(())
+        });
     }
 }
 
@@ -75,8 +80,7 @@ fn a_lab_that_dies_at_any_deed_leaves_no_namespace_behind() {
         let mut up = bench.command(&["up", "small.lab.yaml"]);
         let up = up.env("LOOKSALIVE_DIE_AT_DEED", deed).output().unwrap();
         assert_eq!(up.status.code(), Some(3), "deed {deed}");
-        let removed = bench.json(&["gc"]);
-        let uid = removed["removed"][0]["uid"].as_str().unwrap().to_owned();
+        let uid = bench.collect().remove(0);
         bench.assert_clean(&uid);
     }
 }
@@ -84,6 +88,7 @@ fn a_lab_that_dies_at_any_deed_leaves_no_namespace_behind() {
 fn a_killed_agent_is_a_machine_that_starts_again() {
     let lab = Lab::up();
     let owner = lab.bench.online("app");
+    let before = shown_node(&lab.bench.json(&["inspect"]), &owner)["process"].clone();
     let agents = with_word(&lab.uid, "serve");
     let of_owner = |pid: &&Pid| {
         let line = fs::read(format!("/proc/{}/cmdline", pid.as_raw_nonzero())).unwrap();
@@ -91,10 +96,13 @@ fn a_killed_agent_is_a_machine_that_starts_again() {
             .any(|word| word == owner.as_bytes())
     };
     kill_process(*agents.iter().find(of_owner).unwrap(), Signal::KILL).unwrap();
-    lab.moved("app", &owner);
-    lab.bench.wait("the machine is back", |shown| {
-        shown_node(shown, &owner)["state"] == "Up"
+    // Its group moves or stays, as the machine is missed before it is back or not.
+    lab.bench.wait("its service has a new life", |shown| {
+        let node = shown_node(shown, &owner);
+        node["quorate"] == true && node["process"] != before
     });
+    let owner = lab.bench.online("app");
+    assert!(lab.machine(&owner).has(ADDRESS));
 }
 
 fn without_the_right_to_it_a_lab_is_refused() {
@@ -104,7 +112,10 @@ fn without_the_right_to_it_a_lab_is_refused() {
     fs::set_permissions(folder.path(), fs::Permissions::from_mode(0o777)).unwrap();
     // Where anybody may read: the program and the lab file may lie in somebody's home.
     let program = folder.path().join("looksalive");
-    fs::copy(env!("CARGO_BIN_EXE_looksalive"), &program).unwrap();
+    // What this process writes stays busy while another test is starting a program.
+    let mut copy = std::process::Command::new("cp");
+    copy.arg(env!("CARGO_BIN_EXE_looksalive")).arg(&program);
+    assert!(copy.status().unwrap().success());
     let file = folder.path().join("adapters.lab.yaml");
     fs::write(&file, LAB).unwrap();
     let mut up = std::process::Command::new(&program);

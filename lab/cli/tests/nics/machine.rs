@@ -24,10 +24,10 @@ cluster:
   name: CLU1
   members: ["n[1-3]"]
   address: 10.10.1.100
-  service-restart: 1s
+  service-restart: 5s
   regroup: { early: true }
   heartbeat:
-    same-subnet: { every: 100ms, missed: 5 }
+    same-subnet: { every: 200ms, missed: 10 }
   groups:
     app:
       resources:
@@ -111,7 +111,11 @@ impl Machine {
         let address = address.to_string();
         let of = |line: &&str| line.split_whitespace().next() == Some(address.as_str());
         let line = table.lines().find(of)?;
-        line.split_whitespace().nth(3).map(str::to_owned)
+        // While it is still asking, it has zeros there.
+        let known = line.split_whitespace().nth(3);
+        known
+            .filter(|it| *it != "00:00:00:00:00:00")
+            .map(str::to_owned)
     }
 
     /// Bytes that an adapter has sent.

@@ -32,8 +32,8 @@ cluster:
   members: ["n[1-3]"]
   address: 10.10.1.100
   heartbeat:
-    same-subnet: { every: 100ms, missed: 5 }
-    cross-site: { every: 100ms, missed: 5 }
+    same-subnet: { every: 200ms, missed: 10 }
+    cross-site: { every: 200ms, missed: 10 }
   groups:
     app:
       owners: { preferred: [n1, n2], possible: [n1, n2] }

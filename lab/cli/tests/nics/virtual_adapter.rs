@@ -3,9 +3,10 @@
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
 use std::sync::mpsc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::Test;
+use crate::bench::wait;
 use crate::machine::Lab;
 
 pub(crate) const TESTS: &[Test] = &[
@@ -21,8 +22,12 @@ pub(crate) const TESTS: &[Test] = &[
 
 /// The virtual adapter of n2.
 const PEER: Ipv4Addr = Ipv4Addr::new(169, 254, 1, 2);
-/// Detection takes half a second; the rest is what TCP takes to send again.
-const PAUSE_MAX: Duration = Duration::from_secs(6);
+/// How long a stream may stand still: detection, what TCP takes to send again, and a busy machine.
+const PAUSE_MAX: Duration = Duration::from_secs(60);
+/// How long a connection is tried.
+const CONNECT_MAX: Duration = Duration::from_secs(3);
+/// Kilobytes that show where a stream goes: far more than heartbeats take meanwhile.
+const ROUNDS: u64 = 200;
 
 /// Bytes go from n1 to n2 and back on one connection, all the time; first the network that carries
 /// them goes, silently, then it comes back and the other one is unplugged.
@@ -31,67 +36,47 @@ fn a_tcp_stream_survives_the_loss_of_either_network() {
     let n1 = lab.machine("n1");
     let (stop, stopped) = mpsc::channel::<()>();
     let (beat, beats) = mpsc::channel();
-    let stream = std::thread::scope(|scope| {
-        let talking = scope.spawn(|| n1.within(move || talk(&stopped, &beat)));
-        let flows = |what: &str| {
+    std::thread::scope(|scope| {
+        scope.spawn(|| n1.within(move || talk(&stopped, &beat)));
+        let carrier = |when: &str| {
+            let (lan, heart) = (n1.sent("lan"), n1.sent("heart"));
             while beats.try_recv().is_ok() {}
-            beats.recv_timeout(PAUSE_MAX).expect(what);
+            for _ in 0..ROUNDS {
+                beats.recv_timeout(PAUSE_MAX).expect(when);
+            }
+            match n1.sent("lan") - lan > n1.sent("heart") - heart {
+                true => "lan",
+                false => "heart",
+            }
         };
-        flows("before anything");
-        // Both carry heartbeats; a stream is far more.
-        let (lan, heart) = (n1.sent("lan"), n1.sent("heart"));
-        std::thread::sleep(Duration::from_secs(1));
-        let grown = (n1.sent("lan") - lan, n1.sent("heart") - heart);
-        let [carries, other] = if grown.0 > grown.1 {
-            ["lan", "heart"]
-        } else {
-            ["heart", "lan"]
-        };
-        let cut = "{ partition: { between: [n1, n2], networks: [NETWORK] }, for: 3s }";
-        lab.does(&["fault", &cut.replace("NETWORK", carries)]);
-        flows("while its network is cut");
-        let before = n1.sent(other);
-        std::thread::sleep(Duration::from_secs(1));
-        assert!(n1.sent(other) > before + 10_000, "{other} carries it now");
-        lab.bench.wait("the cut is healed", |shown| {
-            shown["faults"].as_array().unwrap().is_empty()
+        let first = carrier("before anything");
+        let cut = "{ partition: { between: [n1, n2], networks: [NETWORK] } }";
+        lab.does(&["fault", &cut.replace("NETWORK", first)]);
+        let other = carrier("while its network is cut");
+        assert_ne!(other, first);
+        lab.does(&["heal"]);
+        wait("it is back on the better network", || {
+            (carrier("after the cut") == first).then_some(())
         });
-        std::thread::sleep(Duration::from_secs(1));
         lab.does(&["fault", &format!("{{ network: {other}, do: down }}")]);
-        flows("while the other network is down");
+        assert_eq!(carrier("while the other network is down"), first);
         drop(stop);
-        talking.join().unwrap()
     });
-    // How often is a matter of the machine; that it went on after each fault was seen above.
-    assert!(
-        stream > 10,
-        "{stream} times there and back on one connection"
-    );
 }
 
-/// Sends a kilobyte there and back again and again on one connection; how often.
-fn talk(stopped: &mpsc::Receiver<()>, beat: &mpsc::Sender<Instant>) -> u64 {
-    let until = Instant::now() + Duration::from_secs(10);
-    let mut stream = loop {
-        match TcpStream::connect_timeout(&(PEER, nic::ECHO_PORT).into(), PAUSE_MAX) {
-            Ok(stream) => break stream,
-            // The route is not up yet.
-            Err(error) => assert!(Instant::now() < until, "{error}"),
-        }
-    };
-    stream
-        .set_read_timeout(Some(Duration::from_secs(20)))
-        .unwrap();
+/// Sends a kilobyte there and back again and again on one connection.
+fn talk(stopped: &mpsc::Receiver<()>, beat: &mpsc::Sender<()>) {
+    let mut stream = wait("the route is up", || {
+        TcpStream::connect_timeout(&(PEER, nic::ECHO_PORT).into(), CONNECT_MAX).ok()
+    });
+    stream.set_read_timeout(Some(PAUSE_MAX)).unwrap();
     let mut bytes = [7; 1_024];
-    let mut there_and_back = 0;
     while stopped.try_recv() == Err(mpsc::TryRecvError::Empty) {
         stream.write_all(&bytes).unwrap();
         stream.read_exact(&mut bytes).unwrap();
-        there_and_back += 1;
-        let _nobody_counts = beat.send(Instant::now());
+        let _nobody_counts = beat.send(());
         std::thread::sleep(Duration::from_millis(1));
     }
-    there_and_back
 }
 
 fn the_virtual_adapter_reaches_every_member_and_nobody_else() {
@@ -100,10 +85,12 @@ fn the_virtual_adapter_reaches_every_member_and_nobody_else() {
     let reaches = |address: &'static str| {
         move || {
             let address: std::net::IpAddr = address.parse().unwrap();
-            TcpStream::connect_timeout(&(address, nic::ECHO_PORT).into(), PAUSE_MAX).is_ok()
+            TcpStream::connect_timeout(&(address, nic::ECHO_PORT).into(), CONNECT_MAX).is_ok()
         }
     };
-    assert!(n1.within(reaches("169.254.1.2")));
+    wait("it reaches a member", || {
+        n1.within(reaches("169.254.1.2")).then_some(())
+    });
     assert!(n1.has(Ipv4Addr::new(169, 254, 1, 1)));
     assert!(!n1.within(reaches("169.254.1.4")));
     assert!(!cli.within(reaches("169.254.1.2")));

@@ -10,7 +10,7 @@ mod meddle;
 mod part;
 
 use std::os::unix::fs::symlink;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use base::Generation;
@@ -80,6 +80,8 @@ fn on_nodes(fault: &str, case: &str, expected: Verdict) -> Result<(), Failed> {
     let nodes = Nodes {
         program,
         root: folder.path().join("labs"),
+        speed: SPEED,
+        tries_slower: expected == Verdict::Passed,
     };
     let found = all_cases().into_iter().find(|it| it.id == case);
     let case = found.ok_or("the suite has no such case")?;
@@ -92,9 +94,13 @@ fn on_nodes(fault: &str, case: &str, expected: Verdict) -> Result<(), Failed> {
 }
 
 /// Makes labs of nodes with a fault.
+#[derive(Clone)]
 struct Nodes {
     program: PathBuf,
     root: PathBuf,
+    speed: u32,
+    /// A busy machine does not keep up with a fast clock; `conformance run` does the same.
+    tries_slower: bool,
 }
 
 impl Factory for Nodes {
@@ -102,12 +108,21 @@ impl Factory for Nodes {
         "local"
     }
 
+    fn slower(&self) -> Option<Box<dyn Factory>> {
+        let slower = Self {
+            speed: 2,
+            ..self.clone()
+        };
+        self.tries_slower
+            .then(|| Box::new(slower) as Box<dyn Factory>)
+    }
+
     fn make(&self) -> Result<Box<dyn Subject>, Refusal> {
-        let (program, root) = (self.program.clone(), self.root.clone());
+        let nodes = self.clone();
         let build = move |lab: file::model::Lab, text: &str| {
             let broken = |why: String| Refusal::Broken(why);
             let plan = Plan::new(&lab).map_err(|why| broken(why.to_string()))?;
-            let live = Live::build(plan, text, options(&program, &root));
+            let live = Live::build(plan, text, options(&nodes));
             let live = live.map_err(|why| broken(why.to_string()))?;
             Ok(Session::on(lab, live, 1))
         };
@@ -115,16 +130,16 @@ impl Factory for Nodes {
     }
 }
 
-fn options(program: &Path, root: &Path) -> LiveOptions {
+fn options(nodes: &Nodes) -> LiveOptions {
     LiveOptions {
         backend: Backend::Local,
         progress: |_| {},
-        program: program.to_owned(),
+        program: nodes.program.clone(),
         seed: 1,
-        speed: SPEED,
+        speed: nodes.speed,
         trace_polls: true,
         record_frames: true,
-        root: root.to_owned(),
+        root: nodes.root.clone(),
         expose_tun: false,
     }
 }

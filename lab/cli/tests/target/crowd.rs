@@ -41,10 +41,13 @@ fn a_control_socket_that_could_not_accept_is_reached_again() {
         let answered = last.read(&mut [0]);
         assert!(!matches!(answered, Ok(1..)), "{answered:?}");
         drop(crowd);
-        let mut order = UnixStream::connect(&control).unwrap();
-        order.write_all(b"{\"heal\":[\"all\"]}\n").unwrap();
-        let mut answer = String::new();
-        BufReader::new(order).read_line(&mut answer).unwrap();
-        assert_eq!(answer, "{\"ok\":true}\n");
+        // Until it has closed those that were waiting, it may have to turn one more away.
+        let answer = (0..600).find_map(|_| {
+            std::thread::sleep(Duration::from_millis(50));
+            let mut order = UnixStream::connect(&control).ok()?;
+            order.write_all(b"{\"heal\":[\"all\"]}\n").ok()?;
+            BufReader::new(order).lines().next()?.ok()
+        });
+        assert_eq!(answer.as_deref(), Some("{\"ok\":true}"));
     }
 }

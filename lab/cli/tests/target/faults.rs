@@ -220,14 +220,15 @@ fn a_fault_with_a_time_heals_itself_and_nothing_else() {
     let lab = Lab::start();
     let mut client = lab.target.connect(1);
     lab.fault("{lun: 0, do: medium-error, blocks: [5, 5]}");
-    lab.fault("{lun: 0, do: offline, for: 300ms}");
+    lab.fault("{lun: 0, do: offline, for: 3s}");
     let Outcome::CheckCondition(sense) = client.insist(LUN, &read(0)).unwrap() else {
         panic!("it is offline")
     };
     assert_eq!(sense.key, SenseKey::NotReady);
     let start = Instant::now();
     while client.insist(LUN, &read(0)).unwrap().good().is_none() {
-        assert!(start.elapsed() < Duration::from_secs(10), "it never healed");
+        assert!(start.elapsed() < Duration::from_secs(60), "it never healed");
+        std::thread::sleep(Duration::from_millis(20));
     }
     let Outcome::CheckCondition(sense) = client.insist(LUN, &read(5)).unwrap() else {
         panic!("block 5 is still bad")
