@@ -43,7 +43,12 @@ impl Stations {
 
     /// The machines in ascending order.
     pub fn iter(self) -> impl Iterator<Item = Station> {
-        (0..128).map(Station).filter(move |it| self.contains(*it))
+        let mut left = self.0;
+        std::iter::from_fn(move || {
+            let lowest = u8::try_from(left.trailing_zeros()).ok()?;
+            left &= left.checked_sub(1)?;
+            Some(Station(lowest))
+        })
     }
 
     /// Just this one.
