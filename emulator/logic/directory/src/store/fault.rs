@@ -24,6 +24,20 @@ pub enum Fault {
     Quota(usize),
 }
 
+impl Fault {
+    /// The account that it does harm to.
+    #[must_use]
+    pub fn victim(&self) -> Option<&str> {
+        match self {
+            Self::Disabled(account)
+            | Self::Deleted(account)
+            | Self::WithoutRights(account)
+            | Self::PasswordOutOfStep(account) => Some(account),
+            Self::Enabled(_) | Self::Quota(_) => None,
+        }
+    }
+}
+
 /// An account before and after something went wrong with it, for whoever heals that.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AccountDamage {
@@ -35,17 +49,49 @@ pub struct AccountDamage {
 impl Store {
     /// Lets something happen to an account, and remembers what that changed.
     pub fn damage(&mut self, account: &str, act: impl FnOnce(&mut Self)) -> AccountDamage {
-        let before = self.by_account(account).cloned();
+        let before = self.named(account).ok().cloned();
+        let account = before
+            .as_ref()
+            .and_then(Object::account_name)
+            .unwrap_or(account);
+        let account = account.to_owned();
         act(self);
         AccountDamage {
-            account: account.to_owned(),
+            after: self.by_account(&account).cloned(),
+            account,
             before,
-            after: self.by_account(account).cloned(),
         }
     }
 
-    /// Undoes what damage did to an account. What somebody has changed since then stays.
-    pub fn undo(&mut self, damage: AccountDamage, call: &mut Call<'_>) {
+    /// Undoes the damage that `is_over` picks of all that stands, which is in the order in which it
+    /// was done. What somebody has changed since then stays.
+    ///
+    /// Later damage is lifted for that and then done again: the copy that it has of an account
+    /// would bring back what is healed now.
+    pub fn heal<K>(
+        &mut self,
+        standing: &mut Vec<(K, AccountDamage)>,
+        is_over: impl Fn(&K) -> bool,
+        call: &mut Call<'_>,
+    ) {
+        let Some(first) = standing.iter().position(|(key, _)| is_over(key)) else {
+            return;
+        };
+        let later = standing.drain(first..).rev();
+        let lifted: Vec<_> = later
+            .map(|(key, it)| (key, self.invert(it, call)))
+            .collect();
+        let stays = lifted.into_iter().rev().filter(|(key, _)| !is_over(key));
+        standing.extend(stays.map(|(key, it)| (key, self.invert(it, call))));
+    }
+
+    /// Undoes a change; what that has changed.
+    fn invert(&mut self, damage: AccountDamage, call: &mut Call<'_>) -> AccountDamage {
+        let account = damage.account.clone();
+        self.damage(&account, |store| store.undo(damage, call))
+    }
+
+    fn undo(&mut self, damage: AccountDamage, call: &mut Call<'_>) {
         let now = self.by_account(&damage.account).cloned();
         match (damage.before, damage.after, now) {
             (Some(before), None, None) => self.commit(before),

@@ -82,13 +82,10 @@ impl Names {
         for (_, fault) in healed {
             self.undo(fault, clocks);
         }
-        let damage = std::mem::take(&mut self.damage).into_iter();
-        let (healed, kept): (Vec<_>, Vec<_>) = damage.partition(|(it, _)| *it == id);
-        self.damage = kept;
-        for (_, damage) in healed {
+        if self.damage.iter().any(|(it, _)| *it == id) {
             self.services.accounts(&mut |store, entropy| {
                 let mut call = Call::new(Caller::System, clocks.directory, entropy);
-                store.undo(damage.clone(), &mut call);
+                store.heal(&mut self.damage, |it| *it == id, &mut call);
             });
         }
         self.apply_faults();
