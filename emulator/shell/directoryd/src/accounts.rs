@@ -2,14 +2,16 @@
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
-use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use std::{fmt, io};
 
 use base::WallTime;
 use directory::gss::{Acceptor, Context, Step};
-use directory::store::{Call, Caller, Damage, Domain, Fault, Guid, NewObject, Store};
+use directory::store::{
+    AccountDamage, Call, Caller, Damage, Domain, Fault, Guid, NewObject, Store,
+};
 use directory::{Entropy, kerberos};
 use nameservice::dns::Transport;
 use nameservice::{GssAcceptor, GssContext, GssStep};
@@ -31,6 +33,10 @@ pub(crate) struct Accounts {
     listener: Listener,
     /// How far the directory's clock is off, in milliseconds.
     skew: AtomicI64,
+    /// How many faults there were.
+    faults: AtomicU64,
+    /// What those that stand have done to accounts, by their numbers.
+    damage: Mutex<Vec<(u64, AccountDamage)>>,
 }
 
 impl fmt::Debug for Accounts {
@@ -68,6 +74,8 @@ impl Accounts {
             journal,
             listener,
             skew: AtomicI64::new(0),
+            faults: AtomicU64::new(0),
+            damage: Mutex::default(),
         })
     }
 
@@ -86,13 +94,38 @@ impl Accounts {
         self.skew.store(millis, Ordering::Relaxed);
     }
 
+    /// A number for a fault, by which it is healed.
+    pub(crate) fn next_fault(&self) -> u64 {
+        self.faults.fetch_add(1, Ordering::Relaxed)
+    }
+
     /// Makes a fault happen.
-    pub(crate) fn fail(&self, fault: &Fault) -> Result<(), String> {
+    pub(crate) fn fail(&self, number: u64, fault: &Fault) -> Result<(), String> {
+        let done = self.as_system(|store, call| {
+            let Some(victim) = fault.victim() else {
+                return store.fail(fault, call);
+            };
+            let mut done = Ok(());
+            let damage = store.damage(victim, |store| done = store.fail(fault, call));
+            done.map(|()| self.damage().push((number, damage)))
+        });
+        done?.map_err(|why| why.to_string())
+    }
+
+    /// Undoes what the faults of some numbers have done to accounts.
+    pub(crate) fn heal(&self, is_over: impl Fn(&u64) -> bool) -> Result<(), String> {
+        self.as_system(|store, call| store.heal(&mut self.damage(), is_over, call))
+    }
+
+    fn as_system<T>(&self, act: impl FnOnce(&mut Store, &mut Call<'_>) -> T) -> Result<T, String> {
         let now = self.now();
-        let done = self
-            .ask(|store, entropy| store.fail(fault, &mut Call::new(Caller::System, now, entropy)));
-        done.ok_or("it could not be kept")?
-            .map_err(|why| why.to_string())
+        let done =
+            self.ask(|store, entropy| act(store, &mut Call::new(Caller::System, now, entropy)));
+        done.ok_or_else(|| "it could not be kept".to_owned())
+    }
+
+    fn damage(&self) -> MutexGuard<'_, Vec<(u64, AccountDamage)>> {
+        self.damage.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn lock(&self) -> MutexGuard<'_, Store> {

@@ -20,7 +20,7 @@ pub const FORMS: &str = "\
 {directory: ad, do: delete, account: VS1} | {directory: ad, do: strip-rights, account: VS1} | \
 {directory: ad, do: change-password, account: VS1} | {directory: ad, do: quota, count: 0} | \
 {directory: ad, do: skew, offset: 10m} | {directory: ad, do: heal} | {heal: all}. \
-With for: 30s those heal by themselves that can: not delete, strip-rights and change-password. \
+With for: 30s they heal by themselves. \
 Virtual servers and their shares: \
 {server: FS1, do: online, at: 127.0.0.2} | {server: FS1, do: offline} | \
 {server: FS1, share: data, do: add, folder: /srv/data} | {server: FS1, share: data, do: remove} | \
@@ -44,12 +44,12 @@ enum Wrong {
 const QUOTA: usize = 10;
 
 impl Wrong {
-    fn make(&self, services: &Services) -> Result<(), String> {
+    fn make(&self, services: &Services, number: u64) -> Result<(), String> {
         match self {
             Self::Nothing => {
-                Self::DnsNothing.make(services)?;
-                Self::AccountsNothing.make(services)?;
-                return Self::Netbios { is_down: false }.make(services);
+                Self::DnsNothing.make(services, number)?;
+                Self::AccountsNothing.make(services, number)?;
+                return Self::Netbios { is_down: false }.make(services, number);
             }
             Self::DnsNothing => {
                 services.dns.set_fault(None);
@@ -64,28 +64,30 @@ impl Wrong {
             }
             Self::AccountsNothing => {
                 services.accounts.set_skew(Duration::ZERO);
-                return services.accounts.fail(&AccountFault::Quota(QUOTA));
+                services.accounts.heal(|_| true)?;
+                return services.accounts.fail(number, &AccountFault::Quota(QUOTA));
             }
-            Self::Accounts(fault) => return services.accounts.fail(fault),
+            Self::Accounts(fault) => return services.accounts.fail(number, fault),
             Self::Skew(ahead) => services.accounts.set_skew(*ahead),
         }
         Ok(())
     }
 
-    fn undo(self, services: &Services) {
+    fn undo(self, services: &Services, number: u64) {
         let healed = match self {
             Self::Nothing | Self::DnsNothing | Self::AccountsNothing => return,
             Self::Dns(_) => return services.dns.set_fault(None),
             Self::DnsSlow(_) => return services.dns.set_delay(Duration::ZERO),
             Self::Netbios { .. } => Self::Netbios { is_down: false },
-            Self::Accounts(AccountFault::Disabled(account)) => {
-                Self::Accounts(AccountFault::Enabled(account))
+            Self::Skew(_) => Self::Skew(Duration::ZERO),
+            Self::Accounts(AccountFault::Quota(_)) => Self::Accounts(AccountFault::Quota(QUOTA)),
+            Self::Accounts(_) => {
+                let _told = services.accounts.heal(|it| *it == number);
+                return;
             }
-            Self::Accounts(AccountFault::Quota(_)) | Self::Skew(_) => Self::AccountsNothing,
-            Self::Accounts(_) => return,
         };
-        // Who has deleted the account meanwhile has been told; there is nobody to tell here.
-        let _gone = healed.make(services);
+        // What cannot be kept is told among the directory's events.
+        let _told = healed.make(services, number);
     }
 }
 
@@ -96,13 +98,14 @@ pub(crate) fn perform(services: &Weak<Services>, words: &Words) -> Result<(), St
     }
     let (wrong, time) = read(words)?;
     let standing = services.upgrade().ok_or("the directory is about to stop")?;
-    wrong.make(&standing)?;
+    let number = standing.accounts.next_fault();
+    wrong.make(&standing, number)?;
     if let Some(time) = time {
         let services = Weak::clone(services);
         thread::spawn(move || {
             thread::sleep(time);
             if let Some(services) = services.upgrade() {
-                wrong.undo(&services);
+                wrong.undo(&services, number);
             }
         });
     }

@@ -131,7 +131,7 @@ fn faults_come_and_go_through_the_control_socket() {
     let refuse = r#"{"directory":["dns"],"do":["refuse-updates"]}"#;
     assert!(order(&control, refuse).contains("true"));
     assert_eq!(ask(at, UPDATE).unwrap()[3] & 15, 5);
-    let down = r#"{"directory":["dns"],"do":["down"],"for":["300ms"]}"#;
+    let down = r#"{"directory":["dns"],"do":["down"],"for":["2s"]}"#;
     assert!(order(&control, down).contains("true"));
     assert_eq!(ask(at, QUESTION), None);
     assert_eq!(
@@ -277,4 +277,42 @@ fn a_virtual_server_is_found_by_its_name() {
     .concat();
     let answer = ask(address(&server, "netbios"), &asked).unwrap();
     assert!(answer.ends_with(&[127, 0, 0, 2]));
+}
+
+#[test]
+fn faults_of_one_account_are_healed_by_time_and_by_order_whichever_came_first() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = start(folder.path());
+    let control = folder.path().join("control");
+    let done = |line: &str| assert!(order(&control, line).contains("true"), "{line}");
+    let fail = |what: &str| {
+        done(&format!(
+            r#"{{"directory":["ad"],"account":["FS1"],{what}}}"#
+        ))
+    };
+    let account = || {
+        let mut seen = None;
+        server.inside().accounts(&mut |store, _| {
+            let found = store.by_account("FS1$");
+            seen = found.map(|it| (it.guid, it.control(), it.secrets().cloned()));
+        });
+        seen
+    };
+    done(r#"{"server": ["FS1"], "do": ["online"], "at": ["127.0.0.3"]}"#);
+    let before = account();
+    assert!(before.is_some());
+    fail(r#""do":["disable"],"for":["500ms"]"#);
+    fail(r#""do":["delete"],"for":["1s"]"#);
+    let is_back = (0..600).any(|_| {
+        std::thread::sleep(Duration::from_millis(100));
+        account() == before
+    });
+    assert!(is_back, "{:?}", account());
+    fail(r#""do":["change-password"]"#);
+    fail(r#""do":["disable"],"for":["500ms"]"#);
+    fail(r#""do":["delete"]"#);
+    std::thread::sleep(Duration::from_secs(1));
+    assert_eq!(account(), None, "the end of one fault leaves the others");
+    done(r#"{"heal":["all"]}"#);
+    assert_eq!(account(), before);
 }
