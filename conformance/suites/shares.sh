@@ -189,6 +189,15 @@ virtual_server() {
     lacks "a share that is offline is not listed" '^[[:space:]]*data ' list
 }
 
+# Locks that wait, and copies that stay on the server.
+torture() {
+    installed smbtorture || return 0
+    for test in lock.async lock.cancel ioctl.copy_chunk_simple; do
+        expect "smbtorture: smb2.$test" '^success: ' smbtorture -s "$folder/client.conf" \
+            --basedir "$folder" -p "$port" -U 'anna%Geheim-1' "//$at/data" "smb2.$test"
+    done
+}
+
 # A clustered disk under two nodes, each with its reservation key.
 failover() {
     target=iqn.2024-01.looksalive:target
@@ -224,6 +233,7 @@ case $INSIDE in
 ours)
     start_ours
     files
+    torture
     order '{server: FS1, share: data, do: flags, flags: 0x0800}'
     enumeration data
     if installed kinit; then tickets; fi
@@ -233,6 +243,7 @@ ours)
 samba)
     start_samba
     files
+    torture
     enumeration abe
     ;;
 esac

@@ -153,9 +153,11 @@ impl Errand {
                 () = sleep(AGAIN) => {}
                 () = given_up.notified() => break (status::CANCELLED, ERROR.to_vec()),
             }
-            let (status, body) = self.attempt().await?;
-            if status != status::LOCK_NOT_GRANTED {
-                break (status, body);
+            match self.attempt().await? {
+                (status::LOCK_NOT_GRANTED, _) => {}
+                // Its file was closed while it waited (smbtorture's `smb2.lock.cancel`).
+                (status::FILE_CLOSED, body) => break (status::RANGE_NOT_LOCKED, body),
+                last => break last,
             }
         };
         self.cancelled.all().remove(&id);

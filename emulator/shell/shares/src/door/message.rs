@@ -45,6 +45,7 @@ pub(super) mod status {
     pub(in super::super) const OBJECT_NAME_NOT_FOUND: u32 = 0xc000_0034;
     pub(in super::super) const LOCK_NOT_GRANTED: u32 = 0xc000_0055;
     pub(in super::super) const LOGON_FAILURE: u32 = 0xc000_006d;
+    pub(in super::super) const RANGE_NOT_LOCKED: u32 = 0xc000_007e;
     pub(in super::super) const INSUFFICIENT_RESOURCES: u32 = 0xc000_009a;
     pub(in super::super) const NOT_SUPPORTED: u32 = 0xc000_00bb;
     pub(in super::super) const NETWORK_NAME_DELETED: u32 = 0xc000_00c9;
