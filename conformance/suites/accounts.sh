@@ -52,6 +52,11 @@ KRB5CCNAME=$folder/tickets
 export KRB5_CONFIG KRB5CCNAME
 
 wire "$ip"
+printf '[global]\nworkgroup=CORP\nrealm=%s\nnetbios name=client\ninterfaces=wire\n' $realm \
+    >"$folder/client.conf"
+for dir in "private dir" "lock dir" "state directory" "cache directory"; do
+    echo "$dir = $folder"
+done >>"$folder/client.conf"
 
 start_ours() {
     "$program" directory --listen "$ip" --domain corp.example --netbios CORP --controller dc1 \
@@ -325,6 +330,15 @@ joins() {
     fi
 }
 
+# Samba's tool for administrators of a domain, as far as it speaks LDAP and Kerberos.
+net_ads() {
+    installed net || return 0
+    ads="net -s $folder/client.conf -S dc1.corp.example -U administrator%$password ads"
+    expect "net ads: finds the domain" "^Realm: $realm" $ads info
+    expect "net ads: adds a user" "User dora added" $ads user add dora Quiet-Secret-3
+    expect "net ads: searches" "^cn: dora" $ads search '(sAMAccountName=dora)' cn
+}
+
 torture() {
     installed smbtorture || return 0
     for test in ldap.cldap ldap.netlogon-udp ldap.netlogon-tcp; do
@@ -343,11 +357,6 @@ tests() {
     secret=$(klist -k -t -K "$folder/all.keytab" | awk '
         /krbtgt@/ && length($NF) == 68 { gsub(/[()]|0x/, "", $NF); print $NF; exit }')
     version=$(klist -k "$folder/all.keytab" | awk '/krbtgt@/ { print $1; exit }')
-    printf '[global]\nworkgroup=CORP\nrealm=%s\nnetbios name=client\ninterfaces=wire\n' $realm \
-        >"$folder/client.conf"
-    for dir in "private dir" "lock dir" "state directory" "cache directory"; do
-        echo "$dir = $folder"
-    done >>"$folder/client.conf"
     for module in kdc_tests salt_tests as_req_tests spn_tests kpasswd_tests; do
         env SERVER=dc1.corp.example DC_SERVER=dc1.corp.example DOMAIN=CORP REALM=$realm \
             SMB_CONF_PATH="$folder/client.conf" STRICT_CHECKING=0 CHECK_CNAME=0 CHECK_PADATA=0 \
@@ -375,5 +384,6 @@ computers
 searches
 users
 joins
+net_ads
 torture
 tests
