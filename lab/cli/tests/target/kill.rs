@@ -1,5 +1,6 @@
 //! Kill -9 at random moments: what was acknowledged is there after a restart.
 
+use std::path::Path;
 use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
@@ -169,4 +170,28 @@ fn a_damaged_record_is_refused_by_name_rather_than_forgotten() {
     let said = String::from_utf8_lossy(&output.stderr).into_owned();
     assert_eq!(output.status.code(), Some(3), "{said}");
     assert!(said.contains("reservations of LUN 0"), "{said}");
+}
+
+/// `released` is the folder of a target of an earlier release (commit 7318aced): two initiators have
+/// registered, the first has reserved the unit and written its block 3.
+#[test]
+fn a_folder_of_an_earlier_release_opens_whole() {
+    let state = tempfile::tempdir().unwrap();
+    let kept = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/target/released");
+    for file in ["lun-0.disk", "lun-0.reservations"] {
+        std::fs::copy(kept.join(file), state.path().join(file)).unwrap();
+    }
+    let target = Target::start(state.path(), &[]);
+    let mut client = target.connect(1);
+    let [first, second] = NODES.map(|who| identity(who).initiator.name);
+    let held = Some(ReservationType::WriteExclusiveRegistrantsOnly as u8);
+    let wanted = [(first, 0xabc, held), (second, 0xdef, None)];
+    assert_eq!(registrations(&mut client), wanted);
+    let read = Command::Read {
+        lba: 3,
+        blocks: 1,
+        block_bytes: 512,
+    };
+    let block = client.insist(LUN, &read).unwrap();
+    assert_eq!(block, Outcome::Good(vec![b'x'; 512]));
 }
