@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader, Write};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::Path;
-use std::sync::mpsc::{self, Sender};
+use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::thread;
 use std::time::Duration;
 
@@ -92,7 +92,7 @@ struct Keeper {
     drained: BTreeMap<String, Vec<String>>,
 }
 
-/// How often a lab that comes up is looked at.
+/// How often a lab that comes up is looked at, and a client that waits.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 impl Keeper {
@@ -372,16 +372,23 @@ pub(crate) fn listen(
     Ok(())
 }
 
-fn serve(stream: UnixStream, orders: &impl Fn(Order) -> bool) -> io::Result<()> {
-    let mut replies = stream.try_clone()?;
+fn serve(mut stream: UnixStream, orders: &impl Fn(Order) -> bool) -> io::Result<()> {
     let mut line = String::new();
-    BufReader::new(stream).read_line(&mut line)?;
+    BufReader::new(&stream).read_line(&mut line)?;
     let what = serde_json::from_str(&line)?;
     let (answers, answered) = mpsc::channel::<Value>();
-    if orders(Order { what, answers }) {
-        for answer in answered {
-            writeln!(replies, "{answer}")?;
+    if !orders(Order { what, answers }) {
+        return Ok(());
+    }
+    loop {
+        match answered.recv_timeout(LOOK_EVERY) {
+            Ok(answer) => stream.write_all(format!("{answer}\n").as_bytes())?,
+            // Writing nothing fails once the client has gone: in a quiet lab it would keep its
+            // descriptor for good.
+            Err(RecvTimeoutError::Timeout) => {
+                let _nothing = stream.write(&[])?;
+            }
+            Err(RecvTimeoutError::Disconnected) => return Ok(()),
         }
     }
-    Ok(())
 }

@@ -62,10 +62,14 @@ fn a_lab_that_was_out_of_descriptors_takes_commands_again() {
     let keeper = Pid::from_raw(keeper.parse().unwrap());
     prlimit(keeper, Resource::Nofile, limit).unwrap();
     let socket = folder.join("lab.sock");
-    let connections = (0..40).map(|_| UnixStream::connect(&socket).unwrap());
-    let silent: Vec<UnixStream> = connections.collect();
-    thread::sleep(Duration::from_millis(200));
-    drop(silent);
+    let follow = |_| {
+        let mut stream = UnixStream::connect(&socket).unwrap();
+        writeln!(stream, r#"{{"do": "events", "follow": true}}"#).unwrap();
+        stream
+    };
+    let followers: Vec<UnixStream> = (0..40).map(follow).collect();
+    thread::sleep(Duration::from_secs(2));
+    drop(followers);
     // Until it has closed those that were waiting, it may have to turn one more away.
     wait("it has descriptors again", || {
         let shown = bench.run(&["inspect"]);
