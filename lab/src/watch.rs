@@ -185,11 +185,30 @@ cluster:
 ";
     const MINUTE: Duration = Duration::from_secs(60);
 
-    #[test]
-    fn whoever_stops_the_last_member_does_not_wait_for_its_word() {
+    fn formed() -> Session<impl Stage> {
         let lab = file::check("alone.lab.yaml", LAB.as_bytes()).lab.unwrap();
         let mut session = sim::open(lab, Options::new(1)).unwrap();
         assert!(session.run_until(MINUTE, |it| !it.observe().quorate().is_empty()));
+        session
+    }
+
+    #[test]
+    fn a_wait_that_runs_out_between_two_looks_has_not_settled() {
+        let mut session = formed();
+        let order = json!({ "action": "stop", "nodes": ["n1"] });
+        let never = Goal::of(&order, &Value::Null).unwrap();
+        let (answers, answered) = mpsc::channel();
+        let patience = Duration::from_millis(1_010);
+        let mut watch = Watch::until(never, session.world().now(), patience, answers);
+        while !watch.serve(&mut session) {
+            session.run_to_change(watch.due(session.world().now()));
+        }
+        assert_eq!(answered.recv().unwrap()["settled"], false);
+    }
+
+    #[test]
+    fn whoever_stops_the_last_member_does_not_wait_for_its_word() {
+        let mut session = formed();
         let node = session.world().plan().all().first().unwrap();
         session.world_mut().stop_service(node).unwrap();
         assert!(session.run_until(MINUTE, |it| it.world().live().is_empty()));
