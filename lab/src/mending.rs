@@ -66,7 +66,7 @@ impl Mending {
         }
         self.restart_arrays(session, &given_up);
         let is_whole = left_out == 0 && given_up.is_empty() && all_are_members(session);
-        !is_whole && now < self.until
+        (!is_whole || is_under_way(session)) && now < self.until
     }
 }
 
@@ -91,6 +91,13 @@ impl Mending {
             world.admit(done);
         }
     }
+}
+
+/// Whether a node or a resource is on its way, and may yet be turned away or fail.
+fn is_under_way(session: &Session<Live>) -> bool {
+    let seen = session.observe();
+    let mut states = seen.resources.values().flat_map(|it| it.on.values());
+    session.world().is_starting() || states.any(|it| *it == ResourceState::OnlinePending)
 }
 
 fn all_are_members(session: &Session<Live>) -> bool {

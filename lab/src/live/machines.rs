@@ -179,6 +179,12 @@ impl Live {
         self.seats.iter().any(|seat| seat.state.stopping)
     }
 
+    /// Whether a cluster service that does not run is about to be started.
+    pub(crate) fn is_starting(&self) -> bool {
+        let starts = |it: &Later| matches!(it, Later::Due(_, Due::Start { .. }));
+        self.later.iter().any(|(_, it)| starts(it))
+    }
+
     /// Starts the machines that need no others; nobody waits longer for one than its health says.
     pub(super) fn start_all(&mut self) -> Result<(), LabError> {
         let members = self.plan.members.iter();
