@@ -19,6 +19,7 @@ use crate::events::{Event, Listener};
 use crate::file_store::FileStore;
 use crate::options::{Options, UnitOptions};
 use crate::portals::Portals;
+use crate::registry::ConnectionId;
 use crate::shared::{Core, Shared};
 use crate::vault::FileVault;
 
@@ -304,10 +305,8 @@ fn accept(shared: &Arc<Shared>, port: PortId, socket: &TcpListener) {
         let Some((stream, peer)) = accepted else {
             continue;
         };
-        let shared = Arc::clone(shared);
-        let served = move || serve(&shared, port, stream, peer);
-        // Without a thread for it the connection closes, and the initiator tries again.
-        threads.extend(thread::Builder::new().spawn(served));
+        shared.tell(&Event::Connected { peer });
+        threads.extend(admit(shared, port, stream, peer));
     }
     for thread in threads {
         let _ended = thread.join();
@@ -324,19 +323,25 @@ fn sanitize(shared: &Shared) {
     }
 }
 
-fn serve(shared: &Shared, port: PortId, stream: TcpStream, peer: SocketAddr) {
-    shared.tell(&Event::Connected { peer });
-    // Both fail where the connection is gone already, or nothing more can be opened.
-    let (Ok(came_to), Ok(another)) = (stream.local_addr(), stream.try_clone()) else {
-        return;
-    };
-    let Some(id) = shared.registry.add(another) else {
-        return;
-    };
+/// Gives a connection its thread, or closes it, and the initiator tries again. That is decided
+/// before the next one is accepted, or a crowd would take the descriptors that are kept from it.
+fn admit(
+    shared: &Arc<Shared>,
+    port: PortId,
+    stream: TcpStream,
+    peer: SocketAddr,
+) -> Option<JoinHandle<()>> {
+    let portal = portal(shared, port, stream.local_addr().ok()?);
+    let id = shared.registry.add(stream.try_clone().ok()?)?;
+    let its = Arc::clone(shared);
+    let started = thread::Builder::new().spawn(move || serve(&its, id, portal, stream, peer));
+    started.inspect_err(|_| shared.registry.remove(id)).ok()
+}
+
+fn serve(shared: &Shared, id: ConnectionId, portal: Portal, stream: TcpStream, peer: SocketAddr) {
     let handle = shared.next_handle.fetch_add(1, Ordering::Relaxed);
     let why = match entropy() {
         Ok(entropy) => {
-            let portal = portal(shared, port, came_to);
             let connection = Connection::new(portal, handle, entropy);
             // A statement of its own, so that the lock is free again before the session runs.
             let generation = shared.core().generation;

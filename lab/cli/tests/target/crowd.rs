@@ -8,7 +8,7 @@ use std::time::Duration;
 use scsi::pr::Out;
 use scsi::{Command, Outcome, ReservationKey};
 
-use super::process::{LUN, Target};
+use super::process::{LUN, Target, identity};
 
 #[test]
 fn reservations_are_saved_however_many_connect() {
@@ -21,7 +21,8 @@ fn reservations_are_saved_however_many_connect() {
     let registered = client.insist(LUN, &Command::PersistentReserveOut(register));
     assert_eq!(registered.unwrap(), Outcome::Good(Vec::new()));
     drop(crowd);
-    let ready = target.connect(2).insist(LUN, &Command::TestUnitReady);
+    let mut late = once_there_is_room(|| target.connect_as(&identity(2)).ok());
+    let ready = late.insist(LUN, &Command::TestUnitReady);
     assert_eq!(ready.unwrap(), Outcome::Good(Vec::new()));
 }
 
@@ -41,13 +42,20 @@ fn a_control_socket_that_could_not_accept_is_reached_again() {
         let answered = last.read(&mut [0]);
         assert!(!matches!(answered, Ok(1..)), "{answered:?}");
         drop(crowd);
-        // Until it has closed those that were waiting, it may have to turn one more away.
-        let answer = (0..600).find_map(|_| {
-            std::thread::sleep(Duration::from_millis(50));
+        let answer = once_there_is_room(|| {
             let mut order = UnixStream::connect(&control).ok()?;
             order.write_all(b"{\"heal\":[\"all\"]}\n").ok()?;
             BufReader::new(order).lines().next()?.ok()
         });
-        assert_eq!(answer.as_deref(), Some("{\"ok\":true}"));
+        assert_eq!(answer, "{\"ok\":true}");
     }
+}
+
+/// Until the target has seen that the crowd is gone, it may turn one more away.
+fn once_there_is_room<T>(visit: impl Fn() -> Option<T>) -> T {
+    let let_in = (0..1_200).find_map(|_| {
+        std::thread::sleep(Duration::from_millis(50));
+        visit()
+    });
+    let_in.expect("it is let in")
 }
