@@ -141,13 +141,21 @@ fn orders_are_carried_out(bench: &Bench) {
 #[test]
 fn orders_wait_for_the_end_of_a_regroup() {
     let bench = Bench::new("local");
-    let slow = LAB.replace("early: true", "tick: 1s, opening: 10s, stage: 10s");
-    fs::write(bench.file("small.lab.yaml"), slow).unwrap();
+    // One of two has to win the witness disk, and is not active for the six seconds of that.
+    let two = LAB.replace("n[1-3]", "n[2-3]").replace("64MiB", "512MiB");
+    let two = two.replace("  groups:", "  witness: { disk: san/data }\n  groups:");
+    fs::write(bench.file("small.lab.yaml"), two).unwrap();
     bench.up();
     bench.online("app");
-    let off = bench.run(&["fault", "{ node: n1, do: power-off }"]);
+    if bench.online("Cluster Group") != "n2" {
+        done(&bench, &["move", "Cluster Group", "n2"]);
+    }
+    bench.wait("n2 has the witness", |shown| {
+        shown["witness"]["holder"] == "n2" && shown["votes"]["total"] == 3
+    });
+    let off = bench.run(&["fault", "{ node: n2, do: power-off }"]);
     assert!(off.status.success());
-    bench.wait("the others regroup", |shown| shown["regrouping"] == true);
+    bench.wait("n3 regroups", |shown| shown["regrouping"] == true);
     orders_are_carried_out(&bench);
 }
 
