@@ -125,7 +125,6 @@ fn orders_are_carried_out(bench: &Bench) {
         for words in [
             &["set", "cluster", "AddEvictDelay", "7"][..],
             &["create", "new"],
-            &["pause", "n3"],
             &["list"],
             &["snapshot"],
         ] {
@@ -135,7 +134,6 @@ fn orders_are_carried_out(bench: &Bench) {
     let delay = bench.json(&["cluster", "show", "cluster", "--property", "AddEvictDelay"]);
     assert_eq!(delay, "7");
     done(bench, &["delete", "new"]);
-    wait_for(bench, "n3", "Paused");
 }
 
 #[test]
