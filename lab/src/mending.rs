@@ -36,6 +36,7 @@ impl Mending {
         for node in world.plan().all().iter() {
             world.power_on(node);
         }
+        world.end_hangs();
         let now = world.now();
         Self {
             until: now + PATIENCE * world.speed(),

@@ -143,6 +143,14 @@ impl Breakable for Live {
 }
 
 impl Live {
+    /// Calls of resources that a fault has made hang return.
+    pub(crate) fn end_hangs(&mut self) {
+        let resources: Vec<ResourceId> = self.plan.model.resources.keys().copied().collect();
+        for resource in resources {
+            self.tell_hosts(&FromLab::Recover(resource));
+        }
+    }
+
     fn intrude(&mut self, disk: DiskId, how: &str) -> Result<(), Unable> {
         let lun = self.targets.iter().find_map(|it| Some((it, it.lun(disk)?)));
         let Some((target, lun)) = lun else {

@@ -253,6 +253,7 @@ impl Shared {
             }
             FromLab::Break(resource) => tell(resource, Work::Break),
             FromLab::Hang(resource) => tell(resource, Work::Hang),
+            FromLab::Recover(resource) => tell(resource, Work::Recover),
             FromLab::RemoveShare(resource) => tell(resource, Work::RemoveShare),
             FromLab::Name { resource, report } => {
                 // Every host of the node hears it; one of them runs the name.

@@ -40,6 +40,8 @@ pub(crate) enum Work {
     Break,
     /// Its entry points do not return any more.
     Hang,
+    /// They return again.
+    Recover,
     /// Somebody removes the share that it offers.
     RemoveShare,
     /// The computer object of a network name is another one, or has another password.
@@ -63,6 +65,8 @@ pub(crate) struct Instance {
     online: bool,
     broken: bool,
     hung: bool,
+    /// Calls that hang.
+    stuck: Vec<(CallId, EntryPoint)>,
     /// The node has closed the resource, whatever has not returned by then.
     closing: Arc<AtomicBool>,
     /// A call of its script was given up, and nothing of it is run any more.
@@ -96,6 +100,7 @@ impl Instance {
             online: false,
             broken: false,
             hung: false,
+            stuck: Vec::new(),
             closing,
             given_up: false,
             runs: 0,
@@ -123,9 +128,17 @@ impl Instance {
                 Work::Heard(..) => {}
                 Work::Break => self.fail(),
                 Work::Hang => self.hung = true,
+                Work::Recover => self.recover(),
                 Work::RemoveShare => self.offered.remove(&self.spec.parameters),
                 Work::Account(account) => self.set_account(account),
             }
+        }
+    }
+
+    fn recover(&mut self) {
+        self.hung = false;
+        for (call, entry) in std::mem::take(&mut self.stuck) {
+            self.call(call, entry);
         }
     }
 
@@ -133,7 +146,7 @@ impl Instance {
         let script = self.shared.script(self.resource);
         thread::sleep(script.slow);
         if script.hung || self.hung {
-            return;
+            return self.stuck.push((call, entry));
         }
         if let EntryPoint::Open(spec) | EntryPoint::Online(spec) = &entry {
             self.spec = spec.clone();

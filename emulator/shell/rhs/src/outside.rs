@@ -67,6 +67,8 @@ pub enum FromLab {
     Break(ResourceId),
     /// The resource's entry points do not return any more until the host ends.
     Hang(ResourceId),
+    /// They return again, those that were called meanwhile first.
+    Recover(ResourceId),
     /// The share that the resource offers is removed, and it does not know.
     RemoveShare(ResourceId),
     /// What became of a network name in the directory, for the host that runs it.
@@ -109,6 +111,7 @@ wire::codec!(enum FromLab {
     4 = Name { resource, report },
     5 = RemoveShare(resource),
     6 = Controlled(output),
+    7 = Recover(resource),
 });
 wire::codec!(struct Script { slow, hung, crashing, flapping, answers });
 

@@ -166,3 +166,20 @@ fn a_lab_below_a_relative_folder_is_kept_whoever_collects_from_wherever() {
     }
     bench.online("app");
 }
+
+/// The cluster itself would wait five minutes for the call.
+#[test]
+fn a_call_that_hangs_returns_after_heal() {
+    let bench = Bench::new("local");
+    bench.up();
+    bench.online("app");
+    let hang = bench.run(&["fault", "{ resource: app/prog, do: hang }"]);
+    assert!(hang.status.success());
+    thread::sleep(Duration::from_secs(1));
+    thread::scope(|scope| {
+        scope.spawn(|| bench.run(&["cluster", "offline", "app"]));
+        bench.told("app/prog is Offline Pending");
+        assert!(bench.run(&["heal"]).status.success());
+        bench.told("group app is Offline");
+    });
+}
