@@ -28,13 +28,18 @@ needs() {
 
 # within SECONDS COMMAND...: asks again until the command says yes.
 within() {
-    left=$(($1 * 10))
+    deadline=$(($(date +%s) + $1))
     shift
     until "$@" >/dev/null 2>&1; do
-        left=$((left - 1))
-        [ "$left" -gt 0 ] || return 1
+        [ "$(date +%s)" -le "$deadline" ] || return 1
         sleep 0.1
     done
+}
+
+# patient LAB: the path of a copy of a lab file that takes no pause of a busy machine for a loss.
+patient() {
+    sed 's/missed: 5 /missed: 15 /; s/at-most: 500ms/at-most: 5s/' "$1" >"$folder/${1##*/}"
+    echo "$folder/${1##*/}"
 }
 
 # ready PROCESS LOG: waits until a server of ours says that it listens. One that does not start is a

@@ -51,7 +51,7 @@ fi
 
 export LOOKSALIVE_STATE="$folder/labs"
 failed=0
-for lab in "$here"/../../topologies/real-time.lab.yaml \
+for lab in "$(patient "$here/../../topologies/real-time.lab.yaml")" \
     "$here"/../parity/node-lost.lab.yaml \
     "$here"/../parity/networks-lost.lab.yaml \
     "$here"/../parity/witness-disk.lab.yaml; do

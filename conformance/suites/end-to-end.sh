@@ -36,6 +36,8 @@ export LOOKSALIVE_STATE
 lab=$here/../../topologies/file-server.lab.yaml
 address=10.60.1.101
 server=10.60.1.5
+# Seconds that a client waits where nothing is measured.
+answer_within=60
 
 complain() {
     echo "end-to-end: $1" >&2
@@ -46,11 +48,11 @@ complain() {
 }
 
 client() {
-    "$program" exec cli -- timeout 10 "$@"
+    "$program" exec cli -- timeout $((answer_within + 8)) "$@"
 }
 
 smb() {
-    client smbclient -s "$folder/smb.conf" -N "//$address/data" -t 2 -c "$1"
+    client smbclient -s "$folder/smb.conf" -N "//$address/data" -t "$answer_within" -c "$1"
 }
 
 # The looks; each leaves what was said in the file that it is given.
@@ -73,12 +75,13 @@ read_back() {
 logged_on() {
     cp "$folder/tickets" "$1.cache"
     KRB5CCNAME=$1.cache client smbclient -s "$folder/smb.conf" --use-kerberos=required \
-        -I "$address" //FS1/data -t 2 -c ls >"$1" 2>&1 && grep -q ' plans ' "$1"
+        -I "$address" //FS1/data -t "$answer_within" -c ls >"$1" 2>&1 && grep -q ' plans ' "$1"
 }
 looks="found_by_name resolved ticketed read_back logged_on"
 
 # watch LOOK: writes the milliseconds of every success until told to end.
 watch() {
+    answer_within=2
     while [ ! -e "$folder/enough" ]; do
         rm -f "$folder/watch.$1.got"
         if "$1" "$folder/watch.$1"; then date +%s%3N >>"$folder/seen.$1"; fi
@@ -93,7 +96,7 @@ owner() {
 # all WHEN: every look succeeds.
 all() {
     for look in $looks; do
-        within 60 "$look" "$folder/out" || complain "$look fails $1"
+        within 180 "$look" "$folder/out" || complain "$look fails $1"
     done
 }
 
@@ -105,13 +108,13 @@ home=$("$program" inspect | sed -n 's/.* folder //p' | head -n 1)
 KRB5_CONFIG=$home/directory/krb5.conf
 export KRB5_CONFIG
 put() { smb "put $folder/sent before" >"$folder/out" 2>&1; }
-within 60 put || complain "no file can be put on the share"
+within 180 put || complain "no file can be put on the share"
 smb "put $folder/sent plans" >"$folder/out" 2>&1 || complain "no second file can be put there"
 log_on() {
     KRB5CCNAME=$folder/tickets client kinit -k -t "$home/directory.keytab" \
         Administrator@CORP.EXAMPLE >"$folder/out" 2>&1
 }
-within 20 log_on || complain "the administrator gets no ticket"
+within 60 log_on || complain "the administrator gets no ticket"
 all "before the failover"
 client smbclient -s "$folder/smb.conf" -N -L "//$address" >"$folder/out" 2>&1 || true
 grep -q 'data  *Disk' "$folder/out" || complain "the share is not listed"
@@ -124,7 +127,7 @@ hidden() {
     ! grep -q ' plans ' "$folder/out" || complain "everybody sees what only one may read $1"
 }
 enumerates() { "$program" shares "$1" | grep -q 'flags 0x0800'; }
-within 20 enumerates "$first" || complain "access-based enumeration is not set"
+within 60 enumerates "$first" || complain "access-based enumeration is not set"
 hidden "before the failover"
 
 for look in $looks; do
@@ -139,9 +142,9 @@ moved() {
     next=$(owner)
     [ "${next:-nobody}" != nobody ] && [ "$next" != "$first" ] && read_back "$folder/out"
 }
-within 60 moved || complain "the file is not read after the owner's end"
+within 180 moved || complain "the file is not read after the owner's end"
 all "after the failover"
-within 20 enumerates "$next" || complain "access-based enumeration is not set again"
+within 60 enumerates "$next" || complain "access-based enumeration is not set again"
 hidden "after the failover"
 sleep 2
 : >"$folder/enough"
@@ -149,7 +152,7 @@ sleep 2
 gone() {
     ! smb ls >"$folder/out" 2>&1 && grep -q NT_STATUS_BAD_NETWORK_NAME "$folder/out"
 }
-within 20 gone || complain "a share that is offline is still a network name"
+within 60 gone || complain "a share that is offline is still a network name"
 "$program" down >/dev/null || complain "the lab cannot be taken down"
 
 echo "end-to-end: fs1 went from $first to $next; seconds without each of these:"

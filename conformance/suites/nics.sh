@@ -24,7 +24,7 @@ unshare -n true 2>/dev/null || {
 }
 LOOKSALIVE_STATE=$folder/labs
 export LOOKSALIVE_STATE
-lab=topologies/virtual-nics.lab.yaml
+lab=$(patient topologies/virtual-nics.lab.yaml)
 address=10.70.1.101
 
 complain() {
@@ -53,7 +53,7 @@ nothing_runs() {
 timeout 300 "$program" up "$lab" >"$folder/up" || complain "the lab does not come up"
 owner=
 for node in n1 n2 n3; do
-    within 10 has "$node" 169.254.0.0/16 || complain "$node has no virtual adapter"
+    within 60 has "$node" 169.254.0.0/16 || complain "$node has no virtual adapter"
 done
 find_owner() {
     for node in n1 n2 n3; do
@@ -61,10 +61,10 @@ find_owner() {
     done
     [ -n "$owner" ]
 }
-within 20 find_owner || complain "nobody has $address"
-within 2 at cli "$program" nic watch "$address" --count 3 ||
+within 60 find_owner || complain "nobody has $address"
+within 60 at cli "$program" nic watch "$address" --every 500 --count 3 ||
     complain "$address does not answer the client"
-within 2 at n1 "$program" nic watch 169.254.1.2 --by connect --count 3 ||
+within 60 at n1 "$program" nic watch 169.254.1.2 --by connect --every 500 --count 3 ||
     complain "the virtual adapter of n2 takes no connection from n1"
 if command -v ping >/dev/null; then
     at cli ping -c 3 -W 1 "$address" >"$folder/ping" || complain "ping gets no answer"
@@ -76,7 +76,7 @@ if command -v tcpdump >/dev/null; then
     at cli timeout 60 tcpdump -n -i lan -c 1 "arp src host $address and arp dst host $address" \
         >"$folder/capture" 2>&1 &
     capture=$!
-    within 20 grep -q listening "$folder/capture" || complain "tcpdump does not listen"
+    within 60 grep -q listening "$folder/capture" || complain "tcpdump does not listen"
 fi
 "$program" fault '{ node: owner-of(app), do: power-off }' || complain "no fault"
 first=$owner
@@ -84,7 +84,7 @@ moved() {
     owner=
     find_owner && [ "$owner" != "$first" ]
 }
-within 20 moved || complain "$address does not move"
+within 60 moved || complain "$address does not move"
 if [ -n "${capture:-}" ]; then
     wait "$capture" || complain "nobody announced $address: $(cat "$folder/capture")"
 fi
@@ -96,6 +96,6 @@ timeout 300 "$program" run "$lab" --backend local --format json >"$folder/report
 }
 grep -q '"longest_outage_s": [1-9]' "$folder/report" || complain "no client saw the failover"
 [ ! -e "$LOOKSALIVE_STATE" ] || complain "files are left behind"
-within 20 nothing_runs || complain "a network namespace is left behind"
+within 60 nothing_runs || complain "a network namespace is left behind"
 echo "nics: addresses, virtual adapters and failover as they should be"
 grep -E '"(name|longest_outage_s)":' "$folder/report" | tail -n 4

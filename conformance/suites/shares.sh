@@ -43,7 +43,7 @@ same() {
 
 # smb SHARE COMMANDS: as the user whom both servers know. Configuration of this machine is left out.
 smb() {
-    smbclient -s "$folder/client.conf" -p "$port" -U 'anna%Geheim-1' "//$at/$1" -c "$2"
+    smbclient -s "$folder/client.conf" -p "$port" -U 'anna%Geheim-1' -t 120 "//$at/$1" -c "$2"
 }
 
 list() { smbclient -s "$folder/client.conf" -p "$port" -U 'anna%Geheim-1' -L "//$at"; }
