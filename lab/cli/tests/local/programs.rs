@@ -30,9 +30,9 @@ cluster:
           type: generic-script
           script: HERE/script
           policy:
-            deadlock: 5s
+            deadlock: 10s
             restart: { delay: 100ms }
-            poll: { looks-alive: 200ms, is-alive: 1s }
+            poll: { looks-alive: 2s, is-alive: 3s }
     plug:
       resources:
         archive:
@@ -40,7 +40,7 @@ cluster:
           program: HERE/plug-in
           policy:
             restart: { delay: 100ms }
-            poll: { looks-alive: 200ms, is-alive: 1s }
+            poll: { looks-alive: 1s, is-alive: 2s }
             checkpoints: { registry: HKLM/Software/Demo }
     web:
       resources:
