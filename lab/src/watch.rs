@@ -130,7 +130,7 @@ impl Watch {
         self.goal.is_none() && self.is_silence(now, world)
     }
 
-    /// Whether nobody can be asked for good: no service runs, or none has been a member for too long.
+    /// Whether nobody can be asked for good: no service runs, or for too long none is a member.
     fn is_silence(&self, now: Timestamp, world: &impl Stage) -> bool {
         world.live().is_empty() || (now >= self.since + SILENCE_MAX && !is_regrouping(world))
     }

@@ -228,8 +228,8 @@ impl Live {
         let seats = seats.map(|(member, machine)| Seat::new(member, machine, &folder));
         let share = plan.witness_share.as_ref();
         let tap = options.record_frames.then(Tap::default);
-        let cutter = Cutter::start(folder.path().join("logs"));
         let mut lab = Self {
+            _cutter: Cutter::start(folder.path().join("logs")),
             seats: seats.collect::<Result<_, _>>()?,
             share: share.map(|it| Share::new(it, plan.members.len())),
             plan,
@@ -267,7 +267,6 @@ impl Live {
             changes: 0,
             ran: Vec::new(),
             is_kept: false,
-            _cutter: cutter,
         };
         lab.start_nics()?;
         lab.start_directory()?;

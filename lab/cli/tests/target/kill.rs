@@ -172,8 +172,8 @@ fn a_damaged_record_is_refused_by_name_rather_than_forgotten() {
     assert!(said.contains("reservations of LUN 0"), "{said}");
 }
 
-/// `released` is the folder of a target of an earlier release (commit 7318aced): two initiators have
-/// registered, the first has reserved the unit and written its block 3.
+/// `released` is the folder of a target of an earlier release (commit 7318aced): two initiators
+/// have registered, the first has reserved the unit and written its block 3.
 #[test]
 fn a_folder_of_an_earlier_release_opens_whole() {
     let state = tempfile::tempdir().unwrap();
