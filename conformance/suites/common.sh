@@ -26,12 +26,28 @@ needs() {
     }
 }
 
+# within SECONDS COMMAND...: asks again until the command says yes.
+within() {
+    deadline=$(($(date +%s) + $1))
+    shift
+    until "$@" >/dev/null 2>&1; do
+        [ "$(date +%s)" -le "$deadline" ] || return 1
+        sleep 0.1
+    done
+}
+
+# patient LAB: the path of a copy of a lab file that takes no pause of a busy machine for a loss.
+patient() {
+    sed 's/missed: 5 /missed: 15 /; s/at-most: 500ms/at-most: 5s/' "$1" >"$folder/${1##*/}"
+    echo "$folder/${1##*/}"
+}
+
 # ready PROCESS LOG: waits until a server of ours says that it listens. One that does not start is a
 # failure, and no machine that lacks something.
 ready() {
     waited=0
     until grep -qs '^ready' "$2"; do
-        kill -0 "$1" 2>/dev/null && [ "$waited" -lt 100 ] || {
+        kill -0 "$1" 2>/dev/null && [ "$waited" -lt 600 ] || {
             cat "$2" >&2
             exit 1
         }

@@ -6,6 +6,7 @@
 //! behind can be taken away. Deliberately not done here: deciding anything that a node decides, and
 //! judging expectations.
 
+mod action;
 mod camera;
 mod capacity;
 pub mod client;
@@ -25,6 +26,7 @@ mod nic_start;
 pub mod parity;
 mod part_logs;
 mod query;
+mod regroup;
 mod remove;
 mod settled;
 mod show;

@@ -37,7 +37,8 @@ impl Machines for Live {
     }
 
     fn judge(&mut self, change: &Change<'_>) {
-        let pictures = self.seats.iter().map(|seat| seat.picture.clone());
+        // Lent, because a copy of all pictures for each word of each node grows with their cube.
+        let pictures = self.seats.iter_mut().map(|seat| seat.picture.take());
         let pictures: Vec<_> = pictures.collect();
         let scene = Scene {
             now: self.clock.mono(),
@@ -50,6 +51,9 @@ impl Machines for Live {
             queued: 0,
         };
         self.jury.see(&scene, change);
+        for (seat, picture) in self.seats.iter_mut().zip(pictures) {
+            seat.picture = picture;
+        }
     }
 
     fn surroundings_changed(&mut self) {
@@ -173,6 +177,12 @@ impl Live {
     /// Whether a cluster service was asked to stop and has not ended yet.
     pub(crate) fn is_stopping(&self) -> bool {
         self.seats.iter().any(|seat| seat.state.stopping)
+    }
+
+    /// Whether a cluster service that does not run is about to be started.
+    pub(crate) fn is_starting(&self) -> bool {
+        let starts = |it: &Later| matches!(it, Later::Due(_, Due::Start { .. }));
+        self.later.iter().any(|(_, it)| starts(it))
     }
 
     /// Starts the machines that need no others; nobody waits longer for one than its health says.

@@ -5,6 +5,7 @@
 //! serve. As in a real machine room, whoever ends takes nothing with it but its own.
 
 mod administered;
+mod asking;
 mod commands;
 mod directory;
 mod fabric;
@@ -141,6 +142,7 @@ pub struct Live {
     standing: Standing,
     holders: BTreeMap<DiskId, Option<NodeId>>,
     asked: BTreeMap<RequestId, Asked>,
+    doubts: BTreeMap<RequestId, asking::Doubt>,
     /// How many requests there were.
     requests: u64,
     later: Vec<(Timestamp, Later)>,
@@ -226,8 +228,8 @@ impl Live {
         let seats = seats.map(|(member, machine)| Seat::new(member, machine, &folder));
         let share = plan.witness_share.as_ref();
         let tap = options.record_frames.then(Tap::default);
-        let cutter = Cutter::start(folder.path().join("logs"));
         let mut lab = Self {
+            _cutter: Cutter::start(folder.path().join("logs")),
             seats: seats.collect::<Result<_, _>>()?,
             share: share.map(|it| Share::new(it, plan.members.len())),
             plan,
@@ -253,6 +255,7 @@ impl Live {
             standing: Standing::default(),
             holders: BTreeMap::new(),
             asked: BTreeMap::new(),
+            doubts: BTreeMap::new(),
             requests: 0,
             later: Vec::new(),
             log: Log::new(true),
@@ -264,7 +267,6 @@ impl Live {
             changes: 0,
             ran: Vec::new(),
             is_kept: false,
-            _cutter: cutter,
         };
         lab.start_nics()?;
         lab.start_directory()?;
