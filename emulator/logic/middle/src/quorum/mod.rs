@@ -8,7 +8,7 @@
 //!
 //! A witness whose resource has failed or is kept offline has no vote and is not tried until it is
 //! online again (section 13). The database remembers that, so that a share that has failed forms no
-//! cluster either; a disk does, because it has a copy of the database. 2003 tries it in any case.
+//! cluster before a retry is due; a disk does, with its copy of the database. 2003 always tries it.
 //!
 //! An administrator's word (ForceQuorum) stands for missing votes until there are enough; till then
 //! no weight is adjusted (reference section 4.3).
@@ -207,7 +207,7 @@ impl Quorum {
             self.forced = view.forced();
             self.announce(view, tally, held, out);
         } else if calls_for_witness(strict, certain, forming)
-            && self.may_vote(settings, forming)
+            && self.may_vote(cx, forming)
             && self.fresh.is_none()
         {
             self.state = State::ExpectWitness;

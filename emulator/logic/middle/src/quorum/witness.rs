@@ -7,7 +7,7 @@ use super::weights::Basis;
 use super::{Message, Output, Quorum, State, Tally, Timer, VACANCY, count};
 use crate::Context;
 use crate::membership::View;
-use crate::settings::{Settings, Witness};
+use crate::settings::Witness;
 
 impl Quorum {
     /// The settings changed: votes, model or witness may be others.
@@ -196,13 +196,25 @@ impl Quorum {
 
     /// Whether the witness may be tried for its vote. A quorum disk that counts alone is tried by
     /// all, and a disk by whoever forms a cluster.
-    pub(super) fn may_vote(&self, settings: &Settings, forming: bool) -> bool {
+    /// One that a member holds is back, though the word of that may not have gone round.
+    pub(super) fn may_vote(&self, cx: &Context<'_>, forming: bool) -> bool {
+        let settings = &cx.facts.settings;
         let is_disk = matches!(settings.witness, Witness::Disk(_));
         let is_out = match forming {
-            true => settings.witness_failed && !is_disk,
-            false => self.witness_is_out,
+            true => settings.witness_failed && !is_disk && !Self::is_retry_due(cx),
+            false => self.witness_is_out && !self.witness_known_held(cx),
         };
         !is_out || settings.model == QuorumModel::DiskOnly
+    }
+
+    /// Where no cluster runs, nobody restarts a share that has failed. Those who would form one try
+    /// it when they have nobody to wait for, or have waited for WitnessRestartInterval.
+    fn is_retry_due(cx: &Context<'_>) -> bool {
+        let settings = &cx.facts.settings;
+        let members = Self::view(cx).map_or(NodeSet::EMPTY, |view| view.members);
+        let interval = settings.generation.defaults().witness_restart_interval;
+        settings.nodes.keys().all(|node| members.contains(*node))
+            || cx.now.mono.since(cx.facts.view_at) >= interval
     }
 
     /// The witness was given back. If the view needs it, another member has it soon, or this one
