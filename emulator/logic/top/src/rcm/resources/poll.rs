@@ -28,14 +28,18 @@ impl Rcm {
         }
     }
 
-    /// Asks the poll that is due, the quick one first.
+    /// Asks the poll that is due, the quick one first; but only once, or one that takes longer than
+    /// its interval would never let IsAlive be asked.
     pub(crate) fn poll_next(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         let Some(resource) = self.resources.get_mut(&id) else {
             return;
         };
-        if std::mem::take(&mut resource.polls.looks_alive) {
+        let polls = &mut resource.polls;
+        let is_overdue = std::mem::take(&mut polls.has_waited) && polls.is_alive;
+        if !is_overdue && std::mem::take(&mut polls.looks_alive) {
+            polls.has_waited = polls.is_alive;
             self.ask(turn, id, EntryName::LooksAlive);
-        } else if std::mem::take(&mut resource.polls.is_alive) {
+        } else if std::mem::take(&mut polls.is_alive) {
             self.ask_is_alive(turn, id, false);
         }
     }

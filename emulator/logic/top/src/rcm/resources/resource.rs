@@ -97,6 +97,8 @@ pub(crate) enum Restoring {
 pub(crate) struct PollsDue {
     pub looks_alive: bool,
     pub is_alive: bool,
+    /// IsAlive has let a LooksAlive go first already.
+    pub has_waited: bool,
 }
 
 /// One resource of a group that this node owns.

@@ -32,6 +32,14 @@ fn looks_alive_is_asked_every_five_seconds_and_is_alive_every_sixty() {
 }
 
 #[test]
+fn is_alive_is_asked_although_looks_alive_takes_longer_than_its_interval() {
+    let (mut world, app) = one_app();
+    world.script(app, |script| script.looking = seconds(7));
+    world.run(seconds(80));
+    assert_eq!(world.calls_of(app, "IsAlive").len(), 1);
+}
+
+#[test]
 fn an_idle_group_proposes_and_publishes_nothing() {
     let (mut world, _) = one_app();
     let (proposals, notices) = (world.proposals.len(), world.log.len());

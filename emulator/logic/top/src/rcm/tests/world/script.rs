@@ -28,6 +28,8 @@ pub(crate) struct Script {
     pub(crate) online: Work,
     pub(crate) offline: Work,
     pub(crate) looks_alive: bool,
+    /// How long LooksAlive takes.
+    pub(crate) looking: Duration,
     pub(crate) is_alive: bool,
     pub(crate) is_alive_hangs: bool,
     pub(crate) terminate_hangs: bool,
@@ -42,6 +44,7 @@ impl Default for Script {
             online: quick,
             offline: quick,
             looks_alive: true,
+            looking: millis(1),
             is_alive: true,
             is_alive_hangs: false,
             terminate_hangs: false,

@@ -78,7 +78,7 @@ impl World {
                 work(script.online)
             }
             EntryPoint::Offline => work(script.offline),
-            EntryPoint::LooksAlive => vec![(soon, poll(script.looks_alive))],
+            EntryPoint::LooksAlive => vec![(script.looking, poll(script.looks_alive))],
             EntryPoint::IsAlive if script.is_alive_hangs => vec![],
             EntryPoint::IsAlive => vec![(soon, poll(script.is_alive))],
             EntryPoint::ResourceControl { .. } | EntryPoint::ResourceTypeControl { .. } => {
