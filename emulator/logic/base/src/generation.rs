@@ -170,10 +170,10 @@ pub struct Defaults {
     pub cross_site_delay: Duration,
     /// CrossSiteThreshold (2016 and later).
     pub cross_site_threshold: u32,
-    /// Missed heartbeats until communication over one interface counts as lost, sooner than the node
+    /// Missed heartbeats until communication over one interface counts as lost, before the node
     /// behind it: 2 in 2003 (section 13). Later releases have no such step.
     pub interface_threshold: Option<u32>,
-    /// How long a node of 2003 waits for sponsors that do not answer before it forms a cluster: 27 s
+    /// How long a node of 2003 waits for silent sponsors before it forms a cluster: 27 s
     /// in a published log, the network's own time-out (section 13).
     pub sponsor_wait: Option<Duration>,
     /// QuorumArbitrationTimeMin: 7 s in 2003, which the owner of the quorum disk waits out as well.

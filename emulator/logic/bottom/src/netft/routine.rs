@@ -1,4 +1,4 @@
-//! The short way of a heartbeat that brings no news: it comes in time, over a route that is up, from
+//! The short way of a heartbeat without news: it comes in time, over a route that is up, from
 //! the life that is known. An idle cluster does little else, and with the square of its nodes.
 
 use base::{NetworkId, NodeId, Timestamp};

@@ -207,20 +207,30 @@ impl Host {
                     });
                 }
             }
-            Message::Refused { ends, reason } => {
-                if reason == ConnectionRefusal::NodeName {
-                    self.disowned(cx, ends, out);
-                }
-                let known = self.peers.get_mut(&from);
-                if let Some(peer) = known.filter(|peer| peer.ends == Some(ends)) {
-                    peer.state = State::Idle;
-                    out.push(Output::Abandon { peer: from });
-                    self.say_refused((from, ends.acceptor.1), reason, out);
-                    if !cx.facts.active && !std::mem::replace(&mut self.told, true) {
-                        let event = ServiceEvent::JoinFailed;
-                        out.push(Output::Notice(Notice::OfService { event }));
-                    }
-                }
+            Message::Refused { ends, reason } => self.was_refused(cx, from, ends, reason, out),
+        }
+    }
+
+    /// Another node will not be connected with this one.
+    fn was_refused(
+        &mut self,
+        cx: &Context<'_>,
+        from: NodeId,
+        ends: Ends,
+        reason: ConnectionRefusal,
+        out: &mut Outbox<Output>,
+    ) {
+        if reason == ConnectionRefusal::NodeName {
+            self.disowned(cx, ends, out);
+        }
+        let known = self.peers.get_mut(&from);
+        if let Some(peer) = known.filter(|peer| peer.ends == Some(ends)) {
+            peer.state = State::Idle;
+            out.push(Output::Abandon { peer: from });
+            self.say_refused((from, ends.acceptor.1), reason, out);
+            if !cx.facts.active && !std::mem::replace(&mut self.told, true) {
+                let event = ServiceEvent::JoinFailed;
+                out.push(Output::Notice(Notice::OfService { event }));
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Join before form: a node of 2003 asks every other one to be its sponsor, and forms a cluster only
+//! Join before form: a node of 2003 asks all others to be its sponsor, and forms a cluster only
 //! when each has said that it is in none or has failed to answer (reference section 13).
 
 use base::{Notice, Outbox};

@@ -270,7 +270,7 @@ impl Networks {
         NodeSet(u64::MAX).iter().filter(hears).collect()
     }
 
-    /// How long a datagram takes that reaches all of `to` on its own segment with nothing in its way,
+    /// How long a datagram takes that reaches all of `to` on its own segment unhindered,
     /// as nearly all do; nothing where [`Self::route`] has to be asked.
     #[inline]
     #[must_use]

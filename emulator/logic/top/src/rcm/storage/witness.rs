@@ -159,7 +159,7 @@ impl Rcm {
     }
 
     /// Whether a resource that goes offline is a quorum disk on its way to another node. The update
-    /// that moves it has to be written there first, so it stays reserved until then, lent to quorum.
+    /// that moves it is written there first, so it stays reserved until then, lent to quorum.
     pub(crate) fn keeps_quorum_disk(&mut self, turn: &Turn<'_, '_>, id: ResourceId) -> bool {
         let leaving = self.groups.get(&CORE_GROUP).and_then(|group| group.leaving);
         let keeps = turn.middle().settings.model == QuorumModel::DiskOnly
