@@ -51,7 +51,10 @@ fn a_network_name_is_brought_online_with_the_addresses_that_are_up() {
     let name = ResourceParameters::NetworkName {
         name: "FS1".into(),
         addresses: vec!["10.0.0.9".into()],
-        settings: Box::new(NameSettings::default()),
+        settings: Box::new(NameSettings {
+            alternatives: vec!["10.0.0.9".into(); 2],
+            ..NameSettings::default()
+        }),
     };
     assert!(world.specs.contains(&name), "{:?}", world.specs);
 }
