@@ -91,6 +91,10 @@ impl<S: Service> World<S> {
     }
 
     fn send_scsi(&mut self, node: NodeId, io: IoId, disk: DiskId, command: Option<Command>) {
+        // A node that gives a disk back has let go of it now, and says so when a slow one answers.
+        if let Some(Command::PersistentReserveOut(_) | Command::Release6) = command {
+            self.touched.insert(node);
+        }
         if !self.storage.reaches(node, disk, &self.networks) {
             return self.scsi_lost(node, io);
         }
