@@ -345,6 +345,11 @@ fn the_defender_waits_seven_seconds_too() -> Case {
         generations: ONLY,
         run: Box::new(|trial| {
             let (_, other) = owner_and_challenger(trial)?;
+            // That it has once said goodbye does not make its next end a planned one.
+            for verb in ["stop", "start"] {
+                trial.act(format!("{{ do: {verb}, node: {other} }}"))?;
+                trial.run(secs(20));
+            }
             let mark = trial.mark();
             trial.power_off(&[other.into()])?;
             trial.run(secs(30));

@@ -1,7 +1,7 @@
 //! The owner of the quorum disk of 2003 after a loss: it has won only when a challenger has had its
 //! time (QuorumArbitrationTimeMin; reference sections 5.1 and 13).
 
-use base::{NodeSet, Notice, Outbox, QuorumModel};
+use base::{Notice, Outbox, QuorumModel};
 
 use super::{Output, Quorum, Tally, Timer};
 use crate::Context;
@@ -10,10 +10,13 @@ impl Quorum {
     /// A view was installed. Members that it lacks challenge, unless they said that they stop.
     pub(super) fn note_challengers(&mut self, cx: &Context<'_>) {
         let settings = &cx.facts.settings;
-        let members = Self::view(cx).map_or(NodeSet::EMPTY, |view| view.members);
-        let gone = std::mem::replace(&mut self.members, members).difference(members);
-        let is_lost = |node| cx.facts.knows(node) && !cx.facts.objects.leaving.contains_key(&node);
-        let contested = settings.model == QuorumModel::DiskOnly && gone.iter().any(is_lost);
+        let reports = Self::view(cx).into_iter().flat_map(|view| &view.reports);
+        let lives = reports.map(|(node, it)| (*node, it.incarnation)).collect();
+        let before = std::mem::replace(&mut self.members, lives);
+        let mut gone = before.iter().filter(|it| !self.members.contains_key(it.0));
+        let leaving = &cx.facts.objects.leaving;
+        let contested = settings.model == QuorumModel::DiskOnly
+            && gone.any(|(node, life)| cx.facts.knows(*node) && leaving.get(node) != Some(life));
         let least = settings.generation.defaults().quorum_arbitration_time_min;
         if let Some(least) = least.filter(|_| contested) {
             self.contested_until = cx.now.mono + least;

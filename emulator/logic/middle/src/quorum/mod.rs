@@ -28,12 +28,12 @@ mod tests;
 mod weights;
 mod witness;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use base::{
-    Generation, HaltReason, Manager, NodeId, NodeSet, Notice, Outbox, PaxosTag, QuorumState,
-    ServiceEvent, Timers, Timestamp, WitnessVerdict,
+    Generation, HaltReason, Incarnation, Manager, NodeId, NodeSet, Notice, Outbox, PaxosTag,
+    QuorumState, ServiceEvent, Timers, Timestamp, WitnessVerdict,
 };
 
 use crate::settings::Witness;
@@ -113,8 +113,8 @@ pub struct Quorum {
     leaving: bool,
     /// What was said in this life of forming that failed.
     failures: BTreeSet<ServiceEvent>,
-    /// The members of the last view.
-    members: NodeSet,
+    /// The members of the last view, with their lives.
+    members: BTreeMap<NodeId, Incarnation>,
     /// Until when a member that was lost may challenge the quorum disk.
     contested_until: Timestamp,
     timers: Timers<5>,
