@@ -11,7 +11,7 @@ use hkdf::Hkdf;
 use hmac::{Hmac, Mac};
 use sha2::Sha256;
 
-use super::messages::{Refusal, SecurityLevel};
+use super::messages::{Refusal, Secret, SecurityLevel};
 
 /// Bytes of a tag.
 pub(super) const TAG_LEN: usize = 16;
@@ -103,6 +103,24 @@ impl Transcript {
             sign: self.derive(&format!("sign from {from}")),
             seal: self.derive(&format!("seal from {from}")),
         }
+    }
+}
+
+impl Secret {
+    /// Proof that `word` comes from somebody who knows the secret, for one that no connection
+    /// carries. The word must name the life that it is meant for, or it could be repeated.
+    #[must_use]
+    pub fn sign(&self, word: &impl wire::Codec) -> [u8; 32] {
+        let mut facts = wire::Writer::default();
+        word.encode(&mut facts);
+        let (secret, facts) = (self.0, facts.into_bytes());
+        Transcript { secret, facts }.derive("proof of an open word")
+    }
+
+    /// Whether `proof` is what [`Self::sign`] makes of `word`.
+    #[must_use]
+    pub fn has_signed(&self, word: &impl wire::Codec, proof: &[u8; 32]) -> bool {
+        is_equal(proof, &self.sign(word))
     }
 }
 

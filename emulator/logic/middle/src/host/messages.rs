@@ -39,8 +39,9 @@ pub enum Message {
     /// be the one that is out of date.
     NoMember {
         ends: Ends,
-        cluster: String,
         tag: PaxosTag,
+        /// Both, signed with the cluster's secret: the receiver may give up its database for this.
+        proof: [u8; 32],
     },
     /// What the sender's replica says of the sender itself.
     Introduction {
@@ -106,5 +107,5 @@ wire::codec!(enum Message {
     1 = Refused { ends, reason },
     2 = Unknown,
     3 = Introduction { cluster, node },
-    4 = NoMember { ends, cluster, tag },
+    4 = NoMember { ends, tag, proof },
 });

@@ -28,7 +28,7 @@ pub use messages::{Input, Message, Output};
 use crate::Context;
 
 /// Version of the frames that this emulator speaks. Both ends must have the same.
-pub const VERSION: u32 = 7;
+pub const VERSION: u32 = 8;
 /// The port that connections are opened to, TCP, and heartbeats are sent to, UDP.
 pub const PORT: u16 = 3343;
 /// A wish that nobody answered is repeated with the next heartbeat after so long.
@@ -191,9 +191,9 @@ impl Host {
                     self.accept(cx, network, from, ends, attempt, out);
                 }
             }
-            Message::NoMember { ends, cluster, tag } => {
-                let is_newer = cluster == cx.facts.settings.cluster_name && tag > cx.facts.tag;
-                if self.disowned(cx, ends, out) && is_newer {
+            Message::NoMember { ends, tag, proof } => {
+                let is_proven = cx.facts.settings.secret.has_signed(&(ends, tag), &proof);
+                if self.disowned(cx, ends, out) && is_proven && tag > cx.facts.tag {
                     out.push(Output::Evicted);
                 }
             }
@@ -421,11 +421,12 @@ impl Manager for Host {
 /// What a node that is no member hears. Whether this node itself is still one, only an active one
 /// knows.
 fn unknown(cx: &Context<'_>, ends: Ends) -> Message {
-    let (cluster, tag) = (cx.facts.settings.cluster_name.clone(), cx.facts.tag);
-    match cx.facts.active {
-        true => Message::NoMember { ends, cluster, tag },
-        false => Message::Unknown,
+    if !cx.facts.active {
+        return Message::Unknown;
     }
+    let tag = cx.facts.tag;
+    let proof = cx.facts.settings.secret.sign(&(ends, tag));
+    Message::NoMember { ends, tag, proof }
 }
 
 fn connect(cx: &Context<'_>, ends: Ends, attempt: u64) -> Message {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use base::{Manager, Outbox};
+use bottom::security::Secret;
 
 use super::*;
 use crate::Facts;
@@ -303,13 +304,15 @@ fn a_member_takes_nobodys_word_for_who_is_in_the_cluster() {
 fn a_node_cleans_up_only_on_the_word_of_a_newer_database_of_its_own_cluster() {
     let cleans_up = |cluster: &str, sequence| {
         let mut bench = Bench::new(2);
+        bench.facts.settings.secret = Secret::from_words("CLU1");
         bench.facts.tag.sequence = 5;
         let tag = base::PaxosTag {
             sequence,
             ..bench.facts.tag
         };
-        let (ends, cluster) = (ends(1), cluster.to_owned());
-        let said = bench.hear(1, Message::NoMember { ends, cluster, tag });
+        let ends = ends(1);
+        let proof = Secret::from_words(cluster).sign(&(ends, tag));
+        let said = bench.hear(1, Message::NoMember { ends, tag, proof });
         said.contains(&Output::Evicted)
     };
     assert!(cleans_up("CLU1", 6));
