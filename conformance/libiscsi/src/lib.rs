@@ -30,4 +30,4 @@ mod generated {
 }
 
 pub use library::{Library, LoadError};
-pub use session::{Answer, Error, Function, Login, Session};
+pub use session::{Answer, Error, Function, InitiatorSession, Login};

@@ -115,7 +115,7 @@ struct Pending {
 
 /// A session with a target. Dropping it breaks the connection without a logout.
 #[derive(Debug)]
-pub struct Session {
+pub struct InitiatorSession {
     library: Library,
     context: *mut iscsi_context,
     /// Commands that the library never answered, with their tasks.
@@ -131,7 +131,7 @@ fn c_string(text: &str) -> Result<CString, Error> {
     CString::new(text).map_err(|_| Error::Name)
 }
 
-impl Session {
+impl InitiatorSession {
     /// Connects and logs in. Unit attentions stay where they are.
     ///
     /// # Errors
@@ -351,7 +351,7 @@ impl Session {
     }
 }
 
-impl Drop for Session {
+impl Drop for InitiatorSession {
     fn drop(&mut self) {
         // SAFETY: the library closes the connection and calls back what never ended, which lives
         // until here; then nobody knows any of it.

@@ -1,6 +1,6 @@
 //! An initiator with a session, and persistent reservation commands as bytes.
 
-use libiscsi::{Answer, Error, Function, Library, Login, Session};
+use libiscsi::{Answer, Error, Function, InitiatorSession, Library, Login};
 
 use super::address::Address;
 use super::answer::{UNIT_ATTENTION, attention};
@@ -129,7 +129,7 @@ pub(super) struct Initiator {
     library: Library,
     login: Login,
     lun: u16,
-    session: Option<Session>,
+    session: Option<InitiatorSession>,
 }
 
 /// Why an initiator has no session.
@@ -153,7 +153,7 @@ impl Initiator {
             qualifier,
             credentials: address.credentials.clone(),
         };
-        let session = Session::open(library, &login)?;
+        let session = InitiatorSession::open(library, &login)?;
         Ok(Self {
             library: library.clone(),
             login,
@@ -263,7 +263,7 @@ impl Initiator {
 
     /// Logs in again: the same nexus, if the target port is the same.
     pub(super) fn log_in(&mut self) -> Result<(), Stop> {
-        let session = Session::open(&self.library, &self.login);
+        let session = InitiatorSession::open(&self.library, &self.login);
         self.session = Some(session.map_err(|error| silent(&error))?);
         Ok(())
     }

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use scsi::iscsi::frame::{Cut, Framing};
 use scsi::iscsi::login::{LoggedIn, LoginProgress, LoginStatus, Policy, Responder};
 use scsi::iscsi::negotiation::DEFAULT_SEGMENT_BYTES;
-use scsi::iscsi::target::{CloseReason, Output, Session, Step};
+use scsi::iscsi::target::{CloseReason, Output, Step, TargetSession};
 use scsi::iscsi::text;
 use scsi::{InitiatorPort, Lun, NexusId};
 
@@ -76,7 +76,7 @@ const OUTPUT_BYTES_MAX: usize = 1 << 20;
 enum Phase {
     Login(Box<Responder>),
     /// A discovery session.
-    Discovery(Box<Session>),
+    Discovery(Box<TargetSession>),
     Full(Box<Full>),
 }
 
@@ -229,7 +229,7 @@ impl Connection {
         target: &mut Target<S>,
         login: &LoggedIn,
     ) -> Option<Progress> {
-        let mut session = Session::new(login);
+        let mut session = TargetSession::new(login);
         session.output = std::mem::take(&mut self.login_output);
         if login.is_discovery {
             self.phase = Phase::Discovery(Box::new(session));
@@ -312,7 +312,11 @@ fn enter<S: Store>(
     target.attach(initiator, port)
 }
 
-fn discover(portal: &Portal, session: &mut Session, bytes: &[u8]) -> (usize, Option<Progress>) {
+fn discover(
+    portal: &Portal,
+    session: &mut TargetSession,
+    bytes: &[u8],
+) -> (usize, Option<Progress>) {
     let (done, step) = session.step(bytes);
     let progress = match step {
         Step::Need(length) => Some(Progress::Need(length)),

@@ -82,7 +82,7 @@ impl Load {
         let mut stream = TcpStream::connect(address)?;
         stream.set_nodelay(true)?;
         let session = match self.operation {
-            Operation::Raw => Session {
+            Operation::Raw => LoggedIn {
                 parameters: Parameters::UNSAID,
                 blocks: (u64::MAX, 512),
                 number: 1,
@@ -140,7 +140,7 @@ impl Load {
 }
 
 /// What the login left.
-struct Session {
+struct LoggedIn {
     parameters: Parameters,
     /// How many blocks the unit has, and how long one is.
     blocks: (u64, u32),
@@ -149,7 +149,7 @@ struct Session {
 }
 
 /// Logs in with what a tuned initiator wants and asks how large the unit is.
-fn log_in(stream: &mut TcpStream, name: &str, lun: Lun) -> Outcome<Session> {
+fn log_in(stream: &mut TcpStream, name: &str, lun: Lun) -> Outcome<LoggedIn> {
     let parameters = Parameters::default();
     let port = InitiatorPort::new("iqn.2024-01.example:load", Isid([0x80, 9, 9, 9, 9, 9]));
     let mut session = Initiator::connect(
@@ -180,7 +180,7 @@ fn log_in(stream: &mut TcpStream, name: &str, lun: Lun) -> Outcome<Session> {
         };
         if let scsi::iscsi::initiator::Event::Done(_, scsi::Outcome::Good(data)) = outcome {
             let capacity = Capacity::parse(&data)?;
-            return Ok(Session {
+            return Ok(LoggedIn {
                 parameters: *session.parameters(),
                 blocks: (capacity.blocks, capacity.block_bytes),
                 number,
@@ -208,7 +208,7 @@ fn exchange(stream: &mut TcpStream, session: &mut Initiator, input: &mut Vec<u8>
 struct Flow<'a> {
     load: &'a Load,
     stream: TcpStream,
-    session: Session,
+    session: LoggedIn,
     lun: Lun,
     /// State of the random places.
     place: u64,

@@ -8,7 +8,7 @@ use initiator::{Path, PathState, Patience, Settings};
 use scsi::iscsi::frame::{Cut, Framing};
 use scsi::iscsi::login::{Identity, LoginProgress, Policy, Responder};
 use scsi::iscsi::negotiation::Parameters;
-use scsi::iscsi::target::{Ending, Managed, Session, Step, Task};
+use scsi::iscsi::target::{Ending, Managed, Step, TargetSession, Task};
 use scsi::{Command, InitiatorPort, Isid, Lun, Outcome, Status};
 
 const NAME: &str = "iqn.2024-01.example:array";
@@ -30,7 +30,7 @@ fn serve(listener: &TcpListener) {
         parameters: Parameters::default(),
     };
     let mut login = Responder::new(policy, 1, [9; 17]);
-    let mut session: Option<Session> = None;
+    let mut session: Option<TargetSession> = None;
     let mut kept: Option<Task> = None;
     let mut aborted = false;
     let mut input = Vec::new();
@@ -46,7 +46,7 @@ fn serve(listener: &TcpListener) {
             match &mut session {
                 None => {
                     if let LoginProgress::Done(done) = login.receive(&frame, &mut output) {
-                        session = Some(Session::new(&done));
+                        session = Some(TargetSession::new(&done));
                     }
                 }
                 Some(session) => {

@@ -1,7 +1,7 @@
 //! The target's end of a session in its full feature phase.
 //!
-//! Bytes go in with [`Session::step`], which says what to do; what is to be sent gathers in
-//! [`Session::output`]. Keeps the order of commands, asks for data, cuts data into PDUs, counts
+//! Bytes go in with [`TargetSession::step`], which says what to do; what is to be sent gathers in
+//! [`TargetSession::output`]. Keeps the order of commands, asks for data, cuts data into PDUs, counts
 //! residuals. Not done here: commands themselves, and who may log in.
 
 mod landing;
@@ -33,7 +33,7 @@ pub const GATHERED_BYTES_MAX: usize = 64 << 20;
 #[derive(Debug)]
 pub enum Step<'a> {
     /// Nothing yet: so many bytes, from the front, are needed first; none where
-    /// [`Session::landing`] wants some.
+    /// [`TargetSession::landing`] wants some.
     Need(usize),
     /// Nothing more: it has been seen to.
     Handled,
@@ -44,9 +44,9 @@ pub enum Step<'a> {
     /// A command whose data came out of order or too much of it: answer with a failure. What
     /// still comes of its data is ignored.
     Garbled(Transfer),
-    /// A task management function; answer with [`Session::managed`].
+    /// A task management function; answer with [`TargetSession::managed`].
     Manage(Manage),
-    /// SendTargets; answer with [`Session::send_text`].
+    /// SendTargets; answer with [`TargetSession::send_text`].
     SendTargets {
         /// The target that is asked for; absent: all that the session may be told of.
         name: Option<String>,
@@ -141,7 +141,7 @@ enum RejectReason {
 
 /// A session of one connection.
 #[derive(Debug)]
-pub struct Session {
+pub struct TargetSession {
     parameters: Parameters,
     framing: Framing,
     is_discovery: bool,
@@ -168,7 +168,7 @@ pub struct Session {
     pub output: Output,
 }
 
-impl Session {
+impl TargetSession {
     /// The session that a login has established.
     pub fn new(login: &LoggedIn) -> Self {
         Self {

@@ -5,7 +5,7 @@ use scsi::iscsi::frame::{Cut, Framing};
 use scsi::iscsi::initiator::{ConnectionError, Event, Initiator};
 use scsi::iscsi::login::{Identity, LoginProgress, LoginStatus, Policy, Responder};
 use scsi::iscsi::negotiation::Parameters;
-use scsi::iscsi::target::{CloseReason, Ending, Managed, Session, Step};
+use scsi::iscsi::target::{CloseReason, Ending, Managed, Step, TargetSession};
 use scsi::{Command, InitiatorPort, Isid, Lun, Outcome, Status};
 
 pub(crate) const TARGET: &str = "iqn.2024-01.example:array";
@@ -41,7 +41,7 @@ pub(crate) fn identity() -> Identity {
 pub(crate) struct Pair {
     pub(crate) initiator: Initiator,
     pub(crate) login: Responder,
-    pub(crate) session: Option<Session>,
+    pub(crate) session: Option<TargetSession>,
     pub(crate) medium: Vec<u8>,
     pub(crate) refused: Option<LoginStatus>,
     pub(crate) closed: Option<CloseReason>,
@@ -84,7 +84,9 @@ impl Pair {
                     };
                     match self.login.receive(&frame, &mut out) {
                         LoginProgress::Continues => {}
-                        LoginProgress::Done(login) => self.session = Some(Session::new(&login)),
+                        LoginProgress::Done(login) => {
+                            self.session = Some(TargetSession::new(&login))
+                        }
                         LoginProgress::Refused(status) => self.refused = Some(status),
                     }
                     bytes = &bytes[frame.length..];
@@ -131,7 +133,7 @@ pub(crate) fn range(cdb: &[u8; 16]) -> std::ops::Range<usize> {
 }
 
 pub(crate) fn serve(
-    session: &mut Session,
+    session: &mut TargetSession,
     medium: &mut [u8],
     step: Step<'_>,
 ) -> Option<CloseReason> {
@@ -141,7 +143,7 @@ pub(crate) fn serve(
         Step::Command(command) => {
             let range = range(&command.cdb);
             let wanted = if command.task.writes { range.len() } else { 0 };
-            if !Session::is_complete(&command, wanted as u64) {
+            if !TargetSession::is_complete(&command, wanted as u64) {
                 session.gather(&command, wanted as u64);
                 return None;
             }

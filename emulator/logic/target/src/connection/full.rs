@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use scsi::iscsi::target::{
-    COMMANDS_MAX, Command, Ending, Manage, Managed, Session, Step, Task, Transfer,
+    COMMANDS_MAX, Command, Ending, Manage, Managed, Step, TargetSession, Task, Transfer,
 };
 use scsi::{Lun, NexusId, Sense, SenseKey, Status, asc};
 
@@ -15,7 +15,7 @@ use crate::task::{Function, TaskTag};
 
 /// A session that may send commands.
 pub(super) struct Full {
-    pub session: Session,
+    pub session: TargetSession,
     pub nexus: NexusId,
     /// See [`Target::session_number`].
     number: u32,
@@ -39,7 +39,7 @@ fn offered(task: &Task) -> u64 {
 
 impl Full {
     /// A session that has just been established.
-    pub(super) fn new(session: Session, nexus: NexusId, number: u32) -> Self {
+    pub(super) fn new(session: TargetSession, nexus: NexusId, number: u32) -> Self {
         Self {
             session,
             nexus,
@@ -92,7 +92,10 @@ impl Full {
         let lun = Lun::from_bytes(command.lun);
         let wanted = target.data_out_bytes(lun, &command.cdb);
         self.touched.extend(lun);
-        let data_out = &command.data[..command.data.len().min(Session::available(command, wanted))];
+        let data_out = &command.data[..command
+            .data
+            .len()
+            .min(TargetSession::available(command, wanted))];
         let offered = offered(&command.task);
         let request = Request {
             nexus: self.nexus,
@@ -101,7 +104,7 @@ impl Full {
             data_out,
             offered,
         };
-        if !Session::is_complete(command, wanted) {
+        if !TargetSession::is_complete(command, wanted) {
             let limit = COMMANDS_MAX as usize;
             match target.admit(request, TaskTag(command.task.tag), limit) {
                 Ok(()) => self.session.gather(command, wanted),

@@ -48,13 +48,13 @@ pub(super) struct Connection {
     negotiated: Option<Negotiated>,
     transcript: Transcript,
     beginning: BTreeMap<u64, (Logon, Transcript)>,
-    sessions: BTreeMap<u64, Session>,
+    sessions: BTreeMap<u64, SmbSession>,
     failures: u32,
     ended: Arc<Notify>,
 }
 
 /// A client that has logged on.
-struct Session {
+struct SmbSession {
     user: Option<String>,
     keys: Option<Arc<Mutex<Keys>>>,
     /// Every request has to be signed.
@@ -290,7 +290,7 @@ impl Connection {
             };
             let link = Link::open(self.door.behind, &self.door.hash, destination).await?;
             self.sessions.retain(|_, session| !session.is_over);
-            let session = Session {
+            let session = SmbSession {
                 is_strict: is_strict && keys.is_some(),
                 is_over: false,
                 user,
@@ -359,7 +359,7 @@ impl Connection {
     }
 }
 
-impl Session {
+impl SmbSession {
     /// Checks and removes the signatures of a frame. Nothing if one is wrong, or missing where the
     /// client has said that it signs everything.
     fn unwrap(&self, frame: &mut [u8], is_sealed: bool) -> Option<Vec<Waiting>> {

@@ -5,7 +5,7 @@
 //! only: with one the segment is looked at as a whole before any of it counts.
 
 use super::super::pdu::{HEADER_BYTES, Header, Opcode};
-use super::{Session, Step};
+use super::{Step, TargetSession};
 
 /// Segments up to this are not worth it.
 const SHORT_BYTES: usize = 8 << 10;
@@ -18,7 +18,7 @@ pub(super) struct Landing {
     got: usize,
 }
 
-impl Session {
+impl TargetSession {
     /// Begins to land the PDU at the front, which has not come whole. Returns how many bytes are
     /// taken: all there are. `None`: it is to be received as a whole.
     pub(super) fn begin_landing(&mut self, bytes: &[u8]) -> Option<usize> {

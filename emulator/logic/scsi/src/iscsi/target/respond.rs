@@ -1,7 +1,7 @@
 //! Responses: data cut into PDUs, status, sense data and residual counts (RFC 7143 11.4, 11.7).
 
 use super::super::pdu::{FINAL, HEADER_BYTES, Header, Opcode};
-use super::{Session, Task};
+use super::{TargetSession, Task};
 use crate::outcome::Status;
 
 /// How a command ended.
@@ -19,7 +19,7 @@ const OVERFLOW: u8 = 0x04;
 const UNDERFLOW: u8 = 0x02;
 const STATUS: u8 = 0x01;
 
-impl Session {
+impl TargetSession {
     /// Makes room for the header of a response whose data is then appended to `output`, which
     /// keeps the data where it will be sent from. [`Self::end`] finishes it.
     pub fn begin(&mut self) -> usize {

@@ -7,7 +7,7 @@ use super::super::frame::Frame;
 use super::super::negotiation::{Answer, Parameters, belongs_elsewhere};
 use super::super::pdu::{FINAL, Header, NO_TAG, Opcode};
 use super::super::text::{self, Keys, TEXT_BYTES_MAX};
-use super::{RejectReason, Session, Step};
+use super::{RejectReason, Step, TargetSession};
 
 /// More text follows in the next PDU.
 const CONTINUE: u8 = 0x40;
@@ -32,7 +32,7 @@ pub(super) struct TextTask {
     agreed: Parameters,
 }
 
-impl Session {
+impl TargetSession {
     pub(super) fn text<'a>(&mut self, frame: &Frame<'a>) -> Step<'a> {
         let header = &frame.header;
         let flags = header.flags();

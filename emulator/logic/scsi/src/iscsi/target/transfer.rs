@@ -2,7 +2,7 @@
 
 use super::super::frame::Frame;
 use super::super::pdu::{FINAL, Header, NO_TAG, Opcode};
-use super::{Command, GATHERED_BYTES_MAX, Session, Step, Task};
+use super::{Command, GATHERED_BYTES_MAX, Step, TargetSession, Task};
 
 /// How many buffers wait to be used again, and how long one may be.
 const SPARE_MAX: usize = 8;
@@ -74,7 +74,7 @@ impl Transfer {
     }
 }
 
-impl Session {
+impl TargetSession {
     /// How many bytes of a command's data there will be for a unit that wants `wanted` of them.
     pub fn available(command: &Command<'_>, wanted: u64) -> usize {
         let expected = if command.task.writes {
