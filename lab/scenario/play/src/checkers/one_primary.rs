@@ -78,21 +78,21 @@ impl Checker for OnePrimary {
         let judged = |it: &&Picture| {
             let others = members(it).without(it.node);
             let is_vacant = !others.intersection(returned).is_empty() && rests_on_witness(it);
-            is_active(it)
-                && !excused.contains(it.node)
-                && others.intersection(lost).is_empty()
-                && !is_vacant
+            !excused.contains(it.node) && others.intersection(lost).is_empty() && !is_vacant
         };
-        if !judged(&new) {
+        if !is_active(new) {
             return Ok(());
         }
         let mine = members(new);
         let apart = |it: &&Picture| {
-            members(it).intersection(mine).is_empty()
+            is_active(it)
+                && members(it).intersection(mine).is_empty()
                 && !(stolen && rests_on_witness(new) && rests_on_witness(it))
                 && !self.grace.are_apart(scene, new.node, it.node)
         };
-        match scene.shown(change).filter(judged).find(apart) {
+        // Views are seldom apart, and judging one may read its whole database.
+        let rival = scene.shown(change).filter(apart).find(judged);
+        match rival.filter(|_| judged(&new)) {
             None => Ok(()),
             Some(other) => Err(format!(
                 "{} is active in the view of {} while {} is active in that of {}",
