@@ -101,6 +101,29 @@ it 'removes roles, and asks for force' {
     Remove-ClusterGroup built, FS2 -RemoveResources -Force
     $still -and !(Get-ClusterGroup built, FS2 -ErrorAction SilentlyContinue)
 }
+it 'makes a virtual machine, and moves it by its id' {
+    $null = Add-ClusterVirtualMachineRole vm1 | Start-ClusterGroup
+    $id = (Get-ClusterResource 'Virtual Machine vm1' | Get-ClusterParameter VmID).Value
+    $moved = Move-ClusterVirtualMachineRole -VMId $id -Node n3
+    $seen = "$($moved.GroupType) $($moved.OwnerNode) $($moved.State)"
+    Remove-ClusterGroup vm1 -RemoveResources -Force
+    if ($seen -eq 'VirtualMachine n3 Online') { $true } else { $seen }
+}
+it 'puts nodes into racks and sites' {
+    $null = New-ClusterFaultDomain -Type Site -Name 'R&D' -Location Oslo
+    $null = New-ClusterFaultDomain -Type Rack -Name r1 -Parent 'R&D'
+    Get-ClusterFaultDomain n[12] | Set-ClusterFaultDomain -Parent r1
+    "$((Get-ClusterNode n2).FaultDomain)" -eq 'Site:R&D Rack:r1' -and
+    (Get-ClusterFaultDomain -Type Site).Location -eq 'Oslo'
+}
+it 'puts no site into a rack' {
+    refuses { Set-ClusterFaultDomain 'R&D' -Parent r1 } Set-ClusterFaultDomain InvalidArgument
+}
+it 'takes fault domains as XML, and removes those that are empty' {
+    (Get-ClusterFaultDomainXML) -replace '<Node .*?>' | Set-ClusterFaultDomainXML
+    Remove-ClusterFaultDomain r1, 'R&D'
+    "$((Get-ClusterFaultDomain).Name)" -eq 'n1 n2 n3'
+}
 it 'changes the witness' {
     $free = Get-ClusterAvailableDisk | Sort-Object Size | Select-Object -Last 1
     $disk = Set-ClusterQuorum -DiskWitness $free.Name

@@ -51,24 +51,23 @@ internal static class Lacks
     internal const string StorageSpacesDirect = "Storage Spaces Direct";
     internal const string Affinity = "affinity rules; AntiAffinityClassNames keeps groups apart";
     internal const string GroupSets = "group sets";
-    internal const string MonitoringInsideVirtual = "monitoring inside virtual machines";
-    internal const string AWayOf = "a way of its own for clusters without a domain; the plain "
-        + "cmdlets serve them";
+    internal const string GuestMonitoring = "monitoring inside virtual machines";
+    internal const string Workgroups = "cmdlets of their own for clusters without a domain; "
+        + "the plain ones serve them";
     internal const string Access = "access control: whoever runs it may do everything";
     internal const string Checkpoints = "checkpoints that are made later; its file declares them";
-    internal const string FaultDomains = "fault domains that are made later; its file gives nodes "
-        + "their sites";
-    internal const string AdaptersThatA = "adapters that a cluster could leave out";
+    internal const string ExcludedAdapters = "adapters that a cluster could leave out";
     internal const string CredentialsOfNodes = "credentials of nodes";
     internal const string ResourceTypes = "resource types that are added later; its file declares "
         + "plug-ins";
     internal const string Accounts = "computer objects that are made or repaired by hand; "
         + "Update-ClusterNetworkNameResource mends them";
-    internal const string AWayTo = "a way to clear reservations; `looksalive fault` breaks disks";
-    internal const string AnythingLeftOn = "anything left on a node that was removed";
+    internal const string ClearingReservations = "cmdlet that clears reservations; "
+        + "`looksalive fault` does";
+    internal const string Remains = "remains on a node that was removed";
     internal const string AddressesByDhcp = "addresses by DHCP";
-    internal const string AHyperV = "a Hyper-V host";
-    internal const string AnIscsiTarget = "an iSCSI target role; `looksalive target` is one";
+    internal const string HyperV = "Hyper-V host";
+    internal const string IscsiTargetRole = "iSCSI target role; `looksalive target` is one";
     internal const string Diagnostics = "diagnostics of Windows; Get-ClusterLog and Test-Cluster "
         + "tell of the cluster";
 }

@@ -138,7 +138,7 @@ public class SetClusterStorageSpacesDirectDiskCommand : Absent
 public class AddClusterVMMonitoredItemCommand : Absent
 {
     public AddClusterVMMonitoredItemCommand() : base(
-        Lacks.MonitoringInsideVirtual,
+        Lacks.GuestMonitoring,
         "Cluster EventId EventLog EventSource OverrideServiceRecoveryActions? Service VMId "
           + "VirtualMachine@0 Wait") { }
 }
@@ -147,7 +147,7 @@ public class AddClusterVMMonitoredItemCommand : Absent
 public class GetClusterVMMonitoredItemCommand : Absent
 {
     public GetClusterVMMonitoredItemCommand() : base(
-        Lacks.MonitoringInsideVirtual,
+        Lacks.GuestMonitoring,
         "Cluster VMId VirtualMachine@0 Wait") { }
 }
 
@@ -155,7 +155,7 @@ public class GetClusterVMMonitoredItemCommand : Absent
 public class RemoveClusterVMMonitoredItemCommand : Absent
 {
     public RemoveClusterVMMonitoredItemCommand() : base(
-        Lacks.MonitoringInsideVirtual,
+        Lacks.GuestMonitoring,
         "Cluster EventId EventLog EventSource Service VMId VirtualMachine@0 Wait") { }
 }
 
@@ -163,7 +163,7 @@ public class RemoveClusterVMMonitoredItemCommand : Absent
 public class ResetClusterVMMonitoredStateCommand : Absent
 {
     public ResetClusterVMMonitoredStateCommand() : base(
-        Lacks.MonitoringInsideVirtual,
+        Lacks.GuestMonitoring,
         "Wait") { }
 }
 
@@ -171,7 +171,7 @@ public class ResetClusterVMMonitoredStateCommand : Absent
 public class AddWorkgroupClusterNodeCommand : Absent
 {
     public AddWorkgroupClusterNodeCommand() : base(
-        Lacks.AWayOf,
+        Lacks.Workgroups,
         "Node@1 Credentials@2 Name@3 Credential@4 NoStorage?") { }
 }
 
@@ -179,7 +179,7 @@ public class AddWorkgroupClusterNodeCommand : Absent
 public class NewWorkgroupClusterCommand : Absent
 {
     public NewWorkgroupClusterCommand() : base(
-        Lacks.AWayOf,
+        Lacks.Workgroups,
         "Node@1 Credentials@2 Name@3 StaticAddress@4 IgnoreNetwork@5 "
           + "ManagementPointNetworkType@6 AdministrativeAccessPoint@7 NoStorage? S2D? Force?") { }
 }
@@ -188,7 +188,7 @@ public class NewWorkgroupClusterCommand : Absent
 public class RemoveWorkgroupClusterCommand : Absent
 {
     public RemoveWorkgroupClusterCommand() : base(
-        Lacks.AWayOf,
+        Lacks.Workgroups,
         "Node@1 Credentials@2 Force?") { }
 }
 
@@ -196,7 +196,7 @@ public class RemoveWorkgroupClusterCommand : Absent
 public class RemoveWorkgroupClusterNodeCommand : Absent
 {
     public RemoveWorkgroupClusterNodeCommand() : base(
-        Lacks.AWayOf,
+        Lacks.Workgroups,
         "Node@1 Credentials@2 Name@3 Wait@4 CleanupDisks? Force? "
           + "IgnoreStorageConnectivityLoss?") { }
 }
@@ -205,7 +205,7 @@ public class RemoveWorkgroupClusterNodeCommand : Absent
 public class SetWorkgroupClusterRemotingConfigurationCommand : Absent
 {
     public SetWorkgroupClusterRemotingConfigurationCommand() : base(
-        Lacks.AWayOf,
+        Lacks.Workgroups,
         "") { }
 }
 
@@ -213,7 +213,7 @@ public class SetWorkgroupClusterRemotingConfigurationCommand : Absent
 public class TestWorkgroupClusterCommand : Absent
 {
     public TestWorkgroupClusterCommand() : base(
-        Lacks.AWayOf,
+        Lacks.Workgroups,
         "Node@2 Credentials@3 Disk@4 Pool@5 ReportName@6 Include@7 Ignore@8 Force?@9 Cluster@10 "
           + "Destination@13") { }
 }
@@ -222,7 +222,7 @@ public class TestWorkgroupClusterCommand : Absent
 public class TestWorkgroupClusterRemotingCommand : Absent
 {
     public TestWorkgroupClusterRemotingCommand() : base(
-        Lacks.AWayOf,
+        Lacks.Workgroups,
         "Node@2 Credentials@3") { }
 }
 
@@ -230,7 +230,7 @@ public class TestWorkgroupClusterRemotingCommand : Absent
 public class AddClusterExcludedAdapterCommand : Absent
 {
     public AddClusterExcludedAdapterCommand() : base(
-        Lacks.AdaptersThatA,
+        Lacks.ExcludedAdapters,
         "AsJob? CimSession ExclusionType ExclusionValue ThrottleLimit") { }
 }
 
@@ -238,7 +238,7 @@ public class AddClusterExcludedAdapterCommand : Absent
 public class GetClusterExcludedAdapterCommand : Absent
 {
     public GetClusterExcludedAdapterCommand() : base(
-        Lacks.AdaptersThatA,
+        Lacks.ExcludedAdapters,
         "AsJob? CimSession ExclusionType ThrottleLimit") { }
 }
 
@@ -246,7 +246,7 @@ public class GetClusterExcludedAdapterCommand : Absent
 public class RemoveClusterExcludedAdapterCommand : Absent
 {
     public RemoveClusterExcludedAdapterCommand() : base(
-        Lacks.AdaptersThatA,
+        Lacks.ExcludedAdapters,
         "AsJob? CimSession ExclusionType ExclusionValue ThrottleLimit") { }
 }
 
@@ -254,7 +254,7 @@ public class RemoveClusterExcludedAdapterCommand : Absent
 public class SetClusterExcludedAdapterCommand : Absent
 {
     public SetClusterExcludedAdapterCommand() : base(
-        Lacks.AdaptersThatA,
+        Lacks.ExcludedAdapters,
         "AsJob? CimSession ExclusionType ExclusionValue ThrottleLimit") { }
 }
 
@@ -270,7 +270,7 @@ public class GetClusterCredentialCommand : Absent
 public class ClearClusterDiskReservationCommand : Absent
 {
     public ClearClusterDiskReservationCommand() : base(
-        Lacks.AWayTo,
+        Lacks.ClearingReservations,
         "Disk Force? Node@0") { }
 }
 
@@ -278,7 +278,7 @@ public class ClearClusterDiskReservationCommand : Absent
 public class ClearClusterNodeCommand : Absent
 {
     public ClearClusterNodeCommand() : base(
-        Lacks.AnythingLeftOn,
+        Lacks.Remains,
         "CleanupDisks? Cluster Force? Name@0 Wait") { }
 }
 
@@ -290,19 +290,11 @@ public class UpdateClusterIPResourceCommand : Absent
         "Cluster Name@0 Release? Renew?") { }
 }
 
-[Cmdlet("Add", "ClusterVirtualMachineRole")]
-public class AddClusterVirtualMachineRoleCommand : Absent
-{
-    public AddClusterVirtualMachineRoleCommand() : base(
-        Lacks.AHyperV,
-        "Cluster Name VMId VMName@0 VirtualMachine") { }
-}
-
 [Cmdlet("Update", "ClusterVirtualMachineConfiguration")]
 public class UpdateClusterVirtualMachineConfigurationCommand : Absent
 {
     public UpdateClusterVirtualMachineConfigurationCommand() : base(
-        Lacks.AHyperV,
+        Lacks.HyperV,
         "Cluster Name@0 VMId") { }
 }
 
@@ -310,7 +302,7 @@ public class UpdateClusterVirtualMachineConfigurationCommand : Absent
 public class AddClusteriSCSITargetServerRoleCommand : Absent
 {
     public AddClusteriSCSITargetServerRoleCommand() : base(
-        Lacks.AnIscsiTarget,
+        Lacks.IscsiTargetRole,
         "Cluster IgnoreNetwork Name@0 StaticAddress Storage Wait") { }
 }
 

@@ -189,40 +189,6 @@ public class RemoveClusterCheckpointCommand : Absent
         "CheckpointName Cluster CryptoCheckpoint? Force? RegistryCheckpoint? ResourceName@0") { }
 }
 
-[Cmdlet("New", "ClusterFaultDomain")]
-public class NewClusterFaultDomainCommand : Absent
-{
-    public NewClusterFaultDomainCommand() : base(
-        Lacks.FaultDomains,
-        "AsJob? CimSession Description FaultDomain FaultDomainType Flags Location Name "
-          + "ThrottleLimit") { }
-}
-
-[Cmdlet("Remove", "ClusterFaultDomain", SupportsShouldProcess = true)]
-public class RemoveClusterFaultDomainCommand : Absent
-{
-    public RemoveClusterFaultDomainCommand() : base(
-        Lacks.FaultDomains,
-        "AsJob? CimSession Flags Id Name@0 PassThru? ThrottleLimit") { }
-}
-
-[Cmdlet("Set", "ClusterFaultDomain")]
-public class SetClusterFaultDomainCommand : Absent
-{
-    public SetClusterFaultDomainCommand() : base(
-        Lacks.FaultDomains,
-        "AsJob? CimSession Description FaultDomain Flags Id Location Name@0 NewName PassThru? "
-          + "ThrottleLimit") { }
-}
-
-[Cmdlet("Set", "ClusterFaultDomainXML")]
-public class SetClusterFaultDomainXMLCommand : Absent
-{
-    public SetClusterFaultDomainXMLCommand() : base(
-        Lacks.FaultDomains,
-        "AsJob? CimSession Flags ThrottleLimit XML@0") { }
-}
-
 [Cmdlet("Add", "ClusterResourceType")]
 public class AddClusterResourceTypeCommand : Absent
 {

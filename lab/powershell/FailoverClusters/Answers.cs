@@ -110,13 +110,3 @@ public class ClusterTestInfo
     public string DisplayName { get; init; }
     public string Description { get; init; }
 }
-
-public class ClusterFaultDomain
-{
-    public string Name { get; init; }
-    public FaultDomainType Type { get; init; }
-    public string ParentName { get; init; }
-    public string[] ChildrenNames { get; init; }
-    public string Description { get; init; }
-    public string Location { get; init; }
-}

@@ -7,22 +7,9 @@ using System.Management.Automation;
 
 namespace Microsoft.FailoverClusters.PowerShell;
 
-public abstract class ClusterCommand : PSCmdlet
+/// A cmdlet whose refusals become error records.
+public abstract class ReportingCommand : PSCmdlet
 {
-    [Parameter(ValueFromPipeline = true)]
-    public PSObject InputObject { get; set; }
-
-    [Parameter]
-    [ValidateNotNullOrEmpty]
-    public virtual string Cluster { get; set; }
-
-    /// What came through the pipeline, if anything did.
-    protected object Input => InputObject?.BaseObject;
-
-    /// How things are in the cluster that is meant.
-    internal Snapshot Look() =>
-        Input is ClusterObject known ? known.Seen.Lab.Look() : Lab.Find(Cluster);
-
     protected abstract void Run();
 
     protected override void ProcessRecord()
@@ -42,6 +29,23 @@ public abstract class ClusterCommand : PSCmdlet
             try { act(target); } catch (ClusterCmdletException error) { Report(error, target); }
         }
     }
+}
+
+public abstract class ClusterCommand : ReportingCommand
+{
+    [Parameter(ValueFromPipeline = true)]
+    public PSObject InputObject { get; set; }
+
+    [Parameter]
+    [ValidateNotNullOrEmpty]
+    public virtual string Cluster { get; set; }
+
+    /// What came through the pipeline, if anything did.
+    protected object Input => InputObject?.BaseObject;
+
+    /// How things are in the cluster that is meant.
+    internal Snapshot Look() =>
+        Input is ClusterObject known ? known.Seen.Lab.Look() : Lab.Find(Cluster);
 
     /// Those whose name or id fits one of the patterns; a name that nothing has is reported.
     internal IEnumerable<T> Named<T>(

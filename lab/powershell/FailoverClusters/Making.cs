@@ -41,7 +41,7 @@ static class Program
 
 [Cmdlet("New", "Cluster")]
 [OutputType(typeof(Cluster))]
-public class NewClusterCommand : PSCmdlet
+public class NewClusterCommand : ReportingCommand
 {
     [Parameter(Position = 0, Mandatory = true)]
     public string Name { get; set; }
@@ -72,17 +72,7 @@ public class NewClusterCommand : PSCmdlet
     [Parameter]
     public SwitchParameter Force { get; set; }
 
-    protected override void ProcessRecord()
-    {
-        try { Make(); }
-        catch (ClusterCmdletException error)
-        {
-            var id = error.Id ?? "New-Cluster";
-            WriteError(new ErrorRecord(error, id, error.Category, Name));
-        }
-    }
-
-    void Make()
+    protected override void Run()
     {
         if (S2D) { throw Absent.Because("Storage Spaces Direct"); }
         var own = Environment.GetEnvironmentVariable("COMPUTERNAME");

@@ -28,14 +28,7 @@ public class ClusterNode : ClusterObject
         (ClusterNodeStatusInformation)(U("StatusInformation") ?? 0);
     public ClusterNodeDrainStatus DrainStatus =>
         (ClusterNodeDrainStatus)(U("NodeDrainStatus") ?? 0);
-    public string[] FaultDomain
-    {
-        get
-        {
-            var site = T("FaultDomain");
-            return string.IsNullOrEmpty(site) ? Array.Empty<string>() : new[] { "Site:" + site };
-        }
-    }
+    public string[] FaultDomain => new Topology(Seen).Around(Name);
     public uint? NodeHighestVersion => U("NodeHighestVersion");
     public uint? NodeLowestVersion => U("NodeLowestVersion");
     public uint? MajorVersion => U("MajorVersion");

@@ -33,9 +33,7 @@ public abstract class RoleCommand : SettlingCommand
     {
         var seen = Look();
         var name = Name ?? Unused(seen);
-        seen.Lab.Order("create-group", "group", name);
-        var role = new Role(seen.Lab, name);
-        try
+        Role.Build(seen.Lab, name, role =>
         {
             var disks = Names(Disks) ?? Array.Empty<string>();
             foreach (var disk in disks) { role.Take(seen, disk); }
@@ -46,13 +44,7 @@ public abstract class RoleCommand : SettlingCommand
                 role.Make(name, "Network Name");
             }
             Fill(role);
-        }
-        catch (ClusterCmdletException)
-        {
-            // Half a role helps nobody.
-            seen.Lab.Order("delete-group", "group", name, "with-resources", true);
-            throw;
-        }
+        });
         WriteObject(Settle(seen, "online", "group", name).Group(name));
     }
 
@@ -83,7 +75,19 @@ internal sealed class Role
     /// The name and the disks of the group, for what depends on them.
     readonly List<string> providers = new();
 
-    internal Role(Lab lab, string group) => (this.lab, this.group) = (lab, group);
+    Role(Lab lab, string group) => (this.lab, this.group) = (lab, group);
+
+    /// Makes a group with all its resources, or nothing: half a role helps nobody.
+    internal static void Build(Lab lab, string group, Action<Role> fill)
+    {
+        lab.Order("create-group", "group", group);
+        try { fill(new Role(lab, group)); }
+        catch (ClusterCmdletException)
+        {
+            lab.Order("delete-group", "group", group, "with-resources", true);
+            throw;
+        }
+    }
 
     /// Makes a resource, and sets what it is started with.
     internal void Make(string name, string type, params (string Name, object Value)[] values)
@@ -228,4 +232,32 @@ public class AddClusterGenericScriptRoleCommand : RoleCommand
     private protected override void Fill(Role role) => role.Make(
         ScriptFilePath.Split('/', '\\').Last() + " Script", "Generic Script",
         ("ScriptFilepath", ScriptFilePath));
+}
+
+/// A lab has no hypervisor: the machine is there as soon as it is named.
+[Cmdlet("Add", "ClusterVirtualMachineRole")]
+[OutputType(typeof(ClusterGroup))]
+public class AddClusterVirtualMachineRoleCommand : ClusterCommand
+{
+    [Parameter(Position = 0)]
+    public string VMName { get; set; }
+
+    [Parameter]
+    [Alias("VM")]
+    public string VirtualMachine { get; set; }
+
+    [Parameter]
+    public Guid VMId { get; set; }
+
+    [Parameter]
+    public string Name { get; set; }
+
+    protected override void Run()
+    {
+        var machine = VMName ?? VirtualMachine
+            ?? throw Absent.Because("machines to look up; name a new one with -VMName");
+        var (lab, name) = (Look().Lab, Name ?? machine);
+        Role.Build(lab, name, role => role.Make("Virtual Machine " + machine, "Virtual Machine"));
+        WriteObject(lab.Look().Group(name));
+    }
 }

@@ -134,8 +134,6 @@ const NODE: &[Property] = &[
     Property::dword("NodeDrainTarget", 0, NONE, NONE)
         .since(V2012)
         .read_only(),
-    // The site that the lab file gives the node.
-    Property::text("FaultDomain").since(V2016).read_only(),
     Property::text("FaultDomainId").since(V2016),
     fixed("Manufacturer", "looksalive").since(V2016),
     fixed("Model", "lab").since(V2016),

@@ -338,6 +338,8 @@ const TYPE: &[Property] = &[
 
 const NODE: &[Property] = &[
     Property::of("NodeName", Form::Text, Unset::Empty).read_only(),
+    // The node's site. Cmdlets set it through the tree of fault domains alone.
+    Property::text("FaultDomain").since(Generation::V2016),
     Property::dword("NodeWeight", 0, 1, 1),
     // The release that the node runs; the others are worked out from the first.
     Property::shown("NodeHighestVersion"),

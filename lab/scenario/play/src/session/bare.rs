@@ -122,6 +122,9 @@ impl<W: Stage> Session<W> {
                 settings.dependencies = Dependencies(any.into_iter().collect());
             }
             ResourceParameters::DistributedNetworkName { name: label } => name.clone_into(label),
+            ResourceParameters::VirtualMachine { machine } => {
+                *machine = crate::description::guid(&[&plan.lab, "machine", name]);
+            }
             _ => {}
         }
         let settings = Box::new(settings);

@@ -23,6 +23,7 @@ const NETWORK_FAILURE: u32 = 0x20;
 
 /// The type of a group with a resource of this kind, the more telling ones first.
 const GROUP_TYPES: &[(ResourceKind, u32)] = &[
+    (ResourceKind::VirtualMachine, 111),
     (ResourceKind::DistributedNetworkName, 114),
     (ResourceKind::FileServer, 100),
     (ResourceKind::FileShare, 100),

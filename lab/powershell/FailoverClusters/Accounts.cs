@@ -1,0 +1,51 @@
+// Who may use the cluster, and the accounts of its names.
+using System;
+using System.Linq;
+using System.Management.Automation;
+
+namespace Microsoft.FailoverClusters.PowerShell;
+
+/// Whoever runs a lab may do everything with it, and nobody else gets in.
+[Cmdlet("Get", "ClusterAccess")]
+[OutputType(typeof(ClusterAccessRule))]
+public class GetClusterAccessCommand : ClusterCommand
+{
+    [Parameter(Position = 0)]
+    public System.Collections.Specialized.StringCollection User { get; set; }
+
+    protected override void Run()
+    {
+        Look();
+        var wanted = Names(User);
+        var own = Environment.UserName;
+        if (wanted == null || wanted.Any(it => Lab.Same(it.Split('\\').Last(), own)))
+        {
+            WriteObject(new ClusterAccessRule
+            {
+                IdentityReference = own,
+                AccessControlType = "Allow",
+                ClusterRights = "Full",
+            });
+        }
+    }
+}
+
+[Cmdlet("Update", "ClusterNetworkNameResource")]
+[OutputType(typeof(ClusterResource))]
+public class UpdateClusterNetworkNameResourceCommand : ClusterCommand
+{
+    [Parameter(Position = 0)]
+    public System.Collections.Specialized.StringCollection Name { get; set; }
+
+    protected override void Run()
+    {
+        var seen = Look();
+        var names = Input is ManagedResource one ? new[] { one.Id } : Names(Name);
+        Each(names ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
+        {
+            var resource = seen.Resource(name);
+            seen.Lab.Order("repair", "resource", resource.Path);
+            WriteObject(resource.In(seen.Lab.Look()));
+        });
+    }
+}

@@ -1,0 +1,184 @@
+// The cmdlets of fault domains. The product's are made from CIM, hence their parameters.
+using System.Collections.Generic;
+using System.Linq;
+using System.Management.Automation;
+
+namespace Microsoft.FailoverClusters.PowerShell;
+
+public abstract class TopologyCommand : ReportingCommand
+{
+    /// The name of a cluster or of one of its nodes.
+    [Parameter]
+    [Alias("Session")]
+    public object[] CimSession { get; set; }
+
+    [Parameter]
+    public uint Flags { get; set; }
+
+    [Parameter]
+    public int ThrottleLimit { get; set; }
+
+    [Parameter]
+    public SwitchParameter AsJob { get; set; }
+
+    private protected abstract void Run(Topology tree);
+
+    protected override void Run()
+    {
+        var seen = Lab.Find(CimSession?.FirstOrDefault()?.ToString());
+        if (seen.IsBefore2016) { throw Absent.Because("fault domains before generation 2016"); }
+        Run(new Topology(seen));
+    }
+
+    /// Sets what was said of a fault domain.
+    private protected void Describe(Topology tree, ClusterFaultDomain domain)
+    {
+        foreach (var (name, value) in MyInvocation.BoundParameters)
+        {
+            switch (name)
+            {
+                case "Description" or "Location":
+                    domain.Element.SetAttributeValue(name, value);
+                    break;
+                case "NewName": domain.Element.SetAttributeValue("Name", value); break;
+                case "FaultDomain": tree.Move(domain, (string)value ?? ""); break;
+            }
+        }
+    }
+}
+
+/// A cmdlet for fault domains that are named, or come through the pipeline.
+public abstract class FaultDomainCommand : TopologyCommand
+{
+    [Parameter(Position = 0)]
+    public string[] Name { get; set; }
+
+    [Parameter]
+    public string[] Id { get; set; }
+
+    [Parameter(ValueFromPipeline = true)]
+    public ClusterFaultDomain[] InputObject { get; set; }
+
+    private protected List<ClusterFaultDomain> Chosen(Topology tree)
+    {
+        var named = InputObject?.Select(it => tree.Named(it.Name))
+            ?? Name?.SelectMany(name => Fitting(tree, name)) ?? tree.All.OrderBy(it => it.Type);
+        return named.Where(it => Id?.Contains(it.Id) ?? true).DistinctBy(it => it.Name).ToList();
+    }
+
+    static IEnumerable<ClusterFaultDomain> Fitting(Topology tree, string name) =>
+        WildcardPattern.ContainsWildcardCharacters(name)
+            ? tree.All.Where(it => WildcardPattern.Get(name, WildcardOptions.IgnoreCase)
+                .IsMatch(it.Name))
+            : new[] { tree.Named(name) };
+}
+
+[Cmdlet("Get", "ClusterFaultDomain")]
+[OutputType(typeof(ClusterFaultDomain))]
+public class GetClusterFaultDomainCommand : FaultDomainCommand
+{
+    [Parameter]
+    [Alias("FaultDomainType")]
+    public FaultDomainType[] Type { get; set; }
+
+    private protected override void Run(Topology tree) =>
+        WriteObject(Chosen(tree).Where(it => Type?.Contains(it.Type) ?? true), true);
+}
+
+[Cmdlet("New", "ClusterFaultDomain")]
+[OutputType(typeof(ClusterFaultDomain))]
+public class NewClusterFaultDomainCommand : TopologyCommand
+{
+    [Parameter(Mandatory = true)]
+    public string Name { get; set; }
+
+    [Parameter(Mandatory = true)]
+    [Alias("Type")]
+    public FaultDomainType FaultDomainType { get; set; }
+
+    [Parameter]
+    [Alias("Parent")]
+    public string FaultDomain { get; set; }
+
+    [Parameter]
+    public string Description { get; set; }
+
+    [Parameter]
+    public string Location { get; set; }
+
+    private protected override void Run(Topology tree)
+    {
+        var domain = tree.Add(FaultDomainType, Name);
+        Describe(tree, domain);
+        tree.Save();
+        WriteObject(domain);
+    }
+}
+
+[Cmdlet("Set", "ClusterFaultDomain")]
+public class SetClusterFaultDomainCommand : FaultDomainCommand
+{
+    [Parameter]
+    public string NewName { get; set; }
+
+    [Parameter]
+    [Alias("Parent")]
+    public string FaultDomain { get; set; }
+
+    [Parameter]
+    public string Description { get; set; }
+
+    [Parameter]
+    public string Location { get; set; }
+
+    [Parameter]
+    public SwitchParameter PassThru { get; set; }
+
+    private protected override void Run(Topology tree)
+    {
+        var chosen = Chosen(tree);
+        chosen.ForEach(domain => Describe(tree, domain));
+        tree.Save();
+        if (PassThru) { WriteObject(chosen, true); }
+    }
+}
+
+[Cmdlet("Remove", "ClusterFaultDomain", SupportsShouldProcess = true)]
+public class RemoveClusterFaultDomainCommand : FaultDomainCommand
+{
+    [Parameter]
+    public SwitchParameter PassThru { get; set; }
+
+    private protected override void Run(Topology tree) => Each(Chosen(tree), domain =>
+    {
+        if (domain.Type == FaultDomainType.Node || domain.Element.HasElements)
+        {
+            throw Topology.Invalid($"'{domain.Name}' is a node or has others in it; "
+                + "Set-ClusterFaultDomain -Parent '' takes those out.");
+        }
+        if (!ShouldProcess(domain.Name)) { return; }
+        domain.Element.Remove();
+        tree.Save();
+        if (PassThru) { WriteObject(domain); }
+    });
+}
+
+[Cmdlet("Get", "ClusterFaultDomainXML")]
+[OutputType(typeof(string))]
+public class GetClusterFaultDomainXmlCommand : TopologyCommand
+{
+    private protected override void Run(Topology tree) => WriteObject(tree.ToString());
+}
+
+[Cmdlet("Set", "ClusterFaultDomainXML")]
+public class SetClusterFaultDomainXmlCommand : TopologyCommand
+{
+    [Parameter(Position = 0, Mandatory = true, ValueFromPipeline = true)]
+    public string XML { get; set; }
+
+    private protected override void Run(Topology tree)
+    {
+        tree.Replace(XML);
+        tree.Save();
+    }
+}
