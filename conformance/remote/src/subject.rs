@@ -123,6 +123,14 @@ impl Real {
         self.sight.seen.at = self.looked.1;
     }
 
+    /// Nodes get as much time for themselves as they spend on answers, and more while nothing is
+    /// done to them: what comes after a minute need not be timed to a tenth of a second.
+    fn rest(&self) -> Duration {
+        let took = self.looked.1.saturating_sub(self.looked.0);
+        let calm = self.looked.1.saturating_sub(self.done.1);
+        (took.max(calm / 10) / self.script.survey.file.speed).clamp(REST, REST * 10)
+    }
+
     fn look_once(&mut self) {
         let cluster = &mut lock(&self.shared).cluster;
         let looks = cluster.look(&self.sight.records);
@@ -233,12 +241,7 @@ impl Subject for Real {
             if self.unmet >= end || self.doubt.is_some() {
                 return false;
             }
-            // Nodes get as much time for themselves as they spend on answers.
-            let took = self.looked.1.saturating_sub(self.looked.0) / speed;
-            sleep(
-                took.clamp(REST, REST * 10)
-                    .min(end.saturating_sub(self.now()) / speed),
-            );
+            sleep(self.rest().min(end.saturating_sub(self.now()) / speed));
             self.is_fresh = false;
         }
         true
