@@ -11,6 +11,11 @@ it 'runs a block on nodes that are objects, in sessions, or here' {
     "$(icm (Get-ClusterNode) $name); $(icm -Session (New-PSSession n2) $name); $(icm $name)" -eq
     'n1 n2 n3; n2; n1'
 }
+it 'takes objects where names are meant' {
+    $nodes = Get-ClusterNode n[23]
+    "$((Suspend-ClusterNode $nodes[0]).State) $((Resume-ClusterNode $nodes[0]).State)" -eq
+    'Paused Up' -and @(Get-ClusterNode $nodes).Count -eq 2
+}
 it 'goes on setting a network that it has renamed' {
     $network = Get-ClusterNetwork heart
     $network.Name = 'Heartbeat'

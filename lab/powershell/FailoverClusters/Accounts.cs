@@ -10,7 +10,7 @@ namespace Microsoft.FailoverClusters.PowerShell;
 [OutputType(typeof(ClusterAccessRule))]
 public class GetClusterAccessCommand : ClusterCommand
 {
-    [Parameter(Position = 0)]
+    [Parameter(Position = 0), AsNames]
     public System.Collections.Specialized.StringCollection User { get; set; }
 
     protected override void Run()
@@ -34,7 +34,7 @@ public class GetClusterAccessCommand : ClusterCommand
 [OutputType(typeof(ClusterResource))]
 public class UpdateClusterNetworkNameResourceCommand : ClusterCommand
 {
-    [Parameter(Position = 0)]
+    [Parameter(Position = 0), AsNames]
     public System.Collections.Specialized.StringCollection Name { get; set; }
 
     protected override void Run()

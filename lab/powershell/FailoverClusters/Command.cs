@@ -91,7 +91,7 @@ public abstract class ClusterCommand : ReportingCommand
 /// A cmdlet that lists objects of one kind, all of them or by name.
 public abstract class ListCommand : ClusterCommand
 {
-    [Parameter(Position = 0)]
+    [Parameter(Position = 0), AsNames]
     public StringCollection Name { get; set; }
 
     /// The objects that belong to what came through the pipeline.
@@ -130,5 +130,17 @@ public abstract class SettlingCommand : ClusterCommand
             WriteWarning($"It has not settled within {Wait} seconds, and may still go on.");
         }
         return answer["snapshot"] is { } now ? new Snapshot(seen.Lab, now) : seen.Lab.Look();
+    }
+}
+
+/// Scripts say `$node` where its name is meant, which PowerShell does not put into a collection.
+sealed class AsNamesAttribute : ArgumentTransformationAttribute
+{
+    public override object Transform(EngineIntrinsics engine, object said)
+    {
+        if (said == null) { return null; }
+        var names = new StringCollection();
+        names.AddRange(LanguagePrimitives.ConvertTo<string[]>(said));
+        return names;
     }
 }

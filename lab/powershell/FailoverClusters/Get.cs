@@ -120,10 +120,10 @@ public class GetClusterNetworkCommand : ListCommand
 [OutputType(typeof(ClusterNetworkInterface))]
 public class GetClusterNetworkInterfaceCommand : ListCommand
 {
-    [Parameter]
+    [Parameter, AsNames]
     public StringCollection Node { get; set; }
 
-    [Parameter]
+    [Parameter, AsNames]
     public StringCollection Network { get; set; }
 
     static bool Fits(StringCollection names, ClusterObject of) =>
@@ -163,10 +163,10 @@ public class GetClusterSharedVolumeCommand : ListCommand
 [OutputType(typeof(ClusterSharedVolumeState))]
 public class GetClusterSharedVolumeStateCommand : ClusterCommand
 {
-    [Parameter(Position = 0)]
+    [Parameter(Position = 0), AsNames]
     public StringCollection Name { get; set; }
 
-    [Parameter]
+    [Parameter, AsNames]
     public StringCollection Node { get; set; }
 
     protected override void Run()
@@ -257,7 +257,7 @@ public class GetClusterOwnerNodeCommand : ClusterCommand
 [OutputType(typeof(ClusterResourceDependency))]
 public class GetClusterResourceDependencyCommand : ClusterCommand
 {
-    [Parameter(Position = 0)]
+    [Parameter(Position = 0), AsNames]
     public StringCollection Resource { get; set; }
 
     /// The expression names resources by their ids.

@@ -84,7 +84,7 @@ public class MoveClusterSharedVolumeCommand : MoveClusterGroupCommand
 /// Brings groups online or takes them offline.
 public abstract class SwitchGroupCommand : SettlingCommand
 {
-    [Parameter(Position = 0)]
+    [Parameter(Position = 0), AsNames]
     public StringCollection Name { get; set; }
 
     [Parameter]
@@ -124,7 +124,7 @@ public class StopClusterGroupCommand : SwitchGroupCommand
 /// Brings resources online or takes them offline.
 public abstract class SwitchResourceCommand : SettlingCommand
 {
-    [Parameter(Position = 0)]
+    [Parameter(Position = 0), AsNames]
     public StringCollection Name { get; set; }
 
     [Parameter]
@@ -182,7 +182,7 @@ public class TestClusterResourceFailureCommand : ClusterCommand
 [OutputType(typeof(ClusterGroup))]
 public class AddClusterGroupCommand : ClusterCommand
 {
-    [Parameter(Position = 0, Mandatory = true)]
+    [Parameter(Position = 0, Mandatory = true), AsNames]
     public StringCollection Name { get; set; }
 
     /// A lab tells the type of a group by what is in it.
@@ -203,7 +203,7 @@ public class AddClusterGroupCommand : ClusterCommand
 [Cmdlet("Remove", "ClusterGroup", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
 public class RemoveClusterGroupCommand : ClusterCommand
 {
-    [Parameter(Position = 0)]
+    [Parameter(Position = 0), AsNames]
     public StringCollection Name { get; set; }
 
     [Parameter]

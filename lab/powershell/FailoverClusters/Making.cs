@@ -46,13 +46,13 @@ public class NewClusterCommand : ReportingCommand
     [Parameter(Position = 0, Mandatory = true)]
     public string Name { get; set; }
 
-    [Parameter]
+    [Parameter, AsNames]
     public StringCollection Node { get; set; }
 
-    [Parameter]
+    [Parameter, AsNames]
     public StringCollection StaticAddress { get; set; }
 
-    [Parameter]
+    [Parameter, AsNames]
     public StringCollection IgnoreNetwork { get; set; }
 
     [Parameter]

@@ -11,7 +11,7 @@ namespace Microsoft.FailoverClusters.PowerShell;
 /// A cmdlet about nodes: those that are named, or the one that the shell stands for.
 public abstract class NodesCommand : SettlingCommand
 {
-    [Parameter(Position = 0)]
+    [Parameter(Position = 0), AsNames]
     public StringCollection Name { get; set; }
 
     internal List<ClusterNode> Chosen(Snapshot seen)
@@ -30,7 +30,7 @@ public class SuspendClusterNodeCommand : ClusterCommand
     /// As long as a drain is waited for.
     const int Patience = 3600;
 
-    [Parameter(Position = 0)]
+    [Parameter(Position = 0), AsNames]
     public StringCollection Name { get; set; }
 
     [Parameter(Position = 1)]
@@ -79,7 +79,7 @@ public class SuspendClusterNodeCommand : ClusterCommand
 [OutputType(typeof(ClusterNode))]
 public class ResumeClusterNodeCommand : ClusterCommand
 {
-    [Parameter(Position = 0)]
+    [Parameter(Position = 0), AsNames]
     public StringCollection Name { get; set; }
 
     /// Policy: groups come back as their AutoFailbackType says.

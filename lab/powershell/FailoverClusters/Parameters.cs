@@ -26,7 +26,7 @@ public abstract class ParameterCommand : ClusterCommand
 [OutputType(typeof(ClusterParameter))]
 public class GetParameterCommand : ParameterCommand
 {
-    [Parameter(Position = 0)]
+    [Parameter(Position = 0), AsNames]
     public StringCollection Name { get; set; }
 
     protected override void Run()

@@ -168,7 +168,7 @@ static class Storage
 /// Makes disks volumes that all nodes use at the same time, or plain disks again.
 public abstract class ShareVolumeCommand : ClusterCommand
 {
-    [Parameter(Position = 0)]
+    [Parameter(Position = 0), AsNames]
     public StringCollection Name { get; set; }
 
     private protected abstract bool Shares { get; }

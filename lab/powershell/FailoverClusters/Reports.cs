@@ -17,7 +17,7 @@ public class GetClusterLogCommand : ClusterCommand
 {
     const string Stamp = "yyyy/MM/dd-HH:mm:ss.fff";
 
-    [Parameter(Position = 0)]
+    [Parameter(Position = 0), AsNames]
     public StringCollection Node { get; set; }
 
     [Parameter]

@@ -14,10 +14,10 @@ public abstract class RoleCommand : SettlingCommand
     [Parameter(Position = 0)]
     public string Name { get; set; }
 
-    [Parameter]
+    [Parameter, AsNames]
     public StringCollection StaticAddress { get; set; }
 
-    [Parameter]
+    [Parameter, AsNames]
     public StringCollection IgnoreNetwork { get; set; }
 
     /// What the group is called where nobody says it.
@@ -141,7 +141,7 @@ internal sealed class Role
 [OutputType(typeof(ClusterGroup))]
 public class AddClusterFileServerRoleCommand : RoleCommand
 {
-    [Parameter(Mandatory = true)]
+    [Parameter(Mandatory = true), AsNames]
     public StringCollection Storage { get; set; }
 
     private protected override string Kind => "FileServer";
@@ -185,10 +185,10 @@ public class AddClusterGenericApplicationRoleCommand : RoleCommand
     [Parameter]
     public string Parameters { get; set; }
 
-    [Parameter]
+    [Parameter, AsNames]
     public StringCollection CheckpointKey { get; set; }
 
-    [Parameter]
+    [Parameter, AsNames]
     public StringCollection Storage { get; set; }
 
     private protected override string Kind => "GenericApplication";
@@ -205,10 +205,10 @@ public class AddClusterGenericServiceRoleCommand : RoleCommand
     [Parameter(Mandatory = true)]
     public string ServiceName { get; set; }
 
-    [Parameter]
+    [Parameter, AsNames]
     public StringCollection CheckpointKey { get; set; }
 
-    [Parameter]
+    [Parameter, AsNames]
     public StringCollection Storage { get; set; }
 
     private protected override string Kind => "GenericService";
@@ -224,7 +224,7 @@ public class AddClusterGenericScriptRoleCommand : RoleCommand
     [Parameter(Mandatory = true)]
     public string ScriptFilePath { get; set; }
 
-    [Parameter]
+    [Parameter, AsNames]
     public StringCollection Storage { get; set; }
 
     private protected override string Kind => "GenericScript";

@@ -102,7 +102,7 @@ public class AddClusterResourceCommand : ClusterCommand
     ConfirmImpact = ConfirmImpact.High)]
 public class RemoveClusterResourceCommand : ClusterCommand
 {
-    [Parameter(Position = 0)]
+    [Parameter(Position = 0), AsNames]
     public StringCollection Name { get; set; }
 
     [Parameter]
@@ -210,7 +210,7 @@ public class SetClusterResourceDependencyCommand : ClusterCommand
 [Cmdlet("Set", "ClusterOwnerNode")]
 public class SetClusterOwnerNodeCommand : ClusterCommand
 {
-    [Parameter(Position = 0, Mandatory = true)]
+    [Parameter(Position = 0, Mandatory = true), AsNames]
     public StringCollection Owners { get; set; }
 
     [Parameter]

@@ -79,7 +79,7 @@ internal sealed record Test(
 [OutputType(typeof(System.IO.FileInfo), typeof(ClusterTestInfo))]
 public class TestClusterCommand : ClusterCommand
 {
-    [Parameter(Position = 0)]
+    [Parameter(Position = 0), AsNames]
     public StringCollection Node { get; set; }
 
     [Parameter]
@@ -88,10 +88,10 @@ public class TestClusterCommand : ClusterCommand
     [Parameter]
     public object[] Pool { get; set; }
 
-    [Parameter]
+    [Parameter, AsNames]
     public StringCollection Include { get; set; }
 
-    [Parameter]
+    [Parameter, AsNames]
     public StringCollection Ignore { get; set; }
 
     [Parameter]
