@@ -2,6 +2,17 @@
 . "$PSScriptRoot/common.ps1"
 'Changing'
 
+it 'moves Available Storage while it is empty' {
+    (Move-ClusterGroup 'Available Storage' n2).OwnerNode -eq 'n2'
+}
+it 'moves each shared volume alone, and does not list it as a role' {
+    $roles = "$(Get-ClusterGroup)"
+    $one, $other = Get-ClusterAvailableDisk | Add-ClusterDisk | Add-ClusterSharedVolume
+    $null = $one | Move-ClusterSharedVolume -Node n3
+    $seen = "$((Get-ClusterSharedVolume).OwnerNode) $(Get-ClusterGroup)"
+    $one, $other | Remove-ClusterSharedVolume | Remove-ClusterResource -Force
+    if ($seen -eq "n3 n2 $roles") { $true } else { $seen }
+}
 it 'writes properties through' {
     (Get-Cluster).SameSubnetThreshold = 20
     (Get-ClusterGroup app).Priority = 3000

@@ -26,6 +26,8 @@ public abstract class ClusterObject : IComparable
     /// What orders call it.
     internal virtual string InOrders => Path;
     internal virtual string Label => (string)Told["name"];
+    /// Whether it is shown to those who ask for all of its kind.
+    internal virtual bool IsListed => true;
     /// The same object as another snapshot has it.
     internal abstract ClusterObject In(Snapshot seen);
 

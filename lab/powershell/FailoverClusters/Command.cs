@@ -53,7 +53,7 @@ public abstract class ClusterCommand : ReportingCommand
         where T : ClusterObject
     {
         var known = all.ToList();
-        if (names == null) { return known; }
+        if (names == null) { return known.Where(it => it.IsListed); }
         var found = new List<T>();
         foreach (var name in names)
         {

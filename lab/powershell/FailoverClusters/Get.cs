@@ -9,7 +9,7 @@ namespace Microsoft.FailoverClusters.PowerShell;
 
 [Cmdlet("Get", "Cluster")]
 [OutputType(typeof(Cluster))]
-public class GetClusterCommand : PSCmdlet
+public class GetClusterCommand : ReportingCommand
 {
     [Parameter(Position = 0)]
     public string Name { get; set; }
@@ -17,15 +17,7 @@ public class GetClusterCommand : PSCmdlet
     [Parameter]
     public string Domain { get; set; }
 
-    protected override void ProcessRecord()
-    {
-        try { WriteObject(Lab.Find(Name).Cluster); }
-        catch (ClusterCmdletException error)
-        {
-            var id = error.Id ?? "Get-Cluster";
-            WriteError(new ErrorRecord(error, id, error.Category, Name));
-        }
-    }
+    protected override void Run() => WriteObject(Lab.Find(Name).Cluster);
 }
 
 [Cmdlet("Get", "ClusterNode")]

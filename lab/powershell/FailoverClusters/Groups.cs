@@ -32,6 +32,7 @@ public class MoveClusterGroupCommand : SettlingCommand
     {
         var seen = Look();
         var group = Chosen(seen);
+        if (group.Name == AddClusterDiskCommand.Available) { Storage.HaveRoom(seen); }
         // What is moved has come through the pipeline, so a first word says where to.
         var node = Node ?? (Input is ClusterGroup or ManagedResource ? Name : null);
         var to = node == null ? null : seen.Node(node).Name;
@@ -99,6 +100,7 @@ public abstract class SwitchGroupCommand : SettlingCommand
         Each(names ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
         {
             var group = seen.Group(name);
+            if (group.Name == AddClusterDiskCommand.Available) { Storage.HaveRoom(seen); }
             WriteObject(Settle(seen, Verb, "group", group.Name).Group(group.Id));
         });
     }

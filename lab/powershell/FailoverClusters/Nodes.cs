@@ -59,6 +59,8 @@ public class ClusterGroup : ClusterObject
 {
     internal ClusterGroup(Snapshot seen, JsonObject told) : base(seen, told) { }
     internal override string Kind => "group";
+    /// The group that a shared volume was given is named by its id, and is no role.
+    internal override bool IsListed => !Seen.Volumes.Any(it => it.Id == Name);
     internal override ClusterObject In(Snapshot seen) =>
         seen.Groups.FirstOrDefault(it => it.Id == Id) ?? seen.Group(Name);
 

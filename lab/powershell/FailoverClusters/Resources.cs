@@ -67,6 +67,7 @@ public class ClusterResourceType : ClusterObject
 public class ClusterResource : ManagedResource
 {
     internal ClusterResource(Snapshot seen, JsonObject told) : base(seen, told) { }
+    internal override bool IsListed => (string)Told["group"] != Id;
 
     /// A shared volume has no such property, and scripts add one of their own.
     public Cluster Cluster => Seen.Cluster;

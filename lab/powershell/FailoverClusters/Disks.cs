@@ -1,0 +1,166 @@
+// The cmdlets of disks: taken in, shared, and held for maintenance.
+using System.Collections.Specialized;
+using System.Linq;
+using System.Management.Automation;
+
+namespace Microsoft.FailoverClusters.PowerShell;
+
+[Cmdlet("Add", "ClusterDisk")]
+[OutputType(typeof(ClusterResource))]
+public class AddClusterDiskCommand : ReportingCommand
+{
+    internal const string Available = "Available Storage";
+
+    [Parameter(Position = 0, Mandatory = true, ValueFromPipeline = true)]
+    public PSObject[] InputObject { get; set; }
+
+    [Parameter]
+    public string Cluster { get; set; }
+
+    protected override void Run() => Each(InputObject, input =>
+    {
+        var named = input.BaseObject as ClusterDiskInfo;
+        var seen = named?.Seen.Lab.Look() ?? Lab.Find(Cluster);
+        var wanted = named?.Id ?? input.ToString();
+        var disk = seen.Disks.FirstOrDefault(it => it.Answers(wanted))
+            ?? throw seen.Missing("disk", wanted, 5007);
+        WriteObject(Add(seen, disk, Available));
+    });
+
+    /// Makes a free disk a resource of a group, and brings it online.
+    internal static ManagedResource Add(Snapshot seen, ClusterDiskInfo disk, string group)
+    {
+        if (group == Available) { Storage.HaveRoom(seen); }
+        var name = disk.Name;
+        seen.Lab.Order(
+            "create-resource", "group", group, "name", name, "type", "Physical Disk",
+            "disk", disk.Unit);
+        var resource = group + "/" + name;
+        seen.Lab.Order("online", "resource", resource, "wait", 60);
+        return seen.Lab.Look().Resource(resource);
+    }
+}
+
+static class Storage
+{
+    /// The group for disks without a use is made with the first of them.
+    internal static void HaveRoom(Snapshot seen)
+    {
+        var group = seen.Group(AddClusterDiskCommand.Available);
+        if (group.Told["made"] is { } made && !(bool)made)
+        {
+            seen.Lab.Order("create-group", "group", AddClusterDiskCommand.Available);
+        }
+    }
+}
+
+/// Makes disks volumes that all nodes use at the same time, or plain disks again.
+public abstract class ShareVolumeCommand : ClusterCommand
+{
+    [Parameter(Position = 0), AsNames]
+    public StringCollection Name { get; set; }
+
+    private protected abstract bool Shares { get; }
+
+    protected override void Run()
+    {
+        var seen = Look();
+        var names = Input is ManagedResource one ? new[] { one.Id } : Names(Name);
+        Each(names ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
+        {
+            var disk = seen.Resource(name);
+            if (!disk.IsStorageClassResource) { throw seen.Missing("disk", name, 5007); }
+            if (!ShouldChange(disk.Name)) { return; }
+            seen.Lab.Order("offline", "resource", disk.Path, "wait", 180);
+            seen.Lab.Order(
+                "set", "private", true, "kind", "resource", "name", disk.Path,
+                "property", "IsClusterSharedVolume", "value", Shares ? 1 : 0);
+            var path = Rehouse(seen, disk) + "/" + disk.Name;
+            var answer = seen.Lab.Order("online", "resource", path, "wait", 180);
+            var now = new Snapshot(seen.Lab, answer["snapshot"]);
+            WriteObject(Shares ? now.Volumes.First(it => it.Id == disk.Id) : disk.In(now));
+        });
+    }
+
+    /// A volume moves alone, so it leaves Available Storage for a group of its own, and returns.
+    string Rehouse(Snapshot seen, ManagedResource disk)
+    {
+        const string Available = AddClusterDiskCommand.Available;
+        var (from, to) = Shares ? (Available, disk.Id) : (disk.Id, Available);
+        if (disk.OwnerGroup.Name != from) { return disk.OwnerGroup.Name; }
+        if (Shares) { seen.Lab.Order("create-group", "group", to); }
+        var now = seen.Lab.Look();
+        var (own, beside) = (now.Group(disk.Id), now.Group(Available).OwnerNode);
+        if (!beside.Equals(own.OwnerNode))
+        {
+            seen.Lab.Order("move", "group", own.Name, "to", beside.Name, "wait", 60);
+        }
+        seen.Lab.Order("change-group", "resource", disk.Path, "to-group", to);
+        if (!Shares) { seen.Lab.Order("delete-group", "group", from); }
+        return to;
+    }
+
+    private protected virtual bool ShouldChange(string name) => true;
+}
+
+[Cmdlet("Add", "ClusterSharedVolume")]
+[OutputType(typeof(ClusterSharedVolume))]
+public class AddClusterSharedVolumeCommand : ShareVolumeCommand
+{
+    private protected override bool Shares => true;
+}
+
+[Cmdlet("Remove", "ClusterSharedVolume", SupportsShouldProcess = true)]
+[OutputType(typeof(ClusterResource))]
+public class RemoveClusterSharedVolumeCommand : ShareVolumeCommand
+{
+    private protected override bool Shares => false;
+    private protected override bool ShouldChange(string name) => ShouldProcess(name);
+}
+
+/// Maintenance mode of a disk, and redirected access of a volume.
+public abstract class MaintenanceCommand : ClusterCommand
+{
+    [Parameter(Position = 0)]
+    public string Name { get; set; }
+
+    [Parameter]
+    public string VolumeName { get; set; }
+
+    internal void Switch(bool on, bool redirects)
+    {
+        var seen = Look();
+        var disk = Structure.Resource(seen, Input, Name);
+        if (redirects) { disk.Set("RedirectedAccess", on); }
+        else { seen.Lab.Order("maintenance", "resource", disk.Path, "on", on); }
+        WriteObject(disk.In(seen.Lab.Look()));
+    }
+}
+
+[Cmdlet("Suspend", "ClusterResource", SupportsShouldProcess = true)]
+[OutputType(typeof(ClusterResource))]
+public class SuspendClusterResourceCommand : MaintenanceCommand
+{
+    [Parameter]
+    [Alias("FileSystemRedirectedAccess")]
+    public SwitchParameter RedirectedAccess { get; set; }
+
+    [Parameter]
+    public SwitchParameter Force { get; set; }
+
+    protected override void Run()
+    {
+        if (Agreed(Name ?? Input?.ToString(), Force)) { Switch(true, RedirectedAccess); }
+    }
+}
+
+[Cmdlet("Resume", "ClusterResource")]
+[OutputType(typeof(ClusterResource))]
+public class ResumeClusterResourceCommand : MaintenanceCommand
+{
+    protected override void Run()
+    {
+        var disk = Structure.Resource(Look(), Input, Name);
+        Switch(false, disk.U("RedirectedAccess") == 1);
+    }
+}
