@@ -24,6 +24,21 @@ it 'has CIM classes with numbers for states' {
     $group[0].OwnerNode -like 'n?' -and $cluster.QuorumTypeValue -eq 1 -and
     (Get-CimInstance Win32_ComputerSystem).Name -eq 'n1'
 }
+it 'reads conditions with or, not and brackets, and refuses what it cannot read' {
+    $where = "(Name = 'N1' or Name like ""%3"") and not Name = 'a and b' and Id is not null"
+    "$((Get-CimInstance MSCluster_Node -Filter $where).Name)" -eq 'n1 n3' -and
+    (refuses { Get-CimInstance MSCluster_Node -Filter "Name = 'n1" } HRESULT) -is [bool]
+}
+it 'answers what scripts ask before they begin' {
+    (Get-WindowsFeature Failover*).Installed -and (Test-Connection -ComputerName n2 -Quiet)
+}
+it 'finds an event by XPath, and the old way' {
+    $on = @{ ComputerName = "$((Test-ClusterResourceFailure disk).OwnerNode)"; ErrorAction = 0 }
+    $path = '*[System[EventID=1069 and TimeCreated[timediff(@SystemTime) {0} 3600000]]]'
+    (soon { Get-WinEvent System -FilterXPath ($path -f '<') @on }) -and
+    !(Get-WinEvent System -FilterXPath ($path -f '>') @on) -and
+    (Get-EventLog System 1069 -Newest 1 @on).EntryType -eq 'Error'
+}
 it 'lists as cluster disks those alone that the cluster has taken in' {
     $disks = @(Get-CimInstance -Namespace root\MSCluster MSCluster_Disk)
     $resource = Get-ClusterResource disk | Get-ClusterParameter DiskIdGuid
@@ -49,7 +64,7 @@ it 'has the events of the cluster' {
 it 'writes cluster logs in the format of the product' {
     $folder = (New-Item -ItemType Directory "$([IO.Path]::GetTempPath())/$([guid]::NewGuid())").FullName
     $logs = Get-ClusterLog -Destination $folder -TimeSpan 30
-    $line = Get-Content $logs[0] -TotalCount 1
+    $line = $logs[0] | Get-Content -TotalCount 1
     Remove-Item $folder -Recurse
     "$($logs.Name)" -eq 'n1_cluster.log n2_cluster.log n3_cluster.log' -and
     $line -match '^[0-9a-f]{8}\.[0-9a-f]{8}::\d{4}/\d\d/\d\d-\d\d:\d\d:\d\d\.\d{3} \w+ '

@@ -63,7 +63,8 @@ it 'restarts a node and not this computer' {
 it 'switches a node off until it is healed' {
     if ((Get-Command Stop-Computer).Source -ne 'LabWindows') { return 'it is the real one' }
     Stop-Computer n3
-    $off = !(Get-Service ClusSvc -ComputerName n3 -ErrorAction SilentlyContinue)
+    $off = !(Get-Service ClusSvc -ComputerName n3 -ErrorAction SilentlyContinue) -and
+    !(Test-Connection n3 -Quiet)
     & $env:LOOKSALIVE heal --node n3
     $off -and (soon { (Get-ClusterNode n3).State -eq 'Up' } 120)
 }

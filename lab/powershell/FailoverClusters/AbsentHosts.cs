@@ -84,6 +84,7 @@ public class SetAccelNetVMCommand : Absent
 }
 
 [Cmdlet("Disable", "ClusterStorageSpacesDirect", SupportsShouldProcess = true)]
+[Alias("Disable-ClusterS2D")]
 public class DisableClusterStorageSpacesDirectCommand : Absent
 {
     public DisableClusterStorageSpacesDirectCommand() : base(
@@ -92,6 +93,7 @@ public class DisableClusterStorageSpacesDirectCommand : Absent
 }
 
 [Cmdlet("Enable", "ClusterStorageSpacesDirect", SupportsShouldProcess = true)]
+[Alias("Enable-ClusterS2D")]
 public class EnableClusterStorageSpacesDirectCommand : Absent
 {
     public EnableClusterStorageSpacesDirectCommand() : base(
@@ -101,6 +103,7 @@ public class EnableClusterStorageSpacesDirectCommand : Absent
 }
 
 [Cmdlet("Get", "ClusterStorageSpacesDirect")]
+[Alias("Get-ClusterS2D")]
 public class GetClusterStorageSpacesDirectCommand : Absent
 {
     public GetClusterStorageSpacesDirectCommand() : base(
@@ -109,6 +112,7 @@ public class GetClusterStorageSpacesDirectCommand : Absent
 }
 
 [Cmdlet("Repair", "ClusterStorageSpacesDirect", SupportsShouldProcess = true)]
+[Alias("Repair-ClusterS2D")]
 public class RepairClusterStorageSpacesDirectCommand : Absent
 {
     public RepairClusterStorageSpacesDirectCommand() : base(
@@ -118,6 +122,7 @@ public class RepairClusterStorageSpacesDirectCommand : Absent
 }
 
 [Cmdlet("Set", "ClusterStorageSpacesDirect")]
+[Alias("Set-ClusterS2D")]
 public class SetClusterStorageSpacesDirectCommand : Absent
 {
     public SetClusterStorageSpacesDirectCommand() : base(

@@ -65,6 +65,17 @@ static class Cim
             ("TotalSize", (uint)(it.Size >> 20)),
             ("FreeSpace", (uint)(it.Size >> 20)),
         }),
+        ["MSCluster_ClusterSharedVolume"] = Of(seen => seen.Volumes, it => new Row
+        {
+            ("Name", it.SharedVolumeInfo[0].FriendlyVolumeName),
+            ("VolumeName", it.SharedVolumeInfo[0].VolumeName),
+        }),
+        ["MSCluster_NodeToActiveGroup"] = Of(seen => seen.Groups, it =>
+            Link("Node", it.OwnerNode, "ResourceGroup", it)),
+        ["MSCluster_NodeToActiveResource"] = Of(seen => seen.Resources, it =>
+            Link("Node", it.OwnerNode, "Resource", it)),
+        ["MSCluster_ResourceGroupToResource"] = Of(seen => seen.Resources, it =>
+            Link("ResourceGroup", it.OwnerGroup, "Resource", it)),
         ["Win32_ComputerSystem"] = (lab, node) => new[]
         {
             new Row
@@ -112,6 +123,13 @@ static class Cim
             return null;
         }
     }
+
+    /// An association, with its ends as paths of WMI.
+    static Row Link(string wholeKind, object whole, string partKind, object part) => new()
+    {
+        ("GroupComponent", $"MSCluster_{wholeKind}.Name=\"{whole}\""),
+        ("PartComponent", $"MSCluster_{partKind}.Name=\"{part}\""),
+    };
 
     static uint Number(Enum state) => unchecked((uint)Convert.ToInt32(state));
 

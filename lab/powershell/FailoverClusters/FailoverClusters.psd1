@@ -12,7 +12,10 @@
     FormatsToProcess = 'FailoverClusters.format.ps1xml'
     FunctionsToExport = @()
     VariablesToExport = @()
-    AliasesToExport = @()
+    AliasesToExport = @(
+        'Disable-ClusterS2D', 'Enable-ClusterS2D', 'Get-ClusterS2D', 'Repair-ClusterS2D',
+        'Set-ClusterS2D'
+    )
     CmdletsToExport = @(
         'Add-ClusterCheckpoint', 'Add-ClusterDisk', 'Add-ClusterExcludedAdapter',
         'Add-ClusterFileServerRole', 'Add-ClusterGenericApplicationRole',

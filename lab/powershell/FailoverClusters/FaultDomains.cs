@@ -10,7 +10,7 @@ public abstract class TopologyCommand : ReportingCommand
     /// The name of a cluster or of one of its nodes.
     [Parameter]
     [Alias("Session")]
-    public object[] CimSession { get; set; }
+    public PSObject[] CimSession { get; set; }
 
     [Parameter]
     public uint Flags { get; set; }
@@ -25,7 +25,8 @@ public abstract class TopologyCommand : ReportingCommand
 
     protected override void Run()
     {
-        var seen = Lab.Find(CimSession?.FirstOrDefault()?.ToString());
+        var session = CimSession?.FirstOrDefault();
+        var seen = Lab.Find((session?.Properties["ComputerName"]?.Value ?? session)?.ToString());
         if (seen.IsBefore2016) { throw Absent.Because("fault domains before generation 2016"); }
         Run(new Topology(seen));
     }

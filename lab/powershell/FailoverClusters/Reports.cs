@@ -58,7 +58,8 @@ public class GetClusterLogCommand : ClusterCommand
             }
             var path = At(lab, text.Key);
             File.WriteAllText(path, UseLocalTime ? Local((string)text.Value) : (string)text.Value);
-            WriteObject(new FileInfo(path));
+            // As Get-Item has it, so that it can be piped into Get-Content or Copy-Item.
+            WriteObject(InvokeProvider.Item.Get(new[] { path }, true, true), true);
         }
     }
 

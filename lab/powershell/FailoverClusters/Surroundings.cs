@@ -6,6 +6,9 @@ using System.Collections.Generic;
 using System.Linq;
 using System.Management.Automation;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using System.Xml.Linq;
+using System.Xml.XPath;
 
 namespace Microsoft.FailoverClusters.PowerShell;
 
@@ -42,6 +45,11 @@ public static class Surroundings
         made.TypeNames.Insert(0, type);
         return made;
     }
+
+    /// Whether a node has power; nothing for a computer that no lab has.
+    public static bool? Answers(string computer) =>
+        Lab.Machine(computer.Split('.')[0]).Node is { } node
+            ? (string)node["machine"] is not ("off" or "frozen") : null;
 
     /// The cluster service of a machine.
     public static PSObject Service(string computer)
@@ -104,8 +112,23 @@ public static class Surroundings
             "logname" or "providername" => Wanted<string[]>().Any(it =>
                 new WildcardPattern(it, WildcardOptions.IgnoreCase).IsMatch(Its<string>(key))),
             "id" or "level" => Wanted<int[]>().Contains(Its<int>(key)),
+            "xpath" => Selects(Wanted<string>(), Its<int>("Id"), Its<int>("Level"),
+                Its<DateTime>("TimeCreated")),
             _ => throw new ArgumentException($"Events of a lab are not filtered by '{key}'."),
         };
+    }
+
+    /// Event logs compare times, which XPath cannot: here they are milliseconds.
+    static bool Selects(string path, int id, int level, DateTime at)
+    {
+        static long Millis(DateTimeOffset time) => time.ToUnixTimeMilliseconds();
+        path = Regex.Replace(path, @"['""](\d{4}-\d\d-\d\dT.*?)['""]",
+            it => Millis(DateTimeOffset.Parse(it.Groups[1].Value)).ToString());
+        path = path.Replace("timediff(", $"({Millis(DateTime.Now)} - ");
+        var record = XDocument.Parse($"<Event><System><Provider Name='{Provider}'/>"
+            + $"<EventID>{id}</EventID><Level>{level}</Level>"
+            + $"<TimeCreated SystemTime='{Millis(at)}'/></System></Event>");
+        return (bool)record.XPathEvaluate($"boolean({path})");
     }
 
     /// Oldest first. Those of other nodes come late, so each machine numbers its own.
@@ -134,7 +157,7 @@ public static class Surroundings
 
     /// The instances of a class of root\MSCluster, or of the few of root\cimv2 that scripts for
     /// clusters ask for.
-    public static IEnumerable<PSObject> Instances(string computer, string type)
+    public static IEnumerable<PSObject> Instances(string computer, string type, string where)
     {
         var (lab, node) = Machine(string.IsNullOrEmpty(computer) ? null : Lab.NodeOf(computer));
         var name = (string)node["name"];
@@ -145,6 +168,7 @@ public static class Surroundings
                 $"There is no class '{type}' here.", "HRESULT 0x80041010",
                 ErrorCategory.MetadataError);
         }
-        return known.Value(lab, name).Select(it => Make("CimInstance#" + known.Key, it.ToArray()));
+        return known.Value(lab, name).Where(Condition.Parse(where))
+            .Select(it => Make("CimInstance#" + known.Key, it.ToArray())).ToList();
     }
 }

@@ -11,7 +11,7 @@
         'Get-Service', 'Start-Service', 'Stop-Service', 'Restart-Service', 'Get-WinEvent',
         'Get-CimInstance', 'Get-WmiObject', 'New-CimSession', 'Remove-CimSession', 'Invoke-Command',
         'New-PSSession', 'Remove-PSSession', 'Restart-Computer', 'Stop-Computer', 'mode',
-        'hostname', 'Get-Volume'
+        'hostname', 'Get-Volume', 'Get-EventLog', 'Get-WindowsFeature', 'Test-Connection'
     )
     CmdletsToExport = @()
     VariablesToExport = @()

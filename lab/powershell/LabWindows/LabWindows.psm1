@@ -15,14 +15,14 @@ function Get-Service {
     [CmdletBinding()]
     param(
         [Parameter(Position = 0, ValueFromPipeline, ValueFromPipelineByPropertyName)]
-        [Alias('ServiceName')] [string[]]$Name = '*',
+        [Alias('ServiceName', 'DisplayName')] [string[]]$Name = '*',
         [Parameter(ValueFromPipelineByPropertyName)]
         [Alias('Cn', 'MachineName')] [string[]]$ComputerName = $env:COMPUTERNAME
     )
     process {
         foreach ($computer in $ComputerName) {
             foreach ($wanted in $Name) {
-                if ('ClusSvc' -like $wanted) {
+                if ('ClusSvc', 'Cluster Service' -like $wanted) {
                     Try-Node $computer { param($it) [Surroundings]::Service($it) }
                 } elseif ($wanted -notmatch '[*?]') {
                     $text = "A lab has no service '$wanted': of Windows it has ClusSvc alone."
@@ -91,10 +91,10 @@ function Get-WinEvent {
         [Parameter(ParameterSetName = 'Provider')] [string[]]$ProviderName = '*',
         [Parameter(Position = 0, ParameterSetName = 'Hash')] [hashtable[]]$FilterHashtable,
         [long]$MaxEvents = [long]::MaxValue, [string]$ComputerName = $env:COMPUTERNAME,
-        [switch]$Oldest, [pscredential]$Credential
+        [string]$FilterXPath = '*', [switch]$Oldest, [pscredential]$Credential
     )
     $filters = if ($FilterHashtable) { $FilterHashtable } else {
-        @{ LogName = $LogName; ProviderName = $ProviderName }
+        @{ LogName = $LogName; ProviderName = $ProviderName; XPath = $FilterXPath }
     }
     $found = Try-Node $ComputerName {
         param($it) [Surroundings]::Events($it, $filters, $MaxEvents, $Oldest)
@@ -104,6 +104,61 @@ function Get-WinEvent {
             -Category ObjectNotFound
     }
     $found
+}
+
+# The older way to the same events, which knows no level above Error.
+function Get-EventLog {
+    [CmdletBinding()]
+    param(
+        [Parameter(Position = 0, Mandatory)] [string]$LogName,
+        [Parameter(Position = 1)] [int[]]$InstanceId, [string[]]$Source = '*',
+        [string[]]$EntryType = ('Error', 'Warning', 'Information'), [string]$Message = '*',
+        [datetime]$After = [datetime]::MinValue, [datetime]$Before = [datetime]::MaxValue,
+        [int]$Newest = [int]::MaxValue, [Alias('Cn')] [string[]]$ComputerName = $env:COMPUTERNAME
+    )
+    $filter = @{ LogName = $LogName; ProviderName = $Source; StartTime = $After; EndTime = $Before }
+    if ($InstanceId) { $filter.Id = $InstanceId }
+    foreach ($computer in $ComputerName) {
+        Get-WinEvent -FilterHashtable $filter -ComputerName $computer | ForEach-Object {
+            [pscustomobject]@{
+                Index = $_.RecordId; TimeGenerated = $_.TimeCreated; TimeWritten = $_.TimeCreated
+                EntryType = $_.LevelDisplayName -replace 'Critical', 'Error'
+                Source = $_.ProviderName; InstanceId = $_.Id; EventID = $_.Id
+                MachineName = $_.MachineName; Message = $_.Message
+            }
+        } | Where-Object { $_.EntryType -in $EntryType -and $_.Message -like $Message } |
+            Select-Object -First $Newest
+    }
+}
+
+# Scripts ask for these before they begin. A lab has no others.
+function Get-WindowsFeature {
+    [CmdletBinding()]
+    param([string[]]$Name = '*', [string]$ComputerName = $env:COMPUTERNAME)
+    if (-not (Try-Node $ComputerName { param($it) [Surroundings]::Service($it) })) { return }
+    foreach ($it in 'Failover-Clustering', 'RSAT-Clustering', 'RSAT-Clustering-PowerShell') {
+        if ($Name.Where({ $it -like $_ })) {
+            [pscustomobject]@{ Name = $it; Installed = $true; InstallState = 'Installed' }
+        }
+    }
+}
+
+# No name server knows the nodes; other computers are left to PowerShell's own cmdlet.
+function Test-Connection {
+    [CmdletBinding()]
+    param(
+        [Parameter(Position = 0, Mandatory)] [Alias('ComputerName', 'Cn')] [string[]]$TargetName,
+        [int]$Count = 4, [switch]$Quiet, [int]$BufferSize, [int]$Delay, [int]$TimeoutSeconds
+    )
+    foreach ($computer in $TargetName) {
+        $answers = [Surroundings]::Answers($computer)
+        if ($null -eq $answers) {
+            $PSBoundParameters['TargetName'] = $computer
+            Microsoft.PowerShell.Management\Test-Connection @PSBoundParameters
+        } elseif ($Quiet) { $answers } elseif ($answers) {
+            , [pscustomobject]@{ Address = $computer; Status = 'Success'; StatusCode = 0 } * $Count
+        } else { Write-Error "'$computer' does not answer." -Category ResourceUnavailable }
+    }
 }
 
 # PowerShell's own two would end the computer that the lab runs on.
@@ -147,34 +202,12 @@ function Get-CimInstance {
     $computers = @($ComputerName) + @($CimSession.ComputerName) | Where-Object { $_ }
     if (-not $computers) { $computers = @('') }
     foreach ($computer in $computers) {
-        try { $all = [Surroundings]::Instances($computer, $ClassName) } catch {
+        try { [Surroundings]::Instances($computer, $ClassName, $Filter) } catch {
             $inner = $_.Exception.GetBaseException()
             $PSCmdlet.WriteError([Management.Automation.ErrorRecord]::new(
                 $inner, 'HRESULT 0x80041010', 'MetadataError', $ClassName))
-            continue
         }
-        $all | Where-Object { Test-Condition $_ $Filter }
     }
-}
-
-# Conditions of WQL: comparisons, tied by `and`. Values are compared and never run.
-function Test-Condition($Instance, [string]$Condition) {
-    foreach ($part in ($Condition -split '(?i)\s+and\s+' | Where-Object { $_ })) {
-        $words = "(?i)^\s*\(?(\w+)\s*(=|!=|<>|<=|>=|<|>|like)\s*['""]?(.*?)['""]?\)?\s*$"
-        if ($part -notmatch $words) { throw "The condition '$part' is not understood." }
-        $value, $other = $Instance.($Matches[1]), ($Matches[3] -replace '\\\\', '\')
-        $fits = switch ($Matches[2]) {
-            '=' { "$value" -eq $other }
-            { $_ -in '!=', '<>' } { "$value" -ne $other }
-            '<' { $value -lt $other }
-            '>' { $value -gt $other }
-            '<=' { $value -le $other }
-            '>=' { $value -ge $other }
-            'like' { "$value" -like ($other -replace '%', '*' -replace '_', '?') }
-        }
-        if (-not $fits) { return $false }
-    }
-    $true
 }
 
 function Get-WmiObject {
@@ -219,7 +252,7 @@ function Invoke-Command {
         [Parameter(Position = 0)] [Alias('Cn', 'Session')] [object[]]$ComputerName,
         [Parameter(Position = 1)] [Alias('Command')] [scriptblock]$ScriptBlock,
         [object[]]$ArgumentList = @(), [pscredential]$Credential, $Authentication,
-        [switch]$HideComputerName, [Parameter(ValueFromPipeline)] $InputObject
+        [int]$ThrottleLimit, [switch]$HideComputerName, [Parameter(ValueFromPipeline)] $InputObject
     )
     end {
         $before = $env:COMPUTERNAME
@@ -227,13 +260,13 @@ function Invoke-Command {
             if ($it -is [scriptblock]) { $ScriptBlock = $it } else { $it.ComputerName ?? "$it" }
         }
         # `$using:` is for other processes, and this is none: the block sees variables of this scope.
-        $block, $used = $ScriptBlock, [regex]'(?i)\$using:(\w+)'
+        $block, $used = $ScriptBlock, [regex]'(?i)(?<=\$\{?)using:(\w+)'
         foreach ($match in $used.Matches("$ScriptBlock")) {
             $name = $match.Groups[1].Value
             Set-Variable "using_$name" $PSCmdlet.SessionState.PSVariable.GetValue($name)
         }
         if ("$ScriptBlock" -match $used) {
-            $block = [scriptblock]::Create($used.Replace("$ScriptBlock", '$$using_$1'))
+            $block = [scriptblock]::Create($used.Replace("$ScriptBlock", 'using_$1'))
         }
         try {
             foreach ($computer in $(if ($computers) { $computers } else { $before })) {
@@ -283,8 +316,4 @@ Set-Alias gcim Get-CimInstance
 Set-Alias icm Invoke-Command
 Set-Alias sort Sort-Object
 Set-Alias sleep Start-Sleep
-Export-ModuleMember -Function (
-    'Get-Service', 'Start-Service', 'Stop-Service', 'Restart-Service', 'Get-WinEvent',
-    'Get-CimInstance', 'Get-WmiObject', 'New-CimSession', 'Remove-CimSession', 'Invoke-Command',
-    'New-PSSession', 'Remove-PSSession', 'Restart-Computer', 'Stop-Computer', 'mode',
-    'hostname', 'Get-Volume') -Alias *
+Export-ModuleMember -Function * -Alias *

@@ -34,6 +34,7 @@ const FILES: &[(&str, &str)] = &[
     file!("FailoverClusters/Cluster.cs"),
     file!("FailoverClusters/ClusterObject.cs"),
     file!("FailoverClusters/Command.cs"),
+    file!("FailoverClusters/Condition.cs"),
     file!("FailoverClusters/Disks.cs"),
     file!("FailoverClusters/Enums.cs"),
     file!("FailoverClusters/FailoverClusters.format.ps1xml"),
