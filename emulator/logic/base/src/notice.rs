@@ -237,7 +237,7 @@ pub enum Notice {
     ShareNotCreated { resource: ResourceId, code: u32 },
     /// A share that is online was not found under its network name (event 1055).
     ShareNotFound { resource: ResourceId },
-    /// A failed resource has used up its restarts (event 1069) and affects its group.
+    /// A failed resource has used up its restarts and affects its group.
     RestartsExhausted { resource: ResourceId },
     /// A group has used up its failovers and stays where it is (event 1254).
     FailoversExhausted { group: GroupId },

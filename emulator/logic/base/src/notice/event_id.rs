@@ -1,7 +1,7 @@
 //! Under which number the event log has a notice (reference section 9).
 
 use super::Notice;
-use crate::{InterfaceState, NetworkState};
+use crate::{InterfaceState, NetworkState, ResourceState};
 
 impl Notice {
     /// The id under which the product logs this, if it has one.
@@ -32,7 +32,7 @@ impl Notice {
             Self::AddressInUse { .. } => Some(1049),
             Self::ShareNotCreated { .. } => Some(1053),
             Self::ShareNotFound { .. } => Some(1055),
-            Self::RestartsExhausted { .. } => Some(1069),
+            Self::ResourceState { to, .. } => (*to == ResourceState::Failed).then_some(1069),
             Self::NotAMember => Some(1093),
             Self::CheckpointNotRestored { crypto: true, .. } => Some(1121),
             Self::Communication { up: true, .. } => Some(1122),
@@ -50,8 +50,7 @@ impl Notice {
             Self::WitnessFailed => Some(1558),
             Self::CloudWitnessUnreachable => Some(1568),
             Self::ConnectionRestored { .. } => Some(1592),
-            // Which of a failure's two events is logged when is unsourced: here the informational
-            // one goes with a restart, the error with its end.
+            // When the informational variant of 1069 is logged is unsourced.
             Self::RestartScheduled { .. } => Some(1635),
             Self::NodeQuarantined { .. } => Some(1672),
             Self::NodeIsolated { .. } => Some(1673),
@@ -96,7 +95,7 @@ impl Notice {
             | Self::OwnerChosen { .. }
             | Self::GroupMoved { .. }
             | Self::GroupState { .. }
-            | Self::ResourceState { .. }
+            | Self::RestartsExhausted { .. }
             | Self::EntryPointCalled { .. }
             | Self::EntryPointReturned { .. }
             | Self::PendingTimedOut { .. }
