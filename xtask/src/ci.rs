@@ -17,24 +17,32 @@ struct Stage {
 const TOOLS: Stage = stage("tools", suites::install_tools);
 
 /// What needs nothing but Rust, and in tests of adapters `ip` and `ping`.
-const CHECKS: [Stage; 9] = [
+const CHECKS: [Stage; 7] = [
     stage("format", || always(format())),
     stage("tidy", || always(tidy::command(&[]))),
     stage("clauses", || always(clauses::command(&[]))),
     stage("licences", || always(licences::command(&[]))),
-    stage("clippy", || always(clippy())),
     stage("cargo play", || always(simulator_alone())),
     stage("tests", || always(tests())),
-    stage("documents", || always(documents())),
     stage("seeds", || always(sim::command(&[]))),
+];
+
+/// What the suites run.
+const PROGRAMS: Stage = stage("programs", suites::build);
+
+/// A suite that sleeps for minutes, and that a busy machine does not disturb.
+const SLEEPER: Stage = stage("iscsi-test-cu", suites::foreign_tests);
+
+/// What only compiles and leaves the programs alone, so that it can run beside [`SLEEPER`].
+const LINTS: [Stage; 2] = [
+    stage("clippy", || always(clippy())),
+    stage("documents", || always(documents())),
 ];
 
 /// What judges from outside, with tools of others: target, labs on adapters and containers, and
 /// directory.
-const SUITES: [Stage; 19] = [
-    stage("programs", suites::build),
+const SUITES: [Stage; 17] = [
     stage("reservations", suites::reservations),
-    stage("iscsi-test-cu", suites::foreign_tests),
     stage("initiator", suites::initiator),
     stage("qemu-img", suites::images),
     stage("tshark", suites::captured),
@@ -93,23 +101,34 @@ fn cargo(line: &str) -> Result<()> {
 /// Runs all stages; the last line counts what passed and what failed.
 pub(crate) fn command(args: &[String]) -> Result<()> {
     flags::switch(args, suites::NO_INSTALL)?;
-    run([TOOLS].iter().chain(&CHECKS).chain(&SUITES))
+    run(&CHECKS, &LINTS)
 }
 
 /// Runs the suites around foreign tools alone.
 pub(crate) fn suites(args: &[String]) -> Result<()> {
     flags::switch(args, suites::NO_INSTALL)?;
-    run([TOOLS].iter().chain(&SUITES))
+    run(&[], &[])
 }
 
-fn run<'a>(stages: impl Iterator<Item = &'a Stage>) -> Result<()> {
+fn run(checks: &[Stage], lints: &[Stage]) -> Result<()> {
     let start = Instant::now();
-    let outcomes: Vec<Outcome> = stages.map(outcome).collect();
+    let first = [&TOOLS].into_iter().chain(checks).chain([&PROGRAMS]);
+    let mut outcomes: Vec<Outcome> = first.map(outcome).collect();
+    let slept = std::thread::scope(|scope| {
+        scope.spawn(|| outcomes.extend(lints.iter().map(outcome)));
+        outcome(&SLEEPER)
+    });
+    outcomes.push(slept);
+    outcomes.extend(SUITES.iter().map(outcome));
+    report(&outcomes, start.elapsed())
+}
+
+fn report(outcomes: &[Outcome], took: Duration) -> Result<()> {
     println!("\nstage          seconds  verdict");
-    for outcome in &outcomes {
+    for outcome in outcomes {
         println!("{}", outcome.row());
     }
-    println!("total          {:>7.1}", start.elapsed().as_secs_f64());
+    println!("total          {:>7.1}", took.as_secs_f64());
     let failed = outcomes.iter().filter(|it| it.ended.is_err()).count();
     let passed = outcomes
         .iter()
