@@ -1,8 +1,8 @@
 //! The target's end of a session in its full feature phase.
 //!
 //! Bytes go in with [`TargetSession::step`], which says what to do; what is to be sent gathers in
-//! [`TargetSession::output`]. Keeps the order of commands, asks for data, cuts data into PDUs, counts
-//! residuals. Not done here: commands themselves, and who may log in.
+//! [`TargetSession::output`]. Keeps the order of commands, asks for data, cuts data into PDUs,
+//! counts residuals. Not done here: commands themselves, and who may log in.
 
 mod landing;
 mod output;
