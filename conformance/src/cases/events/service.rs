@@ -268,10 +268,7 @@ pub(super) const EVENTS: &[Logged] = &[
         |trial| {
             trial.fault("{ node: n1, do: power-off, for: 5m }")?;
             trial.run(secs(60));
-            act(
-                trial,
-                "{ do: set, property: VerifySignalledFailures, value: 0 }",
-            )?;
+            act(trial, "{ do: set, property: Description, value: newer }")?;
             trial.run(secs(10));
             act(trial, "{ do: stop, node: n2 }")?;
             trial.run(secs(400));
