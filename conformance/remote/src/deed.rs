@@ -71,6 +71,8 @@ pub(crate) enum Turn {
     /// Resumes it if it is paused.
     Unpause,
     Stop,
+    /// Stops the services of all nodes together, through this one.
+    StopCluster,
     Start,
     /// Ends its quarantine.
     Readmit,
@@ -159,10 +161,10 @@ impl Deed {
 
     /// Whether nodes may lose their membership by it.
     pub(crate) fn disturbs(&self) -> bool {
-        use Turn::{Kill, PowerOff, Reboot, Stop};
+        use Turn::{Kill, PowerOff, Reboot, Stop, StopCluster};
         matches!(
             self,
-            Self::Cut { .. } | Self::Node(_, Stop | Kill | Reboot | PowerOff)
+            Self::Cut { .. } | Self::Node(_, Stop | StopCluster | Kill | Reboot | PowerOff)
         )
     }
 

@@ -81,6 +81,7 @@ fn turn(node: &str, turn: Turn) -> Option<String> {
         Turn::Stop => "systemctl stop pacemaker corosync".to_owned(),
         Turn::Start => "systemctl start corosync pacemaker".to_owned(),
         Turn::Pause
+        | Turn::StopCluster
         | Turn::Readmit
         | Turn::Kill
         | Turn::Reboot

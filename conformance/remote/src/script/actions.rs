@@ -24,7 +24,7 @@ impl Script {
             Action::Pause(nodes) => self.turn(nodes, Turn::Pause, seen),
             Action::Drain(nodes) => self.turn(nodes, Turn::Drain, seen),
             Action::Resume(nodes) => self.turn(nodes, Turn::Resume, seen),
-            Action::Stop(nodes) => self.turn(nodes, Turn::Stop, seen),
+            Action::Stop(nodes) => self.stop(nodes, seen),
             Action::Start {
                 nodes,
                 option: StartOption::Plain,
@@ -51,6 +51,18 @@ impl Script {
     pub(super) fn turn(&self, nodes: &Selector, turn: Turn, seen: &Observation) -> Deeds {
         let nodes = self.picked(nodes, seen)?.into_iter();
         Ok(nodes.map(|it| Deed::Node(it, turn)).collect())
+    }
+
+    /// Stopped one after the other, the last node would get all groups and the newest database.
+    fn stop(&self, nodes: &Selector, seen: &Observation) -> Deeds {
+        let picked = self.picked(nodes, seen)?;
+        let is_whole = seen.nodes.keys().all(|node| seen.up(node));
+        match picked.as_slice() {
+            [first, _, ..] if is_whole && picked.len() == self.survey.members.len() => {
+                Ok(vec![Deed::Node(first.clone(), Turn::StopCluster)])
+            }
+            _ => self.turn(nodes, Turn::Stop, seen),
+        }
     }
 
     fn move_to(

@@ -146,6 +146,7 @@ fn turn(node: &str, turn: Turn) -> Option<String> {
             format!("Get-ClusterNode {node} | Where-Object State -eq Paused | Resume-ClusterNode")
         }
         Turn::Stop => "Stop-Service ClusSvc".to_owned(),
+        Turn::StopCluster => "Stop-Cluster -Force".to_owned(),
         Turn::Start => "Start-Service ClusSvc".to_owned(),
         Turn::Readmit => format!("Start-ClusterNode {node} -ClearQuarantine -Wait 60"),
         Turn::Kill => "Invoke-Program taskkill.exe /F /IM clussvc.exe".to_owned(),
