@@ -87,7 +87,7 @@ impl Checker for OnePrimary {
         let apart = |it: &&Picture| {
             is_active(it)
                 && members(it).intersection(mine).is_empty()
-                && !(stolen && rests_on_witness(new) && rests_on_witness(it))
+                && !(stolen && both_rest_on_witness(new, it))
                 && !self.grace.are_apart(scene, new.node, it.node)
         };
         // Views are seldom apart, and judging one may read its whole database.
@@ -107,8 +107,20 @@ impl Checker for OnePrimary {
 
 /// Whether the nodes of its view alone have no quorum, by the votes that this node knows.
 fn rests_on_witness(picture: &Picture) -> bool {
-    let settings = Settings::read(&picture.hive);
-    !count(&settings, members(picture), false).has_quorum()
+    lacks_votes(picture, picture)
+}
+
+/// The view that has won the witness goes on to give votes to its own members, so the votes of the
+/// older database count as well.
+fn both_rest_on_witness(one: &Picture, other: &Picture) -> bool {
+    let older = std::cmp::min_by_key(one, other, |it| it.tag);
+    let rests = |it| rests_on_witness(it) || lacks_votes(it, older);
+    rests(one) && rests(other)
+}
+
+fn lacks_votes(view_of: &Picture, votes_of: &Picture) -> bool {
+    let settings = Settings::read(&votes_of.hive);
+    !count(&settings, members(view_of), false).has_quorum()
 }
 
 fn members(picture: &Picture) -> NodeSet {
