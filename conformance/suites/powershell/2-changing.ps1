@@ -135,6 +135,12 @@ it 'takes fault domains as XML, and removes those that are empty' {
     Remove-ClusterFaultDomain r1, 'R&D'
     "$((Get-ClusterFaultDomain).Name)" -eq 'n1 n2 n3'
 }
+it 'shows no dynamic vote for a node whose vote is taken away' {
+    (Get-ClusterNode n3).NodeWeight = 0
+    $weight = (Get-ClusterNode n3).DynamicWeight
+    (Get-ClusterNode n3).NodeWeight = 1
+    $weight -eq 0
+}
 it 'changes the witness' {
     $free = Get-ClusterAvailableDisk | Sort-Object Size | Select-Object -Last 1
     $disk = Set-ClusterQuorum -DiskWitness $free.Name

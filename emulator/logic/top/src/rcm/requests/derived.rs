@@ -52,6 +52,10 @@ impl Rcm {
             ("QuorumType", Object::Cluster) => Value::Text(quorum_type(settings).to_owned()),
             ("QuorumTypeValue", Object::Cluster) => Value::Dword(quorum_type_value(settings)),
             ("GroupType", Object::Group { group }) => Value::Dword(self.group_type(*group)),
+            ("DynamicWeight", Object::Node { node }) => {
+                let known = settings.nodes.get(node)?;
+                Value::Dword(known.dynamic_weight.min(known.weight))
+            }
             ("MaintenanceMode", Object::Resource { resource }) => {
                 let known = self.resources.get(resource);
                 Value::Dword(known.is_some_and(|it| it.maintenance).into())
