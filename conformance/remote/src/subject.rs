@@ -113,10 +113,11 @@ impl Real {
                 self.doubt = Some(format!("a fault could not be ended: {why}"));
             }
         }
-        let began = self.now();
+        let (began, read) = (self.now(), self.sight.records.clone());
         self.look_once();
-        // Nodes do not answer at one instant, so a program that moves may show on two.
-        if self.sight.runs_twice() {
+        // A look takes time: a program that moves may show on two nodes, and an event may be newer
+        // than the states beside it.
+        if self.sight.runs_twice() || self.sight.records != read {
             self.look_once();
         }
         (self.looked, self.is_fresh) = ((began, self.now()), true);
