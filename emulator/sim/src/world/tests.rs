@@ -43,6 +43,7 @@ impl Beater {
                 asked: Timestamp::ZERO,
                 reply,
                 losses: 0,
+                partings: 0,
             }),
         });
     }

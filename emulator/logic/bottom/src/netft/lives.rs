@@ -14,6 +14,10 @@ pub(super) struct Lives {
     pub(super) answers: Option<Incarnation>,
     /// Which one has ended in order; what is still under way of it counts for nothing.
     pub(super) left: Option<Incarnation>,
+    /// How often this node has lost the peer, other than on the peer's word.
+    pub(super) partings: u32,
+    /// How often the peer had lost this node, when it was found.
+    pub(super) peer_partings: u32,
 }
 
 impl Netft {
@@ -52,6 +56,7 @@ impl Netft {
         }
         *lives = Lives {
             left: Some(life),
+            partings: lives.partings,
             ..Lives::default()
         };
         let last_seen = self.last_seen(peer);
@@ -81,6 +86,10 @@ impl Netft {
             return;
         }
         *answers = None;
+        self.lower_all(peer, out);
+    }
+
+    pub(super) fn lower_all(&mut self, peer: NodeId, out: &mut Outbox<Output>) {
         for slot in 0..self.links.len() {
             if self.links[slot].route(peer).is_some_and(|route| route.up) {
                 self.lower(slot, peer, out);

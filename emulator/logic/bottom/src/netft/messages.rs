@@ -16,16 +16,20 @@ pub struct Heartbeat {
     /// In a reply: how often the sender has declared this route down. A peer that still holds it
     /// for up learns from a new number that it is not.
     pub losses: u32,
+    /// In a reply: how often the sender has lost its last route to the receiver. The receiver's
+    /// routes may go down and come back by turns, and it must lose the sender all the same.
+    pub partings: u32,
 }
 
 impl Heartbeat {
-    /// What a life answers to this request, having declared the route down `losses` times.
+    /// What a life answers to this request.
     #[inline]
-    pub(super) fn reply_of(self, incarnation: Incarnation, losses: u32) -> Self {
+    pub(super) fn reply_of(self, incarnation: Incarnation, losses: u32, partings: u32) -> Self {
         Self {
             incarnation,
             reply: true,
             losses,
+            partings,
             ..self
         }
     }
@@ -131,4 +135,4 @@ pub enum Output {
     Publish { reachable: NodeSet },
 }
 
-wire::codec!(struct Heartbeat { incarnation, asked, reply, losses });
+wire::codec!(struct Heartbeat { incarnation, asked, reply, losses, partings });

@@ -192,26 +192,28 @@ impl Netft {
         let route = self.links[slot].route_mut(from);
         route.last_seen = cx.now.mono;
         let losses = route.losses;
+        let lives = self.lives[from.index()];
+        let parted = self.reachable.contains(from) && heartbeat.partings > lives.peer_partings;
         let told = heartbeat.reply && route.up && heartbeat.losses > route.peer_losses;
         if !heartbeat.reply {
-            let heartbeat = heartbeat.reply_of(self.incarnation, losses);
+            let heartbeat = heartbeat.reply_of(self.incarnation, losses, lives.partings);
             out.push(Output::Send {
                 network,
                 to: NodeSet::one(from),
                 heartbeat,
             });
         }
-        let lives = self.lives[from.index()];
         self.tell_seen(cx, from, heartbeat.incarnation, out);
         if lives
             .answers
             .is_some_and(|life| life != heartbeat.incarnation)
         {
             self.forget_life(from, heartbeat.incarnation, out);
+        } else if parted {
+            return self.lower_all(from, out);
         } else if told {
             // The peer has called this route down: what it decided since is not known here.
-            self.lower(slot, from, out);
-            return;
+            return self.give_up(slot, from, out);
         }
         let life = heartbeat.incarnation;
         if lives.admitted != Some(life) {
@@ -238,6 +240,9 @@ impl Netft {
             return;
         };
         self.lives[from.index()].answers = Some(heartbeat.incarnation);
+        if !self.reachable.contains(from) {
+            self.lives[from.index()].peer_partings = heartbeat.partings;
+        }
         let route = self.links[slot].route_mut(from);
         route.missed = route.missed.min(missed);
         route.last_heard = cx.now.mono;
@@ -285,6 +290,7 @@ impl Netft {
             asked: cx.now.mono,
             reply: false,
             losses: 0,
+            partings: 0,
         }
     }
 
@@ -302,6 +308,12 @@ impl Netft {
             });
             out.push(Output::PeerFound { peer });
         }
+    }
+
+    /// A route is down; if it was the last one, the peer is told so in every reply from now on.
+    fn give_up(&mut self, slot: usize, peer: NodeId, out: &mut Outbox<Output>) {
+        self.lower(slot, peer, out);
+        self.lives[peer.index()].partings += u32::from(!self.reachable.contains(peer));
     }
 
     fn lower(&mut self, slot: usize, peer: NodeId, out: &mut Outbox<Output>) {
@@ -337,7 +349,7 @@ impl Netft {
             for peer in self.links[slot].peers.iter() {
                 if self.links[slot].route(peer).is_some_and(|route| route.up) {
                     self.links[slot].route_mut(peer).losses += 1;
-                    self.lower(slot, peer, out);
+                    self.give_up(slot, peer, out);
                 }
             }
         }
@@ -363,7 +375,7 @@ impl Netft {
                 let route = self.links[slot].route_mut(peer);
                 if route.miss(threshold) {
                     route.losses += 1;
-                    self.lower(slot, peer, out);
+                    self.give_up(slot, peer, out);
                 }
             }
             let heartbeat = self.request(cx);

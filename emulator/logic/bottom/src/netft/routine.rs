@@ -37,13 +37,17 @@ impl Netft {
         }
         if !heartbeat.reply {
             route.last_seen = now;
-            return Some(Routine::Reply(
-                heartbeat.reply_of(self.incarnation, route.losses),
-            ));
+            return Some(Routine::Reply(heartbeat.reply_of(
+                self.incarnation,
+                route.losses,
+                lives.partings,
+            )));
         }
         let rhythm = self.rhythms.iter().find(|it| it.peers.contains(from))?;
         let is_prompt = u128::from(now.0.checked_sub(heartbeat.asked.0)?) < rhythm.delay.as_nanos();
-        (is_prompt && heartbeat.losses <= route.peer_losses).then(|| {
+        let tells =
+            heartbeat.losses > route.peer_losses || heartbeat.partings > lives.peer_partings;
+        (is_prompt && !tells).then(|| {
             (route.missed, route.last_heard, route.last_seen) = (0, now, now);
             Routine::Noted
         })

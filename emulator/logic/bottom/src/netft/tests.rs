@@ -93,6 +93,7 @@ impl Bench {
             asked,
             reply: true,
             losses,
+            partings: 0,
         };
         self.handle(Input::Heartbeat {
             network,
@@ -156,6 +157,7 @@ fn a_request_alone_raises_nothing_but_is_answered() {
         asked: Timestamp(9),
         reply: false,
         losses: 0,
+        partings: 0,
     };
     bench.admit(3);
     let said = bench.handle(Input::Heartbeat {
@@ -168,6 +170,7 @@ fn a_request_alone_raises_nothing_but_is_answered() {
         asked: Timestamp(9),
         reply: true,
         losses: 0,
+        partings: 0,
     };
     assert_eq!(
         said,
@@ -195,6 +198,30 @@ fn a_route_that_the_peer_calls_down_is_down_here_too_and_comes_back() {
     assert!(again.contains(&Output::PeerFound { peer: node(2) }));
     // What was sent before and arrives late tells nothing new.
     assert_eq!(lost(&bench.reply(LAN, 1)), 0);
+}
+
+#[test]
+fn a_peer_that_has_lost_this_node_is_lost_although_another_route_seems_up() {
+    let mut bench = Bench::new();
+    bench.beats(1);
+    bench.reply(LAN, 1);
+    bench.reply(PRIVATE, 1);
+    let heartbeat = Heartbeat {
+        incarnation: Incarnation(1),
+        asked: bench.now,
+        reply: true,
+        losses: 1,
+        partings: 1,
+    };
+    let (network, from) = (LAN, node(2));
+    let mut hear = || {
+        lost(&bench.handle(Input::Heartbeat {
+            network,
+            from,
+            heartbeat,
+        }))
+    };
+    assert_eq!([hear(), hear(), hear()], [1, 0, 0]);
 }
 
 #[test]
@@ -306,6 +333,7 @@ fn a_lost_peer_that_still_asks_is_said_to_be_seen() {
         asked: Timestamp(9),
         reply: false,
         losses: 0,
+        partings: 0,
     };
     let said = bench.handle(Input::Heartbeat {
         network: LAN,

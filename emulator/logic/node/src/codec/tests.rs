@@ -71,9 +71,10 @@ fn a_heartbeat_looks_as_documented() {
         asked: Timestamp(3),
         reply: true,
         losses: 4,
+        partings: 5,
     };
     let body = [
-        0, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 3, 1, 0, 0, 0, 4,
+        0, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 3, 1, 0, 0, 0, 4, 0, 0, 0, 5,
     ];
     assert_eq!(Frame::Heartbeat(heartbeat).to_bytes(), body);
 }
