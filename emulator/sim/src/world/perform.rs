@@ -1,5 +1,7 @@
 //! What becomes of a node's effects.
 
+use std::time::Duration;
+
 use base::{DiskId, IoId, NodeId, NodeSet};
 use bottom::share::{ShareOutcome, ShareRequest};
 use node::{Effect, Event, Frame};
@@ -146,6 +148,10 @@ impl<S: Service> World<S> {
         }
         if current != life {
             return;
+        }
+        if executed.after >= Duration::from_secs(1) {
+            let until = self.now + executed.after + PATH_DELAY;
+            self.judge(&Change::SlowAnswer { disk, node, until });
         }
         let outcome = executed.outcome;
         let event = Event::Scsi { io, outcome };

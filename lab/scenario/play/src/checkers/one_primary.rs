@@ -6,14 +6,15 @@
 //! lost a member: when that one held the witness, another view may win it before the others have
 //! noticed. Nothing can be committed in such a view, because its dead member does not agree; nor
 //! does one that has given the witness back, as nodes do that stop, or has lost it, while the view
-//! rests on that. It knows at once; members that are cut off from it learn of it later.
+//! rests on that. It knows at once, or with the answer that a slow disk owes it; members that are
+//! cut off from it learn of it later.
 //! Frozen nodes are excused until they thaw, and for the time that stopping takes; and so are views
 //! that both rest on the witness's vote, for a while after an outsider took the reservation of the
 //! witness disk away.
 
 use std::collections::BTreeMap;
 
-use base::{NodeId, NodeSet, Timestamp};
+use base::{DiskId, NodeId, NodeSet, Timestamp};
 use middle::quorum::count;
 use middle::settings::{Settings, Witness};
 use node::Picture;
@@ -31,6 +32,8 @@ pub(super) struct OnePrimary {
     holder: Option<NodeId>,
     /// When each node last gave it back or lost it.
     returned: BTreeMap<NodeId, Timestamp>,
+    /// Until when each node waits for an answer of the witness disk.
+    waits: BTreeMap<NodeId, Timestamp>,
     /// When an outsider last changed who holds the witness disk.
     stolen: Option<Timestamp>,
 }
@@ -46,27 +49,35 @@ impl Checker for OnePrimary {
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
         self.grace.see(scene, change);
-        let new = match change {
-            Change::Picture(new) => *new,
+        let is_witness = |disk: &DiskId| scene.plan.settings.witness == Witness::Disk(*disk);
+        match change {
+            Change::Picture(new) => return self.judge(scene, change, new),
             Change::Ended { node, .. } | Change::Frozen { node } | Change::Thawed { node } => {
                 self.lost.insert(*node, scene.now);
-                return Ok(());
             }
             Change::Holder {
                 disk,
                 holder,
                 outsider,
-            } if scene.plan.settings.witness == Witness::Disk(*disk) => {
+            } if is_witness(disk) => {
                 let before = std::mem::replace(&mut self.holder, *holder);
                 if *outsider {
                     self.stolen = Some(scene.now);
                 } else if *holder != before {
                     self.returned.extend(before.map(|node| (node, scene.now)));
                 }
-                return Ok(());
             }
-            _ => return Ok(()),
-        };
+            Change::SlowAnswer { disk, node, until } if is_witness(disk) => {
+                self.waits.insert(*node, *until);
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+impl OnePrimary {
+    fn judge(&self, scene: &Scene<'_>, change: &Change<'_>, new: &Picture) -> Result<(), String> {
         let bound = stop_bound(scene.plan);
         let stolen = self.stolen.is_some_and(|at| scene.now.since(at) < bound);
         let excused = self.grace.excused(scene);
@@ -77,7 +88,9 @@ impl Checker for OnePrimary {
         let (lost, returned) = (of(&self.lost), of(&self.returned));
         let judged = |it: &&Picture| {
             let others = members(it).without(it.node);
-            let is_vacant = !others.intersection(returned).is_empty() && rests_on_witness(it);
+            let waits = self.waits.get(&it.node).is_some_and(|at| scene.now <= *at);
+            let unheard = if waits { members(it) } else { others };
+            let is_vacant = !unheard.intersection(returned).is_empty() && rests_on_witness(it);
             !excused.contains(it.node) && others.intersection(lost).is_empty() && !is_vacant
         };
         if !is_active(new) {
@@ -147,7 +160,7 @@ mod tests {
         let mut stage = Stage::new(OnePrimary::default());
         stage.shows(active(1, 5, &[1]));
         stage.sees(&Change::Holder {
-            disk: base::DiskId(0),
+            disk: DiskId(0),
             holder: None,
             outsider: true,
         });
@@ -163,7 +176,7 @@ mod tests {
         for (stays, excused) in [(2, true), (3, false)] {
             let mut stage = Stage::new(OnePrimary::default());
             let held_by = |number| Change::Holder {
-                disk: base::DiskId(0),
+                disk: DiskId(0),
                 holder: Some(super::super::testing::node(number)),
                 outsider: false,
             };
