@@ -2,6 +2,7 @@
 
 import json
 import os
+import statistics
 import sys
 import traceback
 from pathlib import Path
@@ -83,15 +84,23 @@ def a_shard_goes_on_and_its_failure_is_an_event():
     has(merged("long"), "looksalive replay --seed 1 --for 1m")
 
 
+def cost(shards, name):
+    """Seconds of processors that the seeds take in so many shards."""
+    before = cluster.processor_seconds()
+    apply(f"swarm --seeds {SEEDS} --for 10m --shards {shards} --name {name} {CLAIM}")
+    has(ended(name), "Complete")
+    has(looksalive(f"merge results/{name}"), f"{SEEDS} seeds")
+    return cluster.processor_seconds() - before
+
+
 def spreading_costs_little():
-    took = {}
-    for shards in [1, 2, 4]:
-        before = cluster.processor_seconds()
-        apply(f"swarm --seeds {SEEDS} --for 10m --shards {shards} --name in-{shards} {CLAIM}")
-        has(ended(f"in-{shards}"), "Complete")
-        took[shards] = cluster.processor_seconds() - before
-        has(looksalive(f"merge results/in-{shards}"), f"{SEEDS} seeds")
-        print(f"{shards} shards: {took[shards]:.1f} s of processors, "
+    # There and back again: the speed of a shared machine drifts by more than is to be measured.
+    rounds = {1: [], 2: [], 4: []}
+    for turn, shards in enumerate([1, 2, 4, 4, 2, 1] * 2):
+        rounds[shards].append(cost(shards, f"turn-{turn}"))
+    took = {shards: statistics.median(seconds) for shards, seconds in rounds.items()}
+    for shards, seconds in rounds.items():
+        print(f"{shards} shards: {min(seconds):.1f} to {max(seconds):.1f} s of processors, "
               f"{60 * int(SEEDS) / took[shards]:.0f} seeds a minute, "
               f"loss {1 - took[1] / took[shards]:.1%}", flush=True)
     if 1 - took[1] / max(took.values()) > LOSS_MAX:
