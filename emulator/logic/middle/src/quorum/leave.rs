@@ -5,32 +5,24 @@ use std::time::Duration;
 
 use base::{NodeId, NodeSet, Outbox};
 
-use super::{Output, Quorum, Timer, adjust};
+use super::{Output, Purpose, Quorum, Timer};
 use crate::Context;
-use crate::database::Change;
-use crate::object::StateChange;
 
 /// How long a node that stops waits for that. Unsourced: a setting of this emulator.
 const LEAVE_PATIENCE: Duration = Duration::from_secs(5);
 
 impl Quorum {
     /// This node stops and runs nothing any more.
-    pub(super) fn leave(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
+    pub(super) fn leave(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         self.leaving = true;
-        let (node, life) = (cx.facts.me, cx.facts.incarnation);
-        let staying = Self::staying(cx).without(node);
+        let staying = Self::staying(cx).without(cx.facts.me);
         if staying.is_empty() || !cx.facts.ready {
             return self.left(out);
         }
-        let mut changes = Vec::new();
-        if self.forced.is_none() {
-            changes = adjust(&cx.facts.settings, staying, !self.witness_is_out, cx.rng);
-        }
-        // Who goes without a word is lost: that is an event, and counts as unplanned from 2016 on.
-        changes.push(Change::State(StateChange::NodeLeaving { node, life }));
         let until = cx.now.mono + LEAVE_PATIENCE;
         self.timers.set(Timer::Leave as usize, until);
-        out.push(Output::HandOver { changes });
+        let purpose = Purpose::HandOver;
+        out.push(Output::Claim { purpose });
     }
 
     /// Members of the view that are neither about to leave it nor evicted. A word of an earlier

@@ -62,8 +62,19 @@ pub enum Input {
     /// From rcm: this node stops in order and runs nothing any more. Answered by `Left`, once its
     /// vote is with the others where votes are dynamic.
     Leave,
-    /// From gum: what `HandOver` asked for is over.
+    /// From gum: the lock that was claimed is here. Answered by `Propose`.
+    Locked { purpose: Purpose },
+    /// From gum: the update for [`Purpose::HandOver`] is over.
     HandedOver,
+}
+
+/// What quorum changes the database for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    /// Votes follow the members and the witness.
+    Upkeep,
+    /// This node stops, and its vote goes to the others.
+    HandOver,
 }
 
 /// What the quorum manager says.
@@ -94,10 +105,13 @@ pub enum Output {
     },
     /// To the node: an active member is in a view without quorum.
     Halt { reason: HaltReason },
-    /// To gum: adjust the dynamic weights.
-    Propose { changes: Vec<Change> },
-    /// To gum: give this node's vote to the others. Answered by `HandedOver`.
-    HandOver { changes: Vec<Change> },
+    /// To gum: an update is due. Answered by `Locked`.
+    Claim { purpose: Purpose },
+    /// To gum: what it changes, which may have come to nothing.
+    Propose {
+        purpose: Purpose,
+        changes: Vec<Change>,
+    },
     /// To the node: the cluster needs nothing more of this node; it may end.
     Left,
     /// To database and whoever held it: `old` is no longer the witness.

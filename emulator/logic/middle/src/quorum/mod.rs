@@ -24,7 +24,7 @@ mod messages;
 mod promised;
 #[cfg(test)]
 mod tests;
-
+mod updates;
 mod weights;
 mod witness;
 
@@ -36,9 +36,8 @@ use base::{
     QuorumState, ServiceEvent, Timers, Timestamp, WitnessVerdict,
 };
 
-use crate::settings::Witness;
 pub use crate::settings::votes::{Tally, calls_for_witness, count};
-pub use messages::{Input, Message, Output};
+pub use messages::{Input, Message, Output, Purpose};
 pub use promised::may_hold;
 pub use weights::adjust;
 
@@ -372,38 +371,6 @@ impl Quorum {
             held,
         }
     }
-
-    /// As the lowest of those that stay in an open view: brings what the database says of votes in
-    /// line with it. Votes are left alone while an administrator's word stands for them.
-    fn tend(&self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
-        let staying = Self::staying(cx);
-        let active = Self::view(cx).map_or(NodeSet::EMPTY, View::active);
-        let tends = active.intersection(staying).first().or(staying.first());
-        if tends != Some(cx.facts.me) || !cx.facts.ready {
-            return;
-        }
-        let settings = &cx.facts.settings;
-        let mut changes = Vec::new();
-        if self.forced.is_none() {
-            changes = adjust(settings, staying, !self.witness_is_out, cx.rng);
-        }
-        let joined = settings.newcomers.intersection(staying);
-        changes.extend(joined.iter().map(weights::welcome));
-        if settings.witness_failed != self.witness_is_out {
-            let failed = u32::from(self.witness_is_out);
-            changes.push(weights::set("Quorum", Witness::FAILED, failed));
-        }
-        if settings.fix_quorum != self.forced.is_some() {
-            changes.push(weights::set(
-                "",
-                "FixQuorum",
-                u32::from(!settings.fix_quorum),
-            ));
-        }
-        if !changes.is_empty() {
-            out.push(Output::Propose { changes });
-        }
-    }
 }
 
 impl Manager for Quorum {
@@ -444,6 +411,7 @@ impl Manager for Quorum {
                 self.publish(cx, out);
             }
             Input::Leave => self.leave(cx, out),
+            Input::Locked { purpose } => self.locked(cx, purpose, out),
             Input::HandedOver => self.left(out),
             Input::Applied if self.stale => {
                 self.stale = false;

@@ -21,7 +21,7 @@
 //! | gum Publish | facts |
 //! | gum Opened | membership, quorum, resilience, topology, rcm |
 //! | gum Done | rcm, resilience, topology, quorum |
-//! | gum Locked | rcm |
+//! | gum Locked | rcm or quorum, by its ticket |
 //! | gum Remove | membership |
 //! | quorum Publish | facts, gum, rcm |
 //! | quorum Arbitrating | membership |
@@ -32,7 +32,7 @@
 //! | quorum QuorumHeld | gum, membership |
 //! | quorum Halt, Left | node |
 //! | quorum WitnessReplaced | clusdisk or share, database |
-//! | quorum Propose, HandOver | gum |
+//! | quorum Claim, Propose | gum |
 //! | quorum Notice | event log |
 //! | rcm Propose, Claim | gum |
 //! | rcm Host, Reply | shell |
@@ -238,9 +238,7 @@ impl Node {
                 self.middle.lock_owner = lock_owner;
             }
             gum::Output::Opened { formed } => self.opened(formed),
-            gum::Output::Locked { ticket } => {
-                top!(self, rcm, handle, rcm::Input::Locked { ticket })
-            }
+            gum::Output::Locked { ticket } => self.locked(ticket),
             gum::Output::Done { ticket, .. } if ticket == QUORUM_TICKET => {}
             gum::Output::Done { ticket, .. } if ticket == LEAVE_TICKET => {
                 middle!(self, quorum, handle, quorum::Input::HandedOver);
@@ -322,8 +320,12 @@ impl Node {
                 let input = database::Input::WitnessReleased;
                 middle!(self, database, handle, input);
             }
-            quorum::Output::HandOver { changes } => {
-                let ticket = LEAVE_TICKET;
+            quorum::Output::Claim { purpose } => {
+                let ticket = ticket_of(purpose);
+                middle!(self, gum, handle, gum::Input::Claim { ticket });
+            }
+            quorum::Output::Propose { purpose, changes } => {
+                let ticket = ticket_of(purpose);
                 middle!(self, gum, handle, gum::Input::Propose { ticket, changes });
             }
             quorum::Output::Left => self.depart(),
@@ -342,13 +344,6 @@ impl Node {
                 );
             }
             quorum::Output::Halt { reason } => self.halt(reason),
-            quorum::Output::Propose { changes } => {
-                let input = gum::Input::Propose {
-                    ticket: QUORUM_TICKET,
-                    changes,
-                };
-                middle!(self, gum, handle, input);
-            }
             quorum::Output::Notice(notice) => self.notice(notice),
         }
     }
@@ -462,5 +457,21 @@ impl Node {
         } else {
             self.halt(HaltReason::Stopped);
         }
+    }
+
+    fn locked(&mut self, ticket: gum::Ticket) {
+        let purpose = match ticket {
+            QUORUM_TICKET => quorum::Purpose::Upkeep,
+            LEAVE_TICKET => quorum::Purpose::HandOver,
+            _ => return top!(self, rcm, handle, rcm::Input::Locked { ticket }),
+        };
+        middle!(self, quorum, handle, quorum::Input::Locked { purpose });
+    }
+}
+
+fn ticket_of(purpose: quorum::Purpose) -> gum::Ticket {
+    match purpose {
+        quorum::Purpose::Upkeep => QUORUM_TICKET,
+        quorum::Purpose::HandOver => LEAVE_TICKET,
     }
 }

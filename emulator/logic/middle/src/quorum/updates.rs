@@ -1,0 +1,69 @@
+//! What quorum writes into the database.
+//!
+//! It is worked out under the update lock: votes that were shared out before an eviction would give
+//! one to a node that is gone, and nobody could form the cluster again.
+
+use base::{NodeSet, Outbox, Rng};
+
+use super::{Output, Purpose, Quorum, adjust, weights};
+use crate::Context;
+use crate::database::Change;
+use crate::membership::View;
+use crate::object::StateChange;
+use crate::settings::Witness;
+
+impl Quorum {
+    /// As the lowest of those that stay in an open view: brings what the database says of votes in
+    /// line with it.
+    pub(super) fn tend(&self, cx: &Context<'_>, out: &mut Outbox<Output>) {
+        let staying = Self::staying(cx);
+        let active = Self::view(cx).map_or(NodeSet::EMPTY, View::active);
+        let tends = active.intersection(staying).first().or(staying.first());
+        let is_due = || !self.upkeep(cx, &mut cx.rng.clone()).is_empty();
+        if tends == Some(cx.facts.me) && cx.facts.ready && is_due() {
+            let purpose = Purpose::Upkeep;
+            out.push(Output::Claim { purpose });
+        }
+    }
+
+    pub(super) fn locked(&self, cx: &mut Context<'_>, purpose: Purpose, out: &mut Outbox<Output>) {
+        let mut rng = cx.rng.clone();
+        let changes = match purpose {
+            Purpose::Upkeep => self.upkeep(cx, &mut rng),
+            Purpose::HandOver => self.hand_over(cx, &mut rng),
+        };
+        *cx.rng = rng;
+        out.push(Output::Propose { purpose, changes });
+    }
+
+    fn upkeep(&self, cx: &Context<'_>, rng: &mut Rng) -> Vec<Change> {
+        let (settings, staying) = (&cx.facts.settings, Self::staying(cx));
+        let mut changes = self.votes_for(cx, staying, rng);
+        let joined = settings.newcomers.intersection(staying);
+        changes.extend(joined.iter().map(weights::welcome));
+        let (failed, forced) = (self.witness_is_out, self.forced.is_some());
+        if settings.witness_failed != failed {
+            changes.push(weights::set("Quorum", Witness::FAILED, failed.into()));
+        }
+        if settings.fix_quorum != forced {
+            changes.push(weights::set("", "FixQuorum", forced.into()));
+        }
+        changes
+    }
+
+    /// Who goes without a word is lost: that is an event, and counts as unplanned from 2016 on.
+    fn hand_over(&self, cx: &Context<'_>, rng: &mut Rng) -> Vec<Change> {
+        let (node, life) = (cx.facts.me, cx.facts.incarnation);
+        let mut changes = self.votes_for(cx, Self::staying(cx).without(node), rng);
+        changes.push(Change::State(StateChange::NodeLeaving { node, life }));
+        changes
+    }
+
+    /// Votes are left alone while an administrator's word stands for them, and when nobody stays.
+    fn votes_for(&self, cx: &Context<'_>, staying: NodeSet, rng: &mut Rng) -> Vec<Change> {
+        if self.forced.is_some() || staying.is_empty() {
+            return Vec::new();
+        }
+        adjust(&cx.facts.settings, staying, !self.witness_is_out, rng)
+    }
+}
