@@ -49,6 +49,14 @@ impl Rcm {
             let reason = format!("there is no node {node}");
             return Err(Refusal(code::NODE_NOT_FOUND, reason));
         }
+        let heirs = members(turn)
+            .without(node)
+            .difference(facts.settings.newcomers);
+        if heirs.is_empty() {
+            let reason = "no other member could take its vote: they are being added, or a regroup \
+                          has interrupted their eviction; repeat that, or restart their service";
+            return Err(Refusal(code::INVALID_STATE, reason.to_owned()));
+        }
         if let Some(first) = votes_before_eviction(turn, node, self.witness_out.is_none()) {
             return Ok(first);
         }
