@@ -3,11 +3,13 @@
 //!
 //! A node that was frozen may enter a view that is long gone, on the strength of what was sent to
 //! it then. It forms nothing where most members are in a later view or a later life: no update can
-//! be committed there, whatever DatabaseReadWriteMode says.
+//! be committed there, whatever DatabaseReadWriteMode says. Nor does it where the witness has gone
+//! from it to another node while it slept.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use base::{NodeId, NodeSet, PaxosTag, Timestamp, ViewId};
+use middle::settings::Witness;
 use node::Picture;
 
 use super::{Change, Checker, Scene, is_active};
@@ -23,6 +25,10 @@ pub(super) struct Durability {
     views: VecDeque<Known>,
     /// When the present life of each node began.
     started: BTreeMap<NodeId, Timestamp>,
+    /// When each node last slept while the witness went from it to another one.
+    bereft: BTreeMap<NodeId, Timestamp>,
+    /// Who has last had the witness.
+    holder: Option<NodeId>,
 }
 
 /// A view that some node has shown.
@@ -60,7 +66,14 @@ impl Durability {
         let since = known.since;
         let first = is_active(picture) && !known.opened;
         known.opened |= is_active(picture);
-        first && !self.is_gone(scene, view, since, members)
+        let is_bereft = self.bereft.get(&picture.node).is_some_and(|at| *at > since);
+        first && !is_bereft && !self.is_gone(scene, view, since, members)
+    }
+
+    fn witness_goes_to(&mut self, scene: &Scene<'_>, node: NodeId) {
+        let before = self.holder.replace(node);
+        let sleeper = before.filter(|it| *it != node && scene.frozen.contains(*it));
+        self.bereft.extend(sleeper.map(|it| (it, scene.now)));
     }
 
     /// Whether half of the members or more have gone on without the view, by a later one or by a
@@ -87,14 +100,27 @@ impl Checker for Durability {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        let picture = match change {
-            Change::Picture(picture) => *picture,
+        match *change {
+            Change::Picture(picture) => return self.judge(scene, picture),
             Change::Started { node, .. } => {
-                self.started.insert(*node, scene.now);
-                return Ok(());
+                self.started.insert(node, scene.now);
             }
-            _ => return Ok(()),
-        };
+            Change::Holder {
+                disk,
+                holder: Some(node),
+                ..
+            } if scene.plan.settings.witness == Witness::Disk(disk) => {
+                self.witness_goes_to(scene, node)
+            }
+            Change::ShareHolder { holder: Some(node) } => self.witness_goes_to(scene, node),
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+impl Durability {
+    fn judge(&mut self, scene: &Scene<'_>, picture: &Picture) -> Result<(), String> {
         let forms = self.forms(scene, picture);
         if !is_active(picture) {
             return Ok(());
