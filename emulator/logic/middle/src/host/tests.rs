@@ -304,7 +304,7 @@ fn a_member_takes_nobodys_word_for_who_is_in_the_cluster() {
 fn a_node_cleans_up_only_on_the_word_of_a_newer_database_of_its_own_cluster() {
     let cleans_up = |cluster: &str, sequence| {
         let mut bench = Bench::new(2);
-        bench.facts.settings.secret = Secret::from_words("CLU1");
+        Arc::make_mut(&mut bench.facts.settings).secret = Secret::from_words("CLU1");
         bench.facts.tag.sequence = 5;
         let tag = base::PaxosTag {
             sequence,
