@@ -193,6 +193,16 @@ impl Settings {
         longest.unwrap_or_else(|| self.same_subnet.detection())
     }
 
+    /// The longest that this node takes to detect that it hears nothing any more: the heartbeats
+    /// that may be missed, and two that are on their way.
+    #[must_use]
+    pub fn detection_by(&self, node: NodeId) -> Duration {
+        let others = self.nodes.keys().filter(|other| **other != node);
+        let wait = |beat: Heartbeat| beat.detection() + beat.delay * 2;
+        let waits = others.map(|other| wait(self.heartbeat(node, *other)));
+        waits.max().unwrap_or_default()
+    }
+
     /// Reads what the hive holds; what is missing keeps the generation's default.
     #[must_use]
     pub fn read(hive: &Hive) -> Self {

@@ -131,6 +131,8 @@ pub enum Output {
     PeerLeft { peer: NodeId, last_seen: Timestamp },
     /// To the facts: a peer that is lost still sends.
     PeerSeen { peer: NodeId, at: Timestamp },
+    /// To rcm: heartbeats went out this late, by a whole interval or more: the node stood still.
+    Resumed { after: Duration },
     /// To the facts: the reachable set changed.
     Publish { reachable: NodeSet },
 }

@@ -422,6 +422,10 @@ impl Manager for Netft {
     }
 
     fn expire(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
+        let late = |it: &Rhythm| Some(cx.now.mono.since(it.next)).filter(|late| *late >= it.delay);
+        if let Some(after) = self.rhythms.iter().filter_map(late).max() {
+            out.push(Output::Resumed { after });
+        }
         for index in 0..self.rhythms.len() {
             if self.rhythms[index].next <= cx.now.mono {
                 // A node that was frozen beats once, not once for every beat it slept through.

@@ -10,6 +10,7 @@
 //! | netft PeerFound | event log, membership, rcm |
 //! | netft PeerLost | event log, membership, rcm |
 //! | netft PeerLeft | membership |
+//! | netft Resumed | rcm |
 //! | netft PeerSeen, Publish | facts |
 //! | security Send | shell, over the network on which the peer was heard |
 //! | security Secured | host |
@@ -134,6 +135,9 @@ impl Node {
                 self.middle.last_seen[peer.index()] = last_seen;
                 let input = membership::Input::PeerLost { peer };
                 middle!(self, membership, handle, input);
+            }
+            netft::Output::Resumed { after } => {
+                top!(self, rcm, handle, rcm::Input::Resumed { after });
             }
             netft::Output::PeerSeen { peer, at } => self.middle.last_seen[peer.index()] = at,
             netft::Output::Publish { reachable } => self.bottom.reachable = reachable,

@@ -154,6 +154,8 @@ pub enum Input {
     /// From membership: this active node looks for a view with quorum; the rest of the cluster may
     /// go on without it.
     Undecided,
+    /// From netft: this node has stood still for so long.
+    Resumed { after: std::time::Duration },
     /// From netft: no route to this node is left.
     PeerLost { peer: NodeId },
     /// From membership: a new view is being agreed on; proposals fail until `Opened`.

@@ -99,6 +99,10 @@ pub struct Rcm {
     suspended: bool,
     /// The time the end of the wait for quorum is entered under in the deadlines.
     limbo_armed: Timestamp,
+    /// How long the latest pauses of this node lasted together.
+    paused_for: std::time::Duration,
+    /// Until when a loss that is detected may have begun before those pauses ended.
+    pause_counts_until: Timestamp,
     /// The time the placement is entered under in the deadlines.
     placement_armed: Timestamp,
     /// Groups that this node owns, or has just lost.
@@ -167,6 +171,8 @@ impl Rcm {
             unmonitored: BTreeSet::new(),
             suspended: false,
             limbo_armed: Timestamp::NEVER,
+            paused_for: std::time::Duration::ZERO,
+            pause_counts_until: Timestamp::ZERO,
             placement_armed: Timestamp::NEVER,
             groups: BTreeMap::new(),
             resources: BTreeMap::new(),
@@ -262,6 +268,7 @@ impl Manager for Rcm {
         match input {
             Input::Opened { formed } => self.opened(turn, formed),
             Input::Undecided => self.undecided(turn),
+            Input::Resumed { after } => self.resumed(turn, after),
             Input::PeerLost { peer } => self.peer_lost(turn, peer),
             Input::Closed => self.closed(turn),
             Input::Ended { node } => self.ended(turn, node),

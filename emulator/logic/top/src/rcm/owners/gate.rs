@@ -11,7 +11,8 @@
 //! with the witness ends what runs in its hosts at once. One that has been without quorum for as
 //! long as a regroup and a witness in order may take does so too, although it may go on trying for
 //! the witness until QuorumArbitrationTimeMax, and one whose view has lost the witness that it
-//! rests on. All bring everything back once quorum is certain.
+//! rests on. The others' wait goes on while a node is paused, so one that resumes has that much
+//! less time. All bring everything back once quorum is certain.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,7 +23,7 @@ use base::{
     Timestamp,
 };
 use middle::quorum::{count, may_hold};
-use middle::settings::{Heartbeat, Settings, Witness};
+use middle::settings::{Settings, Witness};
 
 use super::owner::members;
 use crate::rcm::Rcm;
@@ -152,7 +153,7 @@ impl Rcm {
         let silence = view.and_then(|view| view.silence_to_all(node));
         let heard = facts.view_at - silence.unwrap_or_default();
         let times = settings.regroup;
-        let detected = detection(settings, node);
+        let detected = settings.detection_by(node);
         if silence.is_some() && self.is_hopeless(settings, missing) {
             return heard + detected + times.halt;
         }
@@ -223,7 +224,26 @@ impl Rcm {
         let settings = &turn.middle().settings;
         self.left_with = Some(Arc::clone(settings));
         let patience = settings.regroup.undecided_max() + self.witness_patience(settings);
-        self.arm_limbo(turn.now() + patience);
+        self.arm_limbo(turn.now() + patience.saturating_sub(self.recent_pause(turn)));
+    }
+
+    /// The node has stood still for this long, and detects lost peers that much later.
+    pub(crate) fn resumed(&mut self, turn: &Turn<'_, '_>, after: Duration) {
+        let detection = turn.middle().settings.detection_by(turn.me());
+        self.paused_for = self.recent_pause(turn) + after;
+        self.pause_counts_until = turn.now() + detection;
+        // Messages that waited during the pause may have begun the search for quorum already.
+        if self.limbo_armed != Timestamp::NEVER {
+            self.arm_limbo((self.limbo_armed - after).max(turn.now()));
+        }
+    }
+
+    /// For how long the node was paused while it may have been cut off without knowing.
+    fn recent_pause(&self, turn: &Turn<'_, '_>) -> Duration {
+        match turn.now() <= self.pause_counts_until {
+            true => self.paused_for,
+            false => Duration::ZERO,
+        }
     }
 
     /// A member cannot be reached any more. If those that can are too few, the others count on it
@@ -317,14 +337,6 @@ impl Rcm {
         }
         self.arm_resource(id);
     }
-}
-
-/// How late a node detects that it hears nothing more, at most.
-fn detection(settings: &Settings, node: NodeId) -> Duration {
-    let others = settings.nodes.keys().filter(|other| **other != node);
-    let wait = |beat: Heartbeat| beat.detection() + beat.delay * 2;
-    let waits = others.map(|other| wait(settings.heartbeat(node, *other)));
-    waits.max().unwrap_or_default()
 }
 
 /// Whether the nodes outside the view could have quorum with the witness: by the votes of now, or

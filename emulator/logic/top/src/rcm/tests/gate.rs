@@ -131,6 +131,27 @@ fn alone() -> (World, ResourceId, fn(QuorumState) -> Input) {
 }
 
 #[test]
+fn a_node_that_was_just_paused_has_that_much_less_time_to_find_quorum() {
+    for (since, state) in [(0, ResourceState::Offline), (60, ResourceState::Online)] {
+        let (mut world, app, _) = alone();
+        world.tell(node(1), Input::Resumed { after: seconds(4) });
+        world.run(seconds(since));
+        world.tell(node(1), Input::Undecided);
+        world.run(seconds(3));
+        assert_eq!(world.state(app), state, "{since} s after the pause");
+    }
+}
+
+#[test]
+fn a_pause_counts_even_if_it_is_noticed_after_the_search_for_quorum_has_begun() {
+    let (mut world, app, _) = alone();
+    world.tell(node(1), Input::Undecided);
+    world.tell(node(1), Input::Resumed { after: seconds(60) });
+    world.run(seconds(1));
+    assert_eq!(world.state(app), ResourceState::Offline);
+}
+
+#[test]
 fn a_witness_that_is_lost_for_longer_than_a_handover_ends_what_hosts_run() {
     let (mut world, app, quorum) = alone();
     world.tell(node(1), quorum(QuorumState::Arbitrating));
