@@ -282,7 +282,7 @@ impl Manager for Gum {
             Input::Promised => self.close(Phase::Promised, out),
             Input::ViewInstalled => self.close(Phase::Closed, out),
             Input::QuorumHeld { witness, forced } => {
-                self.forced |= forced;
+                self.forced = forced;
                 self.quorate(cx, witness.map(|(node, _)| node), out);
             }
             Input::Prepared { number } => {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use base::{NodeId, NodeSet, Outbox, UpdateKey};
+use base::{NodeId, NodeSet, Outbox, UpdateKey, WallTime};
 
 use super::{Gum, Message, Output, Phase, Snapshot, Standing};
 use crate::Context;
@@ -56,18 +56,35 @@ impl Gum {
         self.source = Some(source);
         self.number = Self::next_number(cx, view, fresh);
         self.formed = view.active().is_empty();
-        let forced = self.formed && self.forced;
-        let forced = forced.then(|| cx.facts.tag.forced_epoch(cx.now.wall, cx.facts.me));
+        let forced = self.forced_epoch(cx, view);
         // Whoever was brought to another view meanwhile must not seem to be beyond this one.
         self.number = self.number.max(forced.unwrap_or_default());
         if source != cx.facts.me {
             self.phase = Phase::ExpectSnapshot;
-        } else if self.formed {
+        } else if self.formed || forced.is_some() {
             self.phase = Phase::ExpectEpoch;
             out.push(Output::BeginEpoch { forced });
         } else {
             self.bring_together(cx, out);
         }
+    }
+
+    /// The epoch that this view begins because quorum was forced, if it does.
+    ///
+    /// A forced start makes its node's replica the source even where the votes are enough, so it
+    /// must get ahead of all other replicas. A cluster that runs without enough votes may split,
+    /// and then every part goes on: each gets an epoch of its own, so that one gives way when they
+    /// meet.
+    fn forced_epoch(&self, cx: &Context<'_>, view: &View) -> Option<u64> {
+        let has_shrunk = !cx.facts.synchronised.members.is_subset(view.members);
+        let wall = match self.formed {
+            true => view.forced().map(|_| cx.now.wall)?,
+            // No administrator has spoken again, so a later forced start elsewhere stays ahead.
+            false => (self.forced && has_shrunk).then_some(WallTime(0))?,
+        };
+        let tags = view.reports.values().map(|report| report.tag);
+        let newest = tags.fold(cx.facts.tag, Ord::max);
+        Some(newest.forced_epoch(wall, cx.facts.me))
     }
 
     /// A number above every synchronisation that the members and the witness know of.

@@ -135,7 +135,8 @@ impl Membership {
                 match authority.cmp(&cx.facts.tag.authority()) {
                     Ordering::Greater => out.push(Output::Superseded),
                     Ordering::Equal if left_out => out.push(Output::Excluded),
-                    Ordering::Equal | Ordering::Less => {}
+                    Ordering::Equal => {}
+                    Ordering::Less => self.exclude_soon(cx, NodeSet::one(from)),
                 }
             }
             Message::Excluded { .. } => {}
@@ -159,10 +160,7 @@ impl Membership {
         }
         match gossip.authority.cmp(&cx.facts.tag.authority()) {
             Ordering::Greater => out.push(Output::Superseded),
-            Ordering::Less => {
-                self.strangers.insert(from);
-                self.arm(cx, Timer::Exclude, EXCLUDE_INTERVAL);
-            }
+            Ordering::Less => self.exclude_soon(cx, NodeSet::one(from)),
             Ordering::Equal => return false,
         }
         true
@@ -273,6 +271,23 @@ impl Membership {
         let meshed = Self::members(cx).without(from).is_subset(gossip.reachable);
         if meshed && cx.bottom.reachable.contains(from) && self.leads(cx) {
             self.open(cx, self.epoch.max(epoch) + 1, out);
+        }
+    }
+
+    /// A view has opened. After a forced start another side may be active on nodes that were
+    /// reachable all along, and two settled sides do not gossip.
+    pub(super) fn seek_other_sides(&mut self, cx: &Context<'_>) {
+        let outside = cx.bottom.reachable.difference(Self::members(cx));
+        if cx.facts.tag.authority() > 0 && !outside.is_empty() {
+            self.exclude_soon(cx, outside);
+        }
+    }
+
+    fn exclude_soon(&mut self, cx: &Context<'_>, nodes: NodeSet) {
+        self.strangers = self.strangers.union(nodes);
+        // Not put off by every message of theirs.
+        if !self.timers.is_set(Timer::Exclude as usize) {
+            self.arm(cx, Timer::Exclude, EXCLUDE_INTERVAL);
         }
     }
 

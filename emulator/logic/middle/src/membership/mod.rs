@@ -246,6 +246,7 @@ impl Manager for Membership {
                 self.timers.clear(Timer::Join as usize);
                 // The newest replica may not know a member that was evicted while it was away.
                 self.configured = self.configured.union(Self::members(cx));
+                self.seek_other_sides(cx);
                 self.reconfigured(cx, out);
             }
             Input::SettingsChanged => self.reconfigured(cx, out),
