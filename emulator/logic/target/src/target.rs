@@ -421,6 +421,20 @@ impl<S: Store> Target<S> {
         }
     }
 
+    /// Every unit with the iSCSI name of who holds it, by RESERVE or by a persistent reservation;
+    /// where all registrants hold it, the first of them.
+    pub fn holders(&self) -> impl Iterator<Item = (Lun, Option<&str>)> {
+        self.units.iter().flatten().map(|unit| {
+            let state = &unit.reservations;
+            let mut registered = state.registrations.iter().map(|it| it.nexus);
+            let holder = unit
+                .reserved
+                .or_else(|| registered.find(|it| state.is_holder(*it)));
+            let name = holder.map(|nexus| self.nexuses.get(nexus).initiator.name.as_str());
+            (unit.config.lun, name)
+        })
+    }
+
     /// The initiator port of a nexus.
     pub fn initiator(&self, nexus: NexusId) -> InitiatorPort {
         let id = &self.nexuses.get(nexus).initiator;

@@ -66,6 +66,7 @@ impl ServedConnection<'_> {
         let mut core = self.shared.core();
         if core.generation == self.generation {
             self.connection.close(&mut core.target);
+            self.shared.report_holders(&mut core, false);
         }
         ended
     }
@@ -125,8 +126,10 @@ impl ServedConnection<'_> {
                 if core.generation != self.generation {
                     return Err(Ended::Restarted);
                 }
-                self.connection
-                    .receive(&mut core.target, &mut core.vault, input.filled())
+                let (target, vault) = (&mut core.target, &mut core.vault);
+                let received = self.connection.receive(target, vault, input.filled());
+                self.shared.report_holders(core, false);
+                received
             };
             input.consume(done);
             self.after(before.is_none())?;

@@ -23,6 +23,16 @@ pub enum Event {
         /// Its iSCSI name and session identifier.
         initiator: String,
     },
+    /// A unit has another reservation holder, or the target has started. Reported before the
+    /// command that caused it is answered.
+    Reserved {
+        /// The number of the unit.
+        lun: u16,
+        /// The iSCSI name of the holder; `None` if the unit is not reserved.
+        holder: Option<String>,
+        /// A fault or a restart of the target caused it, and no initiator.
+        by_fault: bool,
+    },
     /// A connection has ended.
     Closed {
         /// From where it was.

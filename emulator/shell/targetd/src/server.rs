@@ -139,6 +139,7 @@ impl Server {
             named: options.portals.clone(),
         };
         let shared = Arc::new(Shared::new(core, listener, options.clone(), portals));
+        shared.report_holders(&mut shared.core(), true);
         let mut server = Self {
             shared,
             addresses,
@@ -230,6 +231,7 @@ pub(crate) fn open(options: &Options) -> Result<Core, StartError> {
         target,
         vault,
         generation: 0,
+        reported: Default::default(),
     })
 }
 

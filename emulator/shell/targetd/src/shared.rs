@@ -24,6 +24,8 @@ pub(crate) struct Core {
     pub vault: FileVault,
     /// Counts restarts with power loss: nexus numbers of before mean nothing after.
     pub generation: u32,
+    /// The holder of each unit that the listener was last told of.
+    pub reported: BTreeMap<Lun, Option<String>>,
 }
 
 /// What all threads share.
@@ -115,6 +117,7 @@ impl Shared {
             .ok_or("too many initiators")?;
         let response = core.target.intrude(nexus, lun, what);
         core.target.detach(nexus);
+        self.report_holders(core, true);
         if let Obligation::Save(lun, record) = &response.obligation
             && (core.target.save_is_broken(*lun) || core.vault.save(*lun, record).is_err())
         {
@@ -150,7 +153,24 @@ impl Shared {
         } else {
             core.target.restart();
         }
+        self.report_holders(&mut core, true);
         Ok(())
+    }
+
+    /// Reports the units whose holder has changed. The caller holds the lock, so the reports are in
+    /// the order of the commands.
+    pub(crate) fn report_holders(&self, core: &mut Core, by_fault: bool) {
+        for (lun, holder) in core.target.holders() {
+            if core.reported.get(&lun).map(Option::as_deref) != Some(holder) {
+                let (Lun(number), holder) = (lun, holder.map(str::to_owned));
+                core.reported.insert(lun, holder.clone());
+                self.tell(&Event::Reserved {
+                    lun: number,
+                    holder,
+                    by_fault,
+                });
+            }
+        }
     }
 
     pub(crate) fn tell(&self, event: &Event) {

@@ -50,6 +50,10 @@ pub(crate) struct Target {
     /// How to print events; text by default
     #[arg(long, value_enum)]
     format: Option<Format>,
+    /// Also print every change of a unit's reservation holder; in JSON with the time of this
+    /// machine's monotonic clock
+    #[arg(long)]
+    log_reservations: bool,
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
@@ -90,6 +94,7 @@ impl Target {
             }
         }
         let format = self.format.unwrap_or(Format::Text);
+        let log_reservations = self.log_reservations;
         let options = match self.options() {
             Ok(options) => options,
             Err(missing) => {
@@ -102,7 +107,11 @@ impl Target {
             // Whoever asks twice has been heard the first time.
             let _heard = stop.send(());
         })?;
-        let listener = Arc::new(move |event: &Event| tell(format, event));
+        let listener = Arc::new(move |event: &Event| {
+            if log_reservations || !matches!(event, Event::Reserved { .. }) {
+                tell(format, event);
+            }
+        });
         let server = match Server::start(&options, listener) {
             Err(error) if error.is_usage() => {
                 output::error(&error.to_string());
@@ -194,6 +203,10 @@ fn text(event: &Event) -> String {
         Event::Listening { address } => format!("listening on {address}\n"),
         Event::Connected { peer } => format!("{peer} connected\n"),
         Event::LoggedIn { peer, initiator } => format!("{peer} logged in as {initiator}\n"),
+        Event::Reserved { lun, holder, .. } => {
+            let holder = holder.as_deref().unwrap_or("nobody");
+            format!("LUN {lun} is reserved by {holder}\n")
+        }
         Event::Closed { peer, why } => format!("{peer} closed: {why}\n"),
     }
 }
@@ -207,6 +220,14 @@ fn document(event: &Event) -> serde_json::Value {
         Event::LoggedIn { peer, initiator } => {
             json!({ "event": "logged-in", "peer": peer.to_string(), "initiator": initiator })
         }
+        Event::Reserved {
+            lun,
+            holder,
+            by_fault,
+        } => json!({
+            "event": "reserved", "lun": lun, "holder": holder, "by_fault": by_fault,
+            "monotonic_ns": runtime::Clock::since(0).mono().0,
+        }),
         Event::Closed { peer, why } => {
             json!({ "event": "closed", "peer": peer.to_string(), "why": why })
         }

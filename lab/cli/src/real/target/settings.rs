@@ -59,6 +59,7 @@ pub(super) fn read(path: &Path) -> anyhow::Result<Result<Target, String>> {
             mutual_chap: None,
             control: None,
             format: None,
+            log_reservations: false,
         },
     };
     for setting in std::mem::take(&mut settings.settings) {
