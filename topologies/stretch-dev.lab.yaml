@@ -161,7 +161,12 @@ scenario:
   - name: directory-trouble
     when: { group: fs1, is: online, for: 30s }
     fault: { directory: dns, do: refuse-updates, for: 2m }
-    expect: { resource: fs1/name, is: online, status-contains: dns, within: 90s }
+    # The name registers its record when it comes online.
+    steps:
+      - { do: offline, group: fs1, expect: { group: fs1, is: offline, within: 60s } }
+      - do: online
+        group: fs1
+        expect: { resource: fs1/name, is: online, status-contains: dns, within: 90s }
   - name: rolling-upgrade
     steps:
       - { do: drain, node: b3 }

@@ -9,7 +9,7 @@ use file::model::{
 };
 use surroundings::Life;
 
-use super::failover;
+use super::{failover, status};
 use crate::observation::Observation;
 use crate::session::{Session, Unfit};
 use crate::stage::Stage;
@@ -238,14 +238,10 @@ impl<W: Stage> Judge<'_, W> {
         let Some(wanted) = status else {
             return Ok(());
         };
-        let full = names.of_resource(id);
-        let entries = self.session.world().log().entries();
-        let last = entries
-            .iter()
-            .rev()
-            .map(|entry| words::event(entry, names).text)
-            .find(|text| text.contains(&full));
-        let status = format!("{label}; {}", last.unwrap_or_default());
+        let world = self.session.world();
+        let mut parts = status::messages(world.log().entries(), world.plan(), id);
+        parts.insert(0, label.to_owned());
+        let status = parts.join("; ");
         if contains(&status, wanted) {
             return Ok(());
         }

@@ -12,6 +12,7 @@ mod failover;
 mod lesson;
 mod limits;
 mod objects;
+mod status;
 mod task;
 
 use std::time::Duration;

@@ -59,6 +59,7 @@ impl<W: Stage> Judge<'_, W> {
         let networks = self.session.networks(Some(&nics.network)).map_err(text)?;
         let nodes: NodeSet = self.asked(Some(&nics.node))?;
         let plan = self.session.world().plan();
+        let mut found = Err("none of these nodes has an adapter on these networks".to_owned());
         for node in nodes.iter() {
             let adapters = plan.member(node).into_iter();
             let adapters = adapters.flat_map(|member| &member.machine.adapters);
@@ -70,9 +71,10 @@ impl<W: Stage> Judge<'_, W> {
                         (plan.names.of_node(node), plan.names.of_network(*network));
                     return Err(format!("{node}/{network} is {}", state.label()));
                 }
+                found = Ok(());
             }
         }
-        Ok(())
+        found
     }
 
     /// What a member of the newest quorate view shows: all of them show the same.

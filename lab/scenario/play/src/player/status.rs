@@ -1,0 +1,94 @@
+//! The status text of a resource, which `status-contains` looks at: what nodes have logged about
+//! the resource since it last began to come online.
+//!
+//! It leaves out the resource's own name, its earlier states and the lines of the scenario. A text
+//! could be found in those whatever the resource does.
+
+use std::cell::Cell;
+
+use base::{DiskId, GroupId, NetworkId, NodeId, Notice, ResourceId, ResourceState};
+use plan::{Names, Plan};
+use top::eventlog::{Naming, notice_words};
+use top::rcm::ResourceParameters;
+
+use crate::log::{Entry, What};
+
+/// The messages about a resource, oldest first and each once.
+pub(super) fn messages(entries: &[Entry], plan: &Plan, resource: ResourceId) -> Vec<String> {
+    let about = About::new(plan, resource);
+    let logged = entries.iter().rev().filter(|it| !it.is_routine());
+    let notices = logged.filter_map(|entry| match &entry.what {
+        What::Notice(_, notice) => Some(notice),
+        What::World(_) => None,
+    });
+    let recent = notices.take_while(|it| !begins_online(it, resource));
+    let recent = recent.filter(|it| !matches!(it, Notice::ResourceState { .. }));
+    let mut messages: Vec<String> = Vec::new();
+    for message in recent.filter_map(|it| about.message(it)) {
+        if !messages.contains(&message) {
+            messages.push(message);
+        }
+    }
+    messages.reverse();
+    messages
+}
+
+fn begins_online(notice: &Notice, of: ResourceId) -> bool {
+    matches!(notice, Notice::ResourceState { resource, to: ResourceState::OnlinePending, .. }
+        if *resource == of)
+}
+
+/// Words notices, and finds out on the way whether they name one resource or its disk.
+struct About<'a> {
+    names: &'a Names,
+    resource: ResourceId,
+    disk: Option<DiskId>,
+    is_named: Cell<bool>,
+}
+
+impl<'a> About<'a> {
+    fn new(plan: &'a Plan, resource: ResourceId) -> Self {
+        let disk = match plan.model.resources.get(&resource).map(|it| &it.parameters) {
+            Some(ResourceParameters::PhysicalDisk { disk, .. }) => Some(*disk),
+            _ => None,
+        };
+        Self {
+            names: &plan.names,
+            resource,
+            disk,
+            is_named: Cell::new(false),
+        }
+    }
+
+    fn message(&self, notice: &Notice) -> Option<String> {
+        let text = notice_words(notice, self);
+        self.is_named.take().then_some(text)
+    }
+
+    fn name(&self, is_own: bool, name: String) -> String {
+        self.is_named.set(self.is_named.get() || is_own);
+        if is_own { "it".to_owned() } else { name }
+    }
+}
+
+impl Naming for About<'_> {
+    fn node(&self, id: NodeId) -> String {
+        self.names.of_node(id)
+    }
+
+    fn network(&self, id: NetworkId) -> String {
+        self.names.of_network(id)
+    }
+
+    fn disk(&self, id: DiskId) -> String {
+        self.name(Some(id) == self.disk, self.names.of_disk(id))
+    }
+
+    fn group(&self, id: GroupId) -> String {
+        self.names.of_group(id)
+    }
+
+    fn resource(&self, id: ResourceId) -> String {
+        self.name(id == self.resource, self.names.of_resource(id))
+    }
+}
