@@ -9,7 +9,7 @@ use base::{
 use middle::settings::Witness;
 use node::Picture;
 use plan::Plan;
-use play::checkers::Violation;
+use play::checkers::{Change, Overlap, Violation};
 use play::log::Log;
 use play::{Asked, Breakable, Machines, Stage, Stop, Unable, memory};
 use surroundings::files::{FileAnswer, FileIo};
@@ -122,6 +122,18 @@ impl<S: Service> Stage for World<S> {
 
     fn unchecked(&self) -> Vec<&'static str> {
         self.jury().unchecked().to_vec()
+    }
+
+    fn finish_checks(&mut self) {
+        self.judge(&Change::Time);
+    }
+
+    fn overlaps(&self) -> Vec<Overlap> {
+        self.jury().overlaps().cloned().collect()
+    }
+
+    fn end_lab(&mut self) {
+        self.judge(&Change::LabEnded { leftovers: &[] });
     }
 
     fn trace_hash(&self) -> String {

@@ -292,14 +292,22 @@ impl Live {
         }
     }
 
+    /// How much later than usual a disk answers, by the lab's clock.
+    pub(super) fn latency_of(&self, disk: DiskId) -> Duration {
+        let slow = self
+            .storage_rules
+            .iter()
+            .filter_map(|(_, rule)| match *rule {
+                storage::Rule::Slow(slow, latency) if slow == disk => Some(latency),
+                _ => None,
+            });
+        slow.sum()
+    }
+
     fn ailment(&self, disk: DiskId) -> Ailment {
         let rules = || self.storage_rules.iter().map(|(_, rule)| *rule);
-        let latency = rules().filter_map(|rule| match rule {
-            storage::Rule::Slow(slow, latency) if slow == disk => Some(latency),
-            _ => None,
-        });
         Ailment {
-            latency: self.clock.real(latency.sum()),
+            latency: self.clock.real(self.latency_of(disk)),
             full: rules().any(|rule| rule == storage::Rule::Full(disk)),
         }
     }

@@ -1,11 +1,11 @@
 //! Resource hosts as the lab knows them: what each holds, and what they are told to break.
 
 use play::{Breakable, Machines};
+use std::io::Write;
 use std::os::unix::net::UnixStream;
 use std::time::Duration;
 
-use base::{NodeId, ResourceId, code};
-use play::checkers::Change;
+use base::{NodeId, ResourceId, Timestamp, code};
 use rhs::frames;
 use rhs::outside::{FromLab, Script, ToLab};
 use surroundings::outside::Outside;
@@ -13,6 +13,7 @@ use surroundings::script::Behaviour;
 use top::rcm::ResourceParameters;
 
 use super::Live;
+use super::history::{Event, Instance};
 use super::input::ConnectionId;
 
 /// One connection of a resource host.
@@ -42,6 +43,18 @@ impl Connection {
         let _gone = frames::write(&mut self.stream, message);
     }
 
+    /// Whether the kernel has closed the other end, as it does when a process ends.
+    fn is_closed(&self) -> bool {
+        (&self.stream).write(&[]).is_err()
+    }
+
+    fn resource(&self) -> Option<ResourceId> {
+        match self.who {
+            Some(Who::Resource { resource, .. }) => Some(resource),
+            _ => None,
+        }
+    }
+
     fn node(&self) -> Option<NodeId> {
         self.who.as_ref().map(|who| match who {
             Who::Host(node) | Who::Resource { node, .. } => *node,
@@ -55,7 +68,7 @@ impl Live {
         self.connections.insert(id, Connection { stream, who });
     }
 
-    pub(super) fn heard(&mut self, id: ConnectionId, message: ToLab) {
+    pub(super) fn heard(&mut self, id: ConnectionId, message: ToLab, at: Timestamp) {
         let Some(mut connection) = self.connections.remove(&id) else {
             return;
         };
@@ -83,7 +96,14 @@ impl Live {
                 }),
             ) => {
                 let (node, resource) = (*node, *resource);
+                let changes_hold = matches!(request, ToLab::Acquire(_) | ToLab::Release);
+                if changes_hold {
+                    self.drop_closed_connections(Some(resource), at);
+                }
                 let answer = self.serve(node, resource, parameters, request);
+                if changes_hold {
+                    self.record_hold(at, (node, resource), parameters.as_ref());
+                }
                 self.name_told(id, node, resource, parameters);
                 connection.say(&answer.unwrap_or_else(FromLab::Answer));
             }
@@ -172,22 +192,43 @@ impl Live {
     }
 
     /// A connection has ended, and with it what was held through it.
-    pub(super) fn gone(&mut self, id: ConnectionId) {
+    pub(super) fn gone(&mut self, id: ConnectionId, at: Timestamp) {
         if let Some(connection) = self.connections.remove(&id) {
-            self.release(connection);
+            self.release(connection, at);
+        }
+    }
+
+    /// Ends the holds on one resource, or on all, of hosts whose end has not been heard of yet.
+    pub(super) fn drop_closed_connections(&mut self, of: Option<ResourceId>, at: Timestamp) {
+        self.drop_connections(at, |it| {
+            (of.is_none() || it.resource() == of) && it.is_closed()
+        });
+    }
+
+    fn drop_connections(&mut self, at: Timestamp, is_gone: impl Fn(&Connection) -> bool) {
+        let gone = self.connections.iter().filter(|(_, it)| is_gone(it));
+        let gone: Vec<ConnectionId> = gone.map(|(id, _)| *id).collect();
+        gone.into_iter().for_each(|id| self.gone(id, at));
+    }
+
+    /// Records what a host serves from this time on, and whether the processes agree.
+    fn record_hold(&mut self, at: Timestamp, of: Instance, serves: Option<&ResourceParameters>) {
+        let event = match serves {
+            Some(parameters) => Event::Started(of, Box::new(parameters.clone())),
+            None => Event::Stopped(of),
+        };
+        self.checks.history.record(at, event);
+        if self.is_program(of.1) {
+            self.scan_programs();
         }
     }
 
     /// All hosts of a node have ended.
     pub(super) fn forget_hosts(&mut self, node: NodeId) {
-        let of_node = |it: &Connection| it.node() == Some(node);
-        let connections = self.connections.iter();
-        let gone = connections.filter(|(_, it)| of_node(it)).map(|(id, _)| *id);
-        let gone: Vec<ConnectionId> = gone.collect();
-        gone.into_iter().for_each(|id| self.gone(id));
+        self.drop_connections(self.clock.mono(), |it| it.node() == Some(node));
     }
 
-    fn release(&mut self, connection: Connection) {
+    fn release(&mut self, connection: Connection, at: Timestamp) {
         if let Some(Who::Resource {
             node,
             resource,
@@ -195,15 +236,13 @@ impl Live {
         }) = connection.who
         {
             self.outside.release(node, resource, &parameters);
+            self.record_hold(at, (node, resource), None);
             self.count_runs();
         }
     }
 
     fn count_runs(&mut self) {
-        for run in self.outside.take_changes() {
-            self.changes += 1;
-            self.judge(&Change::Runs(run));
-        }
+        self.changes += u64::from(!self.outside.take_changes().is_empty());
     }
 
     /// What a resource does instead of behaving, all faults together; the latest answers count.

@@ -2,13 +2,14 @@
 
 use std::os::unix::net::UnixStream;
 
-use base::{DiskId, IoId, NodeId, RequestId};
+use base::{DiskId, IoId, NodeId, RequestId, Timestamp};
 use bottom::share::ShareRequest;
 use play::workload::Look;
 use rhs::outside::ToLab;
 use runtime::telemetry::Said;
 use top::api::AdminReply;
 
+use super::reservations::Reserved;
 use crate::machine::MachineId;
 
 /// A connection of a resource host.
@@ -25,7 +26,11 @@ pub(crate) enum Input {
         said: Box<Said>,
     },
     /// A life of a node has ended.
-    Ended { node: NodeId, life: u32 },
+    Ended {
+        node: NodeId,
+        life: u32,
+        at: Timestamp,
+    },
     /// A node asks the file server of the witness share for something.
     Share {
         node: NodeId,
@@ -35,15 +40,17 @@ pub(crate) enum Input {
     /// A resource host connects.
     Connected(ConnectionId, UnixStream),
     /// A resource host says something.
-    Outside(ConnectionId, ToLab),
+    Outside(ConnectionId, ToLab, Timestamp),
     /// A resource host is gone.
-    Gone(ConnectionId),
+    Gone(ConnectionId, Timestamp),
     /// An administrator's request was answered.
     Replied(RequestId, AdminReply),
     /// The node that was asked has ended, or could not be asked.
     Unanswered { request: RequestId, unheard: bool },
     /// The target has another holder for a disk.
     Holder(DiskId, Option<NodeId>),
+    /// The target of an array has logged another reservation holder.
+    Reserved { place: usize, logged: Reserved },
     /// Somebody has a command for the lab's keeper.
     Order(crate::Order),
     /// A machine has lost or got power without the lab's doing.

@@ -3,12 +3,13 @@
 
 use std::time::Duration;
 
-use base::{NodeId, NodeSet};
+use base::{NodeId, NodeSet, Timestamp};
 use play::checkers::{Change, Scene};
 use play::log::WorldEvent;
 use play::{Backup, Due, MachineState, Machines, Unable};
 
 use super::Live;
+use super::history::Event;
 use super::seat::{self, Seat, Start};
 use super::time::Later;
 use crate::LabError;
@@ -33,7 +34,11 @@ impl Machines for Live {
 
     fn say(&mut self, event: WorldEvent) {
         self.changes += 1;
-        self.log.world(self.clock.mono(), event);
+        let now = self.clock.mono();
+        if let Some(event) = self.in_history(&event) {
+            self.checks.history.record(now, event);
+        }
+        self.log.world(now, event);
     }
 
     fn judge(&mut self, change: &Change<'_>) {
@@ -48,9 +53,12 @@ impl Machines for Live {
             asked: &self.asked,
             running: self.those(|it| it.runs),
             frozen: self.those(|it| it.frozen),
+            hung: self.those(|it| it.hung),
+            lateness: play::Stage::lateness(self),
             queued: 0,
         };
-        self.jury.see(&scene, change);
+        self.checks.jury.see(&scene, change);
+        self.checks.collect();
         for (seat, picture) in self.seats.iter_mut().zip(pictures) {
             seat.picture = picture;
         }
@@ -174,6 +182,19 @@ impl Live {
         self.seats.get_mut(node.index())
     }
 
+    /// What the checkers of the history have to know of something that happened to a machine.
+    fn in_history(&self, event: &WorldEvent) -> Option<Event> {
+        Some(match *event {
+            WorldEvent::PowerOff(node) | WorldEvent::ServiceKilled(node) => Event::Ended(node),
+            WorldEvent::Frozen(node) => {
+                let hung = self.machine(node)?.hung;
+                Event::Paused { node, hung }
+            }
+            WorldEvent::Thawed(node) => Event::Resumed(node),
+            _ => return None,
+        })
+    }
+
     /// Whether a cluster service was asked to stop and has not ended yet.
     pub(crate) fn is_stopping(&self) -> bool {
         self.seats.iter().any(|seat| seat.state.stopping)
@@ -227,10 +248,11 @@ impl Live {
     }
 
     /// The process of a life is gone.
-    pub(super) fn life_ended(&mut self, node: NodeId, life: u32) {
+    pub(super) fn life_ended(&mut self, node: NodeId, life: u32, at: Timestamp) {
         let current = |seat: &&Seat| seat.state.life == life && seat.state.runs;
         let halted = self.seat(node).filter(current).map(|seat| seat.halted);
         if let Some(halted) = halted {
+            self.checks.history.record(at, Event::Ended(node));
             self.ended(node, halted);
         }
     }

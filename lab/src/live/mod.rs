@@ -10,13 +10,17 @@ mod commands;
 mod directory;
 mod fabric;
 mod faults;
+mod history;
 mod hosts;
 mod input;
 mod jury;
 mod machines;
 pub(crate) mod nics;
 mod outside;
+mod processes;
+mod reservations;
 mod seat;
+mod setup;
 mod stage;
 mod targets;
 mod time;
@@ -24,9 +28,7 @@ mod watchers;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fs;
-use std::io::Write;
-use std::os::unix::fs::{DirBuilderExt, MetadataExt};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::mpsc::{self, Receiver, Sender};
 
 use base::{DiskId, NodeId, RequestId, ResourceId, Rng, Timestamp};
@@ -34,13 +36,14 @@ use fabric::Fabric;
 use faults::Ailment;
 use hosts::Connection;
 use input::{ConnectionId, Input};
+use jury::Checks;
 use nics::Nic;
 use plan::Plan;
-use play::checkers::Jury;
 use play::log::Log;
 use play::{Asked, Standing};
 use runtime::Clock;
 use seat::Seat;
+use setup::{begin, make_folder};
 use surroundings::net::{Networks, Segment, Station, Stations};
 use surroundings::outside::Outside;
 use surroundings::script::Behaviour;
@@ -148,7 +151,7 @@ pub struct Live {
     later: Vec<(Timestamp, Later)>,
     log: Log,
     tap: Option<Tap>,
-    jury: Jury,
+    checks: Checks,
     orders: VecDeque<Order>,
     /// Whoever waits for the end of the lab.
     until_gone: Option<Sender<serde_json::Value>>,
@@ -161,24 +164,6 @@ pub struct Live {
     /// Somebody gives orders from outside.
     is_kept: bool,
     _cutter: Cutter,
-}
-
-/// Takes the folder for this process, and writes down what is in it before anything else is made.
-fn begin(
-    plan: &Plan,
-    text: &str,
-    folder: &LabFolder,
-    gate: Gate,
-) -> Result<(fs::File, Ledger), LabError> {
-    let at = folder.lock();
-    let lock = lock(&at).map_err(LabError::path("lock", &at))?;
-    let at = folder.ledger();
-    let mut ledger = Ledger::create(&at, gate).map_err(LabError::path("write to", &at))?;
-    let files = || write_files(plan, text, folder).map_err(std::io::Error::other);
-    ledger
-        .enter(&Deed::Folder, files)
-        .map_err(LabError::system("cannot make the lab"))?;
-    Ok((lock, ledger))
 }
 
 impl Live {
@@ -213,12 +198,14 @@ impl Live {
         let (lock, mut ledger) = begin(&plan, text, &folder, gate)?;
         let (sender, inbox) = mpsc::channel();
         let clock = Clock::start().at_speed(options.speed);
+        let checks = Checks::new(plan.members.len(), stage::lateness(clock));
         let networks = networks(&plan, options.seed);
         let socket = folder.part_socket("fabric")?;
         let fabric = Fabric::start(&socket, &plan, networks.clone(), clock, sender.clone());
         let fabric = fabric.map_err(LabError::path("listen at", &socket))?;
         let socket = folder.part_socket("outside")?;
-        outside::listen(&socket, sender.clone()).map_err(LabError::path("listen at", &socket))?;
+        outside::listen(&socket, clock, sender.clone())
+            .map_err(LabError::path("listen at", &socket))?;
         let mut machines = machines(&options, &plan, &sender)?;
         let wanted = wanted(&plan, &folder, options.has_own_networks());
         let mut made = machines.make(&folder, &wanted, &mut ledger)?;
@@ -260,7 +247,7 @@ impl Live {
             later: Vec::new(),
             log: Log::new(true),
             tap,
-            jury: jury::jury(),
+            checks,
             orders: VecDeque::new(),
             until_gone: None,
             _lock: lock,
@@ -268,10 +255,15 @@ impl Live {
             ran: Vec::new(),
             is_kept: false,
         };
-        lab.start_nics()?;
-        lab.start_directory()?;
-        lab.start_targets(arrays)?;
-        lab.start_all().map(|()| lab)
+        lab.start_parts(arrays).map(|()| lab)
+    }
+
+    /// Starts what runs in the lab, with these machines for its arrays.
+    fn start_parts(&mut self, arrays: Vec<Box<dyn Machine>>) -> Result<(), LabError> {
+        self.start_nics()?;
+        self.start_directory()?;
+        self.start_targets(arrays)?;
+        self.start_all()
     }
 
     /// How many times faster than the world around its clock runs.
@@ -334,6 +326,15 @@ impl Live {
         self.targets.get(disk.array).map(|it| iqn(it.name()))
     }
 
+    /// Ends everything but the nodes, and removes what the lab has made.
+    fn take_down(&mut self) -> Result<(), LabError> {
+        self.targets.clear();
+        self.watchers.clear();
+        self.others.clear();
+        self.nics.clear();
+        crate::remove(&self.folder)
+    }
+
     fn start_targets(&mut self, machines: Vec<Box<dyn Machine>>) -> Result<(), LabError> {
         let lab = targets::Lab {
             plan: &self.plan,
@@ -355,11 +356,7 @@ impl Live {
 impl Drop for Live {
     fn drop(&mut self) {
         self.seats.clear();
-        self.targets.clear();
-        self.watchers.clear();
-        self.others.clear();
-        self.nics.clear();
-        gate::say_if_left(crate::remove(&self.folder));
+        gate::say_if_left(self.take_down());
         gate::forget(&self.folder);
         self.until_gone = None;
     }
@@ -376,56 +373,6 @@ impl Orderer {
         let what = serde_json::json!({ "do": "down" });
         let _down_already = self.0.send(Input::Order(Order { what, answers }));
     }
-}
-
-/// Makes the folder of a new lab, for nobody but this user.
-fn make_folder(folder: &LabFolder, gate: &Gate) -> Result<(), LabError> {
-    let _open = gate.enter();
-    let root = folder.path().parent().unwrap_or(Path::new("."));
-    let mut builder = fs::DirBuilder::new();
-    builder.mode(0o700);
-    if !root.exists() {
-        builder
-            .recursive(true)
-            .create(root)
-            .map_err(LabError::path("make", root))?;
-    }
-    let owner = fs::metadata(root)
-        .map_err(LabError::path("look at", root))?
-        .uid();
-    if owner != rustix::process::getuid().as_raw() {
-        let error = std::io::Error::other("it belongs to somebody else; set LOOKSALIVE_STATE");
-        return Err(LabError::path("use", root)(error));
-    }
-    let path = folder.path();
-    builder
-        .recursive(false)
-        .create(path)
-        .map_err(LabError::path("make", path))?;
-    Ok(())
-}
-
-/// Locks a file for as long as this process lives, and says in it which one that is.
-fn lock(path: &Path) -> std::io::Result<fs::File> {
-    let mut file = fs::File::create(path)?;
-    file.try_lock()?;
-    write!(file, "{}", std::process::id())?;
-    Ok(file)
-}
-
-fn write_files(plan: &Plan, text: &str, folder: &LabFolder) -> Result<(), LabError> {
-    let file = folder.lab_file();
-    fs::write(&file, text).map_err(LabError::path("write to", &file))?;
-    let name = folder.path().join("name");
-    fs::write(&name, &plan.lab).map_err(LabError::path("write to", &name))?;
-    for folder in [folder.path().join("logs"), folder.sockets()] {
-        fs::create_dir(&folder).map_err(LabError::path("make", &folder))?;
-    }
-    let image = plan.database_image();
-    for member in &plan.members {
-        seat::install(&folder.node(&member.machine.name), &image)?;
-    }
-    Ok(())
 }
 
 fn machines(

@@ -37,7 +37,8 @@ pub(super) struct Seat {
     /// Links that its service believes to be down are told by the fabric; disks are told by us.
     pub(super) conditions: Vec<(DiskId, DiskCondition)>,
     control: PathBuf,
-    mark: String,
+    /// The value of [`family::NODE`] in the environment of its processes.
+    pub(super) mark: String,
     faults: Option<Sender<Request>>,
 }
 
@@ -104,7 +105,13 @@ impl Seat {
             log: with.folder.log(&self.name),
         };
         let said = self.machine.start(&part)?;
-        hear(self.state.id, self.state.life, said, with.inbox.clone());
+        hear(
+            self.state.id,
+            self.state.life,
+            said,
+            with.clock,
+            with.inbox.clone(),
+        );
         self.state.runs = true;
         self.state.needs = NodeSet::EMPTY;
         // The option holds for one start.
@@ -165,6 +172,11 @@ impl Seat {
     pub(super) fn power_off(&mut self) {
         self.machine.power_off();
         self.forget_life();
+    }
+
+    /// The lab ends: nothing runs on the machine any more, and what it last showed stays.
+    pub(super) fn kill(&mut self) {
+        self.machine.power_off();
     }
 
     /// The machine gets its power back.
@@ -231,7 +243,13 @@ fn option(mode: StartMode, names: &[String]) -> Vec<OsString> {
 }
 
 /// Hears what a life says until it ends.
-fn hear(node: NodeId, life: u32, mut stdout: Box<dyn Read + Send>, inbox: Sender<Input>) {
+fn hear(
+    node: NodeId,
+    life: u32,
+    mut stdout: Box<dyn Read + Send>,
+    clock: Clock,
+    inbox: Sender<Input>,
+) {
     thread::spawn(move || {
         while let Ok(Some(said)) = frames::read(&mut stdout) {
             let said = Box::new(said);
@@ -239,7 +257,8 @@ fn hear(node: NodeId, life: u32, mut stdout: Box<dyn Read + Send>, inbox: Sender
                 return;
             }
         }
-        let _closing = inbox.send(Input::Ended { node, life });
+        let at = clock.mono();
+        let _closing = inbox.send(Input::Ended { node, life, at });
     });
 }
 

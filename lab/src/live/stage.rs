@@ -14,7 +14,7 @@ use bottom::share::{ShareOutcome, ShareRequest};
 use middle::settings::Witness;
 use node::Picture;
 use plan::Plan;
-use play::checkers::{Change, Violation, is_active};
+use play::checkers::{Change, Overlap, Violation, is_active};
 use play::log::{Log, What, WorldEvent};
 use play::workload::{Client, Look};
 use play::{Asked, Breakable, MachineState, Machines, Stage, Stop, Unable, words};
@@ -30,6 +30,7 @@ use top::api::AdminCommand;
 use top::restype::CheckpointKey;
 
 use super::Live;
+use super::history::Event;
 use super::input::Input;
 use super::time::Later;
 use crate::machine::MachineId;
@@ -37,6 +38,11 @@ use crate::start::REGISTRY_FOLDER;
 
 /// How long what happens on a machine in order may take until it is seen.
 const COMPUTING: Duration = Duration::from_millis(50);
+
+/// [`COMPUTING`] by the clock of a lab.
+pub(super) fn lateness(clock: runtime::Clock) -> Duration {
+    COMPUTING * clock.speed()
+}
 
 impl Stage for Live {
     fn backend(&self) -> &'static str {
@@ -57,7 +63,7 @@ impl Stage for Live {
     }
 
     fn lateness(&self) -> Duration {
-        COMPUTING * self.clock.speed()
+        lateness(self.clock)
     }
 
     fn changes(&self) -> u64 {
@@ -137,15 +143,27 @@ impl Stage for Live {
     }
 
     fn keep_checkers(&mut self, keep: &dyn Fn(&str) -> bool) {
-        self.jury.keep(keep);
+        self.checks.keep(keep);
     }
 
     fn violations(&self) -> &[Violation] {
-        self.jury.violations()
+        &self.checks.violations
     }
 
     fn unchecked(&self) -> Vec<&'static str> {
-        self.jury.unchecked().to_vec()
+        self.checks.unchecked()
+    }
+
+    fn finish_checks(&mut self) {
+        self.check_all();
+    }
+
+    fn overlaps(&self) -> Vec<Overlap> {
+        self.checks.history.jury.overlaps().cloned().collect()
+    }
+
+    fn end_lab(&mut self) {
+        self.check_for_leaks();
     }
 
     /// Of what was said, without the times: runs on the wall clock are never the same twice, but
@@ -281,11 +299,12 @@ impl Live {
     pub(super) fn take(&mut self, input: Input) {
         match input {
             Input::Said { node, life, said } => self.said(node, life, *said),
-            Input::Ended { node, life } => self.life_ended(node, life),
+            Input::Ended { node, life, at } => self.life_ended(node, life, at),
             Input::Share { node, io, request } => self.share_asked(node, io, request),
             Input::Connected(id, stream) => self.connected(id, stream),
-            Input::Outside(id, message) => self.heard(id, message),
-            Input::Gone(id) => self.gone(id),
+            Input::Outside(id, message, at) => self.heard(id, message, at),
+            Input::Gone(id, at) => self.gone(id, at),
+            Input::Reserved { place, logged } => self.reserved(place, &logged),
             Input::Replied(request, reply) => self.heard_reply(request, reply),
             Input::Unanswered { request, unheard } => self.unanswered(request, unheard),
             Input::Holder(disk, holder) => {
@@ -324,6 +343,8 @@ impl Live {
                 let seat = self.seats.get_mut(node.index());
                 // A service that has halted is nothing any more, though its process still ends.
                 if let Some(seat) = seat.filter(|it| it.halted.is_none()) {
+                    let state = Event::State(picture.clone());
+                    self.checks.history.record(said.at, state);
                     seat.picture = Some(*picture);
                 }
             }
@@ -354,6 +375,7 @@ impl Live {
     fn noticed(&mut self, node: NodeId, at: Timestamp, notice: Notice) {
         match &notice {
             Notice::Halted { reason } => {
+                self.checks.history.record(at, Event::Halted(node));
                 if let Some(seat) = self.seats.get_mut(node.index()) {
                     seat.halted = Some(*reason);
                     seat.picture = None;

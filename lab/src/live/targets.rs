@@ -112,6 +112,7 @@ impl Lab<'_> {
             "target".into(),
             "--format".into(),
             "json".into(),
+            "--log-reservations".into(),
             "--iqn".into(),
             iqn(name).into(),
             "--listen".into(),
@@ -363,7 +364,7 @@ fn lay_out(plan: &Plan, place: usize, folder: &Path) -> std::io::Result<()> {
     Ok(())
 }
 
-/// Passes its address on when it listens, and says that and when it ends.
+/// Passes its address on when it listens, and says that, what it logs, and when it ends.
 fn watch(
     (place, life): (usize, u32),
     stdout: Box<dyn Read + Send>,
@@ -381,6 +382,8 @@ fn watch(
                     let _nobody_waits = ready.send(it);
                     let _closing = inbox.send(Input::TargetReady { place, life });
                 });
+            } else if let Ok(logged) = serde_json::from_value(event) {
+                let _closing = inbox.send(Input::Reserved { place, logged });
             }
         }
         let _closing = inbox.send(Input::TargetEnded { place, life });
@@ -466,6 +469,7 @@ async fn holder(path: &initiator::Path, lun: Lun) -> Option<Option<NodeId>> {
     Some(holder.and_then(|it| node_of(&it.initiator.name)))
 }
 
-fn node_of(initiator: &str) -> Option<NodeId> {
+/// The node that an iSCSI name belongs to.
+pub(super) fn node_of(initiator: &str) -> Option<NodeId> {
     NodeId::new(initiator.strip_prefix(INITIATOR_NAME)?.parse().ok()?)
 }

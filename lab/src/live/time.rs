@@ -55,16 +55,13 @@ pub(super) enum Later {
     Register(ConnectionId),
 }
 
-/// Longest sleep, so that waiting for ever is no overflow.
-const SLEEP_MAX: Duration = Duration::from_secs(3_600);
-
 impl Live {
     pub(super) fn run(&mut self, limit: Timestamp) -> Stop {
         let before = self.changes;
         loop {
-            while let Some(input) = self.next_input() {
-                self.take(input);
-            }
+            let heard_until = self.clock.mono();
+            self.take_inputs();
+            self.check_history(heard_until);
             self.do_due();
             if self.changes != before {
                 return Stop::Changed;
@@ -74,11 +71,21 @@ impl Live {
                 return Stop::Time;
             }
             let until = self.next_due().unwrap_or(limit).min(limit);
-            let wait = self.clock.real(until.since(now)).min(SLEEP_MAX);
+            let wait = self
+                .clock
+                .real(until.since(now))
+                .min(self.checks.interval());
             match self.inbox.recv_timeout(wait) {
                 Ok(input) => self.take(input),
                 Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {}
             }
+        }
+    }
+
+    /// Takes in everything that has arrived.
+    pub(super) fn take_inputs(&mut self) {
+        while let Some(input) = self.next_input() {
+            self.take(input);
         }
     }
 

@@ -6,6 +6,7 @@
 
 use std::fs;
 
+use base::ResourceId;
 use rustix::process::{
     Pid, Signal, WaitOptions, getpid, kill_process, set_child_subreaper, waitpid,
 };
@@ -31,18 +32,51 @@ pub fn members(variable: &str, value: &str) -> Vec<Pid> {
 /// Every value of `variable` among the processes of this user, each once.
 #[must_use]
 pub fn values(variable: &str) -> Vec<String> {
-    let prefix = format!("{variable}=");
-    let value = |pid: Pid| -> Option<String> {
-        let environment = environment(pid)?;
-        let found = environment
-            .split(|byte| *byte == 0)
-            .find_map(|entry| entry.strip_prefix(prefix.as_bytes()));
-        String::from_utf8(found?.to_vec()).ok()
-    };
-    let mut values: Vec<String> = processes().filter_map(value).collect();
+    let mut values: Vec<String> = processes().filter_map(|it| value(it, variable)).collect();
     values.sort();
     values.dedup();
     values
+}
+
+/// The value of `variable` in the environment of a process.
+#[must_use]
+pub fn value(pid: Pid, variable: &str) -> Option<String> {
+    let (environment, prefix) = (environment(pid)?, format!("{variable}="));
+    let mut entries = environment.split(|byte| *byte == 0);
+    let found = entries.find_map(|entry| entry.strip_prefix(prefix.as_bytes()))?;
+    String::from_utf8(found.to_vec()).ok()
+}
+
+/// The resource whose program a process belongs to.
+#[must_use]
+pub fn resource_of(pid: Pid) -> Option<ResourceId> {
+    let number = value(pid, PROGRAM)?.split('/').nth(1)?.parse();
+    number.ok().map(ResourceId)
+}
+
+/// The value of [`PROGRAM`] for one run of a resource's program in this resource host.
+pub(crate) fn program_mark(resource: ResourceId, run: u64) -> String {
+    format!("{}/{resource}/{run}", std::process::id())
+}
+
+/// The children of this process, adopted ones included, that have not ended.
+#[must_use]
+pub fn children() -> Vec<Pid> {
+    let parent = format!("PPid:\t{}", std::process::id());
+    let is_child = |pid: &Pid| {
+        let status = fs::read_to_string(format!("/proc/{}/status", pid.as_raw_nonzero()));
+        status.is_ok_and(|it| it.lines().any(|line| line == parent))
+    };
+    processes()
+        .filter(is_child)
+        .filter(|it| lives(*it))
+        .collect()
+}
+
+/// Whether a process has neither ended nor been killed.
+#[must_use]
+pub fn lives(pid: Pid) -> bool {
+    !is_ending(pid.as_raw_nonzero().get().unsigned_abs())
 }
 
 /// Sends a signal to every member; how many there were.

@@ -213,11 +213,6 @@ impl Shared {
         scripts.get(&resource).cloned().unwrap_or_default()
     }
 
-    /// The mark of one run of a resource's program.
-    pub(crate) fn mark(&self, resource: ResourceId, run: u64) -> String {
-        format!("{}/{resource}/{run}", std::process::id())
-    }
-
     pub(crate) fn returned(&self, call: CallId, resource: ResourceId, result: EntryResult) {
         self.report(&HostReport::Returned {
             call,

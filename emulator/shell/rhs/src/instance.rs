@@ -266,7 +266,7 @@ impl Instance {
             namespace: options.namespace.as_deref(),
             registry: options.registry.as_deref(),
             server_service: options.server_service.as_deref(),
-            mark: self.shared.mark(self.resource, self.runs),
+            mark: crate::family::program_mark(self.resource, self.runs),
         }
     }
 

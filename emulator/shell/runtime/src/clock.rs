@@ -61,7 +61,14 @@ impl Clock {
     /// Time since the epoch.
     #[must_use]
     pub fn mono(self) -> Timestamp {
-        Timestamp(self.real_nanos().saturating_mul(self.speed.into()))
+        self.at(monotonic_nanos())
+    }
+
+    /// What it showed when the system's monotonic clock showed so many nanoseconds.
+    #[must_use]
+    pub fn at(self, monotonic_nanos: u64) -> Timestamp {
+        let real = monotonic_nanos.saturating_sub(self.epoch_nanos);
+        Timestamp(real.saturating_mul(self.speed.into()))
     }
 
     fn real_nanos(self) -> u64 {

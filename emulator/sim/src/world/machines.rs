@@ -47,6 +47,8 @@ impl<S: Service> Machines for World<S> {
             asked: &self.asked,
             running: self.those(|it| it.runs),
             frozen: self.those(|it| it.frozen),
+            hung: self.those(|it| it.hung),
+            lateness: play::Stage::lateness(self),
             queued: self.queue.len(),
         };
         self.jury.see(&scene, change);

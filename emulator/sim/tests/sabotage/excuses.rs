@@ -45,6 +45,17 @@ pub(super) fn host_runs_on_beside_a_frozen_node() -> Vec<&'static str> {
     found(&world)
 }
 
+pub(super) fn never_halts_after_a_short_pause() -> Vec<&'static str> {
+    let mut world = formed_of::<{ cheat::NEVER_HALTS }>(&program_only(unfenced()));
+    let owner = owner(&world);
+    world.freeze(owner).unwrap();
+    runs(&mut world, 1);
+    world.thaw(owner).unwrap();
+    isolate(&mut world, owner);
+    runs(&mut world, 40);
+    found(&world)
+}
+
 pub(super) fn claims_quorum_on_one_of_two_sides() -> Vec<&'static str> {
     let shape = Shape {
         nodes: 5,

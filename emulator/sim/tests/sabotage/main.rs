@@ -51,6 +51,16 @@ const PLANTS: &[Plant] = &[
         play: host_runs_on,
     },
     Plant {
+        name: "a host runs on after its group was taken offline",
+        checkers: &["no-leaks"],
+        play: host_outlives_its_group,
+    },
+    Plant {
+        name: "a service without quorum does not end, after a short pause",
+        checkers: &["single-owner"],
+        play: excuses::never_halts_after_a_short_pause,
+    },
+    Plant {
         name: "a service without quorum does not end",
         checkers: &["single-owner", "address-unique", "name-owned-once"],
         play: never_halts,
@@ -219,6 +229,7 @@ fn clean() -> Result<(), Failed> {
         .make(fault, Fault::Machine(node(2), MachineFault::DiskFails))
         .unwrap();
     runs(&mut world, 120);
+    world.end_lab();
     let found = found(&world);
     if found.is_empty() {
         return Ok(());
@@ -229,6 +240,14 @@ fn clean() -> Result<(), Failed> {
 fn host_runs_on() -> Vec<&'static str> {
     let mut world = formed_of::<{ cheat::HOSTS_GO_ON }>(&program_only(unfenced()));
     moves(&mut world);
+    found(&world)
+}
+
+fn host_outlives_its_group() -> Vec<&'static str> {
+    let mut world = formed_of::<{ cheat::HOSTS_GO_ON }>(&program_only(unfenced()));
+    world.ask(owner(&world), AdminCommand::OfflineGroup { group: GROUP });
+    runs(&mut world, 30);
+    world.end_lab();
     found(&world)
 }
 

@@ -24,7 +24,7 @@ use surroundings::{Fault, FaultId, Life};
 use top::api::{AdminCommand, AdminReply};
 use top::restype::CheckpointKey;
 
-use crate::checkers::Violation;
+use crate::checkers::{Overlap, Violation};
 use crate::log::Log;
 use crate::workload::{Client, Look};
 
@@ -136,6 +136,11 @@ pub trait Stage {
     /// invariants a moment after the fact, so call this before [`Self::violations`] decides a
     /// verdict.
     fn finish_checks(&mut self) {}
+    /// The overlaps that invariants have exempted so far.
+    fn overlaps(&self) -> Vec<Overlap>;
+    /// Takes down whatever the lab has made outside this process, and checks that nothing is left
+    /// behind. What was last seen of the lab can still be read; time must not pass any more.
+    fn end_lab(&mut self);
     /// Hash of everything that happened; equal for equal seeds where a backend has seeds.
     fn trace_hash(&self) -> String;
 

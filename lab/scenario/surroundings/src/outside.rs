@@ -5,7 +5,7 @@ mod addresses;
 mod records;
 mod thing;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 use base::{NodeId, NodeSet, ResourceId, code};
@@ -48,6 +48,8 @@ pub struct Outside {
     /// What a network name's host has still to report.
     reports: BTreeMap<ResourceId, Outcome>,
     runs: BTreeMap<ResourceId, NodeSet>,
+    /// The resources that `runs` has on more than one node.
+    twice: BTreeSet<ResourceId>,
     changes: Vec<RunChange>,
 }
 
@@ -64,6 +66,11 @@ impl Outside {
             .iter()
             .filter(|(_, nodes)| !nodes.is_empty())
             .map(|(resource, nodes)| (*resource, *nodes))
+    }
+
+    /// Every resource that runs on more than one node, and where.
+    pub fn running_twice(&self) -> impl Iterator<Item = (ResourceId, NodeSet)> + '_ {
+        self.twice.iter().map(|it| (*it, self.runs(*it)))
     }
 
     /// Nodes that serve a thing.
@@ -420,7 +427,8 @@ impl Outside {
         !self.changes.is_empty()
     }
 
-    fn set_running(&mut self, node: NodeId, resource: ResourceId, runs: bool) {
+    /// Records that a resource runs on a node, or no longer; what it serves stays as it is.
+    pub fn set_running(&mut self, node: NodeId, resource: ResourceId, runs: bool) {
         let nodes = self.runs.entry(resource).or_default();
         if nodes.contains(node) == runs {
             return;
@@ -430,6 +438,10 @@ impl Outside {
         } else {
             nodes.remove(node);
         }
+        match nodes.len() {
+            0 | 1 => self.twice.remove(&resource),
+            _ => self.twice.insert(resource),
+        };
         self.changes.push(RunChange {
             node,
             resource,

@@ -1,15 +1,14 @@
-//! No address answers from two machines (ADDR-1). Frozen nodes are excused until they thaw, and for
-//! the time that stopping takes.
+//! No address answers from two machines (ADDR-1). The exemptions are those of [`Exclusive`].
 
 use surroundings::outside::Thing;
 
-use super::grace::Grace;
-use super::{Change, Checker, Scene};
+use super::grace::Exclusive;
+use super::{Change, Checker, Exempt, Scene};
 
 /// See the module.
 #[derive(Debug, Default)]
 pub(super) struct AddressUnique {
-    grace: Grace,
+    exclusive: Exclusive,
 }
 
 impl Checker for AddressUnique {
@@ -22,18 +21,18 @@ impl Checker for AddressUnique {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        self.grace.see(scene, change);
-        for (thing, nodes) in scene.outside.shared() {
-            let rivals = self.grace.rivals(scene, nodes);
-            if let Thing::Address(network, address) = thing
-                && !rivals.is_empty()
-            {
-                let network = scene.plan.names.of_network(*network);
-                let nodes = scene.nodes(rivals);
-                return Err(format!("{address} on {network} answers from {nodes}"));
-            }
-        }
-        Ok(())
+        let overlaps = scene.outside.shared().filter_map(|(thing, nodes)| {
+            let Thing::Address(network, address) = thing else {
+                return None;
+            };
+            let (network, from) = (scene.plan.names.of_network(*network), scene.nodes(nodes));
+            Some((nodes, format!("{address} on {network} answers from {from}")))
+        });
+        self.exclusive.check(scene, change, overlaps)
+    }
+
+    fn exempt(&self) -> &[Exempt] {
+        self.exclusive.exempt()
     }
 }
 

@@ -142,7 +142,10 @@ impl Durability {
                 self.newest
             ));
         }
-        self.newest = self.newest.max(picture.tag);
+        // What was committed without a majority, a majority need not know.
+        if !super::grace::is_forced(picture) {
+            self.newest = self.newest.max(picture.tag);
+        }
         Ok(())
     }
 }

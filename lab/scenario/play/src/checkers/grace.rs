@@ -1,28 +1,54 @@
-//! Nodes that are excused for a while: a frozen machine cannot know, and one that has just thawed
-//! needs the time that detection and stopping take. Where an administrator has let a side go on
-//! without enough votes, there are two sides as long as the other one does not know of it: that is
-//! what was asked for, so the sides are not held against each other. Each by itself is judged.
+//! Exemptions from the rule that only one node does a thing: for nodes that are paused or have just
+//! resumed ([`Pauses`]), and for forced quorum. Forcing quorum in one partition asks for a split
+//! brain until the other partition learns of it, so the two sides are not held against each other.
+//! Each side by itself is checked.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{NodeId, NodeSet, Timestamp};
+use node::Picture;
 use plan::Plan;
 
-use super::{Change, Scene, is_active};
+use super::pauses::Pauses;
+use super::{Change, Exempt, Reason, Scene, is_active};
 
-/// Who is excused.
+/// Who is exempt.
 #[derive(Debug, Default)]
 pub(super) struct Grace {
-    thawed: Vec<(NodeId, Timestamp)>,
+    pauses: Pauses,
     /// The sides that each node has been on.
     sides: BTreeMap<NodeId, Vec<Side>>,
 }
 
-/// A node was active by an administrator's word; 0 where there never was one.
+/// What sets the nodes of one side apart from those of another.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Authority {
+    /// The forced start that their database descends from; 0 where there never was one.
+    forced_start: u64,
+    /// They still run without enough votes, so they cannot keep those with votes from running too.
+    lacks_votes: bool,
+}
+
+impl Authority {
+    fn of(picture: &Picture) -> Self {
+        Self {
+            forced_start: picture.tag.authority(),
+            lacks_votes: is_forced(picture),
+        }
+    }
+}
+
+/// Whether a node runs without enough votes because quorum was forced.
+pub(super) fn is_forced(picture: &Picture) -> bool {
+    picture.tally.is_some_and(|it| !it.has_quorum())
+        && picture.hive.dword("", "FixQuorum") == Some(1)
+}
+
+/// A node was active on a side.
 #[derive(Clone, Copy, Debug)]
 struct Side {
-    authority: u64,
+    authority: Authority,
     /// Until then; absent: still.
     until: Option<Timestamp>,
 }
@@ -34,23 +60,20 @@ impl Side {
 }
 
 impl Grace {
-    /// Remembers who thawed and who is on which side.
+    /// Remembers who is paused and who is on which side.
     pub(super) fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) {
+        self.pauses.see(scene, change);
         match change {
-            Change::Thawed { node } => self.thawed.push((*node, scene.now)),
-            Change::Ended { node, .. } => {
-                self.thawed.retain(|(it, _)| it != node);
-                self.takes_side(scene, *node, None);
-            }
+            Change::Ended { node, .. } => self.takes_side(scene, *node, None),
             Change::Picture(picture) => {
-                let authority = is_active(picture).then(|| picture.tag.authority());
+                let authority = is_active(picture).then(|| Authority::of(picture));
                 self.takes_side(scene, picture.node, authority);
             }
             _ => {}
         }
     }
 
-    fn takes_side(&mut self, scene: &Scene<'_>, node: NodeId, authority: Option<u64>) {
+    fn takes_side(&mut self, scene: &Scene<'_>, node: NodeId, authority: Option<Authority>) {
         let now = scene.now;
         let sides = self.sides.entry(node).or_default();
         let present = sides.iter_mut().find(|side| side.until.is_none());
@@ -67,12 +90,9 @@ impl Grace {
         }));
     }
 
-    /// Nodes that are frozen or have thawed too recently.
-    pub(super) fn excused(&self, scene: &Scene<'_>) -> NodeSet {
-        let bound = stop_bound(scene.plan);
-        let recent = |it: &&(NodeId, Timestamp)| scene.now.since(it.1) < bound;
-        let recent: NodeSet = self.thawed.iter().filter(recent).map(|it| it.0).collect();
-        scene.frozen.union(recent)
+    /// Why a node is exempt because of a pause, if it is.
+    pub(super) fn paused(&self, scene: &Scene<'_>, node: NodeId) -> Option<Reason> {
+        self.pauses.reason(scene.now, node)
     }
 
     /// Whether these two are on different sides, or were until too recently to have stopped.
@@ -89,18 +109,56 @@ impl Grace {
         both && (differ(one, other) || differ(other, one))
     }
 
-    /// Those of `nodes` that do what only one node may do: none if all others are excused or on
-    /// another side.
-    pub(super) fn rivals(&self, scene: &Scene<'_>, nodes: NodeSet) -> NodeSet {
-        let judged = nodes.difference(self.excused(scene));
-        if judged.len() < 2 {
-            return NodeSet::EMPTY;
+    /// Why these nodes may all do what only one node may do; `None` if two of them may not.
+    fn reason(&self, scene: &Scene<'_>, nodes: NodeSet) -> Option<Reason> {
+        let is_awake = |it: &NodeId| self.paused(scene, *it).is_none();
+        let awake: NodeSet = nodes.iter().filter(is_awake).collect();
+        if awake.len() < 2 {
+            return nodes.iter().filter_map(|it| self.paused(scene, it)).min();
         }
-        let together = |one: &NodeId| {
-            let mut others = judged.without(*one).iter();
-            others.any(|other| !self.are_apart(scene, *one, other))
+        let is_alone = |one: NodeId| {
+            let mut others = awake.without(one).iter();
+            others.all(|other| self.are_apart(scene, one, other))
         };
-        judged.iter().filter(together).collect()
+        awake.iter().all(is_alone).then_some(Reason::ForcedQuorum)
+    }
+}
+
+/// Checks that only one node at a time does a thing, but for the exemptions of [`Grace`].
+#[derive(Debug, Default)]
+pub(super) struct Exclusive {
+    grace: Grace,
+    exempt: Vec<Exempt>,
+    /// The nodes of each entry of `exempt`.
+    nodes: Vec<NodeSet>,
+}
+
+impl Exclusive {
+    /// `overlaps` are the things that several nodes do after the change, each with those nodes and
+    /// worded as a violation.
+    pub(super) fn check(
+        &mut self,
+        scene: &Scene<'_>,
+        change: &Change<'_>,
+        overlaps: impl Iterator<Item = (NodeSet, String)>,
+    ) -> Result<(), String> {
+        // What this change ends has lasted until now, perhaps longer than its exemption.
+        for (nodes, exempt) in self.nodes.drain(..).zip(self.exempt.drain(..)) {
+            self.grace.reason(scene, nodes).ok_or(exempt.what)?;
+        }
+        self.grace.see(scene, change);
+        for (nodes, what) in overlaps {
+            let Some(reason) = self.grace.reason(scene, nodes) else {
+                return Err(what);
+            };
+            self.nodes.push(nodes);
+            self.exempt.push(Exempt { what, reason });
+        }
+        Ok(())
+    }
+
+    pub(super) fn exempt(&self) -> &[Exempt] {
+        &self.exempt
     }
 }
 

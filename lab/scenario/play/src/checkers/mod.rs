@@ -14,6 +14,7 @@ mod epochs;
 mod isolation;
 mod local_commit;
 mod name_owned_once;
+mod no_leaks;
 mod one_primary;
 mod replica_tags;
 mod reply_truth;
@@ -29,11 +30,14 @@ mod votes;
 mod witness_rule;
 
 mod grace;
+mod overlaps;
+mod pauses;
 #[cfg(test)]
 mod testing;
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::time::Duration;
 
 use base::{
     DiskId, HaltReason, HostId, Incarnation, NodeId, NodeSet, Notice, QuorumState, RequestId,
@@ -45,6 +49,8 @@ use surroundings::outside::{Outside, RunChange};
 use top::api::AdminReply;
 
 use crate::stage::Asked;
+use overlaps::Overlaps;
+pub use overlaps::{Exempt, Overlap, Reason};
 
 /// Why a life of a cluster service ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -152,6 +158,11 @@ pub enum Change<'a> {
         /// Which.
         reply: &'a AdminReply,
     },
+    /// The scenario is over and the backend has taken the lab down.
+    LabEnded {
+        /// The processes, containers and files that survived that, each described for people.
+        leftovers: &'a [String],
+    },
 }
 
 /// The world as checkers see it.
@@ -171,6 +182,10 @@ pub struct Scene<'a> {
     pub running: NodeSet,
     /// Nodes whose machine is frozen.
     pub frozen: NodeSet,
+    /// Those of the frozen nodes on which only the cluster service stands still.
+    pub hung: NodeSet,
+    /// How much longer than its timers say a node may take, because computing takes time.
+    pub lateness: Duration,
     /// How much waits in the world's queue.
     pub queued: usize,
 }
@@ -184,6 +199,11 @@ impl<'a> Scene<'a> {
     /// The names of nodes.
     pub(crate) fn nodes(&self, nodes: NodeSet) -> String {
         self.plan.names.of_nodes(nodes)
+    }
+
+    /// What a node last showed.
+    pub(crate) fn picture(&self, node: NodeId) -> Option<&'a Picture> {
+        self.pictures.get(node.index())?.as_ref()
     }
 
     /// What each node shows once a change of one picture is taken into account.
@@ -220,6 +240,11 @@ pub trait Checker: fmt::Debug {
     /// # Errors
     /// The rule does not hold.
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String>;
+
+    /// The overlaps that would break the rule now if they were not exempt.
+    fn exempt(&self) -> &[Exempt] {
+        &[]
+    }
 }
 
 /// A rule that did not hold.
@@ -241,6 +266,7 @@ pub struct Jury {
     checkers: Vec<Box<dyn Checker>>,
     violations: Vec<Violation>,
     unchecked: Vec<&'static str>,
+    overlaps: Overlaps,
 }
 
 impl Jury {
@@ -271,9 +297,11 @@ impl Jury {
                 Box::<bounds::Bounds>::default(),
                 Box::<virtual_synchrony::VirtualSynchrony>::default(),
                 Box::<causal_order::CausalOrder>::default(),
+                Box::<no_leaks::NoLeaks>::default(),
             ],
             violations: Vec::new(),
             unchecked: Vec::new(),
+            overlaps: Overlaps::default(),
         }
     }
 
@@ -300,13 +328,20 @@ impl Jury {
         &self.unchecked
     }
 
+    /// The overlaps that were exempted so far.
+    pub fn overlaps(&self) -> impl Iterator<Item = &Overlap> {
+        self.overlaps.all()
+    }
+
     /// Shows a change to everyone.
     pub fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) {
-        let violations = &mut self.violations;
+        let (violations, overlaps) = (&mut self.violations, &mut self.overlaps);
         self.checkers.retain_mut(|checker| {
             let Err(what) = checker.see(scene, change) else {
+                overlaps.update(checker.name(), scene.now, checker.exempt());
                 return true;
             };
+            overlaps.update(checker.name(), scene.now, &[]);
             violations.push(Violation {
                 at: scene.now,
                 checker: checker.name(),

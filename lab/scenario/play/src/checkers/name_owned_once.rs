@@ -1,15 +1,14 @@
-//! No network name is served by two machines (NAME-1). Frozen nodes are excused until they thaw,
-//! and for the time that stopping takes.
+//! No network name is served by two machines (NAME-1). The exemptions are those of [`Exclusive`].
 
 use surroundings::outside::Thing;
 
-use super::grace::Grace;
-use super::{Change, Checker, Scene};
+use super::grace::Exclusive;
+use super::{Change, Checker, Exempt, Scene};
 
 /// See the module.
 #[derive(Debug, Default)]
 pub(super) struct NameOwnedOnce {
-    grace: Grace,
+    exclusive: Exclusive,
 }
 
 impl Checker for NameOwnedOnce {
@@ -22,17 +21,17 @@ impl Checker for NameOwnedOnce {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        self.grace.see(scene, change);
-        for (thing, nodes) in scene.outside.shared() {
-            let rivals = self.grace.rivals(scene, nodes);
-            if let Thing::Name(name) | Thing::Server(name) = thing
-                && !rivals.is_empty()
-            {
-                let nodes = scene.nodes(rivals);
-                return Err(format!("{name} is served by {nodes}"));
-            }
-        }
-        Ok(())
+        let overlaps = scene.outside.shared().filter_map(|(thing, nodes)| {
+            let (Thing::Name(name) | Thing::Server(name)) = thing else {
+                return None;
+            };
+            Some((nodes, format!("{name} is served by {}", scene.nodes(nodes))))
+        });
+        self.exclusive.check(scene, change, overlaps)
+    }
+
+    fn exempt(&self) -> &[Exempt] {
+        self.exclusive.exempt()
     }
 }
 

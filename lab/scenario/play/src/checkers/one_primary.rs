@@ -8,7 +8,7 @@
 //! does one that has given the witness back, as nodes do that stop, or has lost it, while the view
 //! rests on that. It knows at once, or with the answer that a slow disk owes it; members that are
 //! cut off from it learn of it later.
-//! Frozen nodes are excused until they thaw, and for the time that stopping takes; and so are views
+//! Also exempt are views with a member that is paused or has just resumed ([`Grace`]), and views
 //! that both rest on the witness's vote, for a while after an outsider took the reservation of the
 //! witness disk away.
 
@@ -20,13 +20,14 @@ use middle::settings::{Settings, Witness};
 use node::Picture;
 
 use super::grace::{Grace, stop_bound};
-use super::{Change, Checker, Scene, is_active};
+use super::{Change, Checker, Exempt, Reason, Scene, is_active};
 
 /// See the module.
 #[derive(Debug, Default)]
 pub(super) struct OnePrimary {
     grace: Grace,
-    /// When each node last ended or froze.
+    exempt: Vec<Exempt>,
+    /// When each node last ended.
     lost: BTreeMap<NodeId, Timestamp>,
     /// Who holds the witness disk.
     holder: Option<NodeId>,
@@ -51,8 +52,8 @@ impl Checker for OnePrimary {
         self.grace.see(scene, change);
         let is_witness = |disk: &DiskId| scene.plan.settings.witness == Witness::Disk(*disk);
         match change {
-            Change::Picture(new) => return self.judge(scene, change, new),
-            Change::Ended { node, .. } | Change::Frozen { node } | Change::Thawed { node } => {
+            Change::Picture(_) | Change::Time | Change::Frozen { .. } | Change::Thawed { .. } => {}
+            Change::Ended { node, .. } => {
                 self.lost.insert(*node, scene.now);
             }
             Change::Holder {
@@ -70,52 +71,73 @@ impl Checker for OnePrimary {
             Change::SlowAnswer { disk, node, until } if is_witness(disk) => {
                 self.waits.insert(*node, *until);
             }
-            _ => {}
+            _ => return Ok(()),
         }
+        self.exempt = self.check(scene, change)?;
         Ok(())
+    }
+
+    fn exempt(&self) -> &[Exempt] {
+        &self.exempt
     }
 }
 
 impl OnePrimary {
-    fn judge(&self, scene: &Scene<'_>, change: &Change<'_>, new: &Picture) -> Result<(), String> {
-        let bound = stop_bound(scene.plan);
-        let stolen = self.stolen.is_some_and(|at| scene.now.since(at) < bound);
-        let excused = self.grace.excused(scene);
-        let recent = |it: &(&NodeId, &Timestamp)| scene.now.since(*it.1) < bound;
-        let of = |times: &BTreeMap<NodeId, Timestamp>| -> NodeSet {
-            times.iter().filter(recent).map(|it| *it.0).collect()
-        };
-        let (lost, returned) = (of(&self.lost), of(&self.returned));
-        let judged = |it: &&Picture| {
-            let others = members(it).without(it.node);
-            let waits = self.waits.get(&it.node).is_some_and(|at| scene.now <= *at);
-            let unheard = if waits { members(it) } else { others };
-            let is_vacant = !unheard.intersection(returned).is_empty() && rests_on_witness(it);
-            !excused.contains(it.node) && others.intersection(lost).is_empty() && !is_vacant
-        };
-        if !is_active(new) {
-            return Ok(());
+    /// The pairs of active views without a common member, if all of them are exempt.
+    fn check(&self, scene: &Scene<'_>, change: &Change<'_>) -> Result<Vec<Exempt>, String> {
+        let active = || scene.shown(change).filter(|it| is_active(it));
+        let common = active().map(members).reduce(NodeSet::intersection);
+        if common.is_none_or(|common| !common.is_empty()) {
+            return Ok(Vec::new());
         }
-        let mine = members(new);
-        let apart = |it: &&Picture| {
-            is_active(it)
-                && members(it).intersection(mine).is_empty()
-                && !(stolen && both_rest_on_witness(new, it))
-                && !self.grace.are_apart(scene, new.node, it.node)
+        let pairs = active().flat_map(|one| active().map(move |other| (one, other)));
+        let apart = pairs.filter(|(one, other)| {
+            members(one).first() < members(other).first()
+                && members(one).intersection(members(other)).is_empty()
+        });
+        let exempt = |(one, other)| {
+            let what = describe(scene, one, other);
+            let reason = self.reason(scene, one, other).ok_or_else(|| what.clone())?;
+            Ok(Exempt { what, reason })
         };
-        // Views are seldom apart, and judging one may read its whole database.
-        let rival = scene.shown(change).filter(apart).find(judged);
-        match rival.filter(|_| judged(&new)) {
-            None => Ok(()),
-            Some(other) => Err(format!(
-                "{} is active in the view of {} while {} is active in that of {}",
-                scene.node(new.node),
-                scene.nodes(mine),
-                scene.node(other.node),
-                scene.nodes(members(other))
-            )),
-        }
+        apart.map(exempt).collect()
     }
+
+    /// Why two nodes may be active in views without a common member.
+    fn reason(&self, scene: &Scene<'_>, one: &Picture, other: &Picture) -> Option<Reason> {
+        let is_forced = self.grace.are_apart(scene, one.node, other.node);
+        let is_taken = || is_recent(scene, self.stolen) && both_rest_on_witness(one, other);
+        is_forced
+            .then_some(Reason::ForcedQuorum)
+            .or_else(|| self.cannot_commit(scene, one))
+            .or_else(|| self.cannot_commit(scene, other))
+            .or_else(|| is_taken().then_some(Reason::WitnessTaken))
+    }
+
+    /// Why the view of this node can commit nothing, although the node does not know yet.
+    fn cannot_commit(&self, scene: &Scene<'_>, picture: &Picture) -> Option<Reason> {
+        let (all, me) = (members(picture), picture.node);
+        let any = |nodes: NodeSet, times: &BTreeMap<NodeId, Timestamp>| {
+            let mut times = nodes.iter().map(|it| times.get(&it).copied());
+            times.any(|at| is_recent(scene, at))
+        };
+        let waits = self.waits.get(&me).is_some_and(|at| scene.now <= *at);
+        let unheard = if waits { all } else { all.without(me) };
+        let is_vacant = || any(unheard, &self.returned) && rests_on_witness(picture);
+        let paused = all.iter().find_map(|it| self.grace.paused(scene, it));
+        paused
+            .or_else(|| any(all.without(me), &self.lost).then_some(Reason::MemberLost))
+            .or_else(|| is_vacant().then_some(Reason::WitnessLost))
+    }
+}
+
+fn is_recent(scene: &Scene<'_>, at: Option<Timestamp>) -> bool {
+    at.is_some_and(|at| scene.now.since(at) < stop_bound(scene.plan))
+}
+
+fn describe(scene: &Scene<'_>, one: &Picture, other: &Picture) -> String {
+    let (one, other) = (scene.nodes(members(one)), scene.nodes(members(other)));
+    format!("the view of {one} and that of {other} are active at once")
 }
 
 /// Whether the nodes of its view alone have no quorum, by the votes that this node knows.
@@ -197,7 +219,8 @@ mod tests {
         stage.thaws(1);
         stage.shows(active(2, 7, &[2, 3]));
         assert_eq!(stage.verdict(), Ok(()));
-        stage.passes(600);
+        assert_eq!(stage.exempt(), [Reason::Resuming]);
+        stage.passes(14);
         stage.shows(active(2, 8, &[2]));
         assert!(stage.verdict().is_err());
     }

@@ -1,9 +1,12 @@
 //! Equal tags mean equal content, and the tag of a node's replica never goes back (DM-5, QRM-11).
+//!
+//! A node that joins a running cluster takes that cluster's database, so one that comes from the
+//! other side of a forced quorum gives up its own history.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use base::{NodeId, PaxosTag};
+use base::{NodeId, NodeSet, Notice, PaxosTag};
 use middle::database::Hive;
 
 use super::{Change, Checker, Scene, is_active};
@@ -16,6 +19,8 @@ const REMEMBERED_MAX: usize = 64;
 pub(super) struct ReplicaTags {
     contents: BTreeMap<PaxosTag, Arc<Hive>>,
     last: BTreeMap<NodeId, (PaxosTag, Arc<Hive>)>,
+    /// Nodes that have joined a running cluster and not shown their replica since.
+    joined: NodeSet,
 }
 
 impl Checker for ReplicaTags {
@@ -28,6 +33,13 @@ impl Checker for ReplicaTags {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
+        if let Change::Notice {
+            node,
+            notice: Notice::Joined { formed: false },
+        } = change
+        {
+            self.joined.insert(*node);
+        }
         let Change::Picture(picture) = change else {
             return Ok(());
         };
@@ -37,10 +49,12 @@ impl Checker for ReplicaTags {
         let (node, tag) = (picture.node, picture.tag);
         let last = self.last.insert(node, (tag, Arc::clone(&picture.hive)));
         let (before, judged) = last.unwrap_or_default();
+        let changes_side = self.joined.contains(node) && tag.authority() != before.authority();
+        self.joined.remove(node);
         if tag == before && Arc::ptr_eq(&judged, &picture.hive) {
             return Ok(());
         }
-        if tag < before {
+        if tag < before && !changes_side {
             let node = scene.node(node);
             return Err(format!("the replica of {node} went from {before} to {tag}"));
         }
@@ -94,5 +108,19 @@ mod tests {
         picture.tag = tag(2, 2);
         stage.shows(picture);
         assert!(stage.verdict().is_err());
+    }
+
+    #[test]
+    fn a_forced_replica_is_given_up_only_by_joining_the_other_side() {
+        for formed in [false, true] {
+            let mut stage = Stage::new(ReplicaTags::default());
+            for epoch in [1 << 62 | 1 << 20, 3] {
+                stage.says(1, Notice::Joined { formed });
+                let mut picture = active(1, 1, &[1]);
+                picture.tag = tag(epoch, 5);
+                stage.shows(picture);
+            }
+            assert_eq!(stage.verdict().is_err(), formed);
+        }
     }
 }

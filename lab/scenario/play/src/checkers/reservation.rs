@@ -1,5 +1,6 @@
 //! A node that believes to hold a disk is the one that the target names (DISK-1, DISK-2): after a
-//! preemption the loser finds out at its next check, which comes every few seconds.
+//! preemption the loser finds out at its next check, which comes every few seconds. For a node
+//! that is paused, that time starts when it resumes.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,13 +9,12 @@ use base::{DiskId, NodeId, Timestamp};
 use plan::Plan;
 use surroundings::storage::ANSWER_DEADLINE;
 
-use super::grace::Grace;
-use super::{Change, Checker, Scene};
+use super::{Change, Checker, Exempt, Reason, Scene};
 
 /// See the module.
 #[derive(Debug, Default)]
 pub(super) struct Reservation {
-    grace: Grace,
+    exempt: Vec<Exempt>,
     holders: BTreeMap<DiskId, NodeId>,
     wrong_since: BTreeMap<(NodeId, DiskId), Timestamp>,
 }
@@ -29,42 +29,57 @@ impl Checker for Reservation {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        self.grace.see(scene, change);
-        match change {
-            Change::Holder { disk, holder, .. } => {
-                match holder {
-                    Some(holder) => self.holders.insert(*disk, *holder),
-                    None => self.holders.remove(disk),
-                };
-            }
-            Change::Ended { node, .. } | Change::Thawed { node } => {
-                self.wrong_since.retain(|(it, _), _| it != node);
-            }
-            _ => {}
+        // What this change ends has lasted until now.
+        let bound = notice_bound(scene.plan) + scene.lateness;
+        let mut wrong = self.wrong_since.iter();
+        if let Some((belief, _)) = wrong.find(|(_, since)| scene.now.since(**since) > bound) {
+            return Err(describe(scene, *belief));
         }
-        let excused = self.grace.excused(scene);
-        let bound = notice_bound(scene.plan);
-        let mut wrong = BTreeMap::new();
-        for picture in scene.shown(change).filter(|it| !excused.contains(it.node)) {
-            for disk in &picture.disks {
-                if self.holders.get(disk) == Some(&picture.node) {
-                    continue;
-                }
-                let key = (picture.node, *disk);
-                let since = self.wrong_since.get(&key).copied().unwrap_or(scene.now);
-                wrong.insert(key, since);
-                if scene.now.since(since) > bound {
-                    return Err(format!(
-                        "{} still believes to hold {}, which the target denies",
-                        scene.node(picture.node),
-                        scene.plan.names.of_disk(*disk)
-                    ));
-                }
-            }
+        if let Change::Holder { disk, holder, .. } = change {
+            match holder {
+                Some(holder) => self.holders.insert(*disk, *holder),
+                None => self.holders.remove(disk),
+            };
         }
-        self.wrong_since = wrong;
+        self.compare(scene, change);
         Ok(())
     }
+
+    fn exempt(&self) -> &[Exempt] {
+        &self.exempt
+    }
+}
+
+impl Reservation {
+    /// Notes which nodes believe what the target denies.
+    fn compare(&mut self, scene: &Scene<'_>, change: &Change<'_>) {
+        let before = std::mem::take(&mut self.wrong_since);
+        self.exempt.clear();
+        let shown = scene.shown(change);
+        let beliefs = shown.flat_map(|it| it.disks.iter().map(|disk| (it.node, *disk)));
+        for belief in beliefs.filter(|(node, disk)| self.holders.get(disk) != Some(node)) {
+            if scene.frozen.contains(belief.0) {
+                self.exempt.push(exempt(scene, belief));
+            } else {
+                let since = before.get(&belief).copied().unwrap_or(scene.now);
+                self.wrong_since.insert(belief, since);
+            }
+        }
+    }
+}
+
+fn exempt(scene: &Scene<'_>, belief: (NodeId, DiskId)) -> Exempt {
+    let reason = match scene.hung.contains(belief.0) {
+        true => Reason::ServiceHung,
+        false => Reason::Paused,
+    };
+    let what = describe(scene, belief);
+    Exempt { what, reason }
+}
+
+fn describe(scene: &Scene<'_>, (node, disk): (NodeId, DiskId)) -> String {
+    let (node, disk) = (scene.node(node), scene.plan.names.of_disk(disk));
+    format!("{node} still believes to hold {disk}, which the target denies")
 }
 
 /// The loser checks once per interval. Two answers may take their time: that of the command under

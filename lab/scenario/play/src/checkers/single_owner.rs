@@ -1,16 +1,16 @@
 //! At most one node runs a resource (RCM-8).
 //!
 //! With a disk in the group that is so because survivors online an orphaned group only after they
-//! have won its disk, without one because they wait until the loser must have stopped. Frozen
-//! nodes are excused until they thaw, and for the time that stopping takes.
+//! have won its disk, without one because they wait until the loser must have stopped. The
+//! exemptions are those of [`Exclusive`].
 
-use super::grace::Grace;
-use super::{Change, Checker, Scene};
+use super::grace::Exclusive;
+use super::{Change, Checker, Exempt, Scene};
 
 /// See the module.
 #[derive(Debug, Default)]
 pub(super) struct SingleOwner {
-    grace: Grace,
+    exclusive: Exclusive,
 }
 
 impl Checker for SingleOwner {
@@ -23,26 +23,21 @@ impl Checker for SingleOwner {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        self.grace.see(scene, change);
-        if !matches!(change, Change::Runs(_) | Change::Picture(_) | Change::Time) {
-            return Ok(());
-        }
-        for (resource, nodes) in scene.outside.running() {
-            let rivals = self.grace.rivals(scene, nodes);
-            if !rivals.is_empty() {
-                return Err(format!(
-                    "{} runs on {} at once",
-                    scene.plan.names.of_resource(resource),
-                    scene.nodes(rivals)
-                ));
-            }
-        }
-        Ok(())
+        let overlaps = scene.outside.running_twice().map(|(resource, nodes)| {
+            let (name, on) = (scene.plan.names.of_resource(resource), scene.nodes(nodes));
+            (nodes, format!("{name} runs on {on} at once"))
+        });
+        self.exclusive.check(scene, change, overlaps)
+    }
+
+    fn exempt(&self) -> &[Exempt] {
+        self.exclusive.exempt()
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use super::super::Reason;
     use super::super::testing::{Stage, active, tag};
     use super::*;
 
@@ -66,6 +61,7 @@ mod tests {
         stage.passes(600);
         stage.runs(2, 1, true);
         assert_eq!(stage.verdict(), Ok(()));
+        assert_eq!(stage.exempt(), [Reason::ForcedQuorum]);
     }
 
     #[test]
@@ -100,17 +96,50 @@ mod tests {
         assert!(stage.verdict().is_err());
     }
 
-    #[test]
-    fn a_frozen_node_is_excused_until_it_has_had_time_to_stop() {
+    /// The first node is paused, the second takes over, and the first resumes.
+    fn resumed() -> Stage<SingleOwner> {
         let mut stage = Stage::new(SingleOwner::default());
         stage.runs(1, 0, true);
         stage.freezes(1);
         stage.runs(2, 0, true);
-        stage.thaws(1);
-        stage.runs(2, 1, true);
-        assert_eq!(stage.verdict(), Ok(()));
         stage.passes(600);
-        stage.runs(2, 1, false);
+        assert_eq!(stage.exempt(), [Reason::Paused]);
+        stage.thaws(1);
+        assert_eq!(stage.exempt(), [Reason::Resuming]);
+        stage
+    }
+
+    #[test]
+    fn a_node_that_resumes_is_exempt_for_its_detection_time_and_its_time_to_stop() {
+        // Ten missed heartbeats, two more on their way, and one second to stop.
+        for (seconds, is_exempt) in [(13, true), (14, false)] {
+            let mut stage = resumed();
+            stage.passes(seconds);
+            stage.runs(1, 0, false);
+            assert_eq!(stage.verdict().is_ok(), is_exempt);
+        }
+    }
+
+    #[test]
+    fn the_next_view_ends_the_exemption_but_an_outdated_one_does_not() {
+        for (epoch, is_exempt) in [(6, true), (8, false)] {
+            let mut stage = resumed();
+            stage.shows(active(2, 7, &[2, 3]));
+            stage.shows(active(1, epoch, &[1, 2, 3]));
+            stage.passes(2);
+            stage.runs(1, 0, false);
+            assert_eq!(stage.verdict().is_ok(), is_exempt);
+        }
+    }
+
+    #[test]
+    fn a_short_pause_does_not_exempt_what_happens_long_after_it() {
+        let mut stage = Stage::new(SingleOwner::default());
+        stage.runs(1, 0, true);
+        stage.freezes(1);
+        stage.thaws(1);
+        stage.passes(20);
+        stage.runs(2, 0, true);
         assert!(stage.verdict().is_err());
     }
 }

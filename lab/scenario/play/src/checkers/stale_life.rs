@@ -41,8 +41,7 @@ impl Checker for StaleLife {
             }
             _ => {}
         }
-        let excused = self.grace.excused(scene);
-        let judged = |it: &&Picture| is_active(it) && !excused.contains(it.node);
+        let judged = |it: &&Picture| is_active(it) && self.grace.paused(scene, it.node).is_none();
         let shown: Vec<&Picture> = scene.shown(change).filter(judged).collect();
         for picture in &shown {
             if !self.is_excluded(scene, picture, &shown) || !scene.running.contains(picture.node) {

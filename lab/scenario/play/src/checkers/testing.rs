@@ -17,7 +17,7 @@ use surroundings::outside::Outside;
 use top::api::{AdminCommand, AdminReply};
 use top::rcm::ResourceParameters;
 
-use super::{Change, Checker, Ended, Scene};
+use super::{Change, Checker, Ended, Reason, Scene};
 use crate::stage::Asked;
 
 /// A cluster with one resource of each kind that checkers know.
@@ -160,6 +160,11 @@ impl<C: Checker> Stage<C> {
         self.verdict.as_ref().copied()
     }
 
+    /// The reasons of what is exempt now.
+    pub(super) fn exempt(&self) -> Vec<Reason> {
+        self.checker.exempt().iter().map(|it| it.reason).collect()
+    }
+
     pub(super) fn sees(&mut self, change: &Change<'_>) {
         let scene = Scene {
             now: self.now,
@@ -169,6 +174,8 @@ impl<C: Checker> Stage<C> {
             asked: &self.asked,
             running: set(&[1, 2, 3]),
             frozen: self.frozen,
+            hung: NodeSet::EMPTY,
+            lateness: Duration::ZERO,
             queued: self.queued,
         };
         let seen = self.checker.see(&scene, change);

@@ -1,0 +1,136 @@
+//! Overlaps that an invariant forbids but exempts for a reason, each with its length.
+
+use std::time::Duration;
+
+use base::Timestamp;
+use serde::{Deserialize, Serialize};
+
+/// Why an overlap does not count as a violation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Reason {
+    /// One of the machines is paused, so nothing on it runs.
+    Paused,
+    /// The cluster service of one of the nodes hangs, while its resources keep running.
+    ServiceHung,
+    /// One of the nodes has resumed after a pause or hang and cannot know yet that it was replaced.
+    Resuming,
+    /// An administrator has forced quorum in one partition.
+    ForcedQuorum,
+    /// One of the views has just lost a member, so it can commit nothing.
+    MemberLost,
+    /// One of the views depends on a witness that one of its members has just released or lost.
+    WitnessLost,
+    /// A fault has just cleared or preempted the reservation of the witness disk.
+    WitnessTaken,
+}
+
+impl Reason {
+    /// The name in reports, as in JSON.
+    #[must_use]
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Paused => "paused",
+            Self::ServiceHung => "service-hung",
+            Self::Resuming => "resuming",
+            Self::ForcedQuorum => "forced-quorum",
+            Self::MemberLost => "member-lost",
+            Self::WitnessLost => "witness-lost",
+            Self::WitnessTaken => "witness-taken",
+        }
+    }
+}
+
+/// An overlap that exists now and is exempt.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Exempt {
+    /// What overlaps, worded as the violation would be.
+    pub what: String,
+    /// Why it is exempt.
+    pub reason: Reason,
+}
+
+/// An exempted overlap from its start to its end. When the reason changes, a new one starts.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Overlap {
+    /// The checker that exempted it.
+    pub checker: &'static str,
+    /// What overlapped, and why that is exempt.
+    pub exempt: Exempt,
+    /// When it started.
+    pub from: Timestamp,
+    /// When it ended; `None` while it lasts.
+    pub until: Option<Timestamp>,
+}
+
+impl Overlap {
+    /// How long it has lasted by `now`.
+    #[must_use]
+    pub fn length(&self, now: Timestamp) -> Duration {
+        self.until.unwrap_or(now).since(self.from)
+    }
+}
+
+/// The exempted overlaps of a run.
+#[derive(Debug, Default)]
+pub(super) struct Overlaps {
+    open: Vec<Overlap>,
+    closed: Vec<Overlap>,
+}
+
+impl Overlaps {
+    /// From `now` on, `current` is all that this checker exempts.
+    pub(super) fn update(&mut self, checker: &'static str, now: Timestamp, current: &[Exempt]) {
+        if self.open.is_empty() && current.is_empty() {
+            return;
+        }
+        let is_over = |it: &mut Overlap| it.checker == checker && !current.contains(&it.exempt);
+        let until = Some(now);
+        let over = self.open.extract_if(.., is_over);
+        self.closed.extend(over.map(|it| Overlap { until, ..it }));
+        current.iter().for_each(|it| self.start(checker, now, it));
+    }
+
+    fn start(&mut self, checker: &'static str, from: Timestamp, exempt: &Exempt) {
+        let is_it = |it: &Overlap| it.checker == checker && it.exempt == *exempt;
+        if !self.open.iter().any(is_it) {
+            self.open.push(Overlap {
+                checker,
+                exempt: exempt.clone(),
+                from,
+                until: None,
+            });
+        }
+    }
+
+    /// Those that have ended, then those that last.
+    pub(super) fn all(&self) -> impl Iterator<Item = &Overlap> {
+        self.closed.iter().chain(&self.open)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_overlap_lasts_until_it_ends_or_has_another_reason() {
+        let exempt = |reason| Exempt {
+            what: "it runs twice".to_owned(),
+            reason,
+        };
+        let mut overlaps = Overlaps::default();
+        overlaps.update("one", Timestamp(1), &[exempt(Reason::Paused)]);
+        overlaps.update("other", Timestamp(2), &[]);
+        overlaps.update("one", Timestamp(3), &[exempt(Reason::Paused)]);
+        overlaps.update("one", Timestamp(4), &[exempt(Reason::Resuming)]);
+        let all = overlaps
+            .all()
+            .map(|it| (it.exempt.reason, it.from, it.until));
+        let expected = [
+            (Reason::Paused, Timestamp(1), Some(Timestamp(4))),
+            (Reason::Resuming, Timestamp(4), None),
+        ];
+        assert_eq!(all.collect::<Vec<_>>(), expected);
+    }
+}

@@ -1,0 +1,285 @@
+//! Checks the invariants that compare several machines at one instant.
+//!
+//! The lab hears from nodes, resource hosts and targets through separate pipes, so events do not
+//! arrive in the order in which they happened. All processes of a lab share the host's monotonic
+//! clock, containers included. Events are therefore stamped where they happen, held back for a
+//! while, and shown to the checkers in the order of their stamps.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use base::{DiskId, NodeId, NodeSet, ResourceId, Timestamp};
+use node::Picture;
+use plan::Plan;
+use play::checkers::{Change, Ended, Jury, Scene};
+use surroundings::outside::Outside;
+use top::rcm::ResourceParameters;
+
+/// A resource on a node.
+pub(super) type Instance = (NodeId, ResourceId);
+
+/// Something that happened at a known time.
+#[derive(Debug)]
+pub(super) enum Event {
+    /// A cluster service reports its state.
+    State(Box<Picture>),
+    /// A cluster service has halted; its process is about to end.
+    Halted(NodeId),
+    /// The process of a cluster service has ended, and with it its resource hosts.
+    Ended(NodeId),
+    /// A machine is paused; with `hung`, only its cluster service.
+    Paused { node: NodeId, hung: bool },
+    /// It resumes.
+    Resumed(NodeId),
+    /// A resource host starts to serve a resource.
+    Started(Instance, Box<ResourceParameters>),
+    /// It stops, or its process has ended.
+    Stopped(Instance),
+    /// A resource that no host serves on a node has processes there, or has none any more.
+    Processes(Instance, bool),
+    /// A target has logged another reservation holder.
+    Reserved {
+        disk: DiskId,
+        holder: Option<NodeId>,
+        by_fault: bool,
+        /// How long the answer to the command may take.
+        latency: Duration,
+    },
+}
+
+/// The events of a lab in the order in which they happened, and the checkers that see them so.
+#[derive(Debug)]
+pub(super) struct History {
+    pub(super) jury: Jury,
+    lateness: Duration,
+    /// By their time, and by their arrival where that is equal.
+    pending: BTreeMap<(Timestamp, u64), Event>,
+    recorded: u64,
+    /// Everything below is as it was at this time.
+    now: Timestamp,
+    pictures: Vec<Option<Picture>>,
+    running: NodeSet,
+    frozen: NodeSet,
+    hung: NodeSet,
+    served: BTreeMap<Instance, Box<ResourceParameters>>,
+    with_processes: BTreeSet<Instance>,
+    outside: Outside,
+}
+
+impl History {
+    /// `lateness` is how much longer than its timers say a node may take.
+    pub(super) fn new(jury: Jury, nodes: usize, lateness: Duration) -> Self {
+        Self {
+            jury,
+            lateness,
+            pending: BTreeMap::new(),
+            recorded: 0,
+            now: Timestamp::ZERO,
+            pictures: vec![None; nodes],
+            running: NodeSet::EMPTY,
+            frozen: NodeSet::EMPTY,
+            hung: NodeSet::EMPTY,
+            served: BTreeMap::new(),
+            with_processes: BTreeSet::new(),
+            outside: Outside::default(),
+        }
+    }
+
+    /// An event whose time has been checked already counts as happening now.
+    pub(super) fn record(&mut self, at: Timestamp, event: Event) {
+        self.recorded += 1;
+        self.pending.insert((at, self.recorded), event);
+    }
+
+    /// Checks what has happened until this time.
+    pub(super) fn check_until(&mut self, until: Timestamp, plan: &Plan) {
+        while let Some(first) = self.pending.first_entry().filter(|it| it.key().0 <= until) {
+            self.now = self.now.max(first.key().0);
+            let event = first.remove();
+            self.replay(event, plan);
+        }
+        self.now = self.now.max(until);
+        self.check(&Change::Time, plan);
+    }
+
+    fn replay(&mut self, event: Event, plan: &Plan) {
+        match event {
+            Event::State(picture) => {
+                self.running.insert(picture.node);
+                self.check(&Change::Picture(&picture), plan);
+                self.show(picture.node, Some(*picture));
+            }
+            Event::Halted(node) => {
+                self.show(node, None);
+                self.check(&Change::Time, plan);
+            }
+            Event::Ended(node) => self.ended(node, plan),
+            Event::Paused { node, hung } => {
+                self.set_paused(node, true, hung);
+                self.check(&Change::Frozen { node }, plan);
+            }
+            Event::Resumed(node) => {
+                self.set_paused(node, false, false);
+                self.check(&Change::Thawed { node }, plan);
+            }
+            Event::Started(instance @ (node, resource), parameters) => {
+                self.outside.serve(node, resource, &parameters);
+                self.served.insert(instance, parameters);
+            }
+            Event::Stopped(instance) => self.stopped(instance),
+            Event::Processes(instance, any) => {
+                match any {
+                    true => self.with_processes.insert(instance),
+                    false => self.with_processes.remove(&instance),
+                };
+                self.update_running(instance);
+            }
+            Event::Reserved {
+                disk,
+                holder,
+                by_fault,
+                latency,
+            } => self.reserved((disk, holder, by_fault), latency, plan),
+        }
+        for run in self.outside.take_changes() {
+            self.check(&Change::Runs(run), plan);
+        }
+    }
+
+    fn show(&mut self, node: NodeId, picture: Option<Picture>) {
+        if let Some(shown) = self.pictures.get_mut(node.index()) {
+            *shown = picture;
+        }
+    }
+
+    fn set_paused(&mut self, node: NodeId, frozen: bool, hung: bool) {
+        let set = |nodes: NodeSet, is_in| match is_in {
+            true => nodes.with(node),
+            false => nodes.without(node),
+        };
+        (self.frozen, self.hung) = (set(self.frozen, frozen), set(self.hung, hung));
+    }
+
+    fn ended(&mut self, node: NodeId, plan: &Plan) {
+        let own = self.served.keys().filter(|(on, _)| *on == node);
+        for instance in own.copied().collect::<Vec<_>>() {
+            self.stopped(instance);
+        }
+        self.show(node, None);
+        self.set_paused(node, false, false);
+        if self.running.contains(node) {
+            self.running.remove(node);
+            // None of the checkers here asks why.
+            let why = Ended::Killed;
+            self.check(&Change::Ended { node, why }, plan);
+        }
+    }
+
+    fn stopped(&mut self, instance @ (node, resource): Instance) {
+        if let Some(parameters) = self.served.remove(&instance) {
+            self.outside.release(node, resource, &parameters);
+            self.update_running(instance);
+        }
+    }
+
+    fn update_running(&mut self, instance @ (node, resource): Instance) {
+        let runs = self.served.contains_key(&instance) || self.with_processes.contains(&instance);
+        self.outside.set_running(node, resource, runs);
+    }
+
+    /// No node can know of the change before an answer of the target has reached it.
+    fn reserved(&mut self, what: (DiskId, Option<NodeId>, bool), latency: Duration, plan: &Plan) {
+        let ((disk, holder, outsider), until) = (what, self.now + latency + self.lateness);
+        for node in plan.all().iter() {
+            self.check(&Change::SlowAnswer { disk, node, until }, plan);
+        }
+        let change = Change::Holder {
+            disk,
+            holder,
+            outsider,
+        };
+        self.check(&change, plan);
+    }
+
+    fn check(&mut self, change: &Change<'_>, plan: &Plan) {
+        let scene = Scene {
+            now: self.now,
+            plan,
+            pictures: &self.pictures,
+            outside: &self.outside,
+            asked: &BTreeMap::new(),
+            running: self.running,
+            frozen: self.frozen,
+            hung: self.hung,
+            lateness: self.lateness,
+            queued: 0,
+        };
+        self.jury.see(&scene, change);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const LAB: &str = "
+lab: 2
+name: history
+networks: { lan: { subnet: 10.0.0.0/24 } }
+nodes: { 'n[1-3]': { networks: [lan] } }
+cluster: { name: C1, address: 10.0.0.100 }
+";
+
+    fn on(node: u8) -> Instance {
+        (NodeId::new(node).unwrap(), ResourceId(0))
+    }
+
+    fn started(node: u8) -> Event {
+        let program = ResourceParameters::GenericApplication {
+            command_line: String::new(),
+            current_directory: String::new(),
+        };
+        Event::Started(on(node), Box::new(program))
+    }
+
+    /// Whether two owners are found in events that arrive in this order, each with its time.
+    fn finds_two_owners<const N: usize>(events: [(u64, Event); N]) -> bool {
+        let plan = Plan::new(&file::check("lab", LAB.as_bytes()).lab.unwrap()).unwrap();
+        let mut history = History::new(Jury::standard(), 3, Duration::ZERO);
+        for (at, event) in events {
+            history.record(Timestamp(at), event);
+        }
+        history.check_until(Timestamp(100), &plan);
+        let mut found = history.jury.violations().iter();
+        found.any(|it| it.checker == "single-owner")
+    }
+
+    #[test]
+    fn what_counts_is_when_something_happened_and_not_when_it_was_heard() {
+        let stop = || Event::Stopped(on(1));
+        assert!(!finds_two_owners([
+            (1, started(1)),
+            (3, started(2)),
+            (2, stop())
+        ]));
+        assert!(finds_two_owners([
+            (1, started(1)),
+            (3, stop()),
+            (2, started(2))
+        ]));
+    }
+
+    #[test]
+    fn a_resource_runs_as_long_as_it_has_processes_whatever_its_host_says() {
+        for (until, is_found) in [(3, false), (5, true)] {
+            let events = [
+                (1, started(1)),
+                (2, Event::Stopped(on(1))),
+                (2, Event::Processes(on(1), true)),
+                (until, Event::Processes(on(1), false)),
+                (4, started(2)),
+            ];
+            assert_eq!(finds_two_owners(events), is_found);
+        }
+    }
+}

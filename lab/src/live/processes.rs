@@ -1,0 +1,100 @@
+//! What the kernel says about the processes of a lab, whatever nodes and resource hosts report.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use base::{ResourceId, Timestamp};
+use rhs::family;
+use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
+use top::rcm::ResourceParameters;
+
+use super::Live;
+use super::history::{Event, Instance};
+
+/// How long a process that is starting has neither the environment of its parent nor its own.
+const STARTING_MAX: Duration = Duration::from_millis(200);
+/// Most generations of escaped processes that are killed one after the other.
+const GENERATIONS_MAX: usize = 100;
+
+/// Resources that had processes on a node where no resource host served them.
+#[derive(Debug, Default)]
+pub(super) struct Strays {
+    pub(super) found: BTreeSet<Instance>,
+    /// When the scan began that found them.
+    pub(super) at: Timestamp,
+}
+
+impl Live {
+    /// Whether a resource has processes exactly while it is online. Scripts and plug-ins also run
+    /// on nodes where they are offline.
+    pub(super) fn is_program(&self, resource: ResourceId) -> bool {
+        let settings = self.plan.model.resources.get(&resource);
+        settings.map(|it| &it.parameters).is_some_and(|it| {
+            matches!(it, ResourceParameters::GenericApplication { .. }) || it.service().is_some()
+        })
+    }
+
+    /// Records the programs that run although no host serves them. Their lifetime is from the first
+    /// scan that finds them to the last, so it is never too long.
+    pub(super) fn scan_programs(&mut self) {
+        let at = self.clock.mono();
+        let processes = family::members(family::LAB, self.folder.uid().as_str());
+        let programs = processes.into_iter().filter_map(|it| self.program_of(it));
+        let is_stray = |(node, resource): &Instance| !self.outside.runs(*resource).contains(*node);
+        let found: BTreeSet<Instance> = programs.filter(is_stray).collect();
+        let (before, history) = (&self.checks.strays, &mut self.checks.history);
+        for gone in before.found.difference(&found) {
+            history.record(before.at, Event::Processes(*gone, false));
+        }
+        for new in found.difference(&before.found) {
+            history.record(at, Event::Processes(*new, true));
+        }
+        self.checks.strays = Strays { found, at };
+    }
+
+    fn program_of(&self, process: Pid) -> Option<Instance> {
+        let resource = family::resource_of(process).filter(|it| self.is_program(*it))?;
+        let mark = family::value(process, family::NODE)?;
+        let seat = self.seats.iter().find(|it| it.mark == mark)?;
+        family::lives(process).then_some((seat.state.id, resource))
+    }
+
+    /// Kills the processes that have survived the lab, and names them. Those are the programs that
+    /// dropped the lab's marks from their environment: this process adopts them as orphans.
+    pub(super) fn kill_survivors(&self) -> Vec<String> {
+        let mut names = Vec::new();
+        for _ in 0..GENERATIONS_MAX {
+            let survivors = self.survivors();
+            if survivors.is_empty() {
+                break;
+            }
+            names.extend(survivors.into_iter().map(kill));
+        }
+        names
+    }
+
+    fn survivors(&self) -> Vec<Pid> {
+        let uid = self.folder.uid().as_str();
+        let is_ours = |it: &Pid| {
+            let of_other_lab = family::value(*it, family::LAB).is_some_and(|lab| lab != uid);
+            !of_other_lab && !self.checks.children_before.contains(it) && family::lives(*it)
+        };
+        let mut found: Vec<Pid> = family::children().into_iter().filter(is_ours).collect();
+        if !found.is_empty() {
+            std::thread::sleep(STARTING_MAX);
+            found.retain(is_ours);
+        }
+        found
+    }
+}
+
+/// Kills a child of this process and says which it was.
+fn kill(child: Pid) -> String {
+    let number = child.as_raw_nonzero();
+    let name = std::fs::read_to_string(format!("/proc/{number}/comm")).unwrap_or_default();
+    if kill_process(child, Signal::KILL).is_ok() {
+        // Its own children are adopted by the time it has been waited for.
+        let _ended = waitpid(Some(child), WaitOptions::empty());
+    }
+    format!("process {number} ({})", name.trim_end())
+}

@@ -1,0 +1,35 @@
+//! The log of reservation changes that each target prints (`target --log-reservations`).
+
+use serde::Deserialize;
+
+use super::Live;
+use super::history::Event;
+use super::targets::node_of;
+
+/// One entry of it.
+#[derive(Debug, Deserialize)]
+pub(crate) struct Reserved {
+    lun: u16,
+    /// The iSCSI name of the holder.
+    holder: Option<String>,
+    by_fault: bool,
+    monotonic_ns: u64,
+}
+
+impl Live {
+    /// Records an entry of the target of the array at this place of the plan.
+    pub(super) fn reserved(&mut self, place: usize, logged: &Reserved) {
+        let mut disks = self.plan.disks.iter();
+        let Some(disk) = disks.find(|it| it.array == place && it.lun == logged.lun) else {
+            return;
+        };
+        let event = Event::Reserved {
+            disk: disk.id,
+            holder: logged.holder.as_deref().and_then(node_of),
+            by_fault: logged.by_fault,
+            latency: self.latency_of(disk.id),
+        };
+        let at = self.clock.at(logged.monotonic_ns);
+        self.checks.history.record(at, event);
+    }
+}
