@@ -114,6 +114,7 @@ impl Run {
             _ => real::play(lab, seed, backend, (self.expose, filmed))?,
         };
         wanted.page = film.as_ref().map(page_of).transpose()?;
+        warn_of_skipped(&report);
         let format = Judged::or_usual(self.format);
         self.print(format.printed(), &report)?;
         if let (Some(path), Some(page)) = (&self.html, &wanted.page) {
@@ -139,6 +140,18 @@ impl Run {
             Format::Text => text::render(report),
         })?;
         Ok(())
+    }
+}
+
+/// Only a file of version 1 can pass with such a step.
+fn warn_of_skipped(report: &RunReport) {
+    let skipped = report.steps.iter().find(|it| it.is_skipped_unexpectedly());
+    if let (Some(step), Verdict::Passed) = (skipped, report.verdict) {
+        let place = step.place();
+        output::error_text(&format!(
+            "warning: the step in {place} was skipped; with `lab: 2` this run would be \
+             inconclusive\n"
+        ));
     }
 }
 

@@ -47,14 +47,27 @@ function drawReport(film) {
   const broken = report.violations.map((it) => el("p", { class: "bad" },
     `✕ Invariant ${it.invariant} broken at ${seconds(it.at_us / 1000, 3)}: `,
     `${it.what} (${it.clause})`));
+  const exempted = (report.exempted_overlaps ?? []).map((it) => el("tr", {},
+    el("td", {}, it.invariant), el("td", {}, it.what), el("td", {}, it.reason),
+    number(it.at), number(it.took)));
+  const unchecked = (report.unchecked_invariants ?? []).map((it) => el("tr", {},
+    el("td", {}, it.invariant), el("td", {}, it.why)));
+  const expected = report.steps.filter((it) => it.step === "expect").length;
+  const skipped = report.skipped_expectations
+    ? `, ${report.skipped_expectations} of ${expected} expectations skipped` : "";
   const legend = PHASES.map((it) => [el("span", { class: `phase ${it}` }), ` ${it} `]);
   $("report").replaceChildren(
-    el("h2", {}, "Report ", verdict(report.verdict)),
+    el("h2", {}, "Report ", verdict(report.verdict), skipped),
+    ...(report.why ? [el("p", {}, `Inconclusive: ${report.why}`)] : []),
     ...broken,
     table(["Verdict", "Step", "Begun, s", "Took, s", "Where it stands"], steps.filter(Boolean)),
     ...(failovers.length ? [el("h2", {}, "Failovers"), el("p", { class: "legend" }, legend),
       table(["Group", "From, to", "Begun, s", "Took, s", "Phases"], failovers)] : []),
     ...(clients.length ? [el("h2", {}, "Clients"),
       table(["Client", "Looks at", "Outages", "Longest, s"], clients)] : []),
+    ...(exempted.length ? [el("h2", {}, "Exempted overlaps"),
+      table(["Invariant", "What", "Reason", "Begun, s", "Took, s"], exempted)] : []),
+    ...(unchecked.length ? [el("h2", {}, "Not checked"),
+      table(["Invariant", "Why"], unchecked)] : []),
   );
 }

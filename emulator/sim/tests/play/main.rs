@@ -4,3 +4,4 @@ mod administrators;
 mod sides;
 mod snapshot;
 mod steps;
+mod verdicts;

@@ -16,7 +16,13 @@ pub(super) fn tell(file: &Path, run: &RunReport) -> anyhow::Result<()> {
         title: format!("invariant {}", broken.invariant),
         message: format!("{} ({})", broken.what, broken.clause),
     });
-    let findings: Vec<Finding> = steps.chain(rules).collect();
+    let why = run.why.iter().map(|why| Finding {
+        level: Level::Warning,
+        place: Some((file.to_owned(), 1, 1)),
+        title: format!("run {}", run.verdict.label()),
+        message: why.clone(),
+    });
+    let findings: Vec<Finding> = steps.chain(rules).chain(why).collect();
     github::tell(&findings, &title(run), &text(run))
 }
 
@@ -51,5 +57,11 @@ fn text(run: &RunReport) -> String {
     });
     let lines: Vec<String> = lines.collect();
     let passed = cases.len() - lines.len();
-    format!("{}{passed} of {} passed\n", lines.concat(), cases.len())
+    let exempted = run.exempted_overlaps.iter();
+    let exempted: String = exempted.map(|it| format!("exempted: {it}\n")).collect();
+    format!(
+        "{}{exempted}{passed} of {} passed\n",
+        lines.concat(),
+        cases.len()
+    )
 }

@@ -1,4 +1,5 @@
-//! The cases of a run, as formats for tests have them: one for each step, one for the invariants.
+//! The cases of a run, as formats for tests have them: one for each step, one for the invariants
+//! that were checked, a skipped one for each that was not, and one for a verdict that no step has.
 
 use std::time::Duration;
 
@@ -19,7 +20,14 @@ pub(super) struct Case {
 /// All cases of a run, in its order.
 pub(super) fn cases(run: &RunReport) -> Vec<Case> {
     let steps = run.steps.iter().map(of_step);
-    steps.chain([invariants(run)]).collect()
+    let unchecked = run.unchecked_invariants.iter().map(|it| {
+        let name = format!("invariant {}", it.invariant);
+        of_run(name, Verdict::NotApplicable, Some(it.why.clone()))
+    });
+    let verdict = run.why.clone();
+    let verdict = verdict.map(|why| of_run("verdict".to_owned(), run.verdict, Some(why)));
+    let cases = steps.chain([invariants(run)]).chain(unchecked);
+    cases.chain(verdict).collect()
 }
 
 fn of_step(step: &Step) -> Case {
@@ -32,16 +40,27 @@ fn of_step(step: &Step) -> Case {
     }
 }
 
+/// Its detail has the violations, then the exempted overlaps, one in each line.
 fn invariants(run: &RunReport) -> Case {
-    let first = run.violations.first();
-    let what = first.map(|it| format!("{}: {} ({})", it.invariant, it.what, it.clause));
+    let broken = run.violations.iter();
+    let broken = broken.map(|it| format!("{}: {} ({})", it.invariant, it.what, it.clause));
+    let exempted = run.exempted_overlaps.iter();
+    let lines: Vec<String> = broken
+        .chain(exempted.map(|it| format!("exempted: {it}")))
+        .collect();
+    let verdict = match run.violations.is_empty() {
+        true => Verdict::Passed,
+        false => Verdict::Failed,
+    };
+    let detail = (!lines.is_empty()).then(|| lines.join("\n"));
+    of_run("invariants".to_owned(), verdict, detail)
+}
+
+fn of_run(name: String, verdict: Verdict, detail: Option<String>) -> Case {
     Case {
-        name: "invariants".to_owned(),
-        verdict: match what {
-            None => Verdict::Passed,
-            Some(_) => Verdict::Failed,
-        },
-        detail: what,
+        name,
+        verdict,
+        detail,
         took: Duration::ZERO,
     }
 }

@@ -27,6 +27,9 @@ fn test_case(case: Case, lab: &str) -> TestCase {
     let mut test = TestCase::new(case.name, status(case.verdict, case.detail.as_deref()));
     test.set_classname(lab);
     test.set_time(case.took);
+    if let (Verdict::Passed, Some(detail)) = (case.verdict, case.detail) {
+        test.set_system_out(detail);
+    }
     test
 }
 

@@ -40,8 +40,13 @@ fn test(case: &Case) -> [Value; 2] {
     let mut ended = json!({
         "type": "test", "event": event, "name": name, "exec_time": case.took.as_secs_f64(),
     });
-    if let (Some(detail), true) = (&case.detail, event == "failed") {
-        ended["stdout"] = format!("{}: {detail}\n", case.verdict.label()).into();
+    if let Some(detail) = &case.detail {
+        let key = if event == "ignored" {
+            "message"
+        } else {
+            "stdout"
+        };
+        ended[key] = format!("{}: {detail}\n", case.verdict.label()).into();
     }
     [
         json!({ "type": "test", "event": "started", "name": name }),

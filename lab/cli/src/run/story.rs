@@ -7,6 +7,8 @@ use play::story::{Sentence, Topic};
 
 /// Most sentences; of a longer run the first and the last ones are told.
 const SENTENCES_MAX: usize = 19;
+/// Most exempted overlaps that are listed.
+const OVERLAPS_MAX: usize = 5;
 
 /// The text.
 pub(super) fn render(run: &RunReport, colour: bool) -> String {
@@ -37,9 +39,11 @@ pub(super) fn render(run: &RunReport, colour: bool) -> String {
     for broken in &run.violations {
         let _ = writeln!(text, "broken: {}: {}", broken.invariant, broken.what);
     }
+    text.push_str(&super::text::caveats(run, OVERLAPS_MAX));
     let verdict = paint(run.verdict.label(), of_verdict(run.verdict), colour);
     let took = run.elapsed.0 / 1_000.0;
-    let _ = writeln!(text, "verdict: {verdict} after {took:.1} s");
+    let skipped = super::text::skipped(run);
+    let _ = writeln!(text, "verdict: {verdict} after {took:.1} s{skipped}");
     text.push_str(
         "More: --timeline shows every line, `looksalive open LAB` a page to try things on.\n",
     );

@@ -21,7 +21,10 @@ fn test_point(number: usize, case: &Case) -> String {
     let name = case.name.replace('\\', "\\\\").replace('#', "\\#");
     let detail = case.detail.as_deref().unwrap_or_default();
     match case.verdict {
-        Verdict::Passed => format!("ok {number} - {name}\n"),
+        Verdict::Passed => {
+            let comments: String = detail.lines().map(|it| format!("# {it}\n")).collect();
+            format!("ok {number} - {name}\n{comments}")
+        }
         Verdict::NotApplicable => {
             let why = detail.replace('\n', " ");
             format!("ok {number} - {name} # SKIP {why}\n")

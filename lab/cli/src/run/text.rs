@@ -34,6 +34,10 @@ pub(super) fn render(run: &RunReport) -> String {
         let lines = run.workloads.iter().map(workload);
         lines.for_each(|line| text.push_str(&line));
     }
+    let caveats = caveats(run, usize::MAX);
+    if !caveats.is_empty() {
+        let _ = write!(text, "\n{caveats}");
+    }
     for broken in &run.violations {
         let at = broken.at_us / 1_000;
         let _ = write!(
@@ -44,12 +48,33 @@ pub(super) fn render(run: &RunReport) -> String {
     }
     let _ = writeln!(
         text,
-        "\nverdict: {} after {:.1} {virtual_}seconds, trace {}",
+        "\nverdict: {} after {:.1} {virtual_}seconds{}, trace {}",
         run.verdict.label(),
         run.elapsed.0 / 1_000.0,
+        skipped(run),
         run.trace
     );
     text
+}
+
+/// What the verdict does not cover, with at most so many exempted overlaps.
+pub(super) fn caveats(run: &RunReport, overlaps_max: usize) -> String {
+    let overlaps = &run.exempted_overlaps;
+    let shown = overlaps.iter().take(overlaps_max).map(ToString::to_string);
+    let more = overlaps.len().saturating_sub(overlaps_max);
+    let more = (more > 0).then(|| format!("{more} more overlaps"));
+    let exempted = shown.chain(more).map(|it| format!("exempted: {it}\n"));
+    let unchecked = run.unchecked_lines().into_iter();
+    let unchecked = unchecked.map(|it| format!("not checked: {it}\n"));
+    let why = run.why.iter().map(|it| format!("inconclusive: {it}\n"));
+    exempted.chain(unchecked).chain(why).collect()
+}
+
+/// The part of the verdict line that counts what was skipped; empty if nothing was.
+pub(super) fn skipped(run: &RunReport) -> String {
+    run.skipped()
+        .map(|it| format!(", {it}"))
+        .unwrap_or_default()
 }
 
 fn workload(seen: &WorkloadSeen) -> String {

@@ -5,6 +5,8 @@
 use base::{Generation, Timestamp};
 use serde::{Deserialize, Serialize};
 
+use crate::checkers::Reason;
+
 /// Version of the JSON document.
 pub const VERSION: u32 = 1;
 
@@ -31,26 +33,6 @@ impl Verdict {
             Self::Failed => "failed",
             Self::Inconclusive => "inconclusive",
             Self::NotApplicable => "not applicable",
-        }
-    }
-
-    /// A run is as bad as its worst step: failed, then inconclusive, then passed; steps that do
-    /// not apply, or none at all, make it inconclusive.
-    #[must_use]
-    pub fn of_run(steps: impl IntoIterator<Item = Self>) -> Self {
-        let mut all = Self::NotApplicable;
-        for step in steps {
-            all = match (all, step) {
-                (Self::Failed, _) | (_, Self::Failed) => Self::Failed,
-                (Self::Inconclusive, _) | (_, Self::Inconclusive) => Self::Inconclusive,
-                (Self::Passed, _) | (_, Self::Passed) => Self::Passed,
-                (Self::NotApplicable, Self::NotApplicable) => Self::NotApplicable,
-            };
-        }
-        if all == Self::NotApplicable {
-            Self::Inconclusive
-        } else {
-            all
         }
     }
 }
@@ -143,12 +125,21 @@ pub struct Step {
     /// Why, where there is something to say.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub detail: Option<String>,
+    /// It was skipped because the lab file says that it is for other backends.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub for_other_backends: bool,
     /// What became of a question.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answer: Option<crate::player::Answered>,
 }
 
 impl Step {
+    /// Whether it was skipped although the lab file does not say that it is for other backends.
+    #[must_use]
+    pub fn is_skipped_unexpectedly(&self) -> bool {
+        self.verdict == Verdict::NotApplicable && !self.for_other_backends
+    }
+
     /// Where it stands, for people.
     #[must_use]
     pub fn place(&self) -> String {
@@ -243,6 +234,41 @@ pub struct Broken {
     pub what: String,
 }
 
+/// An invariant, limit or `verify` rule that the run says nothing about.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Unchecked {
+    /// Its name, as a violation would have it.
+    pub invariant: &'static str,
+    /// Why it was not checked.
+    pub why: String,
+}
+
+/// An overlap that an invariant forbids, but that was exempt.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Exempted {
+    /// The invariant.
+    pub invariant: &'static str,
+    /// Why it was exempt.
+    pub reason: Reason,
+    /// What overlapped.
+    pub what: String,
+    /// When it began.
+    pub at: Millis,
+    /// How long it lasted, at most to the end of the run.
+    pub took: Millis,
+}
+
+impl std::fmt::Display for Exempted {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let (at, took) = (self.at.seconds(), self.took.seconds());
+        let (invariant, what, reason) = (self.invariant, &self.what, self.reason.label());
+        write!(
+            f,
+            "{invariant}: {what}, for {took:.3} s from {at:.3} s ({reason})"
+        )
+    }
+}
+
 /// One line of the timeline.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Event {
@@ -304,6 +330,11 @@ pub struct RunReport {
     pub backend: &'static str,
     /// How it ended.
     pub verdict: Verdict,
+    /// Why the run is inconclusive although no step is.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub why: Option<String>,
+    /// How many expectations were skipped, whatever the reason.
+    pub skipped_expectations: usize,
     /// The kind of the failure, if it failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<FailureKind>,
@@ -327,6 +358,10 @@ pub struct RunReport {
     pub workloads: Vec<WorkloadSeen>,
     /// Rules that did not hold.
     pub violations: Vec<Broken>,
+    /// Rules that were not checked.
+    pub unchecked_invariants: Vec<Unchecked>,
+    /// Overlaps that were exempt from a rule, in the order in which they began.
+    pub exempted_overlaps: Vec<Exempted>,
     /// The timeline; a file of its own in reports.
     #[serde(skip)]
     pub events: Vec<Event>,
@@ -335,34 +370,44 @@ pub struct RunReport {
     pub story: Vec<(Millis, crate::story::Sentence)>,
 }
 
+impl RunReport {
+    /// What was skipped, for the verdict line: `1 of 4 expectations skipped`; `None` if nothing.
+    #[must_use]
+    pub fn skipped(&self) -> Option<String> {
+        let count = |wanted: fn(&Step) -> bool| self.steps.iter().filter(|it| wanted(it)).count();
+        let (skipped, all) = (
+            self.skipped_expectations,
+            count(|it| it.step == StepWord::Expect),
+        );
+        let expectations = format!("{skipped} of {all} expectations");
+        match (
+            skipped,
+            count(|it| it.verdict == Verdict::NotApplicable) - skipped,
+        ) {
+            (0, 0) => None,
+            (_, 0) => Some(format!("{expectations} skipped")),
+            (_, 1) => Some(format!("{expectations} and 1 other step skipped")),
+            (_, others) => Some(format!("{expectations} and {others} other steps skipped")),
+        }
+    }
+
+    /// The rules that were not checked, one line for each reason.
+    #[must_use]
+    pub fn unchecked_lines(&self) -> Vec<String> {
+        let line = |same: &[Unchecked]| {
+            let names: Vec<&str> = same.iter().map(|it| it.invariant).collect();
+            Some(format!("{} ({})", names.join(", "), same.first()?.why))
+        };
+        let reasons = self
+            .unchecked_invariants
+            .chunk_by(|one, other| one.why == other.why);
+        reasons.filter_map(line).collect()
+    }
+}
+
 fn generation_label<S: serde::Serializer>(
     generation: &Generation,
     serializer: S,
 ) -> Result<S::Ok, S::Error> {
     serializer.serialize_str(generation.label())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_run_is_as_bad_as_its_worst_step() {
-        use Verdict::{Failed, Inconclusive, NotApplicable, Passed};
-        let cases: [(&[Verdict], Verdict); 6] = [
-            (&[], Inconclusive),
-            (&[NotApplicable], Inconclusive),
-            (&[Passed, NotApplicable], Passed),
-            (&[Passed, Inconclusive], Inconclusive),
-            (&[Inconclusive, Failed, Passed], Failed),
-            (&[Passed, Passed], Passed),
-        ];
-        for (steps, expected) in cases {
-            assert_eq!(
-                Verdict::of_run(steps.iter().copied()),
-                expected,
-                "{steps:?}"
-            );
-        }
-    }
 }

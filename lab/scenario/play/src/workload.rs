@@ -23,7 +23,7 @@ use surroundings::net::Station;
 use surroundings::outside::Thing;
 use top::rcm::ResourceParameters;
 
-use crate::report::{Broken, Millis, Outage, WorkloadSeen};
+use crate::report::{Broken, Millis, Outage, Unchecked, WorkloadSeen};
 use crate::stage::Stage;
 
 /// One look of a client: when, and whether there was an answer.
@@ -211,6 +211,8 @@ impl Record {
             Worker::Calling(caller) => caller.work(stage),
         };
         looks.into_iter().for_each(|look| self.see(look));
+        // An outage goes on between two attempts, however long one of them takes.
+        self.last = self.last.max(stage.now());
     }
 
     /// When the client has something to do even if nothing changes.
@@ -230,6 +232,17 @@ impl Record {
             Worker::Writing(writer) => writer.findings().filter_map(Findings::broken).collect(),
             Worker::Calling(caller) => caller.findings().broken().into_iter().collect(),
         }
+    }
+
+    /// What had to be true of the answers, if the client had none at the end: what happened to its
+    /// data in that last outage was never read.
+    pub(crate) fn unchecked(&self) -> impl Iterator<Item = Unchecked> {
+        let is_silent = !self.answered || self.silent_since.is_some();
+        let rules = self.workload.verify.iter().filter(move |_| is_silent);
+        rules.map(|rule| Unchecked {
+            invariant: rule.label(),
+            why: format!("workload {} had no answer at the end", self.name()),
+        })
     }
 
     fn see(&mut self, (at, answers): Look) {

@@ -2,7 +2,7 @@
 
 use file::model::Lab;
 
-use crate::report::{Broken, Failover, Millis};
+use crate::report::{Broken, Failover, Millis, Unchecked};
 use crate::stage::Stage;
 
 /// What was exceeded.
@@ -17,6 +17,15 @@ pub(super) fn exceeded(lab: &Lab, failovers: &[Failover], world: &impl Stage) ->
     let slow = slow.map(|what| broken("failover-p99", what));
     let big = too_big(lab, world).map(|what| broken("node-memory", what));
     slow.into_iter().chain(big).collect()
+}
+
+/// The limit of failover times, if the run had no failover to measure.
+pub(super) fn unchecked(lab: &Lab, failovers: &[Failover]) -> Option<Unchecked> {
+    let is_measured = percentile_99(failovers, Millis(0.0)).is_some();
+    (lab.invariants.failover_max.is_some() && !is_measured).then(|| Unchecked {
+        invariant: "failover-p99",
+        why: "no group failed over".to_owned(),
+    })
 }
 
 fn too_slow(lab: &Lab, failovers: &[Failover], elapsed: Millis) -> Option<String> {

@@ -13,26 +13,25 @@ mod lesson;
 mod limits;
 mod objects;
 mod status;
+mod summary;
 mod task;
 
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{Claim, Expectation, Invariant, Lab};
+use file::model::{Claim, Expectation, Lab};
 use file::position::Position;
 
-use crate::log::Entry;
 use crate::observation::Observation;
-use crate::report::{Broken, FailureKind, RunReport, Step, StepWord, VERSION, Verdict};
+use crate::report::{RunReport, Step, StepWord, Verdict};
 use crate::session::Session;
 use crate::stage::{Stage, Stop, Unable};
-use crate::story::Story;
 use crate::workload::Record;
-use crate::{cluster_log, database_text, words};
 
 use acts::Hands;
 pub use acts::{Act, Acts};
 pub use lesson::{Answered, Asking, Attempt, Nobody, Pupil, ahead, picture};
+use summary::is_wanted;
 use task::Task;
 pub(crate) use task::Watch;
 
@@ -114,25 +113,6 @@ fn play_all<W: Stage>(
     player.play(&lab, acts);
     let report = player.report(&lab, seed);
     (report, player.session)
-}
-
-/// Whether a checker judges when these rules are in force; checkers without a rule of their own
-/// always do.
-fn is_wanted(checker: &str, rules: &[Invariant]) -> bool {
-    let rule = match checker {
-        "single-owner" => Invariant::SingleOwner,
-        "reservation" => Invariant::OneReservationHolder,
-        "one-primary" | "stale-life" => Invariant::NoSplitBrain,
-        "dependency-order" => Invariant::DependencyOrder,
-        "replica-tags" | "durability" | "update-order" => Invariant::DbConverges,
-        "epochs" => Invariant::EpochMonotonic,
-        "address-unique" => Invariant::AddressUnique,
-        "name-owned-once" => Invariant::NameOwnedOnce,
-        "votes" => Invariant::VotesAddUp,
-        "bounds" => Invariant::NoLeaks,
-        _ => return true,
-    };
-    rules.contains(&rule)
 }
 
 /// Plays one scenario.
@@ -228,9 +208,18 @@ impl<W: Stage> Player<'_, W> {
         step: StepWord,
         text: &str,
     ) -> usize {
+        let row = self.row(position, name, step, text);
+        (self.progress)(&row);
+        let said = format!("{}: {text}", step.label());
+        self.session.world_mut().note_step(&said);
+        self.rows.push(row);
+        self.rows.len() - 1
+    }
+
+    fn row(&self, position: Position, name: Option<&String>, step: StepWord, text: &str) -> Step {
         let now = self.now().into();
         let file = self.session.lab().included_at(position);
-        let row = Step {
+        Step {
             file: file.map(str::to_owned),
             line: position.line,
             column: position.column,
@@ -241,13 +230,9 @@ impl<W: Stage> Player<'_, W> {
             at: now,
             until: now,
             detail: None,
+            for_other_backends: false,
             answer: None,
-        };
-        (self.progress)(&row);
-        let said = format!("{}: {text}", step.label());
-        self.session.world_mut().note_step(&said);
-        self.rows.push(row);
-        self.rows.len() - 1
+        }
     }
 
     fn has_passed(&self, row: usize) -> bool {
@@ -325,91 +310,5 @@ impl<W: Stage> Player<'_, W> {
         for watch in std::mem::take(&mut self.always) {
             watch.close(self);
         }
-    }
-
-    fn report(&mut self, lab: &Lab, seed: u64) -> RunReport {
-        let world = self.session.world();
-        let entries = world.log().entries();
-        let failovers = failover::breakdown(entries, world.plan());
-        let mut broken: Vec<Broken> = world.violations().iter().map(broken).collect();
-        broken.extend(limits::exceeded(lab, &failovers, world));
-        broken.extend(self.clients.iter().flat_map(Record::broken));
-        let proved = self.rows.iter().any(|row| row.step == StepWord::Expect);
-        let mut verdict = Verdict::of_run(self.rows.iter().map(|row| row.verdict));
-        // What nobody has looked at, and a client that never had an answer, have shown nothing.
-        let unheard = self.clients.iter().any(|client| client.longest().is_none());
-        if verdict == Verdict::Passed && (!proved || unheard) {
-            verdict = Verdict::Inconclusive;
-        }
-        let failure = match verdict {
-            _ if !broken.is_empty() => Some(FailureKind::Safety),
-            Verdict::Failed => Some(FailureKind::Expectation),
-            _ => None,
-        };
-        if failure.is_some() {
-            verdict = Verdict::Failed;
-        }
-        let names = &world.plan().names;
-        let mut story = Story::default();
-        let told = |entry: &Entry| Some((entry.at.into(), story.tell(entry, world.plan())?));
-        RunReport {
-            story: entries.iter().filter_map(told).collect(),
-            version: VERSION,
-            lab: lab.name.clone(),
-            seed,
-            generation: lab.cluster.generation,
-            backend: world.backend(),
-            verdict,
-            failure,
-            trace: world.trace_hash(),
-            elapsed: world.now().into(),
-            failovers,
-            workloads: self.clients.iter().map(Record::seen).collect(),
-            violations: broken,
-            events: entries
-                .iter()
-                .filter(|entry| !entry.is_routine())
-                .map(|entry| words::event(entry, names))
-                .collect(),
-            cluster_logs: cluster_log::of_all(world.plan(), entries, world.wall_start()),
-            databases: match lab.report.keep_database {
-                Some(_) => databases(world),
-                None => Vec::new(),
-            },
-            steps: std::mem::take(&mut self.rows),
-        }
-    }
-}
-
-/// The cluster database of each node that runs, by its name.
-fn databases(world: &impl Stage) -> Vec<(String, String)> {
-    let nodes = world.live().iter();
-    let shown = nodes.filter_map(|node| {
-        let picture = world.picture(node)?;
-        let name = world.plan().names.of_node(node);
-        Some((name, database_text::text(&picture.hive)))
-    });
-    shown.collect()
-}
-
-/// A violation as a row of a report.
-pub(crate) fn broken(violation: &crate::checkers::Violation) -> Broken {
-    Broken {
-        invariant: violation.checker.to_owned(),
-        clause: violation.clause.to_owned(),
-        at_us: violation.at.0 / 1_000,
-        what: violation.what.clone(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_excepted_invariant_is_not_judged() {
-        assert!(is_wanted("single-owner", &Invariant::STANDARD));
-        assert!(!is_wanted("single-owner", &[Invariant::DbConverges]));
-        assert!(is_wanted("states", &[]));
     }
 }

@@ -1,9 +1,10 @@
 //! Steps as small machines: each is polled after every change and at its deadline.
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{Expectation, Question, RandomFaults, Step, StepKind};
+use file::model::{Claim, Expectation, Question, RandomFaults, Step, StepKind};
 
 use super::Player;
 use super::action::action_words;
@@ -11,6 +12,9 @@ use super::answers::Answers;
 use crate::report::{StepWord, Verdict};
 use crate::session::{Drawing, Unfit};
 use crate::stage::Stage;
+
+/// How often the command of an expectation is run: its result may change unseen by the lab.
+const COMMAND_EVERY: Duration = Duration::from_secs(1);
 
 /// A step under way.
 pub(super) enum Task<'s> {
@@ -145,6 +149,10 @@ impl<'s> Task<'s> {
 
 /// Begins a step.
 pub(super) fn begin<'s, W: Stage>(step: &'s Step, player: &mut Player<'_, W>) -> Task<'s> {
+    if !step.backends.includes(player.session.world().backend()) {
+        skip(step, player);
+        return Task::Done;
+    }
     let name = step.name.as_ref();
     match &step.kind {
         StepKind::Serial(steps) => Task::serial(steps),
@@ -188,6 +196,31 @@ pub(super) fn begin<'s, W: Stage>(step: &'s Step, player: &mut Player<'_, W>) ->
             Task::Answers(Answers::to(action, row, player.now()))
         }
         StepKind::Expect(expectations) => Task::Watches(watches(expectations, name, player)),
+    }
+}
+
+/// Reports a step that is for other backends, and all steps inside it, as skipped.
+fn skip<W: Stage>(step: &Step, player: &mut Player<'_, W>) {
+    let own = |word: StepWord| {
+        let text = step.text.strip_prefix(&format!("{}:", word.label()));
+        vec![(step.position, word, text.unwrap_or(&step.text).trim_start())]
+    };
+    let rows = match &step.kind {
+        StepKind::Expect(all) => {
+            let all = all.iter();
+            all.map(|it| (it.position, StepWord::Expect, it.text.as_str()))
+                .collect()
+        }
+        StepKind::Fault(_) | StepKind::Random(_) => own(StepWord::Fault),
+        StepKind::Do(_) => own(StepWord::Do),
+        StepKind::Run(_) => own(StepWord::Run),
+        _ => return step.kind.inner().iter().for_each(|it| skip(it, player)),
+    };
+    for (position, word, text) in rows {
+        let mut row = player.row(position, step.name.as_ref(), word, text);
+        (row.verdict, row.for_other_backends) = (Verdict::NotApplicable, true);
+        row.detail = Some("the step is for other backends".to_owned());
+        player.rows.push(row);
     }
 }
 
@@ -308,6 +341,7 @@ pub(crate) struct Watch {
     row: usize,
     began: Timestamp,
     holds_since: Option<Timestamp>,
+    polled: Timestamp,
     /// Steps wait for it: nothing was proved if it does not hold.
     is_condition: bool,
 }
@@ -319,6 +353,7 @@ impl Watch {
             row,
             began: now,
             holds_since: None,
+            polled: now,
             is_condition: false,
         }
     }
@@ -335,17 +370,21 @@ impl Watch {
     }
 
     pub(super) fn deadline(&self) -> Option<Timestamp> {
-        match self.held_at() {
+        let decided = match self.held_at() {
             Some(_) if self.expectation.timing.always => None,
             Some(at) => Some(at),
             None => Some(self.first_by()),
-        }
+        };
+        let is_command = matches!(self.expectation.claim, Claim::Exec { .. });
+        let again = is_command.then(|| self.polled + COMMAND_EVERY);
+        decided.into_iter().chain(again).min()
     }
 
     /// Judges it now; whether its verdict is known.
     pub(super) fn poll<W: Stage>(&mut self, player: &mut Player<'_, W>) -> bool {
         let now = player.now();
         let found = player.judge(&self.expectation.claim);
+        self.polled = player.now();
         let always = self.expectation.timing.always;
         match (found, self.holds_since) {
             // Even a look that comes late: one that came in time and found nothing has failed it.

@@ -1,0 +1,191 @@
+//! What a run comes to: its verdict, what was not checked, and the rest of its report.
+
+use base::Timestamp;
+use file::model::{Invariant, Lab, Skipped};
+
+use super::{Player, failover, limits};
+use crate::checkers::{Overlap, Violation};
+use crate::log::Entry;
+use crate::report::{
+    Broken, Exempted, Failover, FailureKind, RunReport, Step, StepWord, Unchecked, VERSION, Verdict,
+};
+use crate::stage::Stage;
+use crate::story::Story;
+use crate::workload::Record;
+use crate::{cluster_log, database_text, words};
+
+/// Whether a checker runs when these rules are in force; checkers without a rule of their own
+/// always do.
+pub(super) fn is_wanted(checker: &str, rules: &[Invariant]) -> bool {
+    let rule = match checker {
+        "single-owner" => Invariant::SingleOwner,
+        "reservation" => Invariant::OneReservationHolder,
+        "one-primary" | "stale-life" => Invariant::NoSplitBrain,
+        "dependency-order" => Invariant::DependencyOrder,
+        "replica-tags" | "durability" | "update-order" => Invariant::DbConverges,
+        "epochs" => Invariant::EpochMonotonic,
+        "address-unique" => Invariant::AddressUnique,
+        "name-owned-once" => Invariant::NameOwnedOnce,
+        "votes" => Invariant::VotesAddUp,
+        "no-leaks" | "bounds" => Invariant::NoLeaks,
+        _ => return true,
+    };
+    rules.contains(&rule)
+}
+
+impl<W: Stage> Player<'_, W> {
+    /// Ends the lab and reports the run.
+    pub(super) fn report(&mut self, lab: &Lab, seed: u64) -> RunReport {
+        self.session.world_mut().finish_checks();
+        // Taking the lab down takes time, and ends the processes that limits are about.
+        let mut report = self.report_so_far(lab, seed);
+        self.session.world_mut().end_lab();
+        let violations = self.session.world().violations().iter().map(broken);
+        report.violations.splice(0..0, violations);
+        (report.verdict, report.why) = self.verdict(lab);
+        report.failure = match report.verdict {
+            _ if !report.violations.is_empty() => Some(FailureKind::Safety),
+            Verdict::Failed => Some(FailureKind::Expectation),
+            _ => None,
+        };
+        if report.failure.is_some() {
+            (report.verdict, report.why) = (Verdict::Failed, None);
+        }
+        report.steps = std::mem::take(&mut self.rows);
+        report
+    }
+
+    /// The verdict of the steps, with the reason if none of them has it.
+    fn verdict(&self, lab: &Lab) -> (Verdict, Option<String>) {
+        let any = |verdict| self.rows.iter().any(|it| it.verdict == verdict);
+        match self.doubt(lab) {
+            _ if any(Verdict::Failed) => (Verdict::Failed, None),
+            _ if any(Verdict::Inconclusive) => (Verdict::Inconclusive, None),
+            None => (Verdict::Passed, None),
+            why => (Verdict::Inconclusive, why),
+        }
+    }
+
+    /// Why a run in which nothing failed has not shown what the lab is about.
+    fn doubt(&self, lab: &Lab) -> Option<String> {
+        let skipped = self.rows.iter().find(|it| it.is_skipped_unexpectedly());
+        if let Some(step) = skipped.filter(|_| lab.skipped == Skipped::Inconclusive) {
+            let place = step.place();
+            return Some(format!(
+                "the step in {place} was skipped; use another backend, or name the backends that \
+                 it is for with `backends`"
+            ));
+        }
+        if self.expectations(Verdict::Passed) == 0 {
+            return Some("no expectation was checked".to_owned());
+        }
+        let is_heard = |name: &str, it: &Record| it.name() == name && it.longest().is_some();
+        let mut names = lab.workloads.iter().map(|it| &it.name);
+        let unheard = names.find(|name| !self.clients.iter().any(|it| is_heard(name, it)));
+        unheard.map(|name| format!("workload {name} never had an answer"))
+    }
+
+    fn expectations(&self, verdict: Verdict) -> usize {
+        let counts = |it: &&Step| it.step == StepWord::Expect && it.verdict == verdict;
+        self.rows.iter().filter(counts).count()
+    }
+
+    fn unchecked(&self, lab: &Lab, failovers: &[Failover]) -> Vec<Unchecked> {
+        let world = self.session.world();
+        let checker = |invariant| Unchecked {
+            invariant,
+            why: match is_wanted(invariant, &lab.invariants.rules) {
+                true => format!("backend {} cannot check it", world.backend()),
+                false => "turned off in the lab file".to_owned(),
+            },
+        };
+        let mut all: Vec<Unchecked> = world.unchecked().into_iter().map(checker).collect();
+        all.extend(limits::unchecked(lab, failovers));
+        all.extend(self.clients.iter().flat_map(Record::unchecked));
+        all.sort_by(|one, other| (&one.why, one.invariant).cmp(&(&other.why, other.invariant)));
+        all
+    }
+
+    /// All but the steps, the verdict and what the checkers have found.
+    fn report_so_far(&self, lab: &Lab, seed: u64) -> RunReport {
+        let world = self.session.world();
+        let (entries, plan) = (world.log().entries(), world.plan());
+        let failovers = failover::breakdown(entries, plan);
+        let mut violations = limits::exceeded(lab, &failovers, world);
+        violations.extend(self.clients.iter().flat_map(Record::broken));
+        let mut story = Story::default();
+        let told = |entry: &Entry| Some((entry.at.into(), story.tell(entry, plan)?));
+        let events = entries.iter().filter(|entry| !entry.is_routine());
+        RunReport {
+            story: entries.iter().filter_map(told).collect(),
+            version: VERSION,
+            lab: lab.name.clone(),
+            seed,
+            generation: lab.cluster.generation,
+            backend: world.backend(),
+            verdict: Verdict::Inconclusive,
+            why: None,
+            skipped_expectations: self.expectations(Verdict::NotApplicable),
+            failure: None,
+            trace: world.trace_hash(),
+            elapsed: world.now().into(),
+            unchecked_invariants: self.unchecked(lab, &failovers),
+            exempted_overlaps: exempted(world.overlaps(), world.now()),
+            failovers,
+            workloads: self.clients.iter().map(Record::seen).collect(),
+            violations,
+            events: events.map(|it| words::event(it, &plan.names)).collect(),
+            cluster_logs: cluster_log::of_all(plan, entries, world.wall_start()),
+            databases: match lab.report.keep_database {
+                Some(_) => databases(world),
+                None => Vec::new(),
+            },
+            steps: Vec::new(),
+        }
+    }
+}
+
+fn exempted(mut overlaps: Vec<Overlap>, end: Timestamp) -> Vec<Exempted> {
+    overlaps.sort_by_key(|it| it.from);
+    let row = |it: Overlap| Exempted {
+        invariant: it.checker,
+        reason: it.exempt.reason,
+        at: it.from.into(),
+        took: it.length(end).into(),
+        what: it.exempt.what,
+    };
+    overlaps.into_iter().map(row).collect()
+}
+
+/// The cluster database of each node that runs, by its name.
+fn databases(world: &impl Stage) -> Vec<(String, String)> {
+    let nodes = world.live().iter();
+    let shown = nodes.filter_map(|node| {
+        let picture = world.picture(node)?;
+        let name = world.plan().names.of_node(node);
+        Some((name, database_text::text(&picture.hive)))
+    });
+    shown.collect()
+}
+
+/// A violation as a row of a report.
+fn broken(violation: &Violation) -> Broken {
+    Broken {
+        invariant: violation.checker.to_owned(),
+        clause: violation.clause.to_owned(),
+        at_us: violation.at.0 / 1_000,
+        what: violation.what.clone(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_excepted_invariant_is_not_judged() {
+        assert!(is_wanted("single-owner", &Invariant::STANDARD));
+        assert!(!is_wanted("single-owner", &[Invariant::DbConverges]));
+        assert!(is_wanted("states", &[]));
+    }
+}
