@@ -2,6 +2,7 @@
 //! which anything may fail and a liveness phase in which nothing does, and leaves a trace.
 
 mod draw;
+mod exempted;
 mod phases;
 mod recovery;
 mod requests;
@@ -16,7 +17,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use base::Timestamp;
 use bottom::csvfs::PageIo;
 use file::model::Lab;
 use middle::settings::Witness;
@@ -28,6 +28,7 @@ use top::api::AdminCommand;
 use crate::world::Options;
 
 pub use draw::plan;
+pub use exempted::Exemptions;
 pub use phases::{run, run_kept, run_watched};
 pub use shrink::{Shrunk, shrink};
 
@@ -63,6 +64,8 @@ pub enum Deed {
     SetQuorum(Witness, bool),
     /// Starts the cluster service of a node that is no active member, so that it only joins.
     PreventQuorum(base::NodeId),
+    /// Starts the cluster service of a node that is no active member, with or without quorum.
+    ForceQuorum(base::NodeId),
     /// Takes a node out of the cluster's configuration.
     Evict(base::NodeId),
     /// Takes a node that was evicted in again, after what it still had of the cluster was cleared.
@@ -87,7 +90,9 @@ impl Deed {
             Self::SetQuorum(witness, disk_only) => AdminCommand::SetQuorum { witness, disk_only },
             Self::Evict(node) => AdminCommand::EvictNode { node },
             Self::UpdateFunctionalLevel => AdminCommand::UpdateFunctionalLevel,
-            Self::PreventQuorum(_) | Self::Add(_) | Self::Upgrade(_) => return None,
+            Self::PreventQuorum(_) | Self::ForceQuorum(_) | Self::Add(_) | Self::Upgrade(_) => {
+                return None;
+            }
             Self::UseVolume(resource, at, value) => {
                 let page = 0;
                 let write = |value: u64| PageIo::Write {
@@ -172,6 +177,8 @@ pub struct Outcome {
     pub nodes: usize,
     /// How much virtual time passed.
     pub elapsed: Millis,
+    /// The overlaps that invariants have exempted.
+    pub exempted: Exemptions,
     /// Why it failed, if it did.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<Failure>,
@@ -223,22 +230,9 @@ fn take(next: &AtomicU64, seeds: &[u64]) -> Option<u64> {
 /// Runs a plan; an assertion of a node is a failure of its seed and not of the whole swarm.
 #[must_use]
 pub fn run_caught(plan: &SwarmPlan) -> Outcome {
-    let nodes = plan.lab.cluster.members.len();
     panic::catch_unwind(AssertUnwindSafe(|| run(plan))).unwrap_or_else(|payload| {
         let text = payload.downcast_ref::<String>().map(String::as_str);
         let text = text.or_else(|| payload.downcast_ref::<&str>().copied());
-        Outcome {
-            seed: plan.seed,
-            trace: String::new(),
-            nodes,
-            elapsed: Timestamp::ZERO.into(),
-            failure: Some(Failure {
-                kind: FailureKind::Assertion,
-                invariant: None,
-                clause: None,
-                at: Timestamp::ZERO.into(),
-                what: text.unwrap_or("a panic without words").to_owned(),
-            }),
-        }
+        phases::unplayed(plan, text.unwrap_or("a panic without words"))
     })
 }

@@ -16,7 +16,7 @@ use play::stage::Stage;
 use surroundings::{FaultId, Life};
 use top::api::AdminCommand;
 
-use super::{Act, Deed, Failure, Outcome, SwarmPlan};
+use super::{Act, Deed, Exemptions, Failure, Outcome, SwarmPlan};
 use crate::world::World;
 
 /// Runs a plan.
@@ -27,7 +27,7 @@ use crate::world::World;
 pub fn run(plan: &SwarmPlan) -> Outcome {
     match run_kept(plan) {
         Ok((outcome, _)) => outcome,
-        Err(why) => unbuilt(plan, &why.to_string()),
+        Err(why) => unplayed(plan, &why.to_string()),
     }
 }
 
@@ -66,22 +66,26 @@ pub fn run_watched(
         another_quorum: false,
     };
     let failure = run.attack(plan).or_else(|| run.recover());
+    let failure = failure.or_else(|| run.end());
     let outcome = Outcome {
         seed: plan.seed,
         trace: run.world.trace().hash(),
         nodes: plan.lab.cluster.members.len(),
         elapsed: run.world.now().into(),
+        exempted: Exemptions::of(&run.world),
         failure,
     };
     Ok((outcome, run.world))
 }
 
-fn unbuilt(plan: &SwarmPlan, why: &str) -> Outcome {
+/// The outcome of a plan that could not be played to its end.
+pub(super) fn unplayed(plan: &SwarmPlan, why: &str) -> Outcome {
     Outcome {
         seed: plan.seed,
         trace: String::new(),
         nodes: plan.lab.cluster.members.len(),
         elapsed: Timestamp::ZERO.into(),
+        exempted: Exemptions::default(),
         failure: Some(Failure {
             kind: FailureKind::Assertion,
             invariant: None,
@@ -136,6 +140,15 @@ impl Run<'_> {
         }
     }
 
+    /// The checks at the end of a run that was not stopped.
+    fn end(&mut self) -> Option<Failure> {
+        if !self.stopped {
+            self.world.finish_checks();
+            self.world.end_lab();
+        }
+        self.world.violations().first().map(unsafe_at)
+    }
+
     fn run_to(&mut self, until: Timestamp) -> Option<Failure> {
         loop {
             let stop = self.world.run_to_change(until);
@@ -160,6 +173,7 @@ impl Run<'_> {
                 self.open.push((self.world.now() + *lasts, id));
             }
             Act::Deed(Deed::PreventQuorum(node)) => self.start_to_join(*node),
+            Act::Deed(Deed::ForceQuorum(node)) => self.force_quorum(*node),
             Act::Deed(Deed::Add(node)) => self.add(*node),
             Act::Deed(Deed::Upgrade(node)) => self.upgrade(*node),
             Act::Deed(deed) => self.do_deed(*deed),
@@ -175,12 +189,25 @@ impl Run<'_> {
 
     /// Whoever runs in a cluster is left alone.
     fn start_to_join(&mut self, node: NodeId) {
-        let powered = matches!(self.world.life(node), Life::Running | Life::Stopped);
-        if powered && !self.is_active(node) {
+        if self.is_waiting(node) {
             self.told_to_join.insert(node);
             let start = StartMode::PreventQuorum;
             self.world.start_with(node, start);
         }
+    }
+
+    /// Whether another partition has quorum or not: the administrator cannot know.
+    fn force_quorum(&mut self, node: NodeId) {
+        if self.is_waiting(node) {
+            let nodes = NodeSet::one(node);
+            self.world
+                .start_with(node, StartMode::ForceQuorum { nodes });
+        }
+    }
+
+    /// Whether a node's machine runs and the node is no active member.
+    fn is_waiting(&self, node: NodeId) -> bool {
+        matches!(self.world.life(node), Life::Running | Life::Stopped) && !self.is_active(node)
     }
 
     /// One that has the next release already waits until the functional level is raised.

@@ -1,10 +1,11 @@
 //! What administrators ask for beside the first deeds: another quorum, nodes that only join, nodes
 //! that leave the cluster for good and come back; programs that use shared volumes; what goes wrong
-//! with the directory; and upgrades, node by node.
+//! with the directory; upgrades, node by node; and forced quorum.
 //!
 //! Each kind is drawn from random streams of its own, so that a seed keeps every act that it had
-//! before. Not drawn: ForceQuorum, because two sides are what it asks for and most rules excuse
-//! them; what happens to computer objects that only an administrator of the domain can mend.
+//! before. Not drawn: what happens to computer objects that only an administrator of the domain can
+//! repair; and forced quorum in a seed with evictions or upgrades, because two sides that evict
+//! each other, or end up releases apart, cannot become one cluster again.
 
 use std::time::Duration;
 
@@ -33,15 +34,17 @@ enum Kind {
     Members,
     Directory,
     Upgrade,
+    Force,
 }
 
-const KINDS: [Kind; 6] = [
+const KINDS: [Kind; 7] = [
     Kind::Quorum,
     Kind::Prevent,
     Kind::Volumes,
     Kind::Members,
     Kind::Directory,
     Kind::Upgrade,
+    Kind::Force,
 ];
 
 /// The requests of a seed, those of each kind by time.
@@ -54,7 +57,12 @@ pub(super) fn acts(seed: u64, plan: &Plan, length: Duration) -> Vec<(Duration, A
         older: Vec::new(),
     };
     let drawn = KINDS.into_iter().map(|kind| drawer(kind).acts(length));
-    drawn.flatten().collect()
+    let mut acts: Vec<_> = drawn.flatten().collect();
+    let is_final = |it: &Act| matches!(it, Act::Deed(Deed::Evict(_) | Deed::Upgrade(_)));
+    if acts.iter().any(|(_, it)| is_final(it)) {
+        acts.retain(|(_, it)| !matches!(it, Act::Deed(Deed::ForceQuorum(_))));
+    }
+    acts
 }
 
 struct Drawer<'a> {
@@ -77,6 +85,7 @@ impl Drawer<'_> {
             // Nodes of the next release may join from 2012 R2 on.
             Kind::Upgrade if !can_be_upgraded(self.plan.generation) => 0,
             Kind::Upgrade => 500_000,
+            Kind::Force => 250_000,
             Kind::Prevent if self.plan.generation == Generation::V2003 => 0,
             _ => 150_000,
         };
@@ -98,6 +107,7 @@ impl Drawer<'_> {
         let deed = match self.kind {
             Kind::Quorum => self.quorum(),
             Kind::Prevent => Deed::PreventQuorum(self.node()?),
+            Kind::Force => Deed::ForceQuorum(self.node()?),
             Kind::Volumes => self.use_volume()?,
             Kind::Members => self.member()?,
             Kind::Directory => return self.directory(),

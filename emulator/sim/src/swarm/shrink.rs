@@ -83,6 +83,7 @@ mod tests {
             what: String::new(),
         };
         Outcome {
+            exempted: Default::default(),
             seed: 1,
             trace: String::new(),
             nodes: 2,

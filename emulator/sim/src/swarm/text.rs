@@ -58,6 +58,9 @@ fn act_words(act: &Act, names: &Names) -> String {
             let node = names.of_node(*node);
             format!("an administrator starts {node}, which shall only join")
         }
+        Act::Deed(Deed::ForceQuorum(node)) => {
+            format!("an administrator forces quorum on {}", names.of_node(*node))
+        }
         Act::Deed(Deed::Add(node)) => {
             format!("an administrator adds {} again", names.of_node(*node))
         }

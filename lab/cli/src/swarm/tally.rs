@@ -5,7 +5,7 @@ use std::fmt::Write;
 use play::report::Millis;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sim::swarm::{Failure, Outcome};
+use sim::swarm::{Exemptions, Failure, Outcome};
 
 use super::Attack;
 use crate::exit::Exit;
@@ -24,6 +24,9 @@ pub(crate) struct Tally {
     /// How many failed.
     failed: u64,
     virtual_ms: Millis,
+    /// Absent in the results of earlier releases.
+    #[serde(default)]
+    exempted: Exemptions,
     /// The first of those that failed.
     failures: Vec<Failed>,
 }
@@ -51,6 +54,7 @@ impl Tally {
             seeds: 0,
             failed: 0,
             virtual_ms: Millis(0.0),
+            exempted: Exemptions::default(),
             failures: Vec::new(),
         }
     }
@@ -60,6 +64,7 @@ impl Tally {
         self.next = outcome.seed.saturating_add(1);
         self.seeds += 1;
         self.virtual_ms.0 += outcome.elapsed.0;
+        self.exempted.add(&outcome.exempted);
         let Some(failure) = &outcome.failure else {
             return;
         };
@@ -79,6 +84,7 @@ impl Tally {
         self.seeds = self.seeds.saturating_add(other.seeds);
         self.failed = self.failed.saturating_add(other.failed);
         self.virtual_ms.0 += other.virtual_ms.0;
+        self.exempted.add(&other.exempted);
         self.failures.extend(other.failures);
         self.failures.sort_by_key(|it| it.seed);
         self.failures.truncate(FAILURES_MAX);
@@ -94,14 +100,17 @@ impl Tally {
         json!({
             "seeds": self.seeds,
             "failed": self.failed,
+            "exempted": self.exempted,
             "failures": self.failures.iter().map(failure).collect::<Vec<_>>(),
         })
     }
 
-    /// So many failures with the commands that replay them, and a line about all seeds.
+    /// So many failures with the commands that replay them, the exempted overlaps by reason, and a
+    /// line about all seeds.
     pub(crate) fn text(&self, attack: &Attack, shown: usize) -> String {
         let failures = self.failures.iter().take(shown);
         let mut text: String = failures.map(|it| it.text(attack)).collect();
+        text.push_str(&self.exempted.to_string());
         let virtual_hours = self.virtual_ms.0 / 3_600_000.0;
         let (seeds, failed) = (self.seeds, self.failed);
         let _ = writeln!(
@@ -123,5 +132,17 @@ impl Tally {
             (_, 0) => Exit::Good,
             _ => Exit::Failed,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn results_from_before_exemptions_were_counted_still_open() {
+        let stored = r#"{"next":9,"seeds":8,"failed":0,"virtual_ms":1.5,"failures":[]}"#;
+        let tally: Tally = serde_json::from_str(stored).unwrap();
+        assert_eq!((tally.seeds, tally.exempted), (8, Exemptions::default()));
     }
 }

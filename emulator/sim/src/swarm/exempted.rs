@@ -1,0 +1,68 @@
+//! Totals of the overlaps that invariants have exempted, by reason.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use play::Stage;
+use play::checkers::Reason;
+use serde::{Deserialize, Serialize};
+
+/// The exempted overlaps of one seed or of many.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Exemptions(BTreeMap<Reason, Total>);
+
+/// The overlaps of one reason. Whole microseconds, so that sums do not depend on their order.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Total {
+    overlaps: u64,
+    total_us: u64,
+    longest_us: u64,
+}
+
+impl Exemptions {
+    /// Those of a run so far.
+    pub(super) fn of(world: &impl Stage) -> Self {
+        let mut all = Self::default();
+        for overlap in world.overlaps() {
+            let length = overlap.length(world.now()).as_micros();
+            let length = u64::try_from(length).unwrap_or(u64::MAX);
+            all.0.entry(overlap.exempt.reason).or_default().add(Total {
+                overlaps: 1,
+                total_us: length,
+                longest_us: length,
+            });
+        }
+        all
+    }
+
+    /// Adds those of other seeds.
+    pub fn add(&mut self, other: &Self) {
+        for (reason, total) in &other.0 {
+            self.0.entry(*reason).or_default().add(*total);
+        }
+    }
+}
+
+impl Total {
+    fn add(&mut self, other: Self) {
+        self.overlaps = self.overlaps.saturating_add(other.overlaps);
+        self.total_us = self.total_us.saturating_add(other.total_us);
+        self.longest_us = self.longest_us.max(other.longest_us);
+    }
+}
+
+/// One line for each reason.
+impl fmt::Display for Exemptions {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let seconds = |micros| std::time::Duration::from_micros(micros).as_secs_f64();
+        self.0.iter().try_for_each(|(reason, it)| {
+            let (reason, count) = (reason.label(), it.overlaps);
+            let (total, longest) = (seconds(it.total_us), seconds(it.longest_us));
+            writeln!(
+                f,
+                "exempted ({reason}): {count} overlaps, {total:.1} s in all, longest {longest:.3} s"
+            )
+        })
+    }
+}
