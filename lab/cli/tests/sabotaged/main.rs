@@ -6,7 +6,10 @@
 //! it puts the fault in the node's way, as anything else it becomes the real program. Which fault
 //! it is, the name says that it was started under.
 
+mod invariants;
+mod labs;
 mod meddle;
+mod mutants;
 mod part;
 
 use std::os::unix::fs::symlink;
@@ -68,8 +71,20 @@ fn main() -> ExitCode {
         let name = format!("{} passes where nothing is wrong", plant.case);
         Trial::test(name, || on_nodes("honest", plant.case, Verdict::Passed))
     });
-    let trials = caught.chain(sound).collect();
+    let of_labs = invariants::trials().into_iter().chain(mutants::trials());
+    let trials = caught.chain(sound).chain(of_labs).collect();
     libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
+}
+
+/// Tests that fail by a panic, with their names below a heading.
+fn trials<const N: usize>(heading: &str, tests: [(&str, fn()); N]) -> Vec<Trial> {
+    let trial = |(name, test): (&str, fn())| {
+        Trial::test(format!("{heading}: {name}"), move || {
+            test();
+            Ok(())
+        })
+    };
+    tests.map(trial).into()
 }
 
 /// Judges a case on nodes with a fault.
@@ -101,6 +116,20 @@ struct Nodes {
     speed: u32,
     /// A busy machine does not keep up with a fast clock; `conformance run` does the same.
     tries_slower: bool,
+}
+
+impl Nodes {
+    /// Keeps its program and its labs in this folder.
+    fn new(folder: &std::path::Path, fault: &str) -> std::io::Result<Self> {
+        let (program, root) = (folder.join(fault), folder.join("labs"));
+        symlink(std::env::current_exe()?, &program)?;
+        Ok(Self {
+            program,
+            root,
+            speed: SPEED,
+            tries_slower: false,
+        })
+    }
 }
 
 impl Factory for Nodes {

@@ -17,6 +17,9 @@ pub(crate) fn with(name: &str) -> Box<dyn Between> {
         "never-halts" => Box::new(NeverHalts),
         "asks-half-as-often" => Box::<AsksHalfAsOften>::default(),
         "forgets-causes" => Box::new(ForgetsCauses),
+        "claims-quorum" => Box::<ClaimsQuorum>::default(),
+        "keeps-disks" => Box::<KeepsDisks>::default(),
+        "reads-old-values" => Box::<ReadsOldValues>::default(),
         "honest" => Box::new(Honest),
         other => unreachable!("no fault is called {other}"),
     }
@@ -78,6 +81,60 @@ impl Between for NeverHalts {
             _ => false,
         };
         Some(effect).filter(|_| !ends)
+    }
+}
+
+/// A service that is to end goes on as an active cluster of its own.
+#[derive(Debug, Default)]
+struct ClaimsQuorum {
+    is_alone: bool,
+}
+
+impl Between for ClaimsQuorum {
+    fn effect(&mut self, effect: Effect) -> Option<Effect> {
+        let ends = matches!(
+            effect,
+            Effect::Halt(_) | Effect::Notice(Notice::Halted { .. })
+        );
+        self.is_alone |= ends;
+        Some(effect).filter(|_| !ends)
+    }
+
+    fn picture(&mut self, mut picture: Picture) -> Picture {
+        if let Some((_, members)) = picture.view.as_mut().filter(|_| self.is_alone) {
+            *members = base::NodeSet::one(picture.node);
+            (picture.ready, picture.quorum) = (true, base::QuorumState::Held);
+        }
+        picture
+    }
+}
+
+/// A node believes that it holds every disk that it ever held.
+#[derive(Debug, Default)]
+struct KeepsDisks(std::collections::BTreeSet<base::DiskId>);
+
+impl Between for KeepsDisks {
+    fn picture(&mut self, mut picture: Picture) -> Picture {
+        self.0.extend(&picture.disks);
+        picture.disks = self.0.iter().copied().collect();
+        picture
+    }
+}
+
+/// Every read of a property is answered as the first one was.
+#[derive(Debug, Default)]
+struct ReadsOldValues(Option<Value>);
+
+impl Between for ReadsOldValues {
+    fn effect(&mut self, mut effect: Effect) -> Option<Effect> {
+        if let Effect::Reply {
+            reply: AdminReply::Value { value },
+            ..
+        } = &mut effect
+        {
+            *value = self.0.get_or_insert_with(|| value.clone()).clone();
+        }
+        Some(effect)
     }
 }
 
