@@ -10,7 +10,7 @@
 # left out when they are missing: smbtorture and Samba's Kerberos tests (samba-testsuite,
 # python3-samba, python3-pyasn1), samba-tool (samba, samba-ad-provision, samba-dsdb-modules,
 # winbind), adcli, msktutil.
-# Exit code: 0 when everything that ran against ours went as it should, 1 otherwise, 2 when it
+# Exit code: 0 when everything that ran against ours went as it should, 1 otherwise, 77 when it
 # cannot run.
 # shellcheck disable=SC2086 # $ldap is a command with its options, $subjects a list.
 set -eu
@@ -27,7 +27,7 @@ if [ -z "${INSIDE:-}" ]; then
     needs ldapsearch ldap-utils
     subjects=ours
     is_controller && subjects="ours samba"
-    beside "$0" $subjects && outcome=0 || outcome=1
+    beside "$0" $subjects && outcome=0 || outcome=$?
     echo "Where the two differ, and why counts are not full:"
     cat <<'WHY'
   Simple binds, strength 0: Samba wants encryption; ours takes both.
@@ -75,7 +75,7 @@ start_samba() {
         --option="ldap server require strong auth=no" \
         --option="rpc server port=49152" >"$folder/provision.log" 2>&1 || {
         tail -5 "$folder/provision.log" >&2
-        exit 2
+        exit 1
     }
     cat >"$KRB5_CONFIG" <<EOF
 [libdefaults]
@@ -107,11 +107,13 @@ log_on() {
 
 ldap="-LLL -H ldap://dc1.corp.example -N -Q -Y GSSAPI"
 
-# ldif TITLE PATTERN [COMMAND]: changes from standard input.
+# ldif TITLE PATTERN [COMMAND]: changes from standard input. The client prints "adding new entry"
+# before it knows the result, so success is a line `applied`.
 ldif() {
     title=$1
     pattern=$2
-    timeout 60 ${3:-ldapmodify} ${ldap#-LLL} >"$folder/out" 2>&1 || true
+    timeout 60 ${3:-ldapmodify} ${ldap#-LLL} >"$folder/out" 2>&1 &&
+        echo applied >>"$folder/out"
     judge "$title" "$pattern"
 }
 
@@ -176,10 +178,10 @@ binds() {
 
 # Clients that have no ticket, in GSS-SPNEGO and on a sealed connection.
 by_ntlm() {
-    installed samba-tool || return 0
+    installed samba-tool samba-common-bin || return 0
     # Without it samba-tool speaks LDAP, but binds nobody.
     ls /usr/lib/*/samba/ldb/ildap.so >/dev/null 2>&1 || {
-        left_out samba-dsdb-modules
+        left_out samba-dsdb-modules samba-dsdb-modules
         return 0
     }
     users="samba-tool user list -H ldap://dc1.corp.example --use-kerberos=off"
@@ -192,7 +194,7 @@ by_ntlm() {
 }
 
 computers() {
-    ldif "ldapadd: a computer" "adding new entry" ldapadd <<EOF
+    ldif "ldapadd: a computer" "^applied" ldapadd <<EOF
 dn: CN=VS1,CN=Computers,$base
 objectClass: computer
 sAMAccountName: VS1\$
@@ -202,7 +204,7 @@ servicePrincipalName: HOST/VS1
 servicePrincipalName: HOST/vs1.corp.example
 EOF
     expect "kvno: the new service, through HOST" "kvno = [0-9]" kvno cifs/vs1.corp.example
-    ldif "ldapmodify: its password" "modifying entry" <<EOF
+    ldif "ldapmodify: its password" "^applied" <<EOF
 dn: CN=VS1,CN=Computers,$base
 changetype: modify
 replace: unicodePwd
@@ -223,7 +225,7 @@ dn: CN=VS1,CN=Computers,$base
 objectClass: computer
 sAMAccountName: VS9\$
 EOF
-    KRB5CCNAME=$folder/vs1 ldif "ldapmodify: the computer's own service names" "modifying" <<EOF
+    KRB5CCNAME=$folder/vs1 ldif "ldapmodify: the computer's own service names" "^applied" <<EOF
 dn: CN=VS1,CN=Computers,$base
 changetype: modify
 add: servicePrincipalName
@@ -259,7 +261,7 @@ searches() {
 }
 
 users() {
-    ldif "ldapadd: a user" "adding new entry" ldapadd <<EOF
+    ldif "ldapadd: a user" "^applied" ldapadd <<EOF
 dn: CN=anna,CN=Users,$base
 objectClass: user
 sAMAccountName: anna
@@ -267,7 +269,7 @@ unicodePwd:: $(quoted Quiet-Secret-1)
 userAccountControl: 512
 EOF
     # A policy of the other side's: passwords younger than a day are not changed.
-    ldif "ldapmodify: passwords may be changed at once" "modifying entry" <<EOF
+    ldif "ldapmodify: passwords may be changed at once" "^applied" <<EOF
 dn: $base
 changetype: modify
 replace: minPwdAge
@@ -291,7 +293,7 @@ EOF
     title="ldapadd: the eleventh computer of a user" pattern="^10 .*(0000216D|nwilling)"
     echo "$made $(tr '\n' ' ' <"$folder/out")" >"$folder/out.1" && mv "$folder/out.1" "$folder/out"
     judge "$title" "$pattern"
-    ldif "ldapmodify: disables the user" "modifying entry" <<EOF
+    ldif "ldapmodify: disables the user" "^applied" <<EOF
 dn: CN=anna,CN=Users,$base
 changetype: modify
 replace: userAccountControl
@@ -311,7 +313,7 @@ EOF
 joins() {
     log_on administrator "$password"
     at="-D corp.example -S dc1.corp.example"
-    if installed adcli; then
+    if installed adcli adcli; then
         machine="--host-fqdn lin1.corp.example --host-keytab $folder/lin1.keytab"
         expect "adcli: joins" "^done" sh -c \
             "adcli join --login-ccache='$KRB5CCNAME' $at --computer-name LIN1 $machine && echo done"
@@ -321,7 +323,7 @@ joins() {
         expect "adcli: resets it" "^done" sh -c \
             "adcli reset-computer --login-ccache='$KRB5CCNAME' $at clu1.corp.example && echo done"
     fi
-    if installed msktutil; then
+    if installed msktutil msktutil; then
         machine="--computer-name LIN2 --hostname lin2.corp.example -k $folder/lin2.keytab"
         expect "msktutil: joins" "^done" sh -c \
             "msktutil create --server dc1.corp.example $machine && echo done"
@@ -332,7 +334,7 @@ joins() {
 
 # Samba's tool for administrators of a domain, as far as it speaks LDAP and Kerberos.
 net_ads() {
-    installed net || return 0
+    installed net samba-common-bin || return 0
     ads="net -s $folder/client.conf -S dc1.corp.example -U administrator%$password ads"
     expect "net ads: finds the domain" "^Realm: $realm" $ads info
     expect "net ads: adds a user" "User dora added" $ads user add dora Quiet-Secret-3
@@ -340,7 +342,7 @@ net_ads() {
 }
 
 torture() {
-    installed smbtorture || return 0
+    installed smbtorture samba-testsuite || return 0
     for test in ldap.cldap ldap.netlogon-udp ldap.netlogon-tcp; do
         expect "smbtorture: $test" "^success: " smbtorture ncacn_np:dc1.corp.example \
             -U "administrator%$password" -W CORP --realm=$realm $test
@@ -351,7 +353,7 @@ torture() {
 # things beyond the directory as well, so their counts are told and not judged.
 tests() {
     /usr/bin/python3 -c 'import samba.subunit, pyasn1' 2>/dev/null || {
-        left_out python3-samba
+        left_out python3-samba "python3-samba python3-pyasn1 samba-testsuite"
         return 0
     }
     secret=$(klist -k -t -K "$folder/all.keytab" | awk '

@@ -8,7 +8,7 @@
 # Needs root, dnsperf, python3-dnspython and krb5-user; BIND's columns need bind9, Samba's
 # samba, samba-ad-provision, samba-dsdb-modules, winbind and ldap-utils. Clients and server share
 # the processor, so figures say how the servers compare on this machine, and nothing about another.
-# Exit code: 0, or 2 when it cannot run.
+# Exit code: 0, or 77 when it cannot run.
 set -eu
 
 program=${1:-target/release/looksalive}
@@ -22,14 +22,9 @@ if [ -z "${INSIDE:-}" ]; then
     needs dnsperf dnsperf
     needs kvno krb5-user
     needs ldapadd ldap-utils
-    /usr/bin/python3 -c 'import dns.update' 2>/dev/null || {
-        echo "python3-dnspython is not installed (Debian: apt install python3-dnspython)" >&2
-        exit 2
-    }
-    [ "$(id -u)" = 0 ] || {
-        echo "only root can run the servers at their ports" >&2
-        exit 2
-    }
+    /usr/bin/python3 -c 'import dns.update' 2>/dev/null ||
+        skip "python3-dnspython is not installed (Debian: apt install python3-dnspython)"
+    [ "$(id -u)" = 0 ] || skip "only root can run the servers at their ports"
     subjects=ours
     ! command -v named >/dev/null || subjects="$subjects bind"
     ! is_controller || subjects="$subjects samba"
@@ -96,7 +91,7 @@ now() { date +%s%N; }
 # answers: waits until the name server does, and tells how long that has taken since `began`.
 answers() {
     until dig +time=1 +tries=1 +short "@$ip" dc1.corp.example A 2>/dev/null | grep -q "$ip"; do
-        [ $(($(now) - began)) -lt 60000000000 ] || exit 2
+        [ $(($(now) - began)) -lt 60000000000 ] || exit 1
     done
     tell "start to first answer, ms" $((($(now) - began) / 1000000))
 }
@@ -146,7 +141,7 @@ start_samba() {
         --server-role dc --dns-backend SAMBA_INTERNAL --host-name dc1 --host-ip "$ip" \
         --targetdir "$folder/samba" --option="interfaces=wire" \
         --option="bind interfaces only=yes" --option="vfs objects=dfs_samba4 acl_xattr xattr_tdb" \
-        --option="rpc server port=49152" >"$folder/log" 2>&1 || exit 2
+        --option="rpc server port=49152" >"$folder/log" 2>&1 || exit 1
     sed -i "s/^\[global\]/[global]\n\tldap server require strong auth = no/" \
         "$folder/samba/etc/smb.conf"
     printf '[libdefaults]\ndefault_realm = %s\ndns_lookup_kdc = false\n[realms]\n' "$realm" \

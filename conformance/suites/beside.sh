@@ -35,7 +35,8 @@ wire() {
 
 # beside SCRIPT SUBJECT...: runs the script for each subject, the first of which is ours, in
 # namespaces of its own with INSIDE naming the subject and RESULTS the file for its outcomes (see
-# `note`). Prints them side by side; fails when one of ours has failed, or none has passed.
+# `note`). Prints them side by side; fails when one of ours has failed, or none has passed, and
+# returns 77 when some were left out.
 beside() {
     script=$1
     shift
@@ -43,12 +44,9 @@ beside() {
     needs ip iproute2
     [ -x "$program" ] || {
         echo "$program is not there: build it, or name another" >&2
-        exit 2
+        exit 1
     }
-    alone true 2>/dev/null || {
-        echo "this machine lets nobody make network namespaces here" >&2
-        exit 2
-    }
+    alone true 2>/dev/null || skip "this machine lets nobody make network namespaces here"
     : >"$folder/samba.tsv"
     for subject in "$@"; do
         : >"$folder/$subject.tsv"
@@ -58,7 +56,7 @@ beside() {
         case $subject:$code in
         *:0) continue ;;
         # It has said what this machine lacks.
-        ours:2) exit 2 ;;
+        ours:77) exit 77 ;;
         esac
         echo "the cases did not all run against $subject: it ended with $code" >&2
         [ "$subject" = samba ] || exit 1
@@ -72,11 +70,12 @@ beside() {
             other = ($1 in theirs) ? theirs[$1] : "-"
             printf "%-62s %-18s %s\n", $1, $2, other
             all++; if ($2 == "passed") good++; else if ($2 == "failed") bad++
+            else if ($2 == "skipped") skipped++
         }
         END {
-            told = all - good - bad
-            printf "%d cases: %d passed, %d failed, %d only told\n", all, good, bad, told
-            exit (bad > 0 || good == 0) ? 1 : 0
+            printf "%d cases: %d passed, %d failed, %d skipped, %d only told\n", all, good, bad,
+                skipped, all - good - bad - skipped
+            exit (bad > 0 || good == 0) ? 1 : (skipped > 0) ? 77 : 0
         }' "$folder/ours.tsv"
 }
 
@@ -85,17 +84,19 @@ note() {
     printf '%s\t%s\n' "$1" "$2" >>"$RESULTS"
 }
 
-# installed PROGRAM: without it, the table says that its cases are left out.
+# installed PROGRAM PACKAGES: without the program, the table says that its cases are skipped.
 installed() {
     command -v "$1" >/dev/null || {
-        left_out "$1"
+        left_out "$1" "$2"
         return 1
     }
 }
 
-# left_out WHAT: its cases do not run, as it is not installed.
+# left_out WHAT PACKAGES: its cases do not run, as it is not installed.
 left_out() {
-    grep -q "^cases with $1	" "$RESULTS" || note "cases with $1" "not installed"
+    grep -q "^cases with $1	" "$RESULTS" && return
+    note "cases with $1" skipped
+    skip_part "$1 is not installed (Debian: apt install $2)"
 }
 
 # judge TITLE PATTERN: passed when a line of $folder/out has the pattern.

@@ -17,7 +17,7 @@ timed() {
     began=$(now)
     "$@" >"$folder/said" 2>&1 || {
         cat "$folder/said" >&2
-        exit 2
+        exit 1
     }
     echo $(($(now) - began))
 }

@@ -2,6 +2,8 @@
 # ends the processes that are listed in `running`, with `signal` where TERM is not enough.
 # shellcheck shell=sh
 
+checkout=$(cd "$(dirname "$0")/../.." && pwd)
+PATH=$checkout/target/tools/bin:$PATH:/usr/sbin:/sbin
 folder=$(mktemp -d "${base:-${TMPDIR:-/tmp}}/suite.XXXXXX")
 running=
 signal=TERM
@@ -18,12 +20,47 @@ trap cleanup EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM
 
+# skip WHY: ends a suite that this machine cannot run. Its code is 77, because shells end with 2 on
+# a syntax error or an unset variable.
+skip() {
+    echo "SKIP: $1" >&2
+    exit 77
+}
+
+# skip_part WHY: the suite goes on without some of its cases, and `finish` will not call it passed.
+skip_part() {
+    echo "SKIP: $1" >&2
+    : >"$folder/skipped"
+}
+
+# finish CODE: ends the suite; with 77 if nothing has failed but a part was skipped.
+finish() {
+    [ "$1" != 0 ] || [ ! -e "$folder/skipped" ] || exit 77
+    exit "$1"
+}
+
+# provide TOOL: installs it where that is possible; otherwise the suite cannot run.
+provide() {
+    "$checkout/scripts/install-tools" "$1" >&2 || exit
+}
+
+# has_optional PROGRAM PACKAGES: without the program a part of the suite is skipped.
+has_optional() {
+    command -v "$1" >/dev/null && return
+    skip_part "$1 is not installed (Debian: apt install $2)"
+    return 1
+}
+
 # needs PROGRAM PACKAGES: without the program the suite cannot run.
 needs() {
-    command -v "$1" >/dev/null || {
-        echo "$1 is not installed (Debian: apt install $2)" >&2
-        exit 2
-    }
+    command -v "$1" >/dev/null || skip "$1 is not installed (Debian: apt install $2)"
+}
+
+# Sets `browser`, which Python drives.
+find_browser() {
+    browser=${CHROMIUM:-$(command -v chromium || command -v chromium-browser || echo chromium)}
+    needs "$browser" chromium
+    needs python3 python3
 }
 
 # within SECONDS COMMAND...: asks again until the command says yes.
@@ -65,7 +102,7 @@ listens() {
         [ "$waited" -lt "${patience:-100}" ] || {
             echo "nothing listens at port $1" >&2
             cat "$folder"/*.log >&2 || true
-            exit 2
+            exit 1
         }
         sleep 0.1
     done

@@ -10,7 +10,7 @@
 # bind9-dnsutils). What uses other clients is skipped by name when they are missing: nmblookup
 # (samba-common-bin), smbclient, smbtorture (samba-testsuite), Samba's own tests (python3-samba),
 # samba-tool (samba, samba-ad-provision, samba-dsdb-modules, samba-vfs-modules), kinit (krb5-user).
-# Exit code: 0 when everything that ran against ours went as it should, 1 otherwise, 2 when it
+# Exit code: 0 when everything that ran against ours went as it should, 1 otherwise, 77 when it
 # cannot run.
 # shellcheck disable=SC2086 # $look is a command with its options, $subjects a list.
 set -eu
@@ -26,7 +26,7 @@ if [ -z "${INSIDE:-}" ]; then
     needs dig bind9-dnsutils
     subjects=ours
     is_controller && subjects="ours samba"
-    beside "$0" $subjects && outcome=0 || outcome=1
+    beside "$0" $subjects && outcome=0 || outcome=$?
     echo "Where the two differ:"
     cat <<'WHY'
   EDNS, transfers, shared keys: Samba's internal name server has none of them.
@@ -100,7 +100,7 @@ start_samba() {
             --option="wins support=yes" --option="vfs objects=dfs_samba4 acl_xattr xattr_tdb" \
             --option="rpc server port=49152" >"$folder/provision.log" 2>&1 || {
             tail -5 "$folder/provision.log" >&2
-            exit 2
+            exit 1
         }
         cp "$folder/samba/private/krb5.conf" "$KRB5_CONFIG"
         cp "$folder/samba/etc/smb.conf" "$folder/smb.conf.base"
@@ -120,7 +120,7 @@ start_samba() {
         waited=$((waited + 1))
         [ "$waited" -lt 40 ] && kill -0 "$server" 2>/dev/null || {
             tail -5 "$folder/samba-$1.log" >&2
-            exit 2
+            exit 1
         }
         sleep 0.5
     done
@@ -203,7 +203,7 @@ ticket() {
 }
 
 updates_by_kerberos() {
-    installed kinit || return 0
+    installed kinit krb5-user || return 0
     ticket anna
     change "nsupdate -g: signed by Kerberos" '^$' -g <<EOF
 update add anna.$domain 1200 A 10.0.0.21
@@ -285,7 +285,7 @@ EOF
 }
 
 netbios() {
-    installed nmblookup || return 0
+    installed nmblookup samba-common-bin || return 0
     expect "nmblookup: the controller at the name server" "^$server_ip DC1<20>" \
         nmblookup --recursion --unicast="$server_ip" 'DC1#20'
     expect "nmblookup: the domain's controllers" "^$server_ip CORP<1c>" \
@@ -300,7 +300,7 @@ netbios() {
 
 # torture TEST: a test of smbtorture; each of its parts counts.
 torture() {
-    installed smbtorture || return 0
+    installed smbtorture samba-testsuite || return 0
     timeout 300 smbtorture "//$controller/none" "$1" -U "administrator%$password" \
         --option="interfaces=wire" --option="bind interfaces only=yes" \
         --option="realm=$realm" --option="workgroup=CORP" \
@@ -319,7 +319,7 @@ torture() {
 # pass against Samba itself.
 wire_tests() {
     /usr/bin/python3 -c 'import samba.tests.dns_base' 2>/dev/null || {
-        left_out python3-samba
+        left_out python3-samba "python3-samba python3-pyasn1 samba-testsuite"
         return 0
     }
     printf '[global]\nworkgroup=CORP\nrealm=%s\nnetbios name=client\n' $realm \

@@ -9,7 +9,7 @@
 # namespace, the domain controller answers on one, the clients run on another. Needs root,
 # /dev/net/tun, dig (Debian: bind9-dnsutils), nmblookup (samba-common-bin), smbclient and kvno
 # (krb5-user). Takes about a minute.
-# Exit code: 0 when it has nothing to complain about, 1 otherwise, 2 when it cannot run.
+# Exit code: 0 when it has nothing to complain about, 1 otherwise, 77 when it cannot run.
 set -eu
 
 program=${1:-target/release/looksalive}
@@ -22,14 +22,8 @@ needs dig bind9-dnsutils
 needs nmblookup samba-common-bin
 needs smbclient smbclient
 needs kvno krb5-user
-[ -c /dev/net/tun ] || {
-    echo "/dev/net/tun is not there (modprobe tun)" >&2
-    exit 2
-}
-unshare -n true 2>/dev/null || {
-    echo "network namespaces need root" >&2
-    exit 2
-}
+[ -c /dev/net/tun ] || skip "/dev/net/tun is not there (modprobe tun)"
+unshare -n true 2>/dev/null || skip "network namespaces need root"
 
 LOOKSALIVE_STATE=$folder/labs
 export LOOKSALIVE_STATE

@@ -5,7 +5,7 @@
 #   conformance/suites/hostile.sh [PROGRAM]
 #
 # Everything happens in a network namespace of its own, on loopback. Needs unshare, ip and python3.
-# Exit code: 0 when nothing has come of it, 1 otherwise, 2 when it cannot run.
+# Exit code: 0 when nothing has come of it, 1 otherwise, 77 when it cannot run.
 set -eu
 
 program=${1:-target/release/looksalive}
@@ -15,7 +15,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 
 if [ -z "${INSIDE:-}" ]; then
     needs python3 python3
-    beside "$0" ours && outcome=0 || outcome=1
+    beside "$0" ours && outcome=0 || outcome=$?
     exit "$outcome"
 fi
 

@@ -5,7 +5,7 @@
 #   conformance/suites/initiator.sh [PROGRAM [EXERCISE]]
 #
 # EXERCISE is the example of that name of package `initiator`. Needs tgtd and tgtadm (Debian: tgt).
-# Exit code: 0 when all goes well, 1 otherwise, 2 when it cannot run.
+# Exit code: 0 when all goes well, 1 otherwise, 77 when it cannot run.
 set -eu
 
 program=${1:-target/release/looksalive}

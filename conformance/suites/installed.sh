@@ -1,6 +1,6 @@
 #!/bin/sh
 # The program without a checkout: the packages of `cargo xtask dist` in a bare Debian root, and
-# `cargo install` from a git URL. On request only: it needs root, a Debian mirror and a whole build.
+# `cargo install` from a git URL. It needs root, a Debian mirror and a whole build.
 #
 # Usage: installed.sh packages DIST      DIST is the folder that `cargo xtask dist` has filled
 #        installed.sh cargo [FLAGS…]     FLAGS go to `cargo install`, such as --debug
@@ -19,6 +19,7 @@ first_steps() {
 
 packages() {
     needs debootstrap debootstrap
+    [ "$(id -u)" = 0 ] || skip "only root can make a Debian root and enter it"
     root=$folder/root
     debootstrap --variant=minbase bookworm "$root" >/dev/null
     cp "$1"/looksalive_*.deb "$root/looksalive.deb"

@@ -8,27 +8,22 @@
 # nothing. Needs root, cgroup v1, containerd with runc and the plug-ins of CNI in CNI_PATH (Debian:
 # containerd, containernetworking-plugins), and on PATH Kubernetes 1.33 or 1.34 (conda-forge:
 # kubernetes-server, kubernetes-node, kubernetes-client, etcd). Exit code: 0 when all is well, 1
-# otherwise, 2 when it cannot run.
+# otherwise, 77 when it cannot run.
 set -eu
 
 program=$(realpath "${1:-target/release/looksalive}")
 # shellcheck source=conformance/suites/common.sh
 . "$(dirname "$0")/common.sh"
 
-lacks() {
-    echo "not applicable: this needs $1" >&2
-    exit 2
-}
-
 export CNI_PATH="${CNI_PATH:-/usr/lib/cni}"
 for tool in containerd runc openssl python3; do needs "$tool" "$tool"; done
 needs ip iproute2
 needs "$CNI_PATH/ptp" containernetworking-plugins
 for tool in etcd kube-apiserver kube-controller-manager kube-scheduler kubelet kubectl; do
-    command -v "$tool" >/dev/null || lacks "$tool; the head of this script says where it is from"
+    command -v "$tool" >/dev/null || skip "$tool is not installed (scripts/install-tools kubelet)"
 done
-[ "$(id -u)" = 0 ] || lacks root
-[ -d /sys/fs/cgroup/cpuacct ] || lacks "cgroup v1"
+[ "$(id -u)" = 0 ] || skip "only root can run Kubernetes"
+[ -d /sys/fs/cgroup/cpuacct ] || skip "this needs a machine with cgroup v1"
 
 # Below the control groups of whoever runs this, so that their limits hold for the pods too.
 groups=$(sed -n "s|^[1-9][0-9]*:\(name=\)\?\([^:]*\):\(.*\)|/sys/fs/cgroup/\2\3/looksalive-$$|p" \

@@ -5,7 +5,7 @@
 #   conformance/suites/libiscsi.sh [PROGRAM] [FILTER]
 #
 # Needs iscsi-test-cu (Debian: libiscsi-bin). Exit code: 0 when every test passes unskipped on at
-# least one shape and fails on none that it is run on, 1 otherwise, 2 when it cannot run.
+# least one shape and fails on none that it is run on, 1 otherwise, 77 when it cannot run.
 set -eu
 
 program=${1:-target/release/looksalive}
@@ -22,10 +22,7 @@ needs iscsi-test-cu libiscsi-bin
 # Another version has other tests, of which nobody has said what they prove.
 known=230
 listed=$(iscsi-test-cu --list 2>/dev/null | grep -cE '^ALL\.[^.]+\.[^.]+$' || true)
-[ "$listed" = "$known" ] || {
-    echo "iscsi-test-cu has $listed tests, where version 1.19 has $known" >&2
-    exit 2
-}
+[ "$listed" = "$known" ] || skip "iscsi-test-cu has $listed tests, where version 1.19 has $known"
 
 # Shapes: A and B run everything, C what needs a removable medium, D what needs a read-only one.
 # Each has a target of its own, so that a test runs on all of them at once and resets nobody else's.
@@ -117,4 +114,4 @@ for test in $(iscsi-test-cu --list 2>/dev/null | grep -E '^ALL\.[^.]+\.[^.]+$');
     printf '%-45s %-8s %-8s %-8s %-8s %s\n' $line
 done
 echo "$good of $total"
-[ "$good" -eq "$total" ]
+[ "$total" -gt 0 ] && [ "$good" -eq "$total" ]

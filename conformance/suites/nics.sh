@@ -6,7 +6,7 @@
 #   conformance/suites/nics.sh [PROGRAM]
 #
 # Needs root, /dev/net/tun and iproute2. Takes about half a minute.
-# Exit code: 0 when it has nothing to complain about, 1 otherwise, 2 when it cannot run.
+# Exit code: 0 when it has nothing to complain about, 1 otherwise, 77 when it cannot run.
 set -eu
 
 program=${1:-target/release/looksalive}
@@ -14,14 +14,8 @@ program=${1:-target/release/looksalive}
 . "$(dirname "$0")/common.sh"
 
 needs ip iproute2
-[ -c /dev/net/tun ] || {
-    echo "/dev/net/tun is not there (modprobe tun)" >&2
-    exit 2
-}
-unshare -n true 2>/dev/null || {
-    echo "network namespaces need root" >&2
-    exit 2
-}
+[ -c /dev/net/tun ] || skip "/dev/net/tun is not there (modprobe tun)"
+unshare -n true 2>/dev/null || skip "network namespaces need root"
 LOOKSALIVE_STATE=$folder/labs
 export LOOKSALIVE_STATE
 lab=$(patient topologies/virtual-nics.lab.yaml)
@@ -66,13 +60,13 @@ within 60 at cli "$program" nic watch "$address" --every 500 --count 3 ||
     complain "$address does not answer the client"
 within 60 at n1 "$program" nic watch 169.254.1.2 --by connect --every 500 --count 3 ||
     complain "the virtual adapter of n2 takes no connection from n1"
-if command -v ping >/dev/null; then
+if has_optional ping iputils-ping; then
     at cli ping -c 3 -W 1 "$address" >"$folder/ping" || complain "ping gets no answer"
 fi
-if command -v arping >/dev/null; then
+if has_optional arping iputils-arping; then
     at cli arping -c 2 -w 3 -I lan "$address" >"$folder/arping" || complain "arping gets no answer"
 fi
-if command -v tcpdump >/dev/null; then
+if has_optional tcpdump tcpdump; then
     at cli timeout 60 tcpdump -n -i lan -c 1 "arp src host $address and arp dst host $address" \
         >"$folder/capture" 2>&1 &
     capture=$!
@@ -99,3 +93,4 @@ grep -q '"longest_outage_s": [1-9]' "$folder/report" || complain "no client saw 
 within 60 nothing_runs || complain "a network namespace is left behind"
 echo "nics: addresses, virtual adapters and failover as they should be"
 grep -E '"(name|longest_outage_s)":' "$folder/report" | tail -n 4
+finish 0

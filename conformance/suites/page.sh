@@ -4,7 +4,7 @@
 #   conformance/suites/page.sh [PROGRAM [SCREENSHOTS]]
 #
 # Needs Chromium and Python (Debian: chromium, python3); another browser is named by CHROMIUM. With
-# a second argument screenshots go to that folder. Exit code: 0 when all is well, 1 otherwise, 2
+# a second argument screenshots go to that folder. Exit code: 0 when all is well, 1 otherwise, 77
 # when it cannot run.
 set -eu
 
@@ -13,8 +13,5 @@ pictures=${2:-}
 # shellcheck source=conformance/suites/common.sh
 . "$(dirname "$0")/common.sh"
 
-browser=${CHROMIUM:-$(command -v chromium || command -v chromium-browser || echo chromium)}
-needs "$browser" chromium
-needs python3 python3
-
-timeout 1500 python3 "$(dirname "$0")/page.py" "$program" "$browser" "$folder" "$pictures"
+find_browser
+timeout 1500 python3 -B "$(dirname "$0")/page.py" "$program" "$browser" "$folder" "$pictures"

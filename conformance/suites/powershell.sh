@@ -5,7 +5,7 @@
 #   conformance/suites/powershell.sh [PROGRAM]
 #
 # Needs PowerShell 7, see with-powershell.sh.
-# Exit code: 0 when every script went as it should, 1 otherwise, 2 when it cannot run.
+# Exit code: 0 when every script went as it should, 1 otherwise, 77 when it cannot run.
 set -eu
 
 program=$(realpath "${1:-target/release/looksalive}")

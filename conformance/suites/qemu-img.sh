@@ -5,7 +5,7 @@
 #   conformance/suites/qemu-img.sh [PROGRAM]
 #
 # Needs qemu-img with the iSCSI driver (Debian: qemu-utils, qemu-block-extra). Exit code: 0 when
-# all is the same, 1 otherwise, 2 when it cannot run.
+# all is the same, 1 otherwise, 77 when it cannot run.
 set -eu
 
 program=${1:-target/release/looksalive}
@@ -24,6 +24,7 @@ has_driver() {
 # A machine may have a qemu-img of another release than Debian's, which no driver can be installed
 # for. Debian's own pair runs beside it, from the folder of the suite.
 pair_of_debian() {
+    [ "${INSTALL:-yes}" != no ] || return
     version=$(apt-cache policy qemu-block-extra | sed -n 's/^ *Candidate: //p')
     (cd "$folder" && apt-get -q download qemu-utils="$version" qemu-block-extra="$version") ||
         return
@@ -36,10 +37,8 @@ pair_of_debian() {
 }
 
 image=qemu-img
-has_driver || { pair_of_debian >/dev/null 2>&1 && has_driver; } || {
-    echo "qemu-img has no iSCSI driver (Debian: apt install qemu-block-extra)" >&2
-    exit 2
-}
+has_driver || { pair_of_debian >/dev/null 2>&1 && has_driver; } ||
+    skip "qemu-img has no iSCSI driver (Debian: apt install qemu-block-extra)"
 
 "$program" target --listen "127.0.0.1:$port" --iqn "$name" --state "$folder/state" \
     --lun 0=64MiB,thin --lun 1=64MiB,block=4096,thin 2>"$folder/log" &

@@ -5,7 +5,7 @@
 #   conformance/suites/real-clusters.sh [PROGRAM]
 #
 # Needs OpenSSH, see with-sshd.sh.
-# Exit code: 0 when all is as it should be, 1 otherwise, 2 when it cannot run.
+# Exit code: 0 when all is as it should be, 1 otherwise, 77 when it cannot run.
 set -eu
 
 program=${1:-target/release/looksalive}

@@ -7,7 +7,7 @@
 # Everything happens in network namespaces of its own, on loopback. Needs unshare, ip and smbclient
 # (Debian: smbclient), for tickets kinit and kvno (krb5-user); Samba's side needs smbd (Debian:
 # samba) and root.
-# Exit code: 0 when everything that ran against ours went as it should, 1 otherwise, 2 when it
+# Exit code: 0 when everything that ran against ours went as it should, 1 otherwise, 77 when it
 # cannot run.
 # shellcheck disable=SC2086 # $subjects is a list.
 set -eu
@@ -22,8 +22,9 @@ here=$(cd "$(dirname "$0")" && pwd)
 if [ -z "${INSIDE:-}" ]; then
     needs smbclient smbclient
     subjects=ours
-    command -v smbd >/dev/null && [ "$(id -u)" = 0 ] && subjects="ours samba"
-    beside "$0" $subjects && outcome=0 || outcome=1
+    [ "${SAMBA:-yes}" = yes ] && command -v smbd >/dev/null && [ "$(id -u)" = 0 ] &&
+        subjects="ours samba"
+    beside "$0" $subjects && outcome=0 || outcome=$?
     echo "Where the two cannot be compared: what stands on the volume of a clustered disk, and what"
     echo "comes and goes with a virtual server, has no like in a server of Samba alone; tickets"
     echo "need a domain, which it is not in here."
@@ -191,7 +192,7 @@ virtual_server() {
 
 # Locks that wait, and copies that stay on the server.
 torture() {
-    installed smbtorture || return 0
+    installed smbtorture samba-testsuite || return 0
     for test in lock.async lock.cancel ioctl.copy_chunk_simple; do
         expect "smbtorture: smb2.$test" '^success: ' smbtorture -s "$folder/client.conf" \
             --basedir "$folder" -p "$port" -U 'anna%Geheim-1' "//$at/data" "smb2.$test"
@@ -218,15 +219,14 @@ failover() {
     lacks "the other node deletes it" 'NT_STATUS' smb disk "rm a/here; put $folder/sent b; rmdir a"
     order '{server: FS1, do: offline}'
     kill "$array" && wait "$array" 2>/dev/null || true
-    # Not everybody has the checker (Debian: dosfstools).
-    installed fsck.vfat || return 0
+    installed fsck.vfat dosfstools || return 0
     for image in "$folder"/array/*; do
         # The disk is the one that begins with a partition table.
         [ "$(head -c 512 "$image" | tail -c 2 | od -An -tx1 | tr -d ' ')" = 55aa ] || continue
         dd if="$image" of="$folder/volume" bs=1M skip=1 status=none
-        lacks "a checker finds no flaw in the volume" 'irty|differ|rphan|eclaim|rong|Bad' \
-            fsck.vfat -n "$folder/volume"
     done
+    lacks "a checker finds no flaw in the volume" 'irty|differ|rphan|eclaim|rong|Bad' \
+        fsck.vfat -n "$folder/volume"
 }
 
 case $INSIDE in
@@ -236,7 +236,7 @@ ours)
     torture
     order '{server: FS1, share: data, do: flags, flags: 0x0800}'
     enumeration data
-    if installed kinit; then tickets; fi
+    if installed kinit krb5-user; then tickets; fi
     virtual_server
     failover
     ;;

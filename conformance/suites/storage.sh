@@ -5,7 +5,7 @@
 #   conformance/suites/storage.sh [PROGRAM]
 #
 # Needs libiscsi (Debian: apt install libiscsi7); tgtd and tgtadm (Debian: tgt) for the second
-# half. Exit code: 0 when all is as it must be, 1 otherwise, 2 when it cannot run.
+# half. Exit code: 0 when all is as it must be, 1 otherwise, 77 when it cannot run.
 set -eu
 
 program=${1:-target/release/looksalive}
@@ -35,8 +35,7 @@ for unit in 0 1; do
     judge "$port" "$unit" || code=$?
     echo "ours, unit $unit: $(tail -n 1 "$folder/report")"
     if [ "$code" = 2 ] && grep -q 'libiscsi is not installed' "$folder/report"; then
-        echo "libiscsi is not installed (Debian: apt install libiscsi7)" >&2
-        exit 2
+        skip "libiscsi is not installed (Debian: apt install libiscsi7)"
     fi
     if [ "$code" != 0 ]; then
         cat "$folder/report" "$folder/judge.log"
@@ -70,10 +69,7 @@ for wrong in "" "node%another-secret-of-letters@" "other%a-secret-of-letters@"; 
     }
 done
 
-if ! command -v tgtd >/dev/null || ! command -v tgtadm >/dev/null; then
-    echo "tgt: not applicable, it is not installed (Debian: apt install tgt)"
-    exit "$failed"
-fi
+has_optional tgtd tgt || finish "$failed"
 truncate -s 64M "$folder/disk"
 # tgtd takes its sockets' folder from the environment.
 TGT_IPC_SOCKET="$folder/tgtd"

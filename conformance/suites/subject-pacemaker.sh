@@ -5,7 +5,7 @@
 #   conformance/suites/subject-pacemaker.sh [PROGRAM]
 #
 # Needs root, nft, and what with-pacemaker.sh and with-sshd.sh say.
-# Exit code: 0 when all is as it should be, 1 otherwise, 2 when it cannot run.
+# Exit code: 0 when all is as it should be, 1 otherwise, 77 when it cannot run.
 set -eu
 
 program=$(realpath "${1:-target/release/looksalive}")

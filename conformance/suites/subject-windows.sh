@@ -7,7 +7,7 @@
 #   conformance/suites/subject-windows.sh PROGRAM 3/disk/1 ...   those of nodes/witness/networks
 #
 # SPEED is how fast the lab's clocks run, CASES a filter. Needs what with-powershell.sh and
-# with-sshd.sh say. Exit code: 0 when all is as it should be, 1 otherwise, 2 when it cannot run.
+# with-sshd.sh say. Exit code: 0 when all is as it should be, 1 otherwise, 77 when it cannot run.
 set -eu
 
 program=$(realpath "${1:-target/release/looksalive}")

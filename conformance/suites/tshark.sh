@@ -5,7 +5,7 @@
 #   conformance/suites/tshark.sh [PROGRAM]
 #
 # Needs tshark, the right to capture on the loopback interface, and libiscsi7 for the traffic.
-# Exit code: 0 when it has nothing to complain about, 1 otherwise, 2 when it cannot run.
+# Exit code: 0 when it has nothing to complain about, 1 otherwise, 77 when it cannot run.
 set -eu
 
 program=${1:-target/release/looksalive}
@@ -28,8 +28,7 @@ until grep -q 'Capturing' "$folder/tshark.log"; do
     waited=$((waited + 1))
     if [ "$waited" -ge 100 ] || ! kill -0 "$capture" 2>/dev/null; then
         cat "$folder/tshark.log" >&2
-        echo "tshark cannot capture on the loopback interface" >&2
-        exit 2
+        skip "tshark cannot capture on the loopback interface"
     fi
     sleep 0.1
 done
@@ -38,7 +37,8 @@ sleep 1
 timeout 300 "$program" conformance run storage/type-5 --destructive \
     --subject "iscsi://127.0.0.1:$port/$name/0" >"$folder/report" 2>&1 || true
 grep -q 'passed$' "$folder/report" || {
-    if grep 'libiscsi is not installed' "$folder/report" >&2; then exit 2; fi
+    ! grep -q 'libiscsi is not installed' "$folder/report" ||
+        skip "libiscsi is not installed (Debian: apt install libiscsi7)"
     tail -n 3 "$folder/report" >&2
     echo "there is no traffic to look at" >&2
     exit 1
@@ -52,8 +52,11 @@ decode() {
 }
 pdus=$(decode -Y iscsi -T fields -e iscsi.opcode | tr ',' '\n' | grep -c . || true)
 # From warnings (6291456) on; what TCP itself remarks is not ours.
-complaints=$(decode -Y '_ws.malformed || (iscsi && _ws.expert.severity >= 6291456)' |
-    tee "$folder/complaints" | wc -l)
+decode -Y '_ws.malformed || (iscsi && _ws.expert.severity >= 6291456)' >"$folder/complaints" || {
+    cat "$folder/decode.log" >&2
+    exit 1
+}
+complaints=$(wc -l <"$folder/complaints")
 echo "$pdus PDUs, $complaints complaints"
 [ "$pdus" -gt 1000 ] || {
     echo "far fewer PDUs than were sent" >&2

@@ -2,20 +2,14 @@
 # its own, of which nothing is left. Needs root and Debian's packages.
 # shellcheck shell=sh
 
-PATH=$PATH:/usr/sbin:/sbin
-[ "$(id -u)" = 0 ] || {
-    echo "only root can make namespaces for corosync" >&2
-    exit 2
-}
+[ "$(id -u)" = 0 ] || skip "only root can make namespaces for corosync"
 needs corosync corosync
 needs pacemakerd pacemaker
 needs cibadmin pacemaker-cli-utils
 needs unshare util-linux
 needs ip iproute2
-unshare --net --mount --pid --fork true || {
-    echo "this machine lets nobody make namespaces" >&2
-    exit 2
-}
+needs pgrep procps
+unshare --net --mount --pid --fork true || skip "this machine lets nobody make namespaces"
 
 # The switch between them has a namespace of its own, where no firewall of this computer is.
 switch=la-$$-switch
@@ -122,7 +116,7 @@ form() {
         [ "$waited" -lt 300 ] || {
             echo "corosync and pacemaker did not form a cluster within 60 s" >&2
             tail -n 20 "$folder"/p?.log >&2
-            exit 2
+            exit 1
         }
         sleep 0.2
     done

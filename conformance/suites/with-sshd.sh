@@ -4,14 +4,9 @@
 # is none it is only unpacked, below `target`; not with INSTALL=no.
 # shellcheck shell=sh
 
-unpacked=$(cd "$here/../.." && pwd)/target/sshd
-PATH=$PATH:/usr/sbin:$unpacked/usr/sbin
+unpacked=$checkout/target/tools/sshd
 needs ssh openssh-client
-if ! command -v sshd >/dev/null && [ "${INSTALL:-yes}" = yes ]; then
-    (cd "$folder" && mkdir -p "$unpacked" && apt-get -qq download openssh-server libwrap0 &&
-        for package in ./*.deb; do dpkg-deb --extract "$package" "$unpacked"; done) >&2 || true
-fi
-needs sshd openssh-server
+provide sshd
 
 mkdir "$folder/server" "$folder/client"
 for key in host user; do
@@ -53,10 +48,7 @@ printf '#!/bin/sh\nexec %s -F %s "$@"\n' "$(command -v ssh)" "$folder/ssh.conf" 
     >"$folder/client/ssh"
 chmod +x "$folder/sshd" "$folder/client/ssh"
 PATH=$folder/client:$PATH
-"$folder/sshd" -t || {
-    echo "sshd cannot run here (Debian: apt install openssh-server)" >&2
-    exit 2
-}
+"$folder/sshd" -t || skip "sshd cannot run here (Debian: apt install openssh-server)"
 
 # Has the server listen at `port` of loopback.
 serve() {

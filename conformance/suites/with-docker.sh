@@ -1,0 +1,37 @@
+# Read with `.` after common.sh: a container engine for `program`. Where none answers, root gets
+# Debian's, unless INSTALL is `no`, and a daemon of its own, which ends with the suite.
+# shellcheck shell=sh
+
+: "${program:?}" "${folder:?}"
+
+engine_is_usable() {
+    "$program" doctor --backend docker >"$folder/doctor" 2>&1
+}
+
+# Labs need no network of the engine's, so it leaves those of this computer alone.
+start_engine() {
+    export DOCKER_HOST="unix://$folder/engine.sock"
+    setsid dockerd --host "$DOCKER_HOST" --data-root "$folder/data" --exec-root "$folder/exec" \
+        --pidfile "$folder/engine.pid" --bridge none --iptables=false --ip-masq=false \
+        >"$folder/engine.log" 2>&1 &
+    engine=$!
+    running="$running $engine"
+}
+
+engine_has_settled() {
+    engine_is_usable || ! kill -0 "$engine"
+}
+
+if ! engine_is_usable; then
+    [ -e /dev/net/tun ] || skip "/dev/net/tun is not there (modprobe tun)"
+    [ "$(id -u)" = 0 ] || skip "no container engine answers, and only root can start one"
+    provide dockerd
+    start_engine
+    within 60 engine_has_settled || true
+    engine_is_usable || {
+        tail -n 5 "$folder/engine.log" "$folder/doctor" >&2
+        # A daemon that runs and is refused is a defect of ours.
+        kill -0 "$engine" 2>/dev/null || skip "dockerd does not start here (see its log above)"
+        exit 1
+    }
+fi
