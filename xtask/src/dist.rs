@@ -7,6 +7,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use crate::verdict::SKIP_MARK;
 use crate::{built, flags, program, tree};
 use anyhow::{Context, Result};
 
@@ -41,7 +42,7 @@ pub(crate) fn command(args: &[String]) -> Result<()> {
     stage(&binary, &root)?;
     println!("{}", archive(&folder, &root)?.display());
     if program::output("dpkg", &["--version"]).is_err() {
-        println!("no Debian package: dpkg is not installed here");
+        println!("{SKIP_MARK}no Debian package, because dpkg is not installed");
         return Ok(());
     }
     println!("{}", package(&folder, &root, &binary)?.display());

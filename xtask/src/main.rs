@@ -1,6 +1,6 @@
 //! Chores of the workspace: `cargo xtask CHORE`; without one it lists them.
 //!
-//! Each chore is also a stage of `ci`, which is the one command that decides whether a change is
+//! Most chores are also a stage of `ci`, which is the one command that decides whether a change is
 //! fit to land. Not done here: anything a foreign tool already does well (formatting, lints).
 #![expect(
     clippy::print_stdout,
@@ -14,6 +14,7 @@ mod clauses;
 mod dist;
 mod flags;
 mod licences;
+mod lint;
 mod program;
 #[expect(
     unreachable_pub,
@@ -31,9 +32,10 @@ mod register;
 mod sabotage;
 mod sim;
 mod site;
-mod suites;
+mod test_groups;
 mod tidy;
 mod tree;
+mod verdict;
 
 use std::process::ExitCode;
 
@@ -49,9 +51,10 @@ cargo xtask CHORE
   bench [ARGS]                      the benchmarks of the program, release build
   dist [--tested]                   a tar archive and a Debian package, in target/dist; quickly,
                                     with the program that the tests have built
-  suites [--no-install]             what foreign tools say of the target; also part of ci
-  ci [--no-install]                 every check that a change must pass, with a closing table;
-                                    both install Debian packages first where root runs them
+  lint                              parsers, linters and type checkers for all but Rust
+  tests GROUP                       the tests of a group: virtual-time, wall-clock or docker
+  ci [ARGS]                         what scripts/test runs; its head describes the arguments
+  suites [ARGS]                     the same, but only the suites around third-party tools
 ";
 
 fn main() -> ExitCode {
@@ -64,6 +67,8 @@ fn main() -> ExitCode {
         "tidy" => tidy::command(rest),
         "clauses" => clauses::command(rest),
         "licences" => licences::command(rest),
+        "lint" => lint::command(rest),
+        "tests" => test_groups::command(rest),
         "sim" => sim::command(rest),
         "site" => site::command(rest),
         "sabotage" => sabotage::command(rest),
@@ -78,6 +83,10 @@ fn main() -> ExitCode {
     };
     match outcome {
         Ok(()) => ExitCode::SUCCESS,
+        Err(skip) if skip.is::<verdict::Skip>() => {
+            eprint!("{skip}");
+            ExitCode::from(verdict::SKIP_CODE)
+        }
         Err(problem) => {
             eprintln!("xtask {chore}: {problem:#}");
             ExitCode::FAILURE

@@ -17,14 +17,15 @@ use libtest_mimic::{Arguments, Trial};
 
 fn main() {
     let lacks = engine::missing();
-    let kind = lacks.map(|why| format!("not applicable: {why}"));
+    if let Some(why) = &lacks {
+        eprintln!("SKIP: no container engine at {why}; `scripts/test docker-tests` starts one");
+    }
     let trials = TESTS.iter().map(|(name, test)| {
         let trial = Trial::test(*name, move || {
             test();
             Ok(())
         });
-        let trial = trial.with_ignored_flag(kind.is_some());
-        trial.with_kind(kind.clone().unwrap_or_default())
+        trial.with_ignored_flag(lacks.is_some())
     });
     libtest_mimic::run(&Arguments::from_args(), trials.collect()).exit();
 }

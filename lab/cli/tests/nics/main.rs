@@ -22,7 +22,7 @@ type Test = (&'static str, fn());
 fn main() -> ExitCode {
     let missing = nic::is_possible().err();
     if let Some(why) = &missing {
-        eprintln!("not applicable: {why}");
+        eprintln!("SKIP: {why}");
     }
     let tests = [
         virtual_adapter::TESTS,

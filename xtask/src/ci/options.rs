@@ -1,0 +1,58 @@
+//! The arguments of `scripts/test`.
+
+use anyhow::{Context, Result, bail};
+
+const USAGE: &str =
+    "scripts/test [--all] [--list] [--no-install] [--allow-skip STAGE=REASON]... [STAGE]...";
+
+/// What to run, and how strictly.
+#[derive(Debug, Default)]
+pub(super) struct Options {
+    /// Adds the full tier.
+    pub all: bool,
+    /// Prints the stages and runs none.
+    pub list: bool,
+    /// Missing tools stay missing.
+    pub no_install: bool,
+    /// Stages to run instead of a tier.
+    pub names: Vec<String>,
+    /// A skip fails unless it is in `allowed_skips`.
+    strict: bool,
+    /// A stage, and text that its reason must contain.
+    allowed_skips: Vec<(String, String)>,
+}
+
+impl Options {
+    /// `ci` is the value of the environment variable `CI`.
+    pub(super) fn parse(args: &[String], ci: Option<&str>) -> Result<Self> {
+        let mut options = Self {
+            strict: !matches!(ci, None | Some("" | "0" | "false")),
+            ..Self::default()
+        };
+        let mut args = args.iter();
+        while let Some(arg) = args.next() {
+            match arg.as_str() {
+                "--all" => options.all = true,
+                "--list" => options.list = true,
+                "--no-install" => options.no_install = true,
+                "--allow-skip" => options.allowed_skips.push(allowed_skip(args.next())?),
+                flag if flag.starts_with('-') => bail!("unknown flag {flag}; usage: {USAGE}"),
+                name => options.names.push(name.to_owned()),
+            }
+        }
+        Ok(options)
+    }
+
+    /// Whether the run may succeed although this stage was skipped for this reason.
+    pub(super) fn tolerates(&self, stage: &str, reason: &str) -> bool {
+        let covers = |(name, text): &(String, String)| name == stage && reason.contains(text);
+        !self.strict || self.allowed_skips.iter().any(covers)
+    }
+}
+
+fn allowed_skip(value: Option<&String>) -> Result<(String, String)> {
+    let parts = value.and_then(|it| it.split_once('='));
+    let parts = parts.filter(|(_, reason)| !reason.trim().is_empty());
+    let (stage, reason) = parts.context("--allow-skip takes STAGE=REASON")?;
+    Ok((stage.to_owned(), reason.to_owned()))
+}

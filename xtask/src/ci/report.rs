@@ -1,0 +1,67 @@
+//! The last lines of a run: the table, what was skipped, and the counts.
+
+use super::Options;
+use super::runner::Outcome;
+use crate::verdict::Verdict;
+use std::fmt;
+use std::time::Duration;
+
+pub(super) struct Report {
+    outcomes: Vec<Outcome>,
+    /// A line for each reason of each skip, tolerated or not.
+    skips: Vec<String>,
+    took: Duration,
+}
+
+impl Report {
+    /// Skips that the options do not tolerate become failures here.
+    pub(super) fn new(mut outcomes: Vec<Outcome>, options: &Options, took: Duration) -> Self {
+        let mut skips = Vec::new();
+        for Outcome { name, verdict, .. } in &mut outcomes {
+            let Verdict::Skipped(reasons) = verdict else {
+                continue;
+            };
+            skips.extend(reasons.iter().map(|why| format!("{name}: {why}")));
+            if !reasons.iter().all(|why| options.tolerates(name, why)) {
+                *verdict = Verdict::Failed("an unexpected skip, and CI is set".to_owned());
+            }
+        }
+        Self {
+            outcomes,
+            skips,
+            took,
+        }
+    }
+
+    pub(super) fn failed(&self) -> usize {
+        self.count(|it| matches!(it, Verdict::Failed(_)))
+    }
+
+    fn count(&self, counts: impl Fn(&Verdict) -> bool) -> usize {
+        let verdicts = self.outcomes.iter().map(|it| &it.verdict);
+        verdicts.filter(|it| counts(it)).count()
+    }
+
+    fn closing_line(&self) -> String {
+        let (passed, failed) = (self.count(|it| *it == Verdict::Passed), self.failed());
+        match self.outcomes.len() - passed - failed {
+            0 => format!("{passed} passed, {failed} failed"),
+            skipped => format!("{passed} passed, {failed} failed, {skipped} skipped"),
+        }
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "{:<19}seconds  verdict", "stage")?;
+        for it in &self.outcomes {
+            let seconds = it.took.as_secs_f64();
+            writeln!(f, "{:<19}{seconds:>7.1}  {}", it.name, it.verdict)?;
+        }
+        writeln!(f, "{:<19}{:>7.1}\n", "total", self.took.as_secs_f64())?;
+        for skip in &self.skips {
+            writeln!(f, "skipped in {skip}")?;
+        }
+        writeln!(f, "{}", self.closing_line())
+    }
+}

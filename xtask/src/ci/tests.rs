@@ -1,0 +1,122 @@
+//! Whole runs over a small table, and the shape of the real one.
+
+use super::report::Report;
+use super::*;
+use std::time::Duration;
+
+/// Stages as `(name, lane, other keys, run)`.
+fn table(rows: &[(&str, &str, &str, &str)]) -> Vec<Stage> {
+    let entry = |(name, lane, more, run): &(&str, &str, &str, &str)| {
+        format!("[[stage]]\nname='{name}'\nabout=''\nlane='{lane}'\nrun='{run}'\n{more}\n")
+    };
+    stages::parse(&rows.iter().map(entry).collect::<String>()).unwrap()
+}
+
+fn options(line: &str, ci: Option<&str>) -> Result<Options> {
+    let args: Vec<String> = line.split_whitespace().map(str::to_owned).collect();
+    Options::parse(&args, ci)
+}
+
+/// The report of a run.
+fn played(stages: &[Stage], line: &str, ci: Option<&str>) -> String {
+    let folder = tempfile::tempdir().unwrap();
+    let runner = Runner {
+        logs: folder.path().into(),
+        environment: vec![("PROGRAM", "true".into())],
+    };
+    let options = options(line, ci).unwrap();
+    Report::new(runner.run(stages), &options, Duration::ZERO).to_string()
+}
+
+fn selected(line: &str) -> Result<Vec<String>> {
+    let stages = stages::select(stages::read()?, &options(line, None)?)?;
+    Ok(stages.into_iter().map(|it| it.name).collect())
+}
+
+#[test]
+fn a_skip_is_named_and_fails_in_ci_unless_its_stage_and_reason_are_allowed() {
+    let stages = table(&[
+        ("a", "computing", "", "true"),
+        ("b", "waiting", "", "echo SKIP: no tgt; exit 77"),
+    ]);
+    let skipped = "\nskipped in b: no tgt\n1 passed, 0 failed, 1 skipped\n";
+    let failed = "\nskipped in b: no tgt\n1 passed, 1 failed\n";
+    let runs = [
+        ("", None, skipped),
+        ("", Some("false"), skipped),
+        ("", Some("true"), failed),
+        ("--allow-skip b=tgt", Some("true"), skipped),
+        ("--allow-skip b=dig", Some("true"), failed),
+        ("--allow-skip a=tgt", Some("true"), failed),
+    ];
+    for (line, ci, end) in runs {
+        let report = played(&stages, line, ci);
+        assert!(report.ends_with(end), "{line} {ci:?}: {report}");
+    }
+    assert!(options("--allow-skip b=", None).is_err());
+    assert!(options("--allow-skip b", None).is_err());
+}
+
+#[test]
+fn a_syntax_error_fails_its_stage_and_the_others_still_run() {
+    let stages = table(&[("a", "alone", "", "if then"), ("b", "alone", "", "true")]);
+    assert!(played(&stages, "", None).ends_with("\n1 passed, 1 failed\n"));
+}
+
+#[test]
+fn the_program_of_an_earlier_build_passes_nothing() {
+    let report = |build| {
+        let rows = [
+            ("build", "build", "", build),
+            ("a", "alone", "", "$PROGRAM"),
+        ];
+        played(&table(&rows), "", None)
+    };
+    assert!(report("true").ends_with("\n2 passed, 0 failed\n"));
+    assert!(report("false").ends_with("\n0 passed, 2 failed\n"));
+}
+
+#[test]
+fn a_stage_that_passes_without_one_of_its_tools_is_skipped() {
+    let stages = table(&[("a", "alone", "tools=['cni']", "true")]);
+    let folder = tempfile::tempdir().unwrap();
+    let runner = Runner {
+        logs: folder.path().into(),
+        environment: vec![("CNI_PATH", folder.path().into())],
+    };
+    let advice = "cni is not installed (Debian: apt install containernetworking-plugins)";
+    let skipped = crate::verdict::Verdict::Skipped(vec![advice.to_owned()]);
+    assert_eq!(runner.run(&stages)[0].verdict, skipped);
+}
+
+#[test]
+fn a_stage_by_name_brings_the_preparation_that_it_needs() {
+    assert_eq!(selected("format").unwrap(), ["format"]);
+    assert_eq!(selected("page").unwrap(), ["tools", "build", "page"]);
+    assert!(selected("pgae").is_err() && selected("--al").is_err());
+}
+
+#[test]
+fn the_default_tier_parses_all_suites_and_the_full_tier_has_every_stage() {
+    let has = |line, name: &str| selected(line).unwrap().contains(&name.to_owned());
+    assert!(has("", "lint") && !has("", "kubernetes"));
+    let all = stages::read().unwrap();
+    assert!(all.iter().all(|it| has("--all", &it.name)));
+}
+
+#[test]
+fn the_installer_knows_every_tool_of_every_stage() {
+    let succeeds = |tools: Vec<String>| {
+        let mut check = std::process::Command::new("scripts/install-tools");
+        check.current_dir(crate::tree::root()).env("INSTALL", "no");
+        matches!(
+            check.args(tools).output().unwrap().status.code(),
+            Some(0 | 77)
+        )
+    };
+    let stages = stages::read().unwrap();
+    assert!(succeeds(
+        stages.into_iter().flat_map(|it| it.tools).collect()
+    ));
+    assert!(!succeeds(vec!["no-such-tool".to_owned()]));
+}

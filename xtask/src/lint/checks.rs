@@ -1,0 +1,155 @@
+//! The table of parsers, linters and type checkers, each with the fault that proves it.
+
+use super::Language;
+
+/// Which files of a language a check reads.
+#[derive(Clone, Copy)]
+pub(super) enum Scope {
+    All,
+    /// Those that are not exempt.
+    New,
+    /// Those that are neither exempt nor tests.
+    NewSource,
+}
+
+/// One program's view of the files of one language.
+pub(super) struct Check {
+    pub name: &'static str,
+    pub language: Language,
+    pub scope: Scope,
+    /// What `scripts/install-tools` calls the program; empty where every machine has it.
+    pub tool: &'static str,
+    /// Shell commands that get the files as arguments, and `$ROOT`.
+    pub script: &'static str,
+    /// A file that passes.
+    pub sound: &'static str,
+    /// A file that must not.
+    pub planted: &'static str,
+    /// Part of what the check prints about `planted`.
+    pub finding: &'static str,
+}
+
+/// Comes before each script.
+pub(super) const PRELUDE: &str = r#"
+    PATH=$ROOT/target/tools/bin:$PATH
+    INSTALL=no "$ROOT/scripts/install-tools" $TOOL
+    modules=$ROOT/target/tools/node/node_modules
+    export POWERSHELL_TELEMETRY_OPTOUT=1 POWERSHELL_UPDATECHECK=Off"#;
+
+/// A shell reads a script as it goes, so a suite that is skipped or not run hides such errors.
+pub(super) const SHELL_SYNTAX: Check = Check {
+    name: "shell syntax",
+    language: Language::Shell,
+    scope: Scope::All,
+    tool: "",
+    script: r#"
+        for file; do
+            case $file:$(head -n 1 "$file") in
+            *.bash:* | *:#!*bash*) bash -n "$file" ;;
+            *) sh -n "$file" ;;
+            esac
+        done"#,
+    sound: "exit 0\n",
+    planted: "exit 0\nif then\n",
+    finding: "unexpected",
+};
+
+pub(super) const CHECKS: [Check; 10] = [
+    SHELL_SYNTAX,
+    Check {
+        name: "python syntax",
+        language: Language::Python,
+        scope: Scope::All,
+        tool: "python3",
+        script: r#"python3 -c 'import sys
+for file in sys.argv[1:]: compile(open(file, "rb").read(), file, "exec")' "$@""#,
+        sound: "print(1)\n",
+        planted: "print(1\n",
+        finding: "SyntaxError",
+    },
+    Check {
+        name: "javascript syntax",
+        language: Language::JavaScript,
+        scope: Scope::All,
+        tool: "node",
+        script: r#"for file; do node --check "$file"; done"#,
+        sound: "console.log(1);\n",
+        planted: "console.log(1;\n",
+        finding: "SyntaxError",
+    },
+    Check {
+        name: "powershell syntax",
+        language: Language::PowerShell,
+        scope: Scope::All,
+        tool: "pwsh",
+        script: r#"pwsh -NoProfile -NonInteractive -File "$ROOT/xtask/lint/parse.ps1" "$@""#,
+        sound: "if ($true) { 1 }\n",
+        planted: "if ($true) { 1\n",
+        finding: "MissingEndCurlyBrace",
+    },
+    Check {
+        name: "shellcheck",
+        language: Language::Shell,
+        scope: Scope::New,
+        tool: "shellcheck",
+        script: r#"shellcheck --norc --external-sources --source-path=SCRIPTDIR "$@""#,
+        sound: "#!/bin/sh\nls \"$1\"\n",
+        planted: "#!/bin/sh\nls $1\n",
+        finding: "SC2086",
+    },
+    Check {
+        name: "ruff",
+        language: Language::Python,
+        scope: Scope::New,
+        tool: "ruff",
+        script: r#"ruff check --quiet --no-cache --config "$ROOT/xtask/lint/ruff.toml" "$@""#,
+        sound: "import os\n\nprint(os.name)\n",
+        planted: "import os\n",
+        finding: "F401",
+    },
+    Check {
+        name: "mypy",
+        language: Language::Python,
+        scope: Scope::NewSource,
+        tool: "mypy",
+        // One by one, because scripts in different folders may have the same name.
+        script: r#"
+            for file; do mypy --config-file "$ROOT/xtask/lint/mypy.ini" "$file"; done"#,
+        sound: "count: int = 1\n",
+        planted: "count: int = 'one'\n",
+        finding: "[assignment]",
+    },
+    Check {
+        name: "eslint",
+        language: Language::JavaScript,
+        scope: Scope::New,
+        tool: "eslint",
+        script: r#"
+            NODE_PATH=$modules eslint --max-warnings 0 \
+                --config "$ROOT/xtask/lint/eslint.config.cjs" "$@""#,
+        sound: "console.log(1);\n",
+        planted: "console.log(nothing);\n",
+        finding: "no-undef",
+    },
+    Check {
+        name: "tsc",
+        language: Language::JavaScript,
+        scope: Scope::NewSource,
+        tool: "tsc",
+        script: r#""$ROOT/xtask/lint/check-types.sh" "$modules" "$@""#,
+        sound: "console.log(Math.abs(1));\n",
+        planted: "console.log(Math.abs('one'));\n",
+        finding: "TS2345",
+    },
+    // Files of a folder are one assembly, so the older ones are compiled along; they are clean.
+    Check {
+        name: "c# warnings",
+        language: Language::CSharp,
+        scope: Scope::All,
+        tool: "pwsh",
+        script: r#"pwsh -NoProfile -NonInteractive -File "$ROOT/xtask/lint/compile.ps1" "$@""#,
+        sound: "public class A { public int B() { int c = 1; return c; } }\n",
+        planted: "public class A { public int B() { int c; return 1; } }\n",
+        finding: "CS0168",
+    },
+];

@@ -1,0 +1,41 @@
+//! The files that are older than the linters: a list that can only shrink.
+//!
+//! A path leaves the list by a `-` before it. The paths themselves are frozen by a checksum, so
+//! none can be added or swapped, and no git history is needed to see that.
+
+use crate::tree::Tree;
+use anyhow::{Context, Result, ensure};
+use std::collections::BTreeSet;
+
+pub(super) const LIST: &str = "xtask/lint/exempt.txt";
+/// Never changes.
+const CHECKSUM: u64 = 0xa61d_96bb_a1ff_409b;
+
+/// The paths that are still exempt.
+pub(super) fn read(tree: &Tree) -> Result<BTreeSet<&str>> {
+    let text = tree.text(LIST).with_context(|| format!("read {LIST}"))?;
+    let exempt = parse(text)?;
+    for path in &exempt {
+        let is_there = tree.text(path).is_some();
+        ensure!(is_there, "{path} is gone; put a - before it in {LIST}");
+    }
+    Ok(exempt)
+}
+
+pub(super) fn parse(text: &str) -> Result<BTreeSet<&str>> {
+    let entries = || text.lines().filter(|line| !line.starts_with('#'));
+    let paths = entries().map(|line| line.trim_start_matches('-'));
+    ensure!(
+        checksum(paths) == CHECKSUM,
+        "the paths in {LIST} are frozen: add none, and end an exemption by a - before its path"
+    );
+    Ok(entries().filter(|line| !line.starts_with('-')).collect())
+}
+
+/// FNV-1a of the lines.
+fn checksum<'a>(lines: impl Iterator<Item = &'a str>) -> u64 {
+    let bytes = lines.flat_map(|line| line.bytes().chain([b'\n']));
+    bytes.fold(0xcbf2_9ce4_8422_2325, |sum, byte| {
+        (sum ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
+    })
+}

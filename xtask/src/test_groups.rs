@@ -1,0 +1,137 @@
+//! Task: runs one group of the workspace's test programs.
+//!
+//! `cargo test --package` would compile dependencies again with other features, so the programs of
+//! the one build of the workspace are run directly. An ignored test makes the task a skip.
+
+use crate::verdict::{self, Verdict};
+use crate::{built, tree};
+use anyhow::{Result, bail, ensure};
+use serde_json::Value;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+const GROUPS: [&str; 3] = ["virtual-time", "wall-clock", "docker"];
+
+/// A program of tests.
+#[derive(Debug)]
+struct Tests {
+    /// The folder of its package, relative to the workspace.
+    package: PathBuf,
+    name: String,
+    executable: PathBuf,
+}
+
+/// Runs every program of the group, also after a failure.
+pub(crate) fn command(args: &[String]) -> Result<()> {
+    let group = match args {
+        [group] if GROUPS.contains(&group.as_str()) => group,
+        _ => bail!("name one of {}", GROUPS.join(", ")),
+    };
+    let messages = built::build()?;
+    let mut programs: Vec<Tests> = messages.lines().filter_map(Tests::of_message).collect();
+    programs.retain(|it| it.group() == group);
+    programs.sort_by_key(Tests::title);
+    ensure!(!programs.is_empty(), "the group {group} has no tests");
+    verdict::combine(programs.iter().map(|it| (it.title(), it.run())).collect())
+}
+
+impl Tests {
+    /// From a line of `cargo --message-format json` that announces a program of tests.
+    fn of_message(line: &str) -> Option<Self> {
+        let message: Value = serde_json::from_str(line).ok()?;
+        let folder = Path::new(message["manifest_path"].as_str()?).parent()?;
+        let tests = Self {
+            package: folder.strip_prefix(tree::root()).unwrap_or(folder).into(),
+            name: message["target"]["name"].as_str()?.to_owned(),
+            executable: message["executable"].as_str()?.into(),
+        };
+        (message["profile"]["test"] == true).then_some(tests)
+    }
+
+    fn title(&self) -> String {
+        format!("{} {}", self.package.display(), self.name)
+    }
+
+    /// What is not known to be indifferent to a busy machine counts as wall-clock.
+    fn group(&self) -> &'static str {
+        match (self.package.to_str(), self.name.as_str()) {
+            (Some("lab/cli"), "docker") => "docker",
+            (Some("emulator/sim" | "conformance" | "xtask"), _) => "virtual-time",
+            _ if self.package.starts_with("emulator/logic") => "virtual-time",
+            _ => "wall-clock",
+        }
+    }
+
+    fn run(&self) -> Verdict {
+        let title = self.title();
+        println!("-- {title}");
+        let folder = tree::root().join(&self.package);
+        let mut command = Command::new(&self.executable);
+        command.env("CARGO_MANIFEST_DIR", &folder);
+        command.current_dir(folder);
+        let log = format!("tests/{}.log", title.replace(['/', ' '], "-"));
+        let (verdict, output) = verdict::run(command, &verdict::logs().join(log));
+        print!("{output}");
+        match verdict {
+            Verdict::Passed => self.judge_ignored(&output),
+            other => other,
+        }
+    }
+
+    fn judge_ignored(&self, output: &str) -> Verdict {
+        let is_ignored = |line: &&str| line.starts_with("test ") && line.contains("... ignored");
+        let lines = output.lines().filter(is_ignored);
+        let lines = lines.filter(|line| !self.may_ignore(line));
+        let reasons = lines.map(|line| format!("{}: {line}", self.title()));
+        match reasons.collect::<Vec<_>>() {
+            reasons if reasons.is_empty() => Verdict::Passed,
+            reasons => Verdict::Skipped(reasons),
+        }
+    }
+
+    /// The one expected skip: the conformance suite lists a case for every release of Windows
+    /// Server, also those it does not apply to. No tool of this machine would change that.
+    fn may_ignore(&self, line: &str) -> bool {
+        self.title() == "conformance simulator" && line.contains("not applicable: ")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn announced(package: &str, name: &str, is_test: bool) -> Option<Tests> {
+        let message = serde_json::json!({
+            "manifest_path": tree::root().join(package).join("Cargo.toml"),
+            "target": { "name": name },
+            "profile": { "test": is_test },
+            "executable": "program",
+        });
+        Tests::of_message(&message.to_string())
+    }
+
+    #[test]
+    fn every_program_of_tests_is_in_a_group_and_no_other_program_is() {
+        let group = |package, name| announced(package, name, true).unwrap().group();
+        assert_eq!(group("emulator/logic/top", "top"), "virtual-time");
+        assert_eq!(group("lab/cli", "docker"), "docker");
+        assert_eq!(group("conformance/remote", "remote"), "wall-clock");
+        assert_eq!(group("new/package", "docker"), "wall-clock");
+        assert!(announced("lab/cli", "looksalive", false).is_none());
+    }
+
+    #[test]
+    fn an_ignored_test_is_a_skip_unless_it_is_a_case_for_another_release() {
+        let passes = |package, name, output| {
+            let tests = announced(package, name, true).unwrap();
+            tests.judge_ignored(output) == Verdict::Passed
+        };
+        let other_release = "test a 2003 ... ignored, not applicable: since 2008";
+        let inconclusive = "test a 2003 ... ignored, inconclusive: no view";
+        assert!(passes("lab/cli", "nics", "test ignored ... ok"));
+        assert!(!passes("lab/cli", "nics", "test a ... ignored"));
+        assert!(!passes("lab/cli", "nics", other_release));
+        assert!(passes("conformance", "simulator", other_release));
+        assert!(!passes("conformance", "simulator", inconclusive));
+    }
+}
