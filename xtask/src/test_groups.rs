@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 const GROUPS: [&str; 3] = ["virtual-time", "wall-clock", "docker"];
+const NOT_ON_SIM: &str = "ignored (not applicable: backend `sim` cannot do this: ";
 
 /// A program of tests.
 #[derive(Debug)]
@@ -89,10 +90,10 @@ impl Tests {
         }
     }
 
-    /// The one expected skip: the conformance suite lists a case for every release of Windows
-    /// Server, also those it does not apply to. No tool of this machine would change that.
+    /// The one expected skip: conformance cases that need a real machine do not apply to the
+    /// simulator, whatever is installed here.
     fn may_ignore(&self, line: &str) -> bool {
-        self.title() == "conformance simulator" && line.contains("not applicable: ")
+        self.title() == "conformance simulator" && line.contains(NOT_ON_SIM)
     }
 }
 
@@ -121,17 +122,17 @@ mod tests {
     }
 
     #[test]
-    fn an_ignored_test_is_a_skip_unless_it_is_a_case_for_another_release() {
+    fn an_ignored_test_is_a_skip_unless_the_simulator_cannot_play_its_case() {
         let passes = |package, name, output| {
             let tests = announced(package, name, true).unwrap();
             tests.judge_ignored(output) == Verdict::Passed
         };
-        let other_release = "test a 2003 ... ignored, not applicable: since 2008";
-        let inconclusive = "test a 2003 ... ignored, inconclusive: no view";
+        let real_only = "test a ... ignored (not applicable: backend `sim` cannot do this: run)";
+        let inconclusive = "test a ... ignored (inconclusive: no view)";
         assert!(passes("lab/cli", "nics", "test ignored ... ok"));
         assert!(!passes("lab/cli", "nics", "test a ... ignored"));
-        assert!(!passes("lab/cli", "nics", other_release));
-        assert!(passes("conformance", "simulator", other_release));
+        assert!(!passes("lab/cli", "nics", real_only));
+        assert!(passes("conformance", "simulator", real_only));
         assert!(!passes("conformance", "simulator", inconclusive));
     }
 }

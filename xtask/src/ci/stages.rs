@@ -28,17 +28,23 @@ pub(super) struct Stage {
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Lane {
+    /// Downloads, and checks that need no build.
     Setup,
     Build,
+    /// Busy cores, and results that do not depend on the clock.
     Computing,
+    /// A suite that sleeps for as long as all of [`Self::Waiting`] takes.
+    Sleeping,
+    /// Suites that mostly wait, with timeouts that a busy machine does not reach.
     Waiting,
+    /// What a busy machine could make fail.
     Alone,
 }
 
 /// Phases follow each other; the lanes of one run at the same time.
 pub(super) const PHASES: [&[Lane]; 3] = [
     &[Lane::Setup, Lane::Build],
-    &[Lane::Computing, Lane::Waiting],
+    &[Lane::Computing, Lane::Sleeping, Lane::Waiting],
     &[Lane::Alone],
 ];
 
