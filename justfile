@@ -5,8 +5,8 @@ default:
     @just --list
 
 # Everything a change must pass (what CI runs)
-check:
-    ./scripts/test
+check *ARGS:
+    ./scripts/test {{ARGS}}
 
 # Unit and property tests of everything
 test:
