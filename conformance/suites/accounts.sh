@@ -352,8 +352,8 @@ torture() {
 # Samba's Kerberos tests: how many passed of how many. The first must all; the others ask for
 # things beyond the directory as well, so their counts are told and not judged.
 tests() {
-    /usr/bin/python3 -c 'import samba.subunit, pyasn1' 2>/dev/null || {
-        left_out python3-samba "python3-samba python3-pyasn1 samba-testsuite"
+    /usr/bin/python3 -c 'import samba.subunit, cryptography, pyasn1' 2>/dev/null || {
+        left_out python3-samba "python3-samba python3-cryptography python3-pyasn1 samba-testsuite"
         return 0
     }
     secret=$(klist -k -t -K "$folder/all.keytab" | awk '
@@ -372,6 +372,7 @@ tests() {
         good=$(grep -c '^successful: ' "$folder/out" || true)
         all=$(grep -c '^test: ' "$folder/out" || true)
         result="$good of $all"
+        [ "$good" -gt 0 ] || { result=failed && tail -n 15 "$folder/out" >&2; }
         if [ $module = kdc_tests ]; then
             [ "$good" = "$all" ] && [ "$good" -ge 5 ] && result=passed || result=failed
         fi
