@@ -70,7 +70,7 @@ impl Shape {
         let groups = (1..=groups).map(|it| self.group(it));
         let volumes = (1..=self.shared_volumes).map(volume_group);
         Lab {
-            version: 1,
+            skipped: file::model::Skipped::Inconclusive,
             text: String::new(),
             included: Vec::new(),
             name: "generated".to_owned(),

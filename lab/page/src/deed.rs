@@ -2,7 +2,7 @@
 //! place of all that follows. After each order the goal is waited for, as long as it says.
 
 use file::Position;
-use file::model::{Action, Answer, Expectation, Lab, Step, StepKind};
+use file::model::{Action, Answer, Backends, Expectation, Lab, Step, StepKind};
 use play::report::{RunReport, StepWord, Verdict};
 use serde::Serialize;
 use sim::Options;
@@ -97,6 +97,7 @@ pub(crate) fn by_hand(kind: StepKind, text: &str) -> Step {
         position: Position::default(),
         text: text.to_owned(),
         explain: None,
+        backends: Backends::All,
         kind,
     }
 }

@@ -11,10 +11,11 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use crate::diagnostic::{Diagnostic, Sink};
+use crate::resolve::version;
 use crate::rule::Rule;
 use crate::source::{Source, Span};
 use crate::yaml::{self, Key, Node, VALUES_MAX, Value};
-use crate::{FILE_BYTES_MAX, SCHEMA_VERSION, read};
+use crate::{FILE_BYTES_MAX, read};
 
 /// Files that a lab may be made of, each counted as often as it is included.
 const INCLUDED_MAX: usize = 64;
@@ -226,12 +227,12 @@ impl Includer<'_> {
             self.sink.error(Rule::WrongType, root.span, message);
             return None;
         };
-        let version = entries.iter().find(|(key, _)| key.text == "lab");
-        if let Some((_, node)) = version
-            && !node.is_text(&SCHEMA_VERSION.to_string())
+        let given = entries.iter().find(|(key, _)| key.text == "lab");
+        let mut known = version::VERSIONS;
+        if let Some((_, node)) = given
+            && !known.any(|it| node.is_text(&it.to_string()))
         {
-            let message = format!("this program reads schema version {SCHEMA_VERSION}");
-            self.sink.error(Rule::BadNumber, node.span, message);
+            self.sink.report(version::unknown(node.span));
         }
         Some(())
     }

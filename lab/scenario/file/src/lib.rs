@@ -31,7 +31,7 @@ use std::path::Path;
 pub use diagnostic::{Diagnostic, Severity};
 pub use position::Position;
 pub use read::{FILE_BYTES_MAX, read};
-pub use resolve::SCHEMA_VERSION;
+pub use resolve::version::SCHEMA_VERSION;
 pub use rule::Rule;
 pub use source::{Source, Span};
 pub use subject::{ClusterKind, Hooks, May, RealCluster, real_cluster};

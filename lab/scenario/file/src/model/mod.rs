@@ -36,7 +36,8 @@ pub use machines::{
 };
 pub use random::{RandomFault, RandomFaults};
 pub use report::{
-    Backend, BackendKind, Clock, Expose, Invariant, Invariants, Keep, Report, ReportFormat, Seed,
+    Backend, BackendKind, Backends, Clock, Expose, Invariant, Invariants, Keep, Report,
+    ReportFormat, Seed, Skipped,
 };
 pub use resource::{
     Checkpoints, DependencyItem, OnFailure, PollPolicy, Resource, ResourceKind, ResourcePolicy,
@@ -59,8 +60,6 @@ use crate::position::Position;
 /// One lab: what exists, what goes wrong in it, what must then be true.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Lab {
-    /// Schema version of the file; 1 today.
-    pub version: u32,
     /// All that the lab was read from in one text, which can be read again anywhere.
     pub text: String,
     /// Names of the files that the lab file includes, as [`Position::file`] counts them from one.
@@ -95,6 +94,8 @@ pub struct Lab {
     pub workloads: Vec<Workload>,
     /// What happens, in order; empty when the file has no scenario.
     pub scenario: Vec<Step>,
+    /// What a skipped expectation does to the verdict.
+    pub skipped: Skipped,
     /// What to write at the end.
     pub report: Report,
 }

@@ -42,6 +42,51 @@ pub enum BackendKind {
     Docker,
 }
 
+impl BackendKind {
+    /// Every backend.
+    pub const ALL: [Self; 3] = [Self::Sim, Self::Local, Self::Docker];
+
+    /// Its name in lab files, flags and reports.
+    #[must_use]
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Sim => "sim",
+            Self::Local => "local",
+            Self::Docker => "docker",
+        }
+    }
+}
+
+/// The backends that a step is for. The others leave it out, with the steps inside it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub enum Backends {
+    /// The step names none.
+    #[default]
+    All,
+    /// These, at least one.
+    Only(Vec<BackendKind>),
+}
+
+impl Backends {
+    /// Whether the backend with this [label](BackendKind::label) plays the step.
+    #[must_use]
+    pub fn includes(&self, backend: &str) -> bool {
+        match self {
+            Self::All => true,
+            Self::Only(named) => named.iter().any(|it| it.label() == backend),
+        }
+    }
+}
+
+/// What it does to the verdict when the backend cannot check an expectation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Skipped {
+    /// The run can still pass.
+    Pass,
+    /// The run is inconclusive at best.
+    Inconclusive,
+}
+
 /// Which clock a lab runs on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Clock {

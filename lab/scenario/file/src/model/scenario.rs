@@ -4,7 +4,8 @@ use std::num::NonZeroU64;
 use std::time::Duration;
 
 use super::{
-    Action, Claim, DirectoryFault, Expectation, LunRef, NicSelector, RandomFaults, Selector,
+    Action, Backends, Claim, DirectoryFault, Expectation, LunRef, NicSelector, RandomFaults,
+    Selector,
 };
 use crate::position::Position;
 
@@ -19,6 +20,8 @@ pub struct Step {
     pub text: String,
     /// Why it is there, for people who learn from the lab.
     pub explain: Option<String>,
+    /// The backends that play it and the steps inside it.
+    pub backends: Backends,
     /// What it does.
     pub kind: StepKind,
 }
@@ -62,6 +65,21 @@ pub enum StepKind {
         /// What.
         steps: Vec<Step>,
     },
+}
+
+impl StepKind {
+    /// The steps directly inside it.
+    #[must_use]
+    pub fn inner(&self) -> &[Step] {
+        match self {
+            Self::Serial(steps)
+            | Self::Parallel(steps)
+            | Self::Repeat { steps, .. }
+            | Self::When { steps, .. }
+            | Self::Ask { steps, .. } => steps,
+            Self::Expect(_) | Self::Fault(_) | Self::Do(_) | Self::Run(_) | Self::Random(_) => &[],
+        }
+    }
 }
 
 /// A question to who learns from the lab.

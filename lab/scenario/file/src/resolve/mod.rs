@@ -7,6 +7,7 @@
 mod action;
 mod addresses;
 mod ask;
+mod backends;
 mod cluster;
 mod controllers;
 mod directory;
@@ -36,6 +37,7 @@ mod storage;
 mod structure;
 mod times;
 mod timing;
+pub(crate) mod version;
 mod workload;
 
 use std::collections::BTreeMap;
@@ -50,7 +52,7 @@ use crate::diagnostic::Diagnostic;
 use crate::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 use crate::model::{
     About, Action, Backend, BackendKind, Clock, Fault, Invariant, Invariants, Keep, Lab, Report,
-    Step,
+    Skipped, Step,
 };
 use crate::rule::Rule;
 use crate::source::Span;
@@ -64,9 +66,6 @@ pub(crate) use fault::{
 };
 pub(crate) use only_in::leave_out;
 pub(crate) use selector::Selecting;
-
-/// The schema version that this program reads.
-pub const SCHEMA_VERSION: u32 = 1;
 
 /// The lab that the file describes.
 pub(crate) fn resolve(file: &LabFile, decoder: &mut Decoder<'_>) -> Lab {
@@ -115,7 +114,7 @@ pub(crate) fn action_of(
 }
 
 fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (Lab, Scope) {
-    check_version(file, decoder);
+    version::check(file, decoder);
     let mut scope = Scope::of(file);
     scope.add_made(file);
     selector::refuse_words(file, decoder);
@@ -123,7 +122,6 @@ fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (Lab, Scope) {
     let networks = machines::networks(file, &scope, decoder);
     let routers = routers::routers(file, &scope, decoder);
     let mut lab = Lab {
-        version: SCHEMA_VERSION,
         text: String::new(),
         included: Vec::new(),
         name: file
@@ -145,6 +143,7 @@ fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (Lab, Scope) {
         invariants: invariants(file),
         workloads: Vec::new(),
         scenario: Vec::new(),
+        skipped: skipped(file),
         report: report(file),
     };
     let mut book = AddressBook::default();
@@ -246,18 +245,9 @@ impl Scope {
     }
 }
 
-fn check_version(file: &LabFile, decoder: &mut Decoder<'_>) {
-    if let Some(version) = &file.lab
-        && version.value.0 != SCHEMA_VERSION
-    {
-        let message = format!(
-            "this program reads schema version 1, not {}",
-            version.value.0
-        );
-        decoder.sink.report(
-            Diagnostic::error(Rule::BadNumber, version.span, message).hint("write `lab: 1`"),
-        );
-    }
+fn skipped(file: &LabFile) -> Skipped {
+    let given = file.skipped.as_ref();
+    given.map_or(version::defaults(file).skipped, |word| word.value)
 }
 
 fn about(file: &LabFile) -> About {
@@ -377,20 +367,10 @@ pub(crate) fn name_list<N: AsRef<str>>(
 
 /// All steps, the ones inside others included, in file order.
 pub(crate) fn flatten(steps: &[Step]) -> Vec<&Step> {
-    use crate::model::StepKind;
     let mut flat = Vec::new();
     for step in steps {
         flat.push(step);
-        match &step.kind {
-            StepKind::Serial(inner) | StepKind::Parallel(inner) => flat.extend(flatten(inner)),
-            StepKind::Repeat { steps, .. }
-            | StepKind::When { steps, .. }
-            | StepKind::Ask { steps, .. } => {
-                flat.extend(flatten(steps));
-            }
-            StepKind::Expect(_) | StepKind::Fault(_) | StepKind::Do(_) | StepKind::Run(_) => {}
-            StepKind::Random(_) => {}
-        }
+        flat.extend(flatten(step.kind.inner()));
     }
     flat
 }

@@ -2,9 +2,9 @@
 
 use super::action::action;
 use super::selector::Selecting;
-use super::{Scope, ask, expectation, fault, timing};
+use super::{Scope, ask, backends, expectation, fault, timing};
 use crate::diagnostic::Diagnostic;
-use crate::model::{Action, Expectation, Lab, Question, Step, StepKind};
+use crate::model::{Action, BackendKind, Backends, Expectation, Lab, Question, Step, StepKind};
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{
@@ -26,6 +26,7 @@ pub(crate) fn steps(
     let selecting = Selecting { lab, scope };
     let specs = file.scenario.as_deref().unwrap_or_default();
     let steps = list(specs, &selecting, decoder);
+    backends::check_reachable(&steps, &BackendKind::ALL, decoder);
     timing::check(&steps, lab, decoder);
     steps
 }
@@ -48,6 +49,7 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
         position: decoder.position(span),
         text: one_line(decoder.source.slice(span)),
         explain: None,
+        backends: Backends::All,
         kind,
     };
     let condition = condition(spec, selecting, decoder);
@@ -126,6 +128,7 @@ fn whole(
             position,
             text: String::new(),
             explain: explain.clone(),
+            backends: Backends::All,
             kind,
         }]
     };
@@ -138,7 +141,7 @@ fn whole(
         parts = around(StepKind::When { condition, steps });
     }
     let kind = match (parts.pop(), parts.is_empty()) {
-        (Some(only), true) => only.kind,
+        (Some(only), true) if only.backends == Backends::All => only.kind,
         (last, _) => StepKind::Serial(parts.into_iter().chain(last).collect()),
     };
     Some(Step {
@@ -146,6 +149,7 @@ fn whole(
         position,
         text: one_line(decoder.source.slice(spec.span)),
         explain,
+        backends: backends::of_step(spec, decoder),
         kind,
     })
 }
@@ -214,6 +218,7 @@ fn healed(
         position,
         text: one_line(decoder.source.slice(heal.span)),
         explain: None,
+        backends: Backends::All,
         kind,
     };
     let mut steps = vec![step(drawn)];

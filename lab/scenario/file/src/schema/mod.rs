@@ -31,7 +31,7 @@ fn with_parts(mut whole: Json) -> Json {
     }
     json!({
         "$schema": dialect,
-        "title": "looksalive lab file, schema version 1",
+        "title": "looksalive lab file, schema versions 1 and 2",
         "if": { "required": ["lab"], "not": { "required": ["include"] } },
         "then": { "$ref": "#/$defs/Lab" },
         "else": { "$ref": format!("#/$defs/{PART}Lab") },

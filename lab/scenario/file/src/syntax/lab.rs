@@ -17,7 +17,7 @@ use super::{
     ArraySpec, At, ClusterSpec, DirectorySpec, EndpointSpec, LinkSpec, Named, NetworkSpec,
     NodeSpec, OneOrMany, RouterSpec, WorkloadSpec,
 };
-use crate::model::{BackendKind, Clock, Expose, Invariant, Keep, Level, ReportFormat};
+use crate::model::{BackendKind, Clock, Expose, Invariant, Keep, Level, ReportFormat, Skipped};
 use crate::syntax::machines::SiteSpec;
 use crate::yaml::{Node, Value};
 
@@ -25,7 +25,7 @@ record! {
     /// A lab file of looksalive: a lab, what goes wrong in it, what must then be true, and how the
     /// result is reported.
     LabFile {
-        /// Version of the schema: 1.
+        /// Version of the schema: 2, or 1 for the defaults of earlier releases.
         required lab: At<Natural>,
         /// Name of the lab.
         required name: At<Name>,
@@ -73,10 +73,22 @@ record! {
         optional scenario: Vec<StepSpec>,
         /// More steps, added to those of included files.
         optional plus_scenario as "+scenario": Vec<StepSpec>,
+        /// What it does to the verdict when the backend cannot check an expectation; default
+        /// inconclusive, with `lab: 1` pass.
+        optional skipped: At<Skipped>,
         /// What to write at the end.
         optional report: ReportSpec,
     }
     later { "clusters" }
+}
+
+words! {
+    /// What it does to the verdict when the backend cannot check an expectation.
+    Skipped {
+        "pass" => Self::Pass, "The run can still pass.";
+        "inconclusive" => Self::Inconclusive, "The run is inconclusive at best.";
+    }
+    later {}
 }
 
 record! {

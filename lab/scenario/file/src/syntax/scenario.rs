@@ -16,7 +16,7 @@ use super::quantity::{BitRate, Fraction};
 use super::random::RandomSpec;
 use super::words::DirectoryWord;
 use super::{At, OneOrMany, SelectorSpec, selector_word};
-use crate::model::PartitionShape;
+use crate::model::{BackendKind, PartitionShape};
 use crate::resolve::{
     Actions, ArrayFaults, DatabaseFaults, DnsFaults, DomainFaults, LunFaults, NetbiosFaults,
     NodeFaults, PathFaults, ResourceFaults, WayFaults, WitnessFaults,
@@ -32,6 +32,9 @@ record! {
         optional name: At<Text>,
         /// Why it is there, for people who learn from the lab.
         optional explain: At<Text>,
+        /// The backends that the step is for; the others leave it out, which does not make the run
+        /// inconclusive. Left out: all.
+        optional backends: OneOrMany<At<BackendKind>>,
         /// The rest of the step waits for this, by its own `within` and `for`, and is left out if
         /// it does not come true.
         optional when: ExpectationSpec,
