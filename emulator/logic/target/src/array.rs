@@ -39,6 +39,15 @@ pub struct Picture {
     pub reserved_by: Option<InitiatorPort>,
 }
 
+impl Picture {
+    /// The iSCSI name of the initiator that holds the unit, by either kind of reservation.
+    pub fn holder(self) -> Option<String> {
+        let registered = self.registrations.into_iter().find(|it| it.is_holder);
+        let reserved = self.reserved_by.map(|port| port.name);
+        reserved.or(registered.map(|it| it.initiator))
+    }
+}
+
 /// One registration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Holding {

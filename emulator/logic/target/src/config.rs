@@ -50,6 +50,8 @@ pub struct UnitConfig {
     pub removable: bool,
     /// Whether nothing may be written.
     pub read_only: bool,
+    /// Whether it knows PERSISTENT RESERVE IN and OUT.
+    pub persistent_reservations: bool,
     /// The unit serial number, at most 32 characters: the identity in VPD 80h and 83h.
     pub serial: String,
 }
@@ -65,6 +67,7 @@ impl UnitConfig {
             thin: true,
             removable: false,
             read_only: false,
+            persistent_reservations: true,
             serial: serial.into(),
         }
     }

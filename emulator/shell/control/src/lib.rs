@@ -69,6 +69,17 @@ impl Control {
         path: &Path,
         perform: impl Fn(&Words) -> Result<(), String> + Send + Sync + 'static,
     ) -> io::Result<Self> {
+        Self::listen_and_reply(path, move |words| perform(words).map(|()| Words::new()))
+    }
+
+    /// As [`Self::listen`]; words that `perform` returns are in the answer as `reply`.
+    ///
+    /// # Errors
+    /// The socket cannot be made.
+    pub fn listen_and_reply(
+        path: &Path,
+        perform: impl Fn(&Words) -> Result<Words, String> + Send + Sync + 'static,
+    ) -> io::Result<Self> {
         if UnixStream::connect(path).is_err() && is_socket(path) {
             fs::remove_file(path)?;
         }
@@ -100,7 +111,7 @@ impl Drop for Control {
     }
 }
 
-fn serve(stream: UnixStream, perform: impl Fn(&Words) -> Result<(), String>) {
+fn serve(stream: UnixStream, perform: impl Fn(&Words) -> Result<Words, String>) {
     let Ok(mut answers) = stream.try_clone() else {
         return;
     };
@@ -110,7 +121,8 @@ fn serve(stream: UnixStream, perform: impl Fn(&Words) -> Result<(), String>) {
         let words = serde_json::from_str::<Words>(&line)
             .map_err(|error| format!("not an object of words: {error}"));
         let answer = match words.and_then(|words| perform(&words)) {
-            Ok(()) => serde_json::json!({ "ok": true }),
+            Ok(reply) if reply.is_empty() => serde_json::json!({ "ok": true }),
+            Ok(reply) => serde_json::json!({ "ok": true, "reply": reply }),
             Err(error) => serde_json::json!({ "ok": false, "error": error }),
         };
         if writeln!(answers, "{answer}").is_err() {

@@ -43,7 +43,23 @@ const KEYS: [&str; 14] = [
     "heal",
 ];
 
-pub(crate) fn perform(shared: &Arc<Shared>, words: &Words) -> Result<(), String> {
+/// Makes a fault or, for `{show: holders}`, replies with the initiator that holds each unit. No
+/// SCSI command reveals who holds a unit by RESERVE.
+pub(crate) fn answer(shared: &Arc<Shared>, words: &Words) -> Result<Words, String> {
+    if words.len() > 1 || one(words, "show") != Some("holders") {
+        return perform(shared, words).map(|()| Words::new());
+    }
+    let target = &shared.core().target;
+    let holder = |lun: Lun| {
+        (
+            lun.0.to_string(),
+            Vec::from_iter(target.picture(lun).holder()),
+        )
+    };
+    Ok(target.luns().into_iter().map(holder).collect())
+}
+
+fn perform(shared: &Arc<Shared>, words: &Words) -> Result<(), String> {
     let strange = words.keys().find(|key| !KEYS.contains(&key.as_str()));
     if let Some(key) = strange {
         return Err(format!("`{key}` is not known here; what is: {FORMS}"));

@@ -46,6 +46,8 @@ pub struct UnitOptions {
     pub removable: bool,
     /// Nothing may be written.
     pub read_only: bool,
+    /// Knows no persistent reservations.
+    pub no_reservations: bool,
     /// Keeps no data.
     pub null: bool,
     /// Where the blocks are; absent: a file of its own in the state folder.
@@ -67,7 +69,7 @@ pub enum OptionsError {
     /// A word after the size is not known.
     #[error(
         "`{0}` is not known here: block=512, block=4096, physical=K, thin, removable, read-only, \
-         null and file=PATH are"
+         no-reservations, null and file=PATH are"
     )]
     Word(String),
     /// The block size is none that there is.
@@ -85,6 +87,7 @@ impl std::str::FromStr for UnitOptions {
     type Err = OptionsError;
 
     /// `N=SIZE[,block=512|4096][,physical=K][,thin][,removable][,read-only][,null][,file=PATH]`
+    /// `[,no-reservations]`
     fn from_str(text: &str) -> Result<Self, OptionsError> {
         let (number, rest) = text
             .split_once('=')
@@ -122,6 +125,7 @@ impl UnitOptions {
             thin: false,
             removable: false,
             read_only: false,
+            no_reservations: false,
             null: false,
             file: None,
         }
@@ -147,6 +151,7 @@ impl UnitOptions {
                 "thin" => self.thin = true,
                 "removable" => self.removable = true,
                 "read-only" => self.read_only = true,
+                "no-reservations" => self.no_reservations = true,
                 "null" => self.null = true,
                 _ => return Err(OptionsError::Word(word.to_owned())),
             },
@@ -175,6 +180,7 @@ impl UnitOptions {
             thin: self.thin,
             removable: self.removable,
             read_only: self.read_only,
+            persistent_reservations: !self.no_reservations,
             serial: format!("{:016x}{:04x}", mix(target.as_bytes()), self.lun.0),
         }
     }

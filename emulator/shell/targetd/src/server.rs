@@ -14,7 +14,7 @@ use scsi::iscsi::negotiation::Parameters;
 use target::{Config, ConfigError, Connection, ImageError, PortId, Portal, Target, UnitConfig};
 
 use crate::connection::ServedConnection;
-use crate::control::perform;
+use crate::control::answer;
 use crate::events::{Event, Listener};
 use crate::file_store::FileStore;
 use crate::options::{Options, UnitOptions};
@@ -150,9 +150,9 @@ impl Server {
             server.listen(PortId(at), socket);
         }
         if let Some(path) = &options.control {
-            let control = Control::listen(path, {
+            let control = Control::listen_and_reply(path, {
                 let shared = Arc::clone(&server.shared);
-                move |words| perform(&shared, words)
+                move |words| answer(&shared, words)
             });
             server.control = Some(control.map_err(|error| StartError::Control {
                 path: path.display().to_string(),

@@ -229,11 +229,7 @@ impl Storage {
     pub fn holder(&self, disk: DiskId) -> Option<NodeId> {
         let (place, lun) = self.disks.get(&disk)?;
         let picture = self.shelves[*place].array.picture(*lun);
-        let reserved = picture.reserved_by.map(|port| port.name);
-        let holder = picture.registrations.into_iter().find(|it| it.is_holder);
-        reserved
-            .or(holder.map(|it| it.initiator))
-            .and_then(|name| node_of(&name))
+        node_of(&picture.holder()?)
     }
 
     /// The bytes of a disk at `offset`, without a word to anybody.

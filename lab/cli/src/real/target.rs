@@ -35,7 +35,7 @@ pub(crate) struct Target {
     #[arg(long, value_name = "DIR", required_unless_present = "file")]
     state: Option<PathBuf>,
     /// Logical units, `N=SIZE[,block=512|4096][,physical=K][,thin][,removable][,read-only][,null]`
-    /// `[,file=PATH]`
+    /// `[,no-reservations][,file=PATH]`
     #[arg(long = "lun", value_name = "UNIT", required_unless_present = "file")]
     units: Vec<UnitOptions>,
     /// What initiators must prove to know

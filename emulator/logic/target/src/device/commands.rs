@@ -146,7 +146,13 @@ impl Command {
 
     /// Whether a unit has the command: nothing can be unmapped on a fully provisioned one.
     pub(crate) fn exists_on(&self, config: &UnitConfig) -> bool {
-        config.thin || self.operation != Operation::Unmap
+        match self.operation {
+            Operation::Unmap => config.thin,
+            Operation::PersistentReserveIn | Operation::PersistentReserveOut => {
+                config.persistent_reservations
+            }
+            _ => true,
+        }
     }
 
     /// Whether it is carried out while a sanitize is under way: commands that only ask or reserve

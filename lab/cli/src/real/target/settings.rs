@@ -16,8 +16,8 @@ use crate::output;
 pub(super) const HELP: &str = "\
 The file has the same settings: listen and portal (lists), iqn, state, luns, chap, mutual-chap, \
 control, format. A unit is written as after --lun, `0: 1GiB,thin`, or as a mapping with size, \
-block, physical, thin, removable, read-only, null and file. Paths are relative to the file's \
-folder.";
+block, physical, thin, removable, read-only, no-reservations, null and file. Paths are relative \
+to the file's folder.";
 
 const KEYS: [&str; 9] = [
     "listen",
@@ -30,13 +30,14 @@ const KEYS: [&str; 9] = [
     "control",
     "format",
 ];
-const UNIT_KEYS: [&str; 8] = [
+const UNIT_KEYS: [&str; 9] = [
     "size",
     "block",
     "physical",
     "thin",
     "removable",
     "read-only",
+    "no-reservations",
     "null",
     "file",
 ];
