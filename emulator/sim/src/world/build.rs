@@ -135,6 +135,7 @@ impl<S: Service> World<S> {
             tap: options.record_frames.then(Tap::default),
             jury: Jury::standard(),
             review_at: Timestamp::ZERO,
+            stops_at_reviews: false,
             trace: Trace::new(options.keep),
             log: Log::new(options.keep),
             effects: Vec::new(),

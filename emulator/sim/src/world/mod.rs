@@ -155,6 +155,8 @@ pub struct World<S: Service = Node> {
     jury: Jury,
     /// When the checkers look even if nothing has changed.
     review_at: Timestamp,
+    /// Running stops at each review, as if something had changed.
+    stops_at_reviews: bool,
     trace: Trace,
     log: Log,
     effects: Vec<Effect>,

@@ -24,19 +24,26 @@ impl<S: Service> World<S> {
         while let Some((at, what)) = self.queue.pop_until(limit) {
             self.now = at;
             self.happen(what);
-            if at >= self.review_at {
+            let is_review = at >= self.review_at;
+            if is_review {
                 self.review_at = at + REVIEW_EVERY;
                 self.judge(&Change::Time);
             }
             if !self.touched.is_empty() || self.outside.has_changes() {
                 self.observe();
             }
-            if self.changes != before {
+            if self.changes != before || (is_review && self.stops_at_reviews) {
                 return Stop::Changed;
             }
         }
         self.now = self.now.max(limit);
         Stop::Time
+    }
+
+    /// From now on [`Self::run_to_change`] also returns every ten seconds in which nothing changes,
+    /// so that an idle run can be ended from outside.
+    pub fn stop_while_idle(&mut self) {
+        self.stops_at_reviews = true;
     }
 
     /// Runs to `limit`.
