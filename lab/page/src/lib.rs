@@ -10,6 +10,7 @@ pub mod course;
 pub mod deed;
 pub mod film;
 pub mod html;
+mod length;
 pub mod live;
 #[cfg(target_family = "wasm")]
 pub mod module;

@@ -11,6 +11,7 @@ use sim::{Options, Session};
 use crate::ask;
 use crate::deed::{self, Outcome};
 use crate::film::{Film, Recorder};
+use crate::length::{self, LENGTH_MAX};
 
 /// Longest wish in bytes: a lab file and its acts.
 pub const WISH_BYTES_MAX: usize = 2 << 20;
@@ -18,10 +19,10 @@ pub const WISH_BYTES_MAX: usize = 2 << 20;
 const ACTS_MAX: usize = 100;
 /// How long a run goes on after the last act, unless the wish says more.
 const AFTER_ACTS: Duration = Duration::from_secs(90);
-/// Virtual time after which a film ends, whatever its lab has still to do.
-const LENGTH_MAX: Duration = Duration::from_secs(24 * 3_600);
 /// Changes of the world after which it is asked again whether anybody waits.
 const ASKED_EVERY: u64 = 1_024;
+/// The same in virtual time, for runs in which little changes.
+const ASKED_AFTER: Duration = Duration::from_secs(10);
 
 /// What a page asks for.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -80,22 +81,31 @@ impl Wish {
         let lab = self.with_deed(lab)?;
         let seed = self.seed(&lab)?;
         let acts = self.acts(&lab)?;
-        let session = sim::open(lab, Options::new(seed)).map_err(|why| why.to_string())?;
+        length::check(&lab)?;
+        let mut session = sim::open(lab, Options::new(seed)).map_err(|why| why.to_string())?;
+        session.world_mut().stop_while_idle();
         let mut recorder = Recorder::default();
-        let (mut looks, mut is_left) = (0_u64, false);
+        let (mut looks, mut ask_at) = (0_u64, Timestamp::ZERO);
+        let (mut is_left, mut is_too_long) = (false, false);
         let (report, session): (_, Session) = play_with(session, seed, &acts, &mut |world| {
             recorder.look(world);
-            is_left |= looks.is_multiple_of(ASKED_EVERY) && !is_awaited();
+            if looks.is_multiple_of(ASKED_EVERY) || world.now() >= ask_at {
+                is_left |= !is_awaited();
+                ask_at = world.now() + ASKED_AFTER;
+            }
             looks += 1;
-            !is_left && world.now() < Timestamp::ZERO + LENGTH_MAX && recorder.has_room()
+            is_too_long = world.now() > Timestamp::ZERO + LENGTH_MAX;
+            !is_left && !is_too_long && recorder.has_room()
         });
         if is_left {
             return Err("nobody waits for this film any more".to_owned());
         }
         let deed = self.deed.as_ref().map(|_| Outcome::of(&report, &session));
+        let film = recorder.end(&session, report);
         Ok(Film {
             deed,
-            ..recorder.end(&session, report)
+            cut_short: film.cut_short || is_too_long,
+            ..film
         })
     }
 

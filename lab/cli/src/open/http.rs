@@ -205,7 +205,7 @@ fn read(mut stream: impl BufRead) -> Result<Request, Refusal> {
         }
     }
     if length > WISH_BYTES_MAX {
-        return Err(Refusal(413, "this is too long"));
+        return Err(Refusal(413, "a request has at most 2 MiB"));
     }
     request.body = vec![0; length];
     stream.read_exact(&mut request.body).map_err(|_| GARBLED)?;

@@ -1,0 +1,46 @@
+//! The limit on the virtual time that a page plays.
+
+use std::time::Duration;
+
+use file::model::{BackendKind, Lab, Step, StepKind};
+
+/// Virtual time after which a run ends, whatever its lab has still to do.
+pub(crate) const LENGTH_MAX: Duration = Duration::from_secs(24 * 3_600);
+
+/// Refuses a lab whose scenario cannot end within the limit.
+pub(crate) fn check(lab: &Lab) -> Result<(), String> {
+    let mut total = Duration::ZERO;
+    for step in &lab.scenario {
+        total = total.saturating_add(shortest(step));
+        if total > LENGTH_MAX {
+            return Err(format!(
+                "the lab:{}: with this step the scenario takes more than 24h, the limit of a page; \
+                 shorten it, or play it with `looksalive run`",
+                step.position
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// The least time that a step takes in the simulator if it passes.
+fn shortest(step: &Step) -> Duration {
+    if !step.backends.includes(BackendKind::Sim.label()) {
+        return Duration::ZERO;
+    }
+    let inner = step.kind.inner().iter().map(shortest);
+    let in_turn = |all: std::iter::Map<_, _>| all.fold(Duration::ZERO, Duration::saturating_add);
+    match &step.kind {
+        StepKind::Run(time) => *time,
+        StepKind::Random(random) => random.lasts,
+        StepKind::Expect(claims) => {
+            let held = claims.iter().filter_map(|claim| claim.timing.held_for);
+            held.max().unwrap_or_default()
+        }
+        StepKind::Parallel(_) => inner.max().unwrap_or_default(),
+        StepKind::Repeat { times, .. } => in_turn(inner).saturating_mul(*times),
+        StepKind::Serial(_) | StepKind::Ask { .. } => in_turn(inner),
+        // The steps of a condition may be left out.
+        StepKind::When { .. } | StepKind::Fault(_) | StepKind::Do(_) => Duration::ZERO,
+    }
+}
