@@ -96,6 +96,9 @@ impl Parser<'_> {
     fn name(&mut self) -> Result<String, Problem> {
         match self.words.next() {
             Some(Word::Name(name)) => Ok(name.clone()),
+            Some(Word::Open) if self.words.peek() == Some(&&Word::Open) => {
+                Err(bad("parentheses are nested more than 2 deep"))
+            }
             Some(word) => Err(bad(format!("a name is missing before `{word}`"))),
             None => Err(bad("a name is missing at the end")),
         }

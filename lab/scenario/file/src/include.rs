@@ -14,7 +14,7 @@ use crate::diagnostic::{Diagnostic, Sink};
 use crate::resolve::version;
 use crate::rule::Rule;
 use crate::source::{Source, Span};
-use crate::yaml::{self, Key, Node, VALUES_MAX, Value};
+use crate::yaml::{self, HELD_VALUES_MAX, Key, Node, VALUES_MAX, Value};
 use crate::{FILE_BYTES_MAX, read};
 
 /// Files that a lab may be made of, each counted as often as it is included.
@@ -65,6 +65,7 @@ pub(crate) fn whole(
         sink,
         home,
         open: Vec::new(),
+        values: 0,
     };
     let file = Place { shown, path };
     let whole = layers::finished(includer.with_included(root, &file));
@@ -89,6 +90,8 @@ struct Includer<'s> {
     home: Home<'s>,
     /// The files that are being read, the outermost first.
     open: Vec<PathBuf>,
+    /// Values of the files that were included so far.
+    values: usize,
 }
 
 impl Includer<'_> {
@@ -181,6 +184,11 @@ impl Includer<'_> {
             self.sink.error(Rule::TooMany, *span, message);
             return None;
         }
+        if self.values > HELD_VALUES_MAX {
+            let message = format!("the included files have more than {HELD_VALUES_MAX} values");
+            self.sink.error(Rule::TooManyValues, *span, message);
+            return None;
+        }
         let room = FILE_BYTES_MAX.saturating_sub(self.source.text().len());
         match self.home.read(path, room) {
             Ok(bytes) => self.parsed(&place, &bytes),
@@ -207,6 +215,7 @@ impl Includer<'_> {
         match root {
             Ok(mut root) => {
                 root.shift(start);
+                self.values += root.weight();
                 self.check_root(&root)?;
                 Some(self.with_included(root, place))
             }
@@ -257,7 +266,10 @@ fn bytes(path: &Path, room: usize) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     File::open(path)?.take(limit).read_to_end(&mut bytes)?;
     if bytes.len() > room {
-        return Err(io::Error::other("the files together are too large"));
+        return Err(io::Error::other(format!(
+            "the files together are larger than {} MiB",
+            FILE_BYTES_MAX >> 20
+        )));
     }
     Ok(bytes)
 }

@@ -26,28 +26,27 @@ pub(crate) fn bytes(path: &Path) -> io::Result<Vec<u8>> {
 /// The source is returned in both cases, for the message; bytes that are no UTF-8 end it.
 #[must_use]
 pub fn read(name: &str, bytes: &[u8]) -> (Source, Option<Diagnostic>) {
-    let in_bounds = bytes.get(..FILE_BYTES_MAX).unwrap_or(bytes);
-    let (text, mut problem) = match in_bounds {
+    if bytes.len() > FILE_BYTES_MAX {
+        return (Source::new(name, ""), Some(too_large()));
+    }
+    let (text, mut problem) = match bytes {
         [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
         [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
         // Without a mark: YAML begins with an ASCII character (YAML 1.2.2, section 5.2).
         [first, 0, second, 0, ..] if *first != 0 && *second != 0 => {
-            utf16(in_bounds, u16::from_le_bytes)
+            utf16(bytes, u16::from_le_bytes)
         }
         [0, first, 0, second, ..] if *first != 0 && *second != 0 => {
-            utf16(in_bounds, u16::from_be_bytes)
+            utf16(bytes, u16::from_be_bytes)
         }
-        _ => match std::str::from_utf8(in_bounds) {
+        _ => match std::str::from_utf8(bytes) {
             Ok(text) => (text.into(), None),
-            Err(error) => decode_prefix(in_bounds, error.valid_up_to()),
+            Err(error) => decode_prefix(bytes, error.valid_up_to()),
         },
     };
     let text = text.strip_prefix('\u{feff}').unwrap_or(&text);
     if let Some((offset, character)) = text.char_indices().find(|&(_, c)| is_forbidden(c)) {
         problem = Some(control_character(offset, character));
-    }
-    if bytes.len() > FILE_BYTES_MAX {
-        problem = Some(too_large());
     }
     (Source::new(name, text), problem)
 }

@@ -21,6 +21,9 @@ const NAME_BYTES_MAX: usize = 63;
 /// Bytes of the name of a group or resource.
 const OBJECT_NAME_BYTES_MAX: usize = 255;
 
+/// Bytes of a range or a selector: more than any has whose names are allowed.
+pub(crate) const WORD_BYTES_MAX: usize = 512;
+
 /// The names that a key stands for, each with the value that belongs to it; `objects` are groups
 /// and resources.
 pub(crate) fn expand<'n>(
@@ -131,6 +134,10 @@ fn parse_range(text: &str) -> Result<Option<Range<'_>>, (Rule, String)> {
     let Some((before, rest)) = text.split_once('[') else {
         return Ok(None);
     };
+    if text.len() > WORD_BYTES_MAX {
+        let message = format!("this range is longer than {WORD_BYTES_MAX} bytes");
+        return Err((Rule::BadRange, message));
+    }
     let malformed = || (Rule::BadRange, format!("`{text}` is not a name range"));
     let (inside, after) = rest.split_once(']').ok_or_else(malformed)?;
     let (first, last) = inside.split_once('-').ok_or_else(malformed)?;

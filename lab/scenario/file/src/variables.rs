@@ -7,8 +7,7 @@ use crate::nearest::nearest;
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{
-    AnyScalar, At, ByteSize, Decode, Decoder, Entry, Named, Plain, Scalar, VariableSpec,
-    VariableType,
+    AnyScalar, At, ByteSize, Decode, Decoder, Named, Plain, Scalar, VariableSpec, VariableType,
 };
 use crate::yaml::{Node, VALUES_MAX, Value};
 
@@ -35,35 +34,56 @@ pub(crate) fn fill_aside(lab: &Node, mut node: Node, decoder: &mut Decoder<'_>) 
     node
 }
 
-fn declared(root: &Node, decoder: &mut Decoder<'_>) -> BTreeMap<String, String> {
+/// The variables by name; one whose value was refused has none.
+fn declared(root: &Node, decoder: &mut Decoder<'_>) -> BTreeMap<String, Option<String>> {
     let Value::Map(entries) = &root.value else {
         return BTreeMap::new();
     };
     let Some((_, node)) = entries.iter().find(|(key, _)| key.text == "vars") else {
         return BTreeMap::new();
     };
+    refuse_nested(node, decoder);
     let variables = Named::<VariableSpec>::decode(node, decoder);
     let entries = variables.map(|named| named.entries).unwrap_or_default();
     entries
         .into_iter()
-        .filter_map(|entry| value_of(entry, decoder))
+        .map(|entry| (entry.name, value_of(&entry.value, decoder)))
         .collect()
 }
 
-fn value_of(entry: Entry<VariableSpec>, decoder: &mut Decoder<'_>) -> Option<(String, String)> {
+/// Values that were made of each other could grow exponentially.
+fn refuse_nested(section: &Node, decoder: &mut Decoder<'_>) {
+    let Value::Map(variables) = &section.value else {
+        return;
+    };
+    for (_, variable) in variables {
+        let Value::Map(keys) = &variable.value else {
+            continue;
+        };
+        let defaults = keys.iter().filter(|(key, _)| key.text == "default");
+        for (_, node) in defaults {
+            if matches!(&node.value, Value::Scalar { text, .. } if text.contains("${")) {
+                let message = "the value of a variable cannot use variables";
+                decoder.sink.error(Rule::BadVariable, node.span, message);
+            }
+        }
+    }
+}
+
+fn value_of(spec: &VariableSpec, decoder: &mut Decoder<'_>) -> Option<String> {
     let At {
         value: AnyScalar(value),
         span,
-    } = entry.value.default.as_ref()?;
-    let complaint = if value.len() > VALUE_BYTES_MAX {
-        Some(format!("the value is longer than {VALUE_BYTES_MAX} bytes"))
-    } else {
-        mismatch(&entry.value, value)
-    };
-    if let Some(message) = complaint {
+    } = spec.default.as_ref()?;
+    if value.len() > VALUE_BYTES_MAX {
+        let message = format!("the value is longer than {VALUE_BYTES_MAX} bytes");
+        decoder.sink.error(Rule::BadVariable, *span, message);
+        return None;
+    }
+    if let Some(message) = mismatch(spec, value) {
         decoder.sink.error(Rule::BadVariable, *span, message);
     }
-    Some((entry.name, value.clone()))
+    Some(value.clone())
 }
 
 /// What is wrong with the value, measured by its declaration.
@@ -117,7 +137,7 @@ fn out_of_bounds(spec: &VariableSpec, value: &str) -> Option<String> {
 }
 
 struct Filler<'d, 's> {
-    values: BTreeMap<String, String>,
+    values: BTreeMap<String, Option<String>>,
     decoder: &'d mut Decoder<'s>,
     used: usize,
 }
@@ -178,7 +198,7 @@ impl<'d, 's> Filler<'d, 's> {
                 self.decoder.sink.error(Rule::TooManyValues, span, message);
                 return None;
             }
-            return Some(value.clone());
+            return value.clone();
         }
         let near = nearest(name, self.values.keys().map(String::as_str));
         let hint = match near {

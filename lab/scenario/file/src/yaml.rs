@@ -17,6 +17,10 @@ pub const DEPTH_MAX: usize = 48;
 /// Values of a file, each alias counted with everything that it stands for.
 pub const VALUES_MAX: usize = 100_000;
 
+/// Values that are held while a lab is read: copies kept for anchors, and all that included files
+/// have before they are merged.
+pub(crate) const HELD_VALUES_MAX: usize = 4 * VALUES_MAX;
+
 /// Long text counts as several values, one for so many bytes.
 const BYTES_PER_VALUE: usize = 32;
 
@@ -102,7 +106,11 @@ impl Node {
         match &self.value {
             Value::Scalar { text, .. } => 1 + text.len() / BYTES_PER_VALUE,
             Value::List(items) => 1 + items.iter().map(Self::weight).sum::<usize>(),
-            Value::Map(entries) => 1 + entries.iter().map(|(_, node)| node.weight()).sum::<usize>(),
+            Value::Map(entries) => {
+                let entry =
+                    |(key, node): &(Key, Node)| key.text.len() / BYTES_PER_VALUE + node.weight();
+                1 + entries.iter().map(entry).sum::<usize>()
+            }
         }
     }
 
@@ -152,6 +160,7 @@ pub(crate) fn parse(source: &Source) -> Result<Node, Diagnostic> {
         open: Vec::new(),
         anchors: Vec::new(),
         values: 0,
+        anchored: 0,
         root: None,
     };
     let mut options = Options::default();
@@ -171,6 +180,8 @@ struct Builder<'s> {
     open: Vec<Open>,
     anchors: Vec<Option<Built>>,
     values: usize,
+    /// Values in the copies that `anchors` has got.
+    anchored: usize,
     root: Option<Node>,
 }
 
@@ -290,7 +301,7 @@ impl Builder<'_> {
         if self.open.len() + depth > DEPTH_MAX {
             return Err(too_deep(node.span));
         }
-        self.remember(anchor, &node, values, depth);
+        self.remember(anchor, &node, values, depth)?;
         let Some(open) = self.open.last_mut() else {
             self.root = Some(node);
             return Ok(());
@@ -307,9 +318,20 @@ impl Builder<'_> {
         Ok(())
     }
 
-    fn remember(&mut self, anchor: usize, node: &Node, values: usize, depth: usize) {
+    fn remember(
+        &mut self,
+        anchor: usize,
+        node: &Node,
+        values: usize,
+        depth: usize,
+    ) -> Result<(), Diagnostic> {
         if anchor == 0 {
-            return;
+            return Ok(());
+        }
+        self.anchored += values;
+        if self.anchored > HELD_VALUES_MAX {
+            let message = format!("the anchors name more than {HELD_VALUES_MAX} values");
+            return Err(Diagnostic::error(Rule::TooManyValues, node.span, message));
         }
         if self.anchors.len() <= anchor {
             self.anchors.resize(anchor + 1, None);
@@ -321,6 +343,7 @@ impl Builder<'_> {
                 depth,
             });
         }
+        Ok(())
     }
 
     fn count(&mut self, values: usize, span: Span) -> Result<(), Diagnostic> {
@@ -351,7 +374,7 @@ impl Builder<'_> {
             Some(node) if !node.is_null() => Ok(node),
             _ => Err(
                 Diagnostic::error(Rule::EmptyFile, Span::default(), "the file holds no lab").hint(
-                    "a lab file starts with `lab: 1` and `name: ...`; see the topologies folder",
+                    "a lab file starts with `lab: 2` and `name: ...`; see the topologies folder",
                 ),
             ),
         }

@@ -10,7 +10,7 @@ use super::decode::{Decode, Decoder, Plain, Problem, Scalar, to_schema};
 use crate::model::Selector;
 use crate::rule::Rule;
 use crate::source::Span;
-use crate::template::{expand_word, is_name, is_object_name};
+use crate::template::{WORD_BYTES_MAX, expand_word, is_name, is_object_name};
 use crate::yaml::{Node, Value};
 
 /// A selector and where it stands. `OBJECTS` picks groups, which are called as administrators call
@@ -114,6 +114,10 @@ pub(crate) fn is_word(name: &str) -> bool {
 
 /// `is_fit` knows what names may be.
 fn parse_as(text: &str, is_fit: fn(&str) -> bool) -> Result<Selector, Problem> {
+    if text.len() > WORD_BYTES_MAX {
+        let message = format!("this selector is longer than {WORD_BYTES_MAX} bytes");
+        return Err(Problem::new(Rule::BadSelector, message).hint(WHAT));
+    }
     match text {
         "all" => return Ok(Selector::All),
         "minority" => return Ok(Selector::Minority),
