@@ -73,6 +73,7 @@ impl Shape {
             skipped: file::model::Skipped::Inconclusive,
             text: String::new(),
             included: Vec::new(),
+            file_directory: None,
             name: "generated".to_owned(),
             about: About::default(),
             backend: Backend::default(),
@@ -141,6 +142,7 @@ impl Shape {
             position: Position::default(),
             portals: Vec::<Portal>::new(),
             reservations: ReservationSupport::Scsi3,
+            chap: false,
             cache_loss: None,
             luns: luns.map(lun).collect(),
         }
@@ -188,7 +190,11 @@ impl Shape {
                 dynamic_witness: None,
                 lower_priority_node: None,
             },
-            heartbeat: Heartbeat::default(),
+            // Stored seeds and plans replay only with the threshold that they were found with.
+            heartbeat: Heartbeat {
+                default_missed: (self.generation >= Generation::V2019).then_some(10),
+                ..Heartbeat::default()
+            },
             regroup: Default::default(),
             disk_arbitration: Default::default(),
             resiliency: Resiliency::default(),

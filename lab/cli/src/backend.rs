@@ -25,13 +25,18 @@ impl Backend {
         flag.or(asked).unwrap_or(default)
     }
 
+    /// The same as lab files have it.
+    pub(crate) fn kind(self) -> BackendKind {
+        match self {
+            Self::Sim => BackendKind::Sim,
+            Self::Local => BackendKind::Local,
+            Self::Docker => BackendKind::Docker,
+        }
+    }
+
     /// Its word.
     pub(crate) fn label(self) -> &'static str {
-        match self {
-            Self::Sim => "sim",
-            Self::Local => "local",
-            Self::Docker => "docker",
-        }
+        self.kind().label()
     }
 }
 

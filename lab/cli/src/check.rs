@@ -4,6 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use file::model::Lab;
 use file::{Checked, Severity};
 use serde_json::{Value as Json, json};
 
@@ -40,9 +41,16 @@ impl Check {
             if !outcome.as_ref().is_ok_and(Checked::is_good) {
                 exit = Exit::Usage;
             }
+            let advice = outcome
+                .as_ref()
+                .map(|it| advice(it, self.backend, Backend::Sim));
+            let advice = advice.unwrap_or_default();
             match format.printed() {
-                Format::Text => print_text(path, outcome.as_ref())?,
-                Format::Json => documents.push(document(path, outcome.as_ref())),
+                Format::Text => {
+                    warn(&advice);
+                    print_text(path, outcome.as_ref())?;
+                }
+                Format::Json => documents.push(document(path, outcome.as_ref(), &advice)),
             }
             if format == Judged::Github {
                 annotate(path, outcome.as_ref())?;
@@ -102,11 +110,38 @@ fn annotate(path: &Path, outcome: Result<&Checked, &std::io::Error>) -> anyhow::
 }
 
 /// Reads a lab file for a command that runs it; what is wrong with it goes to standard error.
-pub(crate) fn load(path: &Path) -> Option<file::model::Lab> {
+pub(crate) fn load(path: &Path) -> Option<Lab> {
+    read(path)?.lab
+}
+
+/// As [`load`], with warnings about the backend that the flag, the file or the default selects.
+pub(crate) fn load_for(path: &Path, flag: Option<Backend>, default: Backend) -> Option<Lab> {
+    let checked = read(path)?;
+    warn(&advice(&checked, flag, default));
+    checked.lab
+}
+
+fn advice(checked: &Checked, flag: Option<Backend>, default: Backend) -> Vec<String> {
+    let backend = checked
+        .lab
+        .as_ref()
+        .map(|lab| Backend::of(lab, flag, default));
+    backend
+        .map(|it| checked.advice(it.kind()))
+        .unwrap_or_default()
+}
+
+fn warn(advice: &[String]) {
+    for line in advice {
+        output::error(&format!("warning: {line}"));
+    }
+}
+
+fn read(path: &Path) -> Option<Checked> {
     match built_in::read(path) {
         Ok(checked) => {
             output::error_text(&file::render::render(&checked, output::colour_on_error()));
-            checked.lab
+            Some(checked)
         }
         Err(error) => {
             let help = match error.kind() {
@@ -163,7 +198,7 @@ fn plural(count: usize, word: &str) -> String {
     format!("{count} {word}{ending}")
 }
 
-fn document(path: &Path, outcome: Result<&Checked, &std::io::Error>) -> Json {
+fn document(path: &Path, outcome: Result<&Checked, &std::io::Error>, advice: &[String]) -> Json {
     let name = path.display().to_string();
     let checked = match outcome {
         Ok(checked) => checked,
@@ -188,6 +223,7 @@ fn document(path: &Path, outcome: Result<&Checked, &std::io::Error>) -> Json {
         .collect();
     json!({
         "file": name, "verdict": verdict, "diagnostics": diagnostics, "omitted": checked.omitted,
+        "advice": advice,
     })
 }
 

@@ -190,6 +190,7 @@ fn listed(name: &str, bytes: &[u8]) -> Option<Vec<Listing>> {
                 diagnostics: vec![problem],
                 omitted: 0,
                 lab: None,
+                old_defaults: file::OldDefaults::default(),
             });
             None
         }

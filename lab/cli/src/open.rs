@@ -18,6 +18,7 @@ use page::course;
 use page::film::Card;
 use page::html::{self, Contents};
 
+use crate::backend::Backend;
 use crate::exit::Exit;
 use crate::run::lesson;
 use crate::{check, output, real};
@@ -68,7 +69,7 @@ impl Open {
     fn simulate(&self) -> anyhow::Result<Exit> {
         let mut labs = course::cards();
         if let Some(path) = &self.file {
-            let Some(lab) = check::load(path) else {
+            let Some(lab) = check::load_for(path, Some(Backend::Sim), Backend::Sim) else {
                 return Ok(Exit::Usage);
             };
             if self.ask && !lesson::asks(&lab) {

@@ -76,11 +76,7 @@ impl Generation {
         let since_2016 = self >= Self::V2016;
         Defaults {
             same_subnet_delay: Duration::from_millis(self.heartbeat_millis()),
-            same_subnet_threshold: if since_2016 {
-                10
-            } else {
-                self.threshold_before_2016()
-            },
+            same_subnet_threshold: self.same_subnet_threshold(),
             cross_subnet_delay: Duration::from_millis(self.heartbeat_millis()),
             cross_subnet_threshold: if since_2016 {
                 20
@@ -116,6 +112,15 @@ impl Generation {
                 20
             }),
             ..Defaults::COMMON
+        }
+    }
+
+    /// New clusters show 20 from 2019 on (reference section 13).
+    fn same_subnet_threshold(self) -> u32 {
+        match self {
+            _ if self >= Self::V2019 => 20,
+            Self::V2016 => 10,
+            _ => self.threshold_before_2016(),
         }
     }
 
@@ -318,13 +323,15 @@ mod tests {
     }
 
     #[test]
-    fn detection_takes_five_seconds_before_2016_and_ten_after() {
+    fn detection_takes_five_seconds_before_2016_then_ten_and_twenty_from_2019() {
         let detection = |generation: Generation| {
             let defaults = generation.defaults();
             defaults.same_subnet_delay * defaults.same_subnet_threshold
         };
         assert_eq!(detection(Generation::V2012R2), Duration::from_secs(5));
         assert_eq!(detection(Generation::V2016), Duration::from_secs(10));
+        assert_eq!(detection(Generation::V2019), Duration::from_secs(20));
+        assert_eq!(detection(Generation::V2022), Duration::from_secs(20));
         assert_eq!(detection(Generation::V2003), Duration::from_millis(7_200));
     }
 }

@@ -49,3 +49,6 @@ pub use states::{
 pub use time::{Now, Timestamp, WallTime};
 pub use timers::Timers;
 pub use witness_log::{UpdateKey, WitnessLog};
+
+/// Name of the environment variable in which programs find the directory of the lab file.
+pub const LAB_DIRECTORY: &str = "LOOKSALIVE_LAB_DIR";

@@ -192,7 +192,7 @@ impl<'a> Writer<'a> {
         let cluster = Value::from(self.cluster_name());
         let _ = writeln!(
             self.text,
-            "lab: 1\nname: {}\nabout: {}\nnetworks:",
+            "lab: 2\nname: {}\nabout: {}\nnetworks:",
             short(&self.cluster_name()).to_lowercase(),
             Value::from(format!("The cluster {cluster} loses a node")),
         );

@@ -53,7 +53,7 @@ impl Up {
         // Whoever has started the keeper has said what is wrong with the file.
         let lab = match self.keep {
             true => built_in::read(&self.file)?.lab,
-            false => check::load(&self.file),
+            false => check::load_for(&self.file, self.backend, Backend::Local),
         };
         let Some(lab) = lab else {
             return Ok(Exit::Usage);

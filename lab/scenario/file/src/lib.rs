@@ -4,6 +4,7 @@
 //! and the resolved [`model`] that the simulator, the conformance suite and the lab run.
 //! [`check`] does all of it. Nothing here builds or runs a lab.
 
+mod advice;
 mod depends;
 pub mod diagnostic;
 mod include;
@@ -31,7 +32,7 @@ use std::path::Path;
 pub use diagnostic::{Diagnostic, Severity};
 pub use position::Position;
 pub use read::{FILE_BYTES_MAX, read};
-pub use resolve::version::SCHEMA_VERSION;
+pub use resolve::version::{OldDefaults, SCHEMA_VERSION};
 pub use rule::Rule;
 pub use source::{Source, Span};
 pub use subject::{ClusterKind, Hooks, May, RealCluster, real_cluster};
@@ -54,6 +55,8 @@ pub struct Checked {
     pub omitted: usize,
     /// The lab; `None` when there is an error.
     pub lab: Option<Lab>,
+    /// What [`Self::advice`] has to say about the file's version.
+    pub old_defaults: OldDefaults,
 }
 
 impl Checked {
@@ -104,7 +107,12 @@ pub fn check_among(name: &str, files: &[(&str, &str)]) -> Checked {
 /// As [`check`] with the bytes of the file at a path, which messages call by another name.
 #[must_use]
 pub fn check_at(name: &str, path: &Path, bytes: &[u8]) -> Checked {
-    check_read(name, Home::Disk(path), bytes)
+    let mut checked = check_read(name, Home::Disk(path), bytes);
+    if let Some(lab) = &mut checked.lab {
+        let path = std::path::absolute(path).ok();
+        lab.file_directory = path.and_then(|it| Some(it.parent()?.to_owned()));
+    }
+    checked
 }
 
 fn check_read(name: &str, home: Home<'_>, bytes: &[u8]) -> Checked {
@@ -126,6 +134,7 @@ fn check_read(name: &str, home: Home<'_>, bytes: &[u8]) -> Checked {
         diagnostics,
         omitted,
         lab: None,
+        old_defaults: OldDefaults::default(),
     }
 }
 
@@ -153,9 +162,11 @@ fn check_tree(source: Source, whole: &yaml::Node) -> Checked {
     decoder.has_available_storage = whole.names_group(AVAILABLE_STORAGE);
     let root = variables::fill(whole, &mut decoder);
     let file = LabFile::decode(&root, &mut decoder);
+    let mut old_defaults = OldDefaults::default();
     let lab = file.map(|mut file| {
         resolve::leave_out(&mut file, &mut decoder);
         let mut lab = resolve::resolve(&file, &mut decoder);
+        old_defaults = resolve::version::old_defaults(&file, &lab);
         lab.included = source.included();
         lab.text = match lab.included.as_slice() {
             [] => source.text().to_owned(),
@@ -170,5 +181,6 @@ fn check_tree(source: Source, whole: &yaml::Node) -> Checked {
         diagnostics,
         omitted,
         lab: lab.filter(|_| good),
+        old_defaults,
     }
 }

@@ -114,6 +114,7 @@ fn check(name: &str, bytes: &[u8]) -> (Checked, Option<RealCluster>) {
         diagnostics,
         omitted,
         lab: None,
+        old_defaults: crate::OldDefaults::default(),
     };
     (checked, cluster.filter(|_| is_good))
 }

@@ -105,6 +105,7 @@ fn show(source: Source, diagnostics: Vec<Diagnostic>) -> String {
         diagnostics,
         omitted: 0,
         lab: None,
+        old_defaults: crate::OldDefaults::default(),
     };
     render::render(&checked, false)
 }

@@ -165,7 +165,7 @@ fn every_lab_that_the_documents_show_is_good() {
         let text = fs::read_to_string(&path).expect("a page is text");
         let blocks = text.split("```yaml\n").skip(1);
         let blocks = blocks.filter_map(|block| block.split("```").next());
-        for lab in blocks.filter(|block| block.starts_with("lab: 1")) {
+        for lab in blocks.filter(|block| block.starts_with("lab: ")) {
             let checked = check(&path.display().to_string(), lab.as_bytes());
             assert_eq!(render::render(&checked, false), "");
             labs += 1;

@@ -1,6 +1,6 @@
 //! The defaults that `lab: 1` and `lab: 2` select, and the backends that a step names.
 
-use file::model::{BackendKind, Backends, Lab, Skipped};
+use file::model::{BackendKind, Backends, Lab, Skipped, WorkingDirectory};
 use file::{Checked, Rule, check};
 
 fn checked(version: u32, rest: &str) -> Checked {
@@ -51,4 +51,84 @@ fn a_step_that_no_backend_would_play_is_refused() {
     assert_eq!(broken(2, empty), [Rule::BadStep]);
     let apart = "scenario: [{ backends: sim, steps: [{ run: 1s, backends: local }] }]";
     assert_eq!(broken(2, apart), [Rule::BadStep]);
+}
+
+const ARRAY: &str = "storage: { san: { kind: iscsi, luns: { a: 1GiB } } }";
+const PROGRAM: &str =
+    "  groups: { g: { resources: { p: { type: generic-application, command: x } } } }";
+
+#[test]
+fn the_threshold_is_the_generations_own_from_version_2() {
+    let threshold = |version, rest| lab(version, rest).cluster.heartbeat.same_subnet_threshold();
+    assert_eq!(threshold(1, ""), Some(10));
+    assert_eq!(threshold(1, "  generation: 2019"), Some(10));
+    assert_eq!(threshold(1, "  generation: 2012"), None);
+    assert_eq!(threshold(2, ""), None);
+    let given = "  heartbeat: { same-subnet: { missed: 7 } }";
+    assert_eq!([1, 2].map(|it| threshold(it, given)), [Some(7); 2]);
+}
+
+#[test]
+fn arrays_require_chap_from_version_2_unless_they_say_otherwise() {
+    let chap = |version, given: &str| {
+        let array = ARRAY.replace("kind:", &format!("{given} kind:"));
+        lab(version, &array).storage[0].chap
+    };
+    assert!(!chap(1, "") && chap(1, "chap: true,"));
+    assert!(chap(2, "") && !chap(2, "chap: false,"));
+}
+
+#[test]
+fn programs_start_at_their_node_from_version_2_unless_the_file_says_otherwise() {
+    use WorkingDirectory::{Inherit, Node};
+    let directory = |version, rest| lab(version, rest).backend.working_directory;
+    assert_eq!([1, 2].map(|it| directory(it, "")), [Inherit, Node]);
+    assert_eq!(directory(1, "backend: { working-directory: node }"), Node);
+    let inherit = "backend: { working-directory: inherit }";
+    assert_eq!(directory(2, inherit), Inherit);
+}
+
+#[test]
+fn version_1_gets_one_line_about_the_defaults_that_differ_on_its_backend() {
+    let both = format!("{PROGRAM}\n{ARRAY}");
+    let old = checked(1, &both);
+    let line = |what: &str| {
+        [format!(
+            "x:1:6: with `lab: 1`, SameSubnetThreshold is 10, not 20{what}; \
+             write `lab: 2` for the current defaults"
+        )]
+    };
+    assert_eq!(old.advice(BackendKind::Sim), line(""));
+    let more = "; programs do not start in their node's directory; arrays require no CHAP";
+    assert_eq!(old.advice(BackendKind::Local), line(more));
+    assert_eq!(checked(2, &both).advice(BackendKind::Local), [""; 0]);
+}
+
+#[test]
+fn version_1_gets_no_warning_where_nothing_differs() {
+    let array = ARRAY.replace("kind:", "chap: false, kind:");
+    let explicit = format!(
+        "  heartbeat: {{ same-subnet: {{ missed: 10 }} }}\n{PROGRAM}\n{array}\n\
+         backend: {{ working-directory: inherit }}"
+    );
+    for rest in ["  generation: 2016", &explicit] {
+        let checked = checked(1, rest);
+        assert!(checked.is_good());
+        assert_eq!(checked.advice(BackendKind::Docker), [""; 0], "{rest}");
+    }
+}
+
+#[test]
+fn a_setting_that_a_backend_ignores_is_named() {
+    let limited = checked(2, "defaults: { cpu: 1 }");
+    let line = "x: backend `local` ignores `cpu`";
+    assert_eq!(limited.advice(BackendKind::Local), [line]);
+    assert_eq!(limited.advice(BackendKind::Docker), [""; 0]);
+}
+
+#[test]
+fn directory_none_is_a_lab_without_a_directory() {
+    assert_eq!(lab(1, "directory: none").directory, None);
+    assert!(lab(1, "directory: {}").directory.is_some());
+    assert_eq!(broken(1, "directory: some"), [Rule::WrongType]);
 }

@@ -16,8 +16,12 @@ pub(crate) fn settings(lab: &Lab, names: &Names) -> Result<Settings, PlanError> 
     let cluster = &lab.cluster;
     let mut settings = Settings::blank(cluster.generation);
     settings.cluster_name.clone_from(&cluster.name);
+    let same_subnet = HeartbeatPath {
+        missed: cluster.heartbeat.same_subnet_threshold(),
+        ..cluster.heartbeat.same_subnet
+    };
     for (heartbeat, path) in [
-        (&mut settings.same_subnet, cluster.heartbeat.same_subnet),
+        (&mut settings.same_subnet, same_subnet),
         (&mut settings.cross_subnet, cluster.heartbeat.cross_subnet),
         (&mut settings.cross_site, cluster.heartbeat.cross_site),
     ] {

@@ -9,6 +9,7 @@ mod error;
 mod files;
 mod groups;
 mod names;
+mod programs;
 mod storage;
 
 use std::collections::BTreeMap;
@@ -26,6 +27,7 @@ use top::rcm::{ResourceKind, ResourceParameters};
 pub use error::PlanError;
 pub use files::WrittenShare;
 pub use names::Names;
+pub use programs::Programs;
 pub use storage::{Array, Disk, ShareHost, WitnessShare};
 
 /// The tag that setup gives a database: above that of a blank disk, so that it counts.
@@ -139,6 +141,8 @@ pub struct Plan {
     /// What members set their clocks by, by place among the machines that are no members, and how
     /// often.
     pub clock_source: Option<(usize, Duration)>,
+    /// Where programs start and are found.
+    pub programs: Programs,
     /// Names by number and numbers by name.
     pub names: Names,
     /// The tag of the cluster database that groups and resources were last taken over from; nothing
@@ -191,6 +195,7 @@ impl Plan {
             members: cluster::members(lab, &names, &defaults)?,
             others: cluster::others(lab, &names)?,
             routers: cluster::routers(lab, &names)?,
+            programs: Programs::of(lab),
             has_narrow_lines: lab.has_narrow_lines(),
             arrays: storage::arrays(lab, &names)?,
             disks: storage::disks(lab, &names),

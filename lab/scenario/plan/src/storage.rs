@@ -16,6 +16,8 @@ pub struct Array {
     pub portals: Vec<NetworkId>,
     /// Whether it offers persistent reservations.
     pub reservations: bool,
+    /// Whether initiators must log in with the lab's CHAP secret.
+    pub chap: bool,
     /// When it loses what only its cache has; absent: as the backend has it.
     pub cache_loss: Option<model::CacheLoss>,
 }
@@ -72,6 +74,7 @@ pub(crate) fn arrays(lab: &Lab, names: &Names) -> Result<Vec<Array>, PlanError> 
             name: array.name.clone(),
             portals: array.portals.iter().map(portal).collect::<Result<_, _>>()?,
             reservations: array.reservations == ReservationSupport::Scsi3,
+            chap: array.chap,
             cache_loss: array.cache_loss,
         })
     };

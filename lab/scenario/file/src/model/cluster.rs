@@ -95,6 +95,17 @@ pub struct Heartbeat {
     pub cross_subnet: HeartbeatPath,
     /// Different sites (`CrossSiteDelay`, `CrossSiteThreshold`, 2016 and later).
     pub cross_site: HeartbeatPath,
+    /// Takes the place of the generation's default for `missed` of `same_subnet`. It is apart from
+    /// that value because a real cluster is only given what the file asks for.
+    pub default_missed: Option<u32>,
+}
+
+impl Heartbeat {
+    /// `SameSubnetThreshold`, where it is not the generation's default.
+    #[must_use]
+    pub fn same_subnet_threshold(&self) -> Option<u32> {
+        self.same_subnet.missed.or(self.default_missed)
+    }
 }
 
 /// How patient the cluster is with nodes that it loses; absent: the generation's default.

@@ -10,6 +10,7 @@ mod cluster;
 pub mod core;
 mod directory;
 mod machines;
+mod programs;
 mod random;
 mod report;
 mod resource;
@@ -34,6 +35,7 @@ pub use directory::{
 pub use machines::{
     Adapter, Health, HealthProbe, Link, Network, NetworkRole, Node, NodeKind, Router, Site, Subnet,
 };
+pub use programs::WorkingDirectory;
 pub use random::{RandomFault, RandomFaults};
 pub use report::{
     Backend, BackendKind, Backends, Clock, Expose, Invariant, Invariants, Keep, Report,
@@ -55,6 +57,8 @@ pub use storage::{
 };
 pub use workload::{Verify, Workload, WorkloadKind};
 
+use std::path::PathBuf;
+
 use crate::position::Position;
 
 /// One lab: what exists, what goes wrong in it, what must then be true.
@@ -64,6 +68,8 @@ pub struct Lab {
     pub text: String,
     /// Names of the files that the lab file includes, as [`Position::file`] counts them from one.
     pub included: Vec<String>,
+    /// The directory of the lab file, as an absolute path; absent for text that is in no file.
+    pub file_directory: Option<PathBuf>,
     /// Name of the lab.
     pub name: String,
     /// What the lab is for, in one line.

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use super::WorkingDirectory;
+
 /// Where and how the lab wants to run; a flag beats the file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Backend {
@@ -13,6 +15,8 @@ pub struct Backend {
     pub seed: Option<Seed>,
     /// How backend `local` gives machines their adapters; absent: it gives them none.
     pub expose: Option<Expose>,
+    /// Where programs start on the backends that run them.
+    pub working_directory: WorkingDirectory,
 }
 
 /// How machines of backend `local` get adapters of their own.

@@ -18,6 +18,9 @@ pub struct Array {
     pub portals: Vec<Portal>,
     /// Which reservations it offers.
     pub reservations: ReservationSupport,
+    /// Whether initiators must log in with the lab's CHAP secret, on the backends with a real
+    /// target.
+    pub chap: bool,
     /// When it loses writes that it has acknowledged and only its cache has; absent: as the backend
     /// has it.
     pub cache_loss: Option<CacheLoss>,

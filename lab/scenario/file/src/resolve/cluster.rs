@@ -6,7 +6,7 @@ use base::{Generation, QuorumModel};
 
 use super::addresses::client_network;
 use super::machines::check_netbios;
-use super::{Names, Scope, group, name_list, quorum, resiliency, times};
+use super::{Names, Scope, group, name_list, quorum, resiliency, times, version};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
     AccessPoint, Cluster, DiskArbitration, EndpointHost, EndpointKind, Heartbeat, HeartbeatPath,
@@ -55,6 +55,8 @@ pub(crate) fn resolve(file: &LabFile, lab: &mut Lab, scope: &mut Scope, decoder:
     lab.cluster.witness = witness(spec, lab, scope, decoder);
     quorum::resolve(spec, lab, decoder);
     lab.cluster.heartbeat = heartbeat(spec, lab, decoder);
+    let threshold = version::defaults(file).same_subnet_threshold(lab.cluster.generation);
+    lab.cluster.heartbeat.default_missed = threshold;
     times::resolve(spec, lab, decoder);
     lab.cluster.resiliency = resiliency::resolve(spec, lab, decoder);
     lab.cluster.protection = protection(spec, lab, decoder);
@@ -422,6 +424,7 @@ fn heartbeat(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Heartb
         same_subnet: path(&given.same_subnet),
         cross_subnet: path(&given.cross_subnet),
         cross_site: path(&given.cross_site),
+        default_missed: None,
     }
 }
 

@@ -41,7 +41,7 @@ pub(super) fn finish(file: &LabFile, lab: &mut Lab, decoder: &mut Decoder<'_>) {
     let known = lab.directory.as_ref().map(|it| it.controllers.clone());
     let known = Names::of("domain controller", known.into_iter().flatten());
     check_nodes(file, &known, decoder);
-    let Some(spec) = &file.directory else { return };
+    let Some(spec) = file.directory() else { return };
     check_machines(spec, lab, &known, decoder);
     let accounts = spec.accounts.iter().flat_map(|named| &named.entries);
     let prestaged: Vec<Prestaged> = accounts

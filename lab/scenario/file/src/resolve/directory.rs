@@ -27,7 +27,7 @@ pub(crate) fn resolve(
     scope: &Scope,
     decoder: &mut Decoder<'_>,
 ) -> Option<Directory> {
-    let spec = file.directory.as_ref()?;
+    let spec = file.directory()?;
     let domain = spec.ad.as_ref().and_then(|ad| ad.domain.as_ref());
     if let Some(domain) = domain
         && !is_name(&domain.value.0)

@@ -15,6 +15,7 @@ mod expectation;
 mod fault;
 mod group;
 mod impairment;
+mod length;
 mod links;
 mod machine_kinds;
 mod machines;
@@ -56,7 +57,9 @@ use crate::model::{
 };
 use crate::rule::Rule;
 use crate::source::Span;
-use crate::syntax::{AboutSpec, At, Decoder, FaultSpec, InvariantSet, LabFile, StepSpec};
+use crate::syntax::{
+    AboutSpec, At, BackendSpec, Decoder, FaultSpec, InvariantSet, LabFile, StepSpec,
+};
 
 pub(crate) use action::Actions;
 pub(crate) use expectation::Claims;
@@ -124,6 +127,7 @@ fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (Lab, Scope) {
     let mut lab = Lab {
         text: String::new(),
         included: Vec::new(),
+        file_directory: None,
         name: file
             .name
             .as_ref()
@@ -271,9 +275,8 @@ fn about(file: &LabFile) -> About {
 }
 
 fn backend(file: &LabFile, decoder: &mut Decoder<'_>) -> Backend {
-    let Some(spec) = &file.backend else {
-        return Backend::default();
-    };
+    let empty = BackendSpec::default();
+    let spec = file.backend.as_ref().unwrap_or(&empty);
     let default = spec.default.as_ref().map(|word| word.value);
     if let Some(clock) = &spec.clock {
         let wants_virtual = clock.value == Clock::Virtual;
@@ -305,6 +308,10 @@ fn backend(file: &LabFile, decoder: &mut Decoder<'_>) -> Backend {
             .as_ref()
             .and_then(|local| local.expose.as_ref())
             .map(|word| word.value),
+        working_directory: spec
+            .working_directory
+            .as_ref()
+            .map_or(version::defaults(file).working_directory, |word| word.value),
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::action::action;
 use super::selector::Selecting;
-use super::{Scope, ask, backends, expectation, fault, timing};
+use super::{Scope, ask, backends, expectation, fault, length, timing};
 use crate::diagnostic::Diagnostic;
 use crate::model::{Action, BackendKind, Backends, Expectation, Lab, Question, Step, StepKind};
 use crate::rule::Rule;
@@ -27,6 +27,7 @@ pub(crate) fn steps(
     let specs = file.scenario.as_deref().unwrap_or_default();
     let steps = list(specs, &selecting, decoder);
     backends::check_reachable(&steps, &BackendKind::ALL, decoder);
+    length::check(&steps, decoder);
     timing::check(&steps, lab, decoder);
     steps
 }

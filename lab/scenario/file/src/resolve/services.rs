@@ -36,7 +36,7 @@ fn of_kind(file: &LabFile, kind: NodeKind) -> (&'static [BuiltInService], Vec<Bu
             Vec::new(),
         ),
         NodeKind::Controller => {
-            let directory = file.directory.as_ref();
+            let directory = file.directory();
             let time = directory.and_then(|it| it.time.as_ref()?.source.as_ref());
             let time = time.map(|_| BuiltInService::Time);
             let always: &[_] = &[

@@ -9,7 +9,7 @@ use base::NodeState;
 use super::flatten;
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    Action, Claim, Expectation, Fault, FaultKind, Lab, NodeChange, NodeClaim, NodeFault, Resource,
+    Action, Claim, Expectation, Fault, FaultKind, Lab, NodeChange, NodeClaim, NodeFault,
     ResourceKind, Selector, Step, StepKind, Witness,
 };
 use crate::rule::Rule;
@@ -35,9 +35,9 @@ pub(crate) fn check(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
 /// The least time until a silent node counts as lost: heartbeat interval times misses.
 fn detection(lab: &Lab) -> Duration {
     let defaults = lab.cluster.generation.defaults();
-    let given = lab.cluster.heartbeat.same_subnet;
-    let every = given.every.unwrap_or(defaults.same_subnet_delay);
-    every * given.missed.unwrap_or(defaults.same_subnet_threshold)
+    let given = &lab.cluster.heartbeat;
+    let (every, missed) = (given.same_subnet.every, given.same_subnet_threshold());
+    every.unwrap_or(defaults.same_subnet_delay) * missed.unwrap_or(defaults.same_subnet_threshold)
 }
 
 struct Walk<'d, 's> {
@@ -279,17 +279,13 @@ struct Known<'a> {
 impl<'a> Known<'a> {
     fn new(steps: &'a [Step], lab: &'a Lab) -> Self {
         let mut witnesses = vec![&lab.cluster.witness];
-        let groups = lab.cluster.groups.iter();
-        let mut resources: Vec<&Resource> = groups.flat_map(|it| &it.resources).collect();
         for step in flatten(steps) {
-            match &step.kind {
-                StepKind::Do(Action::Quorum { witness, .. }) => witnesses.push(witness),
-                StepKind::Do(Action::CreateGroup(group)) => resources.extend(&group.resources),
-                StepKind::Do(Action::CreateResource { resource, .. }) => resources.push(resource),
-                _ => {}
+            if let StepKind::Do(Action::Quorum { witness, .. }) = &step.kind {
+                witnesses.push(witness);
             }
         }
-        let resources = resources.into_iter().map(|it| &it.kind).collect();
+        let resources = lab.resources_with(steps).into_iter();
+        let resources = resources.map(|it| &it.kind).collect();
         Self {
             witnesses,
             resources,

@@ -4,9 +4,12 @@
 
 use std::ops::RangeInclusive;
 
+use base::Generation;
+
 use crate::diagnostic::Diagnostic;
-use crate::model::Skipped;
+use crate::model::{Lab, Skipped, WorkingDirectory};
 use crate::rule::Rule;
+use crate::source::Span;
 use crate::syntax::{Decoder, LabFile};
 
 /// The newest schema version, which new files should use.
@@ -18,15 +21,33 @@ pub(crate) const VERSIONS: RangeInclusive<u32> = 1..=SCHEMA_VERSION;
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Defaults {
     pub(super) skipped: Skipped,
+    pub(super) working_directory: WorkingDirectory,
+    pub(super) chap: bool,
+    /// Later generations get the `SameSubnetThreshold` of this one.
+    threshold_until: Option<Generation>,
 }
 
 const VERSION_1: Defaults = Defaults {
     skipped: Skipped::Pass,
+    working_directory: WorkingDirectory::Inherit,
+    chap: false,
+    threshold_until: Some(Generation::V2016),
 };
 
 const VERSION_2: Defaults = Defaults {
     skipped: Skipped::Inconclusive,
+    working_directory: WorkingDirectory::Node,
+    chap: true,
+    threshold_until: None,
 };
+
+impl Defaults {
+    /// The default `SameSubnetThreshold`, where it is not the generation's own.
+    pub(super) fn same_subnet_threshold(self, generation: Generation) -> Option<u32> {
+        let until = self.threshold_until.filter(|until| generation > *until)?;
+        Some(until.defaults().same_subnet_threshold)
+    }
+}
 
 /// The defaults of a file's version.
 pub(super) fn defaults(file: &LabFile) -> Defaults {
@@ -46,7 +67,42 @@ pub(super) fn check(file: &LabFile, decoder: &mut Decoder<'_>) {
 }
 
 /// The error for a version that this program does not read.
-pub(crate) fn unknown(span: crate::Span) -> Diagnostic {
+pub(crate) fn unknown(span: Span) -> Diagnostic {
     let message = format!("this program reads schema versions 1 to {SCHEMA_VERSION}");
     Diagnostic::error(Rule::BadNumber, span, message).hint(format!("write `lab: {SCHEMA_VERSION}`"))
+}
+
+/// The defaults of an old version that a file relies on. Skipped expectations are not among them:
+/// only a run knows whether there are any.
+#[derive(Debug, Clone, Default)]
+pub struct OldDefaults {
+    /// Where the file gives its version.
+    pub(crate) span: Span,
+    /// `SameSubnetThreshold` as it is, and as the newest version would have it.
+    pub(crate) threshold: Option<(u32, u32)>,
+    pub(crate) shares_working_directory: bool,
+    pub(crate) has_open_array: bool,
+}
+
+/// Finds the old defaults that make a difference to this lab.
+pub(crate) fn old_defaults(file: &LabFile, lab: &Lab) -> OldDefaults {
+    let old = defaults(file);
+    let backend = file.backend.as_ref();
+    let names_directory = backend.is_some_and(|it| it.working_directory.is_some());
+    let mut arrays = file.storage.iter().flat_map(|named| &named.entries);
+    OldDefaults {
+        span: file.lab.as_ref().map(|it| it.span).unwrap_or_default(),
+        threshold: old_threshold(lab),
+        shares_working_directory: old.working_directory == WorkingDirectory::Inherit
+            && !names_directory
+            && !lab.command_lines().is_empty(),
+        has_open_array: !old.chap && arrays.any(|array| array.value.chap.is_none()),
+    }
+}
+
+fn old_threshold(lab: &Lab) -> Option<(u32, u32)> {
+    let heartbeat = &lab.cluster.heartbeat;
+    let applies = heartbeat.same_subnet.missed.is_none() && lab.cluster.members.len() > 1;
+    let old = heartbeat.default_missed.filter(|_| applies)?;
+    Some((old, lab.cluster.generation.defaults().same_subnet_threshold))
 }

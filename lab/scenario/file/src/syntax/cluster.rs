@@ -140,7 +140,8 @@ record! {
 record! {
     /// When a silent node counts as lost, by where two nodes stand.
     HeartbeatSpec {
-        /// Within one subnet; default 1s and 10 missed from 2016, 5 before. Windows:
+        /// Within one subnet; default 1s and 20 missed from 2019 (10 with `lab: 1`), 10 in 2016,
+        /// 5 before. Windows:
         /// SameSubnetDelay, SameSubnetThreshold.
         optional same_subnet: HeartbeatPathSpec,
         /// Across subnets; default 1s and 20 missed from 2016, 5 before. Windows:

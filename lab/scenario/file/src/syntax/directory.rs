@@ -1,15 +1,43 @@
 //! The directory services of a lab as the file has them.
 
+use std::borrow::Cow;
 use std::time::Duration;
 
 use base::Generation;
+use schemars::{JsonSchema, Schema, SchemaGenerator};
+use serde_json::json;
 
+use super::decode::{Decode, Decoder, to_schema};
 use super::macros::{record, words};
 use super::number::Natural;
 use super::plain::{Name, Text};
 use super::words::UpdatesWord;
 use super::{At, Named, OneOrMany};
 use crate::model::NetbiosMode;
+use crate::yaml::Node;
+
+/// The directory services, or the word `none`, which also removes those of an included file.
+#[derive(Debug, Clone)]
+pub(crate) struct DirectoryOrNone(pub(crate) Option<DirectorySpec>);
+
+impl Decode for DirectoryOrNone {
+    fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
+        if node.is_text("none") {
+            return Some(Self(None));
+        }
+        DirectorySpec::decode(node, decoder).map(|spec| Self(Some(spec)))
+    }
+}
+
+impl JsonSchema for DirectoryOrNone {
+    fn schema_name() -> Cow<'static, str> {
+        "DirectoryOrNone".into()
+    }
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        let spec = generator.subschema_for::<DirectorySpec>();
+        to_schema(json!({ "anyOf": [spec, { "const": "none" }] }))
+    }
+}
 
 record! {
     /// The directory services that network names register with.

@@ -14,10 +14,12 @@ use super::quantity::ByteSize;
 use super::scenario::StepSpec;
 use super::words::InvariantSet;
 use super::{
-    ArraySpec, At, ClusterSpec, DirectorySpec, EndpointSpec, LinkSpec, Named, NetworkSpec,
-    NodeSpec, OneOrMany, RouterSpec, WorkloadSpec,
+    ArraySpec, At, ClusterSpec, DirectoryOrNone, DirectorySpec, EndpointSpec, LinkSpec, Named,
+    NetworkSpec, NodeSpec, OneOrMany, RouterSpec, WorkloadSpec,
 };
-use crate::model::{BackendKind, Clock, Expose, Invariant, Keep, Level, ReportFormat, Skipped};
+use crate::model::{
+    BackendKind, Clock, Expose, Invariant, Keep, Level, ReportFormat, Skipped, WorkingDirectory,
+};
 use crate::syntax::machines::SiteSpec;
 use crate::yaml::{Node, Value};
 
@@ -59,8 +61,8 @@ record! {
         optional storage: Named<ArraySpec>,
         /// Shares outside the cluster that witnesses live on.
         optional endpoints: Named<EndpointSpec>,
-        /// The directory services that network names register with.
-        optional directory: DirectorySpec,
+        /// The directory services that network names register with, or `none`.
+        optional directory: DirectoryOrNone,
         /// The cluster.
         required cluster: ClusterSpec,
         /// Clients that use the cluster all the time; the report says what they saw.
@@ -89,6 +91,13 @@ words! {
         "inconclusive" => Self::Inconclusive, "The run is inconclusive at best.";
     }
     later {}
+}
+
+impl LabFile {
+    /// The directory services, if the file has any.
+    pub(crate) fn directory(&self) -> Option<&DirectorySpec> {
+        self.directory.as_ref()?.0.as_ref()
+    }
 }
 
 record! {
@@ -157,10 +166,22 @@ record! {
         optional clock: At<Clock>,
         /// The seed of all randomness, or `random`; always printed and stored.
         optional seed: At<Seed>,
+        /// Where programs start on `local` and `docker`; default node, with `lab: 1` inherit.
+        optional working_directory: At<WorkingDirectory>,
         /// What backend `local` does beyond its defaults.
         optional local: LocalSpec,
         /// What backend `docker` makes containers of.
         optional docker: DockerSpec,
+    }
+    later {}
+}
+
+words! {
+    /// Where programs start.
+    WorkingDirectory {
+        "node" => Self::Node,
+            "In their own node's directory; `./program` is also looked for beside the lab file.";
+        "inherit" => Self::Inherit, "Where the lab was started; in a container at its root.";
     }
     later {}
 }

@@ -38,10 +38,10 @@ pub(crate) use cluster::{
 pub(crate) use decode::{
     At, Decode, Decoder, Entry, Named, Objects, OneOrMany, Plain, Problem, Scalar,
 };
-pub(crate) use directory::{AccountSpec, DirectorySpec, DnsSpec};
+pub(crate) use directory::{AccountSpec, DirectoryOrNone, DirectorySpec, DnsSpec};
 pub(crate) use drift::Drift;
 pub(crate) use expectation::{BoundsSpec, ExpectationSpec, NoneOr, PauseSpec, Truth, VotesSpec};
-pub(crate) use lab::{AboutSpec, LabFile, VariableSpec};
+pub(crate) use lab::{AboutSpec, BackendSpec, LabFile, VariableSpec};
 pub(crate) use machines::{LinkSpec, NetworkSpec, NodeSpec, RouterSpec};
 #[cfg(test)]
 pub(crate) use number::is_number_or_boolean;

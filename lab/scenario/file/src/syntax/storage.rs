@@ -39,6 +39,9 @@ record! {
         optional portals: Vec<PortalSpec>,
         /// Which reservations it offers; default scsi3.
         optional reservations: At<ReservationSupport>,
+        /// Whether initiators must log in with the lab's CHAP secret, which `inspect` shows, on
+        /// `local` and `docker`; default true, with `lab: 1` false.
+        optional chap: At<bool>,
         /// Its write cache.
         optional cache: CacheSpec,
         /// Its logical units: a size, or more about them.

@@ -1,0 +1,59 @@
+//! One-line warnings about a good lab that depend on the backend it is to run on.
+//!
+//! They are not diagnostics: the file is right as it is, and they change no verdict or exit code.
+
+use crate::Checked;
+use crate::model::{BackendKind, Lab};
+use crate::resolve::version::SCHEMA_VERSION;
+
+impl Checked {
+    /// The old defaults that the lab relies on and the settings that have no effect on this
+    /// backend, a line for each of the two; none for a file with errors.
+    #[must_use]
+    pub fn advice(&self, backend: BackendKind) -> Vec<String> {
+        let Some(lab) = &self.lab else {
+            return Vec::new();
+        };
+        let lines = [self.upgrade(backend), self.ignored(lab, backend)];
+        lines.into_iter().flatten().collect()
+    }
+
+    fn upgrade(&self, backend: BackendKind) -> Option<String> {
+        let (old, is_live) = (&self.old_defaults, backend != BackendKind::Sim);
+        let threshold = |(old, new)| format!("SameSubnetThreshold is {old}, not {new}");
+        let differences = [
+            old.threshold.map(threshold),
+            (is_live && old.shares_working_directory)
+                .then(|| "programs do not start in their node's directory".to_owned()),
+            (is_live && old.has_open_array).then(|| "arrays require no CHAP".to_owned()),
+        ];
+        let differences = joined(differences, "; ")?;
+        let file = self.source.name_at(old.span.start);
+        let position = self.source.position(old.span.start);
+        Some(format!(
+            "{file}:{position}: with `lab: 1`, {differences}; \
+             write `lab: {SCHEMA_VERSION}` for the current defaults"
+        ))
+    }
+
+    fn ignored(&self, lab: &Lab, backend: BackendKind) -> Option<String> {
+        let is_live = backend != BackendKind::Sim;
+        let has_cpu = lab.nodes.iter().any(|it| it.processors.is_some());
+        let has_mtu = lab.networks.iter().any(|it| it.mtu.is_some());
+        let has_source = lab.directory.as_ref().is_some_and(|it| it.time.is_some());
+        let keys = [
+            (backend == BackendKind::Local && has_cpu).then(|| "`cpu`".to_owned()),
+            (is_live && has_mtu).then(|| "`mtu`".to_owned()),
+            (is_live && has_source).then(|| "`directory.time.source`".to_owned()),
+        ];
+        let (file, backend) = (self.source.name(), backend.label());
+        let keys = joined(keys, ", ")?;
+        Some(format!("{file}: backend `{backend}` ignores {keys}"))
+    }
+}
+
+/// The texts that are there as one; nothing if there is none.
+fn joined(texts: [Option<String>; 3], between: &str) -> Option<String> {
+    let texts: Vec<String> = texts.into_iter().flatten().collect();
+    (!texts.is_empty()).then(|| texts.join(between))
+}

@@ -1,0 +1,44 @@
+//! The programs that a lab's resources run on the backends with real processes.
+
+use super::{Action, Lab, Resource, ResourceKind, Step, StepKind};
+
+/// Where programs start unless their resource has an absolute `directory`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum WorkingDirectory {
+    /// In the directory of their own node.
+    #[default]
+    Node,
+    /// Where the lab was started; in a container at its root.
+    Inherit,
+}
+
+impl Lab {
+    /// The command lines of all services and resources, those that steps create included.
+    #[must_use]
+    pub fn command_lines(&self) -> Vec<&str> {
+        let services = self.nodes.iter().flat_map(|node| &node.services);
+        let services = services.map(|(_, command)| command.as_str());
+        let resources = self.resources_with(&self.scenario).into_iter();
+        let programs = resources.filter_map(|resource| match &resource.kind {
+            ResourceKind::GenericApplication { command: line, .. }
+            | ResourceKind::GenericScript { script: line }
+            | ResourceKind::PlugIn { program: line } => Some(line.as_str()),
+            _ => None,
+        });
+        services.chain(programs).collect()
+    }
+
+    /// The resources of the cluster, and those that these steps create.
+    pub(crate) fn resources_with<'a>(&'a self, steps: &'a [Step]) -> Vec<&'a Resource> {
+        let groups = self.cluster.groups.iter();
+        let mut resources: Vec<&Resource> = groups.flat_map(|it| &it.resources).collect();
+        for step in crate::resolve::flatten(steps) {
+            match &step.kind {
+                StepKind::Do(Action::CreateGroup(group)) => resources.extend(&group.resources),
+                StepKind::Do(Action::CreateResource { resource, .. }) => resources.push(resource),
+                _ => {}
+            }
+        }
+        resources
+    }
+}

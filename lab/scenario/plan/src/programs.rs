@@ -1,0 +1,53 @@
+//! Where the programs of resources start and are found, on the backends that run them.
+
+use std::path::PathBuf;
+
+use base::LAB_DIRECTORY;
+use file::model::{Lab, WorkingDirectory};
+
+/// Where programs start and are found.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Programs {
+    /// Each starts in the directory of its own node.
+    pub start_at_node: bool,
+    /// The directory of the lab file, if the lab refers to something in it. Containers see no more
+    /// of this computer than they need.
+    pub lab_directory: Option<PathBuf>,
+}
+
+impl Programs {
+    pub(crate) fn of(lab: &Lab) -> Self {
+        let start_at_node = lab.backend.working_directory == WorkingDirectory::Node;
+        let has_relative = start_at_node && lab.command_lines().into_iter().any(is_relative);
+        let is_needed = has_relative || lab.text.contains(LAB_DIRECTORY);
+        Self {
+            start_at_node,
+            lab_directory: lab.file_directory.clone().filter(|_| is_needed),
+        }
+    }
+}
+
+/// Whether a command line names its program by a relative path.
+fn is_relative(command_line: &str) -> bool {
+    let line = command_line.trim_start();
+    let program = match line.chars().next() {
+        Some(quote @ ('"' | '\'')) => line.split(quote).nth(1),
+        _ => line.split_whitespace().next(),
+    };
+    program.is_some_and(|it| it.contains('/') && !it.starts_with('/'))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_path_of_the_program_itself_counts_as_relative() {
+        for line in ["./serve", "bin/serve --port 80", "'my tools/serve' now"] {
+            assert!(is_relative(line), "{line}");
+        }
+        for line in ["sleep 9", "/bin/serve", "\"/my tools/serve\"", "sh ./x", ""] {
+            assert!(!is_relative(line), "{line}");
+        }
+    }
+}
