@@ -73,7 +73,7 @@ impl Run {
         let Some(file) = &self.file else {
             return listed::print(Judged::or_usual(self.format).printed());
         };
-        let Some(lab) = check::load(file) else {
+        let Some(lab) = check::load_for(file, self.backend, Backend::Sim) else {
             return Ok(Exit::Usage);
         };
         let folder = self.report.as_deref();
