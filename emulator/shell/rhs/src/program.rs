@@ -48,10 +48,13 @@ pub(crate) struct Start<'a> {
 impl Start<'_> {
     fn command(&self) -> io::Result<Command> {
         let words = shlex::split(&self.command_line).filter(|words| !words.is_empty());
-        let words = words.ok_or_else(|| {
+        let mut words = words.ok_or_else(|| {
             let why = format!("`{}` is not a command line", self.command_line);
             io::Error::new(io::ErrorKind::InvalidInput, why)
         })?;
+        if let Some(program) = words.first_mut() {
+            self.anchor(program);
+        }
         find(words.first().map_or("", String::as_str))?;
         let ours = std::env::current_exe()?;
         let mut command = Command::new(&ours);
@@ -76,6 +79,20 @@ impl Start<'_> {
             command.current_dir(self.folder);
         }
         Ok(command)
+    }
+
+    /// Makes a relative path to a program absolute: from where the program starts, or else from
+    /// the directory of the lab file.
+    fn anchor(&self, program: &mut String) {
+        let lab = std::env::var_os(base::LAB_DIRECTORY);
+        let Some(lab) = lab.filter(|_| program.contains('/')) else {
+            return;
+        };
+        let paths = [Path::new(self.folder), Path::new(&lab)].map(|it| it.join(&*program));
+        let found = paths.into_iter().find(|it| it.is_file());
+        if let Some(path) = found.and_then(|it| std::path::absolute(it).ok()) {
+            *program = path.display().to_string();
+        }
     }
 }
 
