@@ -77,6 +77,12 @@ impl LabFolder {
         self.path.join("lab.yaml")
     }
 
+    /// The lab's CHAP secret; there is none unless an array requires it.
+    #[must_use]
+    pub fn chap_file(&self) -> PathBuf {
+        self.path.join("chap.yaml")
+    }
+
     /// The file that the lab's keeper has locked while it lives.
     #[must_use]
     pub fn lock(&self) -> PathBuf {

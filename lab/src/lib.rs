@@ -9,6 +9,7 @@
 mod action;
 mod camera;
 mod capacity;
+pub mod chap;
 pub mod client;
 pub mod docker;
 mod error;

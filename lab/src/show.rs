@@ -163,6 +163,7 @@ fn disks(live: &Live, seen: &Observation) -> Vec<Value> {
             "portal": live.portal_of(disk).map(|it| it.to_string()),
             "target": live.target_name_of(disk),
             "lun": disk.lun,
+            "chap": live.plan().arrays.get(disk.array).is_some_and(|it| it.chap),
         })
     };
     live.plan().disks.iter().map(disk).collect()

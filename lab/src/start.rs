@@ -9,6 +9,7 @@ use node::NodeConfig;
 use plan::Plan;
 use runtime::{DiskPath, Options, ServerOptions};
 use scsi::Lun;
+use scsi::iscsi::chap::Credentials;
 
 use crate::live::iqn;
 
@@ -28,6 +29,8 @@ pub struct NodeStart {
     pub control: PathBuf,
     /// Addresses of the targets, by array.
     pub portals: BTreeMap<String, SocketAddr>,
+    /// What it logs in with at arrays that require CHAP.
+    pub chap: Option<Credentials>,
     /// The lab's socket for what resources serve.
     pub outside: Option<PathBuf>,
     /// The agent's socket for addresses, where the machine has adapters of its own.
@@ -105,10 +108,11 @@ impl NodeStart {
                 trace_polls: self.trace_polls,
                 defaults: plan.defaults.clone(),
             },
+            working_directory: plan.programs.start_at_node.then(|| self.folder.clone()),
             folder: self.folder,
             fabric: self.fabric,
             control: self.control,
-            disks: disks(plan, &self.portals),
+            disks: disks(plan, &self.portals, self.chap.as_ref()),
             rhs,
             outside: self.outside,
             trace_frames: self.trace_frames,
@@ -120,12 +124,17 @@ impl NodeStart {
     }
 }
 
-fn disks(plan: &Plan, portals: &BTreeMap<String, SocketAddr>) -> BTreeMap<base::DiskId, DiskPath> {
+fn disks(
+    plan: &Plan,
+    portals: &BTreeMap<String, SocketAddr>,
+    chap: Option<&Credentials>,
+) -> BTreeMap<base::DiskId, DiskPath> {
     let path = |disk: &plan::Disk| {
-        let array = &plan.arrays.get(disk.array)?.name;
+        let array = plan.arrays.get(disk.array)?;
         let path = DiskPath {
-            portal: *portals.get(array)?,
-            target: iqn(array),
+            portal: *portals.get(&array.name)?,
+            target: iqn(&array.name),
+            credentials: chap.filter(|_| array.chap).cloned(),
             lun: Lun(disk.lun),
         };
         Some((disk.id, path))

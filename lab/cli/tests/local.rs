@@ -3,6 +3,8 @@
 
 #[path = "local/administered.rs"]
 mod administered;
+#[path = "local/agreement.rs"]
+mod agreement;
 #[path = "local/bench.rs"]
 mod bench;
 #[path = "local/broken.rs"]
@@ -19,3 +21,5 @@ mod played;
 mod programs;
 #[path = "local/random.rs"]
 mod random;
+#[path = "local/versions.rs"]
+mod versions;

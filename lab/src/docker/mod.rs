@@ -102,6 +102,8 @@ pub(crate) struct Wishes {
     pub(crate) arrays: usize,
     /// Nodes have an adapter for each of their networks, and a virtual one.
     pub(crate) adapters: bool,
+    /// The directory of the lab file, where machines have to see it.
+    pub(crate) lab_directory: Option<PathBuf>,
     /// Hears what takes long.
     pub(crate) progress: fn(&str),
 }
@@ -203,6 +205,8 @@ impl Docker {
             let mark = format!("{}={}/{}", family::NODE, lab.uid(), wanted.name);
             environment.push(mark);
         }
+        let directory = self.wishes.lab_directory.as_ref();
+        environment.extend(directory.map(|it| format!("{}={}", base::LAB_DIRECTORY, it.display())));
         Ok(ContainerCreateBody {
             hostname: Some(wanted.name.clone()),
             user: Some(user(nature)),
@@ -255,7 +259,7 @@ impl Docker {
                 .map(|it| i64::from(it) * NANO),
             // What a remapped container writes would belong to nobody here.
             userns_mode: nature.is_remapped.then(|| "host".to_owned()),
-            ..host_config(lab, wanted)
+            ..host_config(lab, wanted, self.wishes.lab_directory.as_deref())
         };
         if !self.wishes.adapters {
             return config;
@@ -414,12 +418,18 @@ fn make_places(lab: &LabFolder, wanted: &Wanted) -> Result<(), LabError> {
 /// The engine counts processors in billionths.
 const NANO: i64 = 1_000_000_000;
 
-fn host_config(lab: &LabFolder, wanted: &Wanted) -> HostConfig {
+fn host_config(lab: &LabFolder, wanted: &Wanted, lab_directory: Option<&Path>) -> HostConfig {
     let own = [lab.sockets(), wanted.folder.clone(), lab.log(&wanted.name)];
     let mut mounts: Vec<Mount> = own.iter().map(|path| mount(path, false)).collect();
     mounts.push(mount(&lab.lab_file(), true));
     let programs = PROGRAMS.iter().map(Path::new).filter(|it| it.is_dir());
     mounts.extend(programs.map(|path| mount(path, true)));
+    let chap = Some(lab.chap_file()).filter(|it| it.exists());
+    mounts.extend(chap.map(|path| mount(&path, true)));
+    // An engine mounts nothing twice, and nothing over the root.
+    let is_new =
+        |path: &&Path| path.parent().is_some() && !PROGRAMS.iter().any(|it| path.starts_with(it));
+    mounts.extend(lab_directory.filter(is_new).map(|path| mount(path, true)));
     let tun = DeviceMapping {
         path_on_host: Some(TUN.to_owned()),
         path_in_container: Some(TUN.to_owned()),

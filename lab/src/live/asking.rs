@@ -16,6 +16,7 @@ use top::api::{AdminCommand, AdminReply};
 
 use super::Live;
 use super::administered::SHOWN_MAX;
+use super::catch_up::Heard;
 use super::input::Input;
 use super::time::Later;
 use crate::regroup::{REGROUP_MAX, holds_up};
@@ -51,10 +52,17 @@ impl Live {
             true => READ_MAX,
             false => ANSWER_MAX,
         };
+        let changed = self.live().iter().filter(|_| !command.is_read());
+        let changed: Vec<Heard> = changed
+            .filter_map(|it| self.seat(it)?.heard.clone())
+            .collect();
         let sender = self.sender.clone();
         thread::spawn(move || {
             let heard = match control::ask(&path, &Request::Admin(command), patience) {
-                Ok(Answer::Admin(reply)) => Input::Replied(request, reply),
+                Ok(Answer::Admin(reply)) => {
+                    changed.iter().for_each(Heard::catch_up);
+                    Input::Replied(request, reply)
+                }
                 other => Input::Unanswered {
                     request,
                     unheard: other.is_err_and(|it| it.kind() == ErrorKind::ConnectionRefused),

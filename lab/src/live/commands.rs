@@ -77,6 +77,9 @@ impl Live {
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::null());
+        if let Some(directory) = &self.plan.programs.lab_directory {
+            process.env(base::LAB_DIRECTORY, directory);
+        }
         // Only a thread of its own may go into another network.
         let started = thread::spawn(move || {
             if namespace.exists() {

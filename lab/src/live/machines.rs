@@ -210,6 +210,7 @@ impl Live {
             portals: portals.collect(),
             clock: self.clock,
             names: &self.plan.names.nodes,
+            lab_directory: self.plan.programs.lab_directory.as_deref(),
             trace_polls: self.options.trace_polls,
             trace_frames: self.options.record_frames,
             inbox: &self.sender,

@@ -6,10 +6,12 @@
 
 mod administered;
 mod asking;
+mod catch_up;
 mod commands;
 mod directory;
 mod fabric;
 mod faults;
+mod holders;
 mod hosts;
 mod input;
 mod jury;
@@ -421,6 +423,7 @@ fn write_files(plan: &Plan, text: &str, folder: &LabFolder) -> Result<(), LabErr
     for folder in [folder.path().join("logs"), folder.sockets()] {
         fs::create_dir(&folder).map_err(LabError::path("make", &folder))?;
     }
+    crate::chap::create(plan, &folder.chap_file())?;
     let image = plan.database_image();
     for member in &plan.members {
         seat::install(&folder.node(&member.machine.name), &image)?;
@@ -445,6 +448,7 @@ fn machines(
         program,
         arrays: plan.arrays.len(),
         adapters: options.expose_tun,
+        lab_directory: plan.programs.lab_directory.clone(),
         progress: options.progress,
     };
     Ok(Box::new(Docker::new(wishes, power)?))

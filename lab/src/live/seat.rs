@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use std::{fs, thread};
 
 use base::{DiskId, HaltReason, NodeId, NodeSet, StartMode};
+use bottom::txlog::FileName;
 use node::Picture;
 use plan::Member;
 use play::{Due, MachineState};
@@ -15,6 +16,7 @@ use rhs::{family, frames};
 use runtime::Clock;
 use runtime::control::{self, DiskCondition, Request};
 
+use super::catch_up::Heard;
 use super::input::Input;
 use super::nics::Sockets;
 use crate::machine::{Machine, Part};
@@ -36,6 +38,8 @@ pub(super) struct Seat {
     pub(super) picture: Option<Picture>,
     /// Links that its service believes to be down are told by the fabric; disks are told by us.
     pub(super) conditions: Vec<(DiskId, DiskCondition)>,
+    /// Of the latest process of its service.
+    pub(super) heard: Option<Heard>,
     control: PathBuf,
     mark: String,
     faults: Option<Sender<Request>>,
@@ -52,6 +56,8 @@ pub(super) struct Start<'a> {
     pub(super) clock: Clock,
     /// Names of the members, by number.
     pub(super) names: &'a [String],
+    /// The directory of the lab file, if programs need it.
+    pub(super) lab_directory: Option<&'a Path>,
     pub(super) trace_polls: bool,
     pub(super) trace_frames: bool,
     pub(super) inbox: &'a Sender<Input>,
@@ -74,6 +80,7 @@ impl Seat {
             control: folder.part_socket(&format!("node-{}", member.id))?,
             mark: format!("{}/{name}", folder.uid()),
             faults: None,
+            heard: None,
             name,
         })
     }
@@ -95,7 +102,7 @@ impl Seat {
 
     /// Starts a life of the cluster service.
     pub(super) fn start(&mut self, with: &Start<'_>) -> Result<(), LabError> {
-        let part = Part {
+        let mut part = Part {
             arguments: self.arguments(with)?,
             environment: vec![
                 (family::LAB, with.folder.uid().to_string()),
@@ -103,8 +110,18 @@ impl Seat {
             ],
             log: with.folder.log(&self.name),
         };
+        let directory = with.lab_directory.map(|it| it.display().to_string());
+        part.environment
+            .extend(directory.map(|it| (base::LAB_DIRECTORY, it)));
         let said = self.machine.start(&part)?;
-        hear(self.state.id, self.state.life, said, with.inbox.clone());
+        let heard = self.heard.insert(Heard::new(self.control.clone())).clone();
+        hear(
+            self.state.id,
+            self.state.life,
+            said,
+            with.inbox.clone(),
+            heard,
+        );
         self.state.runs = true;
         self.state.needs = NodeSet::EMPTY;
         // The option holds for one start.
@@ -144,6 +161,9 @@ impl Seat {
         }
         for portal in &with.portals {
             arguments.extend(["--portal".into(), portal.into()]);
+        }
+        if folder.chap_file().exists() {
+            arguments.extend(["--chap-file".into(), folder.chap_file().into()]);
         }
         if with.trace_polls {
             arguments.push("--trace-polls".into());
@@ -231,13 +251,20 @@ fn option(mode: StartMode, names: &[String]) -> Vec<OsString> {
 }
 
 /// Hears what a life says until it ends.
-fn hear(node: NodeId, life: u32, mut stdout: Box<dyn Read + Send>, inbox: Sender<Input>) {
+fn hear(
+    node: NodeId,
+    life: u32,
+    mut stdout: Box<dyn Read + Send>,
+    inbox: Sender<Input>,
+    heard: Heard,
+) {
     thread::spawn(move || {
         while let Ok(Some(said)) = frames::read(&mut stdout) {
             let said = Box::new(said);
             if inbox.send(Input::Said { node, life, said }).is_err() {
                 return;
             }
+            heard.one_more();
         }
         let _closing = inbox.send(Input::Ended { node, life });
     });
@@ -258,13 +285,11 @@ fn tell_faults(path: PathBuf) -> Sender<Request> {
 }
 
 /// Removes the cluster database from a node's disk, as the clean-up after an eviction does. What
-/// its resources keep in the registry stays, and so does the number of its lives.
+/// its resources keep in the registry and in files stays, and so does the number of its lives.
 pub(super) fn wipe(folder: &Path) -> Result<(), LabError> {
-    let files = fs::read_dir(folder).map_err(LabError::path("read", folder))?;
-    for file in files.filter_map(Result::ok) {
-        let path = file.path();
-        let stays = path.ends_with(runtime::INCARNATION_FILE);
-        if path.is_file() && !stays {
+    for file in [FileName::Hive, FileName::Log] {
+        let path = folder.join(file.label());
+        if path.exists() {
             fs::remove_file(&path).map_err(LabError::path("remove", &path))?;
         }
     }
@@ -274,6 +299,6 @@ pub(super) fn wipe(folder: &Path) -> Result<(), LabError> {
 /// Puts the cluster database on a member's disk, as setup does.
 pub(super) fn install(folder: &Path, image: &[u8]) -> Result<(), LabError> {
     fs::create_dir_all(folder).map_err(LabError::path("make", folder))?;
-    let file = folder.join(bottom::txlog::FileName::Hive.label());
+    let file = folder.join(FileName::Hive.label());
     fs::write(&file, image).map_err(LabError::path("write to", &file))
 }

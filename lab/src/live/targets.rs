@@ -12,32 +12,26 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use base::{DiskId, NodeId};
+use base::DiskId;
 use file::model::CacheLoss;
-use initiator::{Patience, Settings};
 use plan::Plan;
 use play::Machines as _;
 use rhs::family;
-use runtime::INITIATOR_NAME;
-use scsi::iscsi::login::Identity;
-use scsi::{Command as Scsi, InitiatorPort, Isid, Lun, Outcome, pr};
+use scsi::Lun;
 use serde_json::{Value, json};
 
 use super::Live;
+use super::holders::{self, LOOK_MAX};
 use super::input::Input;
 use super::time::Later;
 use crate::ledger::Deed;
 use crate::machine::{Machine, Machines, Part, Reach};
 use crate::{LabError, LabFolder, part_logs};
 
-/// How often the lab looks who holds a disk when nobody says that it changed.
-const LOOK_EVERY: Duration = Duration::from_millis(250);
 /// How long a target may take to answer, and how long one that did not is left alone: whatever asks
 /// it is not at hand for anybody else meanwhile.
 const ANSWER_MAX: Duration = Duration::from_secs(2);
 const LEFT_ALONE: Duration = Duration::from_secs(10);
-/// How long a look may take.
-const LOOK_MAX: Duration = Duration::from_millis(500);
 /// How long a target may take to start.
 const START_MAX: Duration = Duration::from_secs(60);
 /// How long an array that has died takes to come back.
@@ -121,8 +115,13 @@ impl Lab<'_> {
             "--control".into(),
             control.into(),
         ];
+        let array = self.plan.arrays.get(place);
+        let reservations = array.is_none_or(|it| it.reservations);
         for disk in self.plan.disks.iter().filter(|disk| disk.array == place) {
-            arguments.extend(["--lun".into(), unit(disk).into()]);
+            arguments.extend(["--lun".into(), unit(disk, reservations).into()]);
+        }
+        if array.is_some_and(|it| it.chap) {
+            arguments.push(self.folder.chap_file().into());
         }
         arguments
     }
@@ -151,12 +150,7 @@ impl Target {
         let here = lab.plan.disks.iter().filter(|disk| disk.array == place);
         let disks: Vec<(DiskId, Lun)> = here.map(|disk| (disk.id, Lun(disk.lun))).collect();
         let (looks, asked) = mpsc::channel();
-        look(
-            settings(reach.from_here, &iqn(name)),
-            disks.clone(),
-            asked,
-            lab.inbox.clone(),
-        );
+        holders::poll(control.clone(), disks.clone(), asked, lab.inbox.clone());
         let loss = lab.plan.arrays.get(place).and_then(|it| it.cache_loss);
         let target = Self {
             name: name.to_owned(),
@@ -231,23 +225,12 @@ impl Target {
     }
 
     fn ask(&self, words: &[(&str, String)]) -> std::io::Result<()> {
-        let words: serde_json::Map<String, Value> = words
-            .iter()
-            .map(|(key, word)| ((*key).to_owned(), json!([word])))
-            .collect();
         if self.is_silent() {
             return Err(std::io::Error::other("the target does not answer"));
         }
-        let mut stream = UnixStream::connect(&self.control)?;
-        stream.set_read_timeout(Some(ANSWER_MAX))?;
-        writeln!(stream, "{}", Value::Object(words))?;
-        let mut answer = String::new();
-        let heard = BufReader::new(stream).read_line(&mut answer);
-        if heard.is_err() {
-            self.silent_at.set(Some(Instant::now()));
-        }
-        heard?;
-        let answer: Value = serde_json::from_str(&answer)?;
+        let answer = request(UnixStream::connect(&self.control)?, words, ANSWER_MAX);
+        let silent = |_: &_| self.silent_at.set(Some(Instant::now()));
+        let answer: Value = serde_json::from_str(&answer.inspect_err(silent)?)?;
         if answer["ok"] == true {
             return Ok(());
         }
@@ -328,16 +311,31 @@ impl Live {
     }
 }
 
+/// Sends one request to a target's control socket; returns the line that it answers.
+pub(super) fn request(
+    mut stream: UnixStream,
+    words: &[(&str, String)],
+    timeout: Duration,
+) -> std::io::Result<String> {
+    let words = words.iter().map(|(key, word)| (*key, json!([word])));
+    stream.set_read_timeout(Some(timeout))?;
+    writeln!(stream, "{}", words.collect::<Value>())?;
+    let mut answer = String::new();
+    BufReader::new(stream).read_line(&mut answer)?;
+    Ok(answer)
+}
+
 fn lost(array: &str) -> impl FnOnce(std::io::Error) -> LabError {
     let what = format!("the target of array {array}");
     move |why| LabError::process(&what, why)
 }
 
-fn unit(disk: &plan::Disk) -> String {
+fn unit(disk: &plan::Disk, reservations: bool) -> String {
     let bytes = disk.blocks * u64::from(disk.block_bytes);
     let physical = 1_u32 << disk.physical_exponent;
     let (lun, block) = (disk.lun, disk.block_bytes);
-    format!("{lun}={bytes},block={block},physical={physical}")
+    let more = if reservations { "" } else { ",no-reservations" };
+    format!("{lun}={bytes},block={block},physical={physical}{more}")
 }
 
 /// Where a target keeps the blocks of a unit, below its state folder.
@@ -390,82 +388,4 @@ fn watch(
 /// What a part that did not start said last.
 fn reason(log: &Path) -> String {
     part_logs::last_line(log).unwrap_or_else(|| "it said nothing".to_owned())
-}
-
-fn settings(address: SocketAddr, target: &str) -> Settings {
-    Settings {
-        portals: vec![address],
-        identity: Identity {
-            initiator: InitiatorPort::new(
-                "iqn.2026-01.example.looksalive:observer",
-                Isid([0x80, 0, 0, 0, 0, 9]),
-            ),
-            target_name: Some(target.to_owned()),
-            credentials: None,
-            expected_of_target: None,
-            parameters: Default::default(),
-        },
-        patience: Patience {
-            command: LOOK_MAX,
-            ..Patience::default()
-        },
-    }
-}
-
-/// Looks at the reservations from a session of the lab's own, which may read them without being
-/// registered; asked for, and from time to time.
-fn look(
-    settings: Settings,
-    disks: Vec<(DiskId, Lun)>,
-    asked: Receiver<Sender<()>>,
-    inbox: Sender<Input>,
-) {
-    thread::spawn(move || {
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build();
-        let Ok(runtime) = runtime else {
-            return;
-        };
-        let path = runtime.block_on(async { initiator::Path::open(settings) });
-        let mut last: Vec<Option<Option<NodeId>>> = vec![None; disks.len()];
-        loop {
-            let asker = match asked.recv_timeout(LOOK_EVERY) {
-                Ok(asker) => Some(asker),
-                Err(mpsc::RecvTimeoutError::Timeout) => None,
-                Err(mpsc::RecvTimeoutError::Disconnected) => return,
-            };
-            for ((disk, lun), last) in disks.iter().zip(&mut last) {
-                let Some(holder) = runtime.block_on(holder(&path, *lun)) else {
-                    continue;
-                };
-                if *last != Some(holder) {
-                    *last = Some(holder);
-                    let _closing = inbox.send(Input::Holder(*disk, holder));
-                }
-            }
-            asker.into_iter().for_each(|it| {
-                let _impatient = it.send(());
-            });
-        }
-    });
-}
-
-/// Who holds a disk; absent when the target does not tell.
-async fn holder(path: &initiator::Path, lun: Lun) -> Option<Option<NodeId>> {
-    let ask = || Scsi::PersistentReserveIn(pr::InAction::ReadFullStatus);
-    let mut outcome = path.execute(lun, ask()).await;
-    if outcome.is_unit_attention() {
-        outcome = path.execute(lun, ask()).await;
-    }
-    let Outcome::Good(bytes) = outcome else {
-        return None;
-    };
-    let status = pr::FullStatus::parse(&bytes).ok()?;
-    let holder = status.registrants.into_iter().find(|it| it.is_holder);
-    Some(holder.and_then(|it| node_of(&it.initiator.name)))
-}
-
-fn node_of(initiator: &str) -> Option<NodeId> {
-    NodeId::new(initiator.strip_prefix(INITIATOR_NAME)?.parse().ok()?)
 }

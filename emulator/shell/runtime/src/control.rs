@@ -27,6 +27,8 @@ pub enum Request {
     OwnDiskFails(bool),
     /// Its resource hosts end at once, and what runs in them.
     EndHosts,
+    /// How many reports it has made on its standard output.
+    CountReports,
 }
 
 /// How a clustered disk is, as this node sees it.
@@ -47,6 +49,8 @@ pub enum Answer {
     Admin(AdminReply),
     /// The fault is made or healed.
     Done,
+    /// So many reports were made.
+    Reports(u64),
 }
 
 wire::codec!(enum Request {
@@ -54,9 +58,10 @@ wire::codec!(enum Request {
     1 = Disks(disks),
     2 = OwnDiskFails(fails),
     3 = EndHosts,
+    4 = CountReports,
 });
 wire::codec!(enum DiskCondition { 0 = Unreachable, 1 = Silent, 2 = Broken });
-wire::codec!(enum Answer { 0 = Admin(reply), 1 = Done });
+wire::codec!(enum Answer { 0 = Admin(reply), 1 = Done, 2 = Reports(count) });
 
 /// Asks a node and waits for its answer, at most so long.
 ///

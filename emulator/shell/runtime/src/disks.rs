@@ -132,16 +132,16 @@ impl Known {
         let usable = |(disk, _): &(&DiskId, &DiskPath)| {
             conditions.get(disk) != Some(&DiskCondition::Unreachable)
         };
-        let wanted: BTreeMap<SocketAddr, &str> = self
+        let wanted: BTreeMap<SocketAddr, &DiskPath> = self
             .disks
             .iter()
             .filter(usable)
-            .map(|(_, path)| (path.portal, path.target.as_str()))
+            .map(|(_, path)| (path.portal, path))
             .collect();
         self.paths.retain(|portal, _| wanted.contains_key(portal));
-        for (portal, target) in wanted {
+        for (portal, disk) in wanted {
             let node = self.node;
-            let open = || Path::open(settings(node, portal, target));
+            let open = || Path::open(settings(node, disk));
             self.paths.entry(portal).or_insert_with(open);
         }
     }
@@ -152,13 +152,13 @@ async fn lost_after(time: Duration) -> Outcome {
     Outcome::PathLost
 }
 
-fn settings(node: NodeId, portal: SocketAddr, target: &str) -> Settings {
+fn settings(node: NodeId, disk: &DiskPath) -> Settings {
     Settings {
-        portals: vec![portal],
+        portals: vec![disk.portal],
         identity: Identity {
             initiator: initiator_port(node),
-            target_name: Some(target.to_owned()),
-            credentials: None,
+            target_name: Some(disk.target.clone()),
+            credentials: disk.credentials.clone(),
             expected_of_target: None,
             parameters: Default::default(),
         },

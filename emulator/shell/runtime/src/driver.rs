@@ -132,6 +132,7 @@ impl Driver {
         let starter = Starter {
             node: me,
             command: options.rhs,
+            working_directory: options.working_directory,
             outside: options.outside,
             server_service: options.server.as_ref().map(|it| it.socket.clone()),
             mark: options.mark.clone(),
@@ -201,6 +202,9 @@ impl Driver {
             Input::Asked(Request::EndHosts, answer) => {
                 self.hosts.end_all();
                 let _gone = answer.send(Answer::Done);
+            }
+            Input::Asked(Request::CountReports, answer) => {
+                let _gone = answer.send(Answer::Reports(self.voice.count()));
             }
             Input::FabricGone => {
                 family::kill(family::NODE, &self.mark);

@@ -21,6 +21,7 @@ pub(crate) struct Starter {
     pub(crate) node: NodeId,
     /// The program with its first arguments.
     pub(crate) command: Vec<OsString>,
+    pub(crate) working_directory: Option<std::path::PathBuf>,
     pub(crate) outside: Option<std::path::PathBuf>,
     pub(crate) server_service: Option<std::path::PathBuf>,
     /// Mark of the node's processes.
@@ -116,6 +117,10 @@ impl Starter {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .kill_on_drop(true);
+        if let Some(directory) = &self.working_directory {
+            // Programs that trust PWD would otherwise believe to be where the lab was started.
+            command.current_dir(directory).env("PWD", directory);
+        }
         if let Some(outside) = &self.outside {
             command.arg("--outside").arg(outside);
         }

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 
 use base::{DiskId, NodeId};
 use node::NodeConfig;
+use scsi::iscsi::chap::Credentials;
 use scsi::{InitiatorPort, Isid, Lun};
 
 /// What a node is started with.
@@ -24,6 +25,9 @@ pub struct Options {
     pub disks: BTreeMap<DiskId, DiskPath>,
     /// The command that starts a resource host; its numbers are appended.
     pub rhs: Vec<OsString>,
+    /// Where resource hosts and their programs start; absent: where this process runs. With it,
+    /// the paths that hosts are given have to be absolute.
+    pub working_directory: Option<PathBuf>,
     /// The lab's socket for what resources serve.
     pub outside: Option<PathBuf>,
     /// Whether it says what it sends, heartbeats apart.
@@ -57,6 +61,8 @@ pub struct DiskPath {
     pub portal: SocketAddr,
     /// Its iSCSI name.
     pub target: String,
+    /// What the target wants to be proved, if anything.
+    pub credentials: Option<Credentials>,
     /// The disk's number there.
     pub lun: Lun,
 }

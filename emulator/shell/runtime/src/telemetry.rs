@@ -1,5 +1,6 @@
 //! What a node says about itself, as frames on its standard output: nothing is lost when it dies.
 
+use std::cell::Cell;
 use std::io;
 use std::sync::mpsc::{self, SyncSender};
 use std::thread::{self, JoinHandle};
@@ -86,6 +87,7 @@ const QUEUE_MAX: usize = 1 << 16;
 pub(crate) struct Voice {
     queue: SyncSender<Said>,
     writer: JoinHandle<()>,
+    count: Cell<u64>,
 }
 
 impl Voice {
@@ -99,11 +101,23 @@ impl Voice {
                 }
             }
         });
-        Self { queue, writer }
+        let count = Cell::new(0);
+        Self {
+            queue,
+            writer,
+            count,
+        }
     }
 
     pub(crate) fn say(&self, at: Timestamp, what: Saying) {
-        let _missed = self.queue.try_send(Said { at, what });
+        if self.queue.try_send(Said { at, what }).is_ok() {
+            self.count.set(self.count.get() + 1);
+        }
+    }
+
+    /// How many reports were written, or wait to be.
+    pub(crate) fn count(&self) -> u64 {
+        self.count.get()
     }
 
     /// Says the rest, for a node that ends.

@@ -32,6 +32,9 @@ pub(crate) struct Node {
     /// Where the target of an array listens
     #[arg(long = "portal", value_name = "ARRAY=ADDRESS:PORT", value_parser = portal)]
     portals: Vec<(String, SocketAddr)>,
+    /// File with the line `chap: USER:SECRET`, for arrays that require CHAP
+    #[arg(long, value_name = "PATH")]
+    chap_file: Option<PathBuf>,
     /// Socket of the lab that knows who serves which address and name
     #[arg(long, value_name = "PATH")]
     outside: Option<PathBuf>,
@@ -134,16 +137,19 @@ impl Node {
         };
         let plan = Plan::new(&lab)?;
         let mode = mode(&self, &plan)?;
+        // Resource hosts may start in another directory.
+        let absolute = |path: Option<PathBuf>| path.map(std::path::absolute).transpose();
         let start = NodeStart {
             name: self.name,
-            folder: self.state,
+            folder: std::path::absolute(self.state)?,
             fabric: self.fabric,
             control: self.control,
             portals: self.portals.into_iter().collect::<BTreeMap<_, _>>(),
-            outside: self.outside,
-            adapters: self.adapters,
-            namespace: self.namespace,
-            server_service: self.server_service,
+            chap: self.chap_file.as_deref().map(lab::chap::read).transpose()?,
+            outside: absolute(self.outside)?,
+            adapters: absolute(self.adapters)?,
+            namespace: absolute(self.namespace)?,
+            server_service: absolute(self.server_service)?,
             program: std::env::current_exe().context("cannot find my own program")?,
             mark: self.mark,
             epoch_nanos: self.epoch,

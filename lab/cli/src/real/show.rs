@@ -102,7 +102,12 @@ impl Inspect {
             Ok(folder) => folder,
             Err(exit) => return Ok(exit),
         };
-        let shown = local::shown(&folder)?;
+        let mut shown = local::shown(&folder)?;
+        // Read here and not sent by the lab, so that it is in nothing that other commands print.
+        if list(&shown["disks"]).iter().any(|it| it["chap"] == true) {
+            let chap = lab::chap::read(&folder.chap_file())?;
+            shown["chap"] = json!({ "user": chap.name, "secret": chap.secret });
+        }
         let text = match self.format {
             Format::Json => format!("{shown:#}\n"),
             Format::Text => inspect(&shown),
@@ -140,12 +145,17 @@ fn inspect(shown: &Value) -> String {
             .map_or("held by nobody".to_owned(), |it| format!("held by {it}"));
         let _ = writeln!(
             out,
-            "  {:<16} {held:<16} iscsi://{}/{}/{}",
+            "  {:<16} {held:<16} iscsi://{}/{}/{}{}",
             text(&disk["name"]),
             text(&disk["portal"]),
             text(&disk["target"]),
-            disk["lun"]
+            disk["lun"],
+            if disk["chap"] == true { " (CHAP)" } else { "" }
         );
+    }
+    if let Some(chap) = shown.get("chap") {
+        let (user, secret) = (text(&chap["user"]), text(&chap["secret"]));
+        let _ = writeln!(out, "  CHAP user {user}, secret {secret}");
     }
     let faults = list(&shown["faults"]);
     if !faults.is_empty() {

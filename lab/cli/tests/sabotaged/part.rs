@@ -85,6 +85,9 @@ impl Given {
             portals: portals
                 .map(|(array, at)| (array.to_owned(), at.parse().expect("an address")))
                 .collect(),
+            chap: self
+                .word("chap-file")
+                .map(|it| lab::chap::read(it.as_ref()).expect("a secret")),
             outside: self.word("outside").map(PathBuf::from),
             server_service: self.word("server-service").map(PathBuf::from),
             adapters: None,

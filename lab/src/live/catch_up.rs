@@ -1,0 +1,48 @@
+//! Waiting until the lab has heard all that its nodes have reported so far.
+//!
+//! A reply comes over a node's control socket, and states over the output of each node. A reply that
+//! overtook them would let the next expectation pass on the state from before the action.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use runtime::control::{self, Answer, Request};
+
+/// How long one node is waited for; it may have been frozen or killed meanwhile.
+const WAIT_MAX: Duration = Duration::from_secs(2);
+const POLL_EVERY: Duration = Duration::from_micros(200);
+
+/// How much of one node process's output is in the lab's inbox.
+#[derive(Clone, Debug)]
+pub(super) struct Heard {
+    control: PathBuf,
+    count: Arc<AtomicU64>,
+}
+
+impl Heard {
+    /// Nothing yet, of the process that listens at this socket.
+    pub(super) fn new(control: PathBuf) -> Self {
+        let count = Arc::default();
+        Self { control, count }
+    }
+
+    /// One more report is in the inbox.
+    pub(super) fn one_more(&self) {
+        self.count.fetch_add(1, Ordering::SeqCst);
+    }
+
+    /// Returns when all that the node has reported until now is in the inbox.
+    pub(super) fn catch_up(&self) {
+        let until = Instant::now() + WAIT_MAX;
+        let answer = control::ask(&self.control, &Request::CountReports, WAIT_MAX);
+        let Ok(Answer::Reports(made)) = answer else {
+            return;
+        };
+        while self.count.load(Ordering::SeqCst) < made && Instant::now() < until {
+            thread::sleep(POLL_EVERY);
+        }
+    }
+}

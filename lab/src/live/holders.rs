@@ -1,0 +1,67 @@
+//! Who holds the disks of an array, as its target knows it.
+//!
+//! The target is asked at its control socket. An initiator could not find out who holds a disk by
+//! RESERVE, as clusters of 2003 do.
+
+use std::collections::BTreeMap;
+use std::os::unix::net::UnixStream;
+use std::path::{Path, PathBuf};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender};
+use std::thread;
+use std::time::Duration;
+
+use base::{DiskId, NodeId};
+use runtime::INITIATOR_NAME;
+use scsi::Lun;
+use serde_json::Value;
+
+use super::input::Input;
+use super::targets::request;
+
+/// How often the target is asked when no node reports a change.
+const POLL_EVERY: Duration = Duration::from_millis(250);
+/// How long the target may take to answer.
+pub(super) const LOOK_MAX: Duration = Duration::from_millis(500);
+
+/// Reports changes of holders to the inbox: periodically, and for each sender that `asked` yields,
+/// which is then notified. Ends when `asked` is closed.
+pub(super) fn poll(
+    control: PathBuf,
+    disks: Vec<(DiskId, Lun)>,
+    asked: Receiver<Sender<()>>,
+    inbox: Sender<Input>,
+) {
+    thread::spawn(move || {
+        let mut known = BTreeMap::new();
+        loop {
+            let asker = asked.recv_timeout(POLL_EVERY);
+            if let Err(RecvTimeoutError::Disconnected) = asker {
+                return;
+            }
+            for (disk, holder) in holders(&control, &disks).unwrap_or_default() {
+                if known.insert(disk, holder) != Some(holder) {
+                    let _closing = inbox.send(Input::Holder(disk, holder));
+                }
+            }
+            if let Ok(asker) = asker {
+                let _impatient = asker.send(());
+            }
+        }
+    });
+}
+
+/// The node that holds each disk; nothing when the target does not answer.
+fn holders(control: &Path, disks: &[(DiskId, Lun)]) -> Option<Vec<(DiskId, Option<NodeId>)>> {
+    let stream = UnixStream::connect(control).ok()?;
+    let answer = request(stream, &[("show", "holders".to_owned())], LOOK_MAX).ok()?;
+    let answer: Value = serde_json::from_str(&answer).ok()?;
+    let holder = |(disk, lun): &(DiskId, Lun)| {
+        let names = answer["reply"].get(lun.0.to_string())?;
+        Some((*disk, names[0].as_str().and_then(node_of)))
+    };
+    disks.iter().map(holder).collect()
+}
+
+fn node_of(initiator: &str) -> Option<NodeId> {
+    NodeId::new(initiator.strip_prefix(INITIATOR_NAME)?.parse().ok()?)
+}
