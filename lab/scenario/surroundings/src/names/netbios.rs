@@ -197,7 +197,13 @@ impl Netbios {
             let Some((from, packet)) = exchange.under_way.pop_front() else {
                 return;
             };
-            let sender = SocketAddrV4::new(from, PORT);
+            // A real server listens at a shifted port, and answers to its challenges go there.
+            let port = if from == *wins.ip() {
+                wins.port()
+            } else {
+                PORT
+            };
+            let sender = SocketAddrV4::new(from, port);
             match packet.to {
                 Destination::Host(to) if to == wins => {
                     let answers = exchange
