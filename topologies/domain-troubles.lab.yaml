@@ -2,7 +2,7 @@
 #
 # A virtual server lives in the domain: its computer object, its NetBIOS names, its records. Each
 # trouble of the domain has its own symptom: some fail the name, some only warn, some are mended.
-lab: 1
+lab: 2
 name: domain-troubles
 about:
   title: What a network name does when its domain is in trouble
@@ -45,7 +45,7 @@ scenario:
     do: move
     group: fs1
     expect:
-      - { group: fs1, is: online, within: 60s }
+      - { group: fs1, is: online, node: changed, within: 60s }
 
   - name: object-is-gone
     fault: { directory: ad, do: delete, account: FS1 }
@@ -53,7 +53,7 @@ scenario:
     do: move
     group: fs1
     expect:
-      - { group: fs1, is: online, within: 60s }
+      - { group: fs1, is: online, node: changed, within: 60s }
 
   - name: names-are-not-kept
     fault: { directory: netbios, do: down }
@@ -61,7 +61,7 @@ scenario:
     do: move
     group: fs1
     expect:
-      - { group: fs1, is: online, within: 60s }
+      - { group: fs1, is: online, node: changed, within: 60s }
       - { event: 1078, within: 60s }
   - name: heal-netbios
     do: heal

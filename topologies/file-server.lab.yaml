@@ -3,7 +3,7 @@
 # A clustered file server that real clients use. On backend `local`, as root, each machine is a
 # network namespace: smbclient on `cli` reaches FS1 at its address and finds the files that stand on
 # the clustered disk, whichever node owns it. Takes about half a minute of real time.
-lab: 1
+lab: 2
 name: file-server
 about:
   title: A file server whose share and files survive their node (half a minute on the wall clock, root)
@@ -74,6 +74,7 @@ scenario:
       - { resource: fs1/share, is: online, within: 20s }
 
   - name: the-owner-dies
-    fault: { node: owner-of(fs1), do: power-off, for: 5s }
+    fault: { node: owner-of(fs1), do: power-off }
   - expect: { group: fs1, is: online, node: changed, within: 30s }
+  - do: heal
   - expect: { node: "n*", is: up, within: 60s }

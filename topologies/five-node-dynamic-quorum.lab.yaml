@@ -1,4 +1,4 @@
-lab: 1
+lab: 2
 name: five-node-dynamic-quorum
 about:
   title: With dynamic quorum votes follow the members, so nodes lost one by one end with a last one
@@ -16,7 +16,7 @@ cluster:
     app:
       resources:
         ip:   { type: ip-address, address: 10.10.1.101 }
-        prog: { type: generic-application, command: demo, depends: ip }
+        prog: { type: generic-application, command: sleep 1000000, depends: ip }
 scenario:
   - expect:
       - { group: app, is: online, within: 60s }

@@ -1,4 +1,4 @@
-lab: 1
+lab: 2
 name: five-node-majority-2008
 about:
   title: Without dynamic quorum the third of five nodes that is lost takes the cluster with it
@@ -16,7 +16,7 @@ cluster:
     app:
       resources:
         ip:   { type: ip-address, address: 10.10.1.101 }
-        prog: { type: generic-application, command: demo, depends: ip }
+        prog: { type: generic-application, command: sleep 1000000, depends: ip }
 scenario:
   - expect:
       - { group: app, is: online, within: 60s }

@@ -1,4 +1,4 @@
-lab: 1
+lab: 2
 name: fix-quorum-2003
 about:
   title: The quorum disk of a cluster of 2003 is gone, and its administrator names another one
@@ -22,7 +22,7 @@ cluster:
     app:
       resources:
         ip:   { type: ip-address, address: 10.10.1.101 }
-        prog: { type: generic-application, command: app, depends: ip }
+        prog: { type: generic-application, command: sleep 1000000, depends: ip }
 scenario:
   - name: form
     expect: [{ cluster: quorate, within: 60s }, { group: app, is: online, within: 60s }]

@@ -1,4 +1,4 @@
-lab: 1
+lab: 2
 name: force-quorum
 about:
   title: Two of five nodes are all that is left, and an administrator's word stands for the votes
@@ -19,7 +19,7 @@ cluster:
     app:
       resources:
         ip:   { type: ip-address, address: 10.10.1.101 }
-        prog: { type: generic-application, command: app, depends: ip }
+        prog: { type: generic-application, command: sleep 1000000, depends: ip }
 scenario:
   - name: form
     expect: [{ cluster: quorate, within: 60s }, { group: app, is: online, within: 60s }]

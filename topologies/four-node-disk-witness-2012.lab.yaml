@@ -1,4 +1,4 @@
-lab: 1
+lab: 2
 name: four-node-disk-witness-2012
 about:
   title: Four nodes of 2012 and a disk survive the loss of two, and the disk keeps its vote throughout
@@ -19,7 +19,7 @@ cluster:
     app:
       resources:
         ip:   { type: ip-address, address: 10.10.1.101 }
-        prog: { type: generic-application, command: demo, depends: ip }
+        prog: { type: generic-application, command: sleep 1000000, depends: ip }
 scenario:
   - expect:
       - { group: app, is: online, within: 60s }

@@ -1,4 +1,4 @@
-lab: 1
+lab: 2
 name: isolated-node
 about:
   title: A node that loses its networks keeps its virtual machines for a while
@@ -24,7 +24,7 @@ cluster:
     app:
       owners: { preferred: [n3] }
       resources:
-        prog: { type: generic-application, command: app }
+        prog: { type: generic-application, command: sleep 1000000 }
 scenario:
   - name: form
     expect:

@@ -2,7 +2,7 @@
 #
 # Preferred owners say where a group should run, possible owners where it may run. Failback sends it
 # home when its best preferred owner is up again; without it a group stays where it failed over to.
-lab: 1
+lab: 2
 name: owners-and-failback
 about:
   title: Groups follow their owner lists and one of them goes home
@@ -31,7 +31,7 @@ cluster:
         ip:   { type: ip-address, address: 10.70.1.101 }
         name: { type: network-name, name: DB1, depends: ip }
         disk: { type: physical-disk, lun: san/db }
-        srv:  { type: generic-application, command: database --serve, depends: name and disk }
+        srv:  { type: generic-application, command: sleep 1000000, depends: name and disk }
     # Prefers n1 as well, but stays wherever it lands.
     web:
       owners: { preferred: [n1, n3, n2] }

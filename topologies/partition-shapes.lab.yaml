@@ -2,7 +2,7 @@
 #
 # A network rarely breaks into two clean halves. What the cluster makes of other breaks depends on
 # one question: is there a majority whose members all reach each other?
-lab: 1
+lab: 2
 name: partition-shapes
 about:
   title: One node alone, two halves with a node in between, and a slow line with damaged packets
@@ -48,4 +48,4 @@ invariants:
       - { node: all, is: up, for: 90s }
     explain: >-
       What arrives damaged fails its check and is sent again. One heartbeat in twenty is missing,
-      and it takes ten in a row to lose a node.
+      and it takes twenty in a row to lose a node.

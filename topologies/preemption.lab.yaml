@@ -3,7 +3,7 @@
 # Nodes with little memory. A group of a high priority that finds no room makes one of a low
 # priority leave, and never the other way round: where the low one finds no room it waits until
 # there is some. A move to a paused node waits until the node is resumed.
-lab: 1
+lab: 2
 name: preemption
 about:
   title: Priorities decide who keeps its memory, and moves wait for their target
@@ -28,13 +28,13 @@ cluster:
       priority: low
       owners: { preferred: [n1, n2] }
       resources:
-        work: { type: generic-application, command: worker, memory: 768MiB }
+        work: { type: generic-application, command: sleep 1000000, memory: 768MiB }
     high:
       priority: high
       start: false
       owners: { preferred: [n1, n2] }
       resources:
-        work: { type: generic-application, command: worker, memory: 768MiB }
+        work: { type: generic-application, command: sleep 1000000, memory: 768MiB }
 
 scenario:
   - name: the low one has the node for itself

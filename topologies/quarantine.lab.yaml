@@ -1,4 +1,4 @@
-lab: 1
+lab: 2
 name: quarantine
 about:
   title: A node that leaves three times within an hour is kept out until somebody lets it in
@@ -20,7 +20,7 @@ cluster:
       owners: { preferred: [n1] }
       resources:
         ip:   { type: ip-address, address: 10.10.1.101 }
-        prog: { type: generic-application, command: app, depends: ip }
+        prog: { type: generic-application, command: sleep 1000000, depends: ip }
 scenario:
   - name: form
     expect: [{ node: all, is: up, within: 60s }, { group: app, is: online, within: 60s }]

@@ -3,7 +3,7 @@
 # What happens to a resource that keeps failing: it is restarted where it is, as often as its policy
 # allows within the window; one failure more and the group fails over to another node. The group
 # counts its failovers as well, and stays failed when it has used them up.
-lab: 1
+lab: 2
 name: restart-ladder
 about:
   title: A resource fails its way up from restart to failover
@@ -28,7 +28,7 @@ cluster:
         name: { type: network-name, name: APP1, depends: ip }
         work:
           type: generic-application
-          command: worker --serve
+          command: sleep 1000000
           depends: name
           policy:
             restart: { on-failure: restart-then-failover, limit: 2, within: 15m, delay: 500ms, retry-after: 1h }
@@ -38,7 +38,7 @@ cluster:
       resources:
         job:
           type: generic-application
-          command: nightly --once
+          command: sleep 1000000
           policy:
             restart: { on-failure: restart, limit: 1, within: 15m }
 

@@ -3,7 +3,7 @@
 # A cluster of 2016 becomes one of 2019, node by node, while its role goes on. The cluster behaves
 # like the older release until an administrator raises its functional level; after that there is no
 # way back for a node of the older one.
-lab: 1
+lab: 2
 name: rolling-upgrade
 about:
   title: Rolling upgrade from Windows Server 2016 to 2019
@@ -27,7 +27,7 @@ cluster:
     app:
       resources:
         ip:   { type: ip-address, address: 10.30.1.101 }
-        prog: { type: generic-application, command: app, depends: ip }
+        prog: { type: generic-application, command: sleep 1000000, depends: ip }
 
 scenario:
   - name: form

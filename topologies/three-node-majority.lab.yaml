@@ -3,7 +3,7 @@
 # Three nodes, three votes, no witness: any two of them are a majority. Two losses at once are too
 # many; two losses one after the other are not, because dynamic quorum (2012 and later) takes the
 # vote of a lost node away as soon as the survivors have proved that they are the majority.
-lab: 1
+lab: 2
 name: three-node-majority
 about:
   title: Node majority keeps running after one node and after a second one later
@@ -25,7 +25,7 @@ cluster:
       resources:
         ip:   { type: ip-address, address: 10.20.1.101 }
         name: { type: network-name, name: APP1, depends: ip }
-        work: { type: generic-application, command: worker --serve, depends: name }
+        work: { type: generic-application, command: sleep 1000000, depends: name }
 
 scenario:
   - name: form

@@ -3,7 +3,7 @@
 # The smallest cluster that survives the loss of a node: two nodes have one vote each, so neither
 # has a majority alone. The witness disk is the third vote. Whoever reserves it after the split
 # goes on, the other one stops.
-lab: 1
+lab: 2
 name: two-node-disk-witness
 about:
   title: Two nodes and a disk witness lose the owner and fail over
@@ -38,7 +38,7 @@ scenario:
       - { group: fs1, is: online, within: 60s }
       - { witness: online, within: 60s }
 
-  # The survivor notices after 10 missed heartbeats (10 s), takes the witness disk away from the
+  # The survivor notices after 20 missed heartbeats (20 s), takes the witness disk away from the
   # dead owner by a challenge that lasts some seconds, then does the same for the data disk.
   - name: lose-the-owner
     fault: { node: owner-of(fs1), do: power-off }

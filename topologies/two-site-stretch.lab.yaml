@@ -1,4 +1,4 @@
-lab: 1
+lab: 2
 name: two-site-stretch
 about:
   title: Two sites behind a router lose each other, and the witness at a third place decides
@@ -38,7 +38,7 @@ cluster:
         ip-e: { type: ip-address, network: client-e, address: 10.1.0.110 }
         ip-w: { type: ip-address, network: client-w, address: 10.2.0.110 }
         name: { type: network-name, name: APP, depends: ip-e or ip-w }
-        prog: { type: generic-application, command: app, depends: name }
+        prog: { type: generic-application, command: sleep 1000000, depends: name }
 scenario:
   - name: form
     expect:

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
-lab: 1
+lab: 2
 name: what-is-a-cluster
 about:
   title: "1. What is a cluster?"
@@ -16,7 +16,7 @@ cluster:
       resources:
         ip:   { type: ip-address, address: 10.30.1.101 }
         name: { type: network-name, name: WEB, depends: ip }
-        prog: { type: generic-application, command: web, depends: name }
+        prog: { type: generic-application, command: sleep 1000000, depends: name }
 scenario:
   - name: form
     expect: [{ cluster: quorate, within: 60s }, { group: web, is: online, node: n1, within: 60s }]

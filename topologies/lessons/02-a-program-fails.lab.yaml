@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
-lab: 1
+lab: 2
 name: a-program-fails
 about:
   title: "2. A program fails"
@@ -15,7 +15,7 @@ cluster:
       owners: { preferred: [n1, n2, n3] }
       resources:
         ip:   { type: ip-address, address: 10.30.2.101 }
-        prog: { type: generic-application, command: web, depends: ip }
+        prog: { type: generic-application, command: sleep 1000000, depends: ip }
 scenario:
   - name: form
     expect: [{ cluster: quorate, within: 60s }, { group: web, is: online, node: n1, within: 60s }]

@@ -1,16 +1,17 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
-lab: 1
+lab: 2
 name: a-node-dies
 about:
   title: "3. A node dies: where 26 seconds go"
   level: beginner
-  objectives: [missed heartbeats, the vote of the witness, why a disk is waited for]
+  objectives: [missed heartbeats in Windows Server 2016, the vote of the witness, why a disk is waited for]
 networks: { lan: { subnet: 10.30.3.0/24 } }
 nodes: { "n[1-2]": { networks: [lan] } }
 storage: { san: { kind: iscsi, luns: { quorum: 1GiB, data: 10GiB } } }
 cluster:
   name: CLU1
   address: 10.30.3.100
+  generation: 2016
   witness: { disk: san/quorum }
   groups:
     files:
@@ -21,8 +22,7 @@ cluster:
         disk: { type: physical-disk, lun: san/data }
         srv:  { type: file-server, depends: name and disk }
 scenario:
-  - name: form
-    expect: [{ cluster: quorate, within: 60s }, { group: files, is: online, node: n1, within: 60s }]
+  - { name: form, expect: [{ cluster: quorate, within: 60s }, { group: files, is: online, node: n1, within: 60s }] }
   - run: 10s
   - name: silence
     fault: { node: n1, do: power-off }
@@ -35,8 +35,8 @@ scenario:
       try:
         - { name: only the cluster service of n1 dies, fault: { node: n1, do: kill-service } }
     explain: >-
-      Ten. Ten heartbeats in a row may be missed on one subnet since Windows Server 2016, and five
-      before: https://learn.microsoft.com/en-us/troubleshoot/windows-server/high-availability/iaas-sql-failover-cluster-network-thresholds
+      Ten. Ten heartbeats in a row may be missed on one subnet in Windows Server 2016, which runs here.
+      Since 2019 it is 20, and before 2016 it was five: https://learn.microsoft.com/en-us/troubleshoot/windows-server/high-availability/iaas-sql-failover-cluster-network-thresholds
   - name: the witness
     run: 8s
     expect: { cluster: quorate }

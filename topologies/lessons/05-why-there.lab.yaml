@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
-lab: 1
+lab: 2
 name: why-there
 about:
   title: "5. Why did it go there?"
@@ -15,7 +15,7 @@ cluster:
       owners: { preferred: [n3, n1] }
       resources:
         ip:   { type: ip-address, address: 10.30.5.101 }
-        prog: { type: generic-application, command: web, depends: ip }
+        prog: { type: generic-application, command: sleep 1000000, depends: ip }
 scenario:
   - name: form
     expect:

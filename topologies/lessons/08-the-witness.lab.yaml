@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
-lab: 1
+lab: 2
 name: the-witness
 about:
   title: "8. The witness"
@@ -18,7 +18,7 @@ cluster:
       resources:
         ip:   { type: ip-address, address: 10.30.8.101 }
         disk: { type: physical-disk, lun: san/data }
-        prog: { type: generic-application, command: files, depends: ip and disk }
+        prog: { type: generic-application, command: sleep 1000000, depends: ip and disk }
 scenario:
   - name: form
     expect: [{ cluster: quorate, within: 60s }, { group: files, is: online, node: n1, within: 60s }]

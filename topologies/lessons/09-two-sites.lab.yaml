@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
-lab: 1
+lab: 2
 name: two-sites
 about:
   title: "9. Two sites lose each other"
   level: advanced
-  objectives: [longer patience between sites, a witness at a third place, a name with two addresses]
+  objectives: [heartbeats between sites, a witness at a third place, a name with two addresses]
 sites: { east: { preferred: true }, west: {} }
 networks:
   lan-e:  { subnet: 10.31.1.0/24, site: east }
@@ -28,7 +28,7 @@ cluster:
         ip-e: { type: ip-address, network: lan-e, address: 10.31.1.110 }
         ip-w: { type: ip-address, network: lan-w, address: 10.32.1.110 }
         name: { type: network-name, name: WEB, depends: ip-e or ip-w }
-        prog: { type: generic-application, command: web, depends: name }
+        prog: { type: generic-application, command: sleep 1000000, depends: name }
 scenario:
   - name: form
     expect:

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
-lab: 1
+lab: 2
 name: split-brain-and-forced-quorum
 about:
   title: "10. Split brain, and forced quorum"
@@ -15,7 +15,7 @@ cluster:
       owners: { preferred: [n1, n2, n3, n4, n5] }
       resources:
         ip:   { type: ip-address, address: 10.30.10.101 }
-        prog: { type: generic-application, command: web, depends: ip }
+        prog: { type: generic-application, command: sleep 1000000, depends: ip }
 scenario:
   - name: form
     expect:
