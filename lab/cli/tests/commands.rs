@@ -102,6 +102,8 @@ fn json_holds_every_file_with_its_verdict() {
     assert_eq!(found["rule"], "unknown-key");
     assert_eq!(found["severity"], "error");
     assert_eq!(document["files"][3]["diagnostics"][0]["rule"], "unreadable");
+    let advice = |file: usize| document["files"][file]["advice"].to_string();
+    assert!(advice(0) == "[]" && advice(2).contains("`lab: 1`"));
     assert_eq!(text(&output.stderr), "");
 }
 

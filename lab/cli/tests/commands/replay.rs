@@ -30,7 +30,7 @@ fn a_replay_steps_breaks_and_compares() {
 
 #[test]
 fn a_stepped_replay_obeys_its_commands() {
-    let commands = "s 2\nb group fs1 is online\nc\np fs1\nt 15s\nd\np nobody\nq\n";
+    let commands = "s 2\nb group fs1 is online\nc\np fs1\nt 25s\nd\np nobody\nq\n";
     let shown = typed(&STEP, commands);
     assert!(
         shown.contains("group fs1 is Online\n"),

@@ -6,8 +6,9 @@ use super::world::{Build, World, node, seconds};
 use crate::api::AdminCommand;
 use crate::rcm::Input;
 
+/// A cluster that notices a loss after ten seconds.
 fn build() -> Build {
-    Build::new(Generation::V2022)
+    Build::new(Generation::V2016)
 }
 
 #[test]
