@@ -1,7 +1,7 @@
 //! Waiting until the lab has heard all that its nodes have reported so far.
 //!
-//! A reply comes over a node's control socket, and states over the output of each node. A reply that
-//! overtook them would let the next expectation pass on the state from before the action.
+//! A reply comes over a node's control socket, and states over the output of each node. A reply
+//! that overtook them would let the next expectation pass on the state from before the action.
 
 use std::path::PathBuf;
 use std::sync::Arc;

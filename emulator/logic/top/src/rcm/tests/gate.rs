@@ -6,9 +6,8 @@ use super::world::{Build, World, node, seconds};
 use crate::api::AdminCommand;
 use crate::rcm::Input;
 
-/// A cluster that notices a loss after ten seconds.
 fn build() -> Build {
-    Build::new(Generation::V2016)
+    Build::new(Generation::V2022)
 }
 
 #[test]
@@ -32,7 +31,7 @@ fn an_unfenced_group_of_a_lost_node_waits_until_that_node_has_certainly_stopped(
     );
     // Detection, two heartbeats, the opening stage of a regroup, a second to decide, one to halt.
     let started = world.reached(app, ResourceState::OnlinePending)[1];
-    assert_eq!(started.since(lost_at), seconds(10 + 2 + 5 + 1 + 1));
+    assert_eq!(started.since(lost_at), seconds(20 + 2 + 5 + 1 + 1));
 }
 
 #[test]
@@ -50,7 +49,7 @@ fn a_disk_and_what_depends_on_it_wait_for_nothing_but_arbitration() {
     world.run(seconds(2));
     world.install(&[2], false);
     let opened_at = world.now;
-    world.run(seconds(20));
+    world.run(seconds(30));
     assert_eq!(world.group_state(group), GroupState::Online);
     let second = |id, state| world.reached(id, state)[1];
     let disk_online = second(disk, ResourceState::Online);
@@ -59,7 +58,7 @@ fn a_disk_and_what_depends_on_it_wait_for_nothing_but_arbitration() {
     let ip_pending = second(ip, ResourceState::OnlinePending);
     assert_eq!(
         ip_pending.since(lost_at),
-        seconds(19),
+        seconds(29),
         "nothing fences an address"
     );
 }
@@ -76,7 +75,7 @@ fn a_cluster_that_forms_without_all_nodes_waits_for_the_missing_ones_to_have_sto
     let first = |id| world.reached(id, ResourceState::OnlinePending)[0].since(formed_at);
     assert_eq!(first(disk).as_secs(), 0);
     // It was started a second before it formed.
-    assert_eq!(first(app), seconds(18));
+    assert_eq!(first(app), seconds(28));
 }
 
 #[test]
@@ -97,7 +96,7 @@ fn a_group_that_moves_on_before_it_has_started_still_waits() {
     world.run(seconds(40));
     assert_eq!(world.owner(group), Some(3));
     let started = world.reached(app, ResourceState::OnlinePending)[1];
-    assert_eq!(started.since(lost_at), seconds(19));
+    assert_eq!(started.since(lost_at), seconds(29));
 }
 
 #[test]
