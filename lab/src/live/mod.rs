@@ -6,11 +6,13 @@
 
 mod administered;
 mod asking;
+mod catch_up;
 mod commands;
 mod directory;
 mod fabric;
 mod faults;
 mod history;
+mod holders;
 mod hosts;
 mod input;
 mod jury;
@@ -392,6 +394,7 @@ fn machines(
         program,
         arrays: plan.arrays.len(),
         adapters: options.expose_tun,
+        lab_directory: plan.programs.lab_directory.clone(),
         progress: options.progress,
     };
     Ok(Box::new(Docker::new(wishes, power)?))

@@ -4,7 +4,7 @@ use serde::Deserialize;
 
 use super::Live;
 use super::history::Event;
-use super::targets::node_of;
+use super::holders::node_of;
 
 /// One entry of it.
 #[derive(Debug, Deserialize)]

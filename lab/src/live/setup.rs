@@ -73,6 +73,7 @@ fn write_files(plan: &Plan, text: &str, folder: &LabFolder) -> Result<(), LabErr
     for folder in [folder.path().join("logs"), folder.sockets()] {
         fs::create_dir(&folder).map_err(LabError::path("make", &folder))?;
     }
+    crate::chap::create(plan, &folder.chap_file())?;
     let image = plan.database_image();
     for member in &plan.members {
         seat::install(&folder.node(&member.machine.name), &image)?;
