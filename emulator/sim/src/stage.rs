@@ -120,6 +120,10 @@ impl<S: Service> Stage for World<S> {
         self.jury().violations()
     }
 
+    fn unchecked(&self) -> Vec<&'static str> {
+        self.jury().unchecked().to_vec()
+    }
+
     fn trace_hash(&self) -> String {
         self.trace().hash()
     }

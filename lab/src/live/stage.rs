@@ -144,6 +144,10 @@ impl Stage for Live {
         self.jury.violations()
     }
 
+    fn unchecked(&self) -> Vec<&'static str> {
+        self.jury.unchecked().to_vec()
+    }
+
     /// Of what was said, without the times: runs on the wall clock are never the same twice, but
     /// those that go the same way say the same.
     fn trace_hash(&self) -> String {

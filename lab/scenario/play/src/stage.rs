@@ -129,6 +129,13 @@ pub trait Stage {
     fn keep_checkers(&mut self, keep: &dyn Fn(&str) -> bool);
     /// The rules that did not hold.
     fn violations(&self) -> &[Violation];
+    /// Names of the invariants that are not checked: the backend cannot check them, or
+    /// [`Self::keep_checkers`] has turned them off.
+    fn unchecked(&self) -> Vec<&'static str>;
+    /// Checks everything that has happened so far. A backend on the wall clock checks some
+    /// invariants a moment after the fact, so call this before [`Self::violations`] decides a
+    /// verdict.
+    fn finish_checks(&mut self) {}
     /// Hash of everything that happened; equal for equal seeds where a backend has seeds.
     fn trace_hash(&self) -> String;
 

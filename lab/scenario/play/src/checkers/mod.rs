@@ -240,6 +240,7 @@ pub struct Violation {
 pub struct Jury {
     checkers: Vec<Box<dyn Checker>>,
     violations: Vec<Violation>,
+    unchecked: Vec<&'static str>,
 }
 
 impl Jury {
@@ -272,6 +273,7 @@ impl Jury {
                 Box::<causal_order::CausalOrder>::default(),
             ],
             violations: Vec::new(),
+            unchecked: Vec::new(),
         }
     }
 
@@ -288,7 +290,14 @@ impl Jury {
 
     /// Lets only those judge that `keep` says yes to.
     pub fn keep(&mut self, keep: impl Fn(&str) -> bool) {
-        self.checkers.retain(|checker| keep(checker.name()));
+        let dropped = self.checkers.extract_if(.., |it| !keep(it.name()));
+        self.unchecked.extend(dropped.map(|it| it.name()));
+    }
+
+    /// Names of the checkers that [`Self::keep`] has turned off.
+    #[must_use]
+    pub fn unchecked(&self) -> &[&'static str] {
+        &self.unchecked
     }
 
     /// Shows a change to everyone.
