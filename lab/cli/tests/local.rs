@@ -15,6 +15,8 @@ mod completed;
 mod killed;
 #[path = "local/played.rs"]
 mod played;
+#[path = "local/plug_ins.rs"]
+mod plug_ins;
 #[path = "local/programs.rs"]
 mod programs;
 #[path = "local/random.rs"]

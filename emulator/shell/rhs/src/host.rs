@@ -82,25 +82,32 @@ pub fn run(options: Options) -> io::Result<()> {
 }
 
 fn serve(shared: &Arc<Shared>, command: HostCommand) {
-    if let HostCommand::Restore {
-        resource,
-        checkpoints,
-    } = command
-    {
-        let registry = shared.registry();
-        let failed = lock(&shared.watched).restore(registry.as_ref(), resource, checkpoints);
-        shared.report(&HostReport::Restored { resource, failed });
-        return;
+    match command {
+        HostCommand::Call {
+            call,
+            resource,
+            entry,
+        } => pass_on(shared, call, resource, entry),
+        HostCommand::Restore {
+            resource,
+            checkpoints,
+        } => {
+            let registry = shared.registry();
+            let failed = lock(&shared.watched).restore(registry.as_ref(), resource, checkpoints);
+            shared.report(&HostReport::Restored { resource, failed });
+        }
+        HostCommand::VirtualServer(server) => {
+            for instance in lock(&shared.instances).values() {
+                let _closed = instance.work.send(Work::VirtualServer(server.clone()));
+            }
+        }
+        // The node's own affair.
+        HostCommand::Start | HostCommand::Kill => {}
     }
-    let HostCommand::Call {
-        call,
-        resource,
-        entry,
-    } = command
-    else {
-        // Start and kill are the node's own affair.
-        return;
-    };
+}
+
+/// Hands a call to the thread of its resource.
+fn pass_on(shared: &Arc<Shared>, call: CallId, resource: ResourceId, entry: EntryPoint) {
     if let EntryPoint::Open(spec) = &entry
         && let Err(error) = open(shared, resource, spec.clone())
     {

@@ -12,7 +12,9 @@ use std::thread;
 use std::time::Duration;
 
 use base::{CallId, ResourceId, code};
-use top::rcm::{EntryPoint, EntryResult, HostReport, ResourceParameters, ResourceSpec};
+use top::rcm::{
+    EntryPoint, EntryResult, HostReport, ResourceParameters, ResourceSpec, VirtualServer,
+};
 use top::restype::NameAccount;
 
 use crate::host::Shared;
@@ -46,6 +48,8 @@ pub(crate) enum Work {
     RemoveShare,
     /// The computer object of a network name is another one, or has another password.
     Account(NameAccount),
+    /// A virtual server came, went or changed.
+    VirtualServer(VirtualServer),
 }
 
 /// One resource.
@@ -109,14 +113,14 @@ impl Instance {
     }
 
     /// Works until the resource is closed or the host ends.
-    pub(crate) fn serve(mut self, work: &Receiver<Work>) {
-        while let Ok(work) = work.recv() {
+    pub(crate) fn serve(mut self, inbox: &Receiver<Work>) {
+        while let Ok(work) = inbox.recv() {
             match work {
                 Work::Call(call, entry) => {
                     let close = entry == EntryPoint::Close;
                     self.call(call, entry);
                     if close {
-                        return;
+                        return self.await_answers(inbox);
                     }
                 }
                 Work::Ended(run) if run == self.runs => {
@@ -131,6 +135,7 @@ impl Instance {
                 Work::Recover => self.recover(),
                 Work::RemoveShare => self.offered.remove(&self.spec.parameters),
                 Work::Account(account) => self.set_account(account),
+                Work::VirtualServer(server) => self.virtual_server(&server),
             }
         }
     }

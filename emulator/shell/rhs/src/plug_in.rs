@@ -8,7 +8,7 @@ use std::thread;
 
 use base::CallId;
 use top::plugin::{self, FromPlugIn, LINE_BYTES_MAX, ToPlugIn, VERSION};
-use top::rcm::EntryPoint;
+use top::rcm::{EntryPoint, VirtualServer};
 
 use crate::instance::Work;
 use crate::program::{Program, Start};
@@ -53,6 +53,16 @@ impl PlugIn {
     /// Calls an entry point whose answer nobody waits for.
     pub(crate) fn tell(&mut self, entry: &EntryPoint) {
         self.say(&ToPlugIn::call(OWN_CALL, entry));
+    }
+
+    /// Tells it about a virtual server; nothing is answered.
+    pub(crate) fn virtual_server(&mut self, server: &VirtualServer) {
+        self.say(&ToPlugIn::virtual_server(server));
+    }
+
+    /// Whether a call waits for its answer.
+    pub(crate) fn is_busy(&self) -> bool {
+        !self.calls.is_empty()
     }
 
     /// The call that an answer ends.

@@ -60,7 +60,9 @@ impl Hosts {
                     let _ended = kill.send(());
                 }
             }
-            HostCommand::Call { .. } | HostCommand::Restore { .. } => {
+            HostCommand::Call { .. }
+            | HostCommand::Restore { .. }
+            | HostCommand::VirtualServer(_) => {
                 if let Some(known) = self.hosts.get(&host) {
                     let _ended = known.commands.send(command);
                 }

@@ -6,6 +6,7 @@
 mod checks;
 mod duration;
 mod naming;
+mod plug_in;
 mod registry;
 mod stall;
 #[cfg(test)]
@@ -160,6 +161,7 @@ impl Hosts {
                 vec![(after, Later::Report(HostReport::Started))]
             }
             HostCommand::Kill => self.exit(id, around.outside),
+            HostCommand::VirtualServer(server) => self.virtual_server(id, &server),
             HostCommand::Restore {
                 resource,
                 checkpoints,

@@ -6,7 +6,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::{LINE_BYTES_MAX, VERSION};
-use crate::rcm::{EntryPoint, EntryResult};
+use crate::rcm::{EntryPoint, EntryResult, VirtualServer};
 use crate::restype::{ResourceParameters, ResourceSpec};
 
 /// What the host tells the program.
@@ -64,7 +64,7 @@ pub enum FromPlugIn {
     },
     /// The resource noticed its own failure; only after `watched`.
     Failed,
-    /// A line for the cluster log.
+    /// A line for the node's log.
     Log { text: String },
 }
 
@@ -138,6 +138,16 @@ pub fn parse(line: &str) -> Result<FromPlugIn, PlugInError> {
 }
 
 impl ToPlugIn {
+    /// The line for a change of a virtual server.
+    #[must_use]
+    pub fn virtual_server(server: &VirtualServer) -> Self {
+        Self::VirtualServer {
+            name: server.name.clone(),
+            node: server.node.clone(),
+            change: server.change.label().to_owned(),
+        }
+    }
+
     /// The line for an entry point.
     #[must_use]
     pub fn call(call: u64, entry: &EntryPoint) -> Self {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub use base::EntryResult;
 use base::{
     CallId, DiskId, EntryName, HostId, NetworkId, NodeId, NodeSet, Notice, PaxosTag, QuorumState,
-    RequestId, ResourceId, ResourceState,
+    RequestId, ResourceId, ResourceState, ServerChange,
 };
 use bottom::{clusdisk, csvfs, share};
 use middle::database::{Change, Update};
@@ -83,6 +83,19 @@ pub enum HostCommand {
         resource: ResourceId,
         checkpoints: Vec<Checkpoint>,
     },
+    /// Pass this on to the plug-ins that are open in the process. Not answered.
+    VirtualServer(VirtualServer),
+}
+
+/// A virtual server came, went or changed, on any node of the cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct VirtualServer {
+    /// Its network name.
+    pub name: String,
+    /// Name of the node where it is, or was last.
+    pub node: String,
+    /// What happened.
+    pub change: ServerChange,
 }
 
 /// What a resource host process reports.
@@ -283,7 +296,9 @@ wire::codec!(enum HostCommand {
     1 = Kill,
     2 = Call { call, resource, entry },
     3 = Restore { resource, checkpoints },
+    4 = VirtualServer(server),
 });
+wire::codec!(struct VirtualServer { name, node, change });
 wire::codec!(enum HostReport {
     0 = Started,
     1 = Returned { call, resource, result },

@@ -40,7 +40,9 @@ pub use crate::restype::{
     NameReport, NameSettings, ResourceKind, ResourceParameters, ResourceSpec,
 };
 pub use groups::subnet::is_elsewhere;
-pub use messages::{EntryPoint, EntryResult, HostCommand, HostReport, Input, Message, Output};
+pub use messages::{
+    EntryPoint, EntryResult, HostCommand, HostReport, Input, Message, Output, VirtualServer,
+};
 pub use model::tree::{Dependencies, DependencyError};
 
 use crate::Context;

@@ -1,11 +1,14 @@
 //! Resources that are programs of the plug-in protocol: calls go to the program as they come, so
 //! that one overtakes another, and answers come back as work.
 
+use std::sync::mpsc::Receiver;
+use std::time::Instant;
+
 use base::{CallId, code};
 use top::plugin::FromPlugIn;
-use top::rcm::{EntryPoint, EntryResult, HostReport};
+use top::rcm::{EntryPoint, EntryResult, HostReport, VirtualServer};
 
-use super::{Instance, of_check};
+use super::{Instance, PATIENCE, Work, of_check};
 use crate::plug_in::{Heard, PlugIn};
 
 impl Instance {
@@ -160,6 +163,26 @@ impl Instance {
                     code: code::RESOURCE_FAILED,
                 },
             );
+        }
+    }
+
+    /// Tells the program about a virtual server, if it runs.
+    pub(super) fn virtual_server(&mut self, server: &VirtualServer) {
+        if let Some(plug_in) = &mut self.plug_in {
+            plug_in.virtual_server(server);
+        }
+    }
+
+    /// Gives the program time to answer `close`: a signal would end it before it has read the call.
+    pub(super) fn await_answers(&mut self, work: &Receiver<Work>) {
+        let until = Instant::now() + PATIENCE;
+        while self.plug_in.as_ref().is_some_and(PlugIn::is_busy) {
+            match work.recv_timeout(until.saturating_duration_since(Instant::now())) {
+                Ok(Work::Heard(run, heard)) if run == self.runs => self.heard(heard),
+                Ok(Work::Ended(run)) if run == self.runs => return,
+                Ok(_) => {}
+                Err(_) => return,
+            }
         }
     }
 

@@ -2,8 +2,8 @@
 //!
 //! Clauses: PLUG-3: a product of another vendor tells its service on each physical node
 //! about changes of a virtual server. A virtual server is a network name with its group; the object
-//! table and the cluster database say on every member where it is and what it is made of. Services
-//! get the notice through the shell (docs/protocol/resource-plug-in.md).
+//! table and the cluster database say on every member where it is and what it is made of. Plug-ins
+//! get it through their hosts (docs/protocol/resource-plug-in.md).
 
 use std::collections::BTreeSet;
 
@@ -11,8 +11,8 @@ use base::{GroupId, NodeId, Notice, ResourceId, ResourceState, ServerChange};
 use middle::database::{Change, Update};
 use middle::object::StateChange;
 
-use crate::rcm::Rcm;
 use crate::rcm::turn::Turn;
+use crate::rcm::{HostCommand, Output, Rcm, VirtualServer};
 use crate::restype::{ResourceKind, ResourceParameters};
 
 /// A virtual server that is online, as it was last told.
@@ -81,7 +81,26 @@ impl Rcm {
                 None => self.servers.remove(&id),
             };
             if let Some(Server { name, node, .. }) = told {
+                let server = VirtualServer {
+                    name: name.clone(),
+                    node: turn.middle().settings.node_name(node),
+                    change,
+                };
                 turn.notice(Notice::VirtualServer { name, node, change });
+                self.notify_plug_ins(turn, &server);
+            }
+        }
+    }
+
+    fn notify_plug_ins(&self, turn: &mut Turn<'_, '_>, server: &VirtualServer) {
+        let is_plug_in = |id: &ResourceId| {
+            let settings = self.model.resources.get(id);
+            settings.is_some_and(|it| it.kind() == ResourceKind::PlugIn)
+        };
+        for (host, record) in &self.hosts {
+            if record.opened.iter().any(is_plug_in) {
+                let (host, command) = (*host, HostCommand::VirtualServer(server.clone()));
+                turn.say(Output::Host { host, command });
             }
         }
     }

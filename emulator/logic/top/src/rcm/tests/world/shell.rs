@@ -24,6 +24,7 @@ impl World {
                 live.hosts.remove(&host);
                 self.at(millis(5), Event::Host(me, host, 0, HostReport::Exited));
             }
+            HostCommand::VirtualServer(_) => {}
             HostCommand::Restore { .. } => unreachable!("that is the checkpoint manager's"),
             HostCommand::Call {
                 call,
