@@ -1,7 +1,7 @@
 //! How a live lab breaks its parts; what a fault comes to is decided for every backend by
 //! [`Breakable`].
 
-use std::fs::OpenOptions;
+use std::fs::{File, OpenOptions};
 use std::os::unix::fs::FileExt;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -63,6 +63,22 @@ impl Breakable for Live {
         self.storage_rules.retain(|(owner, _)| *owner != id);
     }
 
+    fn read_disk(&self, disk: DiskId, offset: u64, count: usize) -> Option<Vec<u8>> {
+        let mut bytes = vec![0; count];
+        let file = File::open(self.disk_path(disk)?).ok()?;
+        file.read_exact_at(&mut bytes, offset).ok()?;
+        Some(bytes)
+    }
+
+    /// The target reads what its file holds.
+    fn write_disk(&mut self, disk: DiskId, offset: u64, bytes: &[u8]) -> Result<(), Unable> {
+        let path = self.disk_path(disk);
+        let file = path.and_then(|path| OpenOptions::new().write(true).open(path).ok());
+        let file = file.ok_or_else(|| self.unable("open the file of the disk"))?;
+        let written = file.write_all_at(bytes, offset);
+        written.map_err(|why| self.unable(&format!("write to a disk: {why}")))
+    }
+
     fn heal_parts(&mut self, id: FaultId) {
         self.networks.heal(id);
         self.fabric.set(self.networks.clone());
@@ -122,7 +138,6 @@ impl Breakable for Live {
         match fault {
             Fault::Preempt(_, disk) => self.intrude(disk, "preempt-reservation"),
             Fault::ClearReservations(disk) => self.intrude(disk, "clear-reservations"),
-            Fault::VolumeCorrupted(disk) => self.corrupt(disk),
             Fault::ArrayPower(place) => self.cut_array(place),
             Fault::ShareRemoved(resource) => {
                 self.outside.remove_share(resource);
@@ -134,6 +149,9 @@ impl Breakable for Live {
             | Fault::Network(_)
             | Fault::Storage(_)
             | Fault::Resource(..)
+            | Fault::VolumeCorrupted(_)
+            | Fault::RootCorrupted(_)
+            | Fault::FirstFileCorrupted(..)
             | Fault::BreakOnce(_)
             | Fault::HangOnce(_)
             | Fault::WitnessUnreachable(_)
@@ -169,18 +187,6 @@ impl Live {
         let disk = self.plan.disks.iter().find(|it| it.id == disk)?;
         let array = &self.plan.arrays.get(disk.array)?.name;
         Some(disk_file(&self.folder.array(array), disk.lun))
-    }
-
-    /// The target reads what its file holds.
-    fn corrupt(&self, disk: DiskId) -> Result<(), Unable> {
-        let path = self.disk_path(disk);
-        let file = path.and_then(|path| OpenOptions::new().write(true).open(path).ok());
-        let file = file.ok_or_else(|| self.unable("open the file of the disk"))?;
-        for piece in surroundings::volumes::corruption_of(&self.plan, disk) {
-            let written = file.write_all_at(&piece.bytes, piece.offset);
-            written.map_err(|why| self.unable(&format!("write to a disk: {why}")))?;
-        }
-        Ok(())
     }
 
     fn cut_array(&mut self, place: usize) -> Result<(), Unable> {

@@ -1,6 +1,6 @@
 //! A disk of blocks as a place of bytes: what the file system reads and writes.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::os::unix::fs::FileExt;
@@ -118,6 +118,8 @@ pub(crate) struct Window {
     at: u64,
     /// Blocks that were read last, and the first of them.
     ahead: (u64, Vec<u8>),
+    /// Set to have the next read go to the disk.
+    stale: Rc<Cell<bool>>,
 }
 
 impl Window {
@@ -130,7 +132,13 @@ impl Window {
             blocks,
             at: 0,
             ahead: (0, Vec::new()),
+            stale: Rc::default(),
         }
+    }
+
+    /// A flag that has the next read go to the disk, for those who have given the window away.
+    pub(crate) fn stale_flag(&self) -> Rc<Cell<bool>> {
+        Rc::clone(&self.stale)
     }
 
     fn block_bytes(&self) -> u64 {
@@ -198,7 +206,7 @@ impl Read for Window {
         if left == 0 || into.is_empty() {
             return Ok(0);
         }
-        if self.ahead().is_empty() {
+        if self.stale.take() || self.ahead().is_empty() {
             self.read_ahead(block)?;
         }
         let ahead = self.ahead();

@@ -40,7 +40,10 @@ impl Mount {
         let Ok(path) = root_of(path) else {
             return false;
         };
-        let stat = move |it: &Mounted| volume::stat(&it.files, &path);
+        let stat = move |it: &Mounted| {
+            it.drop_cache();
+            volume::stat(&it.files, &path)
+        };
         self.volume
             .run(stat)
             .await
@@ -53,6 +56,7 @@ impl Mount {
             return false;
         };
         let open = move |it: &Mounted| {
+            it.drop_cache();
             let files = volume::list(&it.files, &path)?;
             let Some(first) = files.into_iter().find(|it| !it.info.is_directory) else {
                 return Ok(());

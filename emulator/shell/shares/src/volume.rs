@@ -4,7 +4,7 @@
 //! Every change goes to the disk at once and is durable when its file is closed or flushed, so
 //! that the next owner finds it, whatever became of this one.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::rc::Rc;
 use std::thread;
@@ -34,9 +34,15 @@ type Job = Box<dyn FnOnce(&Mounted) + Send>;
 pub(crate) struct Mounted {
     pub(crate) files: Files,
     disk: SharedDisk,
+    stale: Rc<Cell<bool>>,
 }
 
 impl Mounted {
+    /// Drops what was read ahead: a health check has to see the disk as it is now.
+    pub(crate) fn drop_cache(&self) {
+        self.stale.set(true);
+    }
+
     /// Makes durable what was written; fails where the disk is not this node's any more.
     pub(crate) fn sync(&self) -> SmbResult<()> {
         self.disk.borrow_mut().sync().map_err(SmbError::Io)
@@ -131,8 +137,9 @@ fn open(mut disk: Box<dyn BlockDisk>) -> Result<Mounted, MountError> {
     let options = FsOptions::new().time_provider(&CLOCK);
     let disk = Rc::new(RefCell::new(disk));
     let window = Window::new(Rc::clone(&disk), start, blocks);
+    let stale = window.stale_flag();
     let files = FileSystem::new(window, options)?;
-    Ok(Mounted { files, disk })
+    Ok(Mounted { files, disk, stale })
 }
 
 /// What is at a place of the volume.
@@ -217,6 +224,11 @@ pub(crate) fn read(files: &Files, path: &SmbPath, offset: u64, len: u32) -> SmbR
     let mut file = folder.open_file(name).map_err(failure)?;
     let size = file.seek(SeekFrom::End(0)).map_err(failure)?;
     if offset >= size {
+        // The library takes the end of a file's clusters for the end of the file.
+        if find(&folder, name)?.is_some_and(|entry| entry.len() > size) {
+            let why = "the file is corrupt: it has fewer clusters than its size needs";
+            return Err(SmbError::Io(io::Error::new(ErrorKind::InvalidData, why)));
+        }
         return Ok(Vec::new());
     }
     file.seek(SeekFrom::Start(offset)).map_err(failure)?;

@@ -2,6 +2,7 @@
 //! (`top::restype::Checks`), on the node where the resource runs.
 
 use base::{HostId, ResourceId, code};
+use top::rcm::ResourceParameters;
 use top::restype::Check;
 
 use super::{Behaviour, EntryResult, Hosts, Steps, Surroundings, failure};
@@ -64,10 +65,21 @@ impl Hosts {
             let outside = &around.outside;
             !instance.lost.contains(&check)
                 && outside.holds(check, node, resource, parameters, networks, awake)
+                && (check != Check::FirstFile || first_file_opens(parameters, around))
         };
         let missing = checks.iter().find(|check| !holds(**check));
         missing.map_or(Ok(()), |check| Err(code(*check)))
     }
+}
+
+/// Only shares on clustered disks have files here.
+fn first_file_opens(parameters: &ResourceParameters, around: &Surroundings<'_>) -> bool {
+    let ResourceParameters::FileShare { path, place, .. } = parameters else {
+        return true;
+    };
+    place
+        .disk
+        .is_none_or(|disk| (around.first_file_opens)(disk, path))
 }
 
 /// What a check that does not hold says.

@@ -15,7 +15,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use base::{CallId, HostId, NodeId, NodeSet, ResourceId, Rng, code};
+use base::{CallId, DiskId, HostId, NodeId, NodeSet, ResourceId, Rng, code};
 use plan::Machine;
 use stall::Stalled;
 use surroundings::names::Clocks;
@@ -56,6 +56,8 @@ pub(crate) struct Surroundings<'a> {
     pub(crate) awake: NodeSet,
     /// What the clocks of the node and of the domain show.
     pub(crate) clocks: Clocks,
+    /// Whether the first file in a folder of a clustered disk can be read.
+    pub(crate) first_file_opens: &'a dyn Fn(DiskId, &str) -> bool,
     pub(crate) rng: &'a mut Rng,
 }
 

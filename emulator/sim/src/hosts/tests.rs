@@ -81,6 +81,7 @@ impl Bench {
             scripts: &self.scripts,
             awake: [node(1), node(2)].into_iter().collect(),
             clocks: Clocks::right(Timestamp::ZERO),
+            first_file_opens: &|_, _| true,
             rng: &mut self.rng,
         };
         (&mut self.hosts[usize::from(on) - 1], around)

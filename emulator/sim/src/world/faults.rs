@@ -10,7 +10,6 @@ use surroundings::net::{self, Station};
 use surroundings::outside::Outside;
 use surroundings::script::Behaviour;
 use surroundings::share::Share;
-use surroundings::volumes::corruption_of;
 use surroundings::{Fault, FaultId, MachineFault, storage};
 use target::Intrusion;
 use top::restype::Check;
@@ -49,6 +48,15 @@ impl<S: Service> Breakable for World<S> {
 
     fn heal_disks(&mut self, id: FaultId) {
         self.storage.heal(id);
+    }
+
+    fn read_disk(&self, disk: DiskId, offset: u64, count: usize) -> Option<Vec<u8>> {
+        self.storage.peek(disk, offset, count)
+    }
+
+    fn write_disk(&mut self, disk: DiskId, offset: u64, bytes: &[u8]) -> Result<(), Unable> {
+        self.storage.write(disk, offset, bytes);
+        Ok(())
     }
 
     fn heal_parts(&mut self, id: FaultId) {
@@ -108,11 +116,6 @@ impl<S: Service> Breakable for World<S> {
                     self.intrude(by, disk, Intrusion::Clear);
                 }
             }
-            Fault::VolumeCorrupted(disk) => {
-                for piece in corruption_of(&self.plan, disk) {
-                    self.storage.write(disk, piece.offset, &piece.bytes);
-                }
-            }
             Fault::ArrayPower(place) => {
                 self.storage.power_cycle(place);
                 let disks: Vec<DiskId> = self.storage.disks().collect();
@@ -126,6 +129,9 @@ impl<S: Service> Breakable for World<S> {
             | Fault::Network(_)
             | Fault::Storage(_)
             | Fault::Resource(..)
+            | Fault::VolumeCorrupted(_)
+            | Fault::RootCorrupted(_)
+            | Fault::FirstFileCorrupted(..)
             | Fault::BreakOnce(_)
             | Fault::HangOnce(_)
             | Fault::WitnessUnreachable(_)

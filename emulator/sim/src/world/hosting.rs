@@ -7,6 +7,7 @@ use std::time::Duration;
 use base::{HostId, NodeId};
 use node::Event;
 use play::checkers::Change;
+use surroundings::contents::Contents;
 use surroundings::names::Clocks;
 use top::rcm::{EntryPoint, HostCommand};
 use top::restype::CheckpointKey;
@@ -124,7 +125,12 @@ impl<S: Service> World<S> {
             node: shown.wall,
             ..self.clocks()
         };
+        let first_file_opens = |disk, path: &str| {
+            let read = |offset, count| self.storage.peek(disk, offset, count);
+            Contents::of(&self.plan, disk, &read).first_file_opens(path)
+        };
         let mut around = Surroundings {
+            first_file_opens: &first_file_opens,
             memory: (&self.plan.memory, machine.memory_bytes),
             machine,
             outside: &mut self.outside,

@@ -60,3 +60,80 @@ scenario:
     assert_eq!(found["labs"][0]["verdict"], "passed", "{found}");
     assert!(!bench.root().exists());
 }
+
+/// A share on a disk in 2003; what fails stays failed.
+const FILES: &str = r"
+lab: 1
+name: files
+networks:
+  lan: { subnet: 10.10.1.0/24, role: cluster-and-client }
+nodes:
+  n1: { networks: [lan] }
+storage:
+  san: { kind: iscsi, luns: { data: 64MiB } }
+cluster:
+  name: CLU1
+  address: 10.10.1.100
+  generation: 2003
+  groups:
+    fs:
+      resources:
+        disk: { type: physical-disk, lun: san/data, policy: POLICY }
+        ip: { type: ip-address, address: 10.10.1.101 }
+        name: { type: network-name, name: FS1, depends: ip }
+        share: { type: file-share, path: 'D:\data', depends: name and disk, policy: POLICY }
+scenario:
+  - expect: { group: fs, is: online, within: 90s }
+  - run: 1s
+  - expect: { group: fs, is: online }
+  - fault: { resource: fs/share, do: corrupt-first-file }
+  - expect: { resource: fs/share, is: failed, within: 90s }
+  - expect: { resource: fs/disk, is: online }
+  - { do: heal }
+  - { do: online, group: fs }
+  - expect: { group: fs, is: online, within: 90s }
+  - run: 1s
+  - expect: { group: fs, is: online }
+  - fault: { lun: san/data, do: corrupt-root }
+  - expect: { resource: fs/disk, is: failed, within: 90s }
+  - { do: heal }
+  - { do: online, group: fs }
+  - expect: { group: fs, is: online, within: 90s }
+";
+
+#[test]
+fn damaged_contents_fail_a_share_and_a_disk_until_they_are_healed() {
+    let bench = Bench::new("local");
+    let policy = "{ restart: { on-failure: do-nothing }, poll: { is-alive: 300ms } }";
+    fs::write(
+        bench.file("files.lab.yaml"),
+        FILES.replace("POLICY", policy),
+    )
+    .unwrap();
+    for backend in ["sim", "local"] {
+        let report = bench.json(&["run", "files.lab.yaml", "--backend", backend]);
+        assert_eq!(report["verdict"], "passed", "{report}");
+    }
+}
+
+#[test]
+fn only_a_share_on_a_disk_has_a_first_file_to_damage() {
+    let bench = Bench::new("local");
+    let lab = FILES.replace("POLICY", "{}");
+    let said = |command: &str, lab: String| {
+        fs::write(bench.file("files.lab.yaml"), lab).unwrap();
+        let output = bench.run(&[command, "files.lab.yaml"]);
+        assert!(!output.status.success());
+        String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+    };
+    let of_name = said("check", lab.replace("fs/share, do", "fs/name, do"));
+    assert!(of_name.contains("is no file-share"), "{of_name}");
+    let beside = lab.replace("name and disk", "name");
+    let played = said("run", beside.clone());
+    assert!(
+        played.contains("no disk among the dependencies"),
+        "{played}"
+    );
+    let without = said("check", beside.replace("disk: { type", "# disk: { type"));
+    assert!(without.contains("has no files to damage"), "{without}");
+}

@@ -3,11 +3,14 @@
 //! What a fault comes to, how long it lasts and what repairs it is decided here. How a machine, a
 //! disk or a resource is made to fail is up to the hands of [`Breakable`].
 
+mod contents;
+
 use std::sync::Arc;
 
 use base::{DiskId, NodeId, NodeSet, PaxosTag, ResourceId};
 use middle::database::Hive;
 use middle::settings::Witness;
+use surroundings::contents::Corruption;
 use surroundings::names::Clocks;
 use surroundings::outside::Outside;
 use surroundings::script::Behaviour;
@@ -30,6 +33,8 @@ pub struct Standing {
     machines: Vec<(FaultId, MachineFault, NodeId)>,
     /// Faults of disks and shares that end when their resource is started again.
     until_restart: Vec<(FaultId, ResourceId)>,
+    /// What faults have overwritten on disks.
+    corruptions: Vec<(FaultId, DiskId, Corruption)>,
     /// The newest cluster database before one was damaged.
     pub backup: Option<Backup>,
 }
@@ -74,6 +79,13 @@ pub trait Breakable: Machines {
     fn break_disk(&mut self, id: FaultId, rule: storage::Rule);
     /// What a fault did to disks is over.
     fn heal_disks(&mut self, id: FaultId);
+    /// Bytes of a disk, read behind everybody's back.
+    fn read_disk(&self, disk: DiskId, offset: u64, count: usize) -> Option<Vec<u8>>;
+    /// Bytes of a disk change behind everybody's back.
+    ///
+    /// # Errors
+    /// The backend cannot get at the disk.
+    fn write_disk(&mut self, disk: DiskId, offset: u64, bytes: &[u8]) -> Result<(), Unable>;
     /// What a fault did to networks, disks and resources is over.
     fn heal_parts(&mut self, id: FaultId);
     /// A resource does this instead of behaving.
@@ -88,8 +100,8 @@ pub trait Breakable: Machines {
     /// # Errors
     /// The backend has no way to make it.
     fn break_inside(&mut self, node: NodeId, what: MachineFault, on: bool) -> Result<(), Unable>;
-    /// Something happens that is over at once: a reservation, a volume, the power of an array, a
-    /// share, or what a health check looks at.
+    /// Something happens that is over at once: a reservation, the power of an array, a share, or
+    /// what a health check looks at.
     ///
     /// # Errors
     /// The backend has no way to make it.
@@ -113,9 +125,13 @@ pub trait Breakable: Machines {
                 let clocks = self.clocks();
                 self.outside_mut().names_mut().add_fault(id, fault, clocks);
             }
+            Fault::VolumeCorrupted(disk) => contents::mark_corrupt(self, disk)?,
+            Fault::RootCorrupted(disk) => contents::corrupt_root(self, id, disk)?,
+            Fault::FirstFileCorrupted(share, disk) => {
+                contents::corrupt_first_file(self, id, share, disk)?;
+            }
             Fault::Preempt(..)
             | Fault::ClearReservations(_)
-            | Fault::VolumeCorrupted(_)
             | Fault::ArrayPower(_)
             | Fault::ShareRemoved(_)
             | Fault::Lost(..) => self.strike(fault)?,
@@ -137,6 +153,8 @@ pub trait Breakable: Machines {
         let clocks = self.clocks();
         self.outside_mut().names_mut().heal(id, clocks);
         self.heal_parts(id);
+        let restored = contents::restore(self, id);
+        self.admit(restored);
         if let Some(share) = self.share_mut() {
             share.heal(id);
         }

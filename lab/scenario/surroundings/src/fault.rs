@@ -59,6 +59,10 @@ pub enum Fault {
     ClearReservations(DiskId),
     /// The file system on a disk is marked as corrupt: its next mount has it checked.
     VolumeCorrupted(DiskId),
+    /// The root directory of a disk's volume cannot be listed until healing.
+    RootCorrupted(DiskId),
+    /// The first file of a share, which is on this disk, cannot be read until healing.
+    FirstFileCorrupted(ResourceId, DiskId),
     /// The power of an array goes and comes back at once.
     ArrayPower(usize),
     /// With a resource, wherever it runs.

@@ -5,6 +5,7 @@
 //! of the wall.
 
 pub mod clock;
+pub mod contents;
 pub mod damage;
 mod fault;
 pub mod files;

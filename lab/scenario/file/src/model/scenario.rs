@@ -364,6 +364,8 @@ pub enum LunFault {
     ClearReservations,
     /// The file system on it is marked as corrupt.
     Corrupt,
+    /// The root directory of its volume is damaged and cannot be listed.
+    CorruptRoot,
 }
 
 /// What goes wrong with a whole array.
@@ -401,4 +403,6 @@ pub enum ResourceFault {
     Hang,
     /// Somebody removes the share; the resource's next Online brings it back.
     RemoveShare,
+    /// The first file of the share is damaged and cannot be read.
+    CorruptFirstFile,
 }

@@ -206,8 +206,14 @@ fn of_resource(
     let is_share = |it: &Resource| it.kind.resource_type() == ResourceType::FileShare;
     let known = cx.lab.group(&group).and_then(|it| it.resource(&resource));
     // One that a step makes is not known here.
-    if fault == ResourceFault::RemoveShare && !known.is_none_or(is_share) {
+    let in_file = fault == ResourceFault::CorruptFirstFile;
+    let disk = cx.lab.group(&group).and_then(|it| it.disk_of(&resource));
+    if (in_file || fault == ResourceFault::RemoveShare) && !known.is_none_or(is_share) {
         let message = format!("`{group}/{resource}` is no file-share");
+        decoder.sink.error(Rule::BadFault, name.span, message);
+    } else if in_file && known.is_some() && disk.is_none() {
+        let message =
+            format!("`{group}/{resource}` has no files to damage: let it depend on a disk");
         decoder.sink.error(Rule::BadFault, name.span, message);
     }
     Some(FaultKind::Resource {

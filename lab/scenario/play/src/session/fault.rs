@@ -10,6 +10,7 @@ use surroundings::names::DirectoryFault;
 use surroundings::net::{Rule, Station, Stations};
 use surroundings::script::Behaviour;
 use surroundings::{Fault, FaultId, MachineFault, storage};
+use top::rcm::ResourceParameters;
 
 use super::sides::apart;
 use super::{Open, Session, Unfit};
@@ -117,7 +118,9 @@ impl<W: Stage> Session<W> {
                 fault,
             } => {
                 let resource = self.resource(group, resource)?;
-                vec![Made::Fault(resource_fault(resource, *fault, stays_off))]
+                vec![Made::Fault(
+                    self.resource_fault(resource, *fault, stays_off)?,
+                )]
             }
             FaultKind::Directory(fault) => {
                 vec![Made::Fault(Fault::Directory(self.directory(fault)?))]
@@ -241,6 +244,7 @@ impl<W: Stage> Session<W> {
             LunFault::Slow { latency } => Fault::Storage(storage::Rule::Slow(disk, *latency)),
             LunFault::ClearReservations => Fault::ClearReservations(disk),
             LunFault::Corrupt => Fault::VolumeCorrupted(disk),
+            LunFault::CorruptRoot => Fault::RootCorrupted(disk),
             LunFault::PreemptReservation { by } => {
                 let nodes = self.nodes(by)?;
                 let by: Option<&NodeId> = nodes.first();
@@ -248,6 +252,38 @@ impl<W: Stage> Session<W> {
                 Fault::Preempt(*by, disk)
             }
         })
+    }
+
+    /// A restart repairs a resource unless `for` keeps it broken.
+    fn resource_fault(
+        &self,
+        resource: ResourceId,
+        fault: ResourceFault,
+        stays: bool,
+    ) -> Result<Fault, Unfit> {
+        Ok(match (fault, stays) {
+            (ResourceFault::Fail, true) => Fault::Resource(resource, Behaviour::BROKEN),
+            (ResourceFault::Fail, false) => Fault::BreakOnce(resource),
+            (ResourceFault::Hang, true) => Fault::Resource(resource, Behaviour::Hung),
+            (ResourceFault::Hang, false) => Fault::HangOnce(resource),
+            (ResourceFault::RemoveShare, _) => Fault::ShareRemoved(resource),
+            (ResourceFault::CorruptFirstFile, _) => {
+                Fault::FirstFileCorrupted(resource, self.disk_below(resource)?)
+            }
+        })
+    }
+
+    /// The nearest disk among the providers of a share, which has its files.
+    fn disk_below(&self, share: ResourceId) -> Result<DiskId, Unfit> {
+        let plan = self.world.plan();
+        let providers = plan.model.providers_of(share, |_| true);
+        let disk = |id: &ResourceId| match plan.model.resources.get(id)?.parameters {
+            ResourceParameters::PhysicalDisk { disk, .. } => Some(disk),
+            _ => None,
+        };
+        let share = plan.names.of_resource(share);
+        let missing = || Unfit::Unknown(format!("disk among the dependencies of {share}"));
+        providers.iter().find_map(disk).ok_or_else(missing)
     }
 
     fn array(&self, name: &str) -> Result<usize, Unfit> {
@@ -362,17 +398,6 @@ fn machine_fault(fault: NodeFault, stays_off: bool) -> MachineFault {
         NodeFault::ClockJump { offset } => {
             MachineFault::ClockJumps(i64::try_from(offset.as_millis()).unwrap_or(i64::MAX))
         }
-    }
-}
-
-/// A restart repairs a resource unless `for` keeps it broken.
-fn resource_fault(resource: ResourceId, fault: ResourceFault, stays: bool) -> Fault {
-    match (fault, stays) {
-        (ResourceFault::Fail, true) => Fault::Resource(resource, Behaviour::BROKEN),
-        (ResourceFault::Fail, false) => Fault::BreakOnce(resource),
-        (ResourceFault::Hang, true) => Fault::Resource(resource, Behaviour::Hung),
-        (ResourceFault::Hang, false) => Fault::HangOnce(resource),
-        (ResourceFault::RemoveShare, _) => Fault::ShareRemoved(resource),
     }
 }
 

@@ -13,30 +13,7 @@ use top::restype::Check;
 pub fn fault_words(fault: &Fault, names: &Names) -> String {
     match fault {
         Fault::Machine(node, fault) => {
-            let what = match fault {
-                MachineFault::PowerOff => "power-off",
-                MachineFault::Crash => "crash",
-                MachineFault::Freeze => "pause",
-                MachineFault::Reboot => "reboot",
-                MachineFault::ShutDown => "shutdown",
-                MachineFault::StopService => "stop-service",
-                MachineFault::KillService => "service process dies",
-                MachineFault::KillMonitors => "resource host processes die",
-                MachineFault::ServiceHangs => "cluster service hangs",
-                MachineFault::DiskFails => "own disk refuses to write",
-                MachineFault::DatabaseDamaged(DatabaseDamage::Truncated) => {
-                    "loses the end of its database's log"
-                }
-                MachineFault::DatabaseDamaged(DatabaseDamage::Stale) => {
-                    "has an old copy of the database"
-                }
-                MachineFault::DatabaseDamaged(DatabaseDamage::Corrupt) => {
-                    "has a database that cannot be read"
-                }
-                MachineFault::ClockRuns(_) => "clock runs at another rate",
-                MachineFault::ClockJumps(_) => "wall clock jumps",
-            };
-            format!("{} {what}", names.of_node(*node))
+            format!("{} {}", names.of_node(*node), machine_words(*fault))
         }
         Fault::Network(rule) => rule_words(rule, names),
         Fault::Storage(rule) => storage_words(rule, names),
@@ -51,6 +28,18 @@ pub fn fault_words(fault: &Fault, names: &Names) -> String {
             format!(
                 "the file system of {} is marked as corrupt",
                 names.of_disk(*disk)
+            )
+        }
+        Fault::RootCorrupted(disk) => {
+            format!(
+                "the root directory of {} is corrupted",
+                names.of_disk(*disk)
+            )
+        }
+        Fault::FirstFileCorrupted(share, _) => {
+            format!(
+                "the first file of {} is corrupted",
+                names.of_resource(*share)
             )
         }
         Fault::ArrayPower(place) => {
@@ -76,6 +65,30 @@ pub fn fault_words(fault: &Fault, names: &Names) -> String {
         Fault::WitnessUnreachable(from) => {
             format!("witness unreachable from {}", names.of_nodes(*from))
         }
+    }
+}
+
+fn machine_words(fault: MachineFault) -> &'static str {
+    match fault {
+        MachineFault::PowerOff => "power-off",
+        MachineFault::Crash => "crash",
+        MachineFault::Freeze => "pause",
+        MachineFault::Reboot => "reboot",
+        MachineFault::ShutDown => "shutdown",
+        MachineFault::StopService => "stop-service",
+        MachineFault::KillService => "service process dies",
+        MachineFault::KillMonitors => "resource host processes die",
+        MachineFault::ServiceHangs => "cluster service hangs",
+        MachineFault::DiskFails => "own disk refuses to write",
+        MachineFault::DatabaseDamaged(DatabaseDamage::Truncated) => {
+            "loses the end of its database's log"
+        }
+        MachineFault::DatabaseDamaged(DatabaseDamage::Stale) => "has an old copy of the database",
+        MachineFault::DatabaseDamaged(DatabaseDamage::Corrupt) => {
+            "has a database that cannot be read"
+        }
+        MachineFault::ClockRuns(_) => "clock runs at another rate",
+        MachineFault::ClockJumps(_) => "wall clock jumps",
     }
 }
 

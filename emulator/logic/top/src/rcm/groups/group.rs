@@ -323,21 +323,8 @@ impl Rcm {
 
     /// Providers of a resource that are online, nearest first.
     pub(crate) fn online_providers(&self, id: ResourceId) -> Vec<ResourceId> {
-        let (mut found, mut at) = (vec![id], 0);
-        while let Some(next) = found.get(at).copied() {
-            at += 1;
-            let settings = self.model.resources.get(&next);
-            for provider in settings
-                .into_iter()
-                .flat_map(|s| s.dependencies.providers())
-            {
-                let online = self.state_of(provider) == ResourceState::Online;
-                if online && !found.contains(&provider) {
-                    found.push(provider);
-                }
-            }
-        }
-        found.split_off(1)
+        let is_online = |it| self.state_of(it) == ResourceState::Online;
+        self.model.providers_of(id, is_online)
     }
 
     /// Another node owns the group: whatever runs here ends at once, in no order.

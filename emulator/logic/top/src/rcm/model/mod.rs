@@ -325,6 +325,27 @@ impl Model {
         tree::providers_first(&tree).map_err(|error| ModelError::Cycle { group, error })
     }
 
+    /// What a resource depends on, directly or through others, nearest first; only by way of
+    /// providers that `counts` accepts.
+    #[must_use]
+    pub fn providers_of(
+        &self,
+        id: ResourceId,
+        counts: impl Fn(ResourceId) -> bool,
+    ) -> Vec<ResourceId> {
+        let (mut found, mut at) = (vec![id], 0);
+        while let Some(next) = found.get(at) {
+            at += 1;
+            let settings = self.resources.get(next).into_iter();
+            for provider in settings.flat_map(|it| it.dependencies.providers()) {
+                if counts(provider) && !found.contains(&provider) {
+                    found.push(provider);
+                }
+            }
+        }
+        found.split_off(1)
+    }
+
     /// The resources of a group.
     pub fn of_group(
         &self,

@@ -99,6 +99,8 @@ forms! {
         "full" {} => Some(LunFault::Full);
         /// Logical unit: its dirty bit is set.
         "corrupt" {} => Some(LunFault::Corrupt);
+        /// Logical unit: the root directory of its volume cannot be listed, until it is healed.
+        "corrupt-root" {} => Some(LunFault::CorruptRoot);
     }
 }
 
@@ -146,6 +148,8 @@ forms! {
         "hang" {} => Some(ResourceFault::Hang);
         /// File share: somebody removes the share; its restart brings it back.
         "remove-share" {} => Some(ResourceFault::RemoveShare);
+        /// File share on a clustered disk: its first file cannot be read, until it is healed.
+        "corrupt-first-file" {} => Some(ResourceFault::CorruptFirstFile);
     }
 }
 
