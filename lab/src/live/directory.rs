@@ -69,7 +69,7 @@ impl Services for Running {
         self.inside.wins()
     }
 
-    fn accounts(&mut self, act: &mut dyn FnMut(&mut Store, &mut dyn Entropy)) {
+    fn accounts(&self, act: &mut dyn FnMut(&mut Store, &mut dyn Entropy)) {
         self.inside.accounts(act);
     }
 }

@@ -437,6 +437,17 @@ impl Names {
         netbios.is_none_or(|it| it.has(Owner::Resource(resource), name))
     }
 
+    /// The account on which a service principal name is registered.
+    #[must_use]
+    pub fn account_with_service(&self, service: &str) -> Option<String> {
+        let mut found = None;
+        self.services.accounts(&mut |store, _| {
+            let account = store.by_service(service);
+            found = account.and_then(|it| it.text("sAMAccountName").map(str::to_owned));
+        });
+        found
+    }
+
     /// What a client of the domain gets for a name; nothing when there is none, or no answer.
     #[must_use]
     pub fn resolve(&self, label: &str) -> Vec<String> {
@@ -459,7 +470,7 @@ fn in_memory(directory: &Directory) -> Box<dyn Services> {
     let updates = updates_of(directory);
     let netbios = directory.has_accounts.then(|| directory.netbios_domain());
     let (domain, netbios) = (&directory.domain, netbios.as_deref());
-    let mut services = InMemory::new(domain, netbios, updates, WALL_START);
+    let services = InMemory::new(domain, netbios, updates, WALL_START);
     services.accounts(&mut |store, _| store.policy = policy_of(directory));
     Box::new(services)
 }

@@ -29,7 +29,7 @@ pub trait Services: fmt::Debug + Send {
     fn wins(&self) -> SocketAddrV4;
     /// Lets somebody act on the accounts; what that has changed is kept when this returns. Does
     /// nothing where the domain has no accounts.
-    fn accounts(&mut self, act: &mut dyn FnMut(&mut Store, &mut dyn Entropy));
+    fn accounts(&self, act: &mut dyn FnMut(&mut Store, &mut dyn Entropy));
 }
 
 /// Where the domain controller of a simulated lab listens.
@@ -135,7 +135,7 @@ impl Services for InMemory {
         SocketAddrV4::new(CONTROLLER, netbios::PORT)
     }
 
-    fn accounts(&mut self, act: &mut dyn FnMut(&mut Store, &mut dyn Entropy)) {
+    fn accounts(&self, act: &mut dyn FnMut(&mut Store, &mut dyn Entropy)) {
         if let Some(accounts) = &self.accounts {
             let mut accounts = accounts.lock().unwrap_or_else(PoisonError::into_inner);
             let Accounts { store, rng } = &mut *accounts;
