@@ -101,6 +101,12 @@ impl Verdict {
         }
     }
 
+    /// The label, marked if the case passed only when it was run again.
+    pub(crate) fn label_with(self, flaky: bool) -> String {
+        let mark = if flaky { " (flaky)" } else { "" };
+        format!("{self}{mark}")
+    }
+
     /// The process exit code that a run of this verdict asks for: 0, 1 or 2.
     #[must_use]
     pub fn exit_code(self) -> u8 {

@@ -12,6 +12,9 @@ use crate::case::{Case, Verdict};
 use crate::cases;
 use crate::report::{Report, Row, Timed};
 
+const FIRST_LOST: &str =
+    "it passed only when rerun at a lower speed; the first result was not stored";
+
 /// What one case on one generation came to.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -25,9 +28,18 @@ pub struct Kept {
     /// Why it is not `passed`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
-    /// Judged with more time for computing.
+    /// As [`Row::slower`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub slower: bool,
+    /// As [`Row::flaky`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub flaky: bool,
+    /// As [`Row::voided`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub voided: Vec<String>,
+    /// As [`Row::unchecked`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unchecked: Option<Vec<String>>,
     /// What was measured on a real cluster.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub times: Vec<Timed>,
@@ -41,6 +53,9 @@ impl From<&Row> for Kept {
             verdict: row.verdict,
             why: row.why.clone(),
             slower: row.slower,
+            flaky: row.flaky,
+            voided: row.voided.clone(),
+            unchecked: row.unchecked.clone(),
             times: row.times.clone(),
         }
     }
@@ -55,6 +70,22 @@ impl Kept {
         let generation = self.generation.parse();
         let generation = generation.map_err(|_| UnknownRun::of(self))?;
         Ok((self.case.clone(), generation))
+    }
+
+    fn row(&self, case: &Case, generation: Generation) -> Row {
+        // Earlier releases stored only the result of the rerun.
+        let (verdict, why, flaky) = match (self.verdict, self.slower) {
+            (Verdict::Passed, true) => (Verdict::Inconclusive, Some(FIRST_LOST.to_owned()), true),
+            (verdict, _) => (verdict, self.why.clone(), self.flaky),
+        };
+        Row {
+            flaky,
+            slower: self.slower,
+            voided: self.voided.clone(),
+            unchecked: self.unchecked.clone(),
+            times: self.times.clone(),
+            ..Row::new(case, generation, verdict, why, Duration::ZERO)
+        }
     }
 }
 
@@ -77,24 +108,22 @@ impl fmt::Display for UnknownRun {
 impl std::error::Error for UnknownRun {}
 
 impl Report {
-    /// The report of runs that were kept; one that was kept twice counts once.
+    /// The report of runs that were kept; one that was kept twice counts once, with its
+    /// worse verdict.
     ///
     /// # Errors
     /// When one is of a case or a generation that this suite does not have.
     pub fn of_kept(subject: &str, kept: &[Kept]) -> Result<Self, UnknownRun> {
         let all = cases::all().into_iter().map(|it| (it.id.clone(), it));
         let all: BTreeMap<String, Case> = all.collect();
-        let mut rows = BTreeMap::new();
+        let mut rows: BTreeMap<_, Row> = BTreeMap::new();
         for one in kept {
             let (case, generation) = one.run()?;
             let known = all.get(&case).ok_or_else(|| UnknownRun::of(one))?;
-            let why = one.why.clone();
-            let row = Row {
-                slower: one.slower,
-                times: one.times.clone(),
-                ..Row::new(known, generation, one.verdict, why, Duration::ZERO)
-            };
-            rows.insert((case, generation), row);
+            let (key, row) = ((case, generation), one.row(known, generation));
+            if rows.get(&key).is_none_or(|it| it.verdict < row.verdict) {
+                rows.insert(key, row);
+            }
         }
         Ok(Self::in_order(subject, rows.into_values().collect()))
     }
@@ -125,5 +154,17 @@ mod tests {
         kept[0].case = "no/such-case".to_owned();
         let error = Report::of_kept("sim", &kept).unwrap_err().to_string();
         assert!(error.contains("`no/such-case "), "{error}");
+    }
+
+    #[test]
+    fn a_later_pass_of_the_same_run_does_not_replace_its_failure() {
+        let case = &cases::all()[0];
+        let row = |verdict| Row::new(case, case.generations[0], verdict, None, Duration::ZERO);
+        let mut kept = [Verdict::Failed, Verdict::Passed].map(|it| Kept::from(&row(it)));
+        for _ in 0..2 {
+            let report = Report::of_kept("local", &kept).unwrap();
+            assert_eq!((report.verdict, report.cases.len()), (Verdict::Failed, 1));
+            kept.reverse();
+        }
     }
 }

@@ -5,8 +5,9 @@
 //! the reference that it rests on. Facts that nobody could source are not asserted anywhere: the
 //! marks of [`Mark`] leave no word for them.
 //!
-//! Not done here: checking rules after every event (the simulator's checkers do that).
+//! Invariants are checked by the subject, after every event; a violation fails the case.
 
+mod attempt;
 mod case;
 mod cases;
 mod kept;
@@ -25,6 +26,7 @@ mod words;
 #[cfg(test)]
 mod tests;
 
+pub use attempt::{in_time, judge};
 pub use case::{Case, Mark, Source, Stop, Verdict};
 pub use cases::all as all_cases;
 pub use kept::{Kept, UnknownRun};
@@ -37,9 +39,9 @@ pub use reference::{Answer, Fact, Reference};
 pub use register::{Clause, Register, Scope, Status};
 pub use report::{Report, Row, Timed};
 pub use subject::{
-    Check, Database, Factory, Health, Of, Refusal, Simulator, Staged, Subject, Told,
+    Check, Database, Factory, Health, Of, Refusal, Simulator, Staged, Subject, Told, Violation,
 };
-pub use suite::{Heard, Listed, Selection, in_time, judge, list, run_silently, run_with_progress};
+pub use suite::{Heard, Listed, Selection, list, run_silently, run_with_progress};
 pub use table::{Line, Outcome, Table};
 pub use trial::Trial;
 pub use words::Worded;

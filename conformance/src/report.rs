@@ -1,6 +1,7 @@
 //! What a run of the suite found, as a table for people and as JSON for machines.
 
 use crate::case::{Case, Mark, Verdict};
+use crate::subject::invariants;
 use base::Generation;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -26,9 +27,19 @@ pub struct Row {
     /// Why it is not `passed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
-    /// Judged with more time for computing, because it did not pass in a hurry.
+    /// It did not pass, and was run again at a lower speed.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub slower: bool,
+    /// That second run passed. The verdict is still the first run's.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub flaky: bool,
+    /// Why the subject declared earlier attempts void, such as a quarantine caused by other cases.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub voided: Vec<String>,
+    /// Invariants that the subject did not check; absent if the case did not get to an assertion.
+    /// Left out of JSON, which has them once for the report.
+    #[serde(skip)]
+    pub unchecked: Option<Vec<String>>,
     /// What was measured on a real cluster.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub times: Vec<Timed>,
@@ -76,9 +87,18 @@ impl Row {
             verdict,
             why,
             slower: false,
+            flaky: false,
+            voided: Vec::new(),
+            unchecked: None,
             times: Vec::new(),
             took,
         }
+    }
+
+    /// The verdict as people read it, such as `failed (flaky)`.
+    #[must_use]
+    pub fn label(&self) -> String {
+        self.verdict.label_with(self.flaky)
     }
 
     /// Everything before the behaviour.
@@ -100,6 +120,10 @@ pub struct Report {
     pub verdict: Verdict,
     /// Number of runs by verdict, in words.
     pub counts: BTreeMap<&'static str, usize>,
+    /// How many of the failed and inconclusive runs are flaky.
+    pub flaky: usize,
+    /// Invariants that were not checked on this subject.
+    pub unchecked: Vec<String>,
     /// The runs, in the order of the suite.
     pub cases: Vec<Row>,
 }
@@ -115,6 +139,8 @@ impl Report {
             subject: subject.into(),
             verdict: overall(&cases),
             counts,
+            flaky: cases.iter().filter(|row| row.flaky).count(),
+            unchecked: unchecked(&cases),
             cases,
         }
     }
@@ -137,6 +163,30 @@ impl Report {
     /// Never in practice: nothing in it can refuse to be JSON.
     pub fn json(&self) -> Result<String, serde_json::Error> {
         serde_json::to_string_pretty(self)
+    }
+
+    /// One line that names the invariants that were not checked; none if all were.
+    #[must_use]
+    pub fn unchecked_line(&self) -> Option<String> {
+        unchecked_line(&self.subject, &self.unchecked)
+    }
+
+    /// What the verdicts alone do not say.
+    fn write_notes(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for row in &self.cases {
+            for why in &row.voided {
+                writeln!(f, "repeated after a void attempt: {}\n    {why}", row.case)?;
+            }
+        }
+        if self.flaky > 0 {
+            let flaky = self.flaky;
+            writeln!(
+                f,
+                "flaky: {flaky} runs passed only when rerun at a lower speed"
+            )?;
+        }
+        self.unchecked_line()
+            .map_or(Ok(()), |line| writeln!(f, "{line}"))
     }
 
     /// Reasons that so many cases do not apply for that they are told together.
@@ -166,6 +216,19 @@ fn overall(cases: &[Row]) -> Verdict {
     }
 }
 
+/// Invariants that some run did not check; all of them if no run says.
+fn unchecked(cases: &[Row]) -> Vec<String> {
+    let lists: Vec<_> = cases.iter().flat_map(|row| &row.unchecked).collect();
+    let is_unchecked = |name: &String| lists.is_empty() || lists.iter().any(|it| it.contains(name));
+    let all = invariants().into_iter().map(str::to_owned);
+    all.filter(is_unchecked).collect()
+}
+
+pub(crate) fn unchecked_line(subject: &str, unchecked: &[String]) -> Option<String> {
+    let names = unchecked.join(", ");
+    (!names.is_empty()).then(|| format!("invariants not checked on {subject}: {names}"))
+}
+
 /// From so many cases on that do not apply for one reason, the reason is told once.
 const MANY: usize = 5;
 
@@ -175,7 +238,7 @@ impl fmt::Display for Row {
         let name = format!("{} {generation}", self.case);
         let why = self.why.as_deref().unwrap_or("no reason given");
         let (name, title) = (name.trim_end(), &self.title);
-        write!(f, "{}: {name} ({title})\n    {why}", self.verdict)
+        write!(f, "{}: {name} ({title})\n    {why}", self.label())
     }
 }
 
@@ -208,13 +271,7 @@ impl fmt::Display for Report {
                 writeln!(f, "    {what} after {ms} ms ± {error_ms} ms")?;
             }
         }
-        let slower = self.cases.iter().filter(|row| row.slower).count();
-        if slower > 0 {
-            writeln!(
-                f,
-                "judged at a lower speed, after a first try in vain: {slower} runs"
-            )?;
-        }
+        self.write_notes(f)?;
         let mut components: Vec<&str> = self.cases.iter().map(Row::component).collect();
         components.dedup();
         write!(f, "{:<24}", "component")?;

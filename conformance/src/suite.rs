@@ -1,21 +1,16 @@
-//! Choosing cases, running them, and judging each run.
+//! Choosing cases and running them.
 
-use crate::case::{Case, Source, Stop, Verdict};
+use crate::attempt::judge;
+use crate::case::{Case, Source, Verdict};
 use crate::cases;
-use crate::report::{Report, Row, Timed};
-use crate::subject::{Factory, Refusal, Simulator};
-use crate::trial::Trial;
+use crate::report::{Report, Row};
+use crate::subject::Factory;
 use base::Generation;
 use libtest_mimic::{Arguments, Completion};
 use serde::Serialize;
 use std::collections::BTreeSet;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
-use std::time::{Duration, Instant};
-
-/// How often a case is tried at most where its subject asks for that.
-const TRIES_MAX: u32 = 4;
 
 /// Which runs are wanted.
 #[derive(Debug, Clone, Default)]
@@ -104,91 +99,6 @@ pub fn list(selection: &Selection) -> Vec<Listed> {
     cases::all().into_iter().filter_map(listed).collect()
 }
 
-/// Runs one case for one generation on a fresh subject.
-#[must_use]
-pub fn judge(case: &Case, generation: Generation, factory: &dyn Factory) -> Row {
-    let start = Instant::now();
-    let mut stop = guarded(case, generation, factory);
-    for _ in 1..TRIES_MAX {
-        if matches!(&stop, Err(Stop::Inconclusive(why)) if factory.tries_again(why)) {
-            stop = guarded(case, generation, factory);
-        }
-    }
-    let slower = match stop {
-        Err(Stop::Failed(_) | Stop::Inconclusive(_)) => factory.slower(),
-        Ok(_) | Err(Stop::NotApplicable(_)) => None,
-    };
-    if let Some(slower) = &slower {
-        stop = guarded(case, generation, slower.as_ref());
-    }
-    let times = stop.clone().unwrap_or_default();
-    let (verdict, why) = match stop {
-        Ok(_) => (Verdict::Passed, None),
-        Err(Stop::Failed(why)) => (Verdict::Failed, Some(why)),
-        Err(Stop::Inconclusive(why)) => (Verdict::Inconclusive, Some(why)),
-        Err(Stop::NotApplicable(why)) => (Verdict::NotApplicable, Some(why)),
-    };
-    Row {
-        slower: slower.is_some(),
-        times,
-        ..Row::new(case, generation, verdict, why, start.elapsed())
-    }
-}
-
-/// Runs a case; a panic, of the subject's own assertions for example, is a failure of the case.
-fn guarded(case: &Case, generation: Generation, factory: &dyn Factory) -> Result<Vec<Timed>, Stop> {
-    let attempt = AssertUnwindSafe(|| attempt(case, generation, factory));
-    catch_unwind(attempt).unwrap_or_else(|panic| {
-        let text = panic.downcast_ref::<String>().map(String::as_str);
-        let text = text.or_else(|| panic.downcast_ref::<&str>().copied());
-        Err(Stop::Failed(format!(
-            "panicked: {}",
-            text.unwrap_or("without a word")
-        )))
-    })
-}
-
-fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result<Vec<Timed>, Stop> {
-    if let Some(patience) = factory.patience() {
-        check_time(case, generation, patience)?;
-    }
-    factory.admits(case, generation)?;
-    let mut subject = factory.make()?;
-    let mut trial = Trial::new(subject.as_mut(), generation);
-    let ended = (case.run)(&mut trial);
-    let (assertions, times) = (trial.assertions(), trial.times);
-    subject.finish()?;
-    ended?;
-    if assertions == 0 {
-        return Err(Stop::Inconclusive("the case asserted nothing".into()));
-    }
-    Ok(times)
-}
-
-/// Whether a case is short enough: the simulator tells how long it takes without taking that long.
-fn check_time(case: &Case, generation: Generation, patience: Duration) -> Result<(), Stop> {
-    let mut subject = Simulator.make()?;
-    let mut trial = Trial::new(subject.as_mut(), generation);
-    // How it ends there says nothing about how it ends here.
-    let _elsewhere = (case.run)(&mut trial);
-    Ok(in_time(subject.elapsed(), patience)?)
-}
-
-/// Whether a case that takes so long applies.
-///
-/// # Errors
-/// When it takes longer than it is given.
-pub fn in_time(takes: Duration, patience: Duration) -> Result<(), Refusal> {
-    if takes <= patience {
-        return Ok(());
-    }
-    Err(Refusal::NotApplicable(format!(
-        "it takes {} s on its clock, and a case is given {} s",
-        takes.as_secs(),
-        patience.as_secs()
-    )))
-}
-
 /// Runs the selection without a word, so many cases at a time, for reports that machines read.
 #[must_use]
 pub fn run_silently(
@@ -251,9 +161,10 @@ pub(crate) fn in_libtest_words(row: &Row) -> Result<Completion, libtest_mimic::F
     let why = row.why.clone().unwrap_or_default();
     match row.verdict {
         Verdict::Passed => Ok(Completion::Completed),
+        Verdict::Failed if row.flaky => Err(format!("{}: {why}", row.label()).into()),
         Verdict::Failed => Err(why.into()),
         Verdict::Inconclusive | Verdict::NotApplicable => {
-            Ok(Completion::ignored_with(format!("{}: {why}", row.verdict)))
+            Ok(Completion::ignored_with(format!("{}: {why}", row.label())))
         }
     }
 }

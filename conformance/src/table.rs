@@ -1,7 +1,7 @@
 //! What several subjects made of the same cases, side by side.
 
 use crate::case::Verdict;
-use crate::report::{Report, Row};
+use crate::report::{Report, Row, unchecked_line};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -17,6 +17,8 @@ pub struct Table {
     pub verdict: Verdict,
     /// Number of runs by subject and verdict.
     pub counts: BTreeMap<String, BTreeMap<&'static str, usize>>,
+    /// Invariants that were not checked, by subject.
+    pub unchecked: BTreeMap<String, Vec<String>>,
     /// The cases, in the order of their ids.
     pub cases: Vec<Line>,
 }
@@ -41,6 +43,9 @@ pub struct Outcome {
     /// Why it is not `passed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
+    /// It passed only when it was run again at a lower speed.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub flaky: bool,
 }
 
 impl Line {
@@ -82,8 +87,12 @@ impl Table {
         let counts = reports
             .iter()
             .map(|it| (it.subject.clone(), it.counts.clone()));
+        let unchecked = reports
+            .iter()
+            .map(|it| (it.subject.clone(), it.unchecked.clone()));
         Self {
             version: 1,
+            unchecked: unchecked.collect(),
             verdict: worst.unwrap_or(Verdict::Inconclusive),
             counts: counts.collect(),
             cases: cases.collect(),
@@ -122,6 +131,7 @@ fn outcome(row: &Row) -> Outcome {
     Outcome {
         verdict: row.verdict,
         why: row.why.clone(),
+        flaky: row.flaky,
     }
 }
 
@@ -130,13 +140,14 @@ fn not_run() -> Outcome {
     Outcome {
         verdict: Verdict::NotApplicable,
         why: Some("it was not run on this subject".to_owned()),
+        flaky: false,
     }
 }
 
 /// Width of the name of a case with its generation.
 const NAME: usize = 56;
 /// Width of a verdict with the number of its reason.
-const CELL: usize = 20;
+const CELL: usize = 26;
 
 impl fmt::Display for Table {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -166,6 +177,9 @@ impl fmt::Display for Table {
                 .collect();
             write!(f, "\n{subject}: {}", counts.join(", "))?;
         }
+        for (subject, names) in &self.unchecked {
+            unchecked_line(subject, names).map_or(Ok(()), |line| write!(f, "\n{line}"))?;
+        }
         let differing = self.cases.iter().filter(|it| it.differs()).count();
         let (cases, verdict) = (self.cases.len(), self.verdict);
         write!(
@@ -181,7 +195,7 @@ fn cell(outcome: &Outcome, reasons: &[&str]) -> String {
     let number = number
         .map(|it| format!(" [{}]", it + 1))
         .unwrap_or_default();
-    format!("{}{number}", outcome.verdict)
+    format!("{}{number}", outcome.verdict.label_with(outcome.flaky))
 }
 
 #[cfg(test)]
@@ -199,6 +213,9 @@ mod tests {
             verdict,
             why: why.map(str::to_owned),
             slower: false,
+            flaky: false,
+            voided: Vec::new(),
+            unchecked: None,
             times: Vec::new(),
             took: Duration::ZERO,
         }

@@ -14,6 +14,8 @@ use base::{
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+mod effects;
+mod invariants;
 mod pace;
 
 fn register() -> BTreeMap<String, Clause> {
@@ -391,6 +393,14 @@ impl Subject for Reader {
 
     fn database(&mut self, _: &str) -> Result<Database, Refusal> {
         Ok(Database::new())
+    }
+
+    fn resolve(&mut self, _: &str) -> Result<Vec<String>, Refusal> {
+        Ok(Vec::new())
+    }
+
+    fn account_of(&mut self, _: &str) -> Result<Option<String>, Refusal> {
+        Ok(None)
     }
 
     fn cluster_log(&mut self, _: &str) -> Result<Vec<String>, Refusal> {

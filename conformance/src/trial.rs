@@ -1,13 +1,18 @@
 //! One run of one case: the subject with the words that cases are written in.
 
+mod directory;
+mod invariants;
+mod view;
+
 use crate::case::Stop;
 use crate::lab::Lab;
 use crate::observation::{Event, Frame, Observation, Service, Sign};
 use crate::report::Timed;
-use crate::subject::{Check, Database, Health, Of, Subject, Told};
+use crate::subject::{Check, Database, Health, Of, Subject, Told, Violation};
 use crate::words::Worded;
 use base::{Generation, Notice, ResourceId};
 use std::time::Duration;
+use view::{View, brief};
 
 /// How long a healthy lab may take to form; generous, because nothing is asserted about it.
 const FORM_BOUND: Duration = Duration::from_secs(300);
@@ -23,8 +28,11 @@ pub struct Trial<'a> {
     assertions: u32,
     /// Walks through every step whatever is seen, to check the words that a case uses.
     rehearsing: bool,
+    view: View,
     /// How long the subject took for what was asserted to come.
     pub(crate) times: Vec<Timed>,
+    /// Violations that the case has asserted.
+    pub(crate) intended: Vec<Violation>,
 }
 
 impl std::fmt::Debug for Trial<'_> {
@@ -43,7 +51,9 @@ impl<'a> Trial<'a> {
             generation,
             assertions: 0,
             rehearsing: false,
+            view: View::default(),
             times: Vec::new(),
+            intended: Vec::new(),
         }
     }
 
@@ -53,6 +63,23 @@ impl<'a> Trial<'a> {
         Self {
             rehearsing: true,
             ..Self::new(subject, generation)
+        }
+    }
+
+    /// A run whose assertions see only the timeline, for the audit of what a case observes.
+    #[cfg(test)]
+    pub(crate) fn timeline_only(subject: &'a mut dyn Subject, generation: Generation) -> Self {
+        Self {
+            view: View::timeline_only(),
+            ..Self::new(subject, generation)
+        }
+    }
+
+    /// The subject, to read its state.
+    fn state(&mut self) -> Result<&mut dyn Subject, Stop> {
+        match self.view.hides_state() {
+            true => Err(Stop::Failed("the case reads more than the timeline".into())),
+            false => Ok(self.subject),
         }
     }
 
@@ -78,6 +105,7 @@ impl<'a> Trial<'a> {
     /// # Errors
     /// Inconclusive when the healthy lab does not come up.
     pub fn form(&mut self, lab: &Lab) -> Result<(), Stop> {
+        self.view.restart();
         self.subject.adopt(&lab.text(self.generation))?;
         let names = lab.names();
         self.needs(FORM_BOUND, "the healthy lab comes up", |seen| {
@@ -91,6 +119,7 @@ impl<'a> Trial<'a> {
     /// # Errors
     /// When the subject cannot have this lab.
     pub fn start(&mut self, lab: &Lab) -> Result<(), Stop> {
+        self.view.restart();
         Ok(self.subject.form(&lab.text(self.generation))?)
     }
 
@@ -130,7 +159,12 @@ impl<'a> Trial<'a> {
     /// # Errors
     /// When the subject cannot show it.
     pub fn answer(&mut self, action: impl AsRef<str>) -> Result<Told, Stop> {
-        Ok(self.subject.answer(action.as_ref())?)
+        let told = self.subject.answer(action.as_ref())?;
+        Ok(if self.view.hides_state() {
+            Told::Done
+        } else {
+            told
+        })
     }
 
     /// Asserts that the cluster refuses an action with this error number.
@@ -153,7 +187,7 @@ impl<'a> Trial<'a> {
     /// # Errors
     /// When the subject cannot.
     pub fn property(&mut self, through: Option<&str>, of: &Of, name: &str) -> Result<Told, Stop> {
-        Ok(self.subject.property(through, of, name)?)
+        Ok(self.state()?.property(through, of, name)?)
     }
 
     /// Sends a control code of the product to an object; bytes are answered in hexadecimal digits.
@@ -161,7 +195,7 @@ impl<'a> Trial<'a> {
     /// # Errors
     /// When the subject cannot.
     pub fn control(&mut self, of: &Of, code: u32, input: &[u8]) -> Result<Told, Stop> {
-        Ok(self.subject.control(of, code, input)?)
+        Ok(self.state()?.control(of, code, input)?)
     }
 
     /// Every object that a node's object manager has, a line each: name, colon, state.
@@ -169,7 +203,7 @@ impl<'a> Trial<'a> {
     /// # Errors
     /// When the subject cannot; failed when the cluster refuses.
     pub fn objects(&mut self, through: &str) -> Result<Vec<String>, Stop> {
-        match self.subject.objects(through)? {
+        match self.state()?.objects(through)? {
             Told::Value(lines) => Ok(lines.lines().map(str::to_owned).collect()),
             _ => {
                 self.check("the objects are listed", false)?;
@@ -192,7 +226,7 @@ impl<'a> Trial<'a> {
     /// # Errors
     /// Not applicable where the subject has no machines; failed when the command does not succeed.
     pub fn succeeds(&mut self, node: &str, command: &str) -> Result<(), Stop> {
-        let code = self.subject.run_command(node, command)?;
+        let code = self.state()?.run_command(node, command)?;
         self.check(&format!("`{command}` succeeds on {node}"), code == Some(0))
     }
 
@@ -201,7 +235,7 @@ impl<'a> Trial<'a> {
     /// # Errors
     /// When the subject cannot look into it.
     pub fn database(&mut self, node: &str) -> Result<Database, Stop> {
-        Ok(self.subject.database(node)?)
+        Ok(self.state()?.database(node)?)
     }
 
     /// The cluster log of a node.
@@ -258,7 +292,7 @@ impl<'a> Trial<'a> {
 
     /// What can be seen now.
     pub fn seen(&mut self) -> &Observation {
-        self.subject.observe()
+        self.view.of(self.subject.observe())
     }
 
     /// Lets time pass.
@@ -352,7 +386,9 @@ impl<'a> Trial<'a> {
         what: &str,
         mut until: impl FnMut(&Observation) -> bool,
     ) -> Result<(), Stop> {
-        let held = self.subject.wait(bound, &mut until);
+        let held = self
+            .subject
+            .wait(bound, &mut |seen| until(self.view.of(seen)));
         let took = self.subject.stopwatch().filter(|_| held);
         self.times.extend(took.map(|it| Timed::between(what, it)));
         self.check(&format!("{what} within {}", bound.words()), held)
@@ -368,7 +404,9 @@ impl<'a> Trial<'a> {
         what: &str,
         mut holds: impl FnMut(&Observation) -> bool,
     ) -> Result<(), Stop> {
-        let broken = self.subject.wait(time, &mut |seen| !holds(seen));
+        let broken = self
+            .subject
+            .wait(time, &mut |seen| !holds(self.view.of(seen)));
         self.check(&format!("{what} for {}", time.words()), !broken)
     }
 
@@ -397,11 +435,7 @@ impl<'a> Trial<'a> {
     /// # Errors
     /// Inconclusive when it has none.
     pub fn owner(&mut self, group: &str) -> Result<String, Stop> {
-        let owner = self
-            .seen()
-            .groups
-            .get(group)
-            .and_then(|group| group.owner.clone());
+        let owner = self.subject.observe().owner(group).map(str::to_owned);
         let owner = owner.or_else(|| self.rehearsing.then(|| "n1".into()));
         owner.ok_or_else(|| Stop::Inconclusive(format!("group {group} has no owner")))
     }
@@ -411,7 +445,7 @@ impl<'a> Trial<'a> {
     /// # Errors
     /// Inconclusive when the subject does not show the resource.
     pub fn id(&mut self, resource: &str) -> Result<ResourceId, Stop> {
-        let id = self.seen().resource(resource).map(|resource| resource.id);
+        let id = self.subject.observe().resource(resource).map(|it| it.id);
         let id = id.or_else(|| self.rehearsing.then(ResourceId::default));
         id.ok_or_else(|| Stop::Inconclusive(format!("resource {resource} is not shown")))
     }
@@ -451,21 +485,4 @@ impl<'a> Trial<'a> {
         self.check(&format!("{what} was reported"), first.is_some())?;
         Ok(first.unwrap_or_default())
     }
-}
-
-/// The state of the cluster in one line, for messages.
-fn brief(seen: &Observation) -> String {
-    let nodes = seen.nodes.iter().map(|(name, node)| {
-        let view: Vec<&str> = node.view.iter().map(String::as_str).collect();
-        format!("{name} {} view [{}]", node.state, view.join(" "))
-    });
-    let groups = seen.groups.iter().map(|(name, group)| {
-        let owner = group.owner.as_deref().unwrap_or("nobody");
-        format!("{name} {} on {owner}", group.state)
-    });
-    let resources = seen.groups.values().flat_map(|group| &group.resources);
-    let twice = resources.filter(|(_, it)| it.running_on.len() > 1);
-    let twice = twice.map(|(name, it)| format!("{name} runs on {}", it.running_on.words()));
-    let parts: Vec<String> = nodes.chain(groups).chain(twice).collect();
-    format!("seen: {}", parts.join(", "))
 }

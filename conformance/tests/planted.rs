@@ -30,6 +30,8 @@ enum Wrong {
     OtherLog,
     /// The second node has another database.
     OtherDatabase,
+    /// Nothing is registered in the domain, whatever nodes say.
+    EmptyDomain,
     /// This is not as it is shown.
     Shown(fn(&mut Observation)),
 }
@@ -103,6 +105,18 @@ impl Subject for Planted {
             database.pop_last();
         }
         Ok(database)
+    }
+
+    fn resolve(&mut self, name: &str) -> Result<Vec<String>, Refusal> {
+        let found = self.inner.resolve(name)?.into_iter();
+        Ok(found
+            .filter(|_| !matches!(self.wrong, Wrong::EmptyDomain))
+            .collect())
+    }
+
+    fn account_of(&mut self, service: &str) -> Result<Option<String>, Refusal> {
+        let found = self.inner.account_of(service)?;
+        Ok(found.filter(|_| !matches!(self.wrong, Wrong::EmptyDomain)))
     }
 
     fn cluster_log(&mut self, node: &str) -> Result<Vec<String>, Refusal> {
@@ -288,6 +302,22 @@ fn lines_of_another_form_and_another_database_are_noticed() {
         Wrong::OtherDatabase,
         &["database/every-member-keeps-every-object"],
     );
+}
+
+#[test]
+fn registrations_and_messages_that_never_arrive_are_noticed() {
+    turns(
+        Wrong::EmptyDomain,
+        &[
+            "names/a-name-is-registered",
+            "names/a-lost-record",
+            "names/a-name-has-service",
+        ],
+    );
+    let unread = |seen: &mut Observation| {
+        seen.nodes.values_mut().for_each(|it| it.registry.clear());
+    };
+    turns(Wrong::Shown(unread), &["control/every-node-hears"]);
 }
 
 #[test]

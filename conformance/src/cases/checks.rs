@@ -284,7 +284,10 @@ fn notices(trial: &mut Trial<'_>, looked: &Looked) -> Result<(), Stop> {
     let resource = trial.id(looked.resource)?;
     let (mark, start) = (trial.mark(), trial.seen().at);
     trial.lose(looked.resource, looked.misses)?;
-    trial.run(secs(62));
+    trial.within(secs(62), "the resource fails", |seen| {
+        seen.state(looked.resource) != ResourceState::Online
+    })?;
+    trial.run(secs(2));
     let looks = Notice::LooksAliveFailed { resource };
     let looks = trial.events(mark, |it| *it == looks).len();
     let is = Notice::IsAliveFailed { resource };

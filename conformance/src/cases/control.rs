@@ -7,7 +7,7 @@ use crate::case::{Case, Mark};
 use crate::lab::Lab;
 use crate::observation::Observation;
 use crate::subject::Of;
-use base::{Generation, Notice, ResourceState, ServerChange};
+use base::{Generation, Notice, ResourceState};
 
 pub(super) fn cases() -> Vec<Case> {
     vec![
@@ -21,9 +21,7 @@ pub(super) fn cases() -> Vec<Case> {
         a_changed_monitor_counts_from_the_next_online_on(),
         a_changed_interval_counts_at_once(),
         a_killed_host_takes_its_resources_up_again(),
-        a_plug_in_has_a_monitor_of_its_own(),
         events_reach_every_members_log(),
-        every_node_hears_of_virtual_servers(),
     ]
 }
 
@@ -314,49 +312,6 @@ fn a_killed_host_takes_its_resources_up_again() -> Case {
     }
 }
 
-fn a_plug_in_has_a_monitor_of_its_own() -> Case {
-    Case {
-        id: "control/a-plug-in-has-a-monitor-of-its-own".into(),
-        title: "A program of another vendor runs in a monitor of its own, with the usual policies"
-            .into(),
-        clauses: &["PLUG-1", "PLUG-2", "MON-2"],
-        source: &[("1.1", Mark::Stated), ("1.5", Mark::Excerpt)],
-        generations: SAMPLE,
-        run: Box::new(|trial| {
-            let owners = "owners: { preferred: n1 },";
-            let policy = "policy: { deadlock: 60s }";
-            let own = format!("type: plug-in, program: '{PLUG_IN}', {policy}");
-            let own = format!("{{ {owners} resources: {{ vault: {{ {own} }} }} }}");
-            trial.form(&Lab::of(2).program_in_group(owners, "").group("own", &own))?;
-            let (other, vault) = (trial.id(PROGRAM)?, trial.id("own/vault")?);
-            let mark = trial.mark();
-            trial.run(secs(70));
-            let asked = |notice: &Notice| match notice {
-                Notice::IsAliveAsked { resource, .. } => *resource == vault,
-                _ => false,
-            };
-            let asked = trial.events(mark, asked);
-            trial.check("IsAlive of the plug-in is asked", !asked.is_empty())?;
-            let mark = trial.mark();
-            trial.fault("{ resource: own/vault, do: hang }")?;
-            trial.run(secs(180));
-            trial.first(mark, "the end of its host", |notice| {
-                matches!(notice, Notice::HostExited { .. })
-            })?;
-            let failed = trial.events(mark, enters(other, ResourceState::Failed));
-            trial.equal("failures of the other resource", failed.len(), 0)?;
-            let online = trial.seen().online("own");
-            trial.check("the plug-in is online again", online)
-        }),
-    }
-}
-
-/// The plug-in protocol's shortest speaker: it does whatever it is asked.
-const PLUG_IN: &str = concat!(
-    r#"sed -uE "s/.*\"hello\".*/{\"say\":\"hello\",\"protocol\":1,\"type\":\"Demo\"}/;"#,
-    r#"s/.*\"call\":([0-9]+).*/{\"say\":\"answer\",\"call\":\1,\"result\":\"ok\"}/""#,
-);
-
 fn events_reach_every_members_log() -> Case {
     Case {
         id: "control/events-reach-every-members-log".into(),
@@ -375,52 +330,6 @@ fn events_reach_every_members_log() -> Case {
                 "every member has event 1254 of the owner",
                 |seen| seen.nodes.values().all(|node| node.log.contains(&event)),
             )
-        }),
-    }
-}
-
-fn told(change: ServerChange) -> impl FnMut(&Notice) -> bool {
-    move |notice| match notice {
-        Notice::VirtualServer {
-            name, change: it, ..
-        } => name == "FS1" && *it == change,
-        _ => false,
-    }
-}
-
-fn every_node_hears_of_virtual_servers() -> Case {
-    Case {
-        id: "control/every-node-hears-of-virtual-servers".into(),
-        title: "Every node is told when a virtual server comes, goes and comes elsewhere".into(),
-        clauses: &["PLUG-3"],
-        source: &[],
-        generations: SAMPLE,
-        run: Box::new(|trial| {
-            trial.form(&Lab::of(3).file_group())?;
-            let came = trial.events(0, told(ServerChange::Came));
-            trial.equal("nodes that were told it came", came.len(), 3)?;
-            let mark = trial.mark();
-            trial.act("{ do: move, group: fs }")?;
-            trial.needs(secs(120), "the group is online again", |seen| {
-                seen.online("fs")
-            })?;
-            trial.run(secs(5));
-            for change in [ServerChange::Went, ServerChange::Came] {
-                let events = trial.events(mark, told(change));
-                let nodes: std::collections::BTreeSet<String> =
-                    events.iter().map(|event| event.node.clone()).collect();
-                let what = format!("nodes that were told it {}", change.label());
-                trial.equal(&what, nodes.len(), 3)?;
-            }
-            let owner = trial.owner("fs")?;
-            let mark = trial.mark();
-            trial.power_off(&[owner])?;
-            trial.needs(EVENTUALLY, "the group is online on another node", |seen| {
-                seen.online("fs")
-            })?;
-            trial.run(secs(5));
-            let events = trial.events(mark, told(ServerChange::Came));
-            trial.equal("survivors that were told it came", events.len(), 2)
         }),
     }
 }

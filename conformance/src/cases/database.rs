@@ -1,6 +1,6 @@
 //! The cluster database behind its updates: what a node keeps, what it survives, what ends it.
 
-use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, secs};
+use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, has_stopped, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::{Lab, Witness};
 use crate::observation::{Observation, WitnessState};
@@ -124,7 +124,13 @@ fn a_node_that_cannot_write_its_disk_stops() -> Case {
         generations: SINCE_2008R2,
         run: Box::new(|trial| {
             let (broken, mark) = with_a_broken_disk(trial)?;
-            trial.run(secs(60));
+            trial.within(secs(60), "it has stopped and is in no view", |seen| {
+                let mut views = seen.nodes.values().map(|it| &it.view);
+                has_stopped(seen, &broken)
+                    && seen.all_up(others(&broken))
+                    && views.all(|view| !view.contains(&broken))
+            })?;
+            trial.run(secs(30));
             let halted = |it: &Notice| {
                 let reason = HaltReason::DatabaseFailed;
                 *it == Notice::Halted { reason }

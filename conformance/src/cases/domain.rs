@@ -220,7 +220,7 @@ fn netbios_is_bound_until_2016() -> Case {
             "The owner of a name registers it with NetBIOS; a name that another computer has does \
                 not come online"
                 .into(),
-        clauses: &["OS-3"],
+        clauses: &["OS-2", "OS-3"],
         source: &[("8", Mark::Stated)],
         generations: WITH_NETBIOS,
         run: Box::new(|trial| {

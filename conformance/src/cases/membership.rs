@@ -84,7 +84,12 @@ fn survivors_agree_and_log_the_loss() -> Case {
             let logged = trial.events(mark, |notice| notice.event_id() == Some(1135));
             let logged: BTreeSet<_> = logged.iter().map(|event| event.node.as_str()).collect();
             let expected = BTreeSet::from(["n1", "n3", "n4"]);
-            trial.equal("the nodes that log event 1135", logged, expected)
+            trial.equal("the nodes that log event 1135", logged, expected)?;
+            // Global updates go on among the members of the new view.
+            trial.answer("{ do: set, property: ClusterLogSize, value: 77 }")?;
+            trial.run(secs(5));
+            let size = (&crate::Of::Cluster, "ClusterLogSize");
+            super::all_answer(trial, &["n1", "n3", "n4"], size, "77")
         }),
     }
 }

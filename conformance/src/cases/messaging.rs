@@ -284,6 +284,14 @@ fn survivors_have_delivered_the_same_multicasts() -> Case {
             trial.check("every survivor closed the view", closed.len() >= 3)?;
             let alike = closed.windows(2).all(|pair| pair[0] == pair[1]);
             trial.check("all with the same multicasts of the same senders", alike)?;
+            trial.within(
+                secs(30),
+                "the survivors have one version of the database",
+                |seen| {
+                    let tags = ["n1", "n2", "n3"].map(|node| seen.tag(node));
+                    tags[0].is_some() && tags.iter().all(|it| *it == tags[0])
+                },
+            )?;
             let installed = trial.first(mark, "the new view", |it| {
                 matches!(it, Notice::ViewInstalled { .. })
             })?;

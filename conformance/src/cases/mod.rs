@@ -8,6 +8,7 @@ mod administered;
 mod checkpoint;
 mod checks;
 mod codes;
+mod contents;
 mod control;
 mod database;
 mod deletion;
@@ -33,6 +34,7 @@ mod moves;
 mod names;
 mod observed;
 mod placement;
+mod plug_ins;
 mod properties;
 mod quorum;
 mod quorum_arithmetic;
@@ -53,7 +55,8 @@ mod versions;
 mod witness;
 
 use crate::case::{Case, Stop};
-use crate::observation::{Service, Sign};
+use crate::observation::{Observation, Service, Sign};
+use crate::subject::{Of, Told};
 use crate::trial::Trial;
 use base::{Generation, Notice, ResourceId, ResourceState};
 use std::time::Duration;
@@ -88,6 +91,7 @@ pub fn all() -> Vec<Case> {
         looks_alive::cases(),
         is_alive::cases(),
         checks::cases(),
+        contents::cases(),
         requests::cases(),
         codes::cases(),
         restart::cases(),
@@ -108,6 +112,7 @@ pub fn all() -> Vec<Case> {
         isolation::cases(),
         monitor::cases(),
         control::cases(),
+        plug_ins::cases(),
         properties::cases(),
         settings::cases(),
         checkpoint::cases(),
@@ -208,6 +213,26 @@ fn restarts_in_place(trial: &mut Trial<'_>, resource: &str, group: &str) -> Resu
     trial.equal("the owner", now, owner)?;
     let moved = trial.seen().showing(mark, Sign::Moved);
     trial.equal("the number of moves", moved.len(), 0)
+}
+
+/// Asserts the value of a property through each of these nodes.
+fn all_answer(
+    trial: &mut Trial<'_>,
+    nodes: &[&str],
+    (of, name): (&Of, &str),
+    expected: &str,
+) -> Result<(), Stop> {
+    nodes.iter().try_for_each(|node| {
+        let told = trial.property(Some(node), of, name)?;
+        let expected = Told::Value(expected.to_owned());
+        trial.equal(&format!("{name} through {node}"), told, expected)
+    })
+}
+
+/// Whether the cluster service of a node has ended.
+fn has_stopped(seen: &Observation, node: &str) -> bool {
+    let node = seen.nodes.get(node);
+    node.is_some_and(|it| it.service == Service::Stopped)
 }
 
 /// Stops all cluster services in order, and waits until they have ended.

@@ -36,7 +36,7 @@ fn the_end_of_a_host_is_not_the_end_of_the_service() -> Case {
             let id = trial.id(PROGRAM)?;
             let mark = trial.mark();
             trial.fault("{ node: n1, do: monitor-kill }")?;
-            trial.run(secs(20));
+            trial.stays(secs(20), "the service goes on", |seen| seen.up("n1"))?;
             let ended = trial.logged(mark, 1146);
             trial.check("event 1146 is logged", !ended.is_empty())?;
             let halted = trial.events(mark, |it| matches!(it, Notice::Halted { .. }));

@@ -13,10 +13,13 @@ pub(super) fn cases() -> Vec<Case> {
         a_required_registration_that_fails_fails_the_resource(),
         a_registration_that_is_not_required_fails_nothing(),
         records_are_sent_again_once_a_day(),
+        a_lost_record_is_back_after_a_day(),
+        a_name_has_service_principal_names(),
     ]
 }
 
 const ONLY_2003: &[Generation] = &[Generation::V2003];
+const ADDRESS: &str = "10.10.1.101";
 const NAME: &str = "fs/name";
 
 /// A group `fs` with an address and a name of these properties.
@@ -73,6 +76,8 @@ fn a_name_is_registered_when_it_comes_online() -> Case {
             trial.form(&with_name("HostRecordTTL: 300"))?;
             let started = trial.events(0, not_registered).len();
             trial.equal("registrations that failed", started, 0)?;
+            trial.resolves("FS1", &[ADDRESS])?;
+            trial.resolves("FS2", &[])?;
             let mark = come_online_while(trial, "refuse-updates")?;
             is_online(trial)?;
             is_told(trial, mark, None)?;
@@ -180,6 +185,49 @@ fn records_are_sent_again_once_a_day() -> Case {
                 trial.equal("whether the name failed", !failed.is_empty(), fails)?;
             }
             Ok(())
+        }),
+    }
+}
+
+fn a_lost_record_is_back_after_a_day() -> Case {
+    Case {
+        id: "names/a-lost-record-is-back-after-a-day".into(),
+        title: "A record that the name server has lost is there after 24 hours, and no sooner"
+            .into(),
+        clauses: &["ADDR-3", "OS-3"],
+        source: &[("2", Mark::Secondary)],
+        generations: ONLY_2003,
+        run: Box::new(|trial| {
+            let resources = format!(
+                "ip: {{ type: ip-address, address: {ADDRESS} }}, \
+                 name: {{ type: network-name, name: FS1, depends: ip }}"
+            );
+            let group = format!("{{ start: false, resources: {{ {resources} }} }}");
+            trial.start(&Lab::of(1).domain().group("fs", &group))?;
+            trial.needs(EVENTUALLY, "the cluster forms", |seen| seen.up("n1"))?;
+            come_online_while(trial, "lose-updates")?;
+            is_online(trial)?;
+            trial.act("{ do: heal }")?;
+            trial.run(secs(23 * 3_600 + 1_800));
+            trial.resolves("FS1", &[])?;
+            trial.run(secs(3_600));
+            trial.resolves("FS1", &[ADDRESS])
+        }),
+    }
+}
+
+fn a_name_has_service_principal_names() -> Case {
+    Case {
+        id: "names/a-name-has-service-principal-names".into(),
+        title: "The service principal names of a virtual server are on its computer account".into(),
+        clauses: &["OS-4"],
+        source: &[("8", Mark::Secondary)],
+        generations: SINCE_2008,
+        run: Box::new(|trial| {
+            trial.form(&super::domain::in_domain(""))?;
+            trial.has_service("HOST/FS1", Some("FS1$"))?;
+            trial.has_service("HOST/fs1.corp.example", Some("FS1$"))?;
+            trial.has_service("HOST/FS2", None)
         }),
     }
 }

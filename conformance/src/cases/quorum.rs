@@ -1,11 +1,12 @@
 //! Quorum beyond arithmetic: when the witness is tried, who wins a split, who comes back.
 
-use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, secs};
+use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, has_stopped, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::{Lab, Witness};
 use crate::observation::{Observation, WitnessState};
 use crate::trial::Trial;
 use base::{Generation, Notice};
+use std::collections::BTreeSet;
 
 pub(super) fn cases() -> Vec<Case> {
     vec![
@@ -21,18 +22,36 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// Five nodes and a disk, six votes, four needed: loses some nodes and says how often the
-/// witness was needed.
-fn needs_of_the_witness(trial: &mut Trial<'_>, lost: u8) -> Result<usize, Stop> {
+/// Five nodes and a disk, six votes, four needed: loses some nodes, the holder of the disk
+/// among them, and says how often the witness was needed and whether another node has taken it.
+fn needs_of_the_witness(trial: &mut Trial<'_>, lost: usize) -> Result<(usize, bool), Stop> {
     let lab = Lab::of(5).witness(Witness::Disk);
     trial.form(&lab)?;
+    let holder = |seen: &Observation| seen.holders.get("san/witness").cloned().flatten();
+    let mut first = None;
+    trial.needs(secs(60), "the witness is held", |seen| {
+        first = holder(seen);
+        first.is_some()
+    })?;
+    let mut nodes = lab.names();
+    nodes.sort_by_key(|it| Some(it) != first.as_ref());
     let mark = trial.mark();
-    trial.power_off(&lab.names()[..usize::from(lost)])?;
-    trial.run(secs(120));
+    let (gone, rest) = nodes.split_at(lost);
+    trial.power_off(gone)?;
+    let mut ended = BTreeSet::new();
+    trial.stays(secs(120), "the lost nodes are off", |seen| {
+        ended.extend(rest.iter().filter(|it| has_stopped(seen, it)));
+        gone.iter().all(|it| has_stopped(seen, it))
+    })?;
     let needed = trial.events(mark, |notice| {
         matches!(notice, Notice::WitnessNeeded { .. })
     });
-    Ok(needed.len())
+    let has_quorum = trial.seen().all_up(rest.iter().map(String::as_str));
+    let is_taken = holder(trial.seen()) != first;
+    trial.equal("whether the rest has quorum", has_quorum, is_taken)?;
+    let expected = if has_quorum { 0 } else { rest.len() };
+    trial.equal("the number of services that ended", ended.len(), expected)?;
+    Ok((needed.len(), is_taken))
 }
 
 fn witness_is_tried_when_one_vote_short() -> Case {
@@ -44,10 +63,9 @@ fn witness_is_tried_when_one_vote_short() -> Case {
         source: &[("4.1", Mark::Secondary)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            let needed = needs_of_the_witness(trial, 2)?;
+            let (needed, is_taken) = needs_of_the_witness(trial, 2)?;
             trial.check("the witness is tried", needed > 0)?;
-            let quorate = trial.seen().all_up(["n3", "n4", "n5"]);
-            trial.check("the rest has quorum", quorate)
+            trial.check("the rest has taken the reservation", is_taken)
         }),
     }
 }
@@ -60,7 +78,8 @@ fn witness_is_not_tried_when_two_votes_short() -> Case {
         source: &[("4.1", Mark::Secondary)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            let needed = needs_of_the_witness(trial, 3)?;
+            let (needed, is_taken) = needs_of_the_witness(trial, 3)?;
+            trial.check("the lost node still has the reservation", !is_taken)?;
             trial.equal("the number of times the witness was tried", needed, 0)?;
             let quorate = trial.seen().quorate();
             trial.check("nobody claims quorum", !quorate)

@@ -2,9 +2,10 @@
 
 use super::frames::of_some_changes;
 use super::{SAMPLE, secs};
-use crate::case::{Case, Mark};
+use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
-use crate::observation::{Event, Observation, Protection};
+use crate::observation::{Event, Frame, Observation, Protection};
+use crate::trial::Trial;
 use base::{NodeId, Notice};
 use std::collections::BTreeMap;
 
@@ -34,6 +35,25 @@ fn steps(events: &[Event], node: &str, other: NodeId) -> [Option<usize>; 4] {
     ]
 }
 
+/// Each sender by itself: on the wall clock, the frames of two are not recorded in their order.
+fn frames_come_in_order(trial: &mut Trial<'_>) -> Result<(), Stop> {
+    let frames = trial.frames(0)?;
+    let first = |from: &str, to: &str, service: &str| {
+        let is_it = |it: &Frame| it.from == from && it.to == to && it.service == service;
+        frames.iter().position(is_it)
+    };
+    for (one, two) in [("n1", "n2"), ("n1", "n3"), ("n2", "n3")] {
+        let connects = first(one, two, "host").or(first(two, one, "host"));
+        trial.check(&format!("{one} and {two} connect"), connects.is_some())?;
+        for (from, to) in [(one, two), (two, one)] {
+            let places = ["host", "security", "membership"].map(|it| first(from, to, it));
+            let what = format!("{from} sends {to} frames of each step in order, at {places:?}");
+            trial.check(&what, places[1].is_some() && places.is_sorted())?;
+        }
+    }
+    Ok(())
+}
+
 fn a_connection_passes_host_security_netft_and_membership() -> Case {
     Case {
         id: "security/a-connection-passes-host-security-netft-and-membership".into(),
@@ -55,7 +75,9 @@ fn a_connection_passes_host_security_netft_and_membership() -> Case {
                     trial.check("step by step in that order", steps.is_sorted())?;
                 }
             }
-            trial.equal("the number of connections that were accepted", accepted, 3)
+            trial.equal("the number of connections that were accepted", accepted, 3)?;
+            trial.run(secs(5));
+            frames_come_in_order(trial)
         }),
     }
 }

@@ -47,7 +47,10 @@ fn disks_appear_everywhere_and_belong_to_one_node() -> Case {
             let disk = Of::Resource("fs".to_owned(), "disk".to_owned());
             trial.has(&disk, "DiskSignature", &signature.to_string())?;
             let held = trial.events(0, |it| matches!(it, Notice::DiskHeld { .. }));
-            trial.equal("the number of nodes that own it", held.len(), 1)
+            trial.equal("the number of nodes that own it", held.len(), 1)?;
+            let holder = trial.seen().holders.get("san/data").cloned().flatten();
+            let is_so = held.iter().all(|it| Some(&it.node) == holder.as_ref());
+            trial.check("that node has the reservation at the target", is_so)
         }),
     }
 }

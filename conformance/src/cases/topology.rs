@@ -1,8 +1,9 @@
 //! Topology manager and network driver: networks, routes, and what follows when one fails.
 
-use super::{EVENTUALLY, SAMPLE, enters, secs};
+use super::{EVENTUALLY, SAMPLE, all_answer, enters, secs};
 use crate::case::{Case, Mark};
 use crate::lab::Lab;
+use crate::subject::Of;
 use base::{Generation, InterfaceState, NetworkState, Notice, ResourceState};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -18,6 +19,8 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
+const NODES: [&str; 3] = ["n1", "n2", "n3"];
+
 /// A filter for the moment when an interface has this state to somebody.
 fn interface_is(state: InterfaceState) -> impl FnMut(&Notice) -> bool {
     move |notice| matches!(notice, Notice::InterfaceState { state: it, .. } if *it == state)
@@ -32,7 +35,7 @@ fn every_pair_of_nodes_has_a_route_over_every_network() -> Case {
     Case {
         id: "topology/every-pair-of-nodes-has-a-route-over-every-network".into(),
         title: "Routes come up between all nodes over every network that the cluster uses".into(),
-        clauses: &["TM-1", "TM-2", "BOT-3"],
+        clauses: &["TM-1", "TM-2", "TM-7", "BOT-3"],
         source: &[("6.1", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
@@ -46,7 +49,22 @@ fn every_pair_of_nodes_has_a_route_over_every_network() -> Case {
                     _ => None,
                 })
                 .collect();
-            trial.equal("the number of routes", routes.len(), 3 * 2 * 2)
+            trial.equal("the number of routes", routes.len(), 3 * 2 * 2)?;
+            // The last time only routes that had failed before are left.
+            for network in ["heart", "lan", "heart"] {
+                trial.fault(format!("{{ network: {network}, do: down }}"))?;
+                let what = format!("all are members without {network}");
+                trial.stays(secs(40), &what, |seen| seen.all_up(NODES))?;
+                all_answer(
+                    trial,
+                    &NODES,
+                    (&Of::Network(network.into()), "State"),
+                    "Down",
+                )?;
+                trial.act("{ do: heal }")?;
+                trial.run(secs(40));
+            }
+            Ok(())
         }),
     }
 }
@@ -74,7 +92,10 @@ fn a_failed_interface_is_known_to_all_members() -> Case {
             trial.check("it is event 1127", ids)?;
             let removed = trial.events(mark, |it| matches!(it, Notice::NodeRemoved { .. }));
             trial.equal("the number of removals", removed.len(), 0)?;
+            let interface = Of::Interface("n1".into(), "heart".into());
+            all_answer(trial, &NODES, (&interface, "State"), "Failed")?;
             trial.run(secs(60));
+            all_answer(trial, &NODES, (&interface, "State"), "Up")?;
             let up = trial.events(mark, interface_is(InterfaceState::Up));
             trial.equal("members that know that it works again", up.len(), 3)
         }),

@@ -1,9 +1,10 @@
 //! The cluster database: equal replicas, one order, and what a witness keeps.
 
-use super::{EVENTUALLY, SAMPLE, SINCE_2008, secs};
+use super::{EVENTUALLY, SAMPLE, SINCE_2008, all_answer, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::{Lab, Witness};
 use crate::observation::Observation;
+use crate::subject::Of;
 use crate::trial::Trial;
 use base::{Notice, PaxosTag};
 use std::collections::BTreeMap;
@@ -65,10 +66,22 @@ fn every_node_applies_the_same_updates_in_the_same_order() -> Case {
             let lab = Lab::of(3).program("");
             trial.form(&lab)?;
             let mark = trial.mark();
-            for action in ["offline", "online", "offline", "online"] {
+            for (action, value) in ["offline", "online", "offline", "online"].iter().zip(11..) {
                 trial.act(format!("{{ do: {action}, group: app }}"))?;
+                let set = "do: set, group: app, property: FailoverPeriod";
+                trial.act(format!("{{ {set}, value: {value} }}"))?;
                 trial.run(secs(10));
             }
+            // These changes do not commute: another order would leave another database.
+            let period = (&Of::Group("app".into()), "FailoverPeriod");
+            all_answer(trial, &["n1", "n2", "n3"], period, "14")?;
+            let databases = [
+                trial.database("n1")?,
+                trial.database("n2")?,
+                trial.database("n3")?,
+            ];
+            let equal = databases.iter().all(|it| *it == databases[0]);
+            trial.check("all nodes have the same database", equal)?;
             let mut applied: BTreeMap<String, Vec<PaxosTag>> = BTreeMap::new();
             for event in trial.events(mark, |it| matches!(it, Notice::UpdateCommitted { .. })) {
                 if let Notice::UpdateCommitted { tag } = event.notice {

@@ -208,6 +208,9 @@ fn judge(case: &Case, array: &Array) -> Row {
         verdict,
         why,
         slower: false,
+        flaky: false,
+        voided: Vec::new(),
+        unchecked: None,
         times: Vec::new(),
         took: start.elapsed(),
     }

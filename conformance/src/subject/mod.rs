@@ -9,7 +9,9 @@ pub use staged::Staged;
 use crate::case::Case;
 use crate::observation::Observation;
 use base::Generation;
+use play::checkers::Jury;
 
+pub use play::checkers::Violation;
 pub use play::session::{Of, Told};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -42,6 +44,18 @@ pub trait Subject {
     /// A [`Refusal`] when that failed, or when what the case saw cannot be trusted.
     fn finish(&mut self) -> Result<(), Refusal> {
         Ok(())
+    }
+
+    /// The invariants that did not hold in any lab formed on this subject, oldest first. One is
+    /// enough to fail the case. Also asked after [`Subject::finish`].
+    fn violations(&self) -> Vec<Violation> {
+        Vec::new()
+    }
+
+    /// Names of the invariants that this subject does not check, which reports list. By default
+    /// it checks none.
+    fn unchecked(&self) -> Vec<&'static str> {
+        invariants()
     }
 
     /// The least and the most time that can lie between the last fault or order and the moment at
@@ -110,6 +124,22 @@ pub trait Subject {
     /// A [`Refusal`] when this subject cannot, or when the node does not run.
     fn database(&mut self, _node: &str) -> Result<Database, Refusal> {
         Err(cannot("look into a node's cluster database"))
+    }
+
+    /// The addresses that the name server of the domain gives a client for a name.
+    ///
+    /// # Errors
+    /// A [`Refusal`] when this subject cannot ask it.
+    fn resolve(&mut self, _name: &str) -> Result<Vec<String>, Refusal> {
+        Err(cannot("ask the name server"))
+    }
+
+    /// The account of the domain on which a service principal name is registered, if there is one.
+    ///
+    /// # Errors
+    /// A [`Refusal`] when this subject cannot look into the domain.
+    fn account_of(&mut self, _service: &str) -> Result<Option<String>, Refusal> {
+        Err(cannot("look into the accounts of the domain"))
     }
 
     /// The cluster log of a node, line by line.
@@ -189,6 +219,11 @@ pub struct Health {
 /// Keys of the cluster database with their values, as text.
 pub type Database = BTreeMap<String, BTreeMap<String, String>>;
 
+/// Names of all invariants.
+pub(crate) fn invariants() -> Vec<&'static str> {
+    Jury::standard().rules().map(|(name, _)| name).collect()
+}
+
 fn cannot(what: &str) -> Refusal {
     Refusal::NotApplicable(format!("this subject cannot {what}"))
 }
@@ -231,7 +266,8 @@ pub trait Factory: Send + Sync {
         Ok(())
     }
 
-    /// Whether a case that was inconclusive for this reason gets another try.
+    /// Whether a case that was inconclusive for this reason gets another try, because the
+    /// attempt says nothing about the cluster. The report names the void attempts.
     fn tries_again(&self, _why: &str) -> bool {
         false
     }
@@ -242,9 +278,9 @@ pub trait Factory: Send + Sync {
         None
     }
 
-    /// The same subject with more time for computing; absent where that cannot be. What does not
-    /// pass is judged there once more: on a machine that is busy with other things, a cluster in a
-    /// hurry loses members that nothing ails.
+    /// The same subject with more time for computing; absent where that cannot be. A case that
+    /// does not pass is run there again, and reported as flaky if it then does; its first verdict
+    /// stands.
     fn slower(&self) -> Option<Box<dyn Factory>> {
         None
     }

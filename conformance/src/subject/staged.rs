@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use base::{NodeId, NodeSet, NodeState, QuorumState, ResourceId, ResourceState, Timestamp};
 use file::model::Action;
+use play::checkers::Violation;
 use play::log::What;
 use play::observation::{authority, running_on};
 use play::session::{Session, Unfit};
@@ -12,7 +13,7 @@ use play::{CORE_GROUP, Picture, Stage, is_elsewhere};
 use surroundings::tap::FrameSeen;
 use surroundings::{Check, Life};
 
-use super::{Database, Health, Of, Refusal, Subject, Told};
+use super::{Database, Health, Of, Refusal, Subject, Told, invariants};
 use crate::observation::{
     Event, Frame, GroupSeen, NodeSeen, Observation, Protection, ResourceSeen, Service, Votes,
     WitnessSeen, WitnessState,
@@ -31,6 +32,8 @@ pub struct Staged<W: Stage> {
     read: usize,
     /// Time that labs which are gone have taken.
     elapsed: Duration,
+    /// Invariants that did not hold in those labs.
+    violations: Vec<Violation>,
 }
 
 impl<W: Stage> std::fmt::Debug for Staged<W> {
@@ -51,6 +54,7 @@ impl<W: Stage> Staged<W> {
             seen: Observation::default(),
             read: 0,
             elapsed: Duration::ZERO,
+            violations: Vec::new(),
         }
     }
 
@@ -82,12 +86,23 @@ impl<W: Stage> Subject for Staged<W> {
         let rendered = || Refusal::Broken(file::render::render(&checked, false));
         let model = checked.lab.clone().ok_or_else(rendered)?;
         self.elapsed = self.elapsed();
+        self.violations = self.violations();
         // The lab before is gone before the next one comes.
         self.session = None;
         lab.clone_into(&mut self.lab);
         self.session = Some((self.build)(model, lab)?);
         (self.seen, self.read) = (Observation::default(), 0);
         Ok(())
+    }
+
+    fn violations(&self) -> Vec<Violation> {
+        let here = self.session.iter().flat_map(|it| it.world().violations());
+        self.violations.iter().chain(here).cloned().collect()
+    }
+
+    fn unchecked(&self) -> Vec<&'static str> {
+        let session = self.session.as_ref();
+        session.map_or_else(invariants, |it| it.world().unchecked())
     }
 
     fn fault(&mut self, fault: &str) -> Result<(), Refusal> {
@@ -128,6 +143,19 @@ impl<W: Stage> Subject for Staged<W> {
     fn database(&mut self, node: &str) -> Result<Database, Refusal> {
         let shown = self.session()?.database(node);
         shown.ok_or_else(|| Refusal::Broken(format!("{node} shows no cluster database")))
+    }
+
+    fn resolve(&mut self, name: &str) -> Result<Vec<String>, Refusal> {
+        Ok(self.session()?.world().outside().resolve(name))
+    }
+
+    fn account_of(&mut self, service: &str) -> Result<Option<String>, Refusal> {
+        Ok(self
+            .session()?
+            .world()
+            .outside()
+            .names()
+            .account_with_service(service))
     }
 
     fn cluster_log(&mut self, node: &str) -> Result<Vec<String>, Refusal> {

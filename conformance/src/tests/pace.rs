@@ -1,5 +1,7 @@
 //! Subjects on which time is real.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use super::*;
 
 /// A subject of real time, which no case may keep for longer than a moment.
@@ -58,24 +60,83 @@ impl Factory for Speedy {
     }
 }
 
-#[test]
-fn what_fails_in_a_hurry_is_judged_with_more_time_and_the_report_says_so() {
-    let case = case(|trial| {
+fn stays_online() -> Case {
+    case(|trial| {
         trial.form(&lab())?;
         trial.stays(Duration::from_secs(60), "it is online", |seen| {
             seen.online("app")
         })
-    });
-    for (hurries, fails_slowly, verdict) in [
-        (true, false, Verdict::Passed),
-        (true, true, Verdict::Failed),
-        (false, false, Verdict::Passed),
+    })
+}
+
+fn at_speed(hurries: bool, fails_slowly: bool) -> crate::Row {
+    let speedy = Speedy {
+        hurries,
+        fails_slowly,
+    };
+    judge(&stays_online(), Generation::V2022, &speedy)
+}
+
+#[test]
+fn a_rerun_at_a_lower_speed_tells_flaky_from_broken_and_the_first_result_stands() {
+    for (hurries, fails_slowly, label) in [
+        (true, false, "failed (flaky)"),
+        (true, true, "failed"),
+        (false, false, "passed"),
     ] {
-        let speedy = Speedy {
-            hurries,
-            fails_slowly,
-        };
-        let row = crate::judge(&case, Generation::V2022, &speedy);
-        assert_eq!((row.verdict, row.slower), (verdict, hurries));
+        let row = at_speed(hurries, fails_slowly);
+        assert_eq!((row.label().as_str(), row.slower), (label, hurries));
+        let why = row.why.unwrap_or_default();
+        assert_eq!(why.starts_with("after 30"), hurries, "{why}");
     }
+}
+
+#[test]
+fn a_flaky_case_reads_as_passed_in_no_format() {
+    let row = at_speed(true, false);
+    assert!(crate::suite::in_libtest_words(&row).is_err());
+    let report = Report::new("speedy", vec![row]);
+    assert_eq!(report.exit_code(), 1);
+    let text = report.to_string();
+    assert!(text.starts_with("failed (flaky): tests/made-up"), "{text}");
+    assert!(text.contains("\nflaky: 1 runs"), "{text}");
+    let json = serde_json::to_value(&report).unwrap();
+    assert_eq!(json["counts"], serde_json::json!({ "failed": 1 }));
+    assert_eq!(
+        (&json["flaky"], &json["cases"][0]["flaky"]),
+        (&1.into(), &true.into())
+    );
+    let table = crate::Table::of(vec![report]);
+    assert!(table.to_string().contains("failed (flaky) [1]"), "{table}");
+    let json = serde_json::to_value(&table).unwrap();
+    assert_eq!(json["cases"][0]["outcomes"][0]["flaky"], true);
+}
+
+/// Declares its first attempt void.
+struct Doubting(AtomicBool);
+
+impl Factory for Doubting {
+    fn name(&self) -> &'static str {
+        "doubting"
+    }
+
+    fn tries_again(&self, why: &str) -> bool {
+        why == "quarantined"
+    }
+
+    fn make(&self) -> Result<Box<dyn Subject>, Refusal> {
+        match self.0.swap(true, Ordering::Relaxed) {
+            true => Make(Vec::new()).make(),
+            false => Err(Refusal::Broken("quarantined".into())),
+        }
+    }
+}
+
+#[test]
+fn an_attempt_that_the_subject_declares_void_is_repeated_and_reported() {
+    let row = judge(&stays_online(), Generation::V2022, &Doubting(false.into()));
+    assert_eq!(row.verdict, Verdict::Passed);
+    let text = Report::new("doubting", vec![row]).to_string();
+    let note = "repeated after a void attempt: tests/made-up\n    quarantined\n";
+    assert!(text.starts_with(note), "{text}");
 }

@@ -111,10 +111,14 @@ impl Journal {
 
     /// Writes what was found up to now, unless that was done a moment ago.
     pub(crate) fn keep<F: Serialize>(&mut self, found: impl FnOnce() -> F) {
-        if self.saved.elapsed() < PAUSE {
-            return;
+        if self.saved.elapsed() >= PAUSE {
+            self.keep_now(found());
         }
-        if let Err(error) = self.write(found(), false) {
+    }
+
+    /// Writes what was found up to now.
+    pub(crate) fn keep_now<F: Serialize>(&mut self, found: F) {
+        if let Err(error) = self.write(found, false) {
             // Not the end: the run itself is good, and the last writing decides.
             output::error(&format!("{error:#}"));
         }

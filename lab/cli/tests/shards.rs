@@ -220,6 +220,39 @@ fn shards_of_the_suite_make_the_report_of_the_whole() {
     assert_eq!(merged, json(&looksalive(&run)));
 }
 
+/// The file of a shard as release cb1af707 wrote it, with one run in it.
+fn released_shard(folder: &Path, more: &str) {
+    let command = r#""conformance","run","--subject","local","--patience","60","--speed","10""#;
+    let work = format!(r#"{{"command":[{command}],"lab":null,"program":"3f2a6c1d9e8b7a40"}}"#);
+    let run = r#""case":"looks-alive/asked-every-five-seconds","generation":"2022""#;
+    let found = format!(r#"[{{{run},"verdict":"passed"{more}}}]"#);
+    let text =
+        format!(r#"{{"version":1,"work":{work},"shard":[1,1],"complete":true,"found":{found}}}"#);
+    fs::write(folder.join("shard-1-of-1.json"), text).unwrap();
+}
+
+#[test]
+fn results_of_the_last_release_are_merged_and_a_pass_at_the_second_try_is_flaky() {
+    let folder = tempfile::tempdir().expect("there is room");
+    let path = folder.path().to_str().expect("the path is text");
+    for (more, exit, flaky) in [("", 0, 0), (r#","slower":true"#, 2, 1)] {
+        released_shard(folder.path(), more);
+        let output = looksalive(&["merge", path, "--format", "json"]);
+        assert_eq!(output.status.code(), Some(exit), "{}", text(&output.stderr));
+        assert_eq!(json(&output)["flaky"], flaky);
+        let shown = text(&looksalive(&["merge", path]).stdout);
+        assert_eq!(
+            shown.matches("inconclusive (flaky): ").count(),
+            flaky,
+            "{shown}"
+        );
+        assert!(
+            shown.contains("invariants not checked on local: view-"),
+            "{shown}"
+        );
+    }
+}
+
 #[test]
 fn a_manifest_runs_what_was_asked_for_and_names_no_part_of_it_twice() {
     let lab = concat!(

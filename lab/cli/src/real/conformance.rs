@@ -91,9 +91,9 @@ pub(crate) struct Suite {
     /// real cluster
     #[arg(long, value_name = "SECONDS")]
     patience: Option<u64>,
-    /// How many times faster than time the clocks of labs on `local` and `docker` run: every
-    /// interval of the cluster is so much shorter, and what is left of it has to do for what
-    /// computing takes
+    /// On `local` and `docker`, divides all cluster intervals and timeouts by N. CPU and I/O time
+    /// do not shrink, so a high N can cause missed heartbeats: a case that passes only when rerun
+    /// at a lower speed keeps its first verdict and is reported as flaky
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=100))]
     speed: u32,
@@ -409,14 +409,21 @@ fn annotate(format: Option<Judged>, report: &Report) -> anyhow::Result<()> {
             Verdict::Passed | Verdict::NotApplicable => return None,
         };
         let generation = row.generation.as_deref().unwrap_or_default();
+        let mark = if row.flaky { " (flaky)" } else { "" };
         Some(Finding {
             level,
             place: None,
-            title: format!("{} {generation}", row.case).trim_end().to_owned(),
+            title: format!("{} {generation}", row.case).trim_end().to_owned() + mark,
             message: row.why.clone().unwrap_or_else(|| row.title.clone()),
         })
     };
-    let findings: Vec<Finding> = report.cases.iter().filter_map(finding).collect();
+    let mut findings: Vec<Finding> = report.cases.iter().filter_map(finding).collect();
+    findings.extend(report.unchecked_line().map(|message| Finding {
+        level: Level::Warning,
+        place: None,
+        title: "invariants not checked".to_owned(),
+        message,
+    }));
     let title = format!("conformance of {}: {}", report.subject, report.verdict);
     github::tell(&findings, &title, &report.to_string())
 }

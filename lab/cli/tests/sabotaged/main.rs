@@ -9,6 +9,7 @@
 mod meddle;
 mod part;
 
+use std::collections::BTreeSet;
 use std::os::unix::fs::symlink;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -27,28 +28,41 @@ struct Plant {
     fault: &'static str,
     /// The case that must fail.
     case: &'static str,
+    /// What the reason must say.
+    why: &'static str,
 }
 
 const PLANTS: &[Plant] = &[
     Plant {
         fault: "says-yes",
         case: "placement/a-move-to-no-possible-owner-is-refused",
+        why: "expected that",
     },
     Plant {
         fault: "other-database",
         case: "database/every-member-keeps-every-object",
+        why: "expected that",
     },
     Plant {
         fault: "never-halts",
         case: "quorum/an-even-split-without-a-witness-ends-both-sides",
+        why: "expected that",
     },
     Plant {
         fault: "asks-half-as-often",
         case: "looks-alive/asked-every-five-seconds",
+        why: "expected that",
     },
     Plant {
         fault: "forgets-causes",
         case: "groups/an-administrator-moves-a-group",
+        why: "expected that",
+    },
+    // The case does not look at this; the invariant `states` does.
+    Plant {
+        fault: "skips-offline-pending",
+        case: "groups/an-administrator-moves-a-group",
+        why: "invariant states violated",
     },
 ];
 
@@ -62,35 +76,42 @@ fn main() -> ExitCode {
     }
     let caught = PLANTS.iter().map(|plant| {
         let name = format!("{} fails where a node {}", plant.case, plant.fault);
-        Trial::test(name, || on_nodes(plant.fault, plant.case, Verdict::Failed))
+        Trial::test(name, || {
+            on_nodes(plant.fault, plant.case, (Verdict::Failed, plant.why))
+        })
     });
-    let sound = PLANTS.iter().map(|plant| {
-        let name = format!("{} passes where nothing is wrong", plant.case);
-        Trial::test(name, || on_nodes("honest", plant.case, Verdict::Passed))
+    let cases: BTreeSet<&str> = PLANTS.iter().map(|plant| plant.case).collect();
+    let sound = cases.into_iter().map(|case| {
+        let name = format!("{case} passes where nothing is wrong");
+        Trial::test(name, move || {
+            on_nodes("honest", case, (Verdict::Passed, ""))
+        })
     });
     let trials = caught.chain(sound).collect();
     libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
 }
 
 /// Judges a case on nodes with a fault.
-fn on_nodes(fault: &str, case: &str, expected: Verdict) -> Result<(), Failed> {
+fn on_nodes(fault: &str, case: &str, (expected, reason): (Verdict, &str)) -> Result<(), Failed> {
     let folder = tempfile::tempdir()?;
     let program = folder.path().join(fault);
     symlink(std::env::current_exe()?, &program)?;
     let nodes = Nodes {
         program,
         root: folder.path().join("labs"),
-        speed: SPEED,
-        tries_slower: expected == Verdict::Passed,
     };
     let found = all_cases().into_iter().find(|it| it.id == case);
     let case = found.ok_or("the suite has no such case")?;
     let row = judge(&case, Generation::V2022, &nodes);
-    if row.verdict == expected {
+    let why = row.why.unwrap_or_default();
+    if row.verdict == expected && why.contains(reason) {
         return Ok(());
     }
-    let why = row.why.unwrap_or_default();
-    Err(format!("it is {} instead of {expected}: {why}", row.verdict).into())
+    Err(format!(
+        "it is {} instead of {expected} with `{reason}`: {why}",
+        row.verdict
+    )
+    .into())
 }
 
 /// Makes labs of nodes with a fault.
@@ -98,23 +119,11 @@ fn on_nodes(fault: &str, case: &str, expected: Verdict) -> Result<(), Failed> {
 struct Nodes {
     program: PathBuf,
     root: PathBuf,
-    speed: u32,
-    /// A busy machine does not keep up with a fast clock; `conformance run` does the same.
-    tries_slower: bool,
 }
 
 impl Factory for Nodes {
     fn name(&self) -> &'static str {
         "local"
-    }
-
-    fn slower(&self) -> Option<Box<dyn Factory>> {
-        let slower = Self {
-            speed: 2,
-            ..self.clone()
-        };
-        self.tries_slower
-            .then(|| Box::new(slower) as Box<dyn Factory>)
     }
 
     fn make(&self) -> Result<Box<dyn Subject>, Refusal> {
@@ -136,7 +145,7 @@ fn options(nodes: &Nodes) -> LiveOptions {
         progress: |_| {},
         program: nodes.program.clone(),
         seed: 1,
-        speed: nodes.speed,
+        speed: SPEED,
         trace_polls: true,
         record_frames: true,
         root: nodes.root.clone(),

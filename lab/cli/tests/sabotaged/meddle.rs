@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use base::{NodeId, Notice, StateChangeCause};
+use base::{NodeId, Notice, ResourceState, StateChangeCause};
 use middle::database::{Hive, Value};
 use node::{Effect, Picture};
 use runtime::Between;
@@ -17,6 +17,7 @@ pub(crate) fn with(name: &str) -> Box<dyn Between> {
         "never-halts" => Box::new(NeverHalts),
         "asks-half-as-often" => Box::<AsksHalfAsOften>::default(),
         "forgets-causes" => Box::new(ForgetsCauses),
+        "skips-offline-pending" => Box::new(SkipsOfflinePending),
         "honest" => Box::new(Honest),
         other => unreachable!("no fault is called {other}"),
     }
@@ -114,5 +115,21 @@ impl Between for ForgetsCauses {
             }),
             other => other,
         })
+    }
+}
+
+/// Resources go from online to offline without the state in between.
+#[derive(Debug)]
+struct SkipsOfflinePending;
+
+impl Between for SkipsOfflinePending {
+    fn effect(&mut self, effect: Effect) -> Option<Effect> {
+        match effect {
+            Effect::Notice(Notice::ResourceState {
+                to: ResourceState::OfflinePending,
+                ..
+            }) => None,
+            other => Some(other),
+        }
     }
 }

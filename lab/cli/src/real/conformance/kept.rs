@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use base::Generation;
-use conformance::{Heard, Kept, Report, Row};
+use conformance::{Heard, Kept, Report, Row, Verdict};
 
 use crate::output;
 use crate::results::{Journal, Work};
@@ -42,7 +42,11 @@ impl KeptRuns {
             let mut kept = kept.lock().unwrap_or_else(PoisonError::into_inner);
             let (journal, runs) = &mut *kept;
             runs.push(Kept::from(row));
-            journal.keep(|| &*runs);
+            // A shard that is restarted repeats what it has not written, and might then pass.
+            match row.verdict {
+                Verdict::Failed | Verdict::Inconclusive => journal.keep_now(&*runs),
+                Verdict::Passed | Verdict::NotApplicable => journal.keep(|| &*runs),
+            }
         })
     }
 
@@ -52,5 +56,24 @@ impl KeptRuns {
         let (journal, runs) = &*kept;
         journal.finish(runs)?;
         Ok(Report::of_kept(subject, runs)?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_failure_is_on_the_disk_before_the_shard_can_be_killed() {
+        let folder = tempfile::tempdir().unwrap();
+        let runs = KeptRuns::open(folder.path(), Vec::new(), None).unwrap();
+        let case = "looks-alive/asked-every-five-seconds";
+        let found = json!([{ "case": case, "generation": "2022", "verdict": "failed" }]);
+        let kept: Vec<Kept> = serde_json::from_value(found.clone()).unwrap();
+        runs.heard()(&Report::of_kept("local", &kept).unwrap().cases[0]);
+        let written = crate::results::read_one(folder.path(), None).unwrap();
+        assert_eq!(written.map(|(_, it)| it), Some(found));
     }
 }

@@ -1,0 +1,212 @@
+//! Running one case: its attempts, and the one result that they come to.
+//!
+//! No attempt improves the verdict of an earlier one that counts.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::time::{Duration, Instant};
+
+use base::{Generation, Timestamp};
+
+use crate::case::{Case, Stop, Verdict};
+use crate::report::{Row, Timed};
+use crate::subject::{Factory, Refusal, Simulator, Violation};
+use crate::trial::Trial;
+use crate::words::Worded;
+
+/// How often a case is tried at most where its subject asks for that.
+const TRIES_MAX: usize = 4;
+
+/// Runs one case for one generation on a fresh subject.
+///
+/// A case that does not pass is run again where the factory has a lower speed. That only tells a
+/// flaky case from a broken one: the first result stands. A case that violates an invariant is
+/// never run again.
+#[must_use]
+pub fn judge(case: &Case, generation: Generation, factory: &dyn Factory) -> Row {
+    let start = Instant::now();
+    let (first, voided) = first_valid(case, generation, factory);
+    let slower = factory.slower().filter(|_| first.may_be_flaky());
+    let rerun = slower.map(|slower| guarded(case, generation, slower.as_ref()));
+    let row = Row {
+        voided,
+        times: first.ended.clone().unwrap_or_default(),
+        unchecked: first.unchecked.clone(),
+        ..Row::new(
+            case,
+            generation,
+            first.verdict(),
+            first.why(),
+            start.elapsed(),
+        )
+    };
+    match rerun {
+        Some(rerun) => with_rerun(row, &rerun),
+        None => row,
+    }
+}
+
+/// Whether a case that takes so long applies.
+///
+/// # Errors
+/// When it takes longer than it is given.
+pub fn in_time(takes: Duration, patience: Duration) -> Result<(), Refusal> {
+    if takes <= patience {
+        return Ok(());
+    }
+    Err(Refusal::NotApplicable(format!(
+        "it takes {} s on its clock, and a case is given {} s",
+        takes.as_secs(),
+        patience.as_secs()
+    )))
+}
+
+/// One execution of a case.
+struct Attempt {
+    ended: Result<Vec<Timed>, Stop>,
+    violates_invariant: bool,
+    /// As [`Row::unchecked`].
+    unchecked: Option<Vec<String>>,
+}
+
+impl Attempt {
+    fn stopped(stop: Stop) -> Self {
+        Self {
+            ended: Err(stop),
+            violates_invariant: false,
+            unchecked: None,
+        }
+    }
+
+    fn verdict(&self) -> Verdict {
+        match self.ended {
+            Ok(_) => Verdict::Passed,
+            Err(Stop::Failed(_)) => Verdict::Failed,
+            Err(Stop::Inconclusive(_)) => Verdict::Inconclusive,
+            Err(Stop::NotApplicable(_)) => Verdict::NotApplicable,
+        }
+    }
+
+    fn why(&self) -> Option<String> {
+        match self.ended.as_ref().err()? {
+            Stop::Failed(why) | Stop::Inconclusive(why) | Stop::NotApplicable(why) => {
+                Some(why.clone())
+            }
+        }
+    }
+
+    fn may_be_flaky(&self) -> bool {
+        self.verdict() > Verdict::Passed && !self.violates_invariant
+    }
+}
+
+/// The first attempt that the subject does not declare void, and why those before it were.
+fn first_valid(case: &Case, generation: Generation, on: &dyn Factory) -> (Attempt, Vec<String>) {
+    let mut voided = Vec::new();
+    loop {
+        let attempt = guarded(case, generation, on);
+        match attempt.ended {
+            Err(Stop::Inconclusive(why))
+                if voided.len() + 1 < TRIES_MAX && on.tries_again(&why) =>
+            {
+                voided.push(why);
+            }
+            _ => return (attempt, voided),
+        }
+    }
+}
+
+fn with_rerun(first: Row, rerun: &Attempt) -> Row {
+    let detail = rerun
+        .why()
+        .map(|why| format!(": {why}"))
+        .unwrap_or_default();
+    let why = first.why.as_deref().unwrap_or_default();
+    let verdict = rerun.verdict();
+    Row {
+        why: Some(format!("{why}; rerun at a lower speed: {verdict}{detail}")),
+        verdict: first.verdict.max(verdict),
+        flaky: verdict == Verdict::Passed,
+        slower: true,
+        ..first
+    }
+}
+
+/// Runs a case; a panic, of the subject's own assertions for example, is a failure of the case.
+fn guarded(case: &Case, generation: Generation, factory: &dyn Factory) -> Attempt {
+    let attempt = AssertUnwindSafe(|| attempt(case, generation, factory));
+    let attempt = catch_unwind(attempt).unwrap_or_else(|panic| {
+        let text = panic.downcast_ref::<String>().map(String::as_str);
+        let text = text.or_else(|| panic.downcast_ref::<&str>().copied());
+        Err(Stop::Failed(format!(
+            "panicked: {}",
+            text.unwrap_or("without a word")
+        )))
+    });
+    attempt.unwrap_or_else(Attempt::stopped)
+}
+
+fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result<Attempt, Stop> {
+    if let Some(patience) = factory.patience() {
+        check_time(case, generation, patience)?;
+    }
+    factory.admits(case, generation)?;
+    let mut subject = factory.make()?;
+    let mut trial = Trial::new(subject.as_mut(), generation);
+    let ended = (case.run)(&mut trial);
+    let asserted = trial.assertions() > 0;
+    let (times, intended) = (trial.times, trial.intended);
+    let ended = concluded(ended, subject.finish(), asserted);
+    let mut violations = subject.violations();
+    violations.retain(|it| !intended.contains(it));
+    let unchecked = subject.unchecked().into_iter().map(str::to_owned);
+    Ok(Attempt {
+        unchecked: asserted.then(|| unchecked.collect()),
+        violates_invariant: !violations.is_empty(),
+        ended: with_violations(ended, &violations).map(|()| times),
+    })
+}
+
+/// How a case ended, given what its subject says about it afterwards.
+fn concluded(
+    ended: Result<(), Stop>,
+    finished: Result<(), Refusal>,
+    asserted: bool,
+) -> Result<(), Stop> {
+    match (ended, finished) {
+        (Err(Stop::Failed(failure)), Err(doubt)) => Err(Stop::Inconclusive(format!(
+            "{failure}; this cannot be trusted: {doubt}"
+        ))),
+        (_, Err(refusal)) => Err(refusal.into()),
+        (Ok(()), Ok(())) if !asserted => {
+            Err(Stop::Inconclusive("the case asserted nothing".into()))
+        }
+        (ended, Ok(())) => ended,
+    }
+}
+
+/// A violated invariant fails a case, however its steps ended.
+fn with_violations(ended: Result<(), Stop>, violations: &[Violation]) -> Result<(), Stop> {
+    if violations.is_empty() {
+        return ended;
+    }
+    let mut reasons: Vec<String> = violations.iter().map(violation_text).collect();
+    if let Err(Stop::Failed(why)) = ended {
+        reasons.push(why);
+    }
+    Err(Stop::Failed(reasons.join("; ")))
+}
+
+fn violation_text(violation: &Violation) -> String {
+    let Violation { checker, what, .. } = violation;
+    let at = violation.at.since(Timestamp::ZERO).words();
+    format!("invariant {checker} violated after {at}: {what}")
+}
+
+/// Whether a case is short enough: the simulator tells how long it takes without taking that long.
+fn check_time(case: &Case, generation: Generation, patience: Duration) -> Result<(), Stop> {
+    let mut subject = Simulator.make()?;
+    let mut trial = Trial::new(subject.as_mut(), generation);
+    // How it ends there says nothing about how it ends here.
+    let _elsewhere = (case.run)(&mut trial);
+    Ok(in_time(subject.elapsed(), patience)?)
+}
