@@ -86,12 +86,20 @@ impl<W: Stage> Subject for Staged<W> {
         let rendered = || Refusal::Broken(file::render::render(&checked, false));
         let model = checked.lab.clone().ok_or_else(rendered)?;
         self.elapsed = self.elapsed();
+        self.finish()?;
         self.violations = self.violations();
         // The lab before is gone before the next one comes.
         self.session = None;
         lab.clone_into(&mut self.lab);
         self.session = Some((self.build)(model, lab)?);
         (self.seen, self.read) = (Observation::default(), 0);
+        Ok(())
+    }
+
+    fn finish(&mut self) -> Result<(), Refusal> {
+        if let Some(session) = &mut self.session {
+            session.world_mut().finish_checks();
+        }
         Ok(())
     }
 
