@@ -99,6 +99,7 @@ impl<W: Stage> Subject for Staged<W> {
     fn finish(&mut self) -> Result<(), Refusal> {
         if let Some(session) = &mut self.session {
             session.world_mut().finish_checks();
+            session.world_mut().end_lab();
         }
         Ok(())
     }
