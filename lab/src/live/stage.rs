@@ -166,10 +166,6 @@ impl Stage for Live {
         self.check_for_leaks();
     }
 
-    fn unchecked(&self) -> Vec<&'static str> {
-        self.jury.unchecked().to_vec()
-    }
-
     /// Of what was said, without the times: runs on the wall clock are never the same twice, but
     /// those that go the same way say the same.
     fn trace_hash(&self) -> String {

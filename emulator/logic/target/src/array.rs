@@ -39,15 +39,6 @@ pub struct Picture {
     pub reserved_by: Option<InitiatorPort>,
 }
 
-impl Picture {
-    /// The iSCSI name of the initiator that holds the unit, by either kind of reservation.
-    pub fn holder(self) -> Option<String> {
-        let registered = self.registrations.into_iter().find(|it| it.is_holder);
-        let reserved = self.reserved_by.map(|port| port.name);
-        reserved.or(registered.map(|it| it.initiator))
-    }
-}
-
 /// One registration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Holding {
@@ -196,6 +187,11 @@ impl Array {
     /// Undoes every fault of a unit.
     pub fn heal(&mut self, lun: Lun) {
         self.target.heal(lun);
+    }
+
+    /// The iSCSI name of the initiator that holds a unit, by either kind of reservation.
+    pub fn holder(&self, lun: Lun) -> Option<&str> {
+        self.target.holders().find(|(it, _)| *it == lun)?.1
     }
 
     /// Who is registered with and holds a unit; empty for a unit that does not exist.

@@ -50,13 +50,10 @@ pub(crate) fn answer(shared: &Arc<Shared>, words: &Words) -> Result<Words, Strin
         return perform(shared, words).map(|()| Words::new());
     }
     let target = &shared.core().target;
-    let holder = |lun: Lun| {
-        (
-            lun.0.to_string(),
-            Vec::from_iter(target.picture(lun).holder()),
-        )
+    let entry = |(lun, holder): (Lun, Option<&str>)| {
+        (lun.0.to_string(), Vec::from_iter(holder.map(str::to_owned)))
     };
-    Ok(target.luns().into_iter().map(holder).collect())
+    Ok(target.holders().map(entry).collect())
 }
 
 fn perform(shared: &Arc<Shared>, words: &Words) -> Result<(), String> {

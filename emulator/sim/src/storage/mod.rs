@@ -228,8 +228,7 @@ impl Storage {
     #[must_use]
     pub fn holder(&self, disk: DiskId) -> Option<NodeId> {
         let (place, lun) = self.disks.get(&disk)?;
-        let picture = self.shelves[*place].array.picture(*lun);
-        node_of(&picture.holder()?)
+        node_of(self.shelves[*place].array.holder(*lun)?)
     }
 
     /// The bytes of a disk at `offset`, without a word to anybody.
