@@ -36,7 +36,7 @@ const MOVE: &str = "
   - expect: { group: '*', is: online, node: n1, within: 3m }
 ";
 /// Longer than a node may take to notice that it has lost a disk.
-const WAIT: &str = "  - run: 14s\n";
+const WAIT: &str = "  - run: 15s\n";
 const PARTITION: &str = "
   - fault: { partition: { between: [n3, [n1, n2]] } }
   - expect: { log: group app is Online, node: n1, within: 3m }

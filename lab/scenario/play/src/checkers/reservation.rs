@@ -82,10 +82,13 @@ fn describe(scene: &Scene<'_>, (node, disk): (NodeId, DiskId)) -> String {
     format!("{node} still believes to hold {disk}, which the target denies")
 }
 
-/// The loser checks once per interval. Two answers may take their time: that of the command under
-/// way and that of the look.
+/// How soon a node repeats a look that had no answer (docs/protocol/disk-arbitration.md).
+const REPEAT: Duration = Duration::from_secs(1);
+
+/// The loser checks once per interval, and a unit attention may cost it another. Then the look and
+/// its one repetition may each go unanswered.
 fn notice_bound(plan: &Plan) -> Duration {
-    plan.settings.disk_arbitration_interval * 2 + ANSWER_DEADLINE * 2
+    plan.settings.disk_arbitration_interval * 2 + ANSWER_DEADLINE * 2 + REPEAT
 }
 
 #[cfg(test)]
