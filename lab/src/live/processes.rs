@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use base::{ResourceId, Timestamp};
 use rhs::family;
-use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
+use rustix::process::{Pid, Signal, WaitOptions, getpgid, getpgrp, kill_process, waitpid};
 use top::rcm::ResourceParameters;
 
 use super::Live;
@@ -77,7 +77,12 @@ impl Live {
         let uid = self.folder.uid().as_str();
         let is_ours = |it: &Pid| {
             let of_other_lab = family::value(*it, family::LAB).is_some_and(|lab| lab != uid);
-            !of_other_lab && !self.checks.children_before.contains(it) && family::lives(*it)
+            // Every part of a lab has a process group of its own.
+            let is_from_a_lab = getpgid(Some(*it)).is_ok_and(|group| group != getpgrp());
+            is_from_a_lab
+                && !of_other_lab
+                && !self.checks.children_before.contains(it)
+                && family::lives(*it)
         };
         let mut found: Vec<Pid> = family::children().into_iter().filter(is_ours).collect();
         if !found.is_empty() {
