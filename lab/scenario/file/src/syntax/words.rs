@@ -236,7 +236,7 @@ words! {
         "address-unique" => Self::AddressUnique, "No address is online twice.";
         "name-owned-once" => Self::NameOwnedOnce, "No network name is online twice.";
         "votes-add-up" => Self::VotesAddUp, "The votes that a node counts add up.";
-        "no-leaks" => Self::NoLeaks, "Nothing is left behind when the lab ends.";
+        "no-leaks" => Self::NoLeaks, "Nothing is left behind at the end, and no queue runs full.";
     }
     later {}
 }
