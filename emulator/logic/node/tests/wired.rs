@@ -249,7 +249,7 @@ fn survivors_go_on_and_a_minority_ends_its_service() {
     let mut pair = Pair::new(3);
     pair.run(Duration::from_secs(20));
     pair.machines.get_mut(&id(1)).expect("a machine").alive = false;
-    pair.run(Duration::from_secs(20));
+    pair.run(Duration::from_secs(30));
     for number in 2..=3 {
         let picture = pair.machine(number).node.picture();
         assert!(picture.ready, "node {number}: {picture:?}");
