@@ -108,7 +108,7 @@ impl Node {
             Value::List(items) => 1 + items.iter().map(Self::weight).sum::<usize>(),
             Value::Map(entries) => {
                 let entry =
-                    |(key, node): &(Key, Node)| key.text.len() / BYTES_PER_VALUE + node.weight();
+                    |(key, node): &(Key, Self)| key.text.len() / BYTES_PER_VALUE + node.weight();
                 1 + entries.iter().map(entry).sum::<usize>()
             }
         }
