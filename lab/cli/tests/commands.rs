@@ -4,6 +4,8 @@
 mod lessons;
 #[path = "commands/replay.rs"]
 mod replay;
+#[path = "commands/verdicts.rs"]
+mod verdicts;
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};

@@ -1,0 +1,42 @@
+//! Every format of a run says what its verdict does not cover.
+
+use std::fs;
+
+use super::{looksalive, text};
+
+const LAB: &str = "
+lab: 2
+name: partly-checked
+networks: { lan: { subnet: 10.1.1.0/24 } }
+nodes: { 'n[1-3]': { networks: [lan] } }
+cluster: { name: C1, address: 10.1.1.100 }
+invariants: { except: [no-split-brain] }
+report: { formats: [tap, libtest-json, html] }
+scenario:
+  - { run: 1m, expect: { cluster: quorate } }
+  - { fault: { node: coordinator, do: pause, for: 1m }, run: 2m }
+  - expect: { exec: 'true', node: n1 }
+";
+
+#[test]
+fn every_format_names_unchecked_invariants_exempted_overlaps_and_why_it_is_inconclusive() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = |name: &str| folder.path().join(name).display().to_string();
+    fs::write(path("lab.yaml"), LAB).unwrap();
+    let output = looksalive(&["run", &path("lab.yaml"), "--report", &path("")]);
+    assert_eq!(output.status.code(), Some(2));
+    let printed = text(&output.stdout);
+    let verdict = printed.lines().last().unwrap();
+    assert!(verdict.contains("1 of 2 expectations skipped"), "{verdict}");
+    let files = "report.json junit.xml report.tap libtest.json report.html".split(' ');
+    let reports = files.map(|name| (name, fs::read_to_string(path(name)).unwrap()));
+    for (name, report) in reports.chain([("text", printed.clone())]) {
+        for wanted in [
+            "one-primary",
+            "runs on n1, n2 at once",
+            "line 12 was skipped",
+        ] {
+            assert!(report.contains(wanted), "{name} lacks `{wanted}`");
+        }
+    }
+}
