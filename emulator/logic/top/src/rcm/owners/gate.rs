@@ -319,18 +319,22 @@ impl Rcm {
                     self.transition(turn, *id, Cause::OfflineBegun);
                     self.terminate_soon(turn, *id);
                 }
-                ResourceState::OfflinePending if hosted && resource.terminating.is_none() => {
-                    self.terminate_soon(turn, *id);
-                }
+                // A Terminate from before would otherwise have until the deadlock timeout.
+                _ if hosted && resource.terminating.is_some() => self.hasten(turn, *id),
+                ResourceState::OfflinePending if hosted => self.terminate_soon(turn, *id),
                 _ => {}
             }
         }
     }
 
-    /// Others count on the end of what runs here: a call that hangs must not outlast the time that
-    /// a service may take to end.
     fn terminate_soon(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         self.terminate(turn, id);
+        self.hasten(turn, id);
+    }
+
+    /// Others count on the end of what runs here: a call that hangs must not outlast the time that
+    /// a service may take to end.
+    fn hasten(&mut self, turn: &Turn<'_, '_>, id: ResourceId) {
         let by = turn.now() + turn.middle().settings.regroup.halt / 2;
         if let Some(resource) = self.resources.get_mut(&id) {
             resource.hasten_calls(by);
