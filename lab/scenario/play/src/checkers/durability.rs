@@ -130,8 +130,9 @@ impl Durability {
         let before = scene.pictures.get(picture.node.index());
         let was_active = before.and_then(Option::as_ref).is_some_and(is_active);
         let content = |tag: PaxosTag| (tag.last_epoch, tag.sequence);
-        if picture.tag.authority() < self.newest.authority() {
-            // A side that knows nothing of an administrator's word has its own history.
+        // A side that knows nothing of a forced start has its own history. So has one that runs
+        // without a majority: neither it nor the majority need know what the other has committed.
+        if picture.tag.authority() < self.newest.authority() || super::grace::is_forced(picture) {
             return Ok(());
         }
         if alone && !was_active && forms && content(picture.tag) < content(self.newest) {
@@ -142,10 +143,7 @@ impl Durability {
                 self.newest
             ));
         }
-        // What was committed without a majority, a majority need not know.
-        if !super::grace::is_forced(picture) {
-            self.newest = self.newest.max(picture.tag);
-        }
+        self.newest = self.newest.max(picture.tag);
         Ok(())
     }
 }
