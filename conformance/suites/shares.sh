@@ -199,6 +199,24 @@ torture() {
     done
 }
 
+copy_volume() {
+    for image in "$folder"/array/*; do
+        # The disk is the one that begins with a partition table.
+        [ "$(head -c 512 "$image" | tail -c 2 | od -An -tx1 | tr -d ' ')" = 55aa ] || continue
+        dd if="$image" of="$folder/volume" bs=1M skip=1 status=none
+    done
+}
+
+# A server answers `offline` before its last connection has closed and unmounted the volume. One
+# that stays mounted keeps its dirty bit, which the check at the end finds.
+await_unmount() {
+    for _ in $(seq 100); do
+        copy_volume
+        fsck.vfat -n "$folder/volume" 2>&1 | grep -q 'Dirty bit' || return 0
+        sleep 0.2
+    done
+}
+
 # A clustered disk under two nodes, each with its reservation key.
 failover() {
     target=iqn.2024-01.looksalive:target
@@ -211,6 +229,7 @@ failover() {
     expect "a file is put on the clustered disk" 'putting file' \
         smb disk "mkdir a; put $folder/sent a/here"
     order '{server: FS1, do: offline}'
+    await_unmount
     order '{server: FS1, do: online, at: 127.0.0.2}'
     order "{server: FS1, share: disk, do: add, $disk, initiator: 'iqn.2024-01.example:n2', key: 2}"
     rm -f "$folder/got"
@@ -218,13 +237,10 @@ failover() {
     same "after a failover the other node has the file" "$folder/sent" "$folder/got"
     lacks "the other node deletes it" 'NT_STATUS' smb disk "rm a/here; put $folder/sent b; rmdir a"
     order '{server: FS1, do: offline}'
+    await_unmount
     kill "$array" && wait "$array" 2>/dev/null || true
     installed fsck.vfat dosfstools || return 0
-    for image in "$folder"/array/*; do
-        # The disk is the one that begins with a partition table.
-        [ "$(head -c 512 "$image" | tail -c 2 | od -An -tx1 | tr -d ' ')" = 55aa ] || continue
-        dd if="$image" of="$folder/volume" bs=1M skip=1 status=none
-    done
+    copy_volume
     lacks "a checker finds no flaw in the volume" 'irty|differ|rphan|eclaim|rong|Bad' \
         fsck.vfat -n "$folder/volume"
 }
