@@ -207,8 +207,8 @@ copy_volume() {
     done
 }
 
-# A server answers `offline` before its last connection has closed and unmounted the volume. One
-# that stays mounted keeps its dirty bit, which the check at the end finds.
+# Waits until the unmount shows in the array's file. A volume that was not unmounted keeps its dirty
+# bit, which the check at the end finds.
 await_unmount() {
     for _ in $(seq 100); do
         copy_volume
