@@ -1,6 +1,6 @@
 //! The small labs that cases run in, as lab file text.
 
-use base::Generation;
+use base::{Feature, Generation};
 use std::fmt::Write;
 
 /// What casts the extra vote of a case's cluster.
@@ -380,14 +380,14 @@ impl Lab {
         writeln!(text, "  witness: {witness}")?;
         let mut quorum = Vec::new();
         // The quorum disk of 2003 is a model of its own, and what its disk means by default.
-        if self.witness == Witness::DiskOnly && generation > Generation::V2003 {
+        if self.witness == Witness::DiskOnly && !generation.has(Feature::QuorumDevice) {
             quorum.push("model: disk-only");
         }
         quorum.extend(&self.quorum);
-        if !self.dynamic && generation >= Generation::V2012 {
+        if !self.dynamic && generation.has(Feature::DynamicQuorum) {
             quorum.push("dynamic: false");
         }
-        if !self.dynamic && generation >= Generation::V2012R2 {
+        if !self.dynamic && generation.has(Feature::DynamicWitness) {
             quorum.push("dynamic-witness: false");
         }
         if !quorum.is_empty() {

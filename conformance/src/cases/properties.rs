@@ -11,7 +11,7 @@ use crate::lab::Lab;
 use crate::subject::Told;
 use crate::trial::Trial;
 use base::Generation;
-use base::Generation::{V2003, V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022};
+use base::Generation::{V2003, V2008, V2008R2, V2012, V2012R2, V2016, V2019};
 use row::Owner::{Cluster, Group, Node, Resource, Type};
 use row::{Row, Span, row};
 
@@ -70,12 +70,12 @@ fn judged(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
     Ok(())
 }
 
-const EVER: Span = (V2003, V2022);
-const SINCE_2008: Span = (V2008, V2022);
-const SINCE_2008R2: Span = (V2008R2, V2022);
-const SINCE_2012: Span = (V2012, V2022);
-const SINCE_2012R2: Span = (V2012R2, V2022);
-const SINCE_2016: Span = (V2016, V2022);
+const EVER: Span = (V2003, Generation::NEWEST);
+const SINCE_2008: Span = (V2008, Generation::NEWEST);
+const SINCE_2008R2: Span = (V2008R2, Generation::NEWEST);
+const SINCE_2012: Span = (V2012, Generation::NEWEST);
+const SINCE_2012R2: Span = (V2012R2, Generation::NEWEST);
+const SINCE_2016: Span = (V2016, Generation::NEWEST);
 const UP_TO_2008R2: Span = (V2003, V2008R2);
 
 /// 3 in 2003, and later one.

@@ -8,6 +8,7 @@ mod dead;
 mod manifests;
 mod markdown;
 mod purity;
+mod releases;
 mod shape;
 mod source;
 mod text;
@@ -82,6 +83,7 @@ fn rules(tree: &Tree, config: &Config) -> Vec<Problem> {
     let sources = Sources::parse(tree);
     let mut found = sources.refused();
     found.extend(text::check(tree, config));
+    found.extend(releases::check(tree, config));
     found.extend(shape::check(&sources, config));
     found.extend(dead::check(&sources));
     found.extend(tiers::check(&sources, config));

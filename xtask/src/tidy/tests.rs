@@ -57,6 +57,16 @@ fn a_line_over_the_limit_is_named_but_a_long_link_is_not() {
 }
 
 #[test]
+fn logic_that_compares_releases_is_named() {
+    let is_named = |code: &str| {
+        let text = format!("//! Head.\nfn f() {{ {code}; }}\n");
+        broken("emulator/logic/a/src/planted.rs", &text).contains(&"release-comparison")
+    };
+    assert!(is_named("it >= Generation::V2012") && is_named("it < base::Generation::V2008"));
+    assert!(!is_named("match it { 1 => Generation::V2012 }"));
+}
+
+#[test]
 fn spaces_at_the_end_of_a_line_are_named() {
     assert_eq!(planted("//! Head. \n"), ["trailing-space"]);
 }

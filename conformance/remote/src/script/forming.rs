@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use base::{Generation, QuorumModel};
+use base::{Feature, QuorumModel};
 use conformance::{Factory, Observation, Refusal, Simulator};
 use file::May;
 use file::model::{Lab, NetworkRole, Witness};
@@ -42,7 +42,7 @@ impl Script {
         let dynamic = cluster
             .quorum
             .dynamic
-            .unwrap_or(cluster.generation >= Generation::V2012);
+            .unwrap_or(cluster.generation.has(Feature::DynamicQuorum));
         let differs = dynamic != self.survey.setup.dynamic;
         self.other_votes = differs && !self.survey.allows(May::Settings);
         let lower = cluster.quorum.lower_priority_node.as_deref();

@@ -4,8 +4,10 @@
 //! Nothing here does IO or reads a clock; time and entropy arrive as arguments.
 
 pub mod code;
+mod defaults;
 mod entry_point;
 mod event;
+mod feature;
 mod generation;
 mod ids;
 pub mod limits;
@@ -24,9 +26,11 @@ mod timers;
 mod version;
 mod witness_log;
 
+pub use defaults::{Defaults, DiskFence};
 pub use entry_point::{EntryName, EntryResult};
 pub use event::{ResourceEvent, ServiceEvent};
-pub use generation::{Defaults, DiskFence, Generation, UnknownGeneration};
+pub use feature::Feature;
+pub use generation::{Generation, UnknownGeneration};
 pub use ids::{
     CallId, DiskId, GroupId, HostId, Incarnation, IoId, NetworkId, NodeId, NodeSet, PaxosTag,
     RequestId, ResourceId, ViewId,

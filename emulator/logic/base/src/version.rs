@@ -9,45 +9,12 @@
 //! level cannot come back is inferred from these.
 
 use crate::Generation;
-
-/// What a release calls its cluster service.
-struct Release {
-    /// Counts the releases of the cluster service; functional levels count in it.
-    major: u32,
-    /// Version of the operating system, before and after the point.
-    system: (u32, u32),
-    /// Build of the operating system.
-    build: u32,
-    /// ClusterUpgradeVersion (2016 and later).
-    upgrade: Option<u32>,
-    /// A node of it may join a cluster at the level of the release before.
-    joins_older: bool,
-}
+use crate::generation::Release;
 
 /// NodeHighestVersion of Windows 2000, the release before the first generation.
 const BEFORE_2003: u32 = 3 << 16 | 2195;
 
 impl Generation {
-    fn release(self) -> Release {
-        let of = |major, system, build, upgrade: Option<u32>| Release {
-            major,
-            system,
-            build,
-            upgrade,
-            joins_older: upgrade.is_some(),
-        };
-        match self {
-            Self::V2003 => of(4, (5, 2), 3790, None),
-            Self::V2008 => of(5, (6, 0), 6001, None),
-            Self::V2008R2 => of(6, (6, 1), 7600, None),
-            Self::V2012 => of(7, (6, 2), 9200, None),
-            Self::V2012R2 => of(8, (6, 3), 9600, None),
-            Self::V2016 => of(9, (10, 0), 14_393, Some(8)),
-            Self::V2019 => of(10, (10, 0), 17_763, Some(3)),
-            Self::V2022 => of(11, (10, 0), 20_348, Some(4)),
-        }
-    }
-
     /// The release that follows, if it is known here.
     #[must_use]
     pub fn next(self) -> Option<Self> {
@@ -57,7 +24,7 @@ impl Generation {
     /// Whether a node of this release may be in a cluster at functional level `level`.
     #[must_use]
     pub fn fits(self, level: Self) -> bool {
-        self == level || (level.next() == Some(self) && self.release().joins_older)
+        self == level || (level.next() == Some(self) && self.release().upgrade.is_some())
     }
 
     /// ClusterFunctionalLevel of a cluster at this level: the major version of the cluster service.
@@ -117,7 +84,7 @@ mod tests {
         assert_eq!(fitting(V2012R2), [V2012R2, V2016]);
         assert_eq!(fitting(V2016), [V2016, V2019]);
         assert_eq!(fitting(V2019), [V2019, V2022]);
-        assert_eq!(fitting(V2022), [V2022]);
+        assert_eq!(fitting(Generation::NEWEST), [Generation::NEWEST]);
     }
 
     #[test]

@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::limits::{MESSAGES_UNACKNOWLEDGED_MAX, MULTICASTS_KEPT_MAX};
-use base::{DiskId, Generation, NetworkId, NodeId, NodeSet, QuorumModel};
+use base::{DiskId, Feature, Generation, NetworkId, NodeId, NodeSet, QuorumModel};
 
 use bottom::security::{Secret, SecurityLevel};
 
@@ -173,7 +173,7 @@ impl Settings {
                 .get(&node)
                 .map_or("", |known| known.site.as_str())
         };
-        if site(a) != site(b) && self.generation >= Generation::V2016 {
+        if site(a) != site(b) && self.generation.has(Feature::Sites) {
             self.cross_site
         } else if self.share_network(a, b) {
             self.same_subnet
@@ -281,7 +281,7 @@ impl Settings {
             .dword("", "LowerQuorumPriorityNodeID")
             .and_then(|number| u8::try_from(number).ok())
             .and_then(NodeId::new);
-        if self.generation >= Generation::V2016 {
+        if self.generation.has(Feature::Sites) {
             let site = hive.text("", "PreferredSite").unwrap_or_default();
             site.clone_into(&mut self.preferred_site);
         }

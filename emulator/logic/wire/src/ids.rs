@@ -40,9 +40,6 @@ codec!(enum QuorumState { 0 = Absent, 1 = Arbitrating, 2 = Held });
 codec!(enum StateChangeCause {
     0 = Unknown, 1 = Move, 2 = Failover, 3 = FailedMove, 4 = Shutdown,
 });
-codec!(enum Generation {
-    0 = V2003, 1 = V2008, 2 = V2008R2, 3 = V2012, 4 = V2012R2, 5 = V2016, 6 = V2019, 7 = V2022,
-});
 codec!(enum ConnectionRefusal {
     0 = Version, 1 = ClusterName, 2 = NodeName, 3 = Unproven, 4 = FormingVersion,
 });
@@ -50,6 +47,26 @@ codec!(enum HaltReason {
     0 = QuorumLost, 1 = RemovedFromMembership, 2 = DatabaseFailed, 3 = DatabaseUnreadable,
     4 = UpdateFailed, 5 = Stopped, 6 = ForcedElsewhere, 7 = Evicted,
 });
+
+/// The tag of a release is its row in the release table, which only grows at the end.
+impl Codec for Generation {
+    fn encode(&self, writer: &mut Writer) {
+        (*self as u8).encode(writer);
+    }
+
+    fn decode(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        let (of, tag) = ("Generation", u8::decode(reader)?);
+        let known = Self::ALL.get(usize::from(tag)).copied();
+        known.ok_or(DecodeError::UnknownTag { of, tag })
+    }
+}
+
+impl Sample for Generation {
+    fn sample(source: &mut Source<'_>) -> Self {
+        let row = source.below(Self::ALL.len());
+        Self::ALL.get(row).copied().unwrap_or_default()
+    }
+}
 
 impl Codec for NodeId {
     fn encode(&self, writer: &mut Writer) {

@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 
 use base::{
-    DiskId, Generation, GroupId, HaltReason, HostId, NetworkId, NodeId, Notice, ResourceId,
+    DiskId, Feature, GroupId, HaltReason, HostId, NetworkId, NodeId, Notice, ResourceId,
     ResourceState, StateChangeCause, Timestamp, WallTime, code,
 };
 use plan::Plan;
@@ -77,7 +77,7 @@ impl<'a> NodeLog<'a> {
         // The product's documents have them for 2008 and later.
         let documented = self
             .documented(notice)
-            .filter(|_| self.plan.generation >= Generation::V2008);
+            .filter(|_| self.plan.generation.has(Feature::LogLevels));
         for (component, text) in documented.into_iter().chain([(component, words)]) {
             let of_host = matches!(component, Component::Rhs | Component::Res);
             let thread = match subject.filter(|_| of_host) {

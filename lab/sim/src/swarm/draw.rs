@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use base::{DiskId, Generation, GroupId, NetworkId, NodeId, NodeSet, ResourceId, Rng};
+use base::{DiskId, Feature, Generation, GroupId, NetworkId, NodeId, NodeSet, ResourceId, Rng};
 use file::model::{Directory, Lab};
 use plan::Plan;
 use surroundings::net::{Burst, Impairment, Rule, Stations};
@@ -79,7 +79,7 @@ pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
         Some(lab) => (lab.clone(), lab.clone()),
         None => {
             let shape = another_release(seed, draw_shape(&mut rng));
-            let has_volumes = shape.generation >= Generation::V2008R2
+            let has_volumes = shape.generation.has(Feature::SharedVolumes)
                 && Rng::new(seed, VOLUME_STREAM).below(4) == 0;
             let shared_volumes = u8::from(has_volumes);
             let plain = shape.lab();
@@ -164,7 +164,7 @@ fn another_release(seed: u64, shape: Shape) -> Shape {
         4 => Generation::V2019,
         _ => return shape,
     };
-    if generation > Generation::V2003 {
+    if !generation.has(Feature::QuorumDevice) {
         return Shape {
             generation,
             ..shape

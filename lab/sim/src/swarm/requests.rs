@@ -9,7 +9,7 @@
 
 use std::time::Duration;
 
-use base::{Generation, NodeId, QuorumModel, ResourceId, Rng};
+use base::{Feature, Generation, NodeId, QuorumModel, ResourceId, Rng};
 use middle::settings::Witness;
 use nameservice::dns;
 use plan::Plan;
@@ -86,7 +86,7 @@ impl Drawer<'_> {
             Kind::Upgrade if !can_be_upgraded(self.plan.generation) => 0,
             Kind::Upgrade => 500_000,
             Kind::Force => 250_000,
-            Kind::Prevent if self.plan.generation == Generation::V2003 => 0,
+            Kind::Prevent if self.plan.generation.has(Feature::MscsStartOptions) => 0,
             _ => 150_000,
         };
         if !self.rng.chance(chance) {

@@ -1,7 +1,7 @@
 //! Bringing the local replica and the copy on the witness disk together by their
 //! Paxos tags (QRM-11, QRM-12).
 
-use base::{DiskId, Generation, Outbox, StartMode, WitnessLog};
+use base::{DiskId, Feature, Outbox, StartMode, WitnessLog};
 use bottom::clusdisk;
 
 use super::install::Installation;
@@ -73,8 +73,8 @@ impl Database {
             Progress::Found(copy) => {
                 let reset = cx.facts.start == StartMode::ResetQuorumLog && !cx.facts.active;
                 let copy = copy.filter(|_| !reset);
-                let of_2003 = cx.facts.settings.generation == Generation::V2003;
-                if copy.is_none() && self.witness.is_garbled() && of_2003 {
+                let needs_log = cx.facts.settings.generation.has(Feature::QuorumDevice);
+                if copy.is_none() && self.witness.is_garbled() && needs_log {
                     out.push(Output::QuorumLogCorrupt);
                 }
                 self.reconcile = Some(Reconcile::Found { disk, copy });

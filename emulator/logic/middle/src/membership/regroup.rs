@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use base::{
-    Generation, NodeId, NodeSet, Outbox, QuorumModel, RegroupStage, StartMode, Timestamp, ViewId,
+    Feature, NodeId, NodeSet, Outbox, QuorumModel, RegroupStage, StartMode, Timestamp, ViewId,
 };
 
 use super::clique::{self, Gossip};
@@ -460,8 +460,8 @@ impl Membership {
             return self.forced;
         }
         let settings = &cx.facts.settings;
-        let of_2003 = settings.generation == Generation::V2003;
-        let quorum_disk = of_2003 && settings.model == QuorumModel::DiskOnly;
+        let arbitrates = settings.generation.has(Feature::QuorumDevice);
+        let quorum_disk = arbitrates && settings.model == QuorumModel::DiskOnly;
         match cx.facts.start {
             StartMode::ForceQuorum { nodes } => Some(nodes).filter(|_| !quorum_disk),
             StartMode::FixQuorum => Some(NodeSet::one(cx.facts.me)).filter(|_| quorum_disk),

@@ -1,7 +1,7 @@
 //! An administrator's word instead of votes or of the quorum disk (ForceQuorum, FixQuorum;
 //! reference section 4.3), and how it ends.
 
-use base::{Generation, Outbox, QuorumModel};
+use base::{Feature, Outbox, QuorumModel};
 
 use super::{Output, Quorum, State, Tally, count};
 use crate::Context;
@@ -17,7 +17,8 @@ pub(super) fn forced_count(
     certain: Tally,
 ) -> Option<(Tally, bool)> {
     let listed = view.forced()?;
-    if settings.generation >= Generation::V2008 || settings.model == QuorumModel::DiskOnly {
+    if !settings.generation.has(Feature::ForcedNodeList) || settings.model == QuorumModel::DiskOnly
+    {
         return Some((certain, true));
     }
     let mut among = settings.clone();

@@ -32,7 +32,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use base::{
-    Generation, HaltReason, Incarnation, Manager, NodeId, NodeSet, Notice, Outbox, PaxosTag,
+    Feature, HaltReason, Incarnation, Manager, NodeId, NodeSet, Notice, Outbox, PaxosTag,
     QuorumState, ServiceEvent, Timers, Timestamp, WitnessVerdict,
 };
 
@@ -335,7 +335,7 @@ impl Quorum {
     /// A cluster that does not form says why, once for each count (12 R2 and later).
     fn tell_unformed(&mut self, cx: &Context<'_>, tally: Tally, out: &mut Outbox<Output>) {
         let told = self.unformed.replace(tally) == Some(tally);
-        if told || cx.facts.settings.generation < Generation::V2012R2 {
+        if told || !cx.facts.settings.generation.has(Feature::FormationEvents) {
             return;
         }
         let Tally {

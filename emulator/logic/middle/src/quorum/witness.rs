@@ -1,7 +1,7 @@
 //! The witness as quorum sees it: who holds it, what follows when it is won, lost, given back or
 //! fails (QRM-3 to QRM-5).
 
-use base::{Generation, HaltReason, NodeId, NodeSet, Notice, Outbox, QuorumModel, WitnessVerdict};
+use base::{Feature, HaltReason, NodeId, NodeSet, Notice, Outbox, QuorumModel, WitnessVerdict};
 
 use super::weights::Basis;
 use super::{Message, Output, Quorum, State, Tally, Timer, VACANCY, count};
@@ -154,7 +154,7 @@ impl Quorum {
     pub(super) fn reservation_lost(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let settings = &cx.facts.settings;
         let is_cluster = settings.model == QuorumModel::DiskOnly && self.forced.is_none();
-        let ends = settings.generation == Generation::V2003 && is_cluster && cx.facts.active;
+        let ends = settings.generation.has(Feature::QuorumDevice) && is_cluster && cx.facts.active;
         if !ends || !self.witness_held {
             return self.witness_failed(cx, out);
         }

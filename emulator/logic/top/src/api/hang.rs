@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use base::Generation;
+use base::{Feature, Generation};
 use middle::database::Hive;
 use middle::settings::functional_level;
 
@@ -58,7 +58,7 @@ impl HangPolicy {
     pub fn read(hive: &Hive, generation: Generation) -> Self {
         let generation = functional_level(hive).unwrap_or(generation);
         let name = match generation {
-            older if older <= Generation::V2008R2 => TIMEOUT_BEFORE_2012,
+            older if older.has(Feature::HeartbeatTimeoutProperty) => TIMEOUT_BEFORE_2012,
             _ => TIMEOUT,
         };
         let seconds = hive.dword("", name).unwrap_or(TIMEOUT_SECONDS);

@@ -105,7 +105,7 @@ impl Property {
             form,
             unset,
             since: Generation::V2003,
-            until: Generation::V2022,
+            until: Generation::NEWEST,
             writable: true,
         }
     }

@@ -4,7 +4,7 @@
 //! `pppppppp.tttttttt::YYYY/MM/DD-HH:MM:SS.mmm LEVEL [COMP] text` with zero-padded hexadecimal ids,
 //! times in GMT and the level padded to five; before that ids without padding and no level.
 
-use base::{Generation, WallTime};
+use base::{Feature, Generation, WallTime};
 
 use super::{ClusterLogLevel, Component};
 
@@ -34,7 +34,7 @@ impl ClusterLogRow {
         let text = self.text.replace(['\r', '\n'], " ");
         let tag = self.component.tag(generation);
         let tag = tag.map(|tag| format!("[{tag}] ")).unwrap_or_default();
-        if generation < Generation::V2008 {
+        if !generation.has(Feature::LogLevels) {
             return format!("{process:x}.{thread:x}::{when} {tag}{text}");
         }
         let level = self.level.label();

@@ -4,7 +4,7 @@
 //! rows of a lost route, of quorum and of resources; elsewhere it follows from the managers'
 //! duties.
 
-use base::{EntryResult, Generation, Notice, ServiceEvent};
+use base::{EntryResult, Feature, Generation, Notice, ServiceEvent};
 
 use super::{Level, level};
 
@@ -80,7 +80,7 @@ impl Component {
     /// name of the resource.
     #[must_use]
     pub fn tag(self, generation: Generation) -> Option<&'static str> {
-        if generation < Generation::V2008 {
+        if !generation.has(Feature::LogLevels) {
             return self.short_tag();
         }
         Some(match self {

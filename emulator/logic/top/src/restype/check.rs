@@ -8,7 +8,7 @@
 //! NAME-2 to ADDR-5 give the checks of addresses to network names and the other way round; the
 //! vendor's KB 914458 counts, and `SwapNameAndAddressChecks` of a cluster of 2003 follows them.
 
-use base::Generation;
+use base::{Feature, Generation};
 
 use super::{ResourceKind, ResourceParameters};
 
@@ -66,7 +66,7 @@ impl Checks {
             looks_alive: checks.to_vec(),
             is_alive: checks.to_vec(),
         };
-        let since_2008 = generation >= Generation::V2008;
+        let is_scoped = generation.has(Feature::ScopedShares);
         match parameters.kind() {
             ResourceKind::PhysicalDisk
             | ResourceKind::FileShareWitness
@@ -78,11 +78,11 @@ impl Checks {
             },
             ResourceKind::IpAddress if netbios => both(&[Check::AddressEntry, Check::NetbtDevice]),
             ResourceKind::IpAddress | ResourceKind::Ipv6Address => both(&[Check::AddressEntry]),
-            ResourceKind::NetworkName if since_2008 => both(&[Check::RedirectorName]),
+            ResourceKind::NetworkName if is_scoped => both(&[Check::RedirectorName]),
             ResourceKind::NetworkName => both(&[Check::NetbtName]),
             ResourceKind::DistributedNetworkName => both(&[Check::RedirectorName]),
             ResourceKind::FileServer => both(&[Check::ServerService, Check::ScopedName]),
-            ResourceKind::FileShare if since_2008 => both(&[Check::ScopedShare]),
+            ResourceKind::FileShare if is_scoped => both(&[Check::ScopedShare]),
             ResourceKind::FileShare => share_of_2003(parameters),
             ResourceKind::GenericApplication | ResourceKind::VirtualMachine => {
                 both(&[Check::Process])
@@ -103,7 +103,7 @@ pub fn binds_netbios(enabled: Option<u32>, generation: Generation) -> bool {
     match enabled {
         Some(0) => false,
         Some(1) => true,
-        _ => generation < Generation::V2016,
+        _ => generation.has(Feature::NetbiosByDefault),
     }
 }
 

@@ -1,6 +1,6 @@
 //! What an administrator does in a step: each word of `do` with its keys, and what it comes to.
 
-use base::{Generation, QuorumModel};
+use base::{Feature, Generation, QuorumModel};
 
 use super::cluster::{since, witness_of};
 use super::scenario::resource;
@@ -385,7 +385,7 @@ fn quorum(
 ) -> Action {
     let witness = witness_of(witness, cx.lab, cx.scope, decoder);
     let is_disk = matches!(witness, Witness::Disk(_));
-    let of_2003 = cx.lab.cluster.generation == Generation::V2003;
+    let of_2003 = cx.lab.cluster.generation.has(Feature::QuorumDevice);
     if of_2003 && !(is_disk && cx.lab.cluster.quorum.model == QuorumModel::DiskOnly) {
         let message = "in 2003 only a quorum disk is replaced, by another disk";
         decoder.sink.error(Rule::BadStep, span, message);

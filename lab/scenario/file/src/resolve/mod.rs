@@ -44,7 +44,7 @@ mod workload;
 use std::collections::BTreeMap;
 
 use addresses::AddressBook;
-use base::Generation;
+use base::Feature;
 use names::Names;
 
 pub use structure::Known;
@@ -208,7 +208,10 @@ impl Scope {
 fn undeclared(lab: &mut Lab, scope: &mut Scope, decoder: &Decoder<'_>) {
     scope.add_known(&[(CORE_GROUP.to_owned(), lab.core_resources())]);
     let is_known = lab.group(AVAILABLE_STORAGE).is_some();
-    if decoder.has_available_storage && !is_known && lab.cluster.generation >= Generation::V2008 {
+    if decoder.has_available_storage
+        && !is_known
+        && lab.cluster.generation.has(Feature::AvailableStorage)
+    {
         let group = lab.available_storage();
         let disks = group.resources.iter().map(|it| it.name.clone());
         scope.add_known(&[(group.name.clone(), disks.collect())]);

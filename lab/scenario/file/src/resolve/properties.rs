@@ -2,6 +2,8 @@
 //!
 //! Not done here: what a property does. This version acts on few of them and says so of the others.
 
+use base::Feature;
+
 use crate::diagnostic::Diagnostic;
 use crate::model::{Lab, ResourceType};
 use crate::nearest::nearest;
@@ -151,7 +153,7 @@ fn is_in_effect(name: &str, of_type: ResourceType, lab: &Lab) -> bool {
 }
 
 fn is_of_2003(lab: &Lab) -> bool {
-    lab.cluster.generation == base::Generation::V2003
+    lab.cluster.generation.has(Feature::MscsResources)
 }
 
 fn judge(name: &str, span: Span, of_type: ResourceType, lab: &Lab) -> Diagnostic {

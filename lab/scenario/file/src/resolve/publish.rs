@@ -4,7 +4,7 @@
 //! matter of its addresses (EnableNetBIOS); computer objects are RequireKerberos in 2003, and what
 //! every name of a domain has from 2008 on.
 
-use base::Generation;
+use base::Feature;
 
 use crate::diagnostic::Diagnostic;
 use crate::model::{AccessPoint, Lab, NetbiosMode, Resource, ResourceKind};
@@ -28,7 +28,7 @@ pub(super) fn apply(
             continue;
         };
         check(words, lab, decoder);
-        if lab.cluster.generation == Generation::V2003 {
+        if !lab.cluster.generation.has(Feature::ClusterNameObject) {
             let found = resources.iter_mut().find(|it| it.name == entry.name);
             let wanted = has(words, PublishWord::Kerberos);
             found.into_iter().for_each(|name| {
@@ -85,7 +85,7 @@ fn check(words: &Words, lab: &Lab, decoder: &mut Decoder<'_>) {
         refuse(words.span, message, "add `dns` to the list");
     }
     if has_domain
-        && lab.cluster.generation >= Generation::V2008
+        && lab.cluster.generation.has(Feature::ClusterNameObject)
         && !has(words, PublishWord::Kerberos)
     {
         let message = "from 2008 on every network name of a domain has a computer object";

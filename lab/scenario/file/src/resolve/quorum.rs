@@ -1,6 +1,6 @@
 //! The quorum model and the votes.
 
-use base::{Generation, QuorumModel};
+use base::{Feature, Generation, QuorumModel};
 
 use super::Names;
 use super::cluster::since;
@@ -19,7 +19,9 @@ fn quorum(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Quorum {
     let derived = match lab.cluster.witness {
         Witness::None | Witness::Cloud(_) => QuorumModel::NodeMajority,
         // The quorum disk of 2003 is all the quorum there is.
-        Witness::Disk(_) if lab.cluster.generation == Generation::V2003 => QuorumModel::DiskOnly,
+        Witness::Disk(_) if lab.cluster.generation.has(Feature::QuorumDevice) => {
+            QuorumModel::DiskOnly
+        }
         Witness::Disk(_) => QuorumModel::NodeAndDiskMajority,
         Witness::Share(_) => QuorumModel::NodeAndFileShareMajority,
     };
@@ -87,7 +89,7 @@ fn check_word(given: &QuorumSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> bool 
         return true;
     };
     let generation = lab.cluster.generation;
-    let is_2003 = generation == Generation::V2003;
+    let is_2003 = generation.has(Feature::QuorumDevice);
     let problem = if model.value.is_2003() != is_2003 {
         let words = if is_2003 {
             "local, shared-disk, majority-node-set"

@@ -4,7 +4,7 @@
 //! Facts: reference section 4.3. The same letters mean one thing in 2003 and another since: `/fq`
 //! is FixQuorum there and ForceQuorum later.
 
-use base::{Generation, QuorumModel};
+use base::{Feature, Generation, QuorumModel};
 
 use super::cluster::since;
 use crate::diagnostic::Diagnostic;
@@ -70,7 +70,7 @@ pub(super) fn option(
 
 /// What a switch means to the cluster service of a generation.
 fn switch(at: &At<Text>, generation: Generation, decoder: &mut Decoder<'_>) -> Option<StartOption> {
-    let known = if generation == Generation::V2003 {
+    let known = if generation.has(Feature::MscsStartOptions) {
         OF_2003
     } else {
         SINCE_2008
@@ -107,7 +107,7 @@ fn switch(at: &At<Text>, generation: Generation, decoder: &mut Decoder<'_>) -> O
 
 /// Whether the option is one of this generation and of its quorum model.
 fn check(option: StartOption, span: Span, lab: &Lab, decoder: &mut Decoder<'_>) {
-    let of_2003 = lab.cluster.generation == Generation::V2003;
+    let of_2003 = lab.cluster.generation.has(Feature::MscsStartOptions);
     let disk = lab.cluster.quorum.model == QuorumModel::DiskOnly;
     let problem = match option {
         StartOption::PreventQuorum => {

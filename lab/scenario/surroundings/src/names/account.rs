@@ -5,7 +5,7 @@
 //! the cluster service's account did, and only for names with RequireKerberos. Setup makes the CNO
 //! with the rights of whoever creates the cluster.
 
-use base::{Generation, WallTime};
+use base::{Feature, Generation, WallTime};
 use directory::Entropy;
 use directory::computer::{
     Answer, Computer, Event, Kept, Next, PASSWORD_AGE, Role, Settings, execute, status,
@@ -79,12 +79,12 @@ impl Accounts {
 
     /// Whether names of these settings have computer objects.
     pub(super) fn wants(&self, settings: &NameSettings) -> bool {
-        self.generation >= Generation::V2008 || settings.require_kerberos
+        self.generation.has(Feature::ClusterNameObject) || settings.require_kerberos
     }
 
     fn role(&self, name: &str) -> Role {
         let is_cluster = name.eq_ignore_ascii_case(&self.cluster);
-        match is_cluster && self.generation >= Generation::V2008 {
+        match is_cluster && self.generation.has(Feature::ClusterNameObject) {
             true => Role::ClusterName,
             false => Role::VirtualServer,
         }
@@ -101,7 +101,8 @@ impl Accounts {
             role,
             container: own.unwrap_or_else(|| store.domain().computers()),
             // The CNO is an administrator's to restore.
-            recreates: role == Role::VirtualServer && self.generation >= Generation::V2012,
+            recreates: role == Role::VirtualServer
+                && self.generation.has(Feature::RecreatedComputerObjects),
             password_age: PASSWORD_AGE,
         };
         Computer::new(settings, kept)
@@ -164,7 +165,7 @@ impl Accounts {
 
     /// Makes what there is before any name comes online: the CNO, or the service's account.
     fn set_up(&mut self, store: &mut Store, at: &At, entropy: &mut dyn Entropy) {
-        if self.generation < Generation::V2008 {
+        if !self.generation.has(Feature::ClusterNameObject) {
             if store.by_account(SERVICE_ACCOUNT).is_none() {
                 add_service_account(store, at.clocks.directory, entropy);
             }
@@ -215,7 +216,7 @@ impl Accounts {
         if computer.settings.role == Role::ClusterName && computer.kept.guid.is_none() {
             return administrator(store).ok_or_else(|| missing(status::NO_SUCH_OBJECT));
         }
-        let asks = match self.generation < Generation::V2008 {
+        let asks = match !self.generation.has(Feature::ClusterNameObject) {
             true => SERVICE_ACCOUNT.to_owned(),
             false => format!("{}$", self.cluster),
         };

@@ -4,7 +4,7 @@
 //! Facts: MS-CMRP 3.1.4.3.1 (codes), reference section 8. Answers are bytes as the product's API
 //! gives them. Deliberately not done here: codes that only ask for what the cluster database has.
 
-use base::{Generation, code};
+use base::{Feature, code};
 use directory::computer::{Event, status};
 use directory::store::Guid;
 use top::rcm::ResourceParameters;
@@ -58,7 +58,7 @@ impl Names {
                 Ok((Vec::new(), outcome))
             }
             // Repair came with the accounts of the names themselves.
-            REPAIR_OBJECT | RESET_OBJECT if self.generation < Generation::V2008 => {
+            REPAIR_OBJECT | RESET_OBJECT if !self.generation.has(Feature::ClusterNameObject) => {
                 Err(code::INVALID_FUNCTION)
             }
             REPAIR_OBJECT => self.change_object(asker, name, settings, Deed::Repair),

@@ -5,7 +5,7 @@
 //! of computer objects from 2016 on, events 1683 to 1688). Nothing of this fails the resource.
 //! Which of the numbers 1684 to 1688 stands for which finding is inferred: `docs/network-names.md`.
 
-use base::Generation;
+use base::Feature;
 use directory::computer::status;
 use directory::store::Guid;
 use directory::store::object::control;
@@ -54,7 +54,7 @@ impl Names {
         let Some(accounts) = &self.accounts else {
             return Vec::new();
         };
-        if self.generation < Generation::V2016 {
+        if !self.generation.has(Feature::ComputerObjectHealth) {
             return Vec::new();
         }
         if self.is_silent() || !asker.reaches.directory {
@@ -82,8 +82,9 @@ impl Names {
         name: &str,
         addresses: &[String],
     ) -> Option<NameEvent> {
-        let looks =
-            self.is_declared && asker.reaches.directory && self.generation >= Generation::V2008;
+        let looks = self.is_declared
+            && asker.reaches.directory
+            && self.generation.has(Feature::DnsHealthCheck);
         let told = if looks {
             self.resolve(name)
         } else {

@@ -22,7 +22,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use base::{Generation, ResourceId, Timestamp, WallTime, code};
+use base::{Feature, Generation, ResourceId, Timestamp, WallTime, code};
 use directory::store::AccountDamage;
 use file::model::{Directory, NetbiosMode};
 use middle::database::Hive;
@@ -433,7 +433,7 @@ impl Names {
     /// rests on that: in 2003.
     pub(super) fn is_kept(&self, resource: ResourceId, name: &str) -> bool {
         let netbios = self.netbios.as_ref();
-        let netbios = netbios.filter(|_| self.generation == Generation::V2003);
+        let netbios = netbios.filter(|_| self.generation.has(Feature::MscsResources));
         netbios.is_none_or(|it| it.has(Owner::Resource(resource), name))
     }
 

@@ -6,7 +6,7 @@
 //! starting; nothing that runs is taken offline by it.
 
 use base::{
-    Generation, GroupId, GroupState, NodeId, Notice, ResourceState, StateChangeCause, Timestamp,
+    Feature, GroupId, GroupState, NodeId, Notice, ResourceState, StateChangeCause, Timestamp,
 };
 
 use super::group::{Group, Timer};
@@ -221,9 +221,13 @@ impl Rcm {
         let group = self.groups.get(&id);
         let queued = queue::queued(turn, id).is_some();
         let lacking = group.is_some_and(|group| group.lacking.is_some());
-        let of_2012_r2 = turn.middle().settings.generation >= Generation::V2012R2;
+        let reports = turn
+            .middle()
+            .settings
+            .generation
+            .has(Feature::NetworkHealth);
         let mut resources = self.model.of_group(id);
-        let unplugged = of_2012_r2 && resources.any(|(it, _)| self.interface_is_down(it));
+        let unplugged = reports && resources.any(|(it, _)| self.interface_is_down(it));
         u32::from(locked)
             | u32::from(queued) << 2
             | u32::from(lacking) << 3

@@ -5,7 +5,7 @@
 //! subnets)"). That such an address stays Offline and does not count for the state of its group is
 //! unsourced.
 
-use base::{Generation, GroupId, GroupState, NetworkId, NodeId, ResourceId, ResourceState};
+use base::{Feature, GroupId, GroupState, NetworkId, NodeId, ResourceId, ResourceState};
 use middle::settings::{NetworkRole, Settings};
 
 use crate::rcm::model::Model;
@@ -26,7 +26,7 @@ impl Rcm {
         let network = self
             .network_of(id)
             .and_then(|it| settings.networks.get(&it));
-        settings.generation >= Generation::V2008
+        settings.generation.has(Feature::ClientNetworksOnly)
             && network.is_some_and(|it| it.role != NetworkRole::ClusterAndClient)
     }
 

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use base::Generation;
+use base::{Feature, Generation};
 use middle::database::{Hive, Value};
 
 const ADD_EVICT_DELAY: &str = "AddEvictDelay";
@@ -57,7 +57,7 @@ impl ClusterPolicy {
     /// The documented defaults.
     #[must_use]
     pub fn of(generation: Generation) -> Self {
-        let of_2003 = generation == Generation::V2003;
+        let of_2003 = !generation.has(Feature::DeadlockDetection);
         Self {
             enforced_anti_affinity: false,
             in_node_order: false,
@@ -66,8 +66,8 @@ impl ClusterPolicy {
             minimum_preemptor_priority: 1,
             minimum_never_preempt_priority: 3_000,
             drain_on_shutdown: true,
-            shutdown_timeout: (generation >= Generation::V2008R2).then_some(SHUTDOWN_TIMEOUT),
-            add_evict_delay: match generation >= Generation::V2008R2 {
+            shutdown_timeout: (generation.has(Feature::ServiceDelays)).then_some(SHUTDOWN_TIMEOUT),
+            add_evict_delay: match generation.has(Feature::ServiceDelays) {
                 true => Duration::from_secs(60),
                 false => Duration::ZERO,
             },
@@ -88,18 +88,18 @@ impl ClusterPolicy {
         };
         let mut policy = Self::of(generation);
         let set = |target: &mut bool, value: Option<bool>| *target = value.unwrap_or(*target);
-        if generation >= Generation::V2012 {
+        if generation.has(Feature::EnforcedAntiAffinity) {
             let enforced = flag("ClusterEnforcedAntiaffinity");
             set(&mut policy.enforced_anti_affinity, enforced);
         }
-        if generation <= Generation::V2008R2 {
+        if generation.has(Feature::OwnerOrderSwitch) {
             let ordered = flag("DisableGroupPreferredOwnerRandomization");
             set(&mut policy.in_node_order, ordered);
         }
-        if generation >= Generation::V2012R2 {
+        if generation.has(Feature::DrainOnShutdown) {
             set(&mut policy.drain_on_shutdown, flag("DrainOnShutdown"));
         }
-        if generation >= Generation::V2008R2 {
+        if generation.has(Feature::ServiceDelays) {
             let delay = seconds(ADD_EVICT_DELAY);
             policy.add_evict_delay = delay.unwrap_or(policy.add_evict_delay);
         }
@@ -108,7 +108,7 @@ impl ClusterPolicy {
         {
             *limit = Duration::from_secs(u64::from(minutes) * 60);
         }
-        if generation == Generation::V2003 {
+        if generation.has(Feature::MscsResources) {
             set(&mut policy.swapped_checks, flag("SwapNameAndAddressChecks"));
             let watched = flag("EnableResourceDllDeadlockDetection");
             set(&mut policy.deadlock_detection, watched);

@@ -6,7 +6,7 @@
 //! was moved to goes back at its first failure, before any restart; that is how flag 2 is read
 //! here.
 
-use base::{Generation, GroupId, GroupState, NodeId, StateChangeCause};
+use base::{Feature, GroupId, GroupState, NodeId, StateChangeCause};
 use middle::database::Change;
 use middle::object::StateChange;
 
@@ -42,7 +42,7 @@ impl Rcm {
         rules: MoveRules,
     ) -> Result<Vec<Change>, Refusal> {
         let generation = turn.middle().settings.generation;
-        if generation < Generation::V2012 {
+        if !generation.has(Feature::MoveFlags) {
             let reason = format!("moves have no flags in generation {generation}");
             return Err(Refusal(code::INVALID_PARAMETER, reason));
         }

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use base::{Generation, GroupId, Notice, ResourceId, ResourceState, StateChangeCause};
+use base::{Feature, GroupId, Notice, ResourceId, ResourceState, StateChangeCause};
 
 use super::placement::Reason;
 use crate::rcm::Rcm;
@@ -152,8 +152,12 @@ impl Rcm {
     /// What is left is the retry period; from 2012 on a witness has WitnessRestartInterval instead
     /// (reference sections 4.3 and 13).
     fn give_up(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        let of_2012 = turn.middle().settings.generation >= Generation::V2012;
-        let period = if of_2012 && self.witness_resource(turn) == Some(id) {
+        let has_interval = turn
+            .middle()
+            .settings
+            .generation
+            .has(Feature::WitnessRestartInterval);
+        let period = if has_interval && self.witness_resource(turn) == Some(id) {
             Some(self.defaults.witness_restart_interval)
         } else {
             let settings = self.model.resources.get(&id);

@@ -4,7 +4,7 @@
 //! view's leader decides for groups without a living owner; an owner decides for its own.
 
 use base::{
-    Generation, GroupId, NodeId, NodeSet, Notice, Placement, PlacementRule, StateChangeCause,
+    Feature, GroupId, NodeId, NodeSet, Notice, Placement, PlacementRule, StateChangeCause,
     Timestamp,
 };
 use middle::database::{Change, HiveChange, Value};
@@ -225,7 +225,7 @@ impl Rcm {
         wake: &mut Option<Timestamp>,
     ) -> bool {
         let never_owned = !turn.middle().objects.groups.contains_key(&group);
-        let waits = turn.middle().settings.generation >= Generation::V2008R2;
+        let waits = turn.middle().settings.generation.has(Feature::DefaultOwner);
         let (Some(formed), true, true) = (self.formed_at, never_owned, waits) else {
             return false;
         };
@@ -282,5 +282,5 @@ pub(crate) fn tell_choice(
 }
 
 fn keeps_default_owner(turn: &Turn<'_, '_>) -> bool {
-    turn.middle().settings.generation >= Generation::V2008R2
+    turn.middle().settings.generation.has(Feature::DefaultOwner)
 }

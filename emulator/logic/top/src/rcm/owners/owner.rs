@@ -5,9 +5,7 @@
 //! owns a group; an owner leaves a group only after everything in it is offline. The view's leader
 //! finds owners for groups that never had one and for those of nodes outside the view.
 
-use base::{
-    Generation, GroupId, NodeId, NodeSet, Notice, QuorumModel, ResourceId, StateChangeCause,
-};
+use base::{Feature, GroupId, NodeId, NodeSet, Notice, QuorumModel, ResourceId, StateChangeCause};
 use middle::database::{Change, Update};
 use middle::object::{FailoverCount, GroupRow, StateChange};
 
@@ -431,7 +429,7 @@ fn lacks_quorum_disk(turn: &Turn<'_, '_>) -> bool {
     let (settings, view) = (&turn.middle().settings, &turn.middle().view);
     let of_disk = settings.model == QuorumModel::DiskOnly;
     let forced = view.as_ref().is_some_and(|view| view.forced().is_some());
-    settings.generation == Generation::V2003 && of_disk && forced
+    settings.generation.has(Feature::QuorumDevice) && of_disk && forced
 }
 
 /// Whether it is the cluster's own address or name.

@@ -7,7 +7,7 @@
 //! group of the lowest priority on the same node, one at a time, the one that came last first. It
 //! goes to another node if there is one, else it waits until the other group is gone.
 
-use base::{Generation, GroupId, ResourceId, StateChangeCause, Timestamp, code};
+use base::{Feature, GroupId, ResourceId, StateChangeCause, Timestamp, code};
 
 use super::placement::Reason;
 use crate::rcm::Rcm;
@@ -47,9 +47,9 @@ impl Rcm {
     /// Has a group of a lower priority make room for a resource whose Online failed for want of
     /// resources, or has its group wait for room; false when that was not the reason.
     pub(crate) fn make_room(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId, code: u32) -> bool {
-        let of_2012 = turn.middle().settings.generation >= Generation::V2012;
+        let preempts = turn.middle().settings.generation.has(Feature::Priorities);
         let group = self.resources.get(&id).map(|record| record.group);
-        let Some(group) = group.filter(|_| of_2012 && says_no_room(code)) else {
+        let Some(group) = group.filter(|_| preempts && says_no_room(code)) else {
             return false;
         };
         let from = self.victim(group);

@@ -7,7 +7,7 @@
 //! was lost still carries it out; it is not known to the cluster database, so it ends when the
 //! cluster does. That a lost node does not end it is unsourced.
 
-use base::{Generation, GroupId, NodeId, Notice, StateChangeCause};
+use base::{Feature, GroupId, NodeId, Notice, StateChangeCause};
 use middle::database::Change;
 use middle::object::StateChange;
 
@@ -29,7 +29,7 @@ impl Rcm {
     ) -> Result<Vec<Change>, Refusal> {
         let settings = &turn.middle().settings;
         let generation = settings.generation;
-        if generation < Generation::V2012 {
+        if !generation.has(Feature::MoveFlags) {
             let reason = format!("moves cannot be queued in generation {generation}");
             return Err(Refusal(code::INVALID_PARAMETER, reason));
         }

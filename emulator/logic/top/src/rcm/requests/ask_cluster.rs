@@ -4,7 +4,7 @@
 //! can be asked for). Numbers and layouts are those of the product's documentation: a voter is
 //! named by the id of its node or, for the witness, of its resource, as UTF-16 with a final zero.
 
-use base::{Generation, NodeId, ResourceState};
+use base::{Feature, NodeId, ResourceState};
 use middle::settings::Witness;
 use middle::settings::votes::count;
 
@@ -36,15 +36,19 @@ impl Rcm {
         code: u32,
         input: &[u8],
     ) -> Result<Vec<u8>, Refusal> {
-        let since_2012 = turn.middle().settings.generation >= Generation::V2012;
+        let is_known = turn
+            .middle()
+            .settings
+            .generation
+            .has(Feature::VoterControlCodes);
         match code {
-            GET_GUM_LOCK_OWNER if since_2012 => {
+            GET_GUM_LOCK_OWNER if is_known => {
                 let facts = turn.middle();
                 let owner = facts.lock_owner.map(|it| facts.settings.node_name(it));
                 let update = u32::try_from(facts.applied).unwrap_or(u32::MAX);
                 Ok([dword(update), text(&owner.unwrap_or_default())].concat())
             }
-            CHECK_VOTER_DOWN | CHECK_VOTER_EVICT if since_2012 => {
+            CHECK_VOTER_DOWN | CHECK_VOTER_EVICT if is_known => {
                 let voter = self.voter(turn, input)?;
                 let loses = !self.keeps_quorum(turn, &voter, code == CHECK_VOTER_EVICT);
                 Ok(dword(loses.into()))

@@ -5,7 +5,7 @@
 //! nothing. That an evicted member ends is membership's to see; what a changed model means for the
 //! votes is quorum's.
 
-use base::{DiskId, Generation, NodeId, NodeSet, QuorumModel, ResourceId};
+use base::{DiskId, Feature, NodeId, NodeSet, QuorumModel, ResourceId};
 use middle::database::{Change, Hive, HiveChange, Value};
 use middle::object::{InterfaceRow, StateChange};
 use middle::quorum::{adjust, count};
@@ -148,7 +148,8 @@ impl Rcm {
         let facts = turn.middle();
         let is_disk = matches!(witness, Witness::Disk(_));
         // The quorum disk of 2003 is all the quorum there is.
-        let disk_only = disk_only || is_disk && facts.settings.generation == Generation::V2003;
+        let disk_only =
+            disk_only || is_disk && facts.settings.generation.has(Feature::QuorumDevice);
         if disk_only && !is_disk {
             let reason = "only a disk can count alone".to_owned();
             return Err(Refusal(code::INVALID_PARAMETER, reason));
@@ -175,7 +176,7 @@ impl Rcm {
         let tally = count(&after, members(turn), held);
         // An administrator's word holds whatever the votes are.
         if !tally.has_quorum() && !facts.settings.fix_quorum {
-            let reason = if after.generation == Generation::V2003 {
+            let reason = if after.generation.has(Feature::MscsStartOptions) {
                 "start the cluster service without its quorum disk first (`/fixquorum`)".to_owned()
             } else if after.model == QuorumModel::DiskOnly {
                 "make the disk the witness of a majority first, and online".to_owned()

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use base::limits::{CHANGES_MAX, GROUPS_MAX, RESOURCES_MAX};
-use base::{Generation, GroupId, NodeId, NodeSet, ResourceId, StateChangeCause};
+use base::{Feature, GroupId, NodeId, NodeSet, ResourceId, StateChangeCause};
 use middle::database::{Change, Hive, Value};
 use middle::object::StateChange;
 
@@ -39,7 +39,7 @@ impl Rcm {
             resources: Vec::new(),
             persistent_state: false,
             default_owner: Some(owner)
-                .filter(|_| turn.middle().settings.generation >= Generation::V2008R2),
+                .filter(|_| turn.middle().settings.generation.has(Feature::DefaultOwner)),
             ..settings.clone()
         };
         let mut numbers = BTreeMap::new();

@@ -4,7 +4,7 @@
 //! (QuorumType, QuorumTypeValue). Numbers are those of the product's metadata (source RS). Which
 //! resource gives a group its type is unsourced: the first of these kinds that it has.
 
-use base::{Generation, GroupId, QuorumModel, ResourceId};
+use base::{Feature, GroupId, QuorumModel, ResourceId};
 use middle::database::Value;
 use middle::settings::{Settings, Witness};
 
@@ -95,8 +95,12 @@ impl Rcm {
         let group = group.and_then(|group| self.groups.get(&group));
         let lacking = group.and_then(|group| group.lacking);
         let lacks = lacking.is_some_and(|it| it.resource == id);
-        let of_2012_r2 = turn.middle().settings.generation >= Generation::V2012R2;
-        let unplugged = of_2012_r2 && self.interface_is_down(id);
+        let reports = turn
+            .middle()
+            .settings
+            .generation
+            .has(Feature::NetworkHealth);
+        let unplugged = reports && self.interface_is_down(id);
         (u32::from(lacks) * LACKS_MEMORY) | (u32::from(unplugged) * NETWORK_FAILURE)
     }
 }

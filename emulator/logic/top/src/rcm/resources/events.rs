@@ -3,7 +3,7 @@
 //! Facts: reference sections 1.5 (1265), 2 (1054, 1055, 1077, 1585 to 1587), 9 (1039 to 1045, 1205,
 //! 1563). Event 1049 is told where its number is known.
 
-use base::{Generation, GroupId, Notice, ResourceEvent, ResourceId, code};
+use base::{Feature, GroupId, Notice, ResourceEvent, ResourceId, code};
 use middle::settings::Witness;
 
 use crate::rcm::Rcm;
@@ -89,7 +89,13 @@ impl Rcm {
         let controls = record.call.is_some_and(|call| call.entry.is_control());
         let control = record.control.as_ref().filter(|_| controls);
         let of_type = control.is_some_and(|control| control.code >= OF_TYPES);
-        if of_type && turn.middle().settings.generation >= Generation::V2016 {
+        if of_type
+            && turn
+                .middle()
+                .settings
+                .generation
+                .has(Feature::TypeControlTimeout)
+        {
             Self::event(turn, id, ResourceEvent::TypeControlTimedOut);
         }
     }

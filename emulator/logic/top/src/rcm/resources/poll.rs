@@ -6,7 +6,7 @@
 //! the deadlines and nothing else. An IP address whose interface was declared failed says no by
 //! itself: at its next LooksAlive up to 2012, within the event from 2012 R2 on (section 13).
 
-use base::{EntryName, Generation, NetworkId, Notice, ResourceId, ResourceState};
+use base::{EntryName, Feature, NetworkId, Notice, ResourceId, ResourceState};
 use bottom::clusdisk;
 
 use super::resource::{Place, Timer};
@@ -216,7 +216,12 @@ impl Rcm {
         if !self.networks_down.insert(network) {
             return;
         }
-        if turn.middle().settings.generation >= Generation::V2012R2 {
+        if turn
+            .middle()
+            .settings
+            .generation
+            .has(Feature::NetworkHealth)
+        {
             for id in self.online_addresses(network) {
                 self.tell_unhealthy(turn, id, 0);
                 self.fail(turn, id);

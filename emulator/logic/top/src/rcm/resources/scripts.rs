@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use base::{Generation, Notice, ResourceEvent, ResourceId};
+use base::{Feature, Notice, ResourceEvent, ResourceId};
 
 use super::resource::Place;
 use crate::rcm::Rcm;
@@ -20,14 +20,18 @@ impl Rcm {
     pub(crate) fn give_up_script(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) -> bool {
         let settings = self.model.resources.get(&id);
         let is_script = settings.is_some_and(|it| it.kind() == ResourceKind::GenericScript);
-        let since_2008 = turn.middle().settings.generation >= Generation::V2008;
+        let times_out = turn
+            .middle()
+            .settings
+            .generation
+            .has(Feature::ScriptTimeout);
         let Some(resource) = self.resources.get(&id).filter(|it| it.call.is_some()) else {
             return false;
         };
         let Place::Host(host) = resource.place else {
             return false;
         };
-        if !is_script || !since_2008 {
+        if !is_script || !times_out {
             return false;
         }
         // The host lets go of it, without what has not returned.

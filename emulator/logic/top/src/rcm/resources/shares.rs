@@ -4,7 +4,7 @@
 //! file server can be read; so published logs of real clusters have it. Shares are of one file
 //! server if they are reached under the same network name.
 
-use base::{Generation, Notice, ResourceId, ResourceState};
+use base::{Feature, Notice, ResourceId, ResourceState};
 
 use crate::rcm::Rcm;
 use crate::rcm::turn::Turn;
@@ -14,7 +14,7 @@ impl Rcm {
     /// IsAlive of a resource said no: whether that is tolerated. It is told once, until the share
     /// can be read again.
     pub(crate) fn tolerates(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId, code: u32) -> bool {
-        if turn.middle().settings.generation < Generation::V2008 {
+        if !turn.middle().settings.generation.has(Feature::ScopedShares) {
             return false;
         }
         let Some(readable) = self.readable_beside(id) else {

@@ -4,7 +4,7 @@
 //! DiskRunChkDsk. What its value 3, a check that repairs nothing, does with a corrupt volume is
 //! unsourced: here it is mounted as it is.
 
-use base::{Generation, ResourceId};
+use base::{Feature, ResourceId};
 use bottom::clusdisk::{Repair, Request};
 
 use crate::api::private;
@@ -16,7 +16,7 @@ pub(crate) fn mount(turn: &Turn<'_, '_>, id: ResourceId) -> Request {
     let facts = turn.middle();
     let key = format!("{}\\{}", ResourceSettings::key(id), private::SUBKEY);
     let value = |name| facts.hive.dword(&key, name);
-    let repair = if facts.settings.generation == Generation::V2003 {
+    let repair = if facts.settings.generation.has(Feature::MscsResources) {
         of_2003(
             value("SkipChkdsk").unwrap_or(0) != 0,
             value("ConditionalMount").unwrap_or(1) != 0,

@@ -4,7 +4,7 @@
 //! Facts: QRM-3 to QRM-5, DM-9. The witness resource of the core group finds
 //! the witness held when it comes online here; until then it is only lent to quorum.
 
-use base::{Generation, GroupId, NodeSet, QuorumModel, RequestId, ResourceId, ResourceState};
+use base::{Feature, GroupId, NodeSet, QuorumModel, RequestId, ResourceId, ResourceState};
 use bottom::{clusdisk, share};
 use middle::settings::Witness;
 
@@ -202,5 +202,8 @@ impl Rcm {
 /// 2003, where it is asked when its vote is needed and counts if it can be reached (reference
 /// section 13).
 pub(crate) fn is_asked_on_demand(turn: &Turn<'_, '_>) -> bool {
-    turn.middle().settings.generation == Generation::V2003
+    turn.middle()
+        .settings
+        .generation
+        .has(Feature::OnDemandWitness)
 }

@@ -1,0 +1,166 @@
+//! The documented defaults of a release; their values by release are in `generation`.
+//!
+//! Facts: reference sections 1.1, 1.5, 2.1, 3, 4.3, 6.1, 6.2 and 13 (which outranks the
+//! others). Values that nobody could source are marked so here; they are settings and
+//! never assertions.
+
+use std::time::Duration;
+
+/// How a clustered disk is fenced (reference sections 5.1 and 5.2).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DiskFence {
+    /// RESERVE(6), renewed periodically; a challenger resets the unit and waits (2003).
+    ReserveRelease,
+    /// A persistent reservation; a challenger registers, waits and preempts (2008 and later).
+    PersistentReservation,
+}
+
+/// Documented defaults of one generation. Each field names its property in Windows Server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Defaults {
+    /// SameSubnetDelay: time between two heartbeats within one subnet.
+    pub same_subnet_delay: Duration,
+    /// SameSubnetThreshold: missed heartbeats until a route is down.
+    pub same_subnet_threshold: u32,
+    /// CrossSubnetDelay.
+    pub cross_subnet_delay: Duration,
+    /// CrossSubnetThreshold.
+    pub cross_subnet_threshold: u32,
+    /// CrossSiteDelay (2016 and later).
+    pub cross_site_delay: Duration,
+    /// CrossSiteThreshold (2016 and later).
+    pub cross_site_threshold: u32,
+    /// Missed heartbeats until communication over one interface counts as lost, before the node
+    /// behind it: 2 in 2003 (section 13). Later releases have no such step.
+    pub interface_threshold: Option<u32>,
+    /// How long a node of 2003 waits for silent sponsors before it forms a cluster: 27 s
+    /// in a published log, the network's own time-out (section 13).
+    pub sponsor_wait: Option<Duration>,
+    /// QuorumArbitrationTimeMin: 7 s in 2003, which the owner of the quorum disk waits out as well.
+    pub quorum_arbitration_time_min: Option<Duration>,
+    /// LooksAlivePollInterval of a resource type: 5 s.
+    pub looks_alive_poll_interval: Duration,
+    /// IsAlivePollInterval of a resource type: 60 s.
+    pub is_alive_poll_interval: Duration,
+    /// PendingTimeout: longest gap between two status reports of a pending resource, 3 min.
+    pub pending_timeout: Duration,
+    /// DeadlockTimeout: longest entry-point call, 5 min.
+    pub deadlock_timeout: Duration,
+    /// HangRecoveryAction: what is done with a cluster service that hangs. 3, a bug check, up to
+    /// 2016; then 6, the process is killed after a dump.
+    pub hang_recovery_action: u32,
+    /// RestartThreshold: restarts on one node within the period (live default: 1 from 2008, 3 in
+    /// 2003; section 13).
+    pub restart_threshold: u32,
+    /// RestartPeriod: 15 min.
+    pub restart_period: Duration,
+    /// RestartDelay: 500 ms (2012 and later).
+    pub restart_delay: Duration,
+    /// RetryPeriodOnFailure: 1 h.
+    pub retry_period_on_failure: Duration,
+    /// FailoverThreshold; `None` means the number of nodes less one (0xFFFFFFFF). The 10 of 2003
+    /// is unsourced.
+    pub failover_threshold: Option<u32>,
+    /// FailoverPeriod: 6 h.
+    pub failover_period: Duration,
+    /// DynamicQuorum (2012 and later).
+    pub dynamic_quorum: bool,
+    /// WitnessDynamicWeight is adjusted (2012 R2 and later).
+    pub dynamic_witness: bool,
+    /// QuorumArbitrationTimeMax: 60 s up to 2008, then 20 s.
+    pub quorum_arbitration_time_max: Duration,
+    /// ArbitrationDelay of a file share witness: nodes that do not own the core group wait 6 s.
+    pub share_arbitration_delay: Duration,
+    /// DiskArbInterval: 3 s. The owner checks and renews its reservation in this interval.
+    pub disk_arbitration_interval: Duration,
+    /// How long a challenger leaves the owner to defend itself. 7 s after the reset in 2003; from
+    /// 2008 on, before it preempts, unsourced: a setting, never asserted.
+    pub disk_challenge_wait: Duration,
+    /// How nodes fence clustered disks: by SPC-2 reservations in 2003, by persistent ones since.
+    pub disk_fence: DiskFence,
+    /// After a challenge by reset, how long the new reservation has to last until the disk is
+    /// used: 3 s, so that the disk is online ten seconds after the reset (2003).
+    pub disk_settle_wait: Duration,
+    /// ClusSvcRegroupTickInMilliseconds: 300 ms.
+    pub regroup_tick: Duration,
+    /// ClusSvcRegroupOpeningTimeout: 5 s.
+    pub regroup_opening_timeout: Duration,
+    /// ClusSvcRegroupStageTimeout: 5 s.
+    pub regroup_stage_timeout: Duration,
+    /// ClusSvcRegroupPruningTimeout: 5 s.
+    pub regroup_pruning_timeout: Duration,
+    /// How long a cluster service that has decided to end may still be there. Unsourced: a setting
+    /// (`regroup.halt`), never asserted.
+    pub service_halt: Duration,
+    /// How long the service control manager waits before it starts a halted cluster service
+    /// again. Unsourced: a setting (`service-restart`), never asserted.
+    pub service_restart: Duration,
+    /// ResiliencyLevel: 2, always isolate, from 2016 on; 0, which no release has, before.
+    /// Documented is 1, which a report from the field contradicts: a setting, never asserted.
+    pub resiliency_level: u32,
+    /// ResiliencyDefaultPeriod: 240 s.
+    pub resiliency_period: Duration,
+    /// QuarantineThreshold: 3 unplanned departures within an hour (its page: minutes); 0 without
+    /// quarantine, before 2016.
+    pub quarantine_threshold: u32,
+    /// QuarantineDuration: 7200 s; `None` (0xFFFFFFFF) until an administrator ends it.
+    pub quarantine_duration: Option<Duration>,
+    /// WitnessRestartInterval: a failed witness is tried again after 15 min.
+    pub witness_restart_interval: Duration,
+    /// ClusterGroupWaitDelay: wait for a group's preferred owner at cluster start, 120 s.
+    pub group_wait_delay: Duration,
+    /// How long a connection between nodes may take to be secured (event 1282). Unsourced: a
+    /// setting, never asserted.
+    pub handshake_timeout: Duration,
+    /// Time after which an unanswered global update removes the silent node. The documented
+    /// RequestReplyTimeout is 60 minutes by its page, which is doubtful: a setting, never asserted.
+    pub update_reply_timeout: Duration,
+}
+
+impl Defaults {
+    /// Those of the oldest release, to which the release table applies its changes.
+    pub(crate) const OLDEST: Self = Self {
+        same_subnet_delay: Duration::from_millis(1_200),
+        same_subnet_threshold: 6,
+        cross_subnet_delay: Duration::from_millis(1_200),
+        cross_subnet_threshold: 6,
+        cross_site_delay: Duration::from_secs(1),
+        cross_site_threshold: 6,
+        interface_threshold: Some(2),
+        sponsor_wait: Some(Duration::from_secs(27)),
+        quorum_arbitration_time_min: Some(Duration::from_secs(7)),
+        looks_alive_poll_interval: Duration::from_secs(5),
+        is_alive_poll_interval: Duration::from_secs(60),
+        pending_timeout: Duration::from_secs(180),
+        deadlock_timeout: Duration::from_secs(300),
+        hang_recovery_action: 3,
+        restart_threshold: 3,
+        restart_period: Duration::from_secs(900),
+        restart_delay: Duration::ZERO,
+        retry_period_on_failure: Duration::from_secs(3_600),
+        failover_threshold: Some(10),
+        failover_period: Duration::from_secs(6 * 3_600),
+        dynamic_quorum: false,
+        dynamic_witness: false,
+        quorum_arbitration_time_max: Duration::from_secs(60),
+        share_arbitration_delay: Duration::from_secs(6),
+        disk_arbitration_interval: Duration::from_secs(3),
+        disk_challenge_wait: Duration::from_secs(7),
+        disk_fence: DiskFence::ReserveRelease,
+        disk_settle_wait: Duration::from_secs(3),
+        regroup_tick: Duration::from_millis(300),
+        regroup_opening_timeout: Duration::from_secs(5),
+        regroup_stage_timeout: Duration::from_secs(5),
+        regroup_pruning_timeout: Duration::from_secs(5),
+        service_halt: Duration::from_secs(1),
+        service_restart: Duration::from_secs(60),
+        resiliency_level: 0,
+        resiliency_period: Duration::from_secs(240),
+        quarantine_threshold: 0,
+        quarantine_duration: Some(Duration::from_secs(7_200)),
+        witness_restart_interval: Duration::from_secs(900),
+        group_wait_delay: Duration::from_secs(120),
+        handshake_timeout: Duration::from_secs(15),
+        update_reply_timeout: Duration::from_secs(60),
+    };
+}

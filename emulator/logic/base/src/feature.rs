@@ -1,0 +1,115 @@
+//! Behaviour that only some releases have, with the releases that have it.
+//!
+//! Code asks `generation.has(Feature::…)` and never compares releases, so a new release inherits
+//! every feature whose range is open. The source of each fact is named where it is used.
+
+use std::ops::RangeBounds;
+
+use crate::Generation::{self, V2003, V2008, V2008R2, V2012, V2012R2, V2016};
+
+macro_rules! features {
+    ($($(#[$doc:meta])+ $name:ident: $releases:expr,)+) => {
+        /// Behaviour that came or went with a release.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum Feature {
+            $($(#[$doc])+ $name,)+
+        }
+
+        impl Generation {
+            /// Whether this release behaves so.
+            #[must_use]
+            pub fn has(self, feature: Feature) -> bool {
+                match feature {
+                    $(Feature::$name => RangeBounds::contains(&($releases), &self),)+
+                }
+            }
+        }
+    };
+}
+
+features! {
+    /// The quorum disk is the quorum itself: the only disk model, arbitrated in every regroup,
+    /// with a quorum log that has to be readable.
+    QuorumDevice: ..=V2003,
+    /// ForceQuorum takes a list of nodes, of which a majority is needed.
+    ForcedNodeList: ..=V2003,
+    /// The witness share is asked only when its vote is needed.
+    OnDemandWitness: ..=V2003,
+    /// The service starts with `/fixquorum`, `/resetquorumlog` and their like.
+    MscsStartOptions: ..=V2003,
+    /// Resource properties of MSCS act: SkipChkdsk, RequireKerberos, swapped health checks.
+    MscsResources: ..=V2003,
+    /// Calls into resources are watched for deadlocks by default.
+    DeadlockDetection: V2008..,
+    /// A Generic Script that hangs is abandoned.
+    ScriptTimeout: V2008..,
+    /// The cluster log has levels, padded ids and long component tags.
+    LogLevels: V2008..,
+    /// The cluster has a computer object, and so has each network name; no service account.
+    ClusterNameObject: V2008..,
+    /// A network name checks its DNS records.
+    DnsHealthCheck: V2008..,
+    /// Shares are scoped to a network name, and an unreadable share is tolerated.
+    ScopedShares: V2008..,
+    /// An address comes online only on a network that clients may use.
+    ClientNetworksOnly: V2008..,
+    /// The group Available Storage holds disks that no role uses.
+    AvailableStorage: V2008..,
+    /// A group has a default owner, which it waits for when the cluster starts.
+    DefaultOwner: V2008R2..,
+    /// Cluster Shared Volumes.
+    SharedVolumes: V2008R2..,
+    /// ShutdownTimeoutInMinutes and AddEvictDelay.
+    ServiceDelays: V2008R2..,
+    /// DisableGroupPreferredOwnerRandomization.
+    OwnerOrderSwitch: ..=V2008R2,
+    /// The older name of the property that limits a hang of the service.
+    HeartbeatTimeoutProperty: ..=V2008R2,
+    /// An address binds NetBIOS unless EnableNetBIOS says otherwise (KB 4556018).
+    NetbiosByDefault: ..=V2012R2,
+    /// Nodes lose and regain their votes.
+    DynamicQuorum: V2012..,
+    /// Moves take flags, and can be queued.
+    MoveFlags: V2012..,
+    /// Groups have priorities, and preempt each other.
+    Priorities: V2012..,
+    /// ClusterEnforcedAntiAffinity.
+    EnforcedAntiAffinity: V2012..,
+    /// A failed witness is retried after WitnessRestartInterval.
+    WitnessRestartInterval: V2012..,
+    /// Control codes that report the lock owner and the effect of losing a voter.
+    VoterControlCodes: V2012..,
+    /// The deleted computer object of a network name is created again.
+    RecreatedComputerObjects: V2012..,
+    /// The witness loses and regains its vote.
+    DynamicWitness: V2012R2..,
+    /// A node that shuts down is drained first.
+    DrainOnShutdown: V2012R2..,
+    /// Resources react to a disconnected interface at once, and report it.
+    NetworkHealth: V2012R2..,
+    /// A cluster that cannot form logs the votes that it lacks.
+    FormationEvents: V2012R2..,
+    /// Fault domains, PreferredSite and cross-site heartbeats.
+    Sites: V2016..,
+    /// A control code of a resource type that times out is logged.
+    TypeControlTimeout: V2016..,
+    /// A network name checks the state of its computer object.
+    ComputerObjectHealth: V2016..,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_feature_lasts_from_its_first_release_to_its_last() {
+        let having = |feature| {
+            Generation::ALL
+                .into_iter()
+                .filter(move |it| it.has(feature))
+        };
+        assert_eq!(having(Feature::Sites).next(), Some(V2016));
+        assert_eq!(having(Feature::Sites).next_back(), Some(Generation::NEWEST));
+        assert!(having(Feature::OwnerOrderSwitch).eq([V2003, V2008, V2008R2]));
+    }
+}
