@@ -30,10 +30,6 @@ fn wide(text: &str) -> Vec<u8> {
     units.flat_map(u16::to_le_bytes).collect()
 }
 
-fn hexadecimal(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 fn the_owner_of_the_lock_can_be_asked_for() -> Case {
     Case {
         id: "codes/the-owner-of-the-lock-can-be-asked-for".into(),
@@ -50,7 +46,7 @@ fn the_owner_of_the_lock_can_be_asked_for() -> Case {
                 Notice::LockOwner { owner } => Some(format!("n{}", owner.number())),
                 _ => None,
             });
-            let name = hexadecimal(&wide(&owner.unwrap_or_default()));
+            let name = hex::encode(wide(&owner.unwrap_or_default()));
             // A number of the update comes first.
             let named = matches!(&told, Told::Value(it) if it.get(8..) == Some(name.as_str()));
             trial.check("the answer names it", named)
@@ -70,7 +66,7 @@ fn the_cluster_knows_what_it_takes_to_lose_quorum() -> Case {
             trial.form(&Lab::of(3))?;
             let asks = |trial: &mut Trial<'_>, expected: u32| -> Result<(), Stop> {
                 let told = trial.control(&Of::Cluster, CHECK_VOTER_DOWN, &wide("2"))?;
-                let expected = Told::Value(hexadecimal(&expected.to_le_bytes()));
+                let expected = Told::Value(hex::encode(expected.to_le_bytes()));
                 trial.equal("whether quorum is lost without n2", told, expected)
             };
             asks(trial, 0)?;
@@ -106,7 +102,7 @@ fn an_evicted_voter_is_not_one_that_is_down() -> Case {
             trial.run(secs(5));
             for (code, loses) in [(CHECK_VOTER_DOWN, 1_u32), (CHECK_VOTER_EVICT, 0)] {
                 let told = trial.control(&Of::Cluster, code, &wide("3"))?;
-                let expected = Told::Value(hexadecimal(&loses.to_le_bytes()));
+                let expected = Told::Value(hex::encode(loses.to_le_bytes()));
                 trial.equal("whether quorum is lost without n3", told, expected)?;
             }
             trial.act("{ do: evict, node: n3 }")?;

@@ -10,8 +10,6 @@ use std::process::{Command, Stdio};
 
 use sha2::{Digest, Sha256};
 
-use crate::hash::hex;
-
 /// Where the program is in the image.
 pub const PROGRAM: &str = "/looksalive";
 /// The images' name, but for the tag.
@@ -38,7 +36,7 @@ impl Image {
             hash.update(path.as_os_str().as_encoded_bytes());
             hash.update(fs::read(file)?);
         }
-        let tag = hex(&hash.finalize()[..8]);
+        let tag = hex::encode(&hash.finalize()[..8]);
         Ok(Self { files, tag })
     }
 

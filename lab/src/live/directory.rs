@@ -197,8 +197,7 @@ fn password() -> Result<String, LabError> {
     getrandom::fill(&mut bytes)
         .map_err(other)
         .map_err(LabError::system("cannot make a password"))?;
-    let digits: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
-    Ok(format!("Aa.{digits}"))
+    Ok(format!("Aa.{}", hex::encode(bytes)))
 }
 
 impl Live {

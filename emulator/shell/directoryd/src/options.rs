@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 use std::str::FromStr;
 
+use base64::prelude::{BASE64_STANDARD_NO_PAD, Engine};
 use directory::store::Policy;
 use nameservice::dns::{Algorithm, Name, Updates, name};
 
@@ -193,21 +194,10 @@ impl FromStr for UserOption {
     }
 }
 
-const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-/// Octets from Base64 (RFC 4648 section 4).
+/// A secret in Base64, with or without padding; it cannot be empty.
 fn base64(text: &str) -> Option<Vec<u8>> {
-    let digits = text.trim_end_matches('=').bytes();
-    let values = digits.map(|it| DIGITS.iter().position(|digit| *digit == it));
-    let values: Vec<usize> = values.collect::<Option<_>>()?;
-    let mut bytes = Vec::new();
-    for group in values.chunks(4) {
-        let word =
-            group.iter().fold(0, |word, value| word << 6 | *value) << (6 * (4 - group.len()));
-        let [.., a, b, c] = word.to_be_bytes();
-        bytes.extend_from_slice([a, b, c].get(..group.len().checked_sub(1)?)?);
-    }
-    Some(bytes).filter(|bytes| !bytes.is_empty())
+    let bytes = BASE64_STANDARD_NO_PAD.decode(text.trim_end_matches('='));
+    bytes.ok().filter(|bytes| !bytes.is_empty())
 }
 
 #[cfg(test)]

@@ -191,7 +191,7 @@ impl Shares {
         let at = listener.local_addr().map_err(failed)?;
         let mut secret = [0; 16];
         Random.fill(&mut secret);
-        let password: String = secret.iter().map(|byte| format!("{byte:02x}")).collect();
+        let password = hex::encode(secret);
         let behind = SocketAddr::new(Ipv4Addr::LOCALHOST.into(), 0);
         let server = SmbServer::builder()
             .listen(behind)

@@ -1,49 +1,68 @@
 //! Tables as spreadsheets write and read them.
 
+use csv::{QuoteStyle, ReaderBuilder, Terminator, Trim, WriterBuilder};
+
 /// A row with the line on which it begins.
 pub(super) type Row = (usize, Vec<String>);
 
-/// The rows that have anything in them. Cells are parted by what parts those of the first row: a
-/// comma, a semicolon or a tab.
+/// The rows that are not empty. The first comma, semicolon or tab in the text is the delimiter.
 ///
 /// # Errors
 /// The line of a row whose quotation mark is never closed.
 pub(super) fn read(text: &str) -> Result<Vec<Row>, usize> {
-    let between = text.chars().find(|it| matches!(it, ',' | ';' | '\t'));
-    let text = text.replace("\r\n", "\n").replace('\r', "\n") + "\n";
-    let (mut rows, mut cells, mut cell) = (Vec::new(), Vec::new(), String::new());
-    let (mut line, mut began, mut is_quoted) = (1, 1, false);
-    let mut signs = text.chars().peekable();
-    while let Some(sign) = signs.next() {
-        line += usize::from(sign == '\n');
-        match sign {
-            '"' if is_quoted && signs.next_if_eq(&'"').is_some() => cell.push(sign),
-            '"' if is_quoted || cell.trim().is_empty() => is_quoted = !is_quoted,
-            _ if is_quoted || (sign != '\n' && Some(sign) != between) => cell.push(sign),
-            _ => cells.push(std::mem::take(&mut cell).trim().to_owned()),
-        }
-        if sign == '\n' && !is_quoted {
-            rows.push((
-                std::mem::replace(&mut began, line),
-                std::mem::take(&mut cells),
-            ));
-        }
-    }
+    let delimiter = text.bytes().find(|it| b",;\t".contains(it)).unwrap_or(b',');
+    // The reader accepts an open quotation mark; it then swallows this last row.
+    let text = normalised(text, delimiter.into()) + "\nend";
+    let mut reader = ReaderBuilder::new();
+    let reader = reader.delimiter(delimiter).has_headers(false);
+    let reader = reader.flexible(true).trim(Trim::All);
+    let records = reader.from_reader(text.as_bytes()).into_records().flatten();
+    let mut rows: Vec<Row> = records.map(|record| row(&text, &record)).collect();
+    let (last, _) = rows.pop().unwrap_or_default();
     rows.retain(|(_, cells)| cells.iter().any(|it| !it.is_empty()));
-    if is_quoted { Err(began) } else { Ok(rows) }
+    match last == text.lines().count() {
+        true => Ok(rows),
+        false => Err(last),
+    }
+}
+
+/// With one kind of line end, and without the space that people type before a quoted cell.
+fn normalised(text: &str, delimiter: char) -> String {
+    let text = text.replace("\r\n", "\n").replace('\r', "\n");
+    // Two quotation marks stand for one inside a cell, where the space belongs to the text.
+    let parts = text.split("\"\"");
+    let parts = parts.map(|it| it.replace(&format!("{delimiter} \""), &format!("{delimiter}\"")));
+    parts.collect::<Vec<_>>().join("\"\"")
+}
+
+/// The reader's position is before the empty lines that it skips.
+fn row(text: &str, record: &csv::StringRecord) -> Row {
+    let number = |it: u64| usize::try_from(it).unwrap_or(usize::MAX);
+    let (line, byte) = record
+        .position()
+        .map_or((1, 0), |it| (it.line(), it.byte()));
+    let rest = text.get(number(byte)..).unwrap_or_default();
+    let skipped = rest.len() - rest.trim_start_matches('\n').len();
+    (
+        number(line) + skipped,
+        record.iter().map(str::to_owned).collect(),
+    )
 }
 
 /// A row as text.
 pub(super) fn line(cells: &[&str]) -> String {
-    let cells: Vec<String> = cells.iter().copied().map(cell).collect();
-    cells.join(",") + "\r\n"
+    let mut writer = WriterBuilder::new();
+    let writer = writer.quote_style(QuoteStyle::Always);
+    let mut writer = writer.terminator(Terminator::CRLF).from_writer(Vec::new());
+    // Writing to memory cannot fail.
+    let _written = writer.write_record(cells.iter().copied().map(cell));
+    String::from_utf8_lossy(&writer.into_inner().unwrap_or_default()).into_owned()
 }
 
-/// A text as a cell of CSV. A spreadsheet would work out what begins like a formula.
+/// A spreadsheet would evaluate a cell that begins like a formula.
 fn cell(text: &str) -> String {
     let formula = text.starts_with(['=', '+', '-', '@', '\t', '\r']);
-    let mark = if formula { "'" } else { "" };
-    format!("\"{mark}{}\"", text.replace('"', "\"\""))
+    format!("{}{text}", if formula { "'" } else { "" })
 }
 
 #[cfg(test)]
@@ -52,7 +71,16 @@ mod tests {
 
     #[test]
     fn a_name_is_no_formula() {
-        assert_eq!(cell("=1+1"), "\"'=1+1\"");
+        assert_eq!(line(&["=1+1"]), "\"'=1+1\"\r\n");
+    }
+
+    #[test]
+    fn empty_lines_count_and_a_space_may_stand_before_a_quoted_cell() {
+        let rows = read("a, b\n\n\nann, \"n1, \"\"n2\"\"\"\n\n").unwrap();
+        assert_eq!(
+            rows[1],
+            (4, vec!["ann".to_owned(), "n1, \"n2\"".to_owned()])
+        );
     }
 
     #[test]

@@ -11,6 +11,8 @@ use page::WISH_BYTES_MAX;
 
 /// Longest head of a request, in bytes.
 const HEAD_BYTES_MAX: u64 = 16 << 10;
+/// Most headers of a request.
+const HEADERS_MAX: usize = 100;
 /// Requests that are answered at a time; more are turned away.
 const AT_ONCE_MAX: usize = 16;
 /// How long a browser may take to send a request, or to go on taking the answer.
@@ -19,7 +21,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
 /// What a browser asks for.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Request {
     pub(super) method: String,
     /// Without what follows a question mark.
@@ -162,54 +164,59 @@ fn is_there(stream: &TcpStream) -> bool {
 #[derive(Debug, PartialEq, Eq)]
 struct Refusal(u16, &'static str);
 
-const GARBLED: Refusal = Refusal(400, "this is no request");
+const MALFORMED: Refusal = Refusal(400, "malformed HTTP request");
+const HEAD_TOO_LONG: Refusal = Refusal(431, "the request headers are too long or incomplete");
 
 fn read(mut stream: impl BufRead) -> Result<Request, Refusal> {
-    let mut head = (&mut stream).take(HEAD_BYTES_MAX);
-    let mut line = || {
-        let mut line = String::new();
-        head.read_line(&mut line).map_err(|_| GARBLED)?;
-        match line.strip_suffix('\n') {
-            Some(line) => Ok(line.trim_end().to_owned()),
-            None => Err(Refusal(
-                431,
-                "the head of the request is too long, or not whole",
-            )),
-        }
-    };
-    let first = line()?;
-    let mut words = first.split(' ');
-    let (Some(method), Some(target)) = (words.next(), words.next()) else {
-        return Err(GARBLED);
-    };
-    let mut request = Request {
-        method: method.to_owned(),
+    let bytes = head(&mut stream)?;
+    let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
+    let mut head = httparse::Request::new(&mut headers);
+    match head.parse(&bytes) {
+        Ok(httparse::Status::Complete(_)) => {}
+        Err(httparse::Error::TooManyHeaders) => return Err(HEAD_TOO_LONG),
+        _ => return Err(MALFORMED),
+    }
+    let target = head.path.unwrap_or_default();
+    Ok(Request {
+        method: head.method.unwrap_or_default().to_owned(),
         path: target.split('?').next().unwrap_or_default().to_owned(),
-        ..Request::default()
-    };
-    let mut length = 0;
-    loop {
-        let line = line()?;
-        if line.is_empty() {
-            break;
-        }
-        let (name, value) = line.split_once(':').ok_or(GARBLED)?;
-        let value = value.trim();
-        match name.to_ascii_lowercase().as_str() {
-            "host" => request.host = value.to_ascii_lowercase(),
-            "origin" => request.origin = Some(value.to_ascii_lowercase()),
-            "content-type" => request.is_json = value.starts_with("application/json"),
-            "content-length" => length = value.parse().map_err(|_| GARBLED)?,
-            "transfer-encoding" => return Err(Refusal(411, "the length has to be said")),
-            _ => {}
+        host: header(&head, "host").unwrap_or_default(),
+        origin: header(&head, "origin"),
+        is_json: header(&head, "content-type").is_some_and(|it| it.starts_with("application/json")),
+        body: body(&head, stream)?,
+    })
+}
+
+/// Everything up to the first empty line.
+fn head(stream: impl BufRead) -> Result<Vec<u8>, Refusal> {
+    let (mut stream, mut head) = (stream.take(HEAD_BYTES_MAX), Vec::new());
+    while !head.ends_with(b"\n\r\n") && !head.ends_with(b"\n\n") {
+        if stream.read_until(b'\n', &mut head).map_err(|_| MALFORMED)? == 0 {
+            return Err(HEAD_TOO_LONG);
         }
     }
+    Ok(head)
+}
+
+/// The value of a header, in lower case.
+fn header(head: &httparse::Request<'_, '_>, name: &str) -> Option<String> {
+    let mut headers = head.headers.iter();
+    let found = headers.rfind(|it| it.name.eq_ignore_ascii_case(name))?;
+    Some(String::from_utf8_lossy(found.value).to_ascii_lowercase())
+}
+
+fn body(head: &httparse::Request<'_, '_>, mut stream: impl Read) -> Result<Vec<u8>, Refusal> {
+    if header(head, "transfer-encoding").is_some() {
+        return Err(Refusal(411, "Content-Length is required"));
+    }
+    let length = header(head, "content-length").map_or(Ok(0), |it| it.parse());
+    let length = length.map_err(|_| MALFORMED)?;
     if length > WISH_BYTES_MAX {
         return Err(Refusal(413, "a request has at most 2 MiB"));
     }
-    request.body = vec![0; length];
-    stream.read_exact(&mut request.body).map_err(|_| GARBLED)?;
-    Ok(request)
+    let mut body = vec![0; length];
+    stream.read_exact(&mut body).map_err(|_| MALFORMED)?;
+    Ok(body)
 }
 
 /// Whether a page of somebody else may have sent it: by a name that leads here, or across sites.

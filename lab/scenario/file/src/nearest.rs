@@ -17,27 +17,11 @@ pub(crate) fn nearest<'c>(
 /// Insertions, deletions, replacements and swaps of neighbours that lead from one word to the
 /// other (optimal string alignment). Very long words are as far away as they are long.
 fn distance(from: &str, to: &str) -> usize {
-    let from: Vec<char> = from.chars().flat_map(char::to_lowercase).collect();
-    let to: Vec<char> = to.chars().flat_map(char::to_lowercase).collect();
-    if from.len().abs_diff(to.len()) > 8 || from.len() > 64 {
-        return from.len().max(to.len());
+    let (one, other) = (from.chars().count(), to.chars().count());
+    if one.abs_diff(other) > 8 || one > 64 {
+        return one.max(other);
     }
-    let mut before: Vec<usize> = Vec::new();
-    let mut above: Vec<usize> = (0..=to.len()).collect();
-    for (row, &have) in from.iter().enumerate() {
-        let mut current = vec![row + 1];
-        for (column, &want) in to.iter().enumerate() {
-            let replaced = above[column] + usize::from(have != want);
-            let mut cost = replaced.min(above[column + 1] + 1).min(current[column] + 1);
-            let swapped = row > 0 && column > 0 && have == to[column - 1] && from[row - 1] == want;
-            if swapped {
-                cost = cost.min(before[column - 1] + 1);
-            }
-            current.push(cost);
-        }
-        before = std::mem::replace(&mut above, current);
-    }
-    above.last().copied().unwrap_or_default()
+    strsim::osa_distance(&from.to_lowercase(), &to.to_lowercase())
 }
 
 #[cfg(test)]

@@ -42,7 +42,7 @@ impl Guid {
     /// 32 hex digits in storage order, as the cluster's log prints them (KB 950805).
     #[must_use]
     pub fn digits(&self) -> String {
-        self.0.iter().map(|byte| format!("{byte:02x}")).collect()
+        hex::encode(self.0)
     }
 }
 

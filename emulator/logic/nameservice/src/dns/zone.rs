@@ -190,7 +190,11 @@ impl Zone {
         let set = |(rtype, set): (Rtype, RecordSet)| ChangedSet {
             rtype: rtype.to_int(),
             ttl: set.ttl,
-            records: set.data.iter().map(|data| hex(data.bytes())).collect(),
+            records: set
+                .data
+                .iter()
+                .map(|data| hex::encode(data.bytes()))
+                .collect(),
         };
         Change {
             zone: super::data::text(&self.apex),
@@ -213,7 +217,7 @@ impl Zone {
         for kept in &change.sets {
             let rtype = Rtype::from_int(kept.rtype);
             let data = kept.records.iter().map(|record| {
-                let bytes = unhex(record);
+                let bytes = hex::decode(record).ok();
                 let data = bytes.and_then(|bytes| Data::from_bytes(rtype, &bytes));
                 data.ok_or_else(|| format!("`{record}` is no data of a record of type {rtype}"))
             });
@@ -255,16 +259,4 @@ pub(super) fn suffixes(name: &Name) -> impl Iterator<Item = Name> {
 /// How many labels a name has, without the root.
 pub(super) fn depth(name: &Name) -> usize {
     name.iter_labels().count().saturating_sub(1)
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-fn unhex(text: &str) -> Option<Vec<u8>> {
-    let bytes = text.as_bytes().chunks(2).map(|pair| {
-        let digits = std::str::from_utf8(pair).ok().filter(|it| it.len() == 2)?;
-        u8::from_str_radix(digits, 16).ok()
-    });
-    bytes.collect()
 }

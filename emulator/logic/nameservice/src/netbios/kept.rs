@@ -32,7 +32,8 @@ impl Server {
     pub fn restore(&mut self, now: Now, kept: &[KeptName]) -> Result<(), String> {
         for one in kept {
             let damaged = || format!("`{}` is no name", one.name);
-            let name = unhex(&one.name)
+            let name = hex::decode(&one.name)
+                .ok()
                 .and_then(|bytes| NetbiosName::decode(&bytes, 0))
                 .ok_or_else(damaged)?
                 .0;
@@ -65,7 +66,7 @@ impl Server {
         let mut bytes = Vec::new();
         name.encode(&mut bytes);
         KeptName {
-            name: bytes.iter().map(|it| format!("{it:02x}")).collect(),
+            name: hex::encode(bytes),
             flags: entry.map_or(0, |it| it.flags),
             addresses: entry.map_or_else(Vec::new, |it| it.addresses.iter().map(until).collect()),
         }
@@ -75,9 +76,4 @@ impl Server {
 fn wall(at: Timestamp, now: Now) -> WallTime {
     let left = u64::try_from(at.since(now.mono).as_millis()).unwrap_or(u64::MAX);
     WallTime(now.wall.0.saturating_add(left))
-}
-
-fn unhex(text: &str) -> Option<Vec<u8>> {
-    let pair = |pair: &[u8]| u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok();
-    text.as_bytes().chunks(2).map(pair).collect()
 }

@@ -2,6 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use base64::engine::general_purpose::PAD;
+use base64::engine::{DecodePaddingMode, Engine, GeneralPurpose};
+
 /// How many bytes of text one negotiation may take, over all its PDUs.
 pub const TEXT_BYTES_MAX: usize = 64 * 1024;
 /// How many pairs one negotiation may have.
@@ -80,6 +83,13 @@ pub fn number(value: &str) -> Option<u32> {
     }
 }
 
+/// Initiators differ in padding and in the unused bits of the last digit.
+const BASE64: GeneralPurpose = GeneralPurpose::new(
+    &base64::alphabet::STANDARD,
+    PAD.with_decode_padding_mode(DecodePaddingMode::Indifferent)
+        .with_decode_allow_trailing_bits(true),
+);
+
 /// A large binary value: `0x` hexadecimal or `0b` base64, at most 1024 bytes.
 pub fn binary(value: &str) -> Option<Vec<u8>> {
     if value.len() > 2 * 1024 + 2 {
@@ -87,58 +97,20 @@ pub fn binary(value: &str) -> Option<Vec<u8>> {
     }
     match value.get(..2)? {
         "0x" | "0X" => hexadecimal(&value[2..]),
-        "0b" | "0B" => base64(&value[2..]),
+        "0b" | "0B" => BASE64.decode(&value[2..]).ok(),
         _ => None,
     }
 }
 
+/// RFC 7143 6.1 allows an odd number of digits.
 fn hexadecimal(digits: &str) -> Option<Vec<u8>> {
-    let digit = |byte: u8| {
-        char::from(byte)
-            .to_digit(16)
-            .and_then(|it| u8::try_from(it).ok())
-    };
-    let digits: Option<Vec<u8>> = digits.bytes().map(digit).collect();
-    let mut digits = digits?;
-    if digits.len() % 2 == 1 {
-        digits.insert(0, 0);
-    }
-    Some(
-        digits
-            .chunks_exact(2)
-            .map(|pair| pair[0] << 4 | pair[1])
-            .collect(),
-    )
-}
-
-fn base64(text: &str) -> Option<Vec<u8>> {
-    let text = text.trim_end_matches('=');
-    let (mut bits, mut count, mut out) = (0_u32, 0, Vec::new());
-    for byte in text.bytes() {
-        let value = match byte {
-            b'A'..=b'Z' => byte - b'A',
-            b'a'..=b'z' => byte - b'a' + 26,
-            b'0'..=b'9' => byte - b'0' + 52,
-            b'+' => 62,
-            b'/' => 63,
-            _ => return None,
-        };
-        bits = bits << 6 | u32::from(value);
-        count += 6;
-        if count >= 8 {
-            count -= 8;
-            out.push((bits >> count & 0xff) as u8);
-        }
-        bits &= 0xffff;
-    }
-    Some(out)
+    let padding = "0".repeat(digits.len() % 2);
+    hex::decode(padding + digits).ok()
 }
 
 /// `0x` hexadecimal.
 pub fn hex(bytes: &[u8]) -> String {
-    bytes
-        .iter()
-        .fold("0x".to_owned(), |text, byte| text + &format!("{byte:02x}"))
+    format!("0x{}", hex::encode(bytes))
 }
 
 #[cfg(test)]
@@ -166,6 +138,8 @@ mod tests {
         assert_eq!(binary("0x0aFF"), Some(vec![0x0a, 0xff]));
         assert_eq!(binary("0bSGk="), Some(b"Hi".to_vec()));
         assert_eq!(binary("0bSGkh"), Some(b"Hi!".to_vec()));
+        assert_eq!(binary("0bSGk"), Some(b"Hi".to_vec()));
+        assert_eq!(binary("0xaFF"), Some(vec![0x0a, 0xff]));
         assert_eq!(binary("12"), None);
         assert_eq!(hex(&[1, 0xab]), "0x01ab");
     }

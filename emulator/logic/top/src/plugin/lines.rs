@@ -160,7 +160,9 @@ impl ToPlugIn {
         };
         let (code, input) = match entry {
             EntryPoint::ResourceControl { code, input }
-            | EntryPoint::ResourceTypeControl { code, input } => (Some(*code), Some(hex(input))),
+            | EntryPoint::ResourceTypeControl { code, input } => {
+                (Some(*code), Some(hex::encode(input)))
+            }
             _ => (None, None),
         };
         Self::Call {
@@ -198,7 +200,7 @@ impl FromPlugIn {
             Self::Answer {
                 output: Some(digits),
                 ..
-            } => bytes(digits),
+            } => hex::decode(digits).ok(),
             _ => None,
         }
     }
@@ -226,24 +228,6 @@ fn word(entry: &EntryPoint) -> &'static str {
         EntryPoint::ResourceControl { .. } => "resource-control",
         EntryPoint::ResourceTypeControl { .. } => "resource-type-control",
     }
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-fn bytes(digits: &str) -> Option<Vec<u8>> {
-    let digits: Option<Vec<u8>> = digits
-        .chars()
-        .map(|digit| digit.to_digit(16).and_then(|it| u8::try_from(it).ok()))
-        .collect();
-    let digits = digits?;
-    let pairs = digits.chunks_exact(2);
-    pairs.remainder().is_empty().then(|| {
-        pairs
-            .map(|pair| pair.iter().fold(0, |sum, it| sum << 4 | it))
-            .collect()
-    })
 }
 
 #[cfg(test)]

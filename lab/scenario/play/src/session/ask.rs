@@ -267,6 +267,6 @@ pub fn text(value: &Value) -> String {
         Value::Qword(number) => number.to_string(),
         Value::Text(text) => text.clone(),
         Value::Texts(texts) => texts.join(","),
-        Value::Binary(bytes) => bytes.iter().map(|byte| format!("{byte:02x}")).collect(),
+        Value::Binary(bytes) => hex::encode(bytes),
     }
 }
