@@ -5,7 +5,7 @@ use std::io::{self, BufRead, BufReader, Write};
 use std::os::unix::net::UnixStream;
 use std::path::Path;
 
-use serde_json::Value;
+use admin::{Request, Response};
 
 use crate::{LabError, LabFolder};
 
@@ -100,26 +100,33 @@ pub fn find(root: &Path, wanted: Option<&str>) -> Result<LabFolder, NotFound> {
     }
 }
 
-/// Asks a lab, and gives every answer to `each` until it says that it has enough.
+/// Sends a request, and passes each response to `each` until that returns false.
 ///
 /// # Errors
-/// When the lab is gone, or says something that is no answer.
+/// The lab is gone, or another version of the program has started it.
 pub fn ask(
     folder: &LabFolder,
-    what: &Value,
-    mut each: impl FnMut(Value) -> bool,
+    request: &Request,
+    mut each: impl FnMut(Response) -> bool,
 ) -> Result<(), LabError> {
-    let mut told = || -> io::Result<()> {
+    let mut talk = || -> io::Result<()> {
         let mut stream = connect(folder)?;
-        writeln!(stream, "{what}")?;
+        writeln!(stream, "{}", serde_json::to_string(request)?)?;
         for line in BufReader::new(stream).lines() {
-            if !each(serde_json::from_str(&line?)?) {
+            if !each(serde_json::from_str(&line?).map_err(other_version)?) {
                 break;
             }
         }
         Ok(())
     };
-    told().map_err(LabError::path("talk to the lab in", folder.path()))
+    talk().map_err(LabError::path("talk to the lab in", folder.path()))
+}
+
+fn other_version(why: serde_json::Error) -> io::Error {
+    io::Error::other(format!(
+        "invalid response ({why}); if another version of looksalive started the lab, \
+         run `looksalive down` and `looksalive up`"
+    ))
 }
 
 fn connect(folder: &LabFolder) -> io::Result<UnixStream> {

@@ -6,44 +6,35 @@
 //! behind can be taken away. Deliberately not done here: deciding anything that a node decides, and
 //! judging expectations.
 
-mod action;
-mod camera;
 mod capacity;
 pub mod chap;
 pub mod client;
+mod daemon;
 pub mod docker;
 mod error;
 mod folder;
 mod gate;
 mod hash;
-mod keeper;
 mod ledger;
 mod live;
 mod local;
-mod logs;
 mod machine;
 mod mending;
 mod nic_start;
 pub mod parity;
 mod part_logs;
-mod query;
 mod regroup;
 mod remove;
-mod settled;
-mod show;
 mod start;
 mod uid;
-mod waiting;
-mod watch;
 
-pub use camera::Camera;
 pub use capacity::Capacity;
+pub use daemon::{Recorder, serve};
 pub use error::LabError;
 pub use folder::{LabFolder, root};
 pub use gate::take_all_down;
-pub use keeper::{Order, keep};
 pub use ledger::Ledger;
-pub use live::{Backend, Live, LiveOptions, Orderer};
+pub use live::{Backend, Live, LiveOptions};
 pub use nic_start::{NicStart, UnknownMachine, every_machine};
 pub use part_logs::copy_log;
 pub use remove::{Collected, Removed, collect, remove};

@@ -25,7 +25,6 @@ type Build<W> = Box<dyn FnMut(file::model::Lab, &str) -> Result<Session<W>, Refu
 /// One lab on one stage.
 pub struct Staged<W: Stage> {
     build: Build<W>,
-    lab: String,
     session: Option<Session<W>>,
     seen: Observation,
     /// Entries of the world's log that are in `seen` already.
@@ -49,7 +48,6 @@ impl<W: Stage> Staged<W> {
     ) -> Self {
         Self {
             build: Box::new(build),
-            lab: String::new(),
             session: None,
             seen: Observation::default(),
             read: 0,
@@ -75,8 +73,9 @@ impl<W: Stage> Staged<W> {
 
     /// An action in the words of the lab file, about the lab as it is now.
     fn action(&mut self, action: &str) -> Result<Action, Refusal> {
-        let known = self.session()?.known();
-        file::words::action(&self.lab, &known, action).map_err(Refusal::Broken)
+        self.session()?
+            .parse_action(action)
+            .map_err(Refusal::Broken)
     }
 }
 
@@ -90,7 +89,6 @@ impl<W: Stage> Subject for Staged<W> {
         self.violations = self.violations();
         // The lab before is gone before the next one comes.
         self.session = None;
-        lab.clone_into(&mut self.lab);
         self.session = Some((self.build)(model, lab)?);
         (self.seen, self.read) = (Observation::default(), 0);
         Ok(())
@@ -115,8 +113,10 @@ impl<W: Stage> Subject for Staged<W> {
     }
 
     fn fault(&mut self, fault: &str) -> Result<(), Refusal> {
-        let known = self.session()?.known();
-        let fault = file::words::fault(&self.lab, &known, fault).map_err(Refusal::Broken)?;
+        let fault = self
+            .session()?
+            .parse_fault(fault)
+            .map_err(Refusal::Broken)?;
         self.session()?.fault(&fault).map_err(refusal)
     }
 

@@ -54,7 +54,7 @@ pub(crate) mod live {
         Vec::new()
     }
 
-    pub(crate) fn shown(_: Option<&str>) -> Option<serde_json::Value> {
+    pub(crate) fn status(_: Option<&str>) -> Option<admin::Status> {
         None
     }
 }

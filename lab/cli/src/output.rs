@@ -16,6 +16,15 @@ pub(crate) fn print(text: &str) -> io::Result<()> {
     )
 }
 
+/// A value as indented JSON with sorted keys and a line end.
+///
+/// # Errors
+/// It has no form in JSON.
+#[cfg(feature = "real")]
+pub(crate) fn json(value: impl serde::Serialize) -> serde_json::Result<String> {
+    Ok(format!("{:#}\n", serde_json::to_value(value)?))
+}
+
 /// Writes text to standard error as it is.
 pub(crate) fn error_text(text: &str) {
     // There is nobody left to tell.

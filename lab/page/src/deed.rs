@@ -77,7 +77,8 @@ fn actions(lab: &Lab, orders: &str) -> Result<Vec<Action>, String> {
     if !(1..=ORDERS_MAX).contains(&orders.clone().count()) {
         return Err(format!("a deed has 1 to {ORDERS_MAX} orders"));
     }
-    let read = |order| file::words::action(&lab.text, &[], &braced(order));
+    let context = file::words::Context::of(&lab.text)?;
+    let read = |order| context.action(&[], &braced(order));
     orders.map(read).collect()
 }
 

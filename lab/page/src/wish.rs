@@ -151,12 +151,12 @@ impl Wished {
         let at = moment(self.at)?;
         let (kind, text) = match (&self.fault, &self.step, self.offer) {
             (Some(words), None, None) => {
-                let mut fault = file::words::fault(&lab.text, known, words)?;
+                let mut fault = file::words::Context::of(&lab.text)?.fault(known, words)?;
                 fault.position = file::Position::default();
                 (StepKind::Fault(fault), words)
             }
             (None, Some(words), None) => {
-                let action = file::words::action(&lab.text, known, words)?;
+                let action = file::words::Context::of(&lab.text)?.action(known, words)?;
                 (StepKind::Do(action), words)
             }
             (None, None, Some((line, place))) => {

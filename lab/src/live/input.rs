@@ -52,7 +52,7 @@ pub(crate) enum Input {
     /// The target of an array has logged another reservation holder.
     Reserved { place: usize, logged: Reserved },
     /// Somebody has a command for the lab's keeper.
-    Order(crate::Order),
+    Call(crate::daemon::Call),
     /// A machine has lost or got power without the lab's doing.
     Power(MachineId, bool),
     /// The agent behind a machine's adapters has ended.

@@ -54,13 +54,14 @@ use surroundings::tap::Tap;
 use surroundings::{FaultId, storage};
 use targets::Target;
 
+use crate::daemon::{self, Call};
 use crate::docker::{self, Docker};
 use crate::gate::{self, Gate};
 use crate::ledger::{Deed, Ledger};
 use crate::local::Local;
 use crate::machine::{Machine, MachineId, Machines, Power, Wanted};
 use crate::part_logs::Cutter;
-use crate::{LabError, LabFolder, Order, every_machine, keeper};
+use crate::{LabError, LabFolder, every_machine};
 
 pub(crate) use targets::iqn;
 use time::Later;
@@ -154,9 +155,9 @@ pub struct Live {
     log: Log,
     tap: Option<Tap>,
     checks: Checks,
-    orders: VecDeque<Order>,
+    calls: VecDeque<Call>,
     /// Whoever waits for the end of the lab.
-    until_gone: Option<Sender<serde_json::Value>>,
+    until_gone: Option<Sender<admin::Response>>,
     /// Locked as long as this process keeps the lab.
     _lock: fs::File,
     /// Counts everything that could be seen.
@@ -250,7 +251,7 @@ impl Live {
             log: Log::new(true),
             tap,
             checks,
-            orders: VecDeque::new(),
+            calls: VecDeque::new(),
             until_gone: None,
             _lock: lock,
             changes: 0,
@@ -279,7 +280,7 @@ impl Live {
         &self.folder
     }
 
-    /// From now on the lab takes commands; [`Self::next_order`] has them.
+    /// From now on the lab accepts requests, for [`crate::serve`].
     ///
     /// # Errors
     /// When its socket cannot be made.
@@ -287,24 +288,18 @@ impl Live {
         self.is_kept = true;
         let socket = self.folder.socket("lab.sock")?;
         let sender = self.sender.clone();
-        let orders = move |order| sender.send(Input::Order(order)).is_ok();
-        keeper::listen(&socket, orders).map_err(LabError::path("listen at", &socket))
+        let accept = move |call| sender.send(Input::Call(call)).is_ok();
+        daemon::listen(&socket, accept).map_err(LabError::path("listen at", &socket))
     }
 
-    /// The oldest command that nobody has seen to yet.
-    pub fn next_order(&mut self) -> Option<Order> {
-        self.orders.pop_front()
+    /// The oldest request that has not been handled.
+    pub(crate) fn next_call(&mut self) -> Option<Call> {
+        self.calls.pop_front()
     }
 
     /// Whoever waits for the end of the lab hears of it by the end of `answers`.
-    pub(crate) fn keep_until_gone(&mut self, answers: Sender<serde_json::Value>) {
+    pub(crate) fn keep_until_gone(&mut self, answers: Sender<admin::Response>) {
         self.until_gone = Some(answers);
-    }
-
-    /// Sends a command to the keeper from within its own process.
-    #[must_use]
-    pub fn orderer(&self) -> Orderer {
-        Orderer(self.sender.clone())
     }
 
     /// The process of a node's cluster service.
@@ -361,19 +356,6 @@ impl Drop for Live {
         gate::say_if_left(self.take_down());
         gate::forget(&self.folder);
         self.until_gone = None;
-    }
-}
-
-/// Sends commands to the keeper from within its own process.
-#[derive(Clone, Debug)]
-pub struct Orderer(Sender<Input>);
-
-impl Orderer {
-    /// Asks the keeper to take the lab down.
-    pub fn down(&self) {
-        let (answers, _nobody) = mpsc::channel();
-        let what = serde_json::json!({ "do": "down" });
-        let _down_already = self.0.send(Input::Order(Order { what, answers }));
     }
 }
 

@@ -311,9 +311,9 @@ impl Live {
                 self.changes += 1;
                 self.holders.insert(disk, holder);
             }
-            Input::Order(order) => {
+            Input::Call(call) => {
                 self.changes += 1;
-                self.orders.push_back(order);
+                self.calls.push_back(call);
             }
             Input::Power(MachineId::Node(node), true) => self.power_on(node),
             Input::Power(MachineId::Node(node), false) => self.power_off(node),

@@ -51,7 +51,10 @@ impl Script {
     }
 
     pub(crate) fn fault(&mut self, words: &str, seen: &Observation) -> Deeds {
-        let fault = file::words::fault(&self.lab, &known(seen), words).map_err(broken)?;
+        let fault = file::words::Context::of(&self.lab)
+            .map_err(broken)?
+            .fault(&known(seen), words)
+            .map_err(broken)?;
         let deeds = self.of_fault(&fault.kind, seen)?;
         let deeds = self.allowed(deeds)?;
         let until = fault.heal_after.map(|it| seen.at + it);
@@ -61,7 +64,10 @@ impl Script {
     }
 
     pub(crate) fn action(&mut self, words: &str, seen: &Observation) -> Deeds {
-        let action = file::words::action(&self.lab, &known(seen), words).map_err(broken)?;
+        let action = file::words::Context::of(&self.lab)
+            .map_err(broken)?
+            .action(&known(seen), words)
+            .map_err(broken)?;
         let deeds = self.of_action(&action, seen)?;
         self.allowed(deeds)
     }

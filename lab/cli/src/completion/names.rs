@@ -1,8 +1,8 @@
 //! The labs, lessons, nodes, groups and resources that may come next on a command line.
 
+use admin::status::GroupStatus;
 use clap::{Arg, Command};
 use page::course;
-use serde_json::Value;
 
 use crate::built_in;
 use crate::real::live;
@@ -86,26 +86,19 @@ impl<'l> Line<'l> {
 
 /// What a lab that is up has of these kinds now.
 fn things(lab: Option<&str>, kinds: &[&str]) -> Vec<String> {
-    let shown = live::shown(lab).unwrap_or_default();
+    let Some(status) = live::status(lab) else {
+        return Vec::new();
+    };
     let of_kind = |kind: &&str| match *kind {
-        "resource" => list(&shown["groups"]).iter().flat_map(resources).collect(),
-        _ => list(&shown[format!("{kind}s")])
-            .iter()
-            .map(name)
-            .collect::<Vec<_>>(),
+        "node" => status.nodes.iter().map(|it| it.name.clone()).collect(),
+        "group" => status.groups.iter().map(|it| it.name.clone()).collect(),
+        "resource" => status.groups.iter().flat_map(resources).collect(),
+        _ => Vec::new(),
     };
     kinds.iter().flat_map(of_kind).collect()
 }
 
-fn resources(group: &Value) -> impl Iterator<Item = String> {
-    let all = list(&group["resources"]).iter();
-    all.map(|it| format!("{}/{}", name(group), name(it)))
-}
-
-fn list(value: &Value) -> &[Value] {
-    value.as_array().map_or(&[], Vec::as_slice)
-}
-
-fn name(thing: &Value) -> String {
-    thing["name"].as_str().unwrap_or_default().to_owned()
+fn resources(group: &GroupStatus) -> impl Iterator<Item = String> {
+    let all = group.resources.iter();
+    all.map(|it| format!("{}/{}", group.name, it.name))
 }

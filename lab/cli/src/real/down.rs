@@ -44,7 +44,7 @@ impl Down {
             Err(exit) => return Ok(exit),
         };
         // The lab ends the connection when everything is gone.
-        client::ask(&folder, &json!({ "do": "down" }), |_| true)?;
+        client::ask(&folder, &admin::Request::Down, |_| true)?;
         lab::remove(&folder)?;
         Ok(Exit::Good)
     }

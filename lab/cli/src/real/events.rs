@@ -4,10 +4,10 @@ use std::io::Write;
 use std::os::unix::process::ExitStatusExt;
 use std::process::Command;
 
+use admin::{Event, Request, Response};
 use anyhow::Context;
 use clap::Args;
 use lab::client;
-use serde_json::{Value, json};
 
 use crate::exit::Exit;
 use crate::format::Format;
@@ -52,11 +52,16 @@ impl Events {
             Ok(folder) => folder,
             Err(exit) => return Ok(exit),
         };
-        let what = json!({ "do": "events", "follow": self.follow });
+        let what = Request::Events {
+            follow: self.follow,
+        };
         let mut printed = Ok(());
-        client::ask(&folder, &what, |event| {
+        client::ask(&folder, &what, |response| {
+            let Response::Event { event } = response else {
+                return false;
+            };
             let line = match self.format {
-                Format::Json => format!("{event}\n"),
+                Format::Json => format!("{}\n", serde_json::json!(event)),
                 Format::Text => line(&event),
             };
             let mut stdout = std::io::stdout().lock();
@@ -72,14 +77,9 @@ impl Events {
     }
 }
 
-fn line(event: &Value) -> String {
-    let at = event["at"].as_f64().unwrap_or_default();
-    let who = event["node"].as_str().unwrap_or("-");
-    let text = event["text"].as_str().unwrap_or_default();
-    let id = event["id"]
-        .as_u64()
-        .map(|id| format!(" [{id}]"))
-        .unwrap_or_default();
+fn line(Event { at, node, id, text }: &Event) -> String {
+    let who = node.as_deref().unwrap_or("-");
+    let id = id.map(|id| format!(" [{id}]")).unwrap_or_default();
     format!("{at:>12.3}  {who:<8}  {text}{id}\n")
 }
 
@@ -105,8 +105,7 @@ impl Exec {
             Ok(found) => found,
             Err(exit) => return Ok(exit),
         };
-        let shown = local::shown(&folder)?;
-        if shown["backend"] == lab::Backend::Docker.label() {
+        if local::status(&folder)?.backend == lab::Backend::Docker.label() {
             let ended = lab::docker::execute(&folder, &node, &self.command)?;
             let code = ended.code.and_then(|code| u8::try_from(code).ok());
             return Ok(Exit::Of(code.unwrap_or(1)));

@@ -9,9 +9,9 @@ use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use admin::Request;
 use anyhow::{Context, bail};
 use clap::Args;
-use serde_json::json;
 
 use crate::exit::Exit;
 use crate::output;
@@ -54,7 +54,12 @@ impl Fault {
             _ => bail!("clap lets one or two words through"),
         };
         let Some(control) = self.control else {
-            return local::order(lab, &json!({ "do": "fault", "fault": fault }));
+            return local::order(
+                lab,
+                &Request::Fault {
+                    fault: fault.clone(),
+                },
+            );
         };
         if let Some(lab) = lab {
             output::error(&format!("`{lab}` has no place beside --control"));
@@ -75,11 +80,10 @@ impl Heal {
         match self.control {
             Some(control) => send(&control, &[("heal".to_owned(), vec!["all".to_owned()])]),
             None => {
-                let what = self.node.as_ref().map_or("heal", |_| "heal-node");
-                local::order(
-                    self.lab.as_deref(),
-                    &json!({ "do": what, "node": self.node }),
-                )
+                let request = self
+                    .node
+                    .map_or(Request::Heal, |node| Request::HealNode { node });
+                local::order(self.lab.as_deref(), &request)
             }
         }
     }

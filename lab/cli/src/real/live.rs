@@ -1,5 +1,6 @@
-//! A lab that is up, on the page: its keeper films it, and `open` passes films and clicks on.
+//! A lab that is up, on the page: the lab daemon records it, and `open` relays frames and clicks.
 
+use admin::{Refusal, Request, Response, Status};
 use anyhow::{Context, bail};
 use lab::{LabFolder, Live, client};
 use page::live::Reel;
@@ -15,21 +16,21 @@ const ORDERS: [&str; 7] = [
     "move", "online", "offline", "start", "stop", "drain", "resume",
 ];
 
-/// Films from the moment on when a page first asks: a lab that nobody watches pays nothing.
+/// Records from the first request of a page on, so a lab that nobody watches pays nothing.
 #[derive(Default)]
-pub(super) struct Camera(Option<Reel>);
+pub(super) struct Recorder(Option<Reel>);
 
-impl lab::Camera for Camera {
-    fn look(&mut self, session: &Session<Live>) {
+impl lab::Recorder for Recorder {
+    fn observe(&mut self, session: &Session<Live>) {
         if let Some(reel) = &mut self.0 {
             reel.look(session.world());
         }
     }
 
-    fn film(&mut self, session: &Session<Live>, what: &Value) -> Value {
+    fn recording(&mut self, session: &Session<Live>, since: f64) -> Value {
         let reel = self.0.get_or_insert_default();
         reel.look(session.world());
-        json!(reel.since(what["since"].as_f64().unwrap_or_default(), session))
+        json!(reel.since(since, session))
     }
 }
 
@@ -50,20 +51,32 @@ pub(crate) fn watched(name: Option<&str>) -> anyhow::Result<Watched> {
 
 fn answer(folder: &LabFolder, body: &[u8]) -> anyhow::Result<Value> {
     let what = match serde_json::from_slice(body)? {
-        Asked::Since(time) => json!({ "do": "film", "since": time }),
-        Asked::Fault(words) => json!({ "do": "fault", "fault": words }),
+        Asked::Since(since) => Request::Recording { since },
+        Asked::Fault(fault) => Request::Fault { fault },
         Asked::Step(words) => order(&words)?,
     };
-    local::ask(folder, &what).context("the lab is not up any more")
+    let response = local::ask(folder, &what).context("the lab is not up any more")?;
+    Ok(match response {
+        Response::Recording { recording } => recording,
+        Response::Refused { refusal } => {
+            let Refusal { code, reason } = &refusal;
+            let name = code.map(base::code::name);
+            json!({ "ok": false, "error": refusal.to_string(), "code": code, "name": name,
+                    "reason": reason })
+        }
+        _ => json!({ "ok": true }),
+    })
 }
 
-fn order(step: &str) -> anyhow::Result<Value> {
+fn order(step: &str) -> anyhow::Result<Request> {
     let words = file::words::words(step).map_err(anyhow::Error::msg)?;
     let verbs = words.iter().filter(|(key, _)| key == "do");
     let verbs: Vec<&str> = verbs.flat_map(|(_, it)| it).map(String::as_str).collect();
     match verbs.as_slice() {
-        ["heal"] => Ok(json!({ "do": "heal" })),
-        [verb] if ORDERS.contains(verb) => Ok(json!({ "do": "cluster", "step": step })),
+        ["heal"] => Ok(Request::Heal),
+        [verb] if ORDERS.contains(verb) => Ok(Request::Step {
+            step: step.to_owned(),
+        }),
         _ => bail!("a page does not give this order; `looksalive cluster` does"),
     }
 }
@@ -75,6 +88,6 @@ pub(crate) fn names() -> Vec<String> {
 }
 
 /// What `inspect` shows of the lab of a name, or of the only one that is up.
-pub(crate) fn shown(name: Option<&str>) -> Option<Value> {
-    local::shown(&client::find(&lab::root(), name).ok()?).ok()
+pub(crate) fn status(name: Option<&str>) -> Option<Status> {
+    local::status(&client::find(&lab::root(), name).ok()?).ok()
 }

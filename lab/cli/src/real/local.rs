@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use anyhow::Context;
+use admin::{Request, Response, Status};
+use anyhow::{Context, bail};
 use conformance::{Factory, Refusal, Staged, Subject};
 use file::model::{self, Lab};
 use lab::client::{self, NotFound};
 use lab::{Backend, LabError, LabFolder, Live, LiveOptions};
 use plan::Plan;
 use play::Session;
-use serde_json::Value;
 
 use crate::backend::{self, Expose};
 use crate::exit::{self, Exit};
@@ -160,31 +160,41 @@ pub(crate) fn find(name: Option<&str>) -> Result<LabFolder, Exit> {
     })
 }
 
-/// Gives a lab an order and says what it refused.
-pub(crate) fn order(name: Option<&str>, what: &Value) -> anyhow::Result<Exit> {
-    let folder = match find(name) {
-        Ok(folder) => folder,
-        Err(exit) => return Ok(exit),
+/// Sends a request to the lab of a name, or the only one. If there is no such lab, or it refuses,
+/// prints why and returns the exit code.
+pub(crate) fn send(
+    name: Option<&str>,
+    request: &Request,
+) -> anyhow::Result<Result<Response, Exit>> {
+    let response = match find(name) {
+        Ok(folder) => ask(&folder, request)?,
+        Err(exit) => return Ok(Err(exit)),
     };
-    let answer = ask(&folder, what)?;
-    if answer["ok"] == true {
-        return Ok(Exit::Good);
+    if let Response::Refused { refusal } = response {
+        output::error(&refusal.to_string());
+        return Ok(Err(Exit::Usage));
     }
-    output::error(answer["error"].as_str().unwrap_or("the lab gave no reason"));
-    Ok(Exit::Usage)
+    Ok(Ok(response))
 }
 
-/// Asks a lab for one answer.
-pub(crate) fn ask(folder: &LabFolder, what: &Value) -> anyhow::Result<Value> {
-    let mut answer = None;
-    client::ask(folder, what, |it| {
-        answer = Some(it);
+/// As [`send`], for a request whose response has nothing to print.
+pub(crate) fn order(name: Option<&str>, request: &Request) -> anyhow::Result<Exit> {
+    Ok(send(name, request)?.err().unwrap_or(Exit::Good))
+}
+
+/// The first response to a request.
+pub(crate) fn ask(folder: &LabFolder, request: &Request) -> anyhow::Result<Response> {
+    let mut response = None;
+    client::ask(folder, request, |it| {
+        response = Some(it);
         false
     })?;
-    answer.with_context(|| format!("the lab in {} did not answer", folder.path().display()))
+    response.with_context(|| format!("the lab in {} did not answer", folder.path().display()))
 }
 
-/// What everybody shows of a lab.
-pub(crate) fn shown(folder: &LabFolder) -> anyhow::Result<Value> {
-    ask(folder, &serde_json::json!({ "do": "show" }))
+pub(crate) fn status(folder: &LabFolder) -> anyhow::Result<Status> {
+    match ask(folder, &Request::Show)? {
+        Response::Status { status } => Ok(*status),
+        other => bail!("unexpected response from the lab: {other:?}"),
+    }
 }

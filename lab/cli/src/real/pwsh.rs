@@ -7,9 +7,9 @@ use std::env;
 use std::os::unix::process::CommandExt;
 use std::process::Command;
 
+use admin::{MachineState, Status};
 use clap::Args;
 use lab::client::{self, NotFound};
-use serde_json::Value;
 
 use super::local;
 use crate::exit::Exit;
@@ -56,7 +56,7 @@ impl Pwsh {
         shell.env("PSModulePath", paths(&modules)?);
         if let Some(folder) = folder {
             shell.env("LOOKSALIVE_LAB", folder.uid().as_str());
-            let shown = local::shown(&folder)?;
+            let shown = local::status(&folder)?;
             let Some(node) = self.stands_for(&shown) else {
                 let name = self.node.unwrap_or_default();
                 output::error(&format!("the lab has no node `{name}`"));
@@ -79,20 +79,20 @@ impl Pwsh {
     }
 
     /// The name of the node that was asked for, or of the first one that runs.
-    fn stands_for(&self, shown: &Value) -> Option<String> {
-        let nodes = shown["nodes"].as_array()?;
-        let runs = || nodes.iter().find(|it| it["machine"] == "running");
+    fn stands_for(&self, shown: &Status) -> Option<String> {
+        let nodes = &shown.nodes;
+        let runs = || nodes.iter().find(|it| it.machine == MachineState::Running);
         let node = match &self.node {
-            Some(name) => nodes.iter().find(|it| it["name"] == name.as_str())?,
+            Some(name) => nodes.iter().find(|it| it.name == *name)?,
             None => runs().or(nodes.first())?,
         };
-        node["name"].as_str().map(str::to_owned)
+        Some(node.name.clone())
     }
 }
 
 /// The version of the Windows that a lab behaves like.
-fn windows(shown: &Value) -> Option<String> {
-    let generation: base::Generation = shown["generation"].as_str()?.parse().ok()?;
+fn windows(shown: &Status) -> Option<String> {
+    let generation: base::Generation = shown.generation.parse().ok()?;
     let (major, minor, build) = generation.system_version();
     Some(format!("{major}.{minor}.{build}"))
 }

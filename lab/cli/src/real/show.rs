@@ -1,12 +1,15 @@
 //! `looksalive ps` and `inspect`: what labs are up, and what is in one of them.
 
-use std::fmt::Write;
+use std::fmt::{Display, Write};
 use std::path::PathBuf;
 use std::time::Duration;
 
+use admin::status::{DiskStatus, GroupStatus, NodeStatus, WitnessStatus};
+use admin::{GroupState, NodeState, Status};
 use clap::Args;
-use lab::client;
-use serde_json::{Value, json};
+use lab::client::{self, Found};
+use serde::Serialize;
+use serde_json::json;
 
 use crate::exit::Exit;
 use crate::format::Format;
@@ -34,62 +37,96 @@ pub(crate) struct Inspect {
     format: Format,
 }
 
+/// A row of `ps`.
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Listed {
+    Up(Box<Status>),
+    Silent {
+        lab: String,
+        uid: String,
+        dead: bool,
+    },
+}
+
+/// What `inspect` prints.
+#[derive(Serialize)]
+struct Inspected {
+    #[serde(flatten)]
+    status: Status,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    chap: Option<Chap>,
+}
+
+#[derive(Serialize)]
+struct Chap {
+    user: String,
+    secret: String,
+}
+
 impl Ps {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let mut labs = Vec::new();
-        for found in client::labs(&lab::root()) {
-            let shown = match local::shown(&found.folder) {
-                Ok(shown) if found.answers => shown,
-                _ => json!({
-                    "lab": found.name,
-                    "uid": found.folder.uid().as_str(),
-                    "dead": !found.lives,
-                }),
-            };
-            labs.push(shown);
-        }
-        let text = match self.format {
-            Format::Json => format!("{:#}\n", json!({ "version": 1, "labs": labs })),
+        let labs: Vec<Listed> = client::labs(&lab::root()).into_iter().map(listed).collect();
+        output::print(&match self.format {
+            Format::Json => output::json(json!({ "version": 1, "labs": labs }))?,
             Format::Text if labs.is_empty() => "no lab is up\n".to_owned(),
             Format::Text => labs.iter().map(line).collect(),
-        };
-        output::print(&text)?;
+        })?;
         Ok(Exit::Good)
     }
 }
 
-fn line(shown: &Value) -> String {
-    let (uid, name) = (text(&shown["uid"]), text(&shown["lab"]));
-    if shown["nodes"].is_null() {
-        let why = if shown["dead"] == true {
-            "dead; `looksalive gc` takes it away"
-        } else {
-            "being made, or played by `run`"
-        };
-        return format!("{uid}  {name}  {why}\n");
+fn listed(found: Found) -> Listed {
+    match local::status(&found.folder) {
+        Ok(status) => Listed::Up(Box::new(status)),
+        Err(_) => Listed::Silent {
+            lab: found.name,
+            uid: found.folder.uid().to_string(),
+            dead: !found.lives,
+        },
     }
-    let count = |list: &Value, fits: &dyn Fn(&Value) -> bool| {
-        let list = list.as_array().map_or(&[][..], Vec::as_slice);
-        format!(
-            "{}/{}",
-            list.iter().filter(|it| fits(it)).count(),
-            list.len()
-        )
+}
+
+fn line(listed: &Listed) -> String {
+    match listed {
+        Listed::Up(status) => summary(status),
+        Listed::Silent {
+            lab,
+            uid,
+            dead: true,
+        } => {
+            format!("{uid}  {lab}  dead; `looksalive gc` removes it\n")
+        }
+        Listed::Silent { lab, uid, .. } => format!("{uid}  {lab}  starting, or played by `run`\n"),
+    }
+}
+
+fn summary(status: &Status) -> String {
+    let Status {
+        uid,
+        lab,
+        backend,
+        nodes,
+        groups,
+        ..
+    } = status;
+    let up = nodes
+        .iter()
+        .filter(|it| it.state == Some(NodeState::Up))
+        .count();
+    let online = groups
+        .iter()
+        .filter(|it| it.state == Some(GroupState::Online))
+        .count();
+    let quorum = match (status.quorate, status.regrouping) {
+        (true, _) => "quorate",
+        (false, true) => "regrouping",
+        (false, false) => "not quorate",
     };
-    let nodes = count(&shown["nodes"], &|node| node["state"] == "Up");
-    let groups = count(&shown["groups"], &|group| group["state"] == "Online");
-    let quorum = if shown["quorate"] == true {
-        "quorate"
-    } else if shown["regrouping"] == true {
-        "regrouping"
-    } else {
-        "not quorate"
-    };
-    let up = Duration::from_millis(shown["up_ms"].as_u64().unwrap_or_default());
+    let (nodes, groups, seconds) = (nodes.len(), groups.len(), status.up_ms / 1_000);
     format!(
-        "{uid}  {name}  {}  {quorum}, nodes up {nodes}, groups online {groups}, for {} s\n",
-        text(&shown["backend"]),
-        up.as_secs()
+        "{uid}  {lab}  {backend}  {quorum}, nodes up {up}/{nodes}, groups online {online}/{groups}, \
+         for {seconds} s\n"
     )
 }
 
@@ -98,148 +135,145 @@ impl Inspect {
         if let Some(path) = &self.subject {
             return subject::with(path, |it| subject::show(it, None, self.format));
         }
-        let folder = match local::find(self.lab.as_deref()) {
-            Ok(folder) => folder,
+        let inspected = match local::find(self.lab.as_deref()) {
+            Ok(folder) => inspected(&folder)?,
             Err(exit) => return Ok(exit),
         };
-        let mut shown = local::shown(&folder)?;
-        // Read here and not sent by the lab, so that it is in nothing that other commands print.
-        if list(&shown["disks"]).iter().any(|it| it["chap"] == true) {
-            let chap = lab::chap::read(&folder.chap_file())?;
-            shown["chap"] = json!({ "user": chap.name, "secret": chap.secret });
-        }
-        let text = match self.format {
-            Format::Json => format!("{shown:#}\n"),
-            Format::Text => inspect(&shown),
-        };
-        output::print(&text)?;
+        output::print(&match self.format {
+            Format::Json => output::json(inspected)?,
+            Format::Text => inspect(&inspected),
+        })?;
         Ok(Exit::Good)
     }
 }
 
-/// What `up` says when the lab is quorate.
-pub(crate) fn up(shown: &Value, took: Duration) -> String {
-    let nodes = shown["nodes"].as_array().map_or(0, Vec::len);
-    format!(
-        "{} is up: {nodes} nodes, quorate after {:.2} s ({})\n",
-        text(&shown["lab"]),
-        took.as_secs_f64(),
-        text(&shown["uid"])
-    )
+/// The secret is read here and not sent by the lab, so that no other command prints it.
+fn inspected(folder: &lab::LabFolder) -> anyhow::Result<Inspected> {
+    let status = local::status(folder)?;
+    let has_chap = status.disks.iter().any(|it| it.chap);
+    let chap = has_chap
+        .then(|| lab::chap::read(&folder.chap_file()))
+        .transpose()?;
+    let chap = chap.map(|it| Chap {
+        user: it.name,
+        secret: it.secret,
+    });
+    Ok(Inspected { status, chap })
 }
 
-fn inspect(shown: &Value) -> String {
-    let mut out = format!(
-        "{} {}\nbackend {}, generation {}, folder {}\n\n",
-        text(&shown["lab"]),
-        text(&shown["uid"]),
-        text(&shown["backend"]),
-        text(&shown["generation"]),
-        text(&shown["folder"])
-    );
-    out.push_str(&cluster(shown));
-    out.push_str("\ndisks\n");
-    for disk in list(&shown["disks"]) {
-        let held = disk["holder"]
-            .as_str()
-            .map_or("held by nobody".to_owned(), |it| format!("held by {it}"));
-        let _ = writeln!(
-            out,
-            "  {:<16} {held:<16} iscsi://{}/{}/{}{}",
-            text(&disk["name"]),
-            text(&disk["portal"]),
-            text(&disk["target"]),
-            disk["lun"],
-            if disk["chap"] == true { " (CHAP)" } else { "" }
-        );
-    }
-    if let Some(chap) = shown.get("chap") {
-        let (user, secret) = (text(&chap["user"]), text(&chap["secret"]));
+/// What `up` prints when the lab has quorum.
+pub(crate) fn up(
+    Status {
+        lab, uid, nodes, ..
+    }: &Status,
+    took: Duration,
+) -> String {
+    let (nodes, seconds) = (nodes.len(), took.as_secs_f64());
+    format!("{lab} is up: {nodes} nodes, quorate after {seconds:.2} s ({uid})\n")
+}
+
+fn inspect(Inspected { status, chap }: &Inspected) -> String {
+    let Status {
+        lab,
+        uid,
+        backend,
+        generation,
+        folder,
+        ..
+    } = status;
+    let mut out =
+        format!("{lab} {uid}\nbackend {backend}, generation {generation}, folder {folder}\n");
+    out += &format!("\n{}\ndisks\n", cluster(status));
+    out.extend(status.disks.iter().map(disk));
+    if let Some(Chap { user, secret }) = chap {
         let _ = writeln!(out, "  CHAP user {user}, secret {secret}");
     }
-    let faults = list(&shown["faults"]);
-    if !faults.is_empty() {
+    if !status.faults.is_empty() {
         out.push_str("\nfaults\n");
-        for fault in faults {
-            let _ = writeln!(out, "  {}", text(fault));
-        }
+        out.extend(status.faults.iter().map(|it| format!("  {it}\n")));
     }
     out
 }
 
-/// Nodes, groups and resources.
-pub(crate) fn cluster(shown: &Value) -> String {
-    let mut out = quorum(shown);
-    out.push_str("\nnodes\n");
-    for node in list(&shown["nodes"]) {
-        let process = node["process"].as_u64().map(|pid| format!("process {pid}"));
+fn disk(disk: &DiskStatus) -> String {
+    let DiskStatus { name, lun, .. } = disk;
+    let held = format!("held by {}", disk.holder.as_deref().unwrap_or("nobody"));
+    let (portal, target) = (or_dash(disk.portal.as_ref()), or_dash(disk.target.as_ref()));
+    let chap = if disk.chap { " (CHAP)" } else { "" };
+    format!("  {name:<16} {held:<16} iscsi://{portal}/{target}/{lun}{chap}\n")
+}
+
+/// Quorum, nodes, groups and resources.
+pub(crate) fn cluster(status: &Status) -> String {
+    let nodes: String = status.nodes.iter().map(node).collect();
+    let groups: String = status.groups.iter().map(group).collect();
+    format!("{}\nnodes\n{nodes}\ngroups\n{groups}", quorum(status))
+}
+
+fn node(node: &NodeStatus) -> String {
+    let (name, state, machine) = (&node.name, or_dash(node.state), node.machine);
+    let process = node
+        .process
+        .map_or_else(String::new, |pid| format!("process {pid}"));
+    format!("  {name:<16} {state:<8} machine {machine:<8} {process}\n")
+}
+
+fn group(group: &GroupStatus) -> String {
+    let owner = group.owner.as_deref().unwrap_or("nobody");
+    let mut out = format!(
+        "  {:<16} {:<14} owner {owner}\n",
+        group.name,
+        or_dash(group.state)
+    );
+    for it in &group.resources {
         let _ = writeln!(
             out,
-            "  {:<16} {:<8} machine {:<8} {}",
-            text(&node["name"]),
-            text(&node["state"]),
-            text(&node["machine"]),
-            process.unwrap_or_default()
+            "    {:<20} {:<16} {}",
+            it.name,
+            or_dash(it.state),
+            it.resource_type
         );
-    }
-    out.push_str("\ngroups\n");
-    for group in list(&shown["groups"]) {
-        let owner = group["owner"].as_str().unwrap_or("nobody");
-        let _ = writeln!(
-            out,
-            "  {:<16} {:<14} owner {owner}",
-            text(&group["name"]),
-            text(&group["state"])
-        );
-        for resource in list(&group["resources"]) {
-            let _ = writeln!(
-                out,
-                "    {:<20} {:<16} {}",
-                text(&resource["name"]),
-                text(&resource["state"]),
-                text(&resource["type"])
-            );
-        }
     }
     out
 }
 
 /// Votes and the witness.
-pub(crate) fn quorum(shown: &Value) -> String {
-    let votes = &shown["votes"];
-    if shown["regrouping"] == true {
-        return "the cluster is regrouping\n".to_owned();
-    }
-    if votes.is_null() {
-        return "the cluster has no quorum\n".to_owned();
-    }
-    let (have, total) = (&votes["have"], &votes["total"]);
-    let mut out = format!(
-        "quorum: {have} of {total} votes, {} needed\n",
-        votes["needed"]
-    );
-    let mut voters: Vec<&str> = list(&shown["voters"]["nodes"]).iter().map(text).collect();
-    if shown["voters"]["witness"] == true {
-        voters.push("the witness");
-    }
-    if !voters.is_empty() {
-        let _ = writeln!(out, "who votes: {}", voters.join(", "));
-    }
-    let witness = &shown["witness"];
-    if !witness.is_null() {
-        let (name, state) = (text(&witness["name"]), text(&witness["state"]));
-        let _ = match witness["holder"].as_str() {
-            Some(holder) => writeln!(out, "witness: {name}, {state}, held by {holder}"),
-            None => writeln!(out, "witness: {name}, {state}"),
-        };
-    }
-    out
+pub(crate) fn quorum(status: &Status) -> String {
+    let votes = match &status.votes {
+        _ if status.regrouping => return "the cluster is regrouping\n".to_owned(),
+        None => return "the cluster has no quorum\n".to_owned(),
+        Some(it) => format!(
+            "quorum: {} of {} votes, {} needed\n",
+            it.have, it.total, it.needed
+        ),
+    };
+    votes + &voters(status) + &status.witness.as_ref().map(witness).unwrap_or_default()
 }
 
-fn list(value: &Value) -> &[Value] {
-    value.as_array().map_or(&[], Vec::as_slice)
+fn voters(status: &Status) -> String {
+    let voters = status.voters.iter().flat_map(|it| {
+        let nodes = it.nodes.iter().map(String::as_str);
+        nodes.chain(it.witness.then_some("the witness"))
+    });
+    match voters.collect::<Vec<_>>().as_slice() {
+        [] => String::new(),
+        voters => format!("who votes: {}\n", voters.join(", ")),
+    }
 }
 
-fn text(value: &Value) -> &str {
-    value.as_str().unwrap_or("-")
+fn witness(
+    WitnessStatus {
+        name,
+        state,
+        holder,
+    }: &WitnessStatus,
+) -> String {
+    let held = holder
+        .as_ref()
+        .map_or_else(String::new, |it| format!(", held by {it}"));
+    format!("witness: {name}, {}{held}\n", or_dash(*state))
+}
+
+fn or_dash(value: Option<impl Display>) -> String {
+    value.map_or_else(|| "-".to_owned(), |it| it.to_string())
 }

@@ -7,10 +7,10 @@ use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use admin::Response;
 use anyhow::{Context, bail};
 use clap::Args;
 use rustix::process::{Pid, Signal, kill_process, setsid};
-use serde_json::{Value, json};
 
 use crate::backend::Backend;
 use crate::backend::Expose;
@@ -80,18 +80,16 @@ impl Up {
             return Ok(Exit::Interrupted);
         }
         match word {
-            Some(word) if word["error"].is_string() => {
-                bail!("{}", word["error"].as_str().unwrap_or_default())
-            }
-            Some(shown) => {
+            Some(Response::Refused { refusal }) => bail!("{refusal}"),
+            Some(Response::Status { status }) => {
                 let took = began.elapsed();
                 match self.format {
-                    Format::Json => output::print(&format!("{shown:#}\n"))?,
-                    Format::Text => output::print(&show::up(&shown, took))?,
+                    Format::Json => output::print(&output::json(status)?)?,
+                    Format::Text => output::print(&show::up(&status, took))?,
                 }
                 Ok(Exit::Good)
             }
-            None => bail!("the lab ended before it was quorate"),
+            _ => bail!("the lab ended before it was quorate"),
         }
     }
 
@@ -108,7 +106,7 @@ impl Up {
             command.args(["--expose", "tun"]);
         }
         command.stdin(Stdio::null()).stdout(Stdio::piped());
-        command.spawn().context("cannot start the lab's keeper")
+        command.spawn().context("cannot start the lab daemon")
     }
 
     /// The other side: this process keeps the lab until it is taken down.
@@ -124,29 +122,38 @@ impl Up {
         }) {
             Ok(local) => local,
             Err(error) => {
-                say(&json!({ "error": format!("{error:#}") }));
+                report(&Response::refused(format!("{error:#}")));
                 return Ok(Exit::NotBuilt);
             }
         };
         speak_into(&local.folder().log("lab"))?;
-        let camera = Box::new(super::live::Camera::default());
-        lab::keep(lab, local, seed, QUORATE_MAX, camera, |shown| match shown {
-            Ok(shown) => say(shown),
-            Err(Some(lacks)) => say(&json!({ "error": format!(
-                "the lab did not become quorate and was taken down: {lacks}"
-            ) })),
-            Err(None) => say(&json!({ "error": format!(
-                "the lab did not become quorate within {} s and was taken down; \
-                 `run` shows its timeline", QUORATE_MAX.as_secs()
-            ) })),
+        let recorder = Box::new(super::live::Recorder::default());
+        lab::serve(lab, local, seed, QUORATE_MAX, recorder, |it| {
+            report(&started(it))
         });
         Ok(Exit::Good)
     }
 }
 
-fn say(word: &Value) {
-    // Whoever started the lab may have gone away.
-    let _gone = output::print(&format!("{word}\n"));
+fn started(outcome: Result<admin::Status, Option<String>>) -> Response {
+    match outcome {
+        Ok(status) => Response::Status {
+            status: Box::new(status),
+        },
+        Err(Some(lacks)) => Response::refused(format!(
+            "the lab did not become quorate and was taken down: {lacks}"
+        )),
+        Err(None) => Response::refused(format!(
+            "the lab did not become quorate within {} s and was taken down; \
+             `run` shows its timeline",
+            QUORATE_MAX.as_secs()
+        )),
+    }
+}
+
+fn report(response: &Response) {
+    // The command that started the daemon may have ended.
+    let _gone = output::print(&format!("{}\n", serde_json::json!(response)));
 }
 
 /// What goes wrong later is said in the lab's folder, not on a terminal that others use by then.
@@ -156,8 +163,8 @@ fn speak_into(log: &std::path::Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The keeper's first word.
-fn wait(keeper: &mut Child) -> Option<Value> {
+/// What the daemon reports once it has quorum, or has given up.
+fn wait(keeper: &mut Child) -> Option<Response> {
     let mut line = String::new();
     BufReader::new(keeper.stdout.take()?)
         .read_line(&mut line)

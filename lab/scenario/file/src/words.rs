@@ -4,11 +4,12 @@
 //! becomes text under its path of keys, so `{path: {portal: 0}, do: drop}` is `path.portal` and
 //! `do`; what the words mean is for whoever they are sent to.
 
-use crate::model::{Action, Fault};
+use crate::model::{Action, Fault, Lab, Selector, StartOption, Witness};
+use crate::resolve::running::{self, Resolved};
 use crate::source::Source;
 use crate::syntax::{Decode, Decoder, LabFile};
 use crate::yaml::{Node, Value};
-use crate::{Diagnostic, parse, render, resolve, variables};
+use crate::{Diagnostic, Severity, parse, render, resolve, variables};
 
 pub use crate::resolve::Known;
 
@@ -38,57 +39,119 @@ pub fn words(text: &str) -> Result<Vec<Word>, String> {
 
 const EXAMPLE: &str = "{lun: 0, do: offline}";
 
-/// Reads a fault about a lab, whose file is given as it was written; `known` are the groups and
-/// resources that it has by now.
+/// A lab file that was read once, for faults, steps and selectors that refer to it.
 ///
-/// # Errors
-/// What is wrong with the fault, with where and why, ready to print; or with the file, which a lab
-/// that is up has none of.
-pub fn fault(lab: &str, known: &Known, text: &str) -> Result<Fault, String> {
-    about(lab, "the fault", text, |file, spec, decoder| {
-        resolve::fault(file, known, spec, decoder)
-    })
+/// In each method `known` are the groups and resources that the cluster has by now. An error says
+/// what is wrong, where and why, ready to print.
+#[derive(Debug)]
+pub struct Context {
+    root: Node,
+    /// Absent if the file is not a lab; then nothing resolves.
+    lab: Option<Resolved>,
 }
 
-/// Reads what an administrator does, in the words of a step, about a lab as [`fault`] does.
-///
-/// # Errors
-/// As [`fault`].
-pub fn action(lab: &str, known: &Known, text: &str) -> Result<Action, String> {
-    about(lab, "the step", text, |file, spec, decoder| {
-        resolve::action_of(file, known, spec, decoder)
-    })
-}
-
-/// Reads words called `what` about a lab.
-fn about<S: Decode, T>(
-    lab: &str,
-    what: &str,
-    text: &str,
-    resolve: impl FnOnce(&LabFile, &S, &mut Decoder<'_>) -> Option<T>,
-) -> Result<T, String> {
-    is_said(what, text)?;
-    let (file, lab_root) = parse("the lab", lab.as_bytes());
-    let lab_root = lab_root.map_err(|problem| show(file.clone(), vec![problem]))?;
-    let (source, root) = parse(what, text.as_bytes());
-    let root = root.map_err(|problem| show(source.clone(), vec![problem]))?;
-    let mut unheard = Decoder::new(&file);
-    let filled = variables::fill(&lab_root, &mut unheard);
-    let mut lab_file = LabFile::decode(&filled, &mut unheard);
-    if let Some(file) = &mut lab_file {
-        resolve::leave_out(file, &mut unheard);
+impl Context {
+    /// Reads a lab file as it was written.
+    ///
+    /// # Errors
+    /// It is not YAML.
+    pub fn of(lab: &str) -> Result<Self, String> {
+        let (source, root) = parse("the lab", lab.as_bytes());
+        let root = root.map_err(|problem| show(source.clone(), vec![problem]))?;
+        // Problems of the file itself were reported when it was checked.
+        let mut ignored = Decoder::new(&source);
+        let filled = variables::fill(&root, &mut ignored);
+        let lab = LabFile::decode(&filled, &mut ignored).map(|mut file| {
+            resolve::leave_out(&mut file, &mut ignored);
+            Resolved::of(&file, &mut ignored)
+        });
+        Ok(Self { root, lab })
     }
+
+    /// Reads a fault.
+    ///
+    /// # Errors
+    /// It is not a valid fault of this lab.
+    pub fn fault(&self, known: &Known, text: &str) -> Result<Fault, String> {
+        self.read("the fault", text, |lab, spec, it| {
+            lab.fault(known, spec, it)
+        })
+    }
+
+    /// Reads a step with `do`.
+    ///
+    /// # Errors
+    /// It is not a valid step of this lab.
+    pub fn action(&self, known: &Known, text: &str) -> Result<Action, String> {
+        self.read("the step", text, |lab, spec, it| {
+            lab.action(known, spec, it)
+        })
+    }
+
+    /// Reads a selector of nodes.
+    ///
+    /// # Errors
+    /// It is not a valid selector of this lab.
+    pub fn nodes(&self, known: &Known, text: &str) -> Result<Selector, String> {
+        self.read("the node", text, |lab, spec, it| {
+            Some(lab.nodes(known, spec, it))
+        })
+    }
+
+    fn read<S: Decode, T>(
+        &self,
+        what: &str,
+        text: &str,
+        resolve: impl FnOnce(&Resolved, &S, &mut Decoder<'_>) -> Option<T>,
+    ) -> Result<T, String> {
+        is_said(what, text)?;
+        let (source, root) = parse(what, text.as_bytes());
+        let root = root.map_err(|problem| show(source.clone(), vec![problem]))?;
+        let mut decoder = Decoder::new(&source);
+        let root = variables::fill_aside(&self.root, root, &mut decoder);
+        let both = self.lab.as_ref().zip(S::decode(&root, &mut decoder));
+        let read = both.and_then(|(lab, spec)| resolve(lab, &spec, &mut decoder));
+        let good = !decoder.sink.has_errors();
+        let (diagnostics, _) = decoder.sink.finish();
+        read.filter(|_| good)
+            .ok_or_else(|| show(source, diagnostics))
+    }
+}
+
+/// Checks that a lab can change to this witness, by the rules of lab files.
+///
+/// # Errors
+/// The first rule that it breaks, in one line.
+pub fn check_witness(lab: &Lab, witness: &Witness) -> Result<(), String> {
+    first_error(|decoder| {
+        running::check_witness(lab, witness, decoder);
+        Some(())
+    })
+}
+
+/// The option that a cluster service is started with, given as such or as a switch like `/fq`.
+///
+/// # Errors
+/// Both are given, or the lab's release or quorum model has no such option; in one line.
+pub fn start_option(
+    lab: &Lab,
+    option: Option<StartOption>,
+    switch: Option<&str>,
+) -> Result<StartOption, String> {
+    first_error(|decoder| running::start_option(lab, option, switch, decoder))
+}
+
+/// Applies rules to something that has no source text to point at.
+fn first_error<T>(check: impl FnOnce(&mut Decoder<'_>) -> Option<T>) -> Result<T, String> {
+    let (source, _) = parse("", b"");
     let mut decoder = Decoder::new(&source);
-    let root = variables::fill_aside(&lab_root, root, &mut decoder);
-    let spec = S::decode(&root, &mut decoder);
-    let read = match (lab_file, spec) {
-        (Some(file), Some(spec)) => resolve(&file, &spec, &mut decoder),
-        _ => None,
+    let checked = check(&mut decoder);
+    let mut problems = decoder.sink.finish().0.into_iter();
+    let Some(error) = problems.find(|it| it.severity == Severity::Error) else {
+        return checked.ok_or_else(String::new);
     };
-    let good = !decoder.sink.has_errors();
-    let (diagnostics, _) = decoder.sink.finish();
-    read.filter(|_| good)
-        .ok_or_else(|| show(source, diagnostics))
+    let parts = [error.message].into_iter().chain(error.hint);
+    Err(parts.collect::<Vec<_>>().join("; "))
 }
 
 /// What is missing here is no lab, which is what the parser would say.
@@ -136,7 +199,8 @@ mod tests {
     #[test]
     fn an_empty_fault_is_called_so() {
         assert_eq!(words(" ").unwrap_err(), "the fault is empty");
-        assert_eq!(fault("lab: 1", &[], "").unwrap_err(), "the fault is empty");
+        let lab = Context::of("lab: 1").unwrap();
+        assert_eq!(lab.fault(&[], "").unwrap_err(), "the fault is empty");
     }
 
     #[test]
@@ -170,12 +234,10 @@ scenario: [ { run: 1s } ]
 
     #[test]
     fn a_fault_is_read_as_if_it_stood_in_the_file_of_the_lab() {
-        let told = fault(
-            LAB,
-            &[],
-            "{ node: n1, do: power-off, for: \"${var.slow}\" }",
-        )
-        .unwrap();
+        let told = Context::of(LAB)
+            .unwrap()
+            .fault(&[], "{ node: n1, do: power-off, for: \"${var.slow}\" }")
+            .unwrap();
         assert_eq!(told.heal_after, Some(std::time::Duration::from_secs(2)));
         for (words, why) in [
             ("{ node: n9, do: power-off }", "n9"),
@@ -184,7 +246,7 @@ scenario: [ { run: 1s } ]
             ("node: n1\ndo: power-off\n- run: 1s", "YAML"),
             ("power-off", "the fault:1:1"),
         ] {
-            let refused = fault(LAB, &[], words).unwrap_err();
+            let refused = Context::of(LAB).unwrap().fault(&[], words).unwrap_err();
             assert!(refused.contains(why), "{words}: {refused}");
         }
     }

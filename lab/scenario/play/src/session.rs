@@ -4,19 +4,21 @@
 mod act;
 mod administer;
 mod ask;
-mod bare;
+mod create;
 mod describe;
 mod directory;
 mod fault;
+mod lookup;
+mod operation;
+mod property;
 mod random;
 mod select;
 mod sides;
-mod structure;
 
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-pub use act::property_value;
 pub use ask::{Of, Told, page_text, text};
 use base::{GroupId, NodeId, NodeSet, RequestId, ResourceId, Rng, Timestamp};
 pub use describe::Inquiry;
@@ -89,6 +91,8 @@ struct Open {
 #[derive(Debug)]
 pub struct Session<W: Stage> {
     lab: Lab,
+    /// The lab file as typed faults and steps refer to it; read when the first one comes.
+    context: OnceCell<Result<file::words::Context, String>>,
     world: W,
     rng: Rng,
     drawn: BTreeMap<select::Draw, NodeSet>,
@@ -104,6 +108,7 @@ impl<W: Stage> Session<W> {
     pub fn on(lab: Lab, world: W, seed: u64) -> Self {
         let mut session = Self {
             lab,
+            context: OnceCell::new(),
             world,
             rng: Rng::new(seed, STREAM),
             drawn: BTreeMap::new(),

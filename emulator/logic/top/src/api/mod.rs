@@ -154,6 +154,14 @@ pub enum AdminCommand {
     AddPossibleOwner { resource: ResourceId, node: NodeId },
     /// Have a node no longer own a resource (Set-ClusterOwnerNode).
     RemovePossibleOwner { resource: ResourceId, node: NodeId },
+    /// Register a resource type (Add-ClusterResourceType); `dll` is its DllName.
+    CreateResourceType {
+        name: String,
+        display_name: String,
+        dll: String,
+    },
+    /// Unregister a resource type that no resource has (Remove-ClusterResourceType).
+    DeleteResourceType { name: String },
 }
 
 impl AdminCommand {
@@ -186,6 +194,8 @@ impl AdminCommand {
                 | Self::RemoveDependency { .. }
                 | Self::AddPossibleOwner { .. }
                 | Self::RemovePossibleOwner { .. }
+                | Self::CreateResourceType { .. }
+                | Self::DeleteResourceType { .. }
                 | Self::SetPrivate { .. }
         )
     }
@@ -307,6 +317,8 @@ wire::codec!(enum AdminCommand {
     46 = RemoveDependency { resource, provider },
     47 = AddPossibleOwner { resource, node },
     48 = RemovePossibleOwner { resource, node },
+    49 = CreateResourceType { name, display_name, dll },
+    50 = DeleteResourceType { name },
 });
 wire::codec!(struct MoveRules { ignores_lock, returns, ignores_affinity });
 wire::codec!(enum Object {

@@ -30,6 +30,7 @@ const FILES: &[(&str, &str)] = &[
     file!("FailoverClusters/AbsentRules.cs"),
     file!("FailoverClusters/Accounts.cs"),
     file!("FailoverClusters/Answers.cs"),
+    file!("FailoverClusters/Api.cs"),
     file!("FailoverClusters/Cim.cs"),
     file!("FailoverClusters/Cluster.cs"),
     file!("FailoverClusters/ClusterObject.cs"),

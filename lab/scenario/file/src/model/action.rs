@@ -1,29 +1,9 @@
 //! What an administrator does.
 
+pub use admin::StartOption;
 use base::Generation;
 
 use super::{Group, Resource, Selector, Witness};
-
-/// With which option the cluster service of a node is started.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum StartOption {
-    /// None.
-    Plain,
-    /// Forms a cluster without enough votes if there is none to join.
-    ForceQuorum,
-    /// Never forms a cluster, only joins one.
-    PreventQuorum,
-    /// Ends the quarantine of the node and joins.
-    ClearQuarantine,
-    /// Forms a cluster without its quorum disk (2003).
-    FixQuorum,
-    /// Leaves the copy of the database on the quorum disk alone (2003).
-    NoQuorumLogging,
-    /// Writes that copy anew (2003).
-    ResetQuorumLog,
-    /// Keeps its events to its own log (2003).
-    NoEventReplication,
-}
 
 /// How a group is moved.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

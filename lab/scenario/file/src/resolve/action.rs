@@ -7,7 +7,7 @@ use super::scenario::resource;
 use super::selector::{Domain, Selecting};
 use super::{start, structure};
 use crate::diagnostic::Diagnostic;
-use crate::model::{Action, MoveHow, PropertyOwner, Witness};
+use crate::model::{Action, Lab, MoveHow, PropertyOwner, Witness};
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::forms::forms;
@@ -385,11 +385,7 @@ fn quorum(
 ) -> Action {
     let witness = witness_of(witness, cx.lab, cx.scope, decoder);
     let is_disk = matches!(witness, Witness::Disk(_));
-    let of_2003 = cx.lab.cluster.generation.has(Feature::QuorumDevice);
-    if of_2003 && !(is_disk && cx.lab.cluster.quorum.model == QuorumModel::DiskOnly) {
-        let message = "in 2003 only a quorum disk is replaced, by another disk";
-        decoder.sink.error(Rule::BadStep, span, message);
-    }
+    check_witness_change(&witness, span, cx.lab, decoder);
     let disk_only = model.is_some_and(|at| at.value.model() == QuorumModel::DiskOnly);
     if let Some(model) = model.filter(|_| !(disk_only && is_disk)) {
         let message = "only `disk-only` is given, and it needs a disk as witness";
@@ -399,6 +395,15 @@ fn quorum(
             .report(problem.hint("leave `model` out: it follows from the witness"));
     }
     Action::Quorum { witness, disk_only }
+}
+
+pub(super) fn check_witness_change(to: &Witness, span: Span, lab: &Lab, decoder: &mut Decoder<'_>) {
+    let cluster = &lab.cluster;
+    let replaces = matches!(to, Witness::Disk(_)) && cluster.quorum.model == QuorumModel::DiskOnly;
+    if cluster.generation.has(Feature::QuorumDevice) && !replaces {
+        let message = "in 2003 only a quorum disk is replaced, by another disk";
+        decoder.sink.error(Rule::BadStep, span, message);
+    }
 }
 
 /// On or off, in any of YAML's words and the product's numbers.

@@ -259,45 +259,46 @@ pub(crate) fn witness_of(
     let WitnessSpec::Map(map) = spec else {
         return Witness::None;
     };
-    match (&map.disk, &map.share, &map.cloud) {
+    let mut endpoint = |name: &At<Name>, witness: fn(String) -> Witness| {
+        scope.endpoints.check(&name.value.0, name.span, decoder);
+        (witness(name.value.0.clone()), name.span)
+    };
+    let (witness, span) = match (&map.disk, &map.share, &map.cloud) {
         (Some(disk), None, None) => {
-            let Some(lun) = lun(&disk.value, disk.span, lab, &scope.arrays, decoder) else {
-                return Witness::None;
-            };
-            check_witness_disk(&lun, disk.span, lab, decoder);
-            Witness::Disk(lun)
+            let lun = lun(&disk.value, disk.span, lab, &scope.arrays, decoder);
+            (lun.map_or(Witness::None, Witness::Disk), disk.span)
         }
-        (None, Some(share), None) => {
-            endpoint(share, false, lab, scope, decoder);
-            Witness::Share(share.value.0.clone())
-        }
-        (None, None, Some(cloud)) => {
-            since(
-                Generation::V2016,
-                "a cloud witness",
-                cloud.span,
-                lab,
-                decoder,
-            );
-            endpoint(cloud, true, lab, scope, decoder);
-            Witness::Cloud(cloud.value.0.clone())
-        }
-        _ if map.broken => Witness::None,
+        (None, Some(share), None) => endpoint(share, Witness::Share),
+        (None, None, Some(cloud)) => endpoint(cloud, Witness::Cloud),
+        _ if map.broken => return Witness::None,
         _ => {
             decoder.sink.report(
                 Diagnostic::error(Rule::BadValue, map.span, "a witness is one thing").hint(
                     "write `none`, or `disk: array/lun`, `share: endpoint` or `cloud: endpoint`",
                 ),
             );
-            Witness::None
+            return Witness::None;
+        }
+    };
+    check_witness(&witness, span, lab, decoder);
+    witness
+}
+
+pub(super) fn check_witness(witness: &Witness, span: Span, lab: &Lab, decoder: &mut Decoder<'_>) {
+    match witness {
+        Witness::None => {}
+        Witness::Disk(lun) => check_witness_disk(lun, span, lab, decoder),
+        Witness::Share(name) => check_endpoint(name, false, span, lab, decoder),
+        Witness::Cloud(name) => {
+            since(Generation::V2016, "a cloud witness", span, lab, decoder);
+            check_endpoint(name, true, span, lab, decoder);
         }
     }
 }
 
-/// The endpoint that a witness lives on: it exists, is of the right kind and on no member.
-fn endpoint(name: &At<Name>, cloud: bool, lab: &Lab, scope: &Scope, decoder: &mut Decoder<'_>) {
-    scope.endpoints.check(&name.value.0, name.span, decoder);
-    let Some(endpoint) = lab.endpoint(&name.value.0) else {
+/// The endpoint of a witness is of the right kind and on no member.
+fn check_endpoint(name: &str, cloud: bool, span: Span, lab: &Lab, decoder: &mut Decoder<'_>) {
+    let Some(endpoint) = lab.endpoint(name) else {
         return;
     };
     if cloud != (endpoint.kind == EndpointKind::CloudBlob) {
@@ -308,12 +309,12 @@ fn endpoint(name: &At<Name>, cloud: bool, lab: &Lab, scope: &Scope, decoder: &mu
         };
         let message = format!("endpoint `{}` is {is}", endpoint.name);
         decoder.sink.report(
-            Diagnostic::error(Rule::BadValue, name.span, message).hint(format!(
+            Diagnostic::error(Rule::BadValue, span, message).hint(format!(
                 "this witness needs an endpoint with `kind: {wants}`"
             )),
         );
     }
-    check_witness_host(&endpoint.name, name.span, lab, decoder);
+    check_witness_host(&endpoint.name, span, lab, decoder);
 }
 
 fn check_witness_disk(lun: &LunRef, span: Span, lab: &Lab, decoder: &mut Decoder<'_>) {

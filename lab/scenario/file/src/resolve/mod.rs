@@ -30,6 +30,7 @@ mod resource;
 mod resource_kind;
 mod resource_type;
 mod routers;
+pub(crate) mod running;
 mod scenario;
 mod selector;
 mod services;
@@ -52,14 +53,11 @@ pub use structure::Known;
 use crate::diagnostic::Diagnostic;
 use crate::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 use crate::model::{
-    About, Action, Backend, BackendKind, Clock, Fault, Invariant, Invariants, Keep, Lab, Report,
-    Skipped, Step,
+    About, Backend, BackendKind, Clock, Invariant, Invariants, Keep, Lab, Report, Skipped, Step,
 };
 use crate::rule::Rule;
 use crate::source::Span;
-use crate::syntax::{
-    AboutSpec, At, BackendSpec, Decoder, FaultSpec, InvariantSet, LabFile, StepSpec,
-};
+use crate::syntax::{AboutSpec, At, BackendSpec, Decoder, InvariantSet, LabFile};
 
 pub(crate) use action::Actions;
 pub(crate) use expectation::Claims;
@@ -77,46 +75,7 @@ pub(crate) fn resolve(file: &LabFile, decoder: &mut Decoder<'_>) -> Lab {
     lab
 }
 
-/// A fault that stands in no file, said about the lab of one; `known` is what it has by now.
-pub(crate) fn fault(
-    file: &LabFile,
-    known: &Known,
-    spec: &FaultSpec,
-    decoder: &mut Decoder<'_>,
-) -> Option<Fault> {
-    // What is wrong with the file itself was said when it was checked.
-    let mut unheard = Decoder::new(decoder.source);
-    let (lab, mut scope) = without_scenario(file, &mut unheard);
-    scope.add_known(known);
-    let selecting = Selecting {
-        lab: &lab,
-        scope: &scope,
-    };
-    fault::resolve(spec, &selecting, decoder)
-}
-
-/// What an administrator does, said about the lab of a file as a fault is.
-pub(crate) fn action_of(
-    file: &LabFile,
-    known: &Known,
-    spec: &StepSpec,
-    decoder: &mut Decoder<'_>,
-) -> Option<Action> {
-    let mut unheard = Decoder::new(decoder.source);
-    let (lab, mut scope) = without_scenario(file, &mut unheard);
-    scope.add_known(known);
-    scope.add_made(&LabFile {
-        scenario: Some(vec![spec.clone()]),
-        ..LabFile::default()
-    });
-    let selecting = Selecting {
-        lab: &lab,
-        scope: &scope,
-    };
-    action::action(spec, &selecting, decoder)
-}
-
-fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (Lab, Scope) {
+pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (Lab, Scope) {
     version::check(file, decoder);
     let mut scope = Scope::of(file);
     scope.add_made(file);
@@ -165,7 +124,7 @@ fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (Lab, Scope) {
 }
 
 /// The names that references may mean, by section.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Scope {
     pub(crate) sites: Names,
     pub(crate) profiles: Names,

@@ -49,7 +49,16 @@ pub(super) fn option(
     ];
     let keys = keys.into_iter().zip(options);
     let keys = keys.filter_map(|(at, option)| Some((at.filter(|at| at.value)?.span, option)));
-    let mut given: Vec<(Span, StartOption)> = keys.collect();
+    one_of(keys.collect(), switch, lab, decoder)
+}
+
+/// The only option among those given and that of the switch.
+pub(super) fn one_of(
+    mut given: Vec<(Span, StartOption)>,
+    switch: Option<&At<Text>>,
+    lab: &Lab,
+    decoder: &mut Decoder<'_>,
+) -> Option<StartOption> {
     if let Some(at) = switch {
         given.push((at.span, self::switch(at, lab.cluster.generation, decoder)?));
     }

@@ -1,4 +1,4 @@
-//! Everything that can be told of a cluster, as one document.
+//! Builds the [`Snapshot`] of a cluster.
 //!
 //! Properties come from the members: one tells of everything, the others of what they act for.
 //! What no member knows comes from the plan and from the world: machines without power, the sizes
@@ -11,17 +11,15 @@ mod storage;
 
 use std::collections::BTreeMap;
 
-use base::{NodeId, WallTime};
+use admin::{MachineState, Properties, Snapshot, Value};
+use base::NodeId;
 use file::model::Lab;
 use middle::database::Value as Stored;
-use serde_json::{Map, Value, json};
+use surroundings::Life;
 use top::api::{Described, Object};
 
 use crate::stage::Stage;
 pub use guid::guid;
-
-/// Version of the document.
-const VERSION: u32 = 1;
 
 /// What members have told.
 #[derive(Debug)]
@@ -51,53 +49,61 @@ fn key(object: &Object) -> String {
     format!("{object:?}")
 }
 
-/// The document; version 1 only grows.
+/// The snapshot; nothing if the members did not describe the cluster itself.
 #[must_use]
-pub fn document<W: Stage>(world: &W, lab: &Lab, told: &Told<'_>) -> Value {
-    let objects = told.objects();
-    let plan = world.plan();
-    let at = WallTime(world.wall_start().0 + world.now().as_millis());
-    let list = |tell: &dyn Fn(&Described) -> Option<Value>| -> Vec<Value> {
-        objects.iter().filter_map(|it| tell(it)).collect()
-    };
-    let mut groups = list(&|it| objects::group(world, it));
-    if !groups.iter().any(|it| it["name"] == objects::AVAILABLE) {
-        groups.push(objects::available_storage(world, &objects));
+pub fn snapshot<W: Stage>(world: &W, lab: &Lab, told: &Told<'_>) -> Option<Snapshot> {
+    let (all, plan) = (told.objects(), world.plan());
+    let mut groups = each(&all, |it| objects::group(world, it));
+    if !groups.iter().any(|it| it.name == objects::AVAILABLE) {
+        groups.push(objects::available_storage(world, &all));
     }
-    json!({
-        "version": VERSION,
-        "lab": plan.lab,
-        "backend": world.backend(),
-        "generation": world.functional_level().label(),
-        "up_ms": world.now().as_millis(),
-        "time_ms": at.0,
-        "told-by": plan.names.of_node(told.by),
-        "cluster": list(&|it| objects::cluster(world, it)).pop(),
-        "nodes": list(&|it| objects::node(world, it)),
-        "groups": groups,
-        "resources": list(&|it| objects::resource(world, it)),
-        "networks": list(&|it| objects::network(world, it)),
-        "interfaces": list(&|it| objects::interface(world, it)),
-        "types": list(&|it| objects::kind(it)),
-        "disks": storage::disks(world, &objects),
-        "endpoints": storage::endpoints(lab),
+    Some(Snapshot {
+        version: admin::snapshot::VERSION,
+        lab: plan.lab.clone(),
+        backend: world.backend().to_owned(),
+        generation: world.functional_level().to_string(),
+        up_ms: world.now().as_millis(),
+        time_ms: world.wall_start().0 + world.now().as_millis(),
+        reported_by: plan.names.of_node(told.by),
+        cluster: each(&all, |it| objects::cluster(world, it)).pop()?,
+        nodes: each(&all, |it| objects::node(world, it)),
+        groups,
+        resources: each(&all, |it| objects::resource(world, it)),
+        networks: each(&all, |it| objects::network(world, it)),
+        interfaces: each(&all, |it| objects::interface(world, it)),
+        types: each(&all, objects::kind),
+        disks: storage::disks(world, &all),
+        endpoints: storage::endpoints(lab),
     })
 }
 
-/// Properties with numbers as numbers and lists as lists.
-fn typed(values: &[(String, Stored)]) -> Value {
-    let value = |(name, value): &(String, Stored)| (name.clone(), typed_value(value));
-    Value::Object(values.iter().map(value).collect::<Map<_, _>>())
+fn each<T>(all: &[&Described], info: impl Fn(&Described) -> Option<T>) -> Vec<T> {
+    all.iter().filter_map(|it| info(it)).collect()
 }
 
-/// A value as JSON: bytes are `{ "bytes": "0a0b" }`.
+fn typed(values: &[(String, Stored)]) -> Properties {
+    let value = |value: &Stored| match value.clone() {
+        Stored::Dword(number) => Value::Number(number.into()),
+        Stored::Qword(number) => Value::Number(number),
+        Stored::Text(text) => Value::Text(text),
+        Stored::Texts(texts) => Value::Texts(texts),
+        Stored::Binary(bytes) => Value::Bytes {
+            bytes: hex::encode(bytes),
+        },
+    };
+    values
+        .iter()
+        .map(|(name, it)| (name.clone(), value(it)))
+        .collect()
+}
+
+/// The state of a machine in the administration API.
 #[must_use]
-pub fn typed_value(value: &Stored) -> Value {
-    match value {
-        Stored::Dword(number) => json!(number),
-        Stored::Qword(number) => json!(number),
-        Stored::Text(text) => json!(text),
-        Stored::Texts(texts) => json!(texts),
-        Stored::Binary(_) => json!({ "bytes": crate::session::text(value) }),
+pub fn machine_state(life: Life) -> MachineState {
+    match life {
+        Life::Off => MachineState::Off,
+        Life::Stopped => MachineState::Stopped,
+        Life::Running => MachineState::Running,
+        Life::Frozen => MachineState::Frozen,
     }
 }

@@ -1,23 +1,25 @@
-//! One object of the cluster as JSON.
+//! One object of the cluster in a snapshot.
 
+use admin::snapshot::{
+    ClusterInfo, GroupInfo, InterfaceInfo, NetworkInfo, NodeInfo, ResourceInfo, TypeInfo,
+};
+use admin::{GroupState, InterfaceState, NetworkState, Properties, ResourceState, Value};
 use base::{GroupId, NodeId, NodeState};
 use file::model::AccessPoint;
 use plan::{Names, Plan, ShareHost};
-use serde_json::{Value, json};
-use surroundings::Life;
 use top::api::{Described, Object};
 use top::rcm::ResourceParameters;
 use top::rcm::model::CORE_GROUP;
 use top::restype::ResourceKind;
 
 use super::storage::unc;
-use super::{guid, typed};
+use super::{guid, machine_state, typed};
 use crate::stage::Stage;
 
 /// The group in which disks wait for a use.
 pub(super) const AVAILABLE: &str = "Available Storage";
 /// Its number among the types of groups.
-const AVAILABLE_TYPE: u32 = 2;
+const AVAILABLE_TYPE: u64 = 2;
 
 /// The GUID of an object, by its kind and what it is counted by.
 pub(super) fn id(plan: &Plan, kind: &str, number: &str) -> String {
@@ -37,37 +39,31 @@ fn owner(names: &Names, described: &Described) -> Option<String> {
     described.entry.owner.map(|node| names.of_node(node))
 }
 
-pub(super) fn cluster<W: Stage>(world: &W, described: &Described) -> Option<Value> {
+pub(super) fn cluster<W: Stage>(world: &W, described: &Described) -> Option<ClusterInfo> {
     if described.entry.object != Object::Cluster {
         return None;
     }
     let plan = world.plan();
     let domain = plan.directory.as_ref().map(|it| it.domain.clone());
     let access = match plan.access_point {
-        AccessPoint::AdAndDns => "ActiveDirectoryAndDns",
-        AccessPoint::Dns => "Dns",
-        AccessPoint::None => "None",
+        AccessPoint::AdAndDns => admin::AccessPoint::ActiveDirectoryAndDns,
+        AccessPoint::Dns => admin::AccessPoint::Dns,
+        AccessPoint::None => admin::AccessPoint::None,
     };
-    Some(json!({
-        "name": described.entry.name,
-        "id": id(plan, "cluster", ""),
-        "domain": domain,
-        "access-point": access,
-        "owner": owner(&plan.names, described),
-        "properties": typed(&described.common),
-        "private": typed(&described.private),
-    }))
+    Some(ClusterInfo {
+        name: described.entry.name.clone(),
+        id: id(plan, "cluster", ""),
+        domain,
+        access_point: access,
+        owner: owner(&plan.names, described),
+        properties: typed(&described.common),
+        private: typed(&described.private),
+    })
 }
 
-pub(super) fn node<W: Stage>(world: &W, described: &Described) -> Option<Value> {
+pub(super) fn node<W: Stage>(world: &W, described: &Described) -> Option<NodeInfo> {
     let Object::Node { node } = described.entry.object else {
         return None;
-    };
-    let machine = match world.life(node) {
-        Life::Off => "off",
-        Life::Stopped => "stopped",
-        Life::Running => "running",
-        Life::Frozen => "frozen",
     };
     let joins = world
         .picture(node)
@@ -76,18 +72,18 @@ pub(super) fn node<W: Stage>(world: &W, described: &Described) -> Option<Value> 
         "Down" if joins => "Joining",
         other => other,
     };
-    Some(json!({
-        "name": described.entry.name,
-        "id": node.number(),
-        "instance": id(world.plan(), "node", &node.to_string()),
-        "state": state,
-        "machine": machine,
-        "properties": typed(&described.common),
-        "private": typed(&described.private),
-    }))
+    Some(NodeInfo {
+        name: described.entry.name.clone(),
+        id: node.number().into(),
+        instance: id(world.plan(), "node", &node.to_string()),
+        state: admin::NodeState::from_label(state),
+        machine: machine_state(world.life(node)),
+        properties: typed(&described.common),
+        private: typed(&described.private),
+    })
 }
 
-pub(super) fn group<W: Stage>(world: &W, described: &Described) -> Option<Value> {
+pub(super) fn group<W: Stage>(world: &W, described: &Described) -> Option<GroupInfo> {
     let Object::Group { group } = described.entry.object else {
         return None;
     };
@@ -100,19 +96,19 @@ pub(super) fn group<W: Stage>(world: &W, described: &Described) -> Option<Value>
     let name = &described.entry.name;
     let mut properties = typed(&described.common);
     if name == AVAILABLE {
-        properties["GroupType"] = json!(AVAILABLE_TYPE);
+        properties.insert("GroupType".into(), Value::Number(AVAILABLE_TYPE));
     }
-    Some(json!({
-        "name": name,
-        "id": group_id(world.plan(), group, name),
-        "owner": owner(names, described),
-        "state": described.entry.state,
-        "core": group == CORE_GROUP || name == AVAILABLE,
-        "made": true,
-        "preferred-owners": preferred,
-        "properties": properties,
-        "private": typed(&described.private),
-    }))
+    Some(GroupInfo {
+        name: name.to_owned(),
+        id: group_id(world.plan(), group, name),
+        owner: owner(names, described),
+        state: GroupState::from_label(&described.entry.state),
+        core: group == CORE_GROUP || name == AVAILABLE,
+        made: true,
+        preferred_owners: preferred,
+        properties,
+        private: typed(&described.private),
+    })
 }
 
 /// The group for unused disks has its id before it is made.
@@ -125,7 +121,7 @@ fn group_id(plan: &Plan, group: GroupId, name: &str) -> String {
 
 /// The group for unused disks of a cluster that has never had one: it is empty, and made with the
 /// first disk. It has the properties that a new group has.
-pub(super) fn available_storage<W: Stage>(world: &W, objects: &[&Described]) -> Value {
+pub(super) fn available_storage<W: Stage>(world: &W, objects: &[&Described]) -> GroupInfo {
     let core = objects.iter().find(|it| it.entry.object == Object::Cluster);
     let owner: Option<NodeId> = core.and_then(|it| it.entry.owner);
     let mut unset = Vec::new();
@@ -134,28 +130,31 @@ pub(super) fn available_storage<W: Stage>(world: &W, objects: &[&Described]) -> 
     };
     unset.extend(object.values(&middle::database::Hive::default(), world.functional_level()));
     let mut properties = typed(&unset);
-    properties["Name"] = json!(AVAILABLE);
-    properties["GroupType"] = json!(AVAILABLE_TYPE);
-    json!({
-        "name": AVAILABLE,
-        "id": id(world.plan(), "group", AVAILABLE),
-        "owner": owner.map(|node| world.plan().names.of_node(node)),
-        "state": "Offline",
-        "core": true,
-        "made": false,
-        "preferred-owners": [],
-        "properties": properties,
-        "private": {},
-    })
+    properties.insert("Name".into(), Value::Text(AVAILABLE.into()));
+    properties.insert("GroupType".into(), Value::Number(AVAILABLE_TYPE));
+    GroupInfo {
+        name: AVAILABLE.to_owned(),
+        id: id(world.plan(), "group", AVAILABLE),
+        owner: owner.map(|node| world.plan().names.of_node(node)),
+        state: GroupState::Offline,
+        core: true,
+        made: false,
+        preferred_owners: Vec::new(),
+        properties,
+        private: Properties::new(),
+    }
 }
 
-pub(super) fn resource<W: Stage>(world: &W, described: &Described) -> Option<Value> {
+pub(super) fn resource<W: Stage>(world: &W, described: &Described) -> Option<ResourceInfo> {
     let Object::Resource { resource } = described.entry.object else {
         return None;
     };
     let plan = world.plan();
     let (group, name) = described.entry.name.split_once('/').unwrap_or_default();
     let mut private = typed(&described.private);
+    let mut set = |name: &str, text: Option<String>| {
+        private.insert(name.to_owned(), Value::Text(text.unwrap_or_default()));
+    };
     let settings = plan.model.resources.get(&resource);
     let mut disk = None;
     let mut shared = false;
@@ -165,15 +164,15 @@ pub(super) fn resource<W: Stage>(world: &W, described: &Described) -> Option<Val
             shared: is_shared,
         }) => {
             (disk, shared) = (Some(plan.names.of_disk(*id)), *is_shared);
-            private["DiskIdGuid"] = json!(disk_guid(plan, *id));
+            set("DiskIdGuid", Some(disk_guid(plan, *id)));
         }
         Some(ResourceParameters::FileShareWitness) => {
-            private["SharePath"] = json!(share_path(plan))
+            set("SharePath", share_path(plan));
         }
         Some(ResourceParameters::CloudWitness) => {
             let share = plan.witness_share.as_ref();
-            private["AccountName"] = json!(share.map(|it| &it.endpoint));
-            private["ContainerName"] = json!(share.map(|it| &it.path));
+            set("AccountName", share.map(|it| it.endpoint.clone()));
+            set("ContainerName", share.map(|it| it.path.clone()));
         }
         _ => {}
     }
@@ -182,21 +181,21 @@ pub(super) fn resource<W: Stage>(world: &W, described: &Described) -> Option<Val
         .iter()
         .map(|it| plan.names.of_node(*it))
         .collect();
-    Some(json!({
-        "name": name,
-        "id": id(plan, "resource", &resource.to_string()),
-        "group": group,
-        "owner": owner(&plan.names, described),
-        "state": described.entry.state,
-        "type": text(described, "Type"),
-        "core": group == plan.names.of_group(CORE_GROUP),
-        "depends": providers(&text(described, "DependencyExpression")),
-        "possible-owners": possible,
-        "disk": disk,
-        "shared-volume": shared,
-        "properties": typed(&described.common),
-        "private": private,
-    }))
+    Some(ResourceInfo {
+        name: name.to_owned(),
+        id: id(plan, "resource", &resource.to_string()),
+        group: group.to_owned(),
+        owner: owner(&plan.names, described),
+        state: ResourceState::from_label(&described.entry.state),
+        resource_type: text(described, "Type"),
+        core: group == plan.names.of_group(CORE_GROUP),
+        depends: providers(&text(described, "DependencyExpression")),
+        possible_owners: possible,
+        disk,
+        shared_volume: shared,
+        properties: typed(&described.common),
+        private,
+    })
 }
 
 pub(super) fn disk_guid(plan: &Plan, disk: base::DiskId) -> String {
@@ -229,42 +228,42 @@ fn providers(expression: &str) -> Vec<Vec<String>> {
     all
 }
 
-pub(super) fn network<W: Stage>(world: &W, described: &Described) -> Option<Value> {
+pub(super) fn network<W: Stage>(world: &W, described: &Described) -> Option<NetworkInfo> {
     let Object::Network { network } = described.entry.object else {
         return None;
     };
     let subnet = text(described, "Address");
     let (address, prefix) = subnet.split_once('/').unwrap_or((&subnet, ""));
     let prefix: Option<u32> = prefix.parse().ok();
-    Some(json!({
-        "name": described.entry.name,
-        "id": id(world.plan(), "network", &network.to_string()),
-        "state": described.entry.state,
-        "address": address,
-        "prefix-length": prefix,
-        "properties": typed(&described.common),
-        "private": typed(&described.private),
-    }))
+    Some(NetworkInfo {
+        name: described.entry.name.clone(),
+        id: id(world.plan(), "network", &network.to_string()),
+        state: NetworkState::from_label(&described.entry.state),
+        address: address.to_owned(),
+        prefix_length: prefix,
+        properties: typed(&described.common),
+        private: typed(&described.private),
+    })
 }
 
-pub(super) fn interface<W: Stage>(world: &W, described: &Described) -> Option<Value> {
+pub(super) fn interface<W: Stage>(world: &W, described: &Described) -> Option<InterfaceInfo> {
     let Object::Interface { node, network } = described.entry.object else {
         return None;
     };
     let number = format!("{node}/{network}");
-    Some(json!({
-        "name": described.entry.name.replacen('/', " - ", 1),
-        "id": id(world.plan(), "interface", &number),
-        "adapter-id": id(world.plan(), "adapter", &number),
-        "node": text(described, "Node"),
-        "network": text(described, "Network"),
-        "address": text(described, "Address"),
-        "state": described.entry.state,
-        "properties": typed(&described.common),
-    }))
+    Some(InterfaceInfo {
+        name: described.entry.name.replacen('/', " - ", 1),
+        id: id(world.plan(), "interface", &number),
+        adapter_id: id(world.plan(), "adapter", &number),
+        node: text(described, "Node"),
+        network: text(described, "Network"),
+        address: text(described, "Address"),
+        state: InterfaceState::from_label(&described.entry.state),
+        properties: typed(&described.common),
+    })
 }
 
-pub(super) fn kind(described: &Described) -> Option<Value> {
+pub(super) fn kind(described: &Described) -> Option<TypeInfo> {
     let Object::Type { label } = &described.entry.object else {
         return None;
     };
@@ -273,12 +272,12 @@ pub(super) fn kind(described: &Described) -> Option<Value> {
         Some(ResourceKind::FileShareWitness) => "File Share Quorum Witness",
         _ => label,
     };
-    Some(json!({
-        "name": label,
-        "display-name": display,
-        "properties": typed(&described.common),
-        "private": typed(&described.private),
-    }))
+    Some(TypeInfo {
+        name: label.clone(),
+        display_name: display.to_owned(),
+        properties: typed(&described.common),
+        private: typed(&described.private),
+    })
 }
 
 #[cfg(test)]

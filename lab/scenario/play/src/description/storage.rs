@@ -1,8 +1,11 @@
-//! Disks as JSON: what uses them, who holds them, and how each node reaches a shared volume.
+//! Disks in a snapshot: what uses them, who holds them, and how each node reaches a shared volume.
 
+use std::collections::BTreeMap;
+
+use admin::VolumeState;
+use admin::snapshot::{DiskInfo, EndpointInfo, VolumeAccess};
 use base::DiskId;
 use file::model::{Endpoint, EndpointHost, EndpointKind, Lab};
-use serde_json::{Map, Value, json};
 use top::api::{Described, Object};
 use top::rcm::ResourceParameters;
 
@@ -10,40 +13,41 @@ use super::objects::disk_guid;
 use crate::stage::Stage;
 
 /// Every disk that the members see.
-pub(super) fn disks<W: Stage>(world: &W, objects: &[&Described]) -> Vec<Value> {
+pub(super) fn disks<W: Stage>(world: &W, objects: &[&Described]) -> Vec<DiskInfo> {
     let plan = world.plan();
     let disk = |disk: &plan::Disk| {
         let name = plan.names.of_disk(disk.id);
         let user = user(world, objects, disk.id);
         let bytes = disk.blocks * u64::from(disk.block_bytes);
-        json!({
-            "name": name,
-            "id": disk_guid(plan, disk.id),
-            "number": disk.id.0,
-            "array": plan.names.of_array(disk.array),
-            "lun": disk.lun,
-            "size": bytes,
-            "block-size": disk.block_bytes,
-            "resource": user.map(|it| it.entry.name.clone()),
-            "holder": world.holder(disk.id).map(|node| plan.names.of_node(node)),
-            "volume": volumes(world, disk.id),
-        })
+        DiskInfo {
+            name,
+            id: disk_guid(plan, disk.id),
+            number: disk.id.0,
+            array: plan.names.of_array(disk.array),
+            lun: disk.lun,
+            size: bytes,
+            block_size: disk.block_bytes,
+            resource: user.map(|it| it.entry.name.clone()),
+            holder: world.holder(disk.id).map(|node| plan.names.of_node(node)),
+            volume: volumes(world, disk.id),
+        }
     };
     plan.disks.iter().map(disk).collect()
 }
 
 /// What may be a witness beside disks, with the path under which members know it.
-pub(super) fn endpoints(lab: &Lab) -> Vec<Value> {
+pub(super) fn endpoints(lab: &Lab) -> Vec<EndpointInfo> {
     let endpoint = |endpoint: &Endpoint| {
-        let path = match &endpoint.kind {
-            EndpointKind::SmbShare { path } => path,
-            EndpointKind::CloudBlob => return json!({ "name": endpoint.name, "cloud": true }),
-        };
         let host = match &endpoint.host {
             EndpointHost::Node(node) => node,
             EndpointHost::Address { .. } => &endpoint.name,
         };
-        json!({ "name": endpoint.name, "path": unc(host, path) })
+        let path = match &endpoint.kind {
+            EndpointKind::SmbShare { path } => Some(unc(host, path)),
+            EndpointKind::CloudBlob => None,
+        };
+        let (name, cloud) = (endpoint.name.clone(), path.is_none());
+        EndpointInfo { name, path, cloud }
     };
     lab.endpoints.iter().map(endpoint).collect()
 }
@@ -71,17 +75,17 @@ fn user<'d, W: Stage>(
 }
 
 /// The state of a cluster shared volume on each running node; nothing for other disks.
-fn volumes<W: Stage>(world: &W, disk: DiskId) -> Option<Value> {
-    let mut nodes = Map::new();
+fn volumes<W: Stage>(world: &W, disk: DiskId) -> Option<BTreeMap<String, VolumeAccess>> {
+    let mut nodes = BTreeMap::new();
     for node in world.live().iter() {
         let known = world.picture(node).and_then(|it| it.volumes.get(&disk));
         if let Some(known) = known {
-            let state = json!({
-                "state": known.state.label(),
-                "coordinator": known.is_coordinator,
-            });
+            let state = VolumeAccess {
+                state: VolumeState::from_label(known.state.label()),
+                coordinator: known.is_coordinator,
+            };
             nodes.insert(world.plan().names.of_node(node), state);
         }
     }
-    (!nodes.is_empty()).then_some(Value::Object(nodes))
+    (!nodes.is_empty()).then_some(nodes)
 }

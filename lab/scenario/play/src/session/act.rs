@@ -1,252 +1,245 @@
-//! What an administrator does, asked of a live member.
+//! The steps of a lab file as operations of the administration API: selectors become names.
 
-use base::{Generation, GroupId, NodeId, RequestId};
-use bottom::csvfs::PageIo;
-use file::model::{Action, PropertyOwner, Selector};
-use middle::database::Value;
-use surroundings::names::REPAIR_OBJECT;
-use top::api::property::Form;
-use top::api::{AdminCommand, MoveRules, Object};
+use admin::{Kind, Operation, Target, Value};
+use base::RequestId;
+use file::model::{self, Action, PropertyOwner, Selector};
+use top::restype::{CheckpointKey, CheckpointKind};
 
 use super::{Session, Unfit};
 use crate::stage::Stage;
 
 impl<W: Stage> Session<W> {
-    /// Does one thing as an administrator would, at the lowest node that is an active member.
-    /// Returns the requests that were made; [`Session::answer`] has what becomes of them.
+    /// Carries out a step at the lowest node that is an active member. Returns the requests that
+    /// were made; [`Session::answer`] has their replies.
     ///
     /// # Errors
-    /// It picks nothing at the moment, or nobody can be asked.
+    /// It selects nothing at the moment, or no node can be asked.
     pub fn act(&mut self, action: &Action) -> Result<Vec<RequestId>, Unfit> {
-        let commands = self.commands(action)?;
-        if commands.is_empty() {
-            return Ok(Vec::new());
+        let mut commands = Vec::new();
+        match action {
+            Action::Heal => self.heal(),
+            Action::WriteRegistry { nodes, key, value } => self.write_key(nodes, key, value)?,
+            Action::CreateGroup(group) => commands.push(self.defined_group(group)?),
+            Action::CreateResource { group, resource } => {
+                commands.push(self.defined_resource(group, resource)?);
+            }
+            _ => {
+                for operation in self.operations(action)? {
+                    commands.extend(self.commands(&operation)?);
+                }
+            }
         }
-        let quorate = self.observe().quorate();
-        let leaving = commands.iter().filter_map(|command| match command {
-            AdminCommand::EvictNode { node } => Some(*node),
-            _ => None,
-        });
-        // A node that is evicted ends before it could answer.
-        let staying = quorate.difference(leaving.collect());
-        let at = staying.first().or(quorate.first());
-        let at = at.ok_or(Unfit::NobodyToAsk)?;
-        let asked = commands.into_iter().map(|it| self.world.ask(at, it));
-        Ok(asked.collect())
+        self.send(commands)
     }
 
-    fn commands(&mut self, action: &Action) -> Result<Vec<AdminCommand>, Unfit> {
-        Ok(match action {
-            Action::MoveGroup { group, to, how } => {
-                let group = self.group(group)?;
-                let to = match to {
-                    Some(to) => self.nodes(to)?.first().copied(),
-                    None => None,
-                };
-                let rules = MoveRules {
-                    ignores_lock: how.ignore_lock,
-                    returns: how.return_on_error,
-                    ignores_affinity: how.ignore_anti_affinity,
-                };
-                vec![if how.queue {
-                    AdminCommand::QueueMove { group, to }
-                } else if rules == MoveRules::default() {
-                    AdminCommand::MoveGroup { group, to }
-                } else {
-                    AdminCommand::MoveGroupBy { group, to, rules }
-                }]
-            }
-            Action::Pause(nodes) => {
-                self.for_each(nodes, |node| AdminCommand::PauseNode { node, drain: false })?
-            }
-            Action::Drain(nodes) => {
-                self.for_each(nodes, |node| AdminCommand::PauseNode { node, drain: true })?
-            }
-            Action::Resume(nodes) => {
-                self.for_each(nodes, |node| AdminCommand::ResumeNode { node })?
-            }
-            Action::Heal => {
-                self.heal();
-                Vec::new()
-            }
-            Action::SetProperty {
-                of,
-                property,
-                value,
-            } => self.set_property(of, property, value)?,
-            other => self.on_things(other)?,
-        })
-    }
-
-    /// What is done to groups, resources and volumes.
-    fn on_things(&mut self, action: &Action) -> Result<Vec<AdminCommand>, Unfit> {
-        Ok(match action {
-            Action::OnlineGroup(group) => {
-                let group = self.group(group)?;
-                vec![AdminCommand::OnlineGroup { group }]
-            }
-            Action::OfflineGroup(group) => {
-                let group = self.group(group)?;
-                vec![AdminCommand::OfflineGroup { group }]
-            }
-            Action::OnlineResource { group, resource } => {
-                let resource = self.resource(group, resource)?;
-                vec![AdminCommand::OnlineResource { resource }]
-            }
-            Action::OfflineResource { group, resource } => {
-                let resource = self.resource(group, resource)?;
-                vec![AdminCommand::OfflineResource { resource }]
-            }
-            Action::FailResource { group, resource } => {
-                let resource = self.resource(group, resource)?;
-                vec![AdminCommand::FailResource { resource }]
-            }
-            Action::RepairResource { group, resource } => {
-                let resource = self.resource(group, resource)?;
-                let (code, input) = (REPAIR_OBJECT, Vec::new());
-                vec![AdminCommand::ControlResource {
-                    resource,
-                    code,
-                    input,
-                }]
-            }
+    /// The operations that a step stands for now; none for one that [`Self::act`] does itself.
+    fn operations(&mut self, action: &Action) -> Result<Vec<Operation>, Unfit> {
+        let path = |group: String, resource: String| format!("{group}/{resource}");
+        Ok(vec![match action.clone() {
+            Action::MoveGroup { group, to, how } => Operation::MoveGroup {
+                group,
+                to: to.map(|it| self.names(&it)).transpose()?.and_then(first),
+                queue: how.queue,
+                ignore_lock: how.ignore_lock,
+                return_on_error: how.return_on_error,
+                ignore_anti_affinity: how.ignore_anti_affinity,
+            },
+            Action::OnlineGroup(group) => Operation::OnlineGroup { group },
+            Action::OfflineGroup(group) => Operation::OfflineGroup { group },
+            Action::DeleteGroup {
+                group,
+                with_resources,
+            } => Operation::DeleteGroup {
+                group,
+                with_resources,
+            },
+            Action::OnlineResource { group, resource } => Operation::OnlineResource {
+                resource: path(group, resource),
+            },
+            Action::OfflineResource { group, resource } => Operation::OfflineResource {
+                resource: path(group, resource),
+            },
+            Action::FailResource { group, resource } => Operation::FailResource {
+                resource: path(group, resource),
+            },
+            Action::RepairResource { group, resource } => Operation::RepairResource {
+                resource: path(group, resource),
+            },
+            Action::DeleteResource { group, resource } => Operation::DeleteResource {
+                resource: path(group, resource),
+            },
             Action::Maintenance {
                 group,
                 resource,
                 on,
-            } => {
-                let resource = self.resource(group, resource)?;
-                let (on, at) = (*on, None);
-                vec![AdminCommand::SetMaintenanceMode { resource, on, at }]
-            }
-            Action::WriteVolume { .. } | Action::ReadVolume { .. } => self.on_volume(action)?,
-            Action::CreateGroup(_)
-            | Action::CreateResource { .. }
-            | Action::DeleteGroup { .. }
-            | Action::DeleteResource { .. }
-            | Action::ChangeGroup { .. }
-            | Action::Depend { .. } => vec![self.restructure(action)?],
+            } => Operation::SetMaintenance {
+                resource: path(group, resource),
+                on,
+            },
+            Action::ChangeGroup {
+                group,
+                resource,
+                to,
+            } => Operation::MoveResource {
+                resource: path(group, resource),
+                group: to,
+            },
+            Action::Depend {
+                group,
+                resource,
+                provider,
+                adds,
+            } => Operation::SetDependency {
+                resource: path(group, resource),
+                provider,
+                remove: !adds,
+            },
             Action::Own {
                 group,
                 resource,
                 nodes,
                 adds,
-            } => {
-                let resource = self.resource(group, resource)?;
-                self.for_each(nodes, |node| match adds {
-                    true => AdminCommand::AddPossibleOwner { resource, node },
-                    false => AdminCommand::RemovePossibleOwner { resource, node },
-                })?
-            }
-            other => self.administer(other)?,
-        })
+            } => Operation::SetPossibleOwners {
+                resource: path(group, resource),
+                nodes: self.names(&nodes)?,
+                remove: !adds,
+            },
+            Action::Start { nodes, option } => Operation::StartNodes {
+                nodes: self.names(&nodes)?,
+                option: Some(option),
+                service_switch: None,
+            },
+            Action::Stop(nodes) => Operation::StopNodes {
+                nodes: self.names(&nodes)?,
+            },
+            Action::Evict(nodes) => Operation::EvictNodes {
+                nodes: self.names(&nodes)?,
+            },
+            Action::Add(nodes) => Operation::AddNodes {
+                nodes: self.names(&nodes)?,
+            },
+            Action::Upgrade { nodes, to } => Operation::UpgradeNodes {
+                nodes: self.names(&nodes)?,
+                release: to.to_string(),
+            },
+            Action::UpdateFunctionalLevel => Operation::UpdateFunctionalLevel,
+            Action::Quorum { witness, disk_only } => Operation::SetQuorum {
+                witness: named(witness),
+                disk_only,
+            },
+            _ => return self.one_for_each(action),
+        }])
     }
 
-    /// What is read and written by the nodes that a step picks.
-    fn on_volume(&mut self, action: &Action) -> Result<Vec<AdminCommand>, Unfit> {
+    /// Steps that are one operation for each node or network that they select.
+    fn one_for_each(&mut self, action: &Action) -> Result<Vec<Operation>, Unfit> {
         match action {
-            Action::WriteVolume {
-                nodes,
-                group,
-                resource,
-                page,
-                value,
-            } => {
-                let (page, data) = (*page, value.clone().into_bytes());
-                self.volume_io(nodes, group, resource, &PageIo::Write { page, data })
+            Action::Pause(nodes) => self.each(nodes, |node| Operation::PauseNode { node }),
+            Action::Drain(nodes) => {
+                self.each(nodes, |node| Operation::DrainNode { node, to: None })
             }
+            Action::Resume(nodes) => self.each(nodes, |node| Operation::ResumeNode {
+                node,
+                failback: false,
+            }),
             Action::ReadVolume {
                 nodes,
                 group,
                 resource,
                 page,
                 ..
+            } => self.each(nodes, |node| Operation::ReadVolume {
+                resource: format!("{group}/{resource}"),
+                node,
+                page: *page,
+            }),
+            Action::WriteVolume {
+                nodes,
+                group,
+                resource,
+                page,
+                value,
+            } => self.each(nodes, |node| Operation::WriteVolume {
+                resource: format!("{group}/{resource}"),
+                node,
+                page: *page,
+                text: value.clone(),
+            }),
+            Action::SetProperty {
+                of,
+                property,
+                value,
             } => {
-                let page = *page;
-                self.volume_io(nodes, group, resource, &PageIo::Read { page })
+                let set = |target| Operation::SetProperty {
+                    target,
+                    name: property.clone(),
+                    value: Value::Text(value.clone()),
+                };
+                Ok(self.targets(of)?.into_iter().map(set).collect())
             }
-            _ => Ok(Vec::new()),
+            other => Err(Unfit::Unplanned(format!("{other:?} is not an operation"))),
         }
     }
 
-    fn volume_io(
-        &mut self,
-        nodes: &Selector,
-        group: &str,
-        resource: &str,
-        io: &PageIo,
-    ) -> Result<Vec<AdminCommand>, Unfit> {
-        let resource = self.resource(group, resource)?;
-        self.for_each(nodes, |at| AdminCommand::VolumeIo {
-            resource,
-            at,
-            io: io.clone(),
-        })
-    }
-
-    fn set_property(
-        &mut self,
-        of: &PropertyOwner,
-        name: &str,
-        value: &str,
-    ) -> Result<Vec<AdminCommand>, Unfit> {
-        let objects = match of {
-            PropertyOwner::Cluster => vec![Object::Cluster],
-            PropertyOwner::Group(group) => {
-                let group = self.group(group)?;
-                vec![Object::Group { group }]
-            }
-            PropertyOwner::Resource(group, resource) => {
-                let resource = self.resource(group, resource)?;
-                vec![Object::Resource { resource }]
-            }
+    fn targets(&mut self, of: &PropertyOwner) -> Result<Vec<Target>, Unfit> {
+        let (kind, names) = match of {
+            PropertyOwner::Cluster => (Kind::Cluster, vec![String::new()]),
+            PropertyOwner::Group(group) => (Kind::Group, vec![group.clone()]),
+            PropertyOwner::Resource(group, it) => (Kind::Resource, vec![format!("{group}/{it}")]),
+            PropertyOwner::Type(name) => (Kind::Type, vec![name.clone()]),
+            PropertyOwner::Nodes(nodes) => (Kind::Node, self.names(nodes)?),
             PropertyOwner::Networks(networks) => {
                 let networks = self.networks(Some(networks))?.into_iter();
-                networks
-                    .map(|network| Object::Network { network })
-                    .collect()
-            }
-            PropertyOwner::Type(label) => vec![Object::Type {
-                label: label.clone(),
-            }],
-            PropertyOwner::Nodes(nodes) => {
-                let nodes = self.nodes(nodes)?.into_iter();
-                nodes.map(|node| Object::Node { node }).collect()
+                let names = &self.world.plan().names;
+                (
+                    Kind::Network,
+                    networks.map(|it| names.of_network(it)).collect(),
+                )
             }
         };
-        let generation = self.world.functional_level();
-        let command = |object: Object| AdminCommand::SetProperty {
-            value: property_value(&object, name, generation, value),
-            name: name.to_owned(),
-            object,
+        let target = |name| Target {
+            kind,
+            name: Some(name),
         };
-        Ok(objects.into_iter().map(command).collect())
+        Ok(names.into_iter().map(target).collect())
     }
 
-    pub(super) fn for_each(
+    fn each(
         &mut self,
         nodes: &Selector,
-        command: impl Fn(NodeId) -> AdminCommand,
-    ) -> Result<Vec<AdminCommand>, Unfit> {
-        Ok(self.nodes(nodes)?.into_iter().map(command).collect())
+        operation: impl Fn(String) -> Operation,
+    ) -> Result<Vec<Operation>, Unfit> {
+        Ok(self.names(nodes)?.into_iter().map(operation).collect())
     }
 
-    pub(super) fn group(&self, name: &str) -> Result<GroupId, Unfit> {
-        let group = self.world.plan().names.group(name);
-        group.ok_or_else(|| Unfit::Unknown(format!("group `{name}`")))
+    fn names(&mut self, nodes: &Selector) -> Result<Vec<String>, Unfit> {
+        let nodes = self.nodes(nodes)?.into_iter();
+        Ok(nodes
+            .map(|it| self.world.plan().names.of_node(it))
+            .collect())
+    }
+
+    fn write_key(&mut self, nodes: &Selector, key: &str, value: &str) -> Result<(), Unfit> {
+        for node in self.nodes(nodes)? {
+            let (kind, name) = (CheckpointKind::Registry, key.to_owned());
+            let key = CheckpointKey { kind, name };
+            self.world.write_registry(node, key, value.into())?;
+        }
+        Ok(())
     }
 }
 
-/// The value as the property of an object wants it; a number where it looks like one and nobody
-/// knows better.
-pub fn property_value(object: &Object, name: &str, generation: Generation, text: &str) -> Value {
-    let form = object.property(name, generation).map(|it| it.form);
-    match (form, text.parse()) {
-        (Some(Form::Texts), _) => {
-            let texts = text.split(',').map(|word| word.trim().to_owned());
-            Value::Texts(texts.filter(|word| !word.is_empty()).collect())
-        }
-        (Some(Form::Dword { .. } | Form::OneOf(_)) | None, Ok(number)) => Value::Dword(number),
-        _ => Value::Text(text.to_owned()),
+fn first(names: Vec<String>) -> Option<String> {
+    names.into_iter().next()
+}
+
+fn named(witness: model::Witness) -> admin::Witness {
+    match witness {
+        model::Witness::None => admin::Witness::None,
+        model::Witness::Disk(lun) => admin::Witness::Disk {
+            disk: lun.to_string(),
+        },
+        model::Witness::Share(endpoint) => admin::Witness::Share { endpoint },
+        model::Witness::Cloud(endpoint) => admin::Witness::Cloud { endpoint },
     }
 }

@@ -1,67 +1,39 @@
 //! What an administrator does to the nodes of the cluster, to their machines and to its quorum.
 
-use base::{NodeId, NodeSet, NodeState, StartMode};
-use file::model::{self, Action, Selector, StartOption};
+use admin::StartOption;
+use base::{Generation, NodeId, NodeSet, NodeState, StartMode};
+use file::model;
 use middle::settings::{NodeSettings, Witness};
 use surroundings::Life;
 use top::api::AdminCommand;
-use top::restype::{CheckpointKey, CheckpointKind};
 
 use super::{Session, Unfit};
 use crate::stage::Stage;
 
 impl<W: Stage> Session<W> {
-    /// What an action on nodes or on the quorum asks of the cluster; what it asks of machines is
-    /// done.
-    pub(super) fn administer(&mut self, action: &Action) -> Result<Vec<AdminCommand>, Unfit> {
-        Ok(match action {
-            Action::Start { nodes, option } => {
-                self.start(nodes, *option)?;
-                Vec::new()
-            }
-            Action::Stop(nodes) => {
-                for node in self.nodes(nodes)? {
-                    self.world.stop_service(node)?;
-                }
-                Vec::new()
-            }
-            Action::Evict(nodes) => {
-                self.for_each(nodes, |node| AdminCommand::EvictNode { node })?
-            }
-            Action::Add(nodes) => self.additions(nodes)?,
-            Action::Upgrade { nodes, to } => {
-                for node in self.nodes(nodes)? {
-                    if self.world.life(node) == Life::Off {
-                        return Err(Unfit::NoPower(self.world.plan().names.of_node(node)));
-                    }
-                    self.world.upgrade(node, *to)?;
-                }
-                Vec::new()
-            }
-            Action::UpdateFunctionalLevel => vec![AdminCommand::UpdateFunctionalLevel],
-            Action::Quorum { witness, disk_only } => {
-                vec![self.quorum_change(witness, *disk_only)?]
-            }
-            Action::WriteRegistry { nodes, key, value } => {
-                for node in self.nodes(nodes)? {
-                    let key = CheckpointKey {
-                        kind: CheckpointKind::Registry,
-                        name: key.clone(),
-                    };
-                    let data = value.clone().into_bytes();
-                    self.world.write_registry(node, key, data)?;
-                }
-                Vec::new()
-            }
-            _ => Vec::new(),
-        })
+    pub(super) fn stop(&mut self, nodes: &[String]) -> Result<(), Unfit> {
+        for node in self.select(nodes)? {
+            self.world.stop_service(node)?;
+        }
+        Ok(())
     }
 
-    /// Starts the cluster service of nodes that are no active members.
-    fn start(&mut self, nodes: &Selector, option: StartOption) -> Result<(), Unfit> {
-        let nodes = self.nodes(nodes)?;
+    pub(super) fn upgrade(&mut self, nodes: &[String], release: &str) -> Result<(), Unfit> {
+        let release = release.parse::<Generation>();
+        let release = release.map_err(|why| Unfit::Unplanned(why.to_string()))?;
+        for node in self.select(nodes)? {
+            if self.world.life(node) == Life::Off {
+                return Err(Unfit::NoPower(self.world.plan().names.of_node(node)));
+            }
+            self.world.upgrade(node, release)?;
+        }
+        Ok(())
+    }
+
+    /// Starts the cluster service of nodes that are not active members.
+    pub(super) fn start(&mut self, nodes: &[NodeId], option: StartOption) -> Result<(), Unfit> {
         let name = |node| self.world.plan().names.of_node(node);
-        for node in &nodes {
+        for node in nodes {
             if self.world.life(*node) == Life::Off {
                 return Err(Unfit::NoPower(name(*node)));
             }
@@ -81,7 +53,7 @@ impl<W: Stage> Session<W> {
             StartOption::ResetQuorumLog => StartMode::ResetQuorumLog,
             StartOption::NoEventReplication => StartMode::NoEventReplication,
         };
-        for node in nodes {
+        for &node in nodes {
             let prevented = start == StartMode::Normal && self.needs_prevent_quorum(node);
             let start = if prevented {
                 StartMode::PreventQuorum
@@ -104,8 +76,8 @@ impl<W: Stage> Session<W> {
     }
 
     /// Takes nodes into the configuration as the lab file describes them.
-    fn additions(&mut self, nodes: &Selector) -> Result<Vec<AdminCommand>, Unfit> {
-        let nodes = self.nodes(nodes)?;
+    pub(super) fn additions(&mut self, nodes: &[String]) -> Result<Vec<AdminCommand>, Unfit> {
+        let nodes = self.select(nodes)?;
         self.world.can_set_up()?;
         let planned = &self.world.plan().settings.nodes;
         let command = |node| {
@@ -115,21 +87,34 @@ impl<W: Stage> Session<W> {
         Ok(nodes.into_iter().filter_map(command).collect())
     }
 
-    fn quorum_change(
+    pub(super) fn set_quorum(
         &self,
-        witness: &model::Witness,
+        witness: &admin::Witness,
         disk_only: bool,
     ) -> Result<AdminCommand, Unfit> {
-        let names = &self.world.plan().names;
-        let witness = match witness {
-            model::Witness::None => Witness::None,
-            model::Witness::Disk(lun) => {
-                let disk = names.disk(lun);
-                Witness::Disk(disk.ok_or_else(|| Unfit::Unknown(format!("unit `{lun}`")))?)
+        let (declared, witness) = match witness {
+            admin::Witness::None => (model::Witness::None, Witness::None),
+            admin::Witness::Disk { disk } => {
+                let (array, lun) = disk.split_once('/').unwrap_or_default();
+                let (array, lun) = (array.to_owned(), lun.to_owned());
+                let declared = model::Witness::Disk(model::LunRef { array, lun });
+                (declared, Witness::Disk(self.disk_named(disk)?))
             }
-            model::Witness::Share(_) => Witness::Share,
-            model::Witness::Cloud(_) => Witness::Cloud,
+            admin::Witness::Share { endpoint } => (
+                model::Witness::Share(self.endpoint(endpoint)?),
+                Witness::Share,
+            ),
+            admin::Witness::Cloud { endpoint } => (
+                model::Witness::Cloud(self.endpoint(endpoint)?),
+                Witness::Cloud,
+            ),
         };
+        file::words::check_witness(&self.lab, &declared).map_err(Unfit::Unplanned)?;
         Ok(AdminCommand::SetQuorum { witness, disk_only })
+    }
+
+    fn endpoint(&self, name: &str) -> Result<String, Unfit> {
+        let endpoint = self.lab.endpoint(name).map(|it| it.name.clone());
+        endpoint.ok_or_else(|| Unfit::Unknown(format!("endpoint `{name}`")))
     }
 }

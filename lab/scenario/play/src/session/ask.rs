@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use base::{NodeId, RequestId};
+use base::RequestId;
 use file::model::Action;
 use middle::database::Value;
 use surroundings::{Fault, MachineFault};
@@ -15,7 +15,7 @@ use super::{Session, Unfit};
 use crate::stage::Stage;
 
 /// How long an administrator waits for an answer.
-pub(super) const PATIENCE: Duration = Duration::from_secs(120);
+const PATIENCE: Duration = Duration::from_secs(120);
 
 /// How long an administrator waits for a cluster that takes calls.
 const MEMBER_PATIENCE: Duration = Duration::from_secs(60);
@@ -100,7 +100,7 @@ impl<W: Stage> Session<W> {
         }
     }
 
-    pub(super) fn await_member(&mut self) {
+    fn await_member(&mut self) {
         self.run_until(MEMBER_PATIENCE, |session| {
             session.observe().quorate().first().is_some()
         });
@@ -154,7 +154,7 @@ impl<W: Stage> Session<W> {
     ///
     /// # Errors
     /// Nobody can be asked.
-    pub fn read(&mut self, command: AdminCommand) -> Result<RequestId, Unfit> {
+    pub(super) fn read(&mut self, command: AdminCommand) -> Result<RequestId, Unfit> {
         let at = self.observe().quorate().first();
         Ok(self.world.call(at.ok_or(Unfit::NobodyToAsk)?, command))
     }
@@ -214,11 +214,6 @@ impl<W: Stage> Session<W> {
             Some(AdminReply::Refused { code, reason, .. }) => Told::Refused(*code, reason.clone()),
             Some(_) => Told::Done,
         }
-    }
-
-    fn node(&self, name: &str) -> Result<NodeId, Unfit> {
-        let node = self.world.plan().names.node(name);
-        node.ok_or_else(|| Unfit::Unknown(format!("node `{name}`")))
     }
 
     /// What a request of an administrator calls an object.

@@ -1,7 +1,7 @@
 //! Asking all members what they know, for one document of the whole cluster.
 
+use admin::Snapshot;
 use base::{NodeId, RequestId};
-use serde_json::Value;
 use top::api::{AdminCommand, AdminReply, Described};
 
 use super::{Session, Unfit};
@@ -31,7 +31,7 @@ impl<W: Stage> Session<W> {
     /// The document, once the member that was asked for everything has answered; what the others
     /// have not said yet, it knows well enough. With `patiently` all answers are waited for.
     #[must_use]
-    pub fn learned(&self, inquiry: &Inquiry, patiently: bool) -> Option<Value> {
+    pub fn learned(&self, inquiry: &Inquiry, patiently: bool) -> Option<Snapshot> {
         let answers = inquiry.0.iter().map(|(node, request)| {
             let told = match self.answer(*request) {
                 Some(AdminReply::Description { objects }) => Some(objects.as_slice()),
@@ -52,7 +52,7 @@ impl<W: Stage> Session<W> {
                 .filter_map(|(node, told)| Some((*node, (*told)?)))
                 .collect(),
         };
-        Some(description::document(&self.world, &self.lab, &told))
+        description::snapshot(&self.world, &self.lab, &told)
     }
 
     /// Whether a member has refused to answer: it has just lost its quorum, or its service ended.
@@ -70,21 +70,5 @@ impl<W: Stage> Session<W> {
         for (_, request) in inquiry.0 {
             self.world.forget(request);
         }
-    }
-
-    /// Asks, waits, and gives the document: for stages on which nobody else waits meanwhile.
-    ///
-    /// # Errors
-    /// Nobody can be asked, or nobody answers.
-    pub fn described(&mut self) -> Result<Value, Unfit> {
-        self.await_member();
-        let inquiry = self.inquire()?;
-        let mut document = None;
-        self.run_until(super::ask::PATIENCE, |session| {
-            document = session.learned(&inquiry, true);
-            document.is_some()
-        });
-        self.forget(inquiry);
-        document.ok_or(Unfit::NobodyToAsk)
     }
 }

@@ -141,6 +141,8 @@ pub fn command_words(command: &AdminCommand, names: &Names) -> String {
             resource: id,
             node: owner,
         } => format!("let {} no longer own {}", node(owner), resource(id)),
+        AdminCommand::CreateResourceType { name, .. } => format!("register resource type {name}"),
+        AdminCommand::DeleteResourceType { name } => format!("unregister resource type {name}"),
     }
 }
 

@@ -55,6 +55,8 @@ impl Rcm {
             | AdminCommand::EvictNode { .. }
             | AdminCommand::AddNode { .. }
             | AdminCommand::UpdateFunctionalLevel
+            | AdminCommand::CreateResourceType { .. }
+            | AdminCommand::DeleteResourceType { .. }
             | AdminCommand::CreateGroup { .. }
             | AdminCommand::DeleteGroup { .. }
             | AdminCommand::CreateResource { .. }

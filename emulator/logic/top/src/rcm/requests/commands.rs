@@ -154,6 +154,8 @@ impl Rcm {
             | AdminCommand::ListObjects
             | AdminCommand::Describe { .. }
             | AdminCommand::UpdateFunctionalLevel
+            | AdminCommand::CreateResourceType { .. }
+            | AdminCommand::DeleteResourceType { .. }
             | AdminCommand::SetPrivate { .. }
             | AdminCommand::SetProperty { .. } => Ok(turn.me()),
         }

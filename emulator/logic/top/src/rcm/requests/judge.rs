@@ -130,6 +130,12 @@ impl Rcm {
             AdminCommand::RemovePossibleOwner { resource, node } => {
                 self.judge_possible_owner(turn, *resource, *node, false)
             }
+            AdminCommand::CreateResourceType {
+                name,
+                display_name,
+                dll,
+            } => self.register_type(turn, name, display_name, dll),
+            AdminCommand::DeleteResourceType { name } => self.unregister_type(turn, name),
             AdminCommand::SetPrivate {
                 object,
                 name,

@@ -15,4 +15,5 @@ pub(super) mod judge;
 pub(super) mod possible;
 pub(super) mod private;
 pub(super) mod properties;
+pub(super) mod types;
 pub(super) mod versions;

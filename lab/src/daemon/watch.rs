@@ -1,19 +1,20 @@
-//! Whoever wants to know how the cluster is: now, or once what was begun has settled.
+//! A client that waits for a snapshot: now, or once an operation has settled.
 //!
-//! The answer is the whole document of [`play::description`]. It is asked for again until it shows
-//! what is waited for, so that whoever is told that something is done also reads that it is.
+//! Snapshots are taken until one shows the goal, so a client that is told that something is done
+//! also reads that it is.
 
 use std::sync::mpsc::Sender;
 use std::time::Duration;
 
+use admin::{Response, Snapshot};
 use base::Timestamp;
 use play::session::Inquiry;
 use play::{Session, Stage};
-use serde_json::{Value, json};
 use surroundings::Life;
 
+use super::goal::Goal;
+use super::respond;
 use crate::regroup::{REGROUP_MAX, is_regrouping};
-use crate::settled::Goal;
 
 /// How long those that were asked beside the first are waited for: one may have died just now.
 const OTHERS_MAX: Duration = Duration::from_millis(500);
@@ -26,13 +27,13 @@ const SILENCE_MAX: Duration = Duration::from_secs(5);
 
 /// Somebody who waits for a document.
 #[derive(Debug)]
-pub(crate) struct Watch {
+pub(super) struct Watch {
     goal: Option<Goal>,
-    answers: Sender<Value>,
+    answers: Sender<Response>,
     /// What was asked, and when.
     asked: Option<(Inquiry, Timestamp)>,
     /// The latest document, which did not show what is waited for.
-    unsettled: Option<Value>,
+    unsettled: Option<Snapshot>,
     since: Timestamp,
     /// Nobody is asked before.
     from: Timestamp,
@@ -41,7 +42,7 @@ pub(crate) struct Watch {
 
 impl Watch {
     /// Somebody who wants the document now.
-    pub(crate) fn now(at: Timestamp, answers: Sender<Value>) -> Self {
+    pub(super) fn now(at: Timestamp, answers: Sender<Response>) -> Self {
         Self {
             goal: None,
             answers,
@@ -54,11 +55,11 @@ impl Watch {
     }
 
     /// Somebody who wants it once it shows something, or when the time is over.
-    pub(crate) fn until(
+    pub(super) fn until(
         goal: Goal,
         at: Timestamp,
         patience: Duration,
-        answers: Sender<Value>,
+        answers: Sender<Response>,
     ) -> Self {
         Self {
             goal: Some(goal),
@@ -68,7 +69,7 @@ impl Watch {
     }
 
     /// When it has to be looked after though nothing changes.
-    pub(crate) fn due(&self, now: Timestamp) -> Timestamp {
+    pub(super) fn due(&self, now: Timestamp) -> Timestamp {
         let next = match &self.asked {
             Some((_, at)) if now < *at + OTHERS_MAX => *at + OTHERS_MAX,
             Some((_, at)) => *at + FIRST_MAX,
@@ -78,7 +79,7 @@ impl Watch {
     }
 
     /// Asks, takes answers in, and answers; whether it is over.
-    pub(crate) fn serve<W: Stage>(&mut self, session: &mut Session<W>) -> bool {
+    pub(super) fn serve<W: Stage>(&mut self, session: &mut Session<W>) -> bool {
         let now = session.world().now();
         if let Some((inquiry, at)) = self.asked.take() {
             let patiently = now < at + OTHERS_MAX;
@@ -101,8 +102,8 @@ impl Watch {
             if let Some(document) = self.unsettled.take() {
                 return self.judge(now, document);
             }
-            let error = "no running node of the cluster answers";
-            let _gone = self.answers.send(json!({ "ok": false, "error": error }));
+            let why = "no running node of the cluster answers";
+            respond(&self.answers, Response::refused(why));
             return true;
         }
         if self.asked.is_none() && now >= self.from {
@@ -110,13 +111,13 @@ impl Watch {
                 Ok(inquiry) => self.asked = Some((inquiry, now)),
                 // Whoever has stopped the last members has nobody left who could tell.
                 Err(_) if self.has_stopped(now, session.world()) => {
-                    let _gone = self.answers.send(json!({ "ok": true, "settled": true }));
+                    let (snapshot, settled) = (None, true);
+                    respond(&self.answers, Response::Snapshot { snapshot, settled });
                     return true;
                 }
                 // Between two views nobody can be asked; without quorum nobody will answer.
                 Err(why) if self.gives_up(now, session.world()) => {
-                    let error = why.to_string();
-                    let _gone = self.answers.send(json!({ "ok": false, "error": error }));
+                    respond(&self.answers, Response::refused(why.to_string()));
                     return true;
                 }
                 Err(_) => self.from = now + LOOK_EVERY,
@@ -148,24 +149,21 @@ impl Watch {
     }
 
     /// Answers if nothing is waited for any more; whether it is over.
-    fn judge(&mut self, now: Timestamp, document: Value) -> bool {
+    fn judge(&mut self, now: Timestamp, document: Snapshot) -> bool {
         let settled = self.goal.as_ref().is_none_or(|it| it.is_reached(&document));
         if !settled && now < self.until {
             self.unsettled = Some(document);
             self.from = now + LOOK_EVERY;
             return false;
         }
-        let mut answer = json!({ "ok": true, "snapshot": document });
-        if self.goal.is_some() {
-            answer["settled"] = json!(settled);
-        }
-        let _gone = self.answers.send(answer);
+        let snapshot = Some(Box::new(document));
+        respond(&self.answers, Response::Snapshot { snapshot, settled });
         true
     }
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use std::sync::mpsc;
 
     use sim::Options;
@@ -192,18 +190,39 @@ cluster:
         session
     }
 
-    #[test]
-    fn a_wait_that_runs_out_between_two_looks_has_not_settled() {
-        let mut session = formed();
-        let order = json!({ "action": "stop", "nodes": ["n1"] });
-        let never = Goal::of(&order, &Value::Null).unwrap();
-        let (answers, answered) = mpsc::channel();
-        let patience = Duration::from_millis(1_010);
-        let mut watch = Watch::until(never, session.world().now(), patience, answers);
+    pub(in crate::daemon) fn snapshot() -> Snapshot {
+        let (session, (answers, answered)) = (formed(), mpsc::channel());
+        serve(Watch::now(session.world().now(), answers), session);
+        match answered.recv().unwrap() {
+            Response::Snapshot { snapshot, .. } => *snapshot.unwrap(),
+            other => panic!("{other:?}"),
+        }
+    }
+
+    fn serve(mut watch: Watch, mut session: Session<impl Stage>) {
         while !watch.serve(&mut session) {
             session.run_to_change(watch.due(session.world().now()));
         }
-        assert_eq!(answered.recv().unwrap()["settled"], false);
+    }
+
+    fn stopped() -> Goal {
+        let nodes = vec!["n1".to_owned()];
+        Goal::Members { nodes, up: false }
+    }
+
+    #[test]
+    fn a_wait_that_runs_out_between_two_looks_has_not_settled() {
+        let (session, never) = (formed(), stopped());
+        let (answers, answered) = mpsc::channel();
+        let patience = Duration::from_millis(1_010);
+        serve(
+            Watch::until(never, session.world().now(), patience, answers),
+            session,
+        );
+        assert!(matches!(
+            answered.recv().unwrap(),
+            Response::Snapshot { settled: false, .. }
+        ));
     }
 
     #[test]
@@ -212,11 +231,12 @@ cluster:
         let node = session.world().plan().all().first().unwrap();
         session.world_mut().stop_service(node).unwrap();
         assert!(session.run_until(MINUTE, |it| it.world().live().is_empty()));
-        let order = json!({ "action": "stop", "nodes": ["n1"] });
-        let goal = Goal::of(&order, &Value::Null).unwrap();
         let (answers, answered) = mpsc::channel();
-        let mut watch = Watch::until(goal, session.world().now(), MINUTE, answers);
+        let mut watch = Watch::until(stopped(), session.world().now(), MINUTE, answers);
         assert!(watch.serve(&mut session));
-        assert_eq!(answered.recv().unwrap()["settled"], true);
+        assert!(matches!(
+            answered.recv().unwrap(),
+            Response::Snapshot { settled: true, .. }
+        ));
     }
 }

@@ -1,0 +1,49 @@
+//! The administration API of a lab: [`Request`], [`Response`] and [`Snapshot`].
+//!
+//! The command line, lab files, the page, conformance cases and PowerShell all express what an
+//! administrator does as an [`Operation`]. This crate only has the types: `play` translates an
+//! operation for the cluster, which decides, and `lab` serves requests on a socket. The JSON Schema
+//! and the C# types are generated from here by `tests/schema`.
+
+/// Derives what every type of the API has.
+macro_rules! api {
+    ($($item:item)+) => {$(
+        #[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
+        #[derive(schemars::JsonSchema)]
+        $item
+    )+};
+}
+
+mod operation;
+mod request;
+mod response;
+pub mod snapshot;
+mod states;
+pub mod status;
+mod value;
+
+pub use operation::{Kind, Operation, StartOption, Target, Witness};
+pub use request::Request;
+pub use response::{Event, LoggedEvent, ObjectEntry, Refusal, Response};
+pub use snapshot::Snapshot;
+pub use states::{
+    AccessPoint, EventLevel, GroupState, InterfaceState, MachineState, NetworkState, NodeState,
+    ResourceState, VolumeState,
+};
+pub use status::Status;
+pub use value::{Properties, Value};
+
+api! {
+    /// One request to a lab, and one line of its answer.
+    #[schemars(title = "looksalive administration API")]
+    struct Exchange {
+        request: Request,
+        response: Response,
+    }
+}
+
+/// The JSON Schema of requests and responses, with a line end.
+#[must_use]
+pub fn json_schema() -> String {
+    format!("{:#}\n", schemars::schema_for!(Exchange).as_value())
+}

@@ -1,0 +1,64 @@
+//! What a client asks of a running lab.
+
+use crate::Operation;
+
+api! {
+    /// A request to a running lab: one line of JSON on its socket.
+    #[serde(tag = "do", rename_all = "kebab-case", rename_all_fields = "kebab-case")]
+    pub enum Request {
+        /// The lab as seen from outside; works without quorum. Answered by `status`.
+        Show,
+        /// The cluster as its members report it. Answered by `snapshot`.
+        Snapshot,
+        /// An operation of an administrator.
+        Cluster {
+            /// The operation.
+            operation: Operation,
+            /// Seconds to wait for the state that it leads to. If it leads to one, the answer is
+            /// `snapshot`.
+            wait: Option<u32>,
+        },
+        /// An operation written as a step of a lab file, with selectors or resource definitions.
+        Step {
+            /// A YAML mapping with `do`.
+            step: String,
+        },
+        /// Injects a fault.
+        Fault {
+            /// A YAML mapping, as under `fault:` in a lab file.
+            fault: String,
+        },
+        /// Ends all faults, then clears quarantine and restarts what has failed.
+        Heal,
+        /// Ends the faults of one node's machine.
+        HealNode {
+            /// The node.
+            node: String,
+        },
+        /// The lab's timeline. Answered by one `event` for each entry.
+        Events {
+            /// Keep the connection open and send new entries.
+            #[serde(default)]
+            follow: bool,
+        },
+        /// Cluster events in the Windows event log. Answered by `event-log`.
+        EventLog {
+            /// Whose log; absent: the events of all nodes.
+            node: Option<String>,
+        },
+        /// The cluster log. Answered by `cluster-log`.
+        ClusterLog {
+            /// Whose log; absent: those of all nodes.
+            node: Option<String>,
+            /// Only the last minutes.
+            minutes: Option<u32>,
+        },
+        /// What the live page draws. Answered by `recording`.
+        Recording {
+            /// Only frames after this many milliseconds since the lab started.
+            since: f64,
+        },
+        /// Takes the lab down. There is no answer: the connection closes when everything is gone.
+        Down,
+    }
+}

@@ -1,0 +1,113 @@
+//! What a running lab answers.
+
+use std::collections::BTreeMap;
+
+use crate::{EventLevel, Kind, Snapshot, Status};
+
+api! {
+    /// One line of a lab's answer. Any request may be answered by `refused`.
+    #[serde(tag = "reply", rename_all = "kebab-case")]
+    pub enum Response {
+        /// Carried out, or under way where it takes time.
+        Done,
+        /// Not carried out.
+        Refused { refusal: Refusal },
+        /// The lab as seen from outside.
+        Status { status: Box<Status> },
+        /// The cluster as its members report it.
+        Snapshot {
+            /// Absent when the last member was stopped, and none is left to report.
+            snapshot: Option<Box<Snapshot>>,
+            /// False if the state that was waited for was not reached in time.
+            settled: bool,
+        },
+        /// A property, or a page of a volume, as text.
+        Value { value: String },
+        /// Properties as text, by name.
+        Properties { properties: BTreeMap<String, String> },
+        /// All objects of the cluster.
+        Objects { objects: Vec<ObjectEntry> },
+        /// An entry of the timeline.
+        Event { event: Event },
+        /// Entries of the Windows event log, oldest first.
+        EventLog { events: Vec<LoggedEvent> },
+        /// The text of the cluster log, by node.
+        ClusterLog { logs: BTreeMap<String, String> },
+        /// Frames for the page of this version; their format is not part of the API.
+        Recording { recording: serde_json::Value },
+    }
+
+    /// Why a request was not carried out.
+    pub struct Refusal {
+        /// The reason, for people.
+        pub reason: String,
+        /// The Win32 error number, if it was the cluster that refused.
+        pub code: Option<u32>,
+    }
+
+    /// An object in a list.
+    pub struct ObjectEntry {
+        /// What it is.
+        pub kind: Kind,
+        /// Its name, as a target takes it.
+        pub name: String,
+        /// Its state; empty for a resource type.
+        pub state: String,
+        /// The number of the node that owns it.
+        pub owner: Option<u32>,
+    }
+
+    /// An entry of a lab's timeline.
+    pub struct Event {
+        /// Milliseconds since the lab started.
+        pub at: f64,
+        /// The node that logged it; absent for faults and steps.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub node: Option<String>,
+        /// Its id in the Windows event log, if it has one.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub id: Option<u16>,
+        /// What happened.
+        pub text: String,
+    }
+
+    /// An entry of the Windows event log.
+    pub struct LoggedEvent {
+        /// Its position in the log, from 1.
+        pub record: u64,
+        /// Milliseconds since 1970.
+        pub time_ms: u64,
+        /// The node that logged it.
+        pub node: String,
+        /// The event id.
+        pub id: u16,
+        /// How serious it is.
+        pub level: EventLevel,
+        /// The message.
+        pub text: String,
+    }
+}
+
+impl From<String> for Refusal {
+    fn from(reason: String) -> Self {
+        Self { reason, code: None }
+    }
+}
+
+impl std::fmt::Display for Refusal {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.code {
+            Some(code) => write!(f, "the cluster refused with error {code}: {}", self.reason),
+            None => f.write_str(&self.reason),
+        }
+    }
+}
+
+impl Response {
+    /// A refusal by the lab itself, without an error number.
+    #[must_use]
+    pub fn refused(reason: impl Into<String>) -> Self {
+        let refusal = reason.into().into();
+        Self::Refused { refusal }
+    }
+}

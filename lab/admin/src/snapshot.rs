@@ -1,0 +1,254 @@
+//! The cluster as its members report it: what `looksalive cluster snapshot` prints.
+
+use std::collections::BTreeMap;
+
+use crate::{
+    AccessPoint, GroupState, InterfaceState, MachineState, NetworkState, NodeState, Properties,
+    ResourceState, VolumeState,
+};
+
+/// Version of the snapshot. It only gains keys.
+pub const VERSION: u32 = 1;
+
+api! {
+    /// Every object of a cluster with its state and properties, at one moment.
+    pub struct Snapshot {
+        /// Version of this document.
+        pub version: u32,
+        /// Name of the lab.
+        pub lab: String,
+        /// `sim`, `local` or `docker`.
+        pub backend: String,
+        /// The release that the cluster behaves like, such as `2012r2`.
+        pub generation: String,
+        /// Milliseconds since the lab started.
+        pub up_ms: u64,
+        /// Milliseconds since 1970.
+        pub time_ms: u64,
+        /// The member that was asked.
+        #[serde(rename = "told-by")]
+        pub reported_by: String,
+        /// The cluster itself.
+        pub cluster: ClusterInfo,
+        /// Its nodes.
+        pub nodes: Vec<NodeInfo>,
+        /// Its groups.
+        pub groups: Vec<GroupInfo>,
+        /// Its resources.
+        pub resources: Vec<ResourceInfo>,
+        /// Its networks.
+        pub networks: Vec<NetworkInfo>,
+        /// The interfaces of its nodes.
+        pub interfaces: Vec<InterfaceInfo>,
+        /// Its resource types.
+        pub types: Vec<TypeInfo>,
+        /// Every disk that the nodes see, clustered or not.
+        pub disks: Vec<DiskInfo>,
+        /// Shares and cloud accounts that can be a witness.
+        pub endpoints: Vec<EndpointInfo>,
+    }
+
+    /// The cluster.
+    #[serde(rename_all = "kebab-case")]
+    pub struct ClusterInfo {
+        /// Its name.
+        pub name: String,
+        /// A GUID that survives a rename, and a new start of the lab.
+        pub id: String,
+        /// Its DNS domain.
+        pub domain: Option<String>,
+        /// Where its name is registered.
+        pub access_point: AccessPoint,
+        /// The owner of the core group.
+        pub owner: Option<String>,
+        /// Common properties.
+        pub properties: Properties,
+        /// Private properties.
+        pub private: Properties,
+    }
+
+    /// A node.
+    pub struct NodeInfo {
+        /// Its name.
+        pub name: String,
+        /// Its number, from 1.
+        pub id: u32,
+        /// Its GUID.
+        pub instance: String,
+        /// Its state in the cluster.
+        pub state: NodeState,
+        /// The state of its machine.
+        pub machine: MachineState,
+        /// Common properties.
+        pub properties: Properties,
+        /// Private properties.
+        pub private: Properties,
+    }
+
+    /// A group (role).
+    #[serde(rename_all = "kebab-case")]
+    pub struct GroupInfo {
+        /// Its name.
+        pub name: String,
+        /// A GUID that survives a rename, and a new start of the lab.
+        pub id: String,
+        /// The node that owns it.
+        pub owner: Option<String>,
+        /// Its state.
+        pub state: GroupState,
+        /// Whether the cluster itself needs it.
+        pub core: bool,
+        /// False for Available Storage until it first holds a disk.
+        pub made: bool,
+        /// In order of preference.
+        pub preferred_owners: Vec<String>,
+        /// Common properties.
+        pub properties: Properties,
+        /// Private properties.
+        pub private: Properties,
+    }
+
+    /// A resource.
+    #[serde(rename_all = "kebab-case")]
+    pub struct ResourceInfo {
+        /// Its name within its group.
+        pub name: String,
+        /// A GUID that survives a rename, and a new start of the lab.
+        pub id: String,
+        /// Its group.
+        pub group: String,
+        /// The node that owns its group.
+        pub owner: Option<String>,
+        /// Its state.
+        pub state: ResourceState,
+        /// The name of its type.
+        #[serde(rename = "type")]
+        pub resource_type: String,
+        /// Whether it is in the core group.
+        pub core: bool,
+        /// Its providers: one of each list has to be online.
+        pub depends: Vec<Vec<String>>,
+        /// The nodes that may own it.
+        pub possible_owners: Vec<String>,
+        /// `ARRAY/LUN` of a Physical Disk.
+        pub disk: Option<String>,
+        /// Whether it is a Cluster Shared Volume.
+        pub shared_volume: bool,
+        /// Common properties.
+        pub properties: Properties,
+        /// Private properties.
+        pub private: Properties,
+    }
+
+    /// A cluster network.
+    #[serde(rename_all = "kebab-case")]
+    pub struct NetworkInfo {
+        /// Its name.
+        pub name: String,
+        /// A GUID that survives a rename, and a new start of the lab.
+        pub id: String,
+        /// Its state.
+        pub state: NetworkState,
+        /// The address of its subnet.
+        pub address: String,
+        /// The length of the prefix, in bits.
+        pub prefix_length: Option<u32>,
+        /// Common properties.
+        pub properties: Properties,
+        /// Private properties.
+        pub private: Properties,
+    }
+
+    /// The interface of a node on a network.
+    #[serde(rename_all = "kebab-case")]
+    pub struct InterfaceInfo {
+        /// `NODE - NETWORK`.
+        pub name: String,
+        /// A GUID that survives a rename, and a new start of the lab.
+        pub id: String,
+        /// The GUID of its adapter.
+        pub adapter_id: String,
+        /// Its node.
+        pub node: String,
+        /// Its network.
+        pub network: String,
+        /// Its address.
+        pub address: String,
+        /// Its state.
+        pub state: InterfaceState,
+        /// Common properties.
+        pub properties: Properties,
+    }
+
+    /// A resource type.
+    #[serde(rename_all = "kebab-case")]
+    pub struct TypeInfo {
+        /// Its name.
+        pub name: String,
+        /// Its name for people.
+        pub display_name: String,
+        /// Common properties.
+        pub properties: Properties,
+        /// Private properties.
+        pub private: Properties,
+    }
+
+    /// A disk of an array.
+    #[serde(rename_all = "kebab-case")]
+    pub struct DiskInfo {
+        /// `ARRAY/LUN`.
+        pub name: String,
+        /// Its GUID, in braces.
+        pub id: String,
+        /// Its number in the lab, from 0.
+        pub number: u16,
+        /// Its array.
+        pub array: String,
+        /// Its logical unit number.
+        pub lun: u16,
+        /// Its size in bytes.
+        pub size: u64,
+        /// Bytes in a logical block.
+        pub block_size: u32,
+        /// `GROUP/RESOURCE` if it is clustered.
+        pub resource: Option<String>,
+        /// The node that holds its reservation.
+        pub holder: Option<String>,
+        /// For a Cluster Shared Volume, how each running node reaches it.
+        pub volume: Option<BTreeMap<String, VolumeAccess>>,
+    }
+
+    /// How one node reaches a Cluster Shared Volume.
+    pub struct VolumeAccess {
+        /// The state on that node.
+        pub state: VolumeState,
+        /// Whether the node is the coordinator.
+        pub coordinator: bool,
+    }
+
+    /// A file share or cloud account that can be a witness.
+    pub struct EndpointInfo {
+        /// Its name in the lab file.
+        pub name: String,
+        /// The UNC path of a share.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub path: Option<String>,
+        /// Whether it is a cloud account.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        pub cloud: bool,
+    }
+}
+
+impl Snapshot {
+    /// The node of this name.
+    #[must_use]
+    pub fn node(&self, name: &str) -> Option<&NodeInfo> {
+        self.nodes.iter().find(|it| it.name == name)
+    }
+
+    /// The group of this name.
+    #[must_use]
+    pub fn group(&self, name: &str) -> Option<&GroupInfo> {
+        self.groups.iter().find(|it| it.name == name)
+    }
+}

@@ -1,0 +1,143 @@
+//! A lab as seen from outside: what `looksalive ps` and `inspect` print.
+
+use crate::{GroupState, MachineState, NodeState, ResourceState};
+
+/// Version of the status. It only gains keys.
+pub const VERSION: u32 = 1;
+
+api! {
+    /// A running lab with its machines, disks and faults. It needs no quorum.
+    pub struct Status {
+        /// Version of this document.
+        pub version: u32,
+        /// Name of the lab.
+        pub lab: String,
+        /// Its unique id.
+        pub uid: String,
+        /// `local` or `docker`.
+        pub backend: String,
+        /// The release that the cluster behaves like, such as `2012r2`.
+        pub generation: String,
+        /// The path of its files.
+        pub folder: String,
+        /// Milliseconds since it started.
+        pub up_ms: u64,
+        /// Whether the cluster has quorum.
+        pub quorate: bool,
+        /// Whether the nodes are agreeing on a new view.
+        pub regrouping: bool,
+        /// Absent without quorum.
+        pub votes: Option<Votes>,
+        /// Absent without quorum.
+        pub voters: Option<Voters>,
+        /// Absent without a witness.
+        pub witness: Option<WitnessStatus>,
+        /// The nodes.
+        pub nodes: Vec<NodeStatus>,
+        /// The groups.
+        pub groups: Vec<GroupStatus>,
+        /// The disks.
+        pub disks: Vec<DiskStatus>,
+        /// The active faults, as the timeline has them.
+        pub faults: Vec<String>,
+    }
+
+    /// The count of votes.
+    pub struct Votes {
+        /// Votes that the members have.
+        pub have: u32,
+        /// Votes that quorum needs.
+        pub needed: u32,
+        /// Votes that there are.
+        pub total: u32,
+    }
+
+    /// Who has a vote now.
+    pub struct Voters {
+        /// The nodes with a vote.
+        pub nodes: Vec<String>,
+        /// Whether the witness has one.
+        pub witness: bool,
+    }
+
+    /// The witness resource.
+    pub struct WitnessStatus {
+        /// Its name.
+        pub name: String,
+        /// Absent while no node reports it.
+        pub state: Option<ResourceState>,
+        /// The node on which it is online.
+        pub holder: Option<String>,
+    }
+
+    /// A node and its machine.
+    pub struct NodeStatus {
+        /// Its name.
+        pub name: String,
+        /// The state of its machine.
+        pub machine: MachineState,
+        /// Its state in the cluster.
+        pub state: Option<NodeState>,
+        /// Whether it is part of a view that has quorum.
+        pub quorate: bool,
+        /// The process id of its cluster service, on `local`.
+        pub process: Option<u32>,
+        /// Its container, on `docker`.
+        pub container: Option<String>,
+        /// The Paxos tag of its copy of the cluster database.
+        pub tag: Option<String>,
+        /// Its network adapters.
+        pub adapters: Vec<AdapterStatus>,
+    }
+
+    /// A network adapter.
+    pub struct AdapterStatus {
+        /// Its network.
+        pub network: String,
+        /// Its address.
+        pub address: String,
+        /// Whether its link is up.
+        pub linked: bool,
+    }
+
+    /// A group (role).
+    pub struct GroupStatus {
+        /// Its name.
+        pub name: String,
+        /// Absent while no node reports it.
+        pub state: Option<GroupState>,
+        /// The node that owns it.
+        pub owner: Option<String>,
+        /// Its resources.
+        pub resources: Vec<ResourceStatus>,
+    }
+
+    /// A resource.
+    pub struct ResourceStatus {
+        /// Its name.
+        pub name: String,
+        /// The name of its type.
+        #[serde(rename = "type")]
+        pub resource_type: String,
+        /// Absent while no node reports it.
+        pub state: Option<ResourceState>,
+        /// The nodes on which it really runs.
+        pub runs_on: Vec<String>,
+    }
+
+    /// A disk and its iSCSI address.
+    pub struct DiskStatus {
+        /// `ARRAY/LUN`.
+        pub name: String,
+        /// The node that holds its reservation.
+        pub holder: Option<String>,
+        /// `HOST:PORT` of its target.
+        pub portal: Option<String>,
+        /// The iSCSI name of its target.
+        pub target: Option<String>,
+        /// Its logical unit number.
+        pub lun: u16,
+        /// Whether the target requires CHAP.
+        pub chap: bool,
+    }
+}

@@ -1,0 +1,85 @@
+//! Faults, steps and operations that stand in no file, but refer to a lab that was resolved.
+
+use super::selector::Domain;
+use super::{Known, Scope, Selecting, action, cluster, fault, start};
+use crate::model::{Action, Fault, Lab, Selector, StartOption, Witness};
+use crate::source::Span;
+use crate::syntax::{At, Decoder, FaultSpec, LabFile, SelectorSpec, StepSpec, Text};
+
+/// A resolved lab with the names that it declares.
+#[derive(Debug)]
+pub(crate) struct Resolved {
+    lab: Lab,
+    scope: Scope,
+}
+
+impl Resolved {
+    pub(crate) fn of(file: &LabFile, decoder: &mut Decoder<'_>) -> Self {
+        let (lab, scope) = super::without_scenario(file, decoder);
+        Self { lab, scope }
+    }
+
+    pub(crate) fn fault(
+        &self,
+        known: &Known,
+        spec: &FaultSpec,
+        decoder: &mut Decoder<'_>,
+    ) -> Option<Fault> {
+        fault::resolve(spec, &self.selecting(&self.scope_with(known)), decoder)
+    }
+
+    pub(crate) fn action(
+        &self,
+        known: &Known,
+        spec: &StepSpec,
+        decoder: &mut Decoder<'_>,
+    ) -> Option<Action> {
+        let mut scope = self.scope_with(known);
+        scope.add_made(&LabFile {
+            scenario: Some(vec![spec.clone()]),
+            ..LabFile::default()
+        });
+        action::action(spec, &self.selecting(&scope), decoder)
+    }
+
+    pub(crate) fn nodes(
+        &self,
+        known: &Known,
+        spec: &SelectorSpec,
+        decoder: &mut Decoder<'_>,
+    ) -> Selector {
+        let scope = self.scope_with(known);
+        self.selecting(&scope).check(spec, Domain::Nodes, decoder)
+    }
+
+    fn scope_with(&self, known: &Known) -> Scope {
+        let mut scope = self.scope.clone();
+        scope.add_known(known);
+        scope
+    }
+
+    fn selecting<'s>(&'s self, scope: &'s Scope) -> Selecting<'s> {
+        let lab = &self.lab;
+        Selecting { lab, scope }
+    }
+}
+
+/// Reports why the lab cannot have this witness.
+pub(crate) fn check_witness(lab: &Lab, witness: &Witness, decoder: &mut Decoder<'_>) {
+    cluster::check_witness(witness, Span::default(), lab, decoder);
+    action::check_witness_change(witness, Span::default(), lab, decoder);
+}
+
+/// The option of a start, given as such or as a switch.
+pub(crate) fn start_option(
+    lab: &Lab,
+    option: Option<StartOption>,
+    switch: Option<&str>,
+    decoder: &mut Decoder<'_>,
+) -> Option<StartOption> {
+    let span = Span::default();
+    let switch = switch.map(|it| Text(it.to_owned()));
+    let switch = switch.map(|value| At { value, span });
+    let given = option.map(|it| (span, it)).into_iter().collect();
+    start::one_of(given, switch.as_ref(), lab, decoder)
+}

@@ -1,0 +1,94 @@
+//! New groups and resources: as a lab file defines them, or empty, to be filled in afterwards.
+//!
+//! Names of the latter are taken as they are; lab files allow fewer characters.
+
+use std::collections::BTreeMap;
+
+use base::ResourceId;
+use file::model::{Group, Resource};
+use middle::settings::NetworkRole;
+use top::api::AdminCommand;
+use top::rcm::model::{GroupSettings, ResourceSettings};
+use top::rcm::{Dependencies, ResourceKind, ResourceParameters};
+
+use super::{Session, Unfit};
+use crate::stage::Stage;
+
+impl<W: Stage> Session<W> {
+    pub(super) fn defined_group(&self, group: &Group) -> Result<AdminCommand, Unfit> {
+        let planned = self.world.plan().later_group(&self.lab, group);
+        let (settings, resources) = planned.map_err(|why| Unfit::Unplanned(why.to_string()))?;
+        let settings = Box::new(settings);
+        Ok(AdminCommand::CreateGroup {
+            settings,
+            resources,
+        })
+    }
+
+    pub(super) fn defined_resource(
+        &self,
+        group: &str,
+        it: &Resource,
+    ) -> Result<AdminCommand, Unfit> {
+        let planned = self.world.plan().later_resource(&self.lab, group, it);
+        let settings = Box::new(planned.map_err(|why| Unfit::Unplanned(why.to_string()))?);
+        Ok(AdminCommand::CreateResource { settings })
+    }
+
+    pub(super) fn empty_group(&self, name: &str) -> AdminCommand {
+        AdminCommand::CreateGroup {
+            settings: Box::new(GroupSettings::new(name, &self.world.plan().defaults)),
+            resources: BTreeMap::new(),
+        }
+    }
+
+    /// A resource of a type, by the product's name of it. An address is on the first network that
+    /// clients use; a network name depends on the addresses of its group at once, because it cannot
+    /// be without one; a disk has to be one that is free.
+    pub(super) fn bare_resource(
+        &self,
+        group: &str,
+        name: &str,
+        label: &str,
+        disk: Option<&str>,
+    ) -> Result<AdminCommand, Unfit> {
+        let plan = self.world.plan();
+        let in_group = self.group(group)?;
+        let kind = ResourceKind::from_label(label);
+        let kind = kind.ok_or_else(|| Unfit::Unknown(format!("resource type `{label}`")))?;
+        let mut settings = ResourceSettings::bare(name, in_group, kind, &plan.defaults);
+        match &mut settings.parameters {
+            ResourceParameters::PhysicalDisk { disk: of, .. } => {
+                let why = "which disk? a disk is added from those that are free";
+                *of = self.disk_named(disk.ok_or_else(|| Unfit::Unplanned(why.to_owned()))?)?;
+            }
+            ResourceParameters::IpAddress { network, .. } => {
+                let mut networks = plan.settings.networks.iter();
+                let public = networks.find(|(_, it)| it.role == NetworkRole::ClusterAndClient);
+                if let Some((id, _)) = public {
+                    *network = *id;
+                }
+            }
+            ResourceParameters::NetworkName { name: label, .. } => {
+                name.clone_into(label);
+                let of_group = plan.model.of_group(in_group);
+                let addresses = of_group.filter(|(_, it)| {
+                    matches!(
+                        it.kind(),
+                        ResourceKind::IpAddress | ResourceKind::Ipv6Address
+                    )
+                });
+                let addresses: Vec<ResourceId> = addresses.map(|(id, _)| id).collect();
+                let any = (!addresses.is_empty()).then_some(addresses);
+                settings.dependencies = Dependencies(any.into_iter().collect());
+            }
+            ResourceParameters::DistributedNetworkName { name: label } => name.clone_into(label),
+            ResourceParameters::VirtualMachine { machine } => {
+                *machine = crate::description::guid(&[&plan.lab, "machine", name]);
+            }
+            _ => {}
+        }
+        let settings = Box::new(settings);
+        Ok(AdminCommand::CreateResource { settings })
+    }
+}

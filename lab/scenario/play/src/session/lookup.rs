@@ -1,0 +1,153 @@
+//! What the names in an operation stand for.
+
+use admin::{Kind, Operation, Target};
+use base::{DiskId, GroupId, NodeId, NodeSet, ResourceId};
+use file::model::{Action, Fault};
+use file::words::Context;
+use top::api::Object;
+
+use super::{Of, Session, Unfit};
+use crate::stage::Stage;
+
+impl<W: Stage> Session<W> {
+    /// Reads a step with `do`, which may name whatever the cluster has now.
+    ///
+    /// # Errors
+    /// What is wrong with it, ready to print.
+    pub fn parse_action(&self, text: &str) -> Result<Action, String> {
+        self.context()?.action(&self.known(), text)
+    }
+
+    /// Reads a fault, which may name whatever the cluster has now.
+    ///
+    /// # Errors
+    /// What is wrong with it, ready to print.
+    pub fn parse_fault(&self, text: &str) -> Result<Fault, String> {
+        self.context()?.fault(&self.known(), text)
+    }
+
+    fn context(&self) -> Result<&Context, String> {
+        let context = self.context.get_or_init(|| Context::of(&self.lab.text));
+        context.as_ref().map_err(String::clone)
+    }
+
+    /// The groups and resources that the cluster has now, by name.
+    fn known(&self) -> Vec<(String, Vec<String>)> {
+        let model = &self.world.plan().model;
+        let groups = model.groups.iter().map(|(id, group)| {
+            let resources = model.of_group(*id).map(|(_, it)| it.name.clone());
+            (group.name.clone(), resources.collect())
+        });
+        groups.collect()
+    }
+
+    /// The nodes of these names or selectors, in the order of their numbers.
+    pub(super) fn select(&mut self, nodes: &[String]) -> Result<Vec<NodeId>, Unfit> {
+        let mut selected = NodeSet::EMPTY;
+        for text in nodes {
+            selected = selected.union(match self.node(text) {
+                Ok(node) => NodeSet::one(node),
+                Err(_) => self.selected_by(text)?,
+            });
+        }
+        Ok(selected.iter().collect())
+    }
+
+    /// The same operation with the selectors and short names that a client can wait for resolved.
+    ///
+    /// # Errors
+    /// One of them stands for nothing.
+    pub fn with_names(&mut self, operation: &Operation) -> Result<Operation, Unfit> {
+        let mut operation = operation.clone();
+        match &mut operation {
+            Operation::StartNodes { nodes, .. }
+            | Operation::StopNodes { nodes }
+            | Operation::AddNodes { nodes } => {
+                let selected = self.select(nodes)?.into_iter();
+                *nodes = selected
+                    .map(|it| self.world.plan().names.of_node(it))
+                    .collect();
+            }
+            Operation::OnlineResource { resource } | Operation::OfflineResource { resource } => {
+                *resource = self
+                    .split(resource)
+                    .map(|(group, it)| format!("{group}/{it}"))?;
+            }
+            _ => {}
+        }
+        Ok(operation)
+    }
+
+    fn selected_by(&mut self, text: &str) -> Result<NodeSet, Unfit> {
+        let selector = self.context().and_then(|it| it.nodes(&self.known(), text));
+        let nodes = self.nodes(&selector.map_err(Unfit::Unplanned)?)?;
+        Ok(nodes.into_iter().collect())
+    }
+
+    pub(super) fn node(&self, name: &str) -> Result<NodeId, Unfit> {
+        let node = self.world.plan().names.node(name);
+        node.ok_or_else(|| Unfit::Unknown(format!("node `{name}`")))
+    }
+
+    pub(super) fn group(&self, name: &str) -> Result<GroupId, Unfit> {
+        let group = self.world.plan().names.group(name);
+        group.ok_or_else(|| Unfit::Unknown(format!("group `{name}`")))
+    }
+
+    /// A disk by `ARRAY/LUN`.
+    pub(super) fn disk_named(&self, name: &str) -> Result<DiskId, Unfit> {
+        let plan = self.world.plan();
+        let mut disks = plan.disks.iter().map(|it| it.id);
+        let disk = disks.find(|it| plan.names.of_disk(*it) == name);
+        disk.ok_or_else(|| Unfit::Unknown(format!("disk `{name}`")))
+    }
+
+    pub(super) fn resource_at(&self, path: &str) -> Result<ResourceId, Unfit> {
+        let (group, name) = self.split(path)?;
+        self.resource(&group, &name)
+    }
+
+    /// Group and name of a resource that is given as `GROUP/RESOURCE`, or by a name that only one
+    /// group has.
+    pub(super) fn split(&self, path: &str) -> Result<(String, String), Unfit> {
+        if let Some((group, name)) = path.split_once('/') {
+            return Ok((group.to_owned(), name.to_owned()));
+        }
+        let mut groups = self.known();
+        groups.retain(|(_, resources)| resources.iter().any(|it| it == path));
+        match groups.as_slice() {
+            [(group, _)] => Ok((group.clone(), path.to_owned())),
+            [] => Err(Unfit::Unknown(format!(
+                "resource `{path}`; write GROUP/RESOURCE"
+            ))),
+            _ => Err(Unfit::Unplanned(format!(
+                "several groups have a resource `{path}`; write GROUP/RESOURCE"
+            ))),
+        }
+    }
+
+    pub(super) fn target(&self, Target { kind, name }: &Target) -> Result<Object, Unfit> {
+        let missing = || Unfit::Unplanned(format!("which {}?", kind.label()));
+        let named = || name.clone().ok_or_else(missing);
+        let of = match kind {
+            Kind::Cluster => Of::Cluster,
+            Kind::Node => Of::Node(named()?),
+            Kind::Group => Of::Group(named()?),
+            Kind::Type => Of::Type(named()?),
+            Kind::Network => Of::Network(named()?),
+            Kind::Resource => self
+                .split(&named()?)
+                .map(|(group, it)| Of::Resource(group, it))?,
+            Kind::Interface => interface(&named()?)?,
+        };
+        let name = name.as_deref().unwrap_or_default();
+        let unknown = |_| Unfit::Unknown(format!("{} `{name}`", kind.label()));
+        self.object(&of).map_err(unknown)
+    }
+}
+
+fn interface(name: &str) -> Result<Of, Unfit> {
+    let parts = name.split_once('/');
+    let parts = parts.ok_or_else(|| Unfit::Unplanned(format!("`{name}` is not NODE/NETWORK")));
+    parts.map(|(node, network)| Of::Interface(node.to_owned(), network.to_owned()))
+}

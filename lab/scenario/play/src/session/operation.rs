@@ -1,0 +1,261 @@
+//! Operations of the administration API as commands for the cluster: names become ids.
+//!
+//! Nothing is decided here. What an operation does to machines, such as starting a service, is done
+//! at once.
+
+use admin::Operation;
+use base::{NodeId, RequestId};
+use bottom::csvfs::PageIo;
+use surroundings::names::REPAIR_OBJECT;
+use top::api::{AdminCommand, MoveRules};
+
+use super::{Session, Unfit};
+use crate::stage::Stage;
+
+impl<W: Stage> Session<W> {
+    /// Carries out an operation at the lowest node that is an active member. Returns the requests
+    /// that were made; [`Session::answer`] has their replies. The reply to a read stays until
+    /// [`Stage::forget`].
+    ///
+    /// # Errors
+    /// It names something that does not exist, or no node can be asked.
+    pub fn operate(&mut self, operation: &Operation) -> Result<Vec<RequestId>, Unfit> {
+        let commands = self.commands(operation)?;
+        match operation.is_read() {
+            true => commands.into_iter().map(|it| self.read(it)).collect(),
+            false => self.send(commands),
+        }
+    }
+
+    pub(super) fn send(&mut self, commands: Vec<AdminCommand>) -> Result<Vec<RequestId>, Unfit> {
+        if commands.is_empty() {
+            return Ok(Vec::new());
+        }
+        let quorate = self.observe().quorate();
+        let leaving = commands.iter().filter_map(|command| match command {
+            AdminCommand::EvictNode { node } => Some(*node),
+            _ => None,
+        });
+        // A node that is evicted ends before it could answer.
+        let staying = quorate.difference(leaving.collect());
+        let at = staying.first().or(quorate.first());
+        let at = at.ok_or(Unfit::NobodyToAsk)?;
+        let asked = commands.into_iter().map(|it| self.world.ask(at, it));
+        Ok(asked.collect())
+    }
+
+    pub(super) fn commands(&mut self, operation: &Operation) -> Result<Vec<AdminCommand>, Unfit> {
+        match operation {
+            Operation::StartNodes {
+                nodes,
+                option,
+                service_switch,
+            } => {
+                let option =
+                    file::words::start_option(&self.lab, *option, service_switch.as_deref());
+                let (option, nodes) = (option.map_err(Unfit::Unplanned)?, self.select(nodes)?);
+                self.start(&nodes, option).map(|()| Vec::new())
+            }
+            Operation::StopNodes { nodes } => self.stop(nodes).map(|()| Vec::new()),
+            Operation::UpgradeNodes { nodes, release } => {
+                self.upgrade(nodes, release).map(|()| Vec::new())
+            }
+            Operation::EvictNodes { nodes } => {
+                self.for_each(nodes, |node| AdminCommand::EvictNode { node })
+            }
+            Operation::AddNodes { nodes } => self.additions(nodes),
+            Operation::SetPossibleOwners {
+                resource,
+                nodes,
+                remove,
+            } => {
+                let resource = self.resource_at(resource)?;
+                self.for_each(nodes, |node| match remove {
+                    false => AdminCommand::AddPossibleOwner { resource, node },
+                    true => AdminCommand::RemovePossibleOwner { resource, node },
+                })
+            }
+            other => Ok(vec![self.command(other)?]),
+        }
+    }
+
+    /// The command of an operation on one object.
+    fn command(&self, operation: &Operation) -> Result<AdminCommand, Unfit> {
+        Ok(match operation {
+            Operation::ListObjects => AdminCommand::ListObjects,
+            Operation::GetProperties { target } => AdminCommand::ListProperties {
+                object: self.target(target)?,
+            },
+            Operation::GetProperty { target, name } => AdminCommand::GetProperty {
+                object: self.target(target)?,
+                name: name.clone(),
+            },
+            Operation::SetProperty {
+                target,
+                name,
+                value,
+            } => self.set(target, name, value)?,
+            Operation::SetPrivateProperty {
+                target,
+                name,
+                value,
+                create,
+            } => self.set_private(target, name, value.as_ref(), *create)?,
+            Operation::MoveGroup { .. } => self.move_group(operation)?,
+            Operation::OnlineGroup { group } => AdminCommand::OnlineGroup {
+                group: self.group(group)?,
+            },
+            Operation::OfflineGroup { group } => AdminCommand::OfflineGroup {
+                group: self.group(group)?,
+            },
+            Operation::CreateGroup { group } => self.empty_group(group),
+            Operation::DeleteGroup {
+                group,
+                with_resources,
+            } => AdminCommand::DeleteGroup {
+                group: self.group(group)?,
+                with_resources: *with_resources,
+            },
+            Operation::OnlineResource { resource } => AdminCommand::OnlineResource {
+                resource: self.resource_at(resource)?,
+            },
+            Operation::OfflineResource { resource } => AdminCommand::OfflineResource {
+                resource: self.resource_at(resource)?,
+            },
+            Operation::FailResource { resource } => AdminCommand::FailResource {
+                resource: self.resource_at(resource)?,
+            },
+            Operation::RepairResource { resource } => AdminCommand::ControlResource {
+                resource: self.resource_at(resource)?,
+                code: REPAIR_OBJECT,
+                input: Vec::new(),
+            },
+            Operation::SetMaintenance { resource, on } => AdminCommand::SetMaintenanceMode {
+                resource: self.resource_at(resource)?,
+                on: *on,
+                at: None,
+            },
+            Operation::CreateResource {
+                group,
+                name,
+                resource_type,
+                disk,
+            } => self.bare_resource(group, name, resource_type, disk.as_deref())?,
+            Operation::DeleteResource { resource } => AdminCommand::DeleteResource {
+                resource: self.resource_at(resource)?,
+            },
+            Operation::MoveResource { resource, group } => AdminCommand::ChangeResourceGroup {
+                resource: self.resource_at(resource)?,
+                group: self.group(group)?,
+            },
+            Operation::SetDependency {
+                resource,
+                provider,
+                remove,
+            } => self.dependency(resource, provider, *remove)?,
+            Operation::CreateResourceType {
+                name,
+                dll,
+                display_name,
+            } => AdminCommand::CreateResourceType {
+                name: name.clone(),
+                display_name: display_name.as_ref().unwrap_or(name).clone(),
+                dll: dll.clone(),
+            },
+            Operation::DeleteResourceType { name } => {
+                AdminCommand::DeleteResourceType { name: name.clone() }
+            }
+            Operation::ReadVolume {
+                resource,
+                node,
+                page,
+            } => self.volume_io(resource, node, PageIo::Read { page: *page })?,
+            Operation::WriteVolume {
+                resource,
+                node,
+                page,
+                text,
+            } => {
+                let (page, data) = (*page, text.clone().into_bytes());
+                self.volume_io(resource, node, PageIo::Write { page, data })?
+            }
+            Operation::PauseNode { node } => AdminCommand::PauseNode {
+                node: self.node(node)?,
+                drain: false,
+            },
+            Operation::DrainNode { node, to: None } => AdminCommand::PauseNode {
+                node: self.node(node)?,
+                drain: true,
+            },
+            Operation::DrainNode { node, to: Some(to) } => AdminCommand::DrainTo {
+                node: self.node(node)?,
+                to: self.node(to)?,
+            },
+            Operation::ResumeNode { node, .. } => AdminCommand::ResumeNode {
+                node: self.node(node)?,
+            },
+            Operation::UpdateFunctionalLevel => AdminCommand::UpdateFunctionalLevel,
+            Operation::SetQuorum { witness, disk_only } => self.set_quorum(witness, *disk_only)?,
+            Operation::StartNodes { .. }
+            | Operation::StopNodes { .. }
+            | Operation::UpgradeNodes { .. }
+            | Operation::EvictNodes { .. }
+            | Operation::AddNodes { .. }
+            | Operation::SetPossibleOwners { .. } => {
+                unreachable!("`commands` takes lists of nodes")
+            }
+        })
+    }
+
+    fn move_group(&self, operation: &Operation) -> Result<AdminCommand, Unfit> {
+        let Operation::MoveGroup {
+            group,
+            to,
+            queue,
+            ignore_lock,
+            return_on_error,
+            ignore_anti_affinity,
+        } = operation
+        else {
+            unreachable!("only called for a move");
+        };
+        let group = self.group(group)?;
+        let to = to.as_deref().map(|it| self.node(it)).transpose()?;
+        let rules = MoveRules {
+            ignores_lock: *ignore_lock,
+            returns: *return_on_error,
+            ignores_affinity: *ignore_anti_affinity,
+        };
+        match (queue, rules == MoveRules::default()) {
+            (false, true) => Ok(AdminCommand::MoveGroup { group, to }),
+            (false, false) => Ok(AdminCommand::MoveGroupBy { group, to, rules }),
+            (true, true) => Ok(AdminCommand::QueueMove { group, to }),
+            (true, false) => Err(Unfit::Unplanned(
+                "a queued move takes no other flags".into(),
+            )),
+        }
+    }
+
+    fn dependency(&self, of: &str, provider: &str, remove: bool) -> Result<AdminCommand, Unfit> {
+        let (group, name) = self.split(of)?;
+        let resource = self.resource(&group, &name)?;
+        let provider = self.resource(&group, provider)?;
+        Ok(match remove {
+            false => AdminCommand::AddDependency { resource, provider },
+            true => AdminCommand::RemoveDependency { resource, provider },
+        })
+    }
+
+    fn volume_io(&self, resource: &str, node: &str, io: PageIo) -> Result<AdminCommand, Unfit> {
+        let (resource, at) = (self.resource_at(resource)?, self.node(node)?);
+        Ok(AdminCommand::VolumeIo { resource, at, io })
+    }
+
+    fn for_each(
+        &mut self,
+        nodes: &[String],
+        command: impl Fn(NodeId) -> AdminCommand,
+    ) -> Result<Vec<AdminCommand>, Unfit> {
+        Ok(self.select(nodes)?.into_iter().map(command).collect())
+    }
+}

@@ -1,0 +1,84 @@
+//! Values of properties in the types that the cluster database stores.
+
+use admin::{Target, Value};
+use middle::database::Value as Stored;
+use top::api::property::Form;
+use top::api::{AdminCommand, Object, private};
+
+use super::{Session, Unfit};
+use crate::stage::Stage;
+
+impl<W: Stage> Session<W> {
+    pub(super) fn set(
+        &self,
+        target: &Target,
+        name: &str,
+        to: &Value,
+    ) -> Result<AdminCommand, Unfit> {
+        let object = self.target(target)?;
+        let property = object.property(name, self.world.functional_level());
+        Ok(AdminCommand::SetProperty {
+            value: common(property.map(|it| it.form), to.to_string()),
+            name: name.to_owned(),
+            object,
+        })
+    }
+
+    pub(super) fn set_private(
+        &self,
+        target: &Target,
+        name: &str,
+        value: Option<&Value>,
+        create: bool,
+    ) -> Result<AdminCommand, Unfit> {
+        let object = self.target(target)?;
+        let value = value.map(|it| stored(self.private_form(&object, name), name, it));
+        Ok(AdminCommand::SetPrivate {
+            value: value.transpose().map_err(Unfit::Unplanned)?,
+            name: name.to_owned(),
+            object,
+            create,
+        })
+    }
+
+    /// The documented type of a private property; one that an administrator created has none.
+    fn private_form(&self, object: &Object, name: &str) -> Option<Form> {
+        let Object::Resource { resource } = object else {
+            return None;
+        };
+        let kind = self.world.plan().model.resources.get(resource)?.kind();
+        let mut known = private::properties(kind, self.world.functional_level());
+        known
+            .find(|it| it.name.eq_ignore_ascii_case(name))
+            .map(|it| it.form)
+    }
+}
+
+/// A common property. The cluster refuses a value of the wrong type.
+fn common(form: Option<Form>, text: String) -> Stored {
+    match (form, text.parse()) {
+        (Some(Form::Texts), _) => {
+            let texts = text.split(',').map(|it| it.trim().to_owned());
+            Stored::Texts(texts.filter(|it| !it.is_empty()).collect())
+        }
+        (Some(Form::Dword { .. } | Form::OneOf(_)) | None, Ok(number)) => Stored::Dword(number),
+        _ => Stored::Text(text),
+    }
+}
+
+fn stored(form: Option<Form>, name: &str, value: &Value) -> Result<Stored, String> {
+    let number = |it: u64| u32::try_from(it).map_or(Stored::Qword(it), Stored::Dword);
+    Ok(match (form, value) {
+        (Some(Form::Text), value) => Stored::Text(value.to_string()),
+        (Some(Form::Dword { .. } | Form::OneOf(_)), Value::Text(text)) => {
+            let parsed = text.parse();
+            number(parsed.map_err(|_| format!("{name} is a number, not `{text}`"))?)
+        }
+        (_, Value::Number(it)) => number(*it),
+        (_, Value::Text(text)) => Stored::Text(text.clone()),
+        (_, Value::Texts(texts)) => Stored::Texts(texts.clone()),
+        (_, Value::Bytes { bytes }) => {
+            Stored::Binary(hex::decode(bytes).map_err(|why| format!("invalid bytes: {why}"))?)
+        }
+    })
+}

@@ -1,0 +1,104 @@
+//! The lab's timeline, the nodes' event logs and their cluster logs.
+
+use std::sync::mpsc::Sender;
+use std::time::Duration;
+
+use admin::{Event, EventLevel, LoggedEvent, Response};
+use base::{Timestamp, WallTime};
+use play::{Stage, cluster_log, words};
+use top::eventlog::level;
+
+/// The events in the log of a node, oldest first; of all nodes, where none is named.
+pub(super) fn events<W: Stage>(world: &W, node: Option<&str>) -> Response {
+    let node = node.unwrap_or_default();
+    let names = &world.plan().names;
+    let start = world.wall_start().0;
+    let own = world.log().notices(0).filter_map(|(at, by, notice)| {
+        let name = names.of_node(by);
+        let id = notice
+            .event_id()
+            .filter(|_| node.is_empty() || name == node)?;
+        Some((
+            start + at.as_millis(),
+            name,
+            id,
+            words::notice_words(notice, names),
+        ))
+    });
+    let reader = names.node(node).and_then(|node| world.picture(node));
+    let heard = reader.into_iter().flat_map(|it| it.events.iter());
+    let heard = heard.filter(|record| names.of_node(record.node) != node);
+    let heard = heard.map(|it| (it.at.0, names.of_node(it.node), it.id, it.text.clone()));
+    let mut events: Vec<_> = own.chain(heard).collect();
+    events.sort_by_key(|(at, ..)| *at);
+    let event = |(record, (time_ms, node, id, text))| {
+        let level = EventLevel::from_label(level(id).label());
+        LoggedEvent {
+            record,
+            time_ms,
+            node,
+            id,
+            level,
+            text,
+        }
+    };
+    let events = (1..).zip(events).map(event).collect();
+    Response::EventLog { events }
+}
+
+/// The cluster log of each node, in the format of Windows Server; with `minutes` only the last ones.
+pub(super) fn cluster<W: Stage>(world: &W, wanted: Option<&str>, minutes: Option<u32>) -> Response {
+    if let Some(name) = wanted.filter(|it| world.plan().names.node(it).is_none()) {
+        return Response::refused(format!("there is no node `{name}`"));
+    }
+    let entries = world.log().entries();
+    let span = minutes.map(|it| Duration::from_secs(u64::from(it) * 60));
+    let from = span.map_or(Timestamp::ZERO, |span| world.now() - span);
+    let first = entries.partition_point(|entry| entry.at < from);
+    let recent = entries.get(first..).unwrap_or_default();
+    let start = WallTime(world.wall_start().0);
+    let logs = cluster_log::of_all(world.plan(), recent, start);
+    let logs = logs
+        .into_iter()
+        .filter(|(node, _)| wanted.is_none_or(|it| it == node));
+    Response::ClusterLog {
+        logs: logs.collect(),
+    }
+}
+
+/// A client of the timeline.
+pub(super) struct Follower {
+    /// How many entries of the log it has.
+    sent: usize,
+    follows: bool,
+    client: Sender<Response>,
+}
+
+impl Follower {
+    pub(super) fn new(follows: bool, client: Sender<Response>) -> Self {
+        Self {
+            sent: 0,
+            follows,
+            client,
+        }
+    }
+
+    /// Sends the new entries; false when the client wants no more.
+    pub(super) fn catch_up<W: Stage>(&mut self, world: &W) -> bool {
+        let entries = world.log().entries();
+        let new = entries.get(self.sent..).unwrap_or_default();
+        self.sent = entries.len();
+        let is_connected = new.iter().filter(|it| !it.is_routine()).all(|entry| {
+            let play::report::Event { at, node, id, text } =
+                words::event(entry, &world.plan().names);
+            let event = Event {
+                at: at.0,
+                node,
+                id,
+                text,
+            };
+            self.client.send(Response::Event { event }).is_ok()
+        });
+        is_connected && self.follows
+    }
+}

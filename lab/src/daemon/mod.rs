@@ -1,0 +1,263 @@
+//! The lab daemon: the process that keeps a lab running and serves the administration API.
+//!
+//! Requests are handled between two moments of the lab, so none sees it half changed. What an
+//! operation does is decided by the cluster, not here.
+
+mod goal;
+mod logs;
+mod pending;
+mod socket;
+mod status;
+mod watch;
+
+use std::sync::mpsc::Sender;
+use std::time::Duration;
+
+use admin::{Operation, Request, Response, Status};
+use base::Timestamp;
+use file::model::{Action, Lab};
+use play::{Session, Stage};
+
+use crate::Live;
+use crate::capacity::Capacity;
+use crate::mending::{self, Mending};
+use crate::regroup::{REGROUP_MAX, holds_up};
+use goal::Goal;
+use pending::{Failure, Pending};
+pub(crate) use socket::{Call, listen};
+use watch::Watch;
+
+/// How often a starting lab is checked for quorum.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// Longest wait for a state, in seconds.
+const WAIT_MAX: u32 = 86_400;
+
+/// Records a running lab for the live page.
+pub trait Recorder {
+    /// Called whenever the lab may have changed.
+    fn observe(&mut self, session: &Session<Live>);
+
+    /// The frames after `since`, in milliseconds since the lab started.
+    fn recording(&mut self, session: &Session<Live>, since: f64) -> serde_json::Value;
+}
+
+/// Serves a lab until it is taken down.
+///
+/// `ready` is called once: with the status when the lab has quorum, or with an error when it has
+/// none after `timeout` and is taken down. The error names what this machine lacks, if known.
+pub fn serve(
+    lab: Lab,
+    live: Live,
+    seed: u64,
+    timeout: Duration,
+    recorder: Box<dyn Recorder>,
+    ready: impl FnOnce(Result<Status, Option<String>>),
+) {
+    let capacity = Capacity::watch(live.folder().path());
+    let mut daemon = Daemon::new(Session::on(lab, live, seed), recorder);
+    let until = daemon.now() + timeout;
+    while daemon.session.observe().quorate().is_empty() {
+        let now = daemon.now();
+        let over = now >= until || capacity.room().is_some();
+        if over || daemon.turn(until.min(now + POLL_INTERVAL)) {
+            return ready(Err(capacity.lacks()));
+        }
+    }
+    tracing::info!("the lab has quorum");
+    ready(Ok(status::of(&daemon.session)));
+    while !daemon.turn(Timestamp::NEVER) {}
+}
+
+struct Daemon {
+    session: Session<Live>,
+    recorder: Box<dyn Recorder>,
+    followers: Vec<logs::Follower>,
+    /// Requests that wait for the end of a regroup, each with the time when it came.
+    held: Vec<(Call, Timestamp)>,
+    pending: Vec<Pending>,
+    /// The recovery that follows `heal`.
+    mending: Option<Mending>,
+    watches: Vec<Watch>,
+}
+
+impl Daemon {
+    fn new(session: Session<Live>, recorder: Box<dyn Recorder>) -> Self {
+        Self {
+            session,
+            recorder,
+            followers: Vec::new(),
+            held: Vec::new(),
+            pending: Vec::new(),
+            mending: None,
+            watches: Vec::new(),
+        }
+    }
+
+    fn now(&self) -> Timestamp {
+        self.session.world().now()
+    }
+
+    /// Runs until something changes and answers all clients; true once the lab is to go down.
+    fn turn(&mut self, limit: Timestamp) -> bool {
+        self.session.run_to_change(self.due(limit));
+        self.mending.take_if(|it| !it.go_on(&mut self.session));
+        self.release_held();
+        while let Some(call) = self.session.world_mut().next_call() {
+            if call.request == Request::Down {
+                self.followers.clear();
+                self.session.world_mut().keep_until_gone(call.responses);
+                return true;
+            }
+            self.attempt(call, self.now());
+        }
+        self.answer_clients();
+        self.recorder.observe(&self.session);
+        false
+    }
+
+    fn due(&self, limit: Timestamp) -> Timestamp {
+        let pending = self.pending.iter().map(Pending::due);
+        let watches = self.watches.iter().map(|watch| watch.due(self.now()));
+        let mending = self.mending.iter().map(Mending::next);
+        let held = self.held.iter().map(|(_, since)| *since + REGROUP_MAX);
+        let all = pending.chain(watches).chain(mending).chain(held);
+        all.fold(limit, Timestamp::min)
+    }
+
+    fn release_held(&mut self) {
+        for (call, since) in std::mem::take(&mut self.held) {
+            match holds_up(self.session.world(), since) {
+                true => self.held.push((call, since)),
+                false => self.attempt(call, since),
+            }
+        }
+    }
+
+    /// Handles a request, or holds it while the cluster regroups.
+    fn attempt(&mut self, call: Call, since: Timestamp) {
+        let _request = call.span.clone().entered();
+        match self.handle(&call.request, &call.responses) {
+            Ok(Some(response)) => respond(&call.responses, response),
+            Ok(None) => {}
+            Err(why) if why.is_transient && holds_up(self.session.world(), since) => {
+                tracing::debug!("held until the regroup ends");
+                self.held.push((call, since));
+            }
+            Err(why) => respond(&call.responses, why.into()),
+        }
+    }
+
+    /// The response, unless it is sent later.
+    fn handle(
+        &mut self,
+        request: &Request,
+        client: &Sender<Response>,
+    ) -> Result<Option<Response>, Failure> {
+        match request {
+            Request::Snapshot => self.watches.push(Watch::now(self.now(), client.clone())),
+            Request::Cluster { operation, wait } => self.operate(operation, *wait, client)?,
+            Request::Step { step } => self.step(step, client)?,
+            Request::Events { follow } => {
+                self.followers
+                    .push(logs::Follower::new(*follow, client.clone()));
+            }
+            other => return self.answer_now(other).map(Some),
+        }
+        Ok(None)
+    }
+
+    fn answer_now(&mut self, request: &Request) -> Result<Response, Failure> {
+        let world = self.session.world();
+        Ok(match request {
+            Request::Fault { fault } => self.fault(fault)?,
+            Request::Heal => self.heal(),
+            Request::HealNode { node } => {
+                mending::machine(self.session.world_mut(), node).map(|()| Response::Done)?
+            }
+            Request::EventLog { node } => logs::events(world, node.as_deref()),
+            Request::ClusterLog { node, minutes } => {
+                logs::cluster(world, node.as_deref(), *minutes)
+            }
+            Request::Recording { since } => Response::Recording {
+                recording: self.recorder.recording(&self.session, *since),
+            },
+            Request::Show => Response::Status {
+                status: Box::new(status::of(&self.session)),
+            },
+            Request::Snapshot
+            | Request::Cluster { .. }
+            | Request::Step { .. }
+            | Request::Events { .. }
+            | Request::Down => unreachable!("answered later"),
+        })
+    }
+
+    fn operate(
+        &mut self,
+        operation: &Operation,
+        wait: Option<u32>,
+        client: &Sender<Response>,
+    ) -> Result<(), Failure> {
+        let operation = self.session.with_names(operation)?;
+        let goal = wait.and_then(|seconds| {
+            let goal = Goal::of(&operation, &status::of(&self.session))?;
+            Some((goal, Duration::from_secs(seconds.min(WAIT_MAX).into())))
+        });
+        let requests = self.session.operate(&operation)?;
+        self.pending.push(Pending {
+            awaits_stop: matches!(operation, Operation::StopNodes { .. }),
+            is_read: operation.is_read(),
+            goal,
+            ..Pending::new(requests, self.now(), client.clone())
+        });
+        Ok(())
+    }
+
+    fn step(&mut self, step: &str, client: &Sender<Response>) -> Result<(), Failure> {
+        let action = self.session.parse_action(step)?;
+        let requests = self.session.act(&action)?;
+        self.pending.push(Pending {
+            awaits_stop: matches!(action, Action::Stop(_)),
+            ..Pending::new(requests, self.now(), client.clone())
+        });
+        Ok(())
+    }
+
+    fn fault(&mut self, text: &str) -> Result<Response, Failure> {
+        let fault = self.session.parse_fault(text)?;
+        let one_line = text.split_whitespace().collect::<Vec<_>>().join(" ");
+        self.session
+            .world_mut()
+            .note_step(&format!("fault: {one_line}"));
+        self.session.fault(&fault)?;
+        self.mending = None;
+        Ok(Response::Done)
+    }
+
+    fn heal(&mut self) -> Response {
+        self.session.world_mut().note_step("heal");
+        self.session.heal();
+        self.mending = Some(Mending::begin(&mut self.session));
+        Response::Done
+    }
+
+    fn answer_clients(&mut self) {
+        let session = &mut self.session;
+        for mut pending in std::mem::take(&mut self.pending) {
+            let stopping = session.world().is_stopping();
+            match pending.outcome(session, stopping) {
+                None => self.pending.push(pending),
+                Some(response) => self
+                    .watches
+                    .extend(pending.end(response, session.world().now())),
+            }
+        }
+        self.watches.retain_mut(|watch| !watch.serve(session));
+        self.followers.retain_mut(|it| it.catch_up(session.world()));
+    }
+}
+
+fn respond(client: &Sender<Response>, response: Response) {
+    // The client may have disconnected.
+    let _gone = client.send(response);
+}

@@ -1,0 +1,120 @@
+//! The lab's socket: one request a connection, as a line of JSON, and a line for each response.
+
+use std::io::{self, BufRead, BufReader, Read, Write};
+use std::os::unix::net::{UnixListener, UnixStream};
+use std::path::Path;
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
+use std::thread;
+use std::time::Duration;
+
+use admin::{Request, Response};
+use tracing::Span;
+
+/// Longest request in bytes; the live page posts at most half of it.
+const REQUEST_BYTES_MAX: u64 = 4 << 20;
+/// How often a silent connection is checked for its client.
+const PROBE_INTERVAL: Duration = Duration::from_secs(1);
+
+/// A request with its client.
+#[derive(Debug)]
+pub(crate) struct Call {
+    pub(crate) request: Request,
+    /// The connection closes when this is dropped.
+    pub(crate) responses: Sender<Response>,
+    pub(crate) span: Span,
+}
+
+/// Accepts requests on threads of their own; `accept` returns false once the lab is gone.
+pub(crate) fn listen(
+    path: &Path,
+    accept: impl Fn(Call) -> bool + Clone + Send + 'static,
+) -> io::Result<()> {
+    let (listener, lab) = (UnixListener::bind(path)?, Span::current());
+    let server = thread::Builder::new().name("requests".to_owned());
+    server.spawn(move || {
+        for (id, stream) in listener
+            .incoming()
+            .filter_map(control::accepted)
+            .enumerate()
+        {
+            let (accept, span) = (
+                accept.clone(),
+                tracing::info_span!(parent: &lab, "request", id),
+            );
+            // Without a thread for it the connection closes.
+            let _started = thread::Builder::new().spawn(move || {
+                if let Err(error) = span.in_scope(|| talk(&stream, &accept)) {
+                    tracing::debug!(parent: &span, %error, "the client is gone");
+                }
+            });
+        }
+    })?;
+    Ok(())
+}
+
+fn talk(stream: &UnixStream, accept: &impl Fn(Call) -> bool) -> io::Result<()> {
+    let mut line = String::new();
+    // Clients connect without a request to find out whether the lab is up.
+    if BufReader::new(stream.take(REQUEST_BYTES_MAX)).read_line(&mut line)? == 0 {
+        return Ok(());
+    }
+    let request = match serde_json::from_str(&line) {
+        Ok(request) => request,
+        Err(why) => {
+            return send(
+                stream,
+                &Response::refused(format!("invalid request: {why}")),
+            );
+        }
+    };
+    tracing::debug!(?request, "received");
+    let ((responses, received), span) = (mpsc::channel(), Span::current());
+    match accept(Call {
+        request,
+        responses,
+        span,
+    }) {
+        true => forward(&received, stream),
+        false => Ok(()),
+    }
+}
+
+fn forward(responses: &Receiver<Response>, mut stream: &UnixStream) -> io::Result<()> {
+    loop {
+        match responses.recv_timeout(PROBE_INTERVAL) {
+            Ok(response) => send(stream, &response)?,
+            // An empty write fails once the client is gone, which frees its descriptor in a quiet
+            // lab.
+            Err(RecvTimeoutError::Timeout) => stream.write(&[]).map(drop)?,
+            Err(RecvTimeoutError::Disconnected) => return Ok(()),
+        }
+    }
+}
+
+fn send(mut stream: &UnixStream, response: &Response) -> io::Result<()> {
+    if let Response::Refused { refusal } = response {
+        tracing::info!(%refusal, "refused");
+    }
+    stream.write_all((serde_json::to_string(response)? + "\n").as_bytes())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_malformed_request_is_refused_with_the_cause() {
+        let (mut client, server) = UnixStream::pair().unwrap();
+        writeln!(
+            client,
+            r#"{{"do": "cluster", "operation": {{"action": "pause-node"}}}}"#
+        )
+        .unwrap();
+        talk(&server, &|_| panic!("it reached the lab")).unwrap();
+        let line = BufReader::new(client).lines().next().unwrap().unwrap();
+        assert!(
+            line.contains("invalid request: missing field `node`"),
+            "{line}"
+        );
+    }
+}

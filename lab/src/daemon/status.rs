@@ -1,0 +1,182 @@
+//! The [`Status`] of a running lab: what `ps` and `inspect` show.
+
+use admin::status::{
+    self, AdapterStatus, DiskStatus, GroupStatus, NodeStatus, ResourceStatus, Voters, Votes,
+    WitnessStatus,
+};
+use admin::{GroupState, NodeState, Status};
+use base::{NodeId, NodeSet, NodeStanding, ResourceState};
+use middle::settings::{Settings, votes};
+use play::description::machine_state;
+use play::observation::{NodeSeen, Observation};
+use play::{Session, Stage};
+
+use crate::Live;
+use crate::regroup::is_regrouping;
+
+/// Everything that can be seen of a lab now.
+#[must_use]
+pub(super) fn of(session: &Session<Live>) -> Status {
+    let seen = session.observe();
+    let live = session.world();
+    let plan = live.plan();
+    let quorate = seen.quorate();
+    Status {
+        version: status::VERSION,
+        lab: plan.lab.clone(),
+        uid: live.folder().uid().to_string(),
+        backend: live.backend().to_owned(),
+        generation: live.functional_level().to_string(),
+        folder: live.folder().path().display().to_string(),
+        up_ms: live.now().as_millis(),
+        quorate: !quorate.is_empty(),
+        regrouping: is_regrouping(live),
+        votes: votes(&seen, quorate),
+        voters: voters(live, quorate),
+        witness: witness(live, &seen),
+        nodes: plan
+            .members
+            .iter()
+            .map(|it| node(live, &seen, it))
+            .collect(),
+        groups: groups(live, &seen),
+        disks: disks(live, &seen),
+        faults: faults(live),
+    }
+}
+
+fn votes(seen: &Observation, quorate: NodeSet) -> Option<Votes> {
+    let tally = seen.nodes.get(&quorate.first()?)?.votes?;
+    let (have, needed, total) = (tally.have, tally.needed, tally.total);
+    Some(Votes {
+        have,
+        needed,
+        total,
+    })
+}
+
+/// The names of the nodes that have a vote now, and whether the witness has one.
+fn voters(live: &Live, quorate: NodeSet) -> Option<Voters> {
+    let picture = live.picture(quorate.first()?)?;
+    let settings = Settings::read(&picture.hive);
+    let names = &live.plan().names;
+    let nodes = votes::voters(&settings).iter();
+    Some(Voters {
+        nodes: nodes.map(|node| names.of_node(node)).collect(),
+        witness: votes::witness_votes(&settings),
+    })
+}
+
+/// The witness resource, and the node that holds it; nothing where the cluster has none.
+fn witness(live: &Live, seen: &Observation) -> Option<WitnessStatus> {
+    let plan = live.plan();
+    let id = plan.witness_resource?;
+    let (settings, seen) = (plan.model.resources.get(&id)?, seen.resources.get(&id)?);
+    let online = |(node, state): (&NodeId, &ResourceState)| {
+        (*state == ResourceState::Online).then(|| plan.names.of_node(*node))
+    };
+    Some(WitnessStatus {
+        name: settings.name.clone(),
+        state: seen.state().map(resource_state),
+        holder: seen.on.iter().find_map(online),
+    })
+}
+
+fn node(live: &Live, seen: &Observation, member: &plan::Member) -> NodeStatus {
+    let known = seen.nodes.get(&member.id);
+    let networks = &live.plan().names;
+    let adapters = member
+        .machine
+        .adapters
+        .iter()
+        .map(|(network, address)| AdapterStatus {
+            network: networks.of_network(*network),
+            address: address.to_string(),
+            linked: live.networks().is_linked(member.id.into(), *network),
+        });
+    NodeStatus {
+        name: member.machine.name.clone(),
+        machine: machine_state(live.life(member.id)),
+        state: known.map(state).map(NodeState::from_label),
+        quorate: known.is_some_and(|it| it.quorate),
+        process: live.process_of(member.id),
+        container: live.container_of(member.id).map(str::to_owned),
+        tag: known.and_then(|it| it.tag).map(|it| it.to_string()),
+        adapters: adapters.collect(),
+    }
+}
+
+/// The state of a node, or what the cluster thinks of one that is no member.
+fn state(seen: &NodeSeen) -> &'static str {
+    if seen.standing == NodeStanding::Normal || seen.quorate {
+        seen.state.label()
+    } else {
+        seen.standing.label()
+    }
+}
+
+fn resource_state(state: ResourceState) -> admin::ResourceState {
+    admin::ResourceState::from_label(state.label())
+}
+
+fn groups(live: &Live, seen: &Observation) -> Vec<GroupStatus> {
+    let plan = live.plan();
+    let names = &plan.names;
+    let on = |nodes: NodeSet| -> Vec<String> {
+        nodes
+            .iter()
+            .map(|node: NodeId| names.of_node(node))
+            .collect()
+    };
+    let group = |(id, group): (&base::GroupId, &play::observation::GroupSeen)| {
+        let of_group = plan.model.of_group(*id);
+        let resources = of_group.filter_map(|(resource, settings)| {
+            let seen = seen.resources.get(&resource)?;
+            Some(ResourceStatus {
+                name: settings.name.clone(),
+                resource_type: settings.parameters.kind().label().to_owned(),
+                state: seen.state().map(resource_state),
+                runs_on: on(seen.running_on),
+            })
+        });
+        GroupStatus {
+            name: names.of_group(*id),
+            state: group.state.map(|it| GroupState::from_label(it.label())),
+            owner: seen.owner(*id).map(|node| names.of_node(node)),
+            resources: resources.collect(),
+        }
+    };
+    seen.groups.iter().map(group).collect()
+}
+
+fn disks(live: &Live, seen: &Observation) -> Vec<DiskStatus> {
+    let names = &live.plan().names;
+    let disk = |disk: &plan::Disk| {
+        let holder = seen.holders.get(&disk.id).copied().flatten();
+        DiskStatus {
+            name: names.of_disk(disk.id),
+            holder: holder.map(|node| names.of_node(node)),
+            portal: live.portal_of(disk).map(|it| it.to_string()),
+            target: live.target_name_of(disk),
+            lun: disk.lun,
+            chap: live.plan().arrays.get(disk.array).is_some_and(|it| it.chap),
+        }
+    };
+    live.plan().disks.iter().map(disk).collect()
+}
+
+fn faults(live: &Live) -> Vec<String> {
+    use play::log::{What, WorldEvent};
+    let names = &live.plan().names;
+    let mut standing: Vec<(surroundings::FaultId, String)> = Vec::new();
+    for entry in live.log().entries() {
+        match &entry.what {
+            What::World(WorldEvent::Fault(id, _)) => {
+                standing.push((*id, play::words::event(entry, names).text));
+            }
+            What::World(WorldEvent::Healed(id)) => standing.retain(|(it, _)| it != id),
+            _ => {}
+        }
+    }
+    standing.into_iter().map(|(_, text)| text).collect()
+}
