@@ -52,10 +52,10 @@ impl Live {
             true => READ_MAX,
             false => ANSWER_MAX,
         };
-        let changed = self.live().iter().filter(|_| !command.is_read());
-        let changed: Vec<Heard> = changed
-            .filter_map(|it| self.seat(it)?.heard.clone())
-            .collect();
+        let changed = match command.is_read() {
+            true => Vec::new(),
+            false => self.reports(),
+        };
         let sender = self.sender.clone();
         thread::spawn(move || {
             let heard = match control::ask(&path, &Request::Admin(command), patience) {
@@ -70,6 +70,12 @@ impl Live {
             };
             let _closing = sender.send(heard);
         });
+    }
+
+    /// The output of each node that runs and is not frozen.
+    pub(super) fn reports(&self) -> Vec<Heard> {
+        let live = self.live().iter();
+        live.filter_map(|it| self.seat(it)?.heard.clone()).collect()
     }
 
     /// A node has ended before it answered, or before it heard the request.

@@ -9,6 +9,7 @@ use rhs::family;
 use rustix::process::Pid;
 
 use super::Live;
+use super::catch_up::Heard;
 use super::history::History;
 use super::processes::Strays;
 
@@ -104,12 +105,12 @@ impl Live {
             self.scan_programs();
         }
         let transit = TRANSIT_MAX * self.clock.speed();
-        let settled = heard_until.since(Timestamp::ZERO).saturating_sub(transit);
-        self.check_history_until(Timestamp::ZERO + settled);
+        self.check_history_until(heard_until - transit);
     }
 
-    /// Checks everything that has arrived.
+    /// Checks everything that the nodes have reported until now.
     pub(super) fn check_all(&mut self) {
+        self.reports().iter().for_each(Heard::catch_up);
         self.take_inputs();
         self.scan_programs();
         self.check_history_until(self.checks.strays.at);

@@ -27,6 +27,8 @@ use super::{Change, Checker, Exempt, Reason, Scene, is_active};
 pub(super) struct OnePrimary {
     grace: Grace,
     exempt: Vec<Exempt>,
+    /// The two nodes of each entry of `exempt`.
+    pairs: Vec<(Picture, Picture)>,
     /// When each node last ended.
     lost: BTreeMap<NodeId, Timestamp>,
     /// Who holds the witness disk.
@@ -49,6 +51,10 @@ impl Checker for OnePrimary {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
+        // What this change ends has lasted until now, perhaps longer than its exemption.
+        for (one, other) in &self.pairs {
+            self.exemption(scene, one, other)?;
+        }
         self.grace.see(scene, change);
         let is_witness = |disk: &DiskId| scene.plan.settings.witness == Witness::Disk(*disk);
         match change {
@@ -73,7 +79,12 @@ impl Checker for OnePrimary {
             }
             _ => return Ok(()),
         }
-        self.exempt = self.check(scene, change)?;
+        self.pairs = split_views(scene, change);
+        let exempt = self
+            .pairs
+            .iter()
+            .map(|(one, other)| self.exemption(scene, one, other));
+        self.exempt = exempt.collect::<Result<_, _>>()?;
         Ok(())
     }
 
@@ -82,25 +93,33 @@ impl Checker for OnePrimary {
     }
 }
 
+/// The pairs of active nodes whose views have no common member.
+fn split_views(scene: &Scene<'_>, change: &Change<'_>) -> Vec<(Picture, Picture)> {
+    let active = || scene.shown(change).filter(|it| is_active(it));
+    let common = active().map(members).reduce(NodeSet::intersection);
+    if common.is_none_or(|common| !common.is_empty()) {
+        return Vec::new();
+    }
+    let pairs = active().flat_map(|one| active().map(move |other| (one, other)));
+    let apart = pairs.filter(|(one, other)| {
+        members(one).first() < members(other).first()
+            && members(one).intersection(members(other)).is_empty()
+    });
+    apart
+        .map(|(one, other)| (one.clone(), other.clone()))
+        .collect()
+}
+
 impl OnePrimary {
-    /// The pairs of active views without a common member, if all of them are exempt.
-    fn check(&self, scene: &Scene<'_>, change: &Change<'_>) -> Result<Vec<Exempt>, String> {
-        let active = || scene.shown(change).filter(|it| is_active(it));
-        let common = active().map(members).reduce(NodeSet::intersection);
-        if common.is_none_or(|common| !common.is_empty()) {
-            return Ok(Vec::new());
-        }
-        let pairs = active().flat_map(|one| active().map(move |other| (one, other)));
-        let apart = pairs.filter(|(one, other)| {
-            members(one).first() < members(other).first()
-                && members(one).intersection(members(other)).is_empty()
-        });
-        let exempt = |(one, other)| {
-            let what = describe(scene, one, other);
-            let reason = self.reason(scene, one, other).ok_or_else(|| what.clone())?;
-            Ok(Exempt { what, reason })
-        };
-        apart.map(exempt).collect()
+    fn exemption(
+        &self,
+        scene: &Scene<'_>,
+        one: &Picture,
+        other: &Picture,
+    ) -> Result<Exempt, String> {
+        let what = describe(scene, one, other);
+        let reason = self.reason(scene, one, other).ok_or_else(|| what.clone())?;
+        Ok(Exempt { what, reason })
     }
 
     /// Why two nodes may be active in views without a common member.
@@ -207,6 +226,20 @@ mod tests {
             stage.sees(&held_by(1));
             stage.shows(active(1, 6, &[1]));
             assert_eq!(stage.verdict().is_ok(), excused);
+        }
+    }
+
+    #[test]
+    fn an_overlap_that_outlasts_its_exemption_is_found_when_it_ends() {
+        for (seconds, is_exempt) in [(1, true), (14, false)] {
+            let mut stage = Stage::new(OnePrimary::default());
+            stage.shows(active(1, 5, &[1]));
+            stage.freezes(1);
+            stage.shows(active(2, 6, &[2]));
+            stage.thaws(1);
+            stage.passes(seconds);
+            stage.shows(active(1, 7, &[1, 2]));
+            assert_eq!(stage.verdict().is_ok(), is_exempt, "after {seconds} s");
         }
     }
 
