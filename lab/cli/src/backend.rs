@@ -6,11 +6,11 @@ use file::model::{BackendKind, Lab};
 /// Where a lab runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Backend {
-    /// In virtual time, in one process
+    /// The simulator: virtual time, one process
     Sim,
-    /// As processes of this machine, on the wall clock
+    /// Processes on this machine, in real time
     Local,
-    /// In containers of Docker or Podman, on the wall clock
+    /// Docker or Podman containers, in real time
     Docker,
 }
 
@@ -43,6 +43,6 @@ impl Backend {
 /// How machines get adapters of their own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Expose {
-    /// TAP and TUN devices, on `local` in a network namespace for each; needs root
+    /// TAP and TUN devices; on `local` each machine gets a network namespace. Needs root
     Tun,
 }

@@ -1,7 +1,7 @@
 //! The labs that come with the program, for places without a checkout.
 
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use file::Checked;
 use file::model::{Lab, Level};
@@ -49,18 +49,47 @@ const FILES: [(&str, &str); 30] = files![
     "virtual-nics.lab.yaml",
 ];
 
-/// Reads and checks the file at a path or, where there is none, the built-in lab of that name.
+/// Reads and checks the first of these that exists: the file at a path, the same with the ending of
+/// lab files, the built-in lab of that name, the lesson of that number or name.
 ///
 /// # Errors
-/// When there is neither, or the file cannot be read.
+/// There is none of them, or the file cannot be read.
 pub(crate) fn read(path: &Path) -> io::Result<Checked> {
-    match file::check_path(path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            let name = find(path).ok_or(error)?;
-            Ok(file::check_among(name, &FILES))
-        }
-        outcome => outcome,
+    if let Some(file) = file_of(path) {
+        return file::check_path(&file);
     }
+    if let Some(name) = find(path) {
+        return Ok(file::check_among(name, &FILES));
+    }
+    match (lesson(path), file::check_path(path)) {
+        (Some(it), _) => Ok(file::check(
+            &format!("{}{ENDING}", it.name),
+            it.text.as_bytes(),
+        )),
+        (None, Err(error)) if error.kind() == io::ErrorKind::NotFound => {
+            Err(io::Error::new(error.kind(), NOT_FOUND))
+        }
+        (None, outcome) => outcome,
+    }
+}
+
+const NOT_FOUND: &str = "no such file, built-in lab or lesson; `looksalive run` lists the labs, \
+                         `looksalive lessons` the lessons";
+
+/// The lab file that a path names, with or without the ending.
+pub(crate) fn file_of(path: &Path) -> Option<PathBuf> {
+    let mut with_ending = path.as_os_str().to_owned();
+    with_ending.push(ENDING);
+    // Not `is_file`: a pipe will do.
+    let exists = |it: &PathBuf| it.metadata().is_ok_and(|it| !it.is_dir());
+    [path.to_owned(), with_ending.into()]
+        .into_iter()
+        .find(exists)
+}
+
+/// The lesson that a path names, unless it is a file.
+pub(crate) fn lesson(path: &Path) -> Option<Lab> {
+    page::course::lesson(path.to_str().filter(|_| file_of(path).is_none())?)
 }
 
 /// The file of the built-in lab that a path names, with or without the ending of lab files.

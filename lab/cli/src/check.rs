@@ -17,16 +17,16 @@ use crate::{built_in, output, real};
 /// Version of the JSON that the command prints.
 const FORMAT_VERSION: u32 = 1;
 
-/// Parse and validate lab files; all errors of a file are reported at once
+/// Validate lab files and report all errors
 #[derive(Debug, Args)]
 pub(crate) struct Check {
     /// Lab files
     #[arg(required = true, value_name = "FILE")]
     files: Vec<PathBuf>,
-    /// Also warn of what this computer does not have for the backend; beats the lab file
+    /// Also warn of what this computer lacks for the backend; overrides the lab file
     #[arg(long, value_enum)]
     backend: Option<Backend>,
-    /// How to print what was found
+    /// Output format
     #[arg(long, value_enum)]
     format: Option<Judged>,
 }

@@ -10,7 +10,7 @@ use clap_complete::Shell;
 use crate::exit::Exit;
 use crate::output;
 
-/// Print completions for a shell
+/// Print shell completions
 #[derive(Debug, Args)]
 pub(crate) struct Completion {
     /// The shell

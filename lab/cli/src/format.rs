@@ -16,12 +16,11 @@ pub(crate) enum Format {
 /// How a command that judges something prints its verdict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Judged {
-    /// For people; what is used when nothing is asked for
+    /// For people; the default
     Text,
     /// One JSON document on standard output
     Json,
-    /// As `text`, with annotations and a step summary; what is used in GitHub Actions when nothing
-    /// is asked for
+    /// As `text`, with annotations and a step summary; the default in GitHub Actions
     Github,
 }
 

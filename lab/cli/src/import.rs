@@ -22,27 +22,27 @@ use lab::Written;
 use listing::Listing;
 use real::{Kind, Real};
 
-/// Write the lab file of a real cluster, from the output of four commands of PowerShell on it
+/// Create a lab file from PowerShell listings of a real cluster
 ///
-/// Get-ClusterNode, Get-ClusterNetwork, Get-ClusterGroup and Get-ClusterResource: as they print it,
-/// or with `| Format-List *`, which also tells votes, subnets and policies. What
-/// Get-ClusterResourceDependency, Get-ClusterParameter, Get-ClusterOwnerNode,
-/// Get-ClusterNetworkInterface, Get-ClusterSharedVolume and Get-Cluster print is taken in as well;
-/// --commands prints all of them, to be pasted at once. Nothing on the cluster is changed.
+/// Needs the output of Get-ClusterNode, Get-ClusterNetwork, Get-ClusterGroup and
+/// Get-ClusterResource, as tables or with `| Format-List *`, which adds votes, subnets and
+/// policies. It also reads Get-ClusterResourceDependency, Get-ClusterParameter,
+/// Get-ClusterOwnerNode, Get-ClusterNetworkInterface, Get-ClusterSharedVolume and Get-Cluster.
+/// --commands prints all of them, to paste at once. Nothing on the cluster is changed.
 #[derive(Debug, Args)]
 pub(crate) struct Import {
     /// Files with the output, in any order; without one, or with `-`, standard input
     files: Vec<PathBuf>,
-    /// Ask the cluster of this file over SSH instead
+    /// Query the cluster of this subject file over SSH instead
     #[arg(long, value_name = "FILE", conflicts_with = "files")]
     subject: Option<PathBuf>,
-    /// Print the commands whose output tells everything, for a PowerShell on a node
+    /// Print the PowerShell commands to run on a node
     #[arg(long, conflicts_with_all = ["files", "subject", "lose", "generation"])]
     commands: bool,
     /// The scenario is the loss of this node; default: of each, one after the other
     #[arg(long, value_name = "NODE")]
     lose: Option<String>,
-    /// The release of the cluster, if Get-Cluster does not tell it; default: 2022
+    /// The release of the cluster, if the listings do not show it; default: 2022
     #[arg(long, value_name = "GENERATION")]
     generation: Option<Generation>,
 }

@@ -12,7 +12,7 @@ use page::course;
 use crate::exit::Exit;
 use crate::{output, run};
 
-/// List the lessons, ask one here, or grade the answers of a class
+/// List the lessons, take one in the terminal, or grade a class
 #[derive(Debug, Args)]
 pub(crate) struct Lessons {
     #[command(subcommand)]
@@ -21,7 +21,7 @@ pub(crate) struct Lessons {
 
 #[derive(Debug, Subcommand)]
 enum What {
-    /// Ask the questions of a lesson here
+    /// Take a lesson in the terminal
     Ask {
         /// Its number or its name
         lesson: String,

@@ -8,8 +8,10 @@ mod completion;
 mod exit;
 mod format;
 mod github;
+mod help;
 mod import;
 mod lessons;
+mod logging;
 mod manual;
 #[cfg(not(feature = "real"))]
 mod missing;
@@ -35,7 +37,7 @@ use std::ffi::OsString;
 use std::panic::{self, UnwindSafe};
 use std::process::ExitCode;
 
-use clap::{Parser, Subcommand};
+use clap::{ArgAction, CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use exit::Exit;
 #[cfg(not(feature = "real"))]
@@ -47,10 +49,14 @@ use missing as real;
     name = "looksalive",
     version,
     max_term_width = 100,
-    disable_help_subcommand = true
+    disable_help_subcommand = true,
+    arg_required_else_help = true
 )]
 #[command(after_help = exit::HELP)]
 struct Arguments {
+    /// Log to standard error: -v events, -vv requests, -vvv disk I/O; or set RUST_LOG
+    #[arg(short, long, global = true, action = ArgAction::Count, display_order = 900)]
+    verbose: u8,
     #[command(subcommand)]
     command: Command,
 }
@@ -97,10 +103,12 @@ fn guarded(command: impl FnOnce() -> Exit + UnwindSafe) -> Exit {
 }
 
 fn run() -> Exit {
-    let arguments = match Arguments::try_parse() {
+    let matches = help::grouped(Arguments::command()).try_get_matches();
+    let arguments = match matches.and_then(|it| Arguments::from_arg_matches(&it)) {
         Ok(arguments) => arguments,
         Err(error) => return usage(&error),
     };
+    logging::start(arguments.verbose);
     arguments.command.end_on_interrupt();
     let outcome = match arguments.command {
         Command::Check(command) => command.run(),

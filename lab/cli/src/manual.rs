@@ -8,10 +8,10 @@ use clap::{Args, CommandFactory};
 
 use crate::exit::Exit;
 
-/// Write the manual pages of all commands into a folder
+/// Write the manual pages into a folder
 #[derive(Debug, Args)]
 pub(crate) struct Manual {
-    /// The folder; it is made if it does not exist
+    /// The folder; it is created if needed
     #[arg(value_name = "DIR")]
     folder: PathBuf,
 }

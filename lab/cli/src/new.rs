@@ -11,12 +11,12 @@ use crate::built_in::ENDING;
 use crate::exit::Exit;
 use crate::{check, output};
 
-/// Write a lab file to start from, with comments
+/// Create a commented lab file to start from
 #[derive(Debug, Args)]
 pub(crate) struct New {
     /// The lab's name; the file is called NAME.lab.yaml
     name: String,
-    /// The lab that it begins as: a file, or a built-in one (`looksalive run` lists them)
+    /// The lab to copy: a file, or a built-in lab (`looksalive run` lists them)
     #[arg(long, value_name = "LAB", default_value = "two-node-disk-witness")]
     from: PathBuf,
 }
@@ -38,12 +38,12 @@ impl New {
         match File::create_new(&path) {
             Ok(mut file) => file.write_all(text.as_bytes())?,
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
-                output::error(&format!("{path} is there already; nothing was written"));
+                output::error(&format!("{path} exists already; nothing was written"));
                 return Ok(Exit::Usage);
             }
             Err(error) => return Err(error).with_context(|| format!("cannot write {path}")),
         }
-        output::print(&format!("{path}: play it with `looksalive run {path}`\n"))?;
+        output::print(&format!("{path}: run it with `looksalive run {name}`\n"))?;
         Ok(Exit::Good)
     }
 }

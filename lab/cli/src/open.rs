@@ -21,23 +21,24 @@ use page::html::{self, Contents};
 use crate::backend::Backend;
 use crate::exit::Exit;
 use crate::run::lesson;
-use crate::{check, output, real};
+use crate::{built_in, check, output, real};
 use http::{Request, Response};
 pub(crate) use live::Watched;
 
-/// Show a lab on a web page, to watch it, break it and rewind it
+/// Show a lab or lesson in the browser, to watch, break and rewind it
 #[derive(Debug, Args)]
 pub(crate) struct Open {
-    /// A lab file, or the name of a lab that is up or built in; without one the lessons are opened
+    /// A lab file, a running or built-in lab, or the number or name of a lesson; without one, the
+    /// list of lessons
     #[arg(value_name = "LAB")]
     file: Option<PathBuf>,
-    /// Show a lab that is up, by its name or id; both may be left out while one is up
+    /// Show a running lab, by name or id; optional if only one is running
     #[arg(long, conflicts_with = "ask")]
     live: bool,
     /// Ask the questions of the lab before their steps are shown
     #[arg(long, requires = "file")]
     ask: bool,
-    /// Where the page is served, at 127.0.0.1; 0 takes any port that is free
+    /// The port at 127.0.0.1; 0 picks a free one
     #[arg(long, value_name = "N", default_value_t = 0)]
     port: u16,
     /// Only print the address
@@ -75,9 +76,11 @@ impl Open {
             if self.ask && !lesson::asks(&lab) {
                 return Ok(Exit::Usage);
             }
+            labs.retain(|it| it.name != lab.name);
             labs.insert(0, Card::of(&lab));
         }
-        let site = Site::new(labs, self.ask || self.file.is_none())?;
+        let is_lesson = |it: &PathBuf| built_in::lesson(it).is_some();
+        let site = Site::new(labs, self.ask || self.file.as_ref().is_none_or(is_lesson))?;
         self.serve("/", "Ctrl-C ends it.", &|request, is_there| {
             site.answer(request, is_there)
         })

@@ -27,7 +27,7 @@ use crate::{check, output, run, units};
 /// Virtual time of a swarm seed where the command line names none, as in `swarm`.
 const SWARM_LENGTH: Duration = Duration::from_secs(3_600);
 
-/// Play a scenario or a swarm seed again: break, step, compare two moments
+/// Replay a scenario or swarm seed with breakpoints and single steps
 #[derive(Debug, Args)]
 #[command(after_help = stepper::HELP)]
 pub(crate) struct Replay {
@@ -36,13 +36,13 @@ pub(crate) struct Replay {
     /// The seed
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// The seed is one of `swarm`, attacked for so long
+    /// Replay a seed of `swarm`, with faults for this long
     #[arg(long = "for", value_name = "TIME", value_parser = units::duration)]
     length: Option<Duration>,
-    /// Of a swarm plan only these acts, by number, as `shrink` prints them
+    /// Only these actions of the swarm plan, by number, as `shrink` prints them
     #[arg(long, value_name = "ACTS", value_parser = units::acts)]
     only: Option<units::Acts>,
-    /// Stop when a line of the timeline contains the text; broken rules always stop
+    /// Stop when a line of the timeline contains the text; a violated invariant always stops
     #[arg(long = "break", value_name = "TEXT")]
     breaks: Vec<String>,
     /// Ask for commands on standard input after the first step and at every stop

@@ -35,31 +35,31 @@ const DEFAULT_SEED: u64 = 1;
 /// A run that takes longer than this says where it is, on a terminal.
 const SILENCE: Duration = Duration::from_millis(500);
 
-/// Build the lab, play its scenario, judge its expectations, take it down
+/// Run a lab's scenario and report the verdict
 #[derive(Debug, Args)]
 pub(crate) struct Run {
     /// The lab file, or the name of a built-in lab; without one, the built-in labs are listed
     file: Option<PathBuf>,
-    /// Where the lab runs; beats the lab file
+    /// Where the lab runs; overrides the lab file
     #[arg(long, value_enum)]
     backend: Option<Backend>,
-    /// How machines of backend `local` get adapters of their own; beats the lab file
+    /// Give machines virtual NICs, on `local` or `docker`; overrides the lab file
     #[arg(long, value_enum)]
     expose: Option<Expose>,
-    /// Decides every random draw; beats the lab file
+    /// The seed of all random choices; overrides the lab file
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// How to print the result
+    /// Output format
     #[arg(long, value_enum)]
     format: Option<Judged>,
     /// Ask the questions of the lab before their steps are played, and keep score; answers are read
     /// from standard input, one a line
     #[arg(long, conflicts_with = "format")]
     ask: bool,
-    /// Also write the run as one web page that needs nothing else
+    /// Also write the run as a self-contained web page
     #[arg(long, value_name = "FILE")]
     html: Option<PathBuf>,
-    /// Print the whole timeline on a terminal too, where otherwise the run is told in short
+    /// Print the whole timeline on a terminal too, instead of a summary
     #[arg(long)]
     timeline: bool,
     /// Also write report.json, junit.xml, events.ndjson, and what the lab file asks for under

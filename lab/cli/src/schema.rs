@@ -5,7 +5,7 @@ use clap::Args;
 use crate::exit::Exit;
 use crate::output;
 
-/// Print the JSON Schema of lab files, for editors and other tools
+/// Print the JSON Schema of lab files, for editors
 #[derive(Debug, Args)]
 pub(crate) struct Schema {}
 

@@ -16,18 +16,18 @@ use crate::{check, output, units};
 /// Version of the JSON that the command prints.
 const FORMAT_VERSION: u32 = 1;
 
-/// Reduce the plan of a failing swarm seed to what its failure needs
+/// Reduce a failing swarm seed to the faults that matter
 #[derive(Debug, Args)]
 pub(crate) struct Shrink {
-    /// The lab that the swarm attacked; without one the seed draws its own
+    /// The lab that `swarm` was given; without one the seed generates its own
     file: Option<PathBuf>,
     /// The seed that fails
     #[arg(long, value_name = "N")]
     seed: u64,
-    /// Virtual time in which anything may fail, as the swarm had it
+    /// Virtual time with faults, as given to `swarm`
     #[arg(long = "for", value_name = "TIME", default_value = "1h", value_parser = units::duration)]
     length: Duration,
-    /// How to print the result
+    /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
 }

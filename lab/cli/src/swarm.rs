@@ -30,20 +30,19 @@ const FAILURES_SHOWN: usize = 20;
 /// Events before a failure that a single seed shows.
 const EVENTS_SHOWN: usize = 200;
 
-/// Attack clusters with many seeds of random faults, on all cores
+/// Search for invariant violations with many seeds of random faults
 #[derive(Debug, Args)]
 pub(crate) struct Swarm {
     #[command(flatten)]
     pub(crate) attack: Attack,
-    /// Only the i-th of every n seeds, written i/n; without it an Indexed Job of Kubernetes, an
-    /// array of Slurm or a parallel job of GitLab says which
+    /// Run only shard i of n, written i/n; by default taken from a Kubernetes Indexed Job, a Slurm
+    /// array or a GitLab parallel job
     #[arg(long, value_name = "I/N", value_parser = units::shard)]
     shard: Option<Shard>,
-    /// Keep what was found in this folder, for `merge`; the same command goes on from there when it
-    /// was ended
+    /// Save results in this folder, for `merge`; an interrupted run resumes from it
     #[arg(long, value_name = "DIR")]
     report: Option<PathBuf>,
-    /// How to print the result
+    /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
 }
@@ -51,7 +50,7 @@ pub(crate) struct Swarm {
 /// What is attacked, and for how long.
 #[derive(Debug, Args)]
 pub(crate) struct Attack {
-    /// A lab whose cluster is attacked; without one every seed draws its own
+    /// The lab to test; without one every seed generates its own
     pub(crate) file: Option<PathBuf>,
     /// How many seeds
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
@@ -59,7 +58,7 @@ pub(crate) struct Attack {
     /// The first seed
     #[arg(long, value_name = "K", default_value_t = 1)]
     first_seed: u64,
-    /// Virtual time in which anything may fail, for example 1h
+    /// Virtual time with faults for each seed, for example 1h
     #[arg(long = "for", value_name = "TIME", default_value = "1h", value_parser = units::duration)]
     length: Duration,
 }

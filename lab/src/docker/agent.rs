@@ -118,7 +118,7 @@ impl Agent {
                 log,
             } => {
                 if let Err(error) = self.start(life, &arguments, environment, &log) {
-                    eprintln!("{} cannot be started: {error}", self.options.name);
+                    tracing::error!("{} cannot be started: {error}", self.options.name);
                 }
             }
             Order::Stop => self.stop(),

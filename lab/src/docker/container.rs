@@ -71,7 +71,7 @@ fn work(engine: &Engine, container: &str, due: &Receiver<Job>) {
             Job::Kill(killed) => {
                 if let Err(error) = engine.kill(container) {
                     // The lab hears of it by the machine that does not go.
-                    eprintln!("{error}");
+                    tracing::error!("{error}");
                 }
                 let _impatient = killed.send(());
                 due.recv().ok()
@@ -87,7 +87,7 @@ fn start(engine: &Engine, container: &str, due: &Receiver<Job>) -> Option<Job> {
     while let Err(error) = engine.start(container) {
         if Instant::now() >= until {
             // The lab hears of it by the machine that does not come.
-            eprintln!("{error}");
+            tracing::error!("{error}");
             break;
         }
         match due.recv_timeout(START_AGAIN) {

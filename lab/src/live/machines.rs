@@ -38,6 +38,7 @@ impl Machines for Live {
         if let Some(event) = self.in_history(&event) {
             self.checks.history.record(now, event);
         }
+        tracing::info!("{}", play::words::world_words(&event, &self.plan.names));
         self.log.world(now, event);
     }
 
@@ -232,6 +233,7 @@ impl Live {
             clock: self.clock,
             names: &self.plan.names.nodes,
             lab_directory: self.plan.programs.lab_directory.as_deref(),
+            environment: &self.options.environment,
             trace_polls: self.options.trace_polls,
             trace_frames: self.options.record_frames,
             inbox: &self.sender,

@@ -108,6 +108,8 @@ pub struct LiveOptions {
     pub root: PathBuf,
     /// Machines of backend `local` have network namespaces with adapters of their own.
     pub expose_tun: bool,
+    /// Added to the environment of nodes and targets.
+    pub environment: Vec<(&'static str, String)>,
 }
 
 impl LiveOptions {
@@ -166,6 +168,8 @@ pub struct Live {
     ran: Vec<commands::Ran>,
     /// Somebody gives orders from outside.
     is_kept: bool,
+    /// Entered while the lab exists, on the thread that drives it.
+    _span: tracing::span::EnteredSpan,
     _cutter: Cutter,
 }
 
@@ -198,6 +202,8 @@ impl Live {
         folder: LabFolder,
         gate: Gate,
     ) -> Result<Self, LabError> {
+        let span = tracing::info_span!("lab", name = plan.lab, uid = %folder.uid()).entered();
+        tracing::info!(backend = options.backend.label(), folder = ?folder.path(), "building");
         let (lock, mut ledger) = begin(&plan, text, &folder, gate)?;
         let (sender, inbox) = mpsc::channel();
         let clock = Clock::start().at_speed(options.speed);
@@ -257,6 +263,7 @@ impl Live {
             changes: 0,
             ran: Vec::new(),
             is_kept: false,
+            _span: span,
         };
         lab.start_parts(arrays).map(|()| lab)
     }
@@ -337,6 +344,7 @@ impl Live {
             plan: &self.plan,
             folder: &self.folder,
             inbox: &self.sender,
+            environment: &self.options.environment,
         };
         for (place, (array, machine)) in self.plan.arrays.iter().zip(machines).enumerate() {
             let what = format!("target {}", array.name);

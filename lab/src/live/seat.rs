@@ -59,6 +59,7 @@ pub(super) struct Start<'a> {
     pub(super) names: &'a [String],
     /// The directory of the lab file, if programs need it.
     pub(super) lab_directory: Option<&'a Path>,
+    pub(super) environment: &'a [(&'static str, String)],
     pub(super) trace_polls: bool,
     pub(super) trace_frames: bool,
     pub(super) inbox: &'a Sender<Input>,
@@ -114,6 +115,7 @@ impl Seat {
         let directory = with.lab_directory.map(|it| it.display().to_string());
         part.environment
             .extend(directory.map(|it| (base::LAB_DIRECTORY, it)));
+        part.environment.extend_from_slice(with.environment);
         let said = self.machine.start(&part)?;
         let heard = self.heard.insert(Heard::new(self.control.clone())).clone();
         hear(

@@ -407,6 +407,15 @@ impl Live {
         self.judge(&said);
         let at = self.forward(at);
         self.log.notice(at, node, notice);
+        if let Some(entry) = self
+            .log
+            .entries()
+            .last()
+            .filter(|it| it.at == at && !it.is_routine())
+        {
+            let _node = tracing::info_span!("node", name = self.plan.names.of_node(node)).entered();
+            tracing::info!("{}", play::words::event(entry, &self.plan.names).text);
+        }
         self.write_last(node);
     }
 

@@ -69,6 +69,7 @@ pub(crate) struct Lab<'a> {
     pub(crate) plan: &'a Plan,
     pub(crate) folder: &'a LabFolder,
     pub(crate) inbox: &'a Sender<Input>,
+    pub(crate) environment: &'a [(&'static str, String)],
 }
 
 impl Lab<'_> {
@@ -87,7 +88,11 @@ impl Lab<'_> {
     ) -> Result<Receiver<SocketAddr>, LabError> {
         let part = Part {
             arguments: self.arguments(place, control, listen),
-            environment: vec![(family::LAB, self.folder.uid().to_string())],
+            environment: [
+                vec![(family::LAB, self.folder.uid().to_string())],
+                self.environment.to_vec(),
+            ]
+            .concat(),
             log: self.log(place),
         };
         let (ready, readiness) = mpsc::channel();
@@ -282,6 +287,7 @@ impl Live {
             plan: &self.plan,
             folder: &self.folder,
             inbox: &self.sender,
+            environment: &self.options.environment,
         };
         let Some(target) = self.targets.get_mut(place) else {
             return;

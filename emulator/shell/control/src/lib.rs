@@ -119,8 +119,15 @@ fn serve(stream: UnixStream, perform: impl Fn(&Words) -> Result<Words, String>) 
     let mut line = String::new();
     while lines.read_line(&mut line).is_ok_and(|count| count > 0) {
         let words = serde_json::from_str::<Words>(&line)
-            .map_err(|error| format!("not an object of words: {error}"));
-        let answer = match words.and_then(|words| perform(&words)) {
+            .map_err(|error| format!("not a JSON object of string lists: {error}"));
+        let outcome = words.and_then(|words| {
+            // Other keys may hold passwords.
+            let _request = tracing::info_span!("request", action = one(&words, "do")).entered();
+            let outcome = perform(&words);
+            tracing::debug!(refused = outcome.is_err(), "answered");
+            outcome
+        });
+        let answer = match outcome {
             Ok(reply) if reply.is_empty() => serde_json::json!({ "ok": true }),
             Ok(reply) => serde_json::json!({ "ok": true, "reply": reply }),
             Err(error) => serde_json::json!({ "ok": false, "error": error }),

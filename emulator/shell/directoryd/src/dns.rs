@@ -119,6 +119,7 @@ impl Dns {
     }
 
     fn tell(&self, peer: SocketAddr, event: dns::Event) {
+        tracing::debug!(%peer, ?event, "DNS");
         (self.listener)(&match event {
             dns::Event::Updated { zone, by } => Event::Updated { peer, zone, by },
             dns::Event::Refused { zone, by, code } => Event::Refused {

@@ -143,6 +143,7 @@ impl Driver {
         let start = |server: &ServerOptions| ServerService::start(server, own_files, disks.ways());
         let server = options.server.as_ref().map(start).transpose()?;
         let node = Node::boot(options.config, incarnation, entropy, clock.now());
+        tracing::info!(%incarnation, "the cluster service starts");
         fabric.send(ToFabric::Adapter(node.virtual_adapter()));
         Ok(Self {
             clock,
@@ -188,6 +189,8 @@ impl Driver {
             Input::Asked(Request::Admin(command), answer) => {
                 self.requests_made += 1;
                 let request = RequestId(self.requests_made);
+                let _request = tracing::info_span!("request", id = request.0).entered();
+                tracing::debug!(?command, "received");
                 self.asked.insert(request, answer);
                 self.give(Event::Admin { request, command });
             }
@@ -259,6 +262,7 @@ impl Driver {
 
     fn perform(&mut self, effect: Effect) {
         self.touched |= !matches!(effect, Effect::Send { .. });
+        log(&effect);
         match effect {
             Effect::Send { network, to, frame } => self.send(network, to, &frame),
             Effect::Disk { io, request } => self.database.submit(io, request),
@@ -294,6 +298,11 @@ impl Driver {
     }
 
     fn reply(&mut self, request: RequestId, reply: AdminReply) {
+        let _request = tracing::info_span!("request", id = request.0).entered();
+        tracing::debug!(
+            refused = matches!(reply, AdminReply::Refused { .. }),
+            "answered"
+        );
         if let Some(answer) = self.asked.remove(&request) {
             // Whoever asked may have gone away.
             let _gone = answer.send(Answer::Admin(reply));
@@ -319,5 +328,19 @@ impl Driver {
         drop(self.hosts);
         family::kill(family::NODE, &self.mark);
         self.voice.finish();
+    }
+}
+
+/// Frames are left out: they carry keys while a connection is secured.
+fn log(effect: &Effect) {
+    match effect {
+        Effect::Halt(reason) => tracing::info!(%reason, "the cluster service ends"),
+        Effect::Notice(notice) => tracing::debug!(?notice),
+        Effect::Host { host, command } => tracing::debug!(%host, ?command, "resource host"),
+        Effect::Scsi { disk, command, .. } => tracing::trace!(%disk, ?command, "SCSI"),
+        Effect::ScsiReset { disk, .. } => tracing::debug!(%disk, "LUN reset"),
+        Effect::Share { request, .. } => tracing::trace!(?request, "witness share"),
+        Effect::Disk { io, .. } => tracing::trace!(?io, "database"),
+        Effect::Send { .. } | Effect::Reply { .. } => {}
     }
 }

@@ -86,7 +86,7 @@ impl Hosts {
         let (starter, inbox) = (self.starter.clone(), self.inbox.clone());
         tokio::spawn(async move {
             if let Err(error) = live(&starter, host, queue, killed, &inbox).await {
-                eprintln!("resource host {host} cannot be started: {error}");
+                tracing::error!("resource host {host} cannot be started: {error}");
             }
             let mark = starter.mark_of(host);
             // Programs of a host that died at once are its children no longer.

@@ -268,7 +268,7 @@ impl Service {
             contents,
         };
         if let Err(error) = self.shares.add(&share.server, spec).await {
-            eprintln!("share {}: {error}", share.share);
+            tracing::error!("share {}: {error}", share.share);
             leave(&mut mounted, share.disk).await;
             return Err(code(&error));
         }
@@ -287,7 +287,7 @@ impl Service {
             match self.shares.bring_online(name, at).await {
                 Ok(_) => return Ok(()),
                 Err(error) => {
-                    eprintln!("name {name} at the server service: {error}");
+                    tracing::error!("name {name} at the server service: {error}");
                     failed = code(&error);
                 }
             }
@@ -307,7 +307,7 @@ impl Service {
             return Ok(Contents::Mounted(mount.clone(), path.to_owned()));
         }
         let mount = self.mount(disk).await.map_err(|why| {
-            eprintln!("the volume of {disk} cannot be mounted: {why}");
+            tracing::error!("the volume of {disk} cannot be mounted: {why}");
             code::UNRECOGNIZED_VOLUME
         })?;
         mounted.insert(disk, (mount.clone(), 1));

@@ -174,6 +174,7 @@ impl Shared {
     }
 
     pub(crate) fn tell(&self, event: &Event) {
+        tracing::debug!(?event);
         (self.listener)(event);
     }
 }

@@ -17,13 +17,14 @@ use crate::exit::Exit;
 use crate::format::Format;
 use crate::{check, output, run};
 
-/// Judge the answers of a class, and print one sheet
+/// Grade the answers of a class, and print one sheet
 #[derive(Debug, Args)]
 pub(super) struct Grade {
-    /// What the page hands in, or CSV with the columns name, lesson, question and given
+    /// Files that students saved from the page, or CSV with the columns name, lesson, question and
+    /// given
     #[arg(required = true, value_name = "FILES")]
     answers: Vec<PathBuf>,
-    /// A lab file of your own that answers are about; may be given several times
+    /// A lesson file of your own that the answers refer to; may be repeated
     #[arg(long = "lab", value_name = "FILE")]
     files: Vec<PathBuf>,
     /// `text` is CSV, for a spreadsheet

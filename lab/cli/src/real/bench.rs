@@ -25,10 +25,10 @@ const SETTLING: Duration = Duration::from_secs(120);
 /// Each figure is the median of so many runs.
 const RUNS: usize = 5;
 
-/// Measure virtual time over processor time, or failovers for real
+/// Measure the speed of the simulator, or real failover times
 #[derive(Debug, Args)]
 pub(crate) struct Bench {
-    /// How to print the figures
+    /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text, global = true)]
     format: Format,
     #[command(subcommand)]

@@ -30,7 +30,7 @@ use kept::KeptRuns;
 /// Version of the JSON that `list` prints.
 const FORMAT_VERSION: u32 = 1;
 
-/// The conformance suite: cases for every statement that the emulator is measured against
+/// Test a cluster, an array or the emulator against documented behaviour
 #[derive(Debug, Args)]
 pub(crate) struct Conformance {
     #[command(subcommand)]
@@ -43,10 +43,10 @@ enum Verb {
     List {
         #[command(flatten)]
         choice: Choice,
-        /// How to print what was found
+        /// Output format
         #[arg(long, value_enum, default_value_t = Format::Text)]
         format: Format,
-        /// Instead of cases, the rows of the reference: what shows each, or why nothing does
+        /// List the documented facts instead, each with the cases that test it
         #[arg(long, conflicts_with_all = ["generation", "format"])]
         reference: bool,
     },
@@ -62,18 +62,18 @@ pub(crate) struct Run {
     /// On a disk array, also run cases that clear all reservations and overwrite blocks
     #[arg(long)]
     destructive: bool,
-    /// On a real cluster, only read it, and print every command that a run would send
+    /// On a real cluster, change nothing, and print every command that a run would send
     #[arg(long, conflicts_with_all = ["shard", "report"])]
     dry_run: bool,
-    /// Only the i-th of every n runs, written i/n; without it an Indexed Job of Kubernetes, an
-    /// array of Slurm or a parallel job of GitLab says which. A disk array is always tested whole
+    /// Run only shard i of n, written i/n; by default taken from a Kubernetes Indexed Job, a Slurm
+    /// array or a GitLab parallel job. A disk array is always tested whole
     #[arg(long, value_name = "I/N", value_parser = units::shard)]
     shard: Option<Shard>,
-    /// Keep what was found in this folder, for `merge`; the same command goes on from there when it
-    /// was ended. For one cluster
+    /// Save results in this folder, for `merge`; an interrupted run resumes from it. For one
+    /// cluster only
     #[arg(long, value_name = "DIR")]
     report: Option<PathBuf>,
-    /// How to print what was found
+    /// Output format
     #[arg(long, value_enum)]
     format: Option<Judged>,
 }
@@ -83,13 +83,13 @@ pub(crate) struct Run {
 pub(crate) struct Suite {
     #[command(flatten)]
     choice: Choice,
-    /// What to test: `sim`, `local`, `docker`, the file of a real cluster, or a unit of an array:
+    /// What to test: `sim`, `local`, `docker`, the subject file of a real cluster, or a LUN as
     /// `iscsi://HOST:PORT/TARGET-NAME/LUN`; several clusters are shown side by side
     #[arg(long = "subject", value_name = "SUBJECT", default_value = "sim")]
     pub(crate) subjects: Vec<String>,
     /// How many seconds of real time a case may take; default: 60 on `local` and `docker`, 900 on a
     /// real cluster
-    #[arg(long, value_name = "SECONDS")]
+    #[arg(long = "timeout", alias = "patience", value_name = "SECONDS")]
     patience: Option<u64>,
     /// On `local` and `docker`, divides all cluster intervals and timeouts by N. CPU and I/O time
     /// do not shrink, so a high N can cause missed heartbeats: a case that passes only when rerun
@@ -97,8 +97,8 @@ pub(crate) struct Suite {
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=100))]
     speed: u32,
-    /// How many cases run at a time; default: one for each processor in the simulator, and on
-    /// `local` and `docker`, where a case mostly waits, eight for each
+    /// How many cases run at a time; default: one for each CPU on `sim`, eight for each on `local`
+    /// and `docker`, where cases mostly wait
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     jobs: Option<u16>,
 }
@@ -158,7 +158,7 @@ impl Suite {
 struct Choice {
     /// Part of a case's id, or the id of a clause
     filter: Option<String>,
-    /// Only this generation of the product
+    /// Only this release of Windows Server
     #[arg(long, value_name = "GENERATION")]
     generation: Option<Generation>,
 }

@@ -11,7 +11,7 @@ use serde_json::json;
 use crate::exit::Exit;
 use crate::output;
 
-/// DNS and the other name services of a domain, until Ctrl-C
+/// Serve a test domain: DNS, Kerberos, LDAP, NetBIOS and SMB
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
 pub(crate) struct Directory {
@@ -27,10 +27,10 @@ pub(crate) struct Directory {
     /// First label of the controller's name
     #[arg(long, value_name = "NAME", default_value = "dc1")]
     controller: String,
-    /// Folder for zones and whatever else must outlive the process
+    /// Folder for zones, accounts and other persistent state
     #[arg(long, value_name = "DIR")]
     state: PathBuf,
-    /// Added to the number of every port, for those who may not open ports below 1024
+    /// Offset for every port, for users who cannot open ports below 1024
     #[arg(long, value_name = "N", default_value_t = 0)]
     #[arg(value_parser = clap::value_parser!(u16).range(..=60_000))]
     port_base: u16,
@@ -40,10 +40,10 @@ pub(crate) struct Directory {
     /// Another zone to serve
     #[arg(long = "zone", value_name = "NAME")]
     zones: Vec<String>,
-    /// A secret with which updates may be signed; hmac-sha256 unless said otherwise
+    /// A TSIG key for signed updates; the default algorithm is hmac-sha256
     #[arg(long = "key", value_name = "[ALGORITHM:]NAME:BASE64")]
     keys: Vec<KeyOption>,
-    /// An account to have
+    /// A user account to create
     #[arg(long = "user", value_name = "NAME:PASSWORD")]
     users: Vec<UserOption>,
     /// Issue no RC4 keys and accept none, as hardened domains do
@@ -52,10 +52,10 @@ pub(crate) struct Directory {
     /// Refuse LDAP binds that leave the connection unsigned, as hardened domains do
     #[arg(long)]
     ldap_signing: bool,
-    /// File to write the keys of the controller's services to
+    /// Write the keytab of the controller's services to this file
     #[arg(long, value_name = "FILE")]
     export_keytab: Option<PathBuf>,
-    /// File to write the configuration of Kerberos clients to, beside the one in the folder
+    /// Also write a krb5.conf for clients to this file
     #[arg(long, value_name = "FILE")]
     krb5_conf: Option<PathBuf>,
     /// Socket to listen on for `looksalive fault --control`
@@ -77,7 +77,7 @@ dig -p 10053 @127.0.0.1 _ldap._tcp.corp.example SRV";
 enum Updates {
     /// Nobody
     None,
-    /// Whoever signs; a name belongs to who registered it
+    /// Signed updates only; a name belongs to the account that registered it
     Secure,
     /// Anybody
     Any,

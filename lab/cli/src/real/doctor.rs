@@ -14,16 +14,16 @@ use crate::format::Format;
 use crate::output;
 use crate::real::subject;
 
-/// What each backend needs, what is missing, and the one command that mends it
+/// Check what each backend needs, and say how to fix what is missing
 #[derive(Debug, Args)]
 pub(crate) struct Doctor {
     /// Only this backend, and fail when it lacks something
     #[arg(long, value_enum)]
     backend: Option<Backend>,
-    /// Instead of backends, what judging the real cluster of this file needs
+    /// Check the real cluster of this subject file instead
     #[arg(long, value_name = "FILE", conflicts_with = "backend")]
     subject: Option<PathBuf>,
-    /// How to print it
+    /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
 }

@@ -11,20 +11,20 @@ use crate::format::Format;
 use crate::output;
 use crate::real::{local, subject};
 
-/// Take a lab down, and everything that it has made
+/// Stop a lab and remove everything that it created
 #[derive(Debug, Args)]
 pub(crate) struct Down {
-    /// Name, id or file of the lab; may be left out while one is up
+    /// Name, id or file of the lab; optional if only one lab is running
     lab: Option<String>,
 }
 
-/// Take away what is left of labs that nobody keeps any more
+/// Remove what killed labs have left behind
 #[derive(Debug, Args)]
 pub(crate) struct Gc {
-    /// Instead, take back what a killed run has left on the real cluster of this file
+    /// Instead, roll back what a killed run has left on the real cluster of this subject file
     #[arg(long, value_name = "FILE")]
     subject: Option<PathBuf>,
-    /// How to print the result
+    /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
 }
@@ -35,7 +35,7 @@ impl Down {
         let named = self
             .lab
             .as_deref()
-            .map(|word| match file::check_path(word.as_ref()) {
+            .map(|word| match crate::built_in::read(word.as_ref()) {
                 Ok(checked) => checked.lab.map_or(word.to_owned(), |lab| lab.name),
                 Err(_) => word.to_owned(),
             });

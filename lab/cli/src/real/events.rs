@@ -14,12 +14,12 @@ use crate::format::Format;
 use crate::output;
 use crate::real::local;
 
-/// What happened in a lab, oldest first
+/// Print the timeline of a running lab
 #[derive(Debug, Args)]
 pub(crate) struct Events {
-    /// The lab; may be left out while one is up
+    /// The lab; optional if only one lab is running
     lab: Option<String>,
-    /// Go on with what happens from now on
+    /// Keep printing new events
     #[arg(long)]
     follow: bool,
     /// How to print; `json` prints one object per line
@@ -27,18 +27,18 @@ pub(crate) struct Events {
     format: Format,
 }
 
-/// What a node said, and everything that its programs printed
+/// Print a node's log and the output of its programs
 #[derive(Debug, Args)]
 pub(crate) struct Logs {
-    /// The lab and the node; the lab may be left out while one is up
+    /// The lab and the node; the lab optional if only one lab is running
     #[arg(value_name = "[LAB] NODE", num_args = 1..=2, required = true)]
     words: Vec<String>,
 }
 
-/// Run a command on a node, in the folder of its database
+/// Run a command on a node, in its directory
 #[derive(Debug, Args)]
 pub(crate) struct Exec {
-    /// The lab and the node; the lab may be left out while one is up
+    /// The lab and the node; the lab optional if only one lab is running
     #[arg(value_name = "[LAB] NODE", num_args = 1..=2, required = true)]
     words: Vec<String>,
     /// The command

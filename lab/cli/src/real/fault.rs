@@ -17,31 +17,39 @@ use crate::exit::Exit;
 use crate::output;
 use crate::real::local;
 
-/// One fault on a lab that is up, or on a running part, in the lab file's words
+/// Inject a fault into a running lab, target or directory
 #[derive(Debug, Args)]
 #[command(after_help = format!(
-    "Faults of a lab are those of lab files, such as '{{node: n1, do: power-off, for: 30s}}'.\n\n\
-     Faults of a target that runs alone: {}", targetd::FORMS
+    "Faults of a lab are those of lab files (docs/lab-file.md), for example:\n  \
+     {{node: n1, do: power-off, for: 30s}}\n  \
+     {{node: owner-of(app), do: freeze}}\n  \
+     {{partition: [[n1], [n2, n3]]}}\n  \
+     {{resource: app/prog, do: fail}}\n\n\
+     Faults of a standalone target: {}\n\n\
+     Faults of a standalone directory: {}", targetd::FORMS, directoryd::FORMS
 ))]
 pub(crate) struct Fault {
-    /// Control socket of a part that runs alone, as given to its `--control`
+    /// Control socket of a standalone `target` or `directory`, as given to its `--control`
     #[arg(long, value_name = "PATH")]
     control: Option<PathBuf>,
-    /// The lab, which may be left out while one is up, and the fault
+    /// The lab, optional if only one is running, and the fault as in a lab file
     #[arg(value_name = "[LAB] YAML", num_args = 1..=2, required = true)]
     words: Vec<String>,
 }
 
-/// Undo all faults on a lab that is up, or on a running part
+/// End all faults of a running lab, target or directory
+///
+/// In a lab it then recovers the cluster for up to five minutes, as an administrator would: it
+/// powers machines on, clears quarantine and brings failed resources online.
 #[derive(Debug, Args)]
 pub(crate) struct Heal {
-    /// Control socket of a part that runs alone, as given to its `--control`
+    /// Control socket of a standalone `target` or `directory`, as given to its `--control`
     #[arg(long, value_name = "PATH")]
     control: Option<PathBuf>,
-    /// The lab; may be left out while one is up
+    /// The lab; optional if only one lab is running
     #[arg(conflicts_with = "control")]
     lab: Option<String>,
-    /// Only those of this node's machine: it gets its power back, for example
+    /// Only end the faults of this node's machine, for example to power it on
     #[arg(long, conflicts_with = "control")]
     node: Option<String>,
 }
@@ -62,7 +70,7 @@ impl Fault {
             );
         };
         if let Some(lab) = lab {
-            output::error(&format!("`{lab}` has no place beside --control"));
+            output::error(&format!("a lab (`{lab}`) cannot be given with --control"));
             return Ok(Exit::Usage);
         }
         match file::words::words(fault) {
@@ -95,7 +103,7 @@ const DEADLINE: Duration = Duration::from_secs(30);
 fn send(control: &Path, words: &[file::words::Word]) -> anyhow::Result<Exit> {
     let where_ = || {
         format!(
-            "cannot reach a part at {}: is it running?",
+            "cannot connect to {}: is the target or directory running?",
             control.display()
         )
     };
@@ -111,7 +119,7 @@ fn send(control: &Path, words: &[file::words::Word]) -> anyhow::Result<Exit> {
         .read_line(&mut answer)
         .with_context(where_)?;
     let answer: serde_json::Value = serde_json::from_str(&answer)
-        .with_context(|| format!("{} is not a control socket of ours", control.display()))?;
+        .with_context(|| format!("{} is not a looksalive control socket", control.display()))?;
     if answer["ok"] == true {
         return Ok(Exit::Good);
     }
@@ -120,6 +128,9 @@ fn send(control: &Path, words: &[file::words::Word]) -> anyhow::Result<Exit> {
             output::error(error);
             Ok(Exit::Usage)
         }
-        None => bail!("the part at {} gave no reason", control.display()),
+        None => bail!(
+            "the service at {} refused without a reason",
+            control.display()
+        ),
     }
 }

@@ -8,7 +8,7 @@ use clap::Args;
 use crate::exit::Exit;
 use crate::{output, results};
 
-/// Write the container image of this program, for `docker load`, `ctr images import` or a registry
+/// Write the container image of this program as a tar archive
 #[derive(Debug, Args)]
 pub(crate) struct Image {
     /// The file, such as looksalive.tar

@@ -17,7 +17,7 @@ use manifest::{LabFile, Pods};
 /// Bytes of a lab that the cluster takes; a `ConfigMap` has room for 1 MiB with all around it.
 const LAB_MAX: usize = 1_000_000;
 
-/// Print a Kubernetes manifest that spreads a run over many machines, for `kubectl apply -f -`
+/// Print a Kubernetes manifest that spreads a run over many machines
 #[derive(Debug, Args)]
 pub(crate) struct Job {
     #[command(subcommand)]
@@ -26,7 +26,7 @@ pub(crate) struct Job {
 
 #[derive(Debug, Subcommand)]
 enum What {
-    /// Attack clusters with many seeds
+    /// Run many seeds of random faults
     Swarm {
         #[command(flatten)]
         attack: Attack,
@@ -40,7 +40,7 @@ enum What {
         #[command(flatten)]
         spread: Spread,
     },
-    /// Merge what the shards have found up to now, where their results are
+    /// Merge the results of the shards so far, on their volume
     Merge {
         #[command(flatten)]
         place: Place,
@@ -56,7 +56,7 @@ enum What {
 /// Over how many.
 #[derive(Debug, Args)]
 struct Spread {
-    /// Into how many parts the run is cut; each is a pod with one processor
+    /// Number of shards; each is a pod with one CPU
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     shards: u32,
     #[command(flatten)]
@@ -72,8 +72,8 @@ struct Place {
     /// The container image; default: the one that `looksalive image` writes
     #[arg(long, value_name = "IMAGE")]
     image: Option<String>,
-    /// A claim for the volume of the results that is there already; default: the manifest makes
-    /// one that many machines can write to
+    /// An existing PersistentVolumeClaim for the results; by default the manifest creates a
+    /// ReadWriteMany one
     #[arg(long, value_name = "NAME", value_parser = name)]
     claim: Option<String>,
 }

@@ -72,6 +72,7 @@ fn options(seed: u64, backend: Backend) -> anyhow::Result<LiveOptions> {
         speed: 1,
         record_frames: false,
         expose_tun: false,
+        environment: crate::logging::environment(),
     })
 }
 

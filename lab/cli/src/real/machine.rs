@@ -9,7 +9,7 @@ use lab::docker::{MachineOptions, run_machine};
 
 use crate::exit::Exit;
 
-/// A machine of a lab, started by a container engine; people have no use for it
+/// Internal: a machine of a lab, started by the container engine
 #[derive(Debug, Args)]
 #[command(hide = true)]
 pub(crate) struct Machine {

@@ -18,12 +18,12 @@ use crate::{Arguments, Command, output};
 /// Version of the JSON that the command prints of seeds.
 const FORMAT_VERSION: u32 = 1;
 
-/// Join what the shards of a run have found into one report; it may still go on
+/// Merge the results of shards into one report, also while they run
 #[derive(Debug, Args)]
 pub(crate) struct Merge {
     /// The folder that all shards were given with --report
     folder: PathBuf,
-    /// How to print the result
+    /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
 }

@@ -17,7 +17,7 @@ use serde_json::json;
 use crate::exit::Exit;
 use crate::{check, output};
 
-/// The adapters of one machine; labs start it, people look through it
+/// Probe an address over virtual NICs; labs also run their NICs with it
 #[derive(Debug, Args)]
 pub(crate) struct Nic {
     #[command(subcommand)]
@@ -55,18 +55,18 @@ struct Serve {
     probe_every: u64,
 }
 
-/// Look at an address every so often, and print a JSON object for each look
+/// Probe an address at intervals, and print a JSON object for each probe
 #[derive(Debug, Args)]
 struct Watch {
     /// The address
     address: Ipv4Addr,
-    /// How to look
+    /// How to probe
     #[arg(long, value_enum, default_value_t = By::Ping)]
     by: By,
-    /// Milliseconds between two looks, and how long an answer may take
+    /// Milliseconds between two probes, and the timeout of each
     #[arg(long, value_name = "MS", default_value_t = 100)]
     every: u64,
-    /// How many looks; without it they go on
+    /// Number of probes; default: until interrupted
     #[arg(long, value_name = "N")]
     count: Option<u64>,
     /// Epoch of the clock that times are given in
@@ -76,9 +76,9 @@ struct Watch {
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
 enum By {
-    /// An echo request of ICMP
+    /// An ICMP echo request
     Ping,
-    /// A new connection to the echo service of TCP, and a byte there and back
+    /// A new connection to the TCP echo service, with one byte sent and received
     Connect,
 }
 

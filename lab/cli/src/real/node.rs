@@ -13,8 +13,9 @@ use plan::Plan;
 use crate::exit::Exit;
 use crate::{check, output};
 
-/// One node of a lab, on the lab's fabric and targets, until it is stopped with SIGTERM
+/// Internal: the cluster service of one node, until SIGTERM
 #[derive(Debug, Args)]
+#[command(hide = true)]
 pub(crate) struct Node {
     /// The lab file
     file: PathBuf,
@@ -57,10 +58,10 @@ pub(crate) struct Node {
     /// How many times faster than the world around its clock runs
     #[arg(long, hide = true, default_value_t = 1)]
     speed: u32,
-    /// Note every health check
+    /// Log every health check
     #[arg(long)]
     trace_polls: bool,
-    /// Tell everything that it sends, heartbeats apart
+    /// Report every frame that it sends, except heartbeats
     #[arg(long)]
     trace_frames: bool,
     /// The release that it runs; the lab file's when left out
@@ -88,9 +89,9 @@ pub(crate) struct Node {
 enum Switch {
     /// Form a cluster without its quorum disk
     FixQuorum,
-    /// Leave the copy of the database on the quorum disk alone
+    /// Do not write the quorum log
     NoQuorumLogging,
-    /// Write that copy anew when the cluster forms
+    /// Create a new quorum log when the cluster forms
     ResetQuorumLog,
     /// Keep events to this node's own log
     NoRepEvtLogging,
@@ -135,6 +136,8 @@ impl Node {
         let Some(lab) = check::load(&self.file) else {
             return Ok(Exit::Usage);
         };
+        let _lab = tracing::info_span!("lab", name = lab.name).entered();
+        let _node = tracing::info_span!("node", name = self.name).entered();
         let plan = Plan::new(&lab)?;
         let mode = mode(&self, &plan)?;
         // Resource hosts may start in another directory.

@@ -17,7 +17,7 @@ use crate::format::Format;
 use crate::real::local;
 use crate::{check, output, run};
 
-/// Compare the order of main events between the simulator and real runs of a lab's scenario
+/// Compare the order of events in the simulator and in real runs
 #[derive(Debug, Args)]
 pub(crate) struct Parity {
     /// The lab files
@@ -26,10 +26,10 @@ pub(crate) struct Parity {
     /// What to compare the simulator with; may be given several times
     #[arg(long, value_enum, default_values_t = [Real::Local])]
     backend: Vec<Real>,
-    /// Decides every random draw; beats the lab file
+    /// The seed of all random choices; overrides the lab file
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// How to print the differences
+    /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
 }

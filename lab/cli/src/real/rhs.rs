@@ -9,8 +9,9 @@ use clap::Args;
 
 use crate::exit::Exit;
 
-/// A resource host; nodes start it, people have no use for it
+/// Internal: a resource host, started by a node
 #[derive(Debug, Args)]
+#[command(hide = true)]
 pub(crate) struct Rhs {
     /// Number of the node that it runs for
     #[arg(long, required_unless_present = "execute")]

@@ -19,14 +19,14 @@ use crate::format::Format;
 use crate::real::local;
 use crate::{check, output};
 
-/// Shares that a node offers, where clients reach them, and their flags
+/// List or change the SMB shares of a node
 #[derive(Debug, Args)]
 pub(crate) struct Shares {
-    /// The lab and the node; the lab may be left out while one is up, and both in a program that a
-    /// resource runs
+    /// The lab and the node; the lab is optional if only one is running, and both are inside a
+    /// resource's program
     #[arg(value_name = "[LAB] NODE", num_args = 0..=2)]
     words: Vec<String>,
-    /// How to print them
+    /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
     /// Change the flags of a share: 0x0800 hides from each user what that user may not read
@@ -40,7 +40,7 @@ pub(crate) struct Shares {
         conflicts_with = "set_flags"
     )]
     set_readers: Option<ToServer>,
-    /// Remove a share without its resource's knowledge
+    /// Remove a share behind the back of its resource
     #[arg(
         long,
         value_name = "SERVER/SHARE",

@@ -16,23 +16,23 @@ use crate::format::Format;
 use crate::output;
 use crate::real::{local, subject};
 
-/// Every lab that is up, and what is left of others
+/// List running labs, and leftovers of killed ones
 #[derive(Debug, Args)]
 pub(crate) struct Ps {
-    /// How to print it
+    /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
 }
 
-/// Everything that can be seen of a lab
+/// Show the nodes, groups, disks and faults of a running lab
 #[derive(Debug, Args)]
 pub(crate) struct Inspect {
-    /// The lab; may be left out while one is up
+    /// The lab; optional if only one lab is running
     lab: Option<String>,
-    /// Instead of a lab, the real cluster of this file and what would be judged of it
+    /// Instead, show the real cluster of this subject file, and which cases apply to it
     #[arg(long, value_name = "FILE", conflicts_with = "lab")]
     subject: Option<PathBuf>,
-    /// How to print it
+    /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
 }

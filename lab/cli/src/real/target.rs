@@ -14,18 +14,18 @@ use targetd::{Event, Options, Server, UnitOptions};
 use crate::exit::Exit;
 use crate::output;
 
-/// An iSCSI target with SCSI-3 persistent reservations, until Ctrl-C
+/// Serve an iSCSI target with SCSI-3 persistent reservations
 #[derive(Debug, Args)]
 #[command(after_help = settings::HELP)]
 pub(crate) struct Target {
-    /// YAML file with the same settings; a flag beats what it says
+    /// YAML file with the same settings; flags override it
     #[arg(value_name = "FILE")]
     file: Option<PathBuf>,
     /// Addresses to listen on, each a target port of its own; 127.0.0.1:3260 by default
     #[arg(long, value_name = "ADDRESS:PORT")]
     listen: Vec<SocketAddr>,
-    /// What discovery tells initiators instead of a --listen address, in the same order, where
-    /// they reach it by another name or port
+    /// Addresses that discovery reports instead of those of --listen, in the same order, for
+    /// initiators that reach the target by another name or port
     #[arg(long = "portal", value_name = "HOST:PORT", value_parser = portal)]
     portals: Vec<String>,
     /// iSCSI name of the target; iqn.2024-01.looksalive:target by default
@@ -34,14 +34,14 @@ pub(crate) struct Target {
     /// Folder for disks and for reservations that survive power loss
     #[arg(long, value_name = "DIR", required_unless_present = "file")]
     state: Option<PathBuf>,
-    /// Logical units, `N=SIZE[,block=512|4096][,physical=K][,thin][,removable][,read-only][,null]`
+    /// LUNs, `N=SIZE[,block=512|4096][,physical=K][,thin][,removable][,read-only][,null]`
     /// `[,no-reservations][,file=PATH]`
     #[arg(long = "lun", value_name = "UNIT", required_unless_present = "file")]
     units: Vec<UnitOptions>,
-    /// What initiators must prove to know
+    /// CHAP credentials that initiators must present
     #[arg(long, value_name = "USER:SECRET", value_parser = credentials)]
     chap: Option<Credentials>,
-    /// What the target proves in turn
+    /// CHAP credentials that the target presents (mutual CHAP)
     #[arg(long, value_name = "USER:SECRET", value_parser = credentials)]
     mutual_chap: Option<Credentials>,
     /// Socket to listen on for `looksalive fault --control`
@@ -50,7 +50,7 @@ pub(crate) struct Target {
     /// How to print events; text by default
     #[arg(long, value_enum)]
     format: Option<Format>,
-    /// Also print every change of a unit's reservation holder; in JSON with the time of this
+    /// Also print every change of a LUN's reservation holder; in JSON with the time of this
     /// machine's monotonic clock
     #[arg(long)]
     log_reservations: bool,

@@ -22,25 +22,25 @@ use crate::{built_in, check, output};
 /// How long a lab may take to become quorate before `up` gives up and takes it down.
 const QUORATE_MAX: Duration = Duration::from_secs(120);
 
-/// Bring a lab up and keep it up; returns when it is quorate
+/// Start a lab and leave it running; returns when the cluster has quorum
 #[derive(Debug, Args)]
 pub(crate) struct Up {
-    /// The lab file
+    /// The lab file, or the name of a built-in lab
     file: PathBuf,
-    /// Where the lab runs; beats the lab file
+    /// Where the lab runs; overrides the lab file
     #[arg(long, value_enum)]
     backend: Option<Backend>,
-    /// How machines of backend `local` get adapters of their own; beats the lab file
+    /// Give machines virtual NICs, on `local` or `docker`; overrides the lab file
     #[arg(long, value_enum)]
     expose: Option<Expose>,
-    /// Decides what networks lose and delay; beats the lab file
+    /// The seed of packet loss and delay; overrides the lab file
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// How many times faster than time the clocks of the lab run
+    /// Run the clocks of the lab N times faster
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=100))]
     speed: u32,
-    /// How to print the result
+    /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
     /// Keep the lab in this process
@@ -105,6 +105,7 @@ impl Up {
         if self.expose == Some(Expose::Tun) {
             command.args(["--expose", "tun"]);
         }
+        command.envs(crate::logging::environment());
         command.stdin(Stdio::null()).stdout(Stdio::piped());
         command.spawn().context("cannot start the lab daemon")
     }

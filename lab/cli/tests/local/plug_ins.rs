@@ -137,6 +137,7 @@ fn a_plug_in_reads_every_call_from_hello_to_close() {
 fn a_plug_in_reads_control_codes_and_its_output_is_the_answer() {
     let bench = prepared();
     let options = LiveOptions {
+        environment: Vec::new(),
         backend: Backend::Local,
         progress: |_| {},
         program: env!("CARGO_BIN_EXE_looksalive").into(),

@@ -160,6 +160,7 @@ impl Factory for Nodes {
 
 fn options(nodes: &Nodes) -> LiveOptions {
     LiveOptions {
+        environment: Vec::new(),
         backend: Backend::Local,
         progress: |_| {},
         program: nodes.program.clone(),

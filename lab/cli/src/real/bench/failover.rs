@@ -28,7 +28,7 @@ fn at_least_one(text: &str) -> Result<u64, String> {
     runs.ok_or_else(|| "write a number from 1 on".to_owned())
 }
 
-/// Measure failovers for real, by phase, beside what the lab's parameters predict
+/// Measure real failovers by phase, beside what the lab's settings predict
 #[derive(Debug, Args)]
 pub(crate) struct Failover {
     /// The lab file; every failover in its scenario is measured
@@ -36,7 +36,7 @@ pub(crate) struct Failover {
     /// Where to measure
     #[arg(long, value_enum, default_value_t = Backend::Local)]
     backend: Backend,
-    /// How often
+    /// How many times to run the lab
     #[arg(long, value_name = "N", default_value_t = 30, value_parser = at_least_one)]
     runs: u64,
 }

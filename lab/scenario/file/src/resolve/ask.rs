@@ -17,8 +17,8 @@ pub(super) fn question(
     let options = ask.options.iter().flatten();
     let options: Vec<String> = options.map(|it| it.value.0.trim().to_owned()).collect();
     let tries = ask.r#try.as_deref().unwrap_or_default();
-    let answer = match &ask.deed {
-        Some(deed) if deed.value => goal(ask, selecting, decoder)?,
+    let answer = match ask.task.as_ref().or(ask.deed.as_ref()) {
+        Some(task) if task.value => goal(ask, selecting, decoder)?,
         _ => answer(ask.answer.as_ref()?, selecting, decoder)?,
     };
     if let Answer::Words(words) = &answer
@@ -38,7 +38,7 @@ pub(super) fn question(
     })
 }
 
-/// What a deed has to bring about.
+/// What a task has to bring about.
 fn goal(ask: &AskSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Option<Answer> {
     if let AnswerSpec::Holds(spec) = ask.answer.as_ref()? {
         let goal = expectation::resolve(spec, selecting, decoder)?;
@@ -46,7 +46,7 @@ fn goal(ask: &AskSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -> 
             return Some(Answer::Deed(Box::new(goal)));
         }
     }
-    let message = "the answer of a deed is an expectation with `within` and without `always`";
+    let message = "the answer of a task is an expectation with `within` and without `always`";
     let problem = Diagnostic::error(Rule::BadStep, ask.span, message);
     let example = "for example `answer: { group: web, is: online, within: 2m }`";
     decoder.sink.report(problem.hint(example));

@@ -13,15 +13,17 @@ use super::{At, SelectorSpec, StepSpec};
 use crate::yaml::{Node, Value};
 
 record! {
-    /// A question to who learns from the lab.
+    /// A question to the student.
     AskSpec {
         /// The question.
         required text: At<Text>,
         /// Nodes, as a selector that is looked up once the step is over; an expectation, for yes or
         /// no; or a plain value.
         required answer: AnswerSpec,
-        /// Who learns has to give orders until the expectation in `answer` holds; the step shows
-        /// one way.
+        /// True makes it a task: the student runs commands until the expectation in `answer` holds.
+        /// The step shows one solution.
+        optional task: At<bool>,
+        /// Another name of `task`.
         optional deed: At<bool>,
         /// What to choose from; left out: any answer can be typed.
         optional options: Vec<At<AnyScalar>>,
