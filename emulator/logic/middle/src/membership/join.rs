@@ -210,7 +210,7 @@ impl Membership {
     }
 
     /// Whether `from` is in the view with an earlier life.
-    fn is_new_life(&self, cx: &Context<'_>, from: NodeId, gossip: &Gossip) -> bool {
+    pub(super) fn is_new_life(&self, cx: &Context<'_>, from: NodeId, gossip: &Gossip) -> bool {
         let report = cx
             .facts
             .view

@@ -5,6 +5,7 @@ use base::{NodeId, NodeSet, NodeStanding, Notice, Outbox};
 use super::clique::Gossip;
 use super::{Membership, Message, Output};
 use crate::Context;
+use crate::settings::votes;
 
 impl Membership {
     /// Whether `from` has to stay out; it is told so by the view's leader. If an administrator
@@ -36,6 +37,23 @@ impl Membership {
             message: Message::Quarantined,
         });
         true
+    }
+
+    /// `members` without nodes that have restarted since the current view, if the others have
+    /// quorum. Only a node that is outside a view can be quarantined, so one that returns during
+    /// the regroup that removes it has to join in the next one.
+    pub(super) fn without_restarted(&self, cx: &Context<'_>, members: NodeSet) -> NodeSet {
+        let settings = &cx.facts.settings;
+        let has_restarted = |node: &NodeId| {
+            let gossip = self.gossip.get(node);
+            gossip.is_some_and(|it| !it.active && self.is_new_life(cx, *node, it))
+        };
+        let others = members.difference(members.iter().filter(has_restarted).collect());
+        let quarantines = self.active && settings.resiliency.quarantine_threshold > 0;
+        match quarantines && votes::count(settings, others, false).has_quorum() {
+            true => others,
+            false => members,
+        }
     }
 
     /// The leader of the cluster that this node wants to join has turned it away.

@@ -258,6 +258,7 @@ impl Membership {
             return;
         }
         let members = clique::clique(me, &eligible, cx.facts.settings.preferred_nodes());
+        let members = self.without_restarted(cx, members);
         let view = ViewId {
             epoch: self.epoch,
             coordinator: me,
