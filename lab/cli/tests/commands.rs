@@ -2,6 +2,8 @@
 
 #[path = "commands/lessons.rs"]
 mod lessons;
+#[path = "commands/names.rs"]
+mod names;
 #[path = "commands/replay.rs"]
 mod replay;
 #[path = "commands/verdicts.rs"]

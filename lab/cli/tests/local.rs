@@ -15,6 +15,8 @@ mod clean;
 mod completed;
 #[path = "local/killed.rs"]
 mod killed;
+#[path = "local/logged.rs"]
+mod logged;
 #[path = "local/played.rs"]
 mod played;
 #[path = "local/plug_ins.rs"]
