@@ -77,7 +77,7 @@ struct Group {
 struct Resource {
     name: String,
     /// The resource type, as the product calls it.
-    r#type: &'static str,
+    r#type: String,
 }
 
 impl Topology {
@@ -167,7 +167,7 @@ fn groups<W: Stage>(world: &W) -> Vec<Group> {
         let resources = model.of_group(id);
         let resources = resources.map(|(_, settings)| Resource {
             name: settings.name.clone(),
-            r#type: settings.kind().label(),
+            r#type: settings.type_name().to_owned(),
         });
         resources.collect()
     };

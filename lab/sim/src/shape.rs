@@ -3,6 +3,7 @@
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
+use base::restype::Hosted;
 use base::{Generation, QuorumModel};
 use file::model::{
     About, AccessPoint, Adapter, Array, Backend, BlockSize, Checkpoints, Cluster, ColdStart,
@@ -198,6 +199,7 @@ impl Shape {
             regroup: Default::default(),
             disk_arbitration: Default::default(),
             resiliency: Resiliency::default(),
+            resource_types: Vec::new(),
             protection: None,
             service_restart: self.service_restart,
             enforced_anti_affinity: false,
@@ -235,10 +237,8 @@ impl Shape {
             resources.push(resource("disk", ResourceKind::PhysicalDisk { lun }, &[]));
             resources.push(resource("srv", self.server(), &["name", "disk"]));
         } else {
-            let program = ResourceKind::GenericApplication {
-                command: "service.exe".to_owned(),
-                directory: None,
-            };
+            let program = Hosted::new("Generic Application").with("CommandLine", "service.exe");
+            let program = ResourceKind::Hosted(program);
             resources.push(resource("app", program, &["name"]));
         }
         group(format!("g{number}"), resources)

@@ -134,7 +134,7 @@ fn groups(live: &Live, seen: &Observation) -> Vec<GroupStatus> {
             let seen = seen.resources.get(&resource)?;
             Some(ResourceStatus {
                 name: settings.name.clone(),
-                resource_type: settings.parameters.kind().label().to_owned(),
+                resource_type: settings.type_name().to_owned(),
                 state: seen.state().map(resource_state),
                 runs_on: on(seen.running_on),
             })

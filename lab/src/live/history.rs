@@ -235,10 +235,8 @@ cluster: { name: C1, address: 10.0.0.100 }
     }
 
     fn started(node: u8) -> Event {
-        let program = ResourceParameters::GenericApplication {
-            command_line: String::new(),
-            current_directory: String::new(),
-        };
+        let program =
+            ResourceParameters::hosted_of(base::restype::ResourceKind::GenericApplication);
         Event::Started(on(node), Box::new(program))
     }
 

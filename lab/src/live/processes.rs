@@ -6,7 +6,7 @@ use std::time::Duration;
 use base::{ResourceId, Timestamp};
 use rhs::family;
 use rustix::process::{Pid, Signal, WaitOptions, getpgid, getpgrp, kill_process, waitpid};
-use top::rcm::ResourceParameters;
+use top::restype::Runner;
 
 use super::Live;
 use super::history::{Event, Instance};
@@ -30,7 +30,7 @@ impl Live {
     pub(super) fn is_program(&self, resource: ResourceId) -> bool {
         let settings = self.plan.model.resources.get(&resource);
         settings.map(|it| &it.parameters).is_some_and(|it| {
-            matches!(it, ResourceParameters::GenericApplication { .. }) || it.service().is_some()
+            matches!(it.runner(), Runner::Program { .. }) || it.service().is_some()
         })
     }
 

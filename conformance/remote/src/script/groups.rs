@@ -2,8 +2,8 @@
 
 use conformance::Refusal;
 use file::model::{
-    Checkpoints, ColdStart, Failback, Group, OnFailure, Priority, Resource, ResourcePolicy,
-    ResourceType,
+    Checkpoints, ColdStart, Failback, Group, OnFailure, Priority, Resource, ResourceKind,
+    ResourcePolicy,
 };
 
 use super::{Deeds, Script, millis, setting, settings};
@@ -53,7 +53,8 @@ impl Script {
 
 /// Programs alone: addresses, names and disks would be taken from whoever else has them.
 pub(super) fn resource(group: &str, resource: &Resource) -> Deeds {
-    let is_program = resource.kind.resource_type() == ResourceType::GenericApplication;
+    let is_program =
+        matches!(&resource.kind, ResourceKind::Hosted(it) if it.type_name == "Generic Application");
     let is_plain = resource.properties.is_empty() && resource.checkpoints == Checkpoints::default();
     if !(is_program && is_plain) {
         return Err(unfit("it needs other resources than plain programs"));

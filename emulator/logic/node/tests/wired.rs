@@ -70,10 +70,7 @@ fn write_group(hive: &mut Hive) {
     group.resources = vec![ResourceId(1)];
     group.persistent_state = true;
     group.write(hive, APP);
-    let parameters = ResourceParameters::GenericApplication {
-        command_line: "app".to_owned(),
-        current_directory: String::new(),
-    };
+    let parameters = ResourceParameters::hosted_of(base::restype::ResourceKind::GenericApplication);
     ResourceSettings::new("app", APP, parameters, &defaults).write(hive, ResourceId(1));
 }
 

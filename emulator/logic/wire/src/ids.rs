@@ -1,5 +1,6 @@
 //! Codecs of `base`'s ids, states and times.
 
+use base::restype::{Check, Hosted};
 use base::{
     CallId, ConnectionRefusal, DiskId, Generation, GroupId, GroupState, HaltReason, HostId,
     Incarnation, IoId, NetworkId, NodeId, NodeSet, NodeStanding, NodeState, PaxosTag, QuorumModel,
@@ -9,6 +10,12 @@ use base::{
 
 use crate::{Codec, DecodeError, Reader, Sample, Source, Writer, codec};
 
+codec!(struct Hosted { type_name, values, named });
+codec!(enum Check {
+    0 = AddressEntry, 1 = NetbtDevice, 2 = NetbtName, 3 = RedirectorName, 4 = ServerService,
+    5 = ScopedName, 6 = Share, 7 = ScopedShare, 8 = FirstFile, 9 = Directory, 10 = ServiceRunning,
+    11 = Process, 12 = OwnAnswer,
+});
 codec!(struct NetworkId(number));
 codec!(struct GroupId(number));
 codec!(struct ResourceId(number));

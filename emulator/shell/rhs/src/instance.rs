@@ -15,7 +15,7 @@ use base::{CallId, ResourceId, code};
 use top::rcm::{
     EntryPoint, EntryResult, HostReport, ResourceParameters, ResourceSpec, VirtualServer,
 };
-use top::restype::NameAccount;
+use top::restype::{Hosted, NameAccount, Runner};
 
 use crate::host::Shared;
 use crate::outside::Hold;
@@ -156,7 +156,7 @@ impl Instance {
         if let EntryPoint::Open(spec) | EntryPoint::Online(spec) = &entry {
             self.spec = spec.clone();
         }
-        if matches!(self.spec.parameters, ResourceParameters::PlugIn { .. }) {
+        if self.spec.parameters.is_plug_in() {
             return self.call_plug_in(call, entry);
         }
         let result = match entry {
@@ -240,11 +240,10 @@ impl Instance {
     fn is_program(&self) -> Result<bool, u32> {
         let parameters = &self.spec.parameters;
         let Some(service) = parameters.service() else {
-            let program = matches!(parameters, ResourceParameters::GenericApplication { .. });
-            return Ok(program);
+            return Ok(matches!(parameters.runner(), Runner::Program { .. }));
         };
         let known = self.shared.options.services.contains_key(service);
-        if !known && matches!(parameters, ResourceParameters::GenericService { .. }) {
+        if !known && matches!(parameters.runner(), Runner::Service { .. }) {
             let name = &self.spec.name;
             eprintln!("{name} cannot be started: this machine knows no service `{service}`");
             return Err(code::SERVICE_DOES_NOT_EXIST);
@@ -254,15 +253,12 @@ impl Instance {
 
     /// How the program that the resource stands for is started.
     fn program_start<'a>(&'a self, argument: Option<&'a str>) -> Start<'a> {
-        let (command_line, folder) = match &self.spec.parameters {
-            ResourceParameters::GenericApplication {
-                command_line,
-                current_directory,
-            } => (command_line.into(), current_directory.as_str()),
-            ResourceParameters::GenericScript { script } => (script.into(), ""),
-            ResourceParameters::PlugIn { program, .. } => (program.into(), ""),
-            service => (self.service_command(service), ""),
+        let folder = match self.spec.parameters.runner() {
+            Runner::Program { directory, .. } => self.value(directory),
+            _ => "",
         };
+        let own = self.spec.parameters.hosted().and_then(Hosted::command_line);
+        let command_line = own.map_or_else(|| self.service_command(), Cow::from);
         let options = &self.shared.options;
         Start {
             command_line,
@@ -276,16 +272,22 @@ impl Instance {
     }
 
     /// What the machine has under a service's name, with the parameters of this start.
-    fn service_command(&self, parameters: &ResourceParameters) -> Cow<'_, str> {
-        let services = &self.shared.options.services;
+    fn service_command(&self) -> Cow<'_, str> {
+        let (parameters, services) = (&self.spec.parameters, &self.shared.options.services);
         let command = parameters.service().and_then(|name| services.get(name));
         let command = command.map_or("", String::as_str);
-        match parameters {
-            ResourceParameters::GenericService {
-                startup_parameters, ..
-            } if !startup_parameters.is_empty() => format!("{command} {startup_parameters}").into(),
+        match parameters.runner() {
+            Runner::Service { arguments, .. } if !self.value(arguments).is_empty() => {
+                format!("{command} {}", self.value(arguments)).into()
+            }
             _ => command.into(),
         }
+    }
+
+    /// A private property that the resource is started with.
+    fn value(&self, name: &str) -> &str {
+        let hosted = self.spec.parameters.hosted();
+        hosted.map_or("", |it| it.value(name))
     }
 
     /// Says why a program did not start; the error's number.
@@ -299,11 +301,7 @@ impl Instance {
     /// A generic script is called with the entry point's name; zero is yes. Nothing to do for any
     /// other type.
     fn run_script(&mut self, entry: &str) -> EntryResult {
-        if !matches!(
-            self.spec.parameters,
-            ResourceParameters::GenericScript { .. }
-        ) || self.given_up
-        {
+        if !self.spec.parameters.kind().is_script() || self.given_up {
             return EntryResult::Success;
         }
         self.runs += 1;

@@ -48,6 +48,8 @@ pub struct Context {
     root: Node,
     /// Absent if the file is not a lab; then nothing resolves.
     lab: Option<Resolved>,
+    /// The names of the resource types that it registers.
+    resource_types: Vec<String>,
 }
 
 impl Context {
@@ -65,7 +67,12 @@ impl Context {
             resolve::leave_out(&mut file, &mut ignored);
             Resolved::of(&file, &mut ignored)
         });
-        Ok(Self { root, lab })
+        let resource_types = ignored.resource_types;
+        Ok(Self {
+            root,
+            lab,
+            resource_types,
+        })
     }
 
     /// Reads a fault.
@@ -108,6 +115,7 @@ impl Context {
         let (source, root) = parse(what, text.as_bytes());
         let root = root.map_err(|problem| show(source.clone(), vec![problem]))?;
         let mut decoder = Decoder::new(&source);
+        decoder.resource_types.clone_from(&self.resource_types);
         let root = variables::fill_aside(&self.root, root, &mut decoder);
         let both = self.lab.as_ref().zip(S::decode(&root, &mut decoder));
         let read = both.and_then(|(lab, spec)| resolve(lab, &spec, &mut decoder));

@@ -11,7 +11,7 @@ use file::model::{self, Lab, OnFailure};
 use middle::settings::{Settings, Witness};
 use top::rcm::model::{
     CORE_GROUP, ClusterPolicy, ColdStart, Failback, GroupDependency, GroupSettings, Model,
-    Priority, ResourceSettings, RestartAction,
+    Priority, Registration, ResourceSettings, RestartAction, TypeSettings,
 };
 use top::rcm::{Dependencies, NameSettings, ResourceParameters};
 use top::restype::{CheckpointKey, CheckpointKind, SharePlace};
@@ -53,6 +53,7 @@ pub(crate) fn plan(
             ..Model::default()
         },
     };
+    register_types(lab, defaults, &mut planner.model);
     let witness = planner.core_group(settings)?;
     for (place, group) in (1_u16..).zip(&lab.cluster.groups) {
         planner.group(GroupId(place), group)?;
@@ -312,7 +313,7 @@ impl<'a> Planner<'a> {
             model::ResourceKind::DistributedNetworkName { name } => {
                 ResourceParameters::DistributedNetworkName { name: name.clone() }
             }
-            program => program_parameters(program),
+            model::ResourceKind::Hosted(hosted) => ResourceParameters::Hosted(hosted.clone()),
         })
     }
 
@@ -349,66 +350,38 @@ impl<'a> Planner<'a> {
     }
 }
 
-/// Types that stand for a service, a script or a program.
-fn program_parameters(kind: &model::ResourceKind) -> ResourceParameters {
-    match kind {
-        model::ResourceKind::GenericService { service } => ResourceParameters::GenericService {
-            service: service.clone(),
-            startup_parameters: String::new(),
-        },
-        model::ResourceKind::GenericScript { script } => ResourceParameters::GenericScript {
-            script: script.clone(),
-        },
-        model::ResourceKind::DhcpService { path } => ResourceParameters::DhcpService {
-            database_path: path.clone(),
-            backup_path: String::new(),
-        },
-        model::ResourceKind::WinsService { path } => ResourceParameters::WinsService {
-            database_path: path.clone(),
-            backup_path: String::new(),
-        },
-        model::ResourceKind::PrintSpooler { path } => ResourceParameters::PrintSpooler {
-            spool_directory: path.clone(),
-            job_completion_timeout: 0,
-        },
-        model::ResourceKind::VirtualMachine { machine } => ResourceParameters::VirtualMachine {
-            machine: machine.clone(),
-        },
-        model::ResourceKind::PlugIn { program } => ResourceParameters::PlugIn {
-            program: program.clone(),
-            properties: Vec::new(),
-        },
-        model::ResourceKind::GenericApplication { command, directory } => {
-            ResourceParameters::GenericApplication {
-                command_line: command.clone(),
-                current_directory: directory.clone().unwrap_or_default(),
-            }
+/// Registers the types that the lab declares.
+fn register_types(lab: &Lab, defaults: &Defaults, model: &mut Model) {
+    for declared in &lab.cluster.resource_types {
+        let registration = Registration {
+            display_name: declared.display_name.clone(),
+            dll: declared.dll.clone(),
+            program: declared.program.clone(),
+        };
+        model.registered.insert(declared.name.clone(), registration);
+        let (poll, usual) = (declared.poll, TypeSettings::of(defaults));
+        let timing = TypeSettings {
+            looks_alive_interval: poll.looks_alive.unwrap_or(usual.looks_alive_interval),
+            is_alive_interval: poll.is_alive.unwrap_or(usual.is_alive_interval),
+            ..usual
+        };
+        if timing != usual {
+            model.types.insert(declared.name.clone(), timing);
         }
-        _ => unreachable!("every other type has parameters of its own"),
     }
 }
 
 /// Private properties that the file gives by their documented names.
 fn apply_properties(parameters: &mut ResourceParameters, given: &[(String, String)]) {
     for (name, value) in given {
+        let declared = parameters.kind().descriptor().property(name);
+        let name = declared.map_or("", |it| it.name);
         match parameters {
-            ResourceParameters::PlugIn { properties, .. } => {
-                properties.push((name.clone(), value.clone()));
-            }
             ResourceParameters::FileShare { max_users, .. } if name == "MaxUsers" => {
                 *max_users = value.parse().ok().filter(|users| *users != u32::MAX);
             }
             ResourceParameters::NetworkName { settings, .. } => {
                 apply_to_name(settings, name, value);
-            }
-            ResourceParameters::GenericService {
-                startup_parameters, ..
-            } if name == "StartupParameters" => startup_parameters.clone_from(value),
-            ResourceParameters::DhcpService { backup_path, .. }
-            | ResourceParameters::WinsService { backup_path, .. }
-                if name == "BackupPath" =>
-            {
-                backup_path.clone_from(value);
             }
             _ => {}
         }

@@ -22,7 +22,7 @@ use middle::database::{Hive, Value};
 use middle::settings::Settings;
 use top::api::private;
 use top::rcm::model::{GroupSettings, Model, ResourceSettings};
-use top::rcm::{ResourceKind, ResourceParameters};
+use top::restype::{ResourceParameters, Runner};
 
 pub use error::PlanError;
 pub use files::WrittenShare;
@@ -60,11 +60,10 @@ pub struct Machine {
 }
 
 impl Machine {
-    /// Whether a resource stands for a service that this machine does not know. DHCP, WINS and
-    /// print spooler come with the product.
+    /// Whether a resource stands for a service that this machine has to have, and does not.
     #[must_use]
     pub fn lacks_service(&self, parameters: &ResourceParameters) -> bool {
-        let generic = matches!(parameters, ResourceParameters::GenericService { .. });
+        let generic = matches!(parameters.runner(), Runner::Service { .. });
         let known = |name| self.services.contains_key(name);
         generic && !parameters.service().is_some_and(known)
     }
@@ -262,11 +261,10 @@ impl Plan {
     /// it.
     #[must_use]
     pub fn only_simulated(&self) -> Option<&'static str> {
-        let machine = |it: &ResourceSettings| it.kind() == ResourceKind::VirtualMachine;
-        let has_machine = self.model.resources.values().any(machine);
+        let mut resources = self.model.resources.values();
         let drifts = self.members.iter().any(|it| it.clock_ppm != 0);
-        let has_machine = has_machine.then_some("resources of type `virtual-machine`");
-        has_machine
+        resources
+            .find_map(|it| it.kind().descriptor().only_simulated)
             .or_else(|| drifts.then_some("a clock that drifts"))
             .or(self.simulated_shares)
     }

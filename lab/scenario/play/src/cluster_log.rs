@@ -183,7 +183,7 @@ impl<'a> NodeLog<'a> {
         };
         let words = notice_words(notice, &OfDll(self.plan, subject));
         let words = words.strip_prefix("the resource: ").unwrap_or(&words);
-        format!("{} <{}>: {words}", known.kind().label(), known.name)
+        format!("{} <{}>: {words}", known.type_name(), known.name)
     }
 
     /// The rows that the product's own documents tell people to look for (reference sections 1.2,

@@ -313,6 +313,6 @@ pub trait Breakable: Machines {
     /// Whether a resource is the witness share.
     fn is_share(&self, resource: ResourceId) -> bool {
         let settings = self.plan().model.resources.get(&resource);
-        settings.is_some_and(|it| it.kind().runner() == Runner::Share)
+        settings.is_some_and(|it| it.kind().runner() == Runner::Witness)
     }
 }

@@ -222,7 +222,7 @@ pub fn running_on<W: Stage>(world: &W, resource: ResourceId) -> NodeSet {
 /// Machines without a cluster service that go on running a virtual machine.
 fn left_alone<W: Stage>(world: &W, resource: ResourceId) -> NodeSet {
     match parameters(world, resource) {
-        Some(ResourceParameters::VirtualMachine { .. }) => {
+        Some(parameters) if parameters.kind().is_machine() => {
             let alone = |node: &NodeId| world.life(*node) == Life::Stopped;
             world
                 .outside()

@@ -11,7 +11,7 @@ use std::net::Ipv4Addr;
 use base::{NodeId, NodeSet, ResourceId, code};
 use plan::Plan;
 use top::rcm::ResourceParameters;
-use top::restype::Check;
+use top::restype::{Check, Runner};
 
 use crate::flags::ShareFlags;
 use crate::names::{Asker, Clocks, Names, Outcome};
@@ -276,7 +276,7 @@ impl Outside {
 
     /// As [`Self::acquire`] for something that nothing stands in the way of.
     pub fn serve(&mut self, node: NodeId, resource: ResourceId, parameters: &ResourceParameters) {
-        if is_machine(parameters) {
+        if parameters.kind().is_machine() {
             // Whoever starts a virtual machine takes its files; where it ran before, it stops.
             for other in self.runs(resource).without(node).iter() {
                 self.release(other, resource, parameters);
@@ -333,12 +333,9 @@ impl Outside {
 
     /// A program does what it has to do in the world, if it has; whether it goes on running.
     pub fn run_program(&mut self, parameters: &ResourceParameters) -> bool {
-        let order = match parameters {
-            ResourceParameters::GenericApplication { command_line, .. } => {
-                ShareFlags::of_command(command_line)
-            }
-            _ => None,
-        };
+        let is_program = matches!(parameters.runner(), Runner::Program { .. });
+        let program = parameters.hosted().filter(|_| is_program);
+        let order = program.and_then(|it| ShareFlags::of_command(it.command_line()?));
         order.is_none_or(|order| {
             let share = Thing::Share(order.server, order.share);
             let is_served = !self.served(&share).is_empty();
@@ -448,9 +445,4 @@ impl Outside {
             runs,
         });
     }
-}
-
-/// Whether the machine itself runs it, and not a process of the cluster service.
-pub fn is_machine(parameters: &ResourceParameters) -> bool {
-    matches!(parameters, ResourceParameters::VirtualMachine { .. })
 }

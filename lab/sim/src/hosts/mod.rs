@@ -4,7 +4,6 @@
 //! come as scripts: what a resource does instead of behaving.
 
 mod checks;
-mod duration;
 mod naming;
 mod plug_in;
 mod registry;
@@ -20,7 +19,7 @@ use plan::Machine;
 use stall::Stalled;
 use surroundings::names::Clocks;
 use surroundings::net::Networks;
-use surroundings::outside::{self, Outside};
+use surroundings::outside::Outside;
 use surroundings::script::{Behaviour, Scripts};
 use top::rcm::{EntryPoint, EntryResult, HostCommand, HostReport, ResourceSpec};
 use top::restype::{Check, CheckpointKey, ResourceKind};
@@ -329,7 +328,7 @@ impl Hosts {
         let kind = instance.as_ref().map(|it| it.spec.parameters.kind());
         let hung =
             instance.is_some_and(|it| it.hung) || around.scripts.has(resource, Behaviour::Hung);
-        let let_go = kind == Some(ResourceKind::GenericScript) && *entry == EntryPoint::Close;
+        let let_go = kind.is_some_and(ResourceKind::is_script) && *entry == EntryPoint::Close;
         hung && !let_go
     }
 
@@ -372,7 +371,8 @@ impl Hosts {
         instance.lost.clear();
         instance.attempt += 1;
         let attempt = instance.attempt;
-        let duration = duration::of_online(&instance.spec.parameters, around.rng) + slowness;
+        let (low, high) = instance.spec.parameters.kind().descriptor().online_ms;
+        let duration = millis(around.rng.between(low, high)) + slowness;
         let pending = duration >= PENDING_FROM;
         let finish = Later::Finish {
             resource,
@@ -397,7 +397,7 @@ impl Hosts {
             return false;
         };
         instance.attempt += 1;
-        let left_over = outside::is_machine(&instance.spec.parameters);
+        let left_over = instance.spec.parameters.kind().is_machine();
         if std::mem::take(&mut instance.runs) || left_over {
             let parameters = &instance.spec.parameters;
             around
@@ -417,7 +417,7 @@ impl Hosts {
 
     fn end(&self, host: Host, outside: &mut Outside) {
         for (resource, instance) in host.instances {
-            let goes_on = outside::is_machine(&instance.spec.parameters);
+            let goes_on = instance.spec.parameters.kind().is_machine();
             if instance.runs && !goes_on {
                 outside.release(self.node, resource, &instance.spec.parameters);
             }

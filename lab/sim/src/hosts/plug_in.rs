@@ -5,7 +5,7 @@
 
 use base::HostId;
 use top::plugin::{self, ToPlugIn};
-use top::rcm::{ResourceParameters, VirtualServer};
+use top::rcm::VirtualServer;
 use top::restype::{CheckpointKey, CheckpointKind};
 
 use super::{Hosts, Instance, Later, Steps, millis};
@@ -32,9 +32,7 @@ impl Hosts {
 }
 
 fn record_key(instance: &Instance) -> Option<CheckpointKey> {
-    let ResourceParameters::PlugIn { properties, .. } = &instance.spec.parameters else {
-        return None;
-    };
+    let properties = &instance.spec.parameters.hosted()?.named;
     let (_, key) = properties.iter().find(|(name, _)| name == RECORD_IN)?;
     Some(CheckpointKey {
         kind: CheckpointKind::Registry,

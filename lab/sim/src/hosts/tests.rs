@@ -33,10 +33,7 @@ fn program() -> ResourceSpec {
     ResourceSpec {
         name: "app".to_owned(),
         checks: Checks::default(),
-        parameters: ResourceParameters::GenericApplication {
-            command_line: "app".to_owned(),
-            current_directory: String::new(),
-        },
+        parameters: ResourceParameters::hosted_of(base::restype::ResourceKind::GenericApplication),
     }
 }
 
@@ -182,10 +179,9 @@ fn a_resource_that_finds_no_memory_left_says_so_by_its_error_number() {
 fn a_service_that_its_machine_does_not_know_cannot_come_online() {
     let mut bench = Bench::new();
     let service = ResourceSpec {
-        parameters: ResourceParameters::GenericService {
-            service: "web".to_owned(),
-            startup_parameters: String::new(),
-        },
+        parameters: ResourceParameters::Hosted(
+            base::restype::Hosted::new("Generic Service").with("ServiceName", "web"),
+        ),
         ..program()
     };
     let refused = bench.online(1, APP, service.clone());

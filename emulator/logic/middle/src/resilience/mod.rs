@@ -18,6 +18,7 @@ mod tests;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use base::restype::ResourceKind;
 use base::{
     GroupId, Incarnation, Manager, NodeId, NodeSet, NodeStanding, Notice, Outbox, Timers, Timestamp,
 };
@@ -34,9 +35,7 @@ const DEPARTURES_WITHIN: Duration = Duration::from_secs(3_600);
 const QUARANTINED_SHARE: usize = 4;
 /// Most departures that are remembered of a node; a higher threshold is never reached.
 const DEPARTURES_KEPT: usize = 64;
-/// The type of resources that go on running on an isolated node.
-const VIRTUAL_MACHINE: &str = "Virtual Machine";
-/// How long a group of them is left to a node that was lost (seconds).
+/// How long a group of virtual machines is left to a node that was lost (seconds).
 const GROUP_PERIOD: &str = "ResiliencyPeriod";
 
 const DUE: usize = 0;
@@ -333,7 +332,8 @@ pub fn longest_period(facts: &Facts, node: NodeId) -> Duration {
 }
 
 fn is_machine(hive: &Hive, key: &str) -> bool {
-    hive.text(key, "Type") == Some(VIRTUAL_MACHINE)
+    let kind = hive.text(key, "Type").and_then(ResourceKind::from_label);
+    kind.is_some_and(ResourceKind::is_machine)
 }
 
 fn members(facts: &Facts) -> NodeSet {

@@ -9,13 +9,8 @@ use base::Generation::{V2008, V2008R2, V2012, V2012R2, V2016};
 
 use super::Object;
 use super::property::{Form, NONE, Property, Unset};
-use crate::restype::ResourceKind;
 
 const DAY_SECONDS: u32 = 24 * 60 * 60;
-
-const fn texts(name: &'static str) -> Property {
-    Property::of(name, Form::Texts, Unset::Empty)
-}
 
 /// A text that can only be read.
 const fn fixed(name: &'static str, text: &'static str) -> Property {
@@ -24,7 +19,7 @@ const fn fixed(name: &'static str, text: &'static str) -> Property {
 
 const CLUSTER: &[Property] = &[
     Property::text("Description"),
-    texts("AdminExtensions"),
+    Property::texts("AdminExtensions"),
     Property::dword("DefaultNetworkRole", 0, 3, 3),
     Property::dword("ClusSvcRegroupPruningTimeout", 1, 30, 5)
         .since(V2008)
@@ -56,8 +51,8 @@ const CLUSTER: &[Property] = &[
         .since(V2008R2)
         .until(V2012),
     Property::dword("BlockCacheSize", 0, NONE, 0).since(V2012R2),
-    texts("SharedVolumeCompatibleFilters").since(V2012),
-    texts("SharedVolumeIncompatibleFilters").since(V2012),
+    Property::texts("SharedVolumeCompatibleFilters").since(V2012),
+    Property::texts("SharedVolumeIncompatibleFilters").since(V2012),
     Property::dword("SharedVolumeVssWriterOperationTimeout", 0, NONE, 0).since(V2012),
     Property::dword("UseClientAccessNetworksForSharedVolumes", 0, 1, 0)
         .since(V2012)
@@ -87,12 +82,12 @@ const CLUSTER: &[Property] = &[
     Property::dword("S2DCacheBehavior", 0, NONE, 0).since(V2016),
     Property::dword("S2DCachePageSizeKBytes", 0, NONE, 0).since(V2016),
     Property::dword("S2DCacheMetadataReserveBytes", 0, NONE, 0).since(V2016),
-    texts("S2DCacheDeviceModel").since(V2016),
+    Property::texts("S2DCacheDeviceModel").since(V2016),
 ];
 
 const GROUP: &[Property] = &[
     Property::text("Description"),
-    texts("AdminExtensions"),
+    Property::texts("AdminExtensions"),
     Property::dword("CCFEpoch", 0, NONE, 0)
         .since(V2016)
         .read_only(),
@@ -103,7 +98,7 @@ const GROUP: &[Property] = &[
 
 const RESOURCE: &[Property] = &[
     Property::text("Description"),
-    texts("AdminExtensions"),
+    Property::texts("AdminExtensions"),
     Property::text("ResourceSpecificStatus").since(V2008),
     Property::dword("EmbeddedFailureAction", 0, 2, 2).since(V2012),
     Property::dword("LastOperationStatusCode", 0, NONE, 0)
@@ -119,17 +114,17 @@ const RESOURCE: &[Property] = &[
 
 const TYPE: &[Property] = &[
     Property::text("Description"),
-    texts("AdminExtensions"),
+    Property::texts("AdminExtensions"),
     fixed("DllName", "clusres.dll"),
     Property::dword("DumpPolicy", 0, NONE, 0).since(V2016),
-    texts("DumpLogQuery").since(V2016),
-    texts("DumpServices").since(V2016),
-    texts("EnabledEventLogs").since(V2016),
+    Property::texts("DumpLogQuery").since(V2016),
+    Property::texts("DumpServices").since(V2016),
+    Property::texts("EnabledEventLogs").since(V2016),
 ];
 
 const NODE: &[Property] = &[
     Property::text("Description"),
-    texts("AdminExtensions"),
+    Property::texts("AdminExtensions"),
     fixed("CSDVersion", "").since(V2008),
     Property::dword("NodeDrainTarget", 0, NONE, NONE)
         .since(V2012)
@@ -140,7 +135,10 @@ const NODE: &[Property] = &[
     fixed("SerialNumber", "").since(V2016),
 ];
 
-const NETWORK: &[Property] = &[Property::text("Description"), texts("AdminExtensions")];
+const NETWORK: &[Property] = &[
+    Property::text("Description"),
+    Property::texts("AdminExtensions"),
+];
 
 /// The common properties of an object that are only kept.
 pub(super) fn common(object: &Object) -> &'static [Property] {
@@ -152,70 +150,5 @@ pub(super) fn common(object: &Object) -> &'static [Property] {
         Object::Node { .. } => NODE,
         Object::Network { .. } => NETWORK,
         Object::Interface { .. } => &[],
-    }
-}
-
-const IP_ADDRESS: &[Property] = &[
-    Property::dword("EnableDhcp", 0, 1, 0),
-    Property::text("DhcpAddress").since(V2008).read_only(),
-    Property::text("DhcpServer").since(V2008).read_only(),
-    Property::text("DhcpSubnetMask").since(V2008).read_only(),
-    Property::dword("OverrideAddressMatch", 0, 1, 0).since(V2008),
-    Property::dword("ProbePort", 0, 65_535, 0).since(V2012),
-    Property::dword("ProbeFailureThreshold", 0, NONE, 0).since(V2012),
-];
-
-const NETWORK_NAME: &[Property] = &[
-    Property::dword("RemapPipeNames", 0, 1, 0),
-    Property::text("DnsSuffix").since(V2012),
-    texts("Aliases").since(V2012),
-    texts("ExcludeNetworks").since(V2012),
-];
-
-const FILE_SHARE: &[Property] = &[
-    Property::text("Remark"),
-    Property::dword("ShareSubDirs", 0, 1, 0),
-    Property::dword("HideSubDirShares", 0, 1, 0),
-    Property::dword("IsDfsRoot", 0, 1, 0),
-    Property::dword("CATimeout", 0, NONE, 0).since(V2012),
-];
-
-const PHYSICAL_DISK: &[Property] = &[
-    // 0 is a table of the classic kind, which all disks of a lab have.
-    Property::dword("DiskIdType", 0, 5_000, 0)
-        .since(V2008)
-        .read_only(),
-    Property::dword("DiskArbInterval", 1, NONE, 3).since(V2008),
-    Property::text("DiskPath").since(V2008),
-    Property::dword("DiskReload", 0, 1, 0).since(V2008),
-    Property::dword("MaxIoLatency", 0, NONE, 1_000).since(V2008),
-    Property::dword("DiskRecoveryAction", 0, 1, 0).since(V2012),
-    Property::dword("CsvEnforceWriteThrough", 0, 1, 0).since(V2012),
-    Property::dword("EnableBlockCache", 0, 1, 0).since(V2012),
-];
-
-const PROGRAM: &[Property] = &[
-    Property::dword("InteractWithDesktop", 0, 1, 0),
-    Property::dword("UseNetworkName", 0, 1, 0),
-];
-
-const SERVICE: &[Property] = &[Property::dword("UseNetworkName", 0, 1, 0)];
-
-const SHARE_WITNESS: &[Property] = &[
-    Property::dword("ArbitrationDelay", 0, 60, 6),
-    Property::dword("ImpersonateCNO", 0, 1, 1).since(V2012),
-];
-
-/// The private properties of a resource type that are only kept.
-pub(super) fn private(kind: ResourceKind) -> &'static [Property] {
-    match kind {
-        ResourceKind::IpAddress => IP_ADDRESS,
-        ResourceKind::NetworkName => NETWORK_NAME,
-        ResourceKind::FileShare => FILE_SHARE,
-        ResourceKind::PhysicalDisk => PHYSICAL_DISK,
-        ResourceKind::GenericApplication => PROGRAM,
-        ResourceKind::GenericService => SERVICE,
-        ResourceKind::FileShareWitness => SHARE_WITNESS,
-        _ => &[],
     }
 }

@@ -180,8 +180,8 @@ impl AdminCommand {
     pub fn changes_objects(&self) -> bool {
         if let Self::SetProperty { name, .. } = self {
             let names = ["Name", "DependencyExpression"];
-            let mut names = names.iter().chain(&private::STARTED_WITH);
-            return names.any(|it| it.eq_ignore_ascii_case(name));
+            let is_it = |it: &&str| it.eq_ignore_ascii_case(name);
+            return names.iter().any(is_it) || private::is_started_with(name);
         }
         matches!(
             self,

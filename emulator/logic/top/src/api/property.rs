@@ -2,137 +2,27 @@
 //!
 //! Facts: reference sections 1.1, 3, 4.2, 6.1 and 7 (names), by generation where they say so.
 //! Names compare without case, as in the registry. A property that is not in the table is not
-//! there: reading and writing it is refused by name. Private properties are in [`super::private`],
+//! there: reading and writing it is refused by name. Private properties are in [`base::restype`],
 //! those that nothing goes by in `kept`.
 
-use base::{Defaults, Generation};
+use base::Generation;
+pub use base::property::{Form, NONE, Property, Unset};
 use middle::database::{Hive, Value};
 
-use super::{Object, hang, kept, private};
+use super::{Object, hang, kept};
 use crate::rcm::model::{GroupSettings, ResourceSettings};
 
-/// What a value may be.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Form {
-    /// One of these numbers.
-    OneOf(&'static [u32]),
-    /// A DWORD between two bounds, both included, or one of two numbers beside them.
-    Dword { min: u32, max: u32, also: u32 },
-    /// A text.
-    Text,
-    /// Several texts.
-    Texts,
-}
-
-/// What a value is when nobody has set it.
-#[derive(Clone, Copy, Debug)]
-pub enum Unset {
-    /// This number.
-    Dword(u32),
-    /// What the table of the generation says.
-    Of(fn(&Defaults) -> u32),
-    /// This text.
-    Text(&'static str),
-    /// No text, or none at all.
-    Empty,
-}
-
-/// One property.
-#[derive(Clone, Copy, Debug)]
-pub struct Property {
-    /// Its name in the documented spelling.
-    pub name: &'static str,
-    /// What it may be.
-    pub form: Form,
-    /// What it is when nobody has set it.
-    pub unset: Unset,
-    /// First generation that has it.
-    pub since: Generation,
-    /// Last generation that has it.
-    pub until: Generation,
-    /// Whether administrators may set it.
-    pub writable: bool,
-}
-
-/// 0xFFFFFFFF: inherit, never, or without limit.
-pub(super) const NONE: u32 = u32::MAX;
-
-impl Property {
-    pub(super) const fn dword(name: &'static str, min: u32, max: u32, default: u32) -> Self {
-        Self::of(
-            name,
-            Form::Dword {
-                min,
-                max,
-                also: max,
-            },
-            Unset::Dword(default),
-        )
-    }
-
-    /// A text that is empty until somebody sets it.
-    pub(super) const fn text(name: &'static str) -> Self {
-        Self::of(name, Form::Text, Unset::Empty)
-    }
-
-    /// A number that can only be read.
-    const fn shown(name: &'static str) -> Self {
-        Self::dword(name, 0, NONE, 0).read_only()
-    }
-
-    /// A DWORD with a minimum that may also be 0xFFFFFFFF.
-    const fn or_none(name: &'static str, min: u32, max: u32) -> Self {
-        let form = Form::Dword {
-            min,
-            max,
-            also: NONE,
-        };
-        Self::of(name, form, Unset::Dword(NONE))
-    }
-
-    const fn table(name: &'static str, min: u32, max: u32, of: fn(&Defaults) -> u32) -> Self {
-        let form = Form::Dword {
-            min,
-            max,
-            also: NONE,
-        };
-        Self::of(name, form, Unset::Of(of))
-    }
-
-    pub(super) const fn of(name: &'static str, form: Form, unset: Unset) -> Self {
-        Self {
-            name,
-            form,
-            unset,
-            since: Generation::V2003,
-            until: Generation::NEWEST,
-            writable: true,
-        }
-    }
-
-    pub(super) const fn since(mut self, generation: Generation) -> Self {
-        self.since = generation;
-        self
-    }
-
-    pub(super) const fn until(mut self, generation: Generation) -> Self {
-        self.until = generation;
-        self
-    }
-
-    pub(super) const fn read_only(mut self) -> Self {
-        self.writable = false;
-        self
-    }
-
-    /// Whether a resource is started with it, so that it has to have a value.
-    pub(crate) fn names_what_runs(&self) -> bool {
-        private::STARTED_WITH.contains(&self.name)
-    }
-
+/// A [`Property`] as the cluster database stores it.
+pub trait Stored {
     /// The value in the hive, or what it is when nobody has set it.
-    #[must_use]
-    pub fn value(&self, hive: &Hive, key: &str, generation: Generation) -> Value {
+    fn value(&self, hive: &Hive, key: &str, generation: Generation) -> Value;
+
+    /// Why a value cannot be set, if it cannot.
+    fn objection(&self, value: &Value) -> Option<String>;
+}
+
+impl Stored for Property {
+    fn value(&self, hive: &Hive, key: &str, generation: Generation) -> Value {
         if let Some(value) = hive.value(key, self.name) {
             return value.clone();
         }
@@ -145,27 +35,12 @@ impl Property {
         }
     }
 
-    /// Why a value cannot be set, in words.
-    #[must_use]
-    pub fn objection(&self, value: &Value) -> Option<String> {
-        let name = self.name;
-        if !self.writable {
-            return Some(format!("{name} can only be read"));
-        }
+    fn objection(&self, value: &Value) -> Option<String> {
         match (self.form, value) {
-            (Form::Dword { min, max, also }, Value::Dword(number)) => {
-                let fits = (min..=max).contains(number) || *number == also;
-                (!fits).then(|| format!("{name} is {min} to {max}, not {number}"))
-            }
-            (Form::OneOf(allowed), Value::Dword(number)) => {
-                let words: Vec<String> = allowed.iter().map(ToString::to_string).collect();
-                let fits = allowed.contains(number);
-                (!fits).then(|| format!("{name} is one of {}, not {number}", words.join(", ")))
-            }
+            _ if !self.writable => Some(format!("{} can only be read", self.name)),
+            (_, Value::Dword(number)) => self.refuses(*number),
             (Form::Text, Value::Text(_)) | (Form::Texts, Value::Texts(_)) => None,
-            (Form::Dword { .. } | Form::OneOf(_), _) => Some(format!("{name} is a number")),
-            (Form::Text, _) => Some(format!("{name} is a text")),
-            (Form::Texts, _) => Some(format!("{name} is a list of texts")),
+            _ => Some(self.expected()),
         }
     }
 }
@@ -321,6 +196,7 @@ const RESOURCE: &[Property] = &[
 ];
 
 const TYPE: &[Property] = &[
+    Property::text("DisplayName"),
     Property::table("LooksAlivePollInterval", 1, NONE, |d| {
         millis(d.looks_alive_poll_interval)
     }),
@@ -407,7 +283,7 @@ impl Object {
         table
             .iter()
             .chain(kept::common(self))
-            .filter(move |it| (it.since..=it.until).contains(&generation))
+            .filter(move |it| it.is_in(generation))
     }
 
     /// The property of this name, whatever its case.

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{LINE_BYTES_MAX, VERSION};
 use crate::rcm::{EntryPoint, EntryResult, VirtualServer};
-use crate::restype::{ResourceParameters, ResourceSpec};
+use crate::restype::ResourceSpec;
 
 /// What the host tells the program.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -207,10 +207,8 @@ impl FromPlugIn {
 }
 
 fn properties(spec: &ResourceSpec) -> Vec<(String, String)> {
-    match &spec.parameters {
-        ResourceParameters::PlugIn { properties, .. } => properties.clone(),
-        _ => Vec::new(),
-    }
+    let hosted = spec.parameters.hosted();
+    hosted.map(|it| it.named.clone()).unwrap_or_default()
 }
 
 /// The entry point in the words of the protocol.
@@ -235,16 +233,16 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::restype::Checks;
+    use crate::restype::{Checks, Hosted, ResourceParameters};
 
     #[test]
     fn online_carries_the_name_and_the_properties() {
         let spec = ResourceSpec {
             name: "archive".into(),
-            parameters: ResourceParameters::PlugIn {
-                program: "archive".into(),
-                properties: vec![("Vault".into(), "main".into())],
-            },
+            parameters: ResourceParameters::Hosted(Hosted {
+                named: vec![("Vault".into(), "main".into())],
+                ..Hosted::new("Plug-in")
+            }),
             checks: Checks::default(),
         };
         let line = render(&ToPlugIn::call(7, &EntryPoint::Online(spec)));

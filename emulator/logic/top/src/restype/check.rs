@@ -1,47 +1,14 @@
-//! What LooksAlive and IsAlive of each type look at, as data: hosts carry it out, nobody else
-//! decides it.
+//! What LooksAlive and IsAlive of a resource check: what its descriptor says, but for addresses,
+//! names and shares, whose checks depend on the release and on their settings.
 //!
-//! Facts: reference section 2 (one row per type and era), clauses DISK-1
-//! to SHARE-4. What nobody could source (health of DHCP, WINS and Print Spooler)
-//! are looked at as the services that they are; that is this project's choice and asserted nowhere.
+//! Facts: reference section 2 (one row per type and era), clauses DISK-1 to SHARE-4.
 //! The flag of a failed interface and the disk's reservation are judged in `rcm`, not in hosts.
 //! NAME-2 to ADDR-5 give the checks of addresses to network names and the other way round; the
 //! vendor's KB 914458 counts, and `SwapNameAndAddressChecks` of a cluster of 2003 follows them.
 
 use base::{Feature, Generation};
 
-use super::{ResourceKind, ResourceParameters};
-
-/// One thing that a health check looks at on the node where the resource runs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Check {
-    /// The TCP/IP stack still has the address.
-    AddressEntry,
-    /// NetBT still has a device for the address.
-    NetbtDevice,
-    /// NetBT still has the name registered (2003).
-    NetbtName,
-    /// The redirector still has the name registered (2008 and later; event 1215).
-    RedirectorName,
-    /// The server service runs (event 1585).
-    ServerService,
-    /// The server service has the network name that the shares are scoped to (event 1586).
-    ScopedName,
-    /// The server service has the share.
-    Share,
-    /// The server service has the share under its network name (events 1054, 1055).
-    ScopedShare,
-    /// The first file of the share opens through the share's name.
-    FirstFile,
-    /// The share's directory exists.
-    Directory,
-    /// The service control manager says Running.
-    ServiceRunning,
-    /// The process exists.
-    Process,
-    /// The program's own answer to the entry point that is called.
-    OwnAnswer,
-}
+use super::{Check, ResourceKind, ResourceParameters};
 
 /// What the two health checks of a resource look at; all of a list must hold.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
@@ -68,30 +35,21 @@ impl Checks {
         };
         let is_scoped = generation.has(Feature::ScopedShares);
         match parameters.kind() {
-            ResourceKind::PhysicalDisk
-            | ResourceKind::FileShareWitness
-            | ResourceKind::CloudWitness => Self::default(),
             ResourceKind::IpAddress if swapped => both(&[Check::NetbtDevice]),
             ResourceKind::NetworkName if swapped => Self {
                 looks_alive: Vec::new(),
                 is_alive: vec![Check::AddressEntry, Check::NetbtDevice],
             },
             ResourceKind::IpAddress if netbios => both(&[Check::AddressEntry, Check::NetbtDevice]),
-            ResourceKind::IpAddress | ResourceKind::Ipv6Address => both(&[Check::AddressEntry]),
-            ResourceKind::NetworkName if is_scoped => both(&[Check::RedirectorName]),
-            ResourceKind::NetworkName => both(&[Check::NetbtName]),
-            ResourceKind::DistributedNetworkName => both(&[Check::RedirectorName]),
-            ResourceKind::FileServer => both(&[Check::ServerService, Check::ScopedName]),
-            ResourceKind::FileShare if is_scoped => both(&[Check::ScopedShare]),
-            ResourceKind::FileShare => share_of_2003(parameters),
-            ResourceKind::GenericApplication | ResourceKind::VirtualMachine => {
-                both(&[Check::Process])
+            ResourceKind::NetworkName if !is_scoped => both(&[Check::NetbtName]),
+            ResourceKind::FileShare if !is_scoped => share_of_2003(parameters),
+            kind => {
+                let descriptor = kind.descriptor();
+                Self {
+                    looks_alive: descriptor.looks_alive.to_vec(),
+                    is_alive: [descriptor.looks_alive, descriptor.is_alive].concat(),
+                }
             }
-            ResourceKind::GenericService
-            | ResourceKind::DhcpService
-            | ResourceKind::WinsService
-            | ResourceKind::PrintSpooler => both(&[Check::ServiceRunning]),
-            ResourceKind::GenericScript | ResourceKind::PlugIn => both(&[Check::OwnAnswer]),
         }
     }
 }
@@ -127,21 +85,6 @@ fn share_of_2003(parameters: &ResourceParameters) -> Checks {
     }
 }
 
-wire::codec!(enum Check {
-    0 = AddressEntry,
-    1 = NetbtDevice,
-    2 = NetbtName,
-    3 = RedirectorName,
-    4 = ServerService,
-    5 = ScopedName,
-    6 = Share,
-    7 = ScopedShare,
-    8 = FirstFile,
-    9 = Directory,
-    10 = ServiceRunning,
-    11 = Process,
-    12 = OwnAnswer,
-});
 wire::codec!(struct Checks { looks_alive, is_alive });
 
 #[cfg(test)]

@@ -1,101 +1,9 @@
-//! The types of resources and their private properties (reference sections 2 and 2.1).
+//! The parameters of a resource (reference section 2.1): typed where the cluster service has to
+//! understand them, and [`Hosted`] for all other types.
 
 use base::{DiskId, NetworkId};
 
-use super::{Check, Checks, NameReport, NameSettings};
-
-/// A resource type.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum ResourceKind {
-    /// "Physical Disk"
-    PhysicalDisk,
-    /// "File Share Witness"
-    FileShareWitness,
-    /// "Cloud Witness"
-    CloudWitness,
-    /// "IP Address"
-    IpAddress,
-    /// "Network Name"
-    NetworkName,
-    /// "File Server"
-    FileServer,
-    /// "File Share"
-    FileShare,
-    /// "Generic Application"
-    GenericApplication,
-    /// "IPv6 Address"
-    Ipv6Address,
-    /// "Distributed Network Name"
-    DistributedNetworkName,
-    /// "Generic Service"
-    GenericService,
-    /// "Generic Script"
-    GenericScript,
-    /// "DHCP Service"
-    DhcpService,
-    /// "WINS Service"
-    WinsService,
-    /// "Print Spooler"
-    PrintSpooler,
-    /// "Virtual Machine": goes on running on its node while the cluster service does not (2016 and
-    /// later, isolation).
-    VirtualMachine,
-    /// A program of the user's own that speaks the plug-in protocol; our word, not the product's.
-    PlugIn,
-}
-
-impl ResourceKind {
-    /// All types.
-    pub const ALL: [Self; 17] = [
-        Self::PhysicalDisk,
-        Self::FileShareWitness,
-        Self::CloudWitness,
-        Self::IpAddress,
-        Self::NetworkName,
-        Self::FileServer,
-        Self::FileShare,
-        Self::GenericApplication,
-        Self::Ipv6Address,
-        Self::DistributedNetworkName,
-        Self::GenericService,
-        Self::GenericScript,
-        Self::DhcpService,
-        Self::WinsService,
-        Self::PrintSpooler,
-        Self::VirtualMachine,
-        Self::PlugIn,
-    ];
-
-    /// The product's exact type string (CLUS_RESTYPE_NAME_*).
-    #[must_use]
-    pub fn label(self) -> &'static str {
-        match self {
-            Self::PhysicalDisk => "Physical Disk",
-            Self::FileShareWitness => "File Share Witness",
-            Self::CloudWitness => "Cloud Witness",
-            Self::IpAddress => "IP Address",
-            Self::NetworkName => "Network Name",
-            Self::FileServer => "File Server",
-            Self::FileShare => "File Share",
-            Self::GenericApplication => "Generic Application",
-            Self::Ipv6Address => "IPv6 Address",
-            Self::DistributedNetworkName => "Distributed Network Name",
-            Self::GenericService => "Generic Service",
-            Self::GenericScript => "Generic Script",
-            Self::DhcpService => "DHCP Service",
-            Self::WinsService => "WINS Service",
-            Self::PrintSpooler => "Print Spooler",
-            Self::VirtualMachine => "Virtual Machine",
-            Self::PlugIn => "Plug-in",
-        }
-    }
-
-    /// The type with this string.
-    #[must_use]
-    pub fn from_label(label: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|kind| kind.label() == label)
-    }
-}
+use super::{Check, Checks, Hosted, NameReport, NameSettings, ResourceKind, Runner};
 
 /// Private properties of a resource (reference section 2.1). What providers contribute when a
 /// resource comes online (see [`super::at_online`]) is empty in the cluster database.
@@ -127,58 +35,54 @@ pub enum ResourceParameters {
         max_users: Option<u32>,
         place: SharePlace,
     },
-    /// Generic Application: CommandLine and CurrentDirectory.
-    GenericApplication {
-        command_line: String,
-        current_directory: String,
-    },
     /// IPv6 Address: Address and Network.
     Ipv6Address { network: NetworkId, address: String },
     /// Distributed Network Name: Name; every node publishes its own addresses under it.
     DistributedNetworkName { name: String },
-    /// Generic Service: ServiceName and StartupParameters.
-    GenericService {
-        service: String,
-        startup_parameters: String,
-    },
-    /// Generic Script: ScriptFilepath.
-    GenericScript { script: String },
-    /// DHCP Service: DatabasePath and BackupPath, on the disk that it depends on.
-    DhcpService {
-        database_path: String,
-        backup_path: String,
-    },
-    /// WINS Service: DatabasePath and BackupPath, on the disk that it depends on.
-    WinsService {
-        database_path: String,
-        backup_path: String,
-    },
-    /// Print Spooler: DefaultSpoolDirectory and JobCompletionTimeout (seconds, 0 by default).
-    PrintSpooler {
-        spool_directory: String,
-        job_completion_timeout: u32,
-    },
-    /// Virtual Machine: VmID, here its name.
-    VirtualMachine { machine: String },
-    /// A program that speaks the plug-in protocol, and the properties that it is told.
-    PlugIn {
-        program: String,
-        properties: Vec<(String, String)>,
-    },
+    /// A type that only its descriptor and its host know.
+    Hosted(Hosted),
 }
 
 impl ResourceParameters {
-    /// The service of its node that the resource stands for, by the name that the service control
-    /// manager knows it under.
+    /// A resource of this type with its defaults; for types without a variant of their own.
     #[must_use]
-    pub fn service(&self) -> Option<&str> {
+    pub fn hosted_of(kind: ResourceKind) -> Self {
+        Self::Hosted(Hosted::new(kind.label()))
+    }
+
+    /// The parameters of a type without a variant of its own.
+    #[must_use]
+    pub fn hosted(&self) -> Option<&Hosted> {
         match self {
-            Self::GenericService { service, .. } => Some(service),
-            Self::DhcpService { .. } => Some("DHCPServer"),
-            Self::WinsService { .. } => Some("WINS"),
-            Self::PrintSpooler { .. } => Some("Spooler"),
+            Self::Hosted(hosted) => Some(hosted),
             _ => None,
         }
+    }
+
+    /// The name of its type, built in or registered.
+    #[must_use]
+    pub fn type_name(&self) -> &str {
+        let hosted = self.hosted();
+        hosted.map_or_else(|| self.kind().label(), |it| it.type_name.as_str())
+    }
+
+    /// What runs the resource.
+    #[must_use]
+    pub fn runner(&self) -> Runner {
+        let hosted = self.hosted();
+        hosted.map_or_else(|| self.kind().runner(), Hosted::runner)
+    }
+
+    /// Whether the resource is a program that speaks the plug-in protocol.
+    #[must_use]
+    pub fn is_plug_in(&self) -> bool {
+        matches!(self.runner(), Runner::PlugIn { .. })
+    }
+
+    /// The service of its node that the resource stands for.
+    #[must_use]
+    pub fn service(&self) -> Option<&str> {
+        self.hosted()?.service()
     }
 
     /// Whether it publishes the addresses of all its providers (RegisterAllProvidersIP).
@@ -207,16 +111,9 @@ impl ResourceParameters {
             Self::NetworkName { .. } => ResourceKind::NetworkName,
             Self::FileServer { .. } => ResourceKind::FileServer,
             Self::FileShare { .. } => ResourceKind::FileShare,
-            Self::GenericApplication { .. } => ResourceKind::GenericApplication,
             Self::Ipv6Address { .. } => ResourceKind::Ipv6Address,
             Self::DistributedNetworkName { .. } => ResourceKind::DistributedNetworkName,
-            Self::GenericService { .. } => ResourceKind::GenericService,
-            Self::GenericScript { .. } => ResourceKind::GenericScript,
-            Self::DhcpService { .. } => ResourceKind::DhcpService,
-            Self::WinsService { .. } => ResourceKind::WinsService,
-            Self::PrintSpooler { .. } => ResourceKind::PrintSpooler,
-            Self::VirtualMachine { .. } => ResourceKind::VirtualMachine,
-            Self::PlugIn { .. } => ResourceKind::PlugIn,
+            Self::Hosted(hosted) => hosted.kind(),
         }
     }
 }
@@ -260,16 +157,9 @@ wire::codec!(enum ResourceParameters {
     3 = NetworkName { name, addresses, settings },
     4 = FileServer { name },
     5 = FileShare { server, share, path, max_users, place },
-    6 = GenericApplication { command_line, current_directory },
     7 = Ipv6Address { network, address },
     8 = DistributedNetworkName { name },
-    9 = GenericService { service, startup_parameters },
-    10 = GenericScript { script },
-    11 = DhcpService { database_path, backup_path },
-    12 = WinsService { database_path, backup_path },
-    13 = PrintSpooler { spool_directory, job_completion_timeout },
-    14 = PlugIn { program, properties },
-    15 = VirtualMachine { machine },
+    16 = Hosted(hosted),
 });
 wire::codec!(struct SharePlace { addresses, disk });
 wire::codec!(struct ResourceSpec { name, parameters, checks });

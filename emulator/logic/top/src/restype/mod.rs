@@ -1,7 +1,6 @@
-//! The pure half of the resource types: what there is, who runs it, what it requires and what its
-//! host is told.
+//! What the cluster service tells the host of a resource: its parameters and health checks.
 //!
-//! Facts: reference sections 2, 2.1 and 3.2. The impure half lives in resource hosts.
+//! Facts: reference sections 2 and 2.1. The types themselves are declared in [`base::restype`].
 
 mod check;
 mod checkpoint;
@@ -10,87 +9,11 @@ mod name;
 
 use base::DiskId;
 
-pub use check::{Check, Checks, binds_netbios};
+pub use base::restype::{Check, Hosted, ResourceKind, Runner};
+pub use check::{Checks, binds_netbios};
 pub use checkpoint::{Checkpoint, CheckpointKey, CheckpointKind};
-pub use kind::{ResourceKind, ResourceParameters, ResourceSpec, SharePlace};
+pub use kind::{ResourceParameters, ResourceSpec, SharePlace};
 pub use name::{NEVER_TRIED, NameAccount, NameEvent, NameReport, NameSettings, RESOURCE_DELETE};
-
-/// Who carries out the entry points of a type.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Runner {
-    /// A resource host process.
-    Host,
-    /// The cluster disk driver.
-    Disk,
-    /// The client of the witness share.
-    Share,
-}
-
-impl ResourceKind {
-    /// Who runs resources of this type.
-    #[must_use]
-    pub fn runner(self) -> Runner {
-        match self {
-            Self::PhysicalDisk => Runner::Disk,
-            Self::FileShareWitness | Self::CloudWitness => Runner::Share,
-            Self::IpAddress
-            | Self::NetworkName
-            | Self::FileServer
-            | Self::FileShare
-            | Self::GenericApplication
-            | Self::Ipv6Address
-            | Self::DistributedNetworkName
-            | Self::GenericService
-            | Self::GenericScript
-            | Self::DhcpService
-            | Self::WinsService
-            | Self::PrintSpooler
-            | Self::VirtualMachine
-            | Self::PlugIn => Runner::Host,
-        }
-    }
-
-    /// What a resource of this type needs among its dependencies: of every list one type at least
-    /// (reference section 3.2, required dependencies).
-    #[must_use]
-    pub fn requires(self) -> &'static [&'static [Self]] {
-        const ADDRESS: &[ResourceKind] = &[ResourceKind::IpAddress, ResourceKind::Ipv6Address];
-        const DISK: &[ResourceKind] = &[ResourceKind::PhysicalDisk];
-        const NAME: &[ResourceKind] = &[ResourceKind::NetworkName];
-        match self {
-            Self::NetworkName => &[ADDRESS],
-            Self::DhcpService => &[DISK],
-            Self::WinsService => &[DISK, ADDRESS],
-            Self::PrintSpooler => &[NAME, DISK],
-            Self::PhysicalDisk
-            | Self::FileShareWitness
-            | Self::CloudWitness
-            | Self::IpAddress
-            | Self::FileServer
-            | Self::FileShare
-            | Self::GenericApplication
-            | Self::Ipv6Address
-            | Self::DistributedNetworkName
-            | Self::GenericService
-            | Self::GenericScript
-            | Self::VirtualMachine
-            | Self::PlugIn => &[],
-        }
-    }
-
-    /// At most one resource of this type may be in a group (Print Spooler; reference section 2.1).
-    #[must_use]
-    pub fn is_one_per_group(self) -> bool {
-        self == Self::PrintSpooler
-    }
-
-    /// Whether its programs run in a monitor of a kind of their own: plug-ins never share a host
-    /// with anything else (PLUG-1, PLUG-2).
-    #[must_use]
-    pub fn has_own_monitor(self) -> bool {
-        self == Self::PlugIn
-    }
-}
 
 /// What Online hands to the host: the stored properties completed by the online `providers`,
 /// nearest first. A network name gets the addresses it may publish; a file server and a share get
@@ -147,14 +70,6 @@ mod tests {
     use base::NetworkId;
 
     use super::*;
-
-    #[test]
-    fn every_type_is_found_by_its_product_string() {
-        for kind in ResourceKind::ALL {
-            assert_eq!(ResourceKind::from_label(kind.label()), Some(kind));
-        }
-        assert_eq!(ResourceKind::from_label("physical disk"), None);
-    }
 
     #[test]
     fn a_network_name_publishes_the_addresses_of_its_online_providers() {

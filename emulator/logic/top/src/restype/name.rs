@@ -44,7 +44,7 @@ pub struct NameSettings {
 
 impl NameSettings {
     /// HostRecordTTL where nothing else is said.
-    pub const TTL_SECONDS: u32 = 1200;
+    pub const TTL_SECONDS: u32 = base::restype::HOST_RECORD_TTL_SECONDS;
 }
 
 impl Default for NameSettings {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use base::{Generation, QuorumModel};
 
-use super::{LunRef, Resource, ResourceKind};
+use super::{LunRef, RegisteredType, Resource, ResourceKind};
 use crate::position::Position;
 
 /// Smallest disk witness (reference section 4.1, "Disk witness needs").
@@ -44,6 +44,8 @@ pub struct Cluster {
     pub service_restart: Option<Duration>,
     /// A group stays offline rather than share a node with one that it avoids.
     pub enforced_anti_affinity: bool,
+    /// The types that the lab registers, in file order.
+    pub resource_types: Vec<RegisteredType>,
     /// The groups, in file order.
     pub groups: Vec<Group>,
 }

@@ -42,8 +42,8 @@ pub use report::{
     ReportFormat, Seed, Skipped,
 };
 pub use resource::{
-    Checkpoints, DependencyItem, OnFailure, PollPolicy, Resource, ResourceKind, ResourcePolicy,
-    ResourceType, RestartPolicy,
+    Checkpoints, DependencyItem, OnFailure, PollPolicy, RegisteredType, Resource, ResourceKind,
+    ResourcePolicy, RestartPolicy,
 };
 pub use scenario::{
     Answer, ArrayFault, DatabaseDamage, Fault, FaultKind, Impairment, LunFault, NodeFault,

@@ -13,19 +13,19 @@ pub enum WorkingDirectory {
 }
 
 impl Lab {
-    /// The command lines of all services and resources, those that steps create included.
+    /// The command lines of all services, types and resources, those that steps create included.
     #[must_use]
     pub fn command_lines(&self) -> Vec<&str> {
         let services = self.nodes.iter().flat_map(|node| &node.services);
         let services = services.map(|(_, command)| command.as_str());
         let resources = self.resources_with(&self.scenario).into_iter();
         let programs = resources.filter_map(|resource| match &resource.kind {
-            ResourceKind::GenericApplication { command: line, .. }
-            | ResourceKind::GenericScript { script: line }
-            | ResourceKind::PlugIn { program: line } => Some(line.as_str()),
+            ResourceKind::Hosted(hosted) => hosted.command_line(),
             _ => None,
         });
-        services.chain(programs).collect()
+        let types = self.cluster.resource_types.iter();
+        let plug_ins = types.filter_map(|it| it.program.as_deref());
+        services.chain(programs).chain(plug_ins).collect()
     }
 
     /// The resources of the cluster, and those that these steps create.

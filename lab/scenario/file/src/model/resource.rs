@@ -3,6 +3,8 @@
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
 
+use base::restype::Hosted;
+
 use super::LunRef;
 use crate::position::Position;
 
@@ -49,66 +51,19 @@ pub struct Checkpoints {
 /// One name, or several of which one suffices (2008 and later).
 pub type DependencyItem = Vec<String>;
 
-/// The type of a resource as the file names it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum ResourceType {
-    /// `physical-disk`, "Physical Disk"
-    PhysicalDisk,
-    /// `cluster-shared-volume`, "Physical Disk" with a volume that all nodes use
-    ClusterSharedVolume,
-    /// `ip-address`, "IP Address"
-    IpAddress,
-    /// `ipv6-address`, "IPv6 Address"
-    Ipv6Address,
-    /// `network-name`, "Network Name"
-    NetworkName,
-    /// `file-server`, "File Server"
-    FileServer,
-    /// `file-share`, "File Share"
-    FileShare,
-    /// `generic-application`, "Generic Application"
-    GenericApplication,
-    /// `distributed-network-name`, "Distributed Network Name"
-    DistributedNetworkName,
-    /// `generic-service`, "Generic Service"
-    GenericService,
-    /// `generic-script`, "Generic Script"
-    GenericScript,
-    /// `dhcp-service`, "DHCP Service"
-    DhcpService,
-    /// `wins-service`, "WINS Service"
-    WinsService,
-    /// `print-spooler`, "Print Spooler"
-    PrintSpooler,
-    /// `virtual-machine`, "Virtual Machine"
-    VirtualMachine,
-    /// `plug-in`, a program that speaks the plug-in protocol
-    PlugIn,
-}
-
-impl ResourceType {
-    /// The word of lab files.
-    #[must_use]
-    pub fn label(self) -> &'static str {
-        match self {
-            Self::PhysicalDisk => "physical-disk",
-            Self::ClusterSharedVolume => "cluster-shared-volume",
-            Self::IpAddress => "ip-address",
-            Self::Ipv6Address => "ipv6-address",
-            Self::NetworkName => "network-name",
-            Self::FileServer => "file-server",
-            Self::FileShare => "file-share",
-            Self::GenericApplication => "generic-application",
-            Self::DistributedNetworkName => "distributed-network-name",
-            Self::GenericService => "generic-service",
-            Self::GenericScript => "generic-script",
-            Self::DhcpService => "dhcp-service",
-            Self::WinsService => "wins-service",
-            Self::PrintSpooler => "print-spooler",
-            Self::VirtualMachine => "virtual-machine",
-            Self::PlugIn => "plug-in",
-        }
-    }
+/// A resource type that the lab registers.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RegisteredType {
+    /// Its name.
+    pub name: String,
+    /// Its name for people.
+    pub display_name: String,
+    /// `DllName`
+    pub dll: String,
+    /// The command line of the plug-in that runs its resources; without one they are models.
+    pub program: Option<String>,
+    /// The poll intervals of resources that have none of their own.
+    pub poll: PollPolicy,
 }
 
 /// What a resource is, with the settings that its type needs.
@@ -154,78 +109,13 @@ pub enum ResourceKind {
         /// Writes are acknowledged once they are on the disk.
         continuously_available: bool,
     },
-    /// A program.
-    GenericApplication {
-        /// The command line (`CommandLine`).
-        command: String,
-        /// Where it starts (`CurrentDirectory`).
-        directory: Option<String>,
-    },
     /// A name under which every node publishes its own addresses.
     DistributedNetworkName {
         /// The name (`Name`), at most 15 characters.
         name: String,
     },
-    /// A service of the node.
-    GenericService {
-        /// Its name (`ServiceName`).
-        service: String,
-    },
-    /// A script that is called with the name of the entry point.
-    GenericScript {
-        /// The executable (`ScriptFilepath`).
-        script: String,
-    },
-    /// The DHCP server service.
-    DhcpService {
-        /// Its database on a disk of the group (`DatabasePath`).
-        path: String,
-    },
-    /// The WINS service.
-    WinsService {
-        /// Its database on a disk of the group (`DatabasePath`).
-        path: String,
-    },
-    /// The print spooler.
-    PrintSpooler {
-        /// Its spool directory on a disk of the group (`DefaultSpoolDirectory`).
-        path: String,
-    },
-    /// A virtual machine.
-    VirtualMachine {
-        /// Its name, that of the resource (`VmID`).
-        machine: String,
-    },
-    /// A program of the user's own.
-    PlugIn {
-        /// The command line.
-        program: String,
-    },
-}
-
-impl ResourceKind {
-    /// The type word.
-    #[must_use]
-    pub fn resource_type(&self) -> ResourceType {
-        match self {
-            Self::PhysicalDisk { .. } => ResourceType::PhysicalDisk,
-            Self::ClusterSharedVolume { .. } => ResourceType::ClusterSharedVolume,
-            Self::IpAddress { .. } => ResourceType::IpAddress,
-            Self::Ipv6Address { .. } => ResourceType::Ipv6Address,
-            Self::NetworkName { .. } => ResourceType::NetworkName,
-            Self::FileServer => ResourceType::FileServer,
-            Self::FileShare { .. } => ResourceType::FileShare,
-            Self::GenericApplication { .. } => ResourceType::GenericApplication,
-            Self::DistributedNetworkName { .. } => ResourceType::DistributedNetworkName,
-            Self::GenericService { .. } => ResourceType::GenericService,
-            Self::GenericScript { .. } => ResourceType::GenericScript,
-            Self::DhcpService { .. } => ResourceType::DhcpService,
-            Self::WinsService { .. } => ResourceType::WinsService,
-            Self::PrintSpooler { .. } => ResourceType::PrintSpooler,
-            Self::VirtualMachine { .. } => ResourceType::VirtualMachine,
-            Self::PlugIn { .. } => ResourceType::PlugIn,
-        }
-    }
+    /// Any other type, built in or registered: its descriptor says what the properties mean.
+    Hosted(Hosted),
 }
 
 /// Everything that the file may say about failures and watching; absent: the generation's default.

@@ -43,6 +43,7 @@ pub(crate) fn empty() -> Cluster {
         protection: None,
         service_restart: None,
         enforced_anti_affinity: false,
+        resource_types: Vec::new(),
         groups: Vec::new(),
     }
 }
@@ -60,6 +61,7 @@ pub(crate) fn resolve(file: &LabFile, lab: &mut Lab, scope: &mut Scope, decoder:
     times::resolve(spec, lab, decoder);
     lab.cluster.resiliency = resiliency::resolve(spec, lab, decoder);
     lab.cluster.protection = protection(spec, lab, decoder);
+    lab.cluster.resource_types = super::resource_type::registered(spec, decoder);
     group::groups(spec, lab, decoder);
 }
 

@@ -8,7 +8,7 @@ use super::selector::{Domain, Selecting};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
     DirectoryFault, Fault, FaultKind, Lab, LunFault, NodeFault, PathEnds, Resource, ResourceFault,
-    ResourceKind, ResourceType, Selector, Witness,
+    ResourceKind, Selector, Witness,
 };
 use crate::rule::Rule;
 use crate::syntax::{
@@ -203,7 +203,7 @@ fn of_resource(
     decoder: &mut Decoder<'_>,
 ) -> Option<FaultKind> {
     let (group, resource) = resource(name, cx, decoder)?;
-    let is_share = |it: &Resource| it.kind.resource_type() == ResourceType::FileShare;
+    let is_share = |it: &Resource| matches!(it.kind, ResourceKind::FileShare { .. });
     let known = cx.lab.group(&group).and_then(|it| it.resource(&resource));
     // One that a step makes is not known here.
     let in_file = fault == ResourceFault::CorruptFirstFile;

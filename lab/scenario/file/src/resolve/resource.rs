@@ -4,21 +4,23 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use base::Generation;
+use base::restype::{ResourceKind as Kind, keyword};
 
 use super::Names;
 use super::cluster::since;
 use super::group::Users;
 use super::resource_kind::Place;
-use super::resource_type::{given_properties, needs};
 use crate::diagnostic::Diagnostic;
-use crate::model::{
-    Checkpoints, Lab, Owners, PollPolicy, Resource, ResourcePolicy, ResourceType, RestartPolicy,
-};
+use crate::model::{Checkpoints, Lab, Owners, PollPolicy, Resource, ResourcePolicy, RestartPolicy};
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{
-    At, Decoder, Entry, GroupSpec, MonitorWord, OneOrMany, PolicySpec, ResourceSpec, Text,
+    At, Decoder, Entry, GroupSpec, MonitorWord, OneOrMany, PolicySpec, PollSpec, ResourceSpec,
+    ResourceType, Text,
 };
+
+/// The shortest poll interval and PendingTimeout (reference section 1.1).
+const TEN_MILLIS: Duration = Duration::from_millis(10);
 
 /// Resolves the resources of a group.
 pub(crate) fn resources(
@@ -140,10 +142,10 @@ fn properties(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Vec<
         }
         properties.push((name.to_owned(), value));
     }
-    let of_type = spec.r#type.as_ref().map(|it| it.value);
+    let is_name = spec.of_type() == Some(&ResourceType::BuiltIn(Kind::NetworkName));
     let of_all = lab.directory.as_ref().and_then(|it| it.ttl);
     let says = |it: &(String, String)| it.0.eq_ignore_ascii_case("HostRecordTTL");
-    if of_type == Some(ResourceType::NetworkName) && !properties.iter().any(says) {
+    if is_name && !properties.iter().any(says) {
         let ttl = of_all.map(|ttl| ("HostRecordTTL".to_owned(), ttl.as_secs().to_string()));
         properties.extend(ttl);
     }
@@ -156,19 +158,15 @@ fn properties(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Vec<
 
 /// Reports properties that belong to another type.
 fn check_properties(entry: &Entry<ResourceSpec>, decoder: &mut Decoder<'_>) {
-    let spec = &entry.value;
-    let Some(of_type) = spec.r#type.as_ref().map(|word| word.value) else {
+    let Some(of_type) = entry.value.of_type() else {
         return;
     };
-    for (key, span, owners) in given_properties(spec) {
-        if let Some(span) = span.filter(|_| !owners.contains(&of_type)) {
-            let message = format!(
-                "`{key}` belongs to {}, not to {}",
-                owners.first().map_or("", |owner| owner.label()),
-                of_type.label()
-            );
-            decoder.sink.error(Rule::WrongProperty, span, message);
-        }
+    let given = entry.value.keys_of_types();
+    for (key, span) in given.filter(|(key, _)| !of_type.descriptor().takes(key)) {
+        let owner = Kind::ALL.iter().find(|it| it.descriptor().takes(key));
+        let owner = owner.map(|it| keyword(it.label())).unwrap_or_default();
+        let message = format!("`{key}` belongs to {owner}, not to {}", of_type.label());
+        decoder.sink.error(Rule::WrongProperty, span, message);
     }
 }
 
@@ -178,8 +176,7 @@ fn check_needed_dependency(
     group: &[&Entry<ResourceSpec>],
     decoder: &mut Decoder<'_>,
 ) {
-    let of_type = |spec: &ResourceSpec| spec.r#type.as_ref().map(|word| word.value);
-    let Some(own) = of_type(&entry.value) else {
+    let Some(own) = entry.value.of_type() else {
         return;
     };
     let depends = entry
@@ -188,11 +185,12 @@ fn check_needed_dependency(
         .as_ref()
         .map(|one| one.value.0.concat())
         .unwrap_or_default();
-    for needed in needs(own) {
+    for needed in own.descriptor().requires {
         // A type that was refused may have been meant as the one that is needed.
         let has = group.iter().any(|other| {
-            let of_type = of_type(&other.value);
-            depends.contains(&other.name) && of_type.is_none_or(|one| needed.contains(&one))
+            let is_needed =
+                |it: &ResourceType| matches!(it, ResourceType::BuiltIn(it) if needed.contains(it));
+            depends.contains(&other.name) && other.value.of_type().is_none_or(is_needed)
         });
         if let Some(first) = needed.first().filter(|_| !has) {
             report_missing(entry, own, *first, decoder);
@@ -202,13 +200,13 @@ fn check_needed_dependency(
 
 fn report_missing(
     entry: &Entry<ResourceSpec>,
-    own: ResourceType,
-    needed: ResourceType,
+    own: &ResourceType,
+    needed: Kind,
     decoder: &mut Decoder<'_>,
 ) {
-    let (what, needed) = (own.label().replace('-', " "), needed.label());
+    let (what, needed) = (own.label().replace('-', " "), keyword(needed.label()));
     let message = format!("{what} `{}` depends on no {needed}", entry.name);
-    let hint = match needed {
+    let hint = match needed.as_str() {
         "ip-address" => "add a resource of type ip-address and `depends: ip`".to_owned(),
         other => format!("add a resource of type {other} and name it in `depends`"),
     };
@@ -227,14 +225,11 @@ fn policy(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Resource
         delay: one.delay.as_ref().map(|delay| delay.value),
         retry_after: one.retry_after.as_ref().map(|retry| retry.value.0),
     });
-    let poll = given.poll.as_ref().map(|one| PollPolicy {
-        looks_alive: one.looks_alive.as_ref().map(|every| every.value),
-        is_alive: one.is_alive.as_ref().map(|every| every.value),
-    });
-    check_minimums(given, decoder);
+    check_minimum(given.pending.as_ref(), TEN_MILLIS, decoder);
+    check_minimum(given.deadlock.as_ref(), Duration::from_secs(1), decoder);
     let policy = ResourcePolicy {
         restart: restart.unwrap_or_default(),
-        poll: poll.unwrap_or_default(),
+        poll: poll(given.poll.as_ref(), decoder),
         pending: given.pending.as_ref().map(|pending| pending.value),
         deadlock: given.deadlock.as_ref().map(|deadlock| deadlock.value),
         separate_monitor: given
@@ -246,29 +241,22 @@ fn policy(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Resource
     policy
 }
 
-/// Smallest values (reference section 1.1): polls and PendingTimeout 10 ms, DeadlockTimeout 1 s.
-fn check_minimums(given: &PolicySpec, decoder: &mut Decoder<'_>) {
-    let ten_millis = Duration::from_millis(10);
-    let poll = given.poll.as_ref();
-    let minimums = [
-        (
-            poll.and_then(|poll| poll.looks_alive.as_ref()),
-            ten_millis,
-            "10ms",
-        ),
-        (
-            poll.and_then(|poll| poll.is_alive.as_ref()),
-            ten_millis,
-            "10ms",
-        ),
-        (given.pending.as_ref(), ten_millis, "10ms"),
-        (given.deadlock.as_ref(), Duration::from_secs(1), "1s"),
-    ];
-    for (value, min, text) in minimums {
-        if let Some(value) = value.filter(|value| value.value < min) {
-            let message = format!("this is at least {text}");
-            decoder.sink.error(Rule::BadNumber, value.span, message);
-        }
+/// The poll intervals of a resource or a type.
+pub(super) fn poll(given: Option<&PollSpec>, decoder: &mut Decoder<'_>) -> PollPolicy {
+    let mut interval = |every: Option<&At<Duration>>| {
+        check_minimum(every, TEN_MILLIS, decoder);
+        every.map(|it| it.value)
+    };
+    PollPolicy {
+        looks_alive: interval(given.and_then(|it| it.looks_alive.as_ref())),
+        is_alive: interval(given.and_then(|it| it.is_alive.as_ref())),
+    }
+}
+
+fn check_minimum(given: Option<&At<Duration>>, min: Duration, decoder: &mut Decoder<'_>) {
+    if let Some(given) = given.filter(|it| it.value < min) {
+        let message = format!("this is at least {min:?}");
+        decoder.sink.error(Rule::BadNumber, given.span, message);
     }
 }
 

@@ -3,6 +3,8 @@
 use std::net::IpAddr;
 
 use base::Generation;
+use base::property::InLab;
+use base::restype::{Hosted, ResourceKind as Kind, Runner};
 
 use super::Names;
 use super::addresses::{check_inside, check_role, client_network};
@@ -10,10 +12,10 @@ use super::cluster::{check_format, check_reservations, lun, since};
 use super::group::Users;
 use super::machines::check_netbios;
 use crate::diagnostic::Diagnostic;
-use crate::model::{Lab, LunRef, Network, Owners, ResourceKind, ResourceType};
+use crate::model::{Lab, LunRef, Network, Owners, ResourceKind};
 use crate::rule::Rule;
 use crate::source::Span;
-use crate::syntax::{At, Decoder, Entry, ResourceSpec};
+use crate::syntax::{At, Decoder, Entry, ResourceSpec, ResourceType};
 
 /// Where a resource stands, for its own checks.
 pub(super) struct Place<'a> {
@@ -30,31 +32,41 @@ impl Place<'_> {
         decoder: &mut Decoder<'_>,
     ) -> Option<ResourceKind> {
         let spec = &entry.value;
-        match spec.r#type.as_ref()?.value {
-            ResourceType::PhysicalDisk => {
-                let lun = self.disk(entry, users, decoder)?;
-                Some(ResourceKind::PhysicalDisk { lun })
-            }
-            ResourceType::ClusterSharedVolume => {
+        let kind = match spec.of_type()? {
+            ResourceType::BuiltIn(kind) => *kind,
+            ResourceType::SharedVolume => {
                 let what = "a cluster shared volume";
                 since(Generation::V2008R2, what, entry.span, self.lab, decoder);
                 let lun = self.disk(entry, users, decoder)?;
-                Some(ResourceKind::ClusterSharedVolume { lun })
+                return Some(ResourceKind::ClusterSharedVolume { lun });
             }
-            ResourceType::IpAddress => self.address(entry, decoder),
-            ResourceType::Ipv6Address => self.address_of_ipv6(entry, decoder),
-            ResourceType::NetworkName => {
+            ResourceType::Registered(name) => return self.hosted(name, entry, decoder),
+        };
+        let descriptor = kind.descriptor();
+        since(
+            descriptor.since,
+            descriptor.noun,
+            entry.span,
+            self.lab,
+            decoder,
+        );
+        match kind {
+            Kind::PhysicalDisk => {
+                let lun = self.disk(entry, users, decoder)?;
+                Some(ResourceKind::PhysicalDisk { lun })
+            }
+            Kind::IpAddress => self.address(entry, decoder),
+            Kind::Ipv6Address => self.address_of_ipv6(entry, decoder),
+            Kind::NetworkName => {
                 let name = self.own_name(entry, users, decoder)?;
                 Some(ResourceKind::NetworkName { name })
             }
-            ResourceType::FileServer => Some(ResourceKind::FileServer),
-            ResourceType::VirtualMachine => {
-                let what = "a virtual machine";
-                since(Generation::V2008, what, entry.span, self.lab, decoder);
-                let machine = entry.name.clone();
-                Some(ResourceKind::VirtualMachine { machine })
+            Kind::DistributedNetworkName => {
+                let name = self.own_name(entry, users, decoder)?;
+                Some(ResourceKind::DistributedNetworkName { name })
             }
-            ResourceType::FileShare => {
+            Kind::FileServer => Some(ResourceKind::FileServer),
+            Kind::FileShare => {
                 let path = needed(spec.path.as_ref(), "path", entry, decoder)?;
                 let share = spec
                     .share
@@ -71,7 +83,7 @@ impl Place<'_> {
                     continuously_available: continuous.is_some_and(|it| it.value),
                 })
             }
-            _ => self.program(entry, users, decoder),
+            _ => self.hosted(descriptor.name, entry, decoder),
         }
     }
 
@@ -87,57 +99,58 @@ impl Place<'_> {
         Names::of("service", known).check(service, span, decoder);
     }
 
-    /// Types that stand for a service, a script or a program, or for a name of every node.
-    fn program(
+    /// A resource of which the descriptor of its type says everything.
+    fn hosted(
         &self,
+        type_name: &str,
         entry: &Entry<ResourceSpec>,
-        users: &mut Users,
         decoder: &mut Decoder<'_>,
     ) -> Option<ResourceKind> {
-        let spec = &entry.value;
-        match spec.r#type.as_ref()?.value {
-            ResourceType::DistributedNetworkName => {
-                let name = self.own_name(entry, users, decoder)?;
-                Some(ResourceKind::DistributedNetworkName { name })
+        let mut hosted = self.with_keys(Hosted::new(type_name), entry, decoder)?;
+        let descriptor = hosted.kind().descriptor();
+        for pair in entry.value.properties.iter().flat_map(|it| &it.entries) {
+            let value = &pair.value.value.0;
+            match (descriptor.property(&pair.name), descriptor.runner) {
+                (Some(it), _) if it.in_lab == InLab::Applied => {
+                    hosted = hosted.with(it.name, value)
+                }
+                (_, Runner::PlugIn { .. }) => hosted.named.push((pair.name.clone(), value.clone())),
+                _ => {}
             }
-            ResourceType::GenericService => {
-                let service = needed(spec.service.as_ref(), "service", entry, decoder)?;
-                self.check_service(&service.value.0, service.span, decoder);
-                let service = service.value.0.clone();
-                Some(ResourceKind::GenericService { service })
-            }
-            ResourceType::GenericScript => {
-                let script = needed(spec.script.as_ref(), "script", entry, decoder)?;
-                let script = script.value.0.clone();
-                Some(ResourceKind::GenericScript { script })
-            }
-            ResourceType::PlugIn => {
-                let program = needed(spec.program.as_ref(), "program", entry, decoder)?;
-                let program = program.value.0.clone();
-                Some(ResourceKind::PlugIn { program })
-            }
-            ResourceType::DhcpService => {
-                let path = own_path(entry, decoder)?;
-                Some(ResourceKind::DhcpService { path })
-            }
-            ResourceType::WinsService => {
-                let path = own_path(entry, decoder)?;
-                Some(ResourceKind::WinsService { path })
-            }
-            ResourceType::PrintSpooler => {
-                let path = own_path(entry, decoder)?;
-                Some(ResourceKind::PrintSpooler { path })
-            }
-            ResourceType::GenericApplication => {
-                let command = needed(spec.command.as_ref(), "command", entry, decoder)?;
-                let directory = spec.directory.as_ref().map(|one| one.value.0.clone());
-                Some(ResourceKind::GenericApplication {
-                    command: command.value.0.clone(),
-                    directory,
-                })
-            }
-            _ => None,
         }
+        if let Runner::Machine { id } = descriptor.runner {
+            hosted = hosted.with(id, &entry.name);
+        }
+        let mut registered = self.lab.cluster.resource_types.iter();
+        let registered = registered.find(|it| it.name == type_name);
+        if let Some(program) = registered.and_then(|it| it.program.as_ref()) {
+            hosted = hosted.with(Hosted::PROGRAM, program);
+        }
+        Some(ResourceKind::Hosted(hosted))
+    }
+
+    /// Sets the properties that have keys of their own; nothing if a required one is missing.
+    fn with_keys(
+        &self,
+        mut hosted: Hosted,
+        entry: &Entry<ResourceSpec>,
+        decoder: &mut Decoder<'_>,
+    ) -> Option<Hosted> {
+        for property in hosted.kind().descriptor().properties {
+            let InLab::Key { key, required } = property.in_lab else {
+                continue;
+            };
+            let given = entry.value.texts().find(|it| it.0 == key).map(|it| it.1);
+            if given.is_none() && !required {
+                continue;
+            }
+            let given = needed(given, key, entry, decoder)?;
+            if matches!(hosted.runner(), Runner::Service { name, .. } if name == property.name) {
+                self.check_service(&given.value.0, given.span, decoder);
+            }
+            hosted = hosted.with(property.name, &given.value.0);
+        }
+        Some(hosted)
     }
 
     fn disk(
@@ -156,8 +169,7 @@ impl Place<'_> {
             decoder,
         )?;
         check_reservations(&unit, name.span, self.lab, decoder);
-        let of_type = entry.value.r#type.as_ref().map(|it| it.value);
-        if of_type == Some(ResourceType::PhysicalDisk) {
+        if entry.value.of_type() != Some(&ResourceType::SharedVolume) {
             check_format(&unit, name.span, self.lab, decoder);
         }
         users.take_lun(&unit.to_string(), &self.user, name.span, decoder);
@@ -204,13 +216,6 @@ impl Place<'_> {
         decoder: &mut Decoder<'_>,
     ) -> Option<ResourceKind> {
         let spec = &entry.value;
-        since(
-            Generation::V2008,
-            "an IPv6 address",
-            entry.span,
-            self.lab,
-            decoder,
-        );
         let given = needed(spec.address.as_ref(), "address", entry, decoder)?;
         let name = needed(spec.network.as_ref(), "network", entry, decoder)?;
         let IpAddr::V6(address) = given.value else {
@@ -263,11 +268,6 @@ impl Place<'_> {
     }
 }
 
-fn own_path(entry: &Entry<ResourceSpec>, decoder: &mut Decoder<'_>) -> Option<String> {
-    let path = needed(entry.value.path.as_ref(), "path", entry, decoder)?;
-    Some(path.value.0.clone())
-}
-
 fn needed<'s, T>(
     property: Option<&'s At<T>>,
     key: &str,
@@ -277,9 +277,8 @@ fn needed<'s, T>(
     if property.is_none() && !entry.value.broken {
         let of_type = entry
             .value
-            .r#type
-            .as_ref()
-            .map(|word| word.value.label())
+            .of_type()
+            .map(ResourceType::label)
             .unwrap_or_default();
         let message = format!("`{key}` is missing: {of_type} needs it");
         decoder

@@ -1,100 +1,53 @@
-//! What belongs to a resource type: the keys that only it takes, and what it depends on.
+//! The resource types that a lab registers.
 
-use crate::model::ResourceType;
-use crate::source::Span;
-use crate::syntax::{At, ResourceSpec};
+use base::restype::{NAME_MAX, REGISTERED_MAX, invalid_name, keyword};
 
-/// Types that stand for something that runs on its node.
-const NEED_MEMORY: &[ResourceType] = &[
-    ResourceType::GenericApplication,
-    ResourceType::GenericService,
-    ResourceType::GenericScript,
-    ResourceType::VirtualMachine,
-    ResourceType::PlugIn,
-];
+use crate::model::RegisteredType;
+use crate::rule::Rule;
+use crate::syntax::{At, ClusterSpec, Decoder, Entry, ResourceType, ResourceTypeSpec, Text};
 
-/// A key, where it is given, and the types that it belongs to.
-pub(super) type Given = (&'static str, Option<Span>, &'static [ResourceType]);
-
-/// The keys that belong to some types only, where each is given, and to which types it belongs.
-pub(super) fn given_properties(spec: &ResourceSpec) -> [Given; 16] {
-    fn span<T>(at: Option<&At<T>>) -> Option<Span> {
-        at.map(|at| at.span)
+pub(super) fn registered(spec: &ClusterSpec, decoder: &mut Decoder<'_>) -> Vec<RegisteredType> {
+    let mut types: Vec<RegisteredType> = Vec::new();
+    for entry in spec.resource_types.iter().flat_map(|it| &it.0.entries) {
+        match refusal(&entry.name, &types) {
+            Some((rule, message)) => decoder.sink.error(rule, entry.span, message),
+            None => types.push(resolve(entry, decoder)),
+        }
     }
-    let names: &[_] = &[
-        ResourceType::NetworkName,
-        ResourceType::DistributedNetworkName,
-    ];
-    let name: &[_] = &[ResourceType::NetworkName];
-    let paths: &[_] = &[
-        ResourceType::FileShare,
-        ResourceType::DhcpService,
-        ResourceType::WinsService,
-        ResourceType::PrintSpooler,
-    ];
-    let program: &[_] = &[ResourceType::GenericApplication];
-    let address: &[_] = &[ResourceType::IpAddress, ResourceType::Ipv6Address];
-    [
-        (
-            "lun",
-            span(spec.lun.as_ref()),
-            &[
-                ResourceType::PhysicalDisk,
-                ResourceType::ClusterSharedVolume,
-            ],
-        ),
-        ("address", span(spec.address.as_ref()), address),
-        ("network", span(spec.network.as_ref()), address),
-        ("name", span(spec.name.as_ref()), names),
-        ("publish", spec.publish.as_ref().map(|it| it.span), name),
-        ("ttl", span(spec.ttl.as_ref()), name),
-        (
-            "register-all-ips",
-            span(spec.register_all_ips.as_ref()),
-            name,
-        ),
-        (
-            "share",
-            span(spec.share.as_ref()),
-            &[ResourceType::FileShare],
-        ),
-        (
-            "continuously-available",
-            span(spec.continuously_available.as_ref()),
-            &[ResourceType::FileShare],
-        ),
-        ("path", span(spec.path.as_ref()), paths),
-        ("command", span(spec.command.as_ref()), program),
-        ("memory", span(spec.memory.as_ref()), NEED_MEMORY),
-        ("directory", span(spec.directory.as_ref()), program),
-        (
-            "service",
-            span(spec.service.as_ref()),
-            &[ResourceType::GenericService],
-        ),
-        (
-            "script",
-            span(spec.script.as_ref()),
-            &[ResourceType::GenericScript],
-        ),
-        (
-            "program",
-            span(spec.program.as_ref()),
-            &[ResourceType::PlugIn],
-        ),
-    ]
+    types
 }
 
-/// What a type needs among its dependencies: of every list one at least (reference section 3.2,
-/// "Required dependencies").
-pub(super) fn needs(of_type: ResourceType) -> &'static [&'static [ResourceType]] {
-    const ADDRESS: &[ResourceType] = &[ResourceType::IpAddress, ResourceType::Ipv6Address];
-    const DISK: &[ResourceType] = &[ResourceType::PhysicalDisk];
-    match of_type {
-        ResourceType::NetworkName => &[ADDRESS],
-        ResourceType::DhcpService => &[DISK],
-        ResourceType::WinsService => &[DISK, ADDRESS],
-        ResourceType::PrintSpooler => &[&[ResourceType::NetworkName], DISK],
-        _ => &[],
+/// Why no further type of this name can be registered.
+fn refusal(name: &str, types: &[RegisteredType]) -> Option<(Rule, String)> {
+    if ResourceType::is_reserved(name) {
+        let message = format!("`{name}` is the name of a built-in resource type");
+        return Some((Rule::DuplicateName, message));
+    }
+    if let Some(other) = types.iter().find(|it| keyword(&it.name) == keyword(name)) {
+        let message = format!("`{name}` and `{}` are the same type name", other.name);
+        return Some((Rule::DuplicateName, message));
+    }
+    if types.len() >= REGISTERED_MAX {
+        let message = format!("a cluster has at most {REGISTERED_MAX} registered types");
+        return Some((Rule::BadNumber, message));
+    }
+    invalid_name(name).map(|message| (Rule::BadName, message))
+}
+
+fn resolve(entry: &Entry<ResourceTypeSpec>, decoder: &mut Decoder<'_>) -> RegisteredType {
+    let (name, spec) = (&entry.name, &entry.value);
+    for given in spec.display_name.iter().chain(&spec.dll) {
+        if given.value.0.len() > NAME_MAX {
+            let message = format!("this has at most {NAME_MAX} bytes");
+            decoder.sink.error(Rule::BadValue, given.span, message);
+        }
+    }
+    let text = |given: &Option<At<Text>>| given.as_ref().map(|it| it.value.0.clone());
+    RegisteredType {
+        name: name.clone(),
+        display_name: text(&spec.display_name).unwrap_or_else(|| name.clone()),
+        dll: text(&spec.dll).unwrap_or_else(|| format!("{}.dll", keyword(name))),
+        program: text(&spec.program),
+        poll: super::resource::poll(spec.poll.as_ref(), decoder),
     }
 }

@@ -17,7 +17,8 @@ pub fn json_schema() -> String {
 }
 
 /// What is required of a lab may stand in other files when it includes some, and files that are
-/// included have only a part of a lab: those are judged without it.
+/// included have only a part of a lab: those are judged without it. So are labs that register
+/// resource types, because a schema cannot look their names up.
 fn with_parts(mut whole: Json) -> Json {
     let definitions = take(&mut whole, "$defs");
     let dialect = take(&mut whole, "$schema");
@@ -29,10 +30,21 @@ fn with_parts(mut whole: Json) -> Json {
         all.insert(format!("{PART}{name}"), part(definition.clone()));
         all.insert(name, definition);
     }
+    let any_type =
+        json!({ "type": "string", "description": "A type of `cluster.resource-types`." });
+    let of_parts = all.get_mut(&format!("{PART}ResourceType"));
+    if let Some(options) = of_parts.and_then(|it| it["anyOf"].as_array_mut()) {
+        options.push(any_type);
+    }
+    let registers = json!({ "type": "object", "required": ["resource-types"] });
     json!({
         "$schema": dialect,
         "title": "looksalive lab file, schema versions 1 and 2",
-        "if": { "required": ["lab"], "not": { "required": ["include"] } },
+        "if": {
+            "required": ["lab"],
+            "not": { "required": ["include"] },
+            "properties": { "cluster": { "not": registers } },
+        },
         "then": { "$ref": "#/$defs/Lab" },
         "else": { "$ref": format!("#/$defs/{PART}Lab") },
         "$defs": all,

@@ -13,8 +13,8 @@ use super::macros::{record, words};
 use super::number::{Hour, Natural};
 use super::plain::{LunName, Name, ObjectName, Text};
 use super::words::ModelWord;
-use super::{At, Objects, OneOrMany, ResourceSpec};
-use crate::model::{AccessPoint, ColdStart, Priority, Protection, ResourceType};
+use super::{At, Objects, OneOrMany, ResourceSpec, ResourceTypes, TypeName};
+use crate::model::{AccessPoint, ColdStart, Priority, Protection};
 use crate::yaml::{Node, Value};
 
 record! {
@@ -52,6 +52,9 @@ record! {
         /// A group stays offline rather than share a node with one that it avoids (2012 and later);
         /// default false. Windows: ClusterEnforcedAntiAffinity.
         optional enforced_anti_affinity: At<bool>,
+        /// Resource types of your own, by name. Windows: Add-ClusterResourceType.
+        // Before `groups`: keys are decoded in this order, and resources name these types.
+        optional resource_types: ResourceTypes,
         /// What moves together.
         optional groups: Objects<GroupSpec>,
     }
@@ -269,7 +272,7 @@ record! {
     GroupSpec {
         /// What it is for: the type of a resource that it has to have. Windows derives GroupType
         /// from that.
-        optional kind: At<ResourceType>,
+        optional kind: TypeName,
         /// Comes online with the cluster; default true. Windows: PersistentState.
         optional start: At<bool>,
         /// Order of starting and placing; default medium. Windows: Priority.

@@ -24,6 +24,8 @@ pub(crate) struct Decoder<'s> {
     pub(crate) networks_incomplete: bool,
     /// The file names the group of free disks, so its cluster has it.
     pub(crate) has_available_storage: bool,
+    /// The names of the resource types that the lab registers.
+    pub(crate) resource_types: Vec<String>,
 }
 
 impl<'s> Decoder<'s> {
@@ -34,6 +36,7 @@ impl<'s> Decoder<'s> {
             expanded: 0,
             networks_incomplete: false,
             has_available_storage: false,
+            resource_types: Vec::new(),
         }
     }
 }

@@ -97,8 +97,7 @@ macro_rules! record {
 }
 
 /// Declares the words of an enumeration: how they are read and their JSON Schema. `later` words are
-/// known but refused by this version. `also` names what reads the words as others write
-/// them, and what tells the schema of that.
+/// known but refused by this version.
 macro_rules! words {
     (
         $(#[doc = $about:literal])+
@@ -107,7 +106,6 @@ macro_rules! words {
         }
         later { $($later:literal),* $(,)? }
         $(instead_of_structure $instead:literal)?
-        $(also $display:path => $plain:path)?
     ) => {
         impl crate::syntax::decode::Plain for $type {
             $(
@@ -128,18 +126,14 @@ macro_rules! words {
             fn schema() -> serde_json::Value {
                 let words = Self::words();
                 let about = concat!($($about,)+);
-                let schema = crate::syntax::schemas::words_schema(about, words, &[$($later),*]);
-                $(let schema = $display(schema, words);)?
-                schema
+                crate::syntax::schemas::words_schema(about, words, &[$($later),*])
             }
 
             fn read(
                 scalar: &crate::syntax::decode::Scalar<'_>,
             ) -> Result<Self, crate::syntax::decode::Problem> {
                 use crate::syntax::decode::Problem;
-                let text = scalar.text;
-                $(let text: &str = &$plain(text);)?
-                match text {
+                match scalar.text {
                     $($word => Ok($value),)+
                     $($later => Err(Problem::not_supported(scalar.text)),)*
                     _ => Err(Problem::unknown_word(scalar.text, Self::words())),

@@ -21,6 +21,7 @@ mod plain;
 mod quantity;
 mod random;
 mod resource;
+mod resource_type;
 mod scenario;
 pub(crate) mod schemas;
 mod selector;
@@ -51,7 +52,8 @@ pub(crate) use plain::{AnyScalar, LunName, Name, ObjectName, ResourceName, Text}
 pub(crate) use quantity::ByteSize;
 pub use quantity::span_words;
 pub(crate) use random::{BetweenSpec, HealSpec, PickSpec, RandomSpec};
-pub(crate) use resource::{PolicySpec, ResourceSpec};
+pub(crate) use resource::{PolicySpec, PollSpec, ResourceSpec};
+pub(crate) use resource_type::{ResourceType, ResourceTypeSpec, ResourceTypes, TypeName};
 pub(crate) use scenario::{
     FaultSpec, ImpairmentSpec, NicWord, PartitionSpec, PathSpec, RepeatSpec, StepSpec, WitnessFrom,
 };

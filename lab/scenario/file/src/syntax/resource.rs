@@ -8,14 +8,15 @@ use super::number::Natural;
 use super::plain::{AnyScalar, Dependency, LunName, Name, ObjectName, Text};
 use super::quantity::{ByteSize, Retry};
 use super::words::{MonitorWord, PublishWord};
-use super::{At, OneOrMany, Pairs};
-use crate::model::{OnFailure, ResourceType};
+use super::{At, OneOrMany, Pairs, ResourceType, TypeName};
+use crate::model::OnFailure;
+use crate::source::Span;
 
 record! {
     /// A resource of a group.
     ResourceSpec {
         /// Its type.
-        required r#type as "type": At<ResourceType>,
+        required r#type as "type": TypeName,
         /// What must be online first: names with `and`, alternatives in parentheses with `or`.
         optional depends: At<Dependency>,
         /// For physical-disk and cluster-shared-volume: the logical unit as `array/lun`.
@@ -43,8 +44,8 @@ record! {
         /// For file-share (2012 and later): writes are acknowledged once they are on the disk, so
         /// that a client loses none when the share moves; default false. Backend `sim` only.
         optional continuously_available: At<bool>,
-        /// For file-share, dhcp-service, wins-service and print-spooler: the directory on a disk of
-        /// the group. Windows: Path, DatabasePath, DefaultSpoolDirectory.
+        /// For file-share and other types that keep data on a disk of the group: the directory
+        /// there. Windows: Path, DatabasePath, DefaultSpoolDirectory.
         optional path: At<Text>,
         /// For generic-application: the command line. Windows: CommandLine.
         optional command: At<Text>,
@@ -68,6 +69,51 @@ record! {
         optional policy: PolicySpec,
     }
     later { "encrypt" }
+}
+
+impl ResourceSpec {
+    /// Its type, unless that was refused.
+    pub(crate) fn of_type(&self) -> Option<&ResourceType> {
+        self.r#type.as_ref().map(|it| &it.value)
+    }
+
+    /// The keys that hold text; a descriptor can give any of them to a private property.
+    pub(crate) fn texts(&self) -> impl Iterator<Item = (&'static str, &At<Text>)> {
+        let keys = [
+            ("name", &self.name),
+            ("share", &self.share),
+            ("path", &self.path),
+            ("command", &self.command),
+            ("directory", &self.directory),
+            ("service", &self.service),
+            ("script", &self.script),
+            ("program", &self.program),
+        ];
+        keys.into_iter()
+            .filter_map(|(key, it)| Some((key, it.as_ref()?)))
+    }
+
+    /// The keys that are given and that only some types take.
+    pub(crate) fn keys_of_types(&self) -> impl Iterator<Item = (&'static str, Span)> {
+        fn span<T>(at: Option<&At<T>>) -> Option<Span> {
+            at.map(|at| at.span)
+        }
+        let others = [
+            ("lun", span(self.lun.as_ref())),
+            ("address", span(self.address.as_ref())),
+            ("network", span(self.network.as_ref())),
+            ("publish", self.publish.as_ref().map(|it| it.span)),
+            ("ttl", span(self.ttl.as_ref())),
+            ("register-all-ips", span(self.register_all_ips.as_ref())),
+            (
+                "continuously-available",
+                span(self.continuously_available.as_ref()),
+            ),
+            ("memory", span(self.memory.as_ref())),
+        ];
+        let others = others.into_iter().filter_map(|(key, it)| Some((key, it?)));
+        others.chain(self.texts().map(|(key, it)| (key, it.span)))
+    }
 }
 
 record! {

@@ -1,14 +1,12 @@
 //! The words of enumerations, with the property of the product that each one stands for.
 
 use base::QuorumModel;
-use serde_json::{Value as Json, json};
 
 use super::macros::words;
 use super::number::VariableType;
 use crate::model::{
     AccessPoint, BackendKind, BlockSize, Clock, Expose, Invariant, Keep, Level, LunFormat,
     NetbiosMode, NetworkRole, NodeKind, OnFailure, Priority, ReportFormat, ReservationSupport,
-    ResourceType,
 };
 
 words! {
@@ -89,58 +87,6 @@ words! {
             "RestartAction 2, the default: restarts, then fails its group over.";
     }
     later {}
-}
-
-words! {
-    /// The type of a resource.
-    ResourceType {
-        "physical-disk" => Self::PhysicalDisk, "Physical Disk; needs `lun`.";
-        "cluster-shared-volume" => Self::ClusterSharedVolume,
-            "Physical Disk with a cluster shared volume (2008 R2 and later); needs `lun`.";
-        "ip-address" => Self::IpAddress, "IP Address; needs `address`.";
-        "ipv6-address" => Self::Ipv6Address,
-            "IPv6 Address (2008 and later); needs `address` and `network`.";
-        "network-name" => Self::NetworkName, "Network Name; needs `name` and an ip-address.";
-        "file-server" => Self::FileServer, "File Server; depends on a network-name.";
-        "file-share" => Self::FileShare, "File Share; needs `path`.";
-        "generic-application" => Self::GenericApplication,
-            "Generic Application; needs `command`.";
-        "distributed-network-name" => Self::DistributedNetworkName,
-            "Distributed Network Name; needs `name`.";
-        "generic-service" => Self::GenericService, "Generic Service; needs `service`.";
-        "generic-script" => Self::GenericScript, "Generic Script; needs `script`.";
-        "dhcp-service" => Self::DhcpService, "DHCP Service; needs `path` and a disk.";
-        "wins-service" => Self::WinsService,
-            "WINS Service; needs `path`, a disk and an ip-address.";
-        "print-spooler" => Self::PrintSpooler,
-            "Print Spooler; needs `path`, a network-name and a disk.";
-        "virtual-machine" => Self::VirtualMachine,
-            "Virtual Machine (2008 and later); goes on without the cluster service. Backend `sim`.";
-        "plug-in" => Self::PlugIn, "A program that speaks the plug-in protocol; needs `program`.";
-    }
-    later {
-        "scale-out-file-server", "file-share-witness", "cloud-witness",
-    }
-    also with_display_names => from_display_name
-}
-
-/// `Physical Disk` is what administrators call a `physical-disk`.
-fn from_display_name(text: &str) -> String {
-    text.to_lowercase().replace(' ', "-")
-}
-
-fn with_display_names(mut schema: Json, words: &[(&str, &str)]) -> Json {
-    let part = |part: &str| match part {
-        "ip" | "dhcp" | "wins" => part.to_uppercase(),
-        "ipv6" => "IPv6".to_owned(),
-        _ => part[..1].to_uppercase() + &part[1..],
-    };
-    let name = |(word, _): &(&str, &str)| word.split('-').map(part).collect::<Vec<_>>().join(" ");
-    let names: Vec<String> = words.iter().map(name).collect();
-    if let Some(options) = schema["oneOf"].as_array_mut() {
-        options.push(json!({ "enum": names, "description": "As administrators call it." }));
-    }
-    schema
 }
 
 words! {

@@ -38,7 +38,7 @@ fn abandoned(scene: &Scene<'_>, node: NodeId, resource: ResourceId) -> Option<St
     let state = scene.picture(node)?.running.get(&resource).copied();
     let parameters = scene.plan.model.resources.get(&resource);
     // A virtual machine outlives the service by design, and a restarted service finds it running.
-    let is_machine = parameters.is_some_and(|it| surroundings::outside::is_machine(&it.parameters));
+    let is_machine = parameters.is_some_and(|it| it.kind().is_machine());
     (state.unwrap_or_default() == ResourceState::Offline && !is_machine).then(|| {
         let (name, node) = (scene.plan.names.of_resource(resource), scene.node(node));
         format!("{name} is offline on {node} and still runs there")

@@ -233,10 +233,8 @@ impl<C: Checker> Stage<C> {
     }
 
     pub(super) fn runs(&mut self, on: u8, number: u16, runs: bool) {
-        let program = ResourceParameters::GenericApplication {
-            command_line: String::new(),
-            current_directory: String::new(),
-        };
+        let program =
+            ResourceParameters::hosted_of(base::restype::ResourceKind::GenericApplication);
         if runs {
             self.takes(on, number, &program);
         } else {

@@ -10,7 +10,6 @@ use plan::{Names, Plan, ShareHost};
 use top::api::{Described, Object};
 use top::rcm::ResourceParameters;
 use top::rcm::model::CORE_GROUP;
-use top::restype::ResourceKind;
 
 use super::storage::unc;
 use super::{guid, machine_state, typed};
@@ -267,15 +266,12 @@ pub(super) fn kind(described: &Described) -> Option<TypeInfo> {
     let Object::Type { label } = &described.entry.object else {
         return None;
     };
-    // The one whose name for people differs (the cmdlet reference on Get-ClusterResourceType).
-    let display = match ResourceKind::from_label(label) {
-        Some(ResourceKind::FileShareWitness) => "File Share Quorum Witness",
-        _ => label,
-    };
+    let mut properties = typed(&described.common);
+    properties.remove("DisplayName");
     Some(TypeInfo {
         name: label.clone(),
-        display_name: display.to_owned(),
-        properties: typed(&described.common),
+        display_name: text(described, "DisplayName"),
+        properties,
         private: typed(&described.private),
     })
 }

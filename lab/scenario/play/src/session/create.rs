@@ -10,6 +10,7 @@ use middle::settings::NetworkRole;
 use top::api::AdminCommand;
 use top::rcm::model::{GroupSettings, ResourceSettings};
 use top::rcm::{Dependencies, ResourceKind, ResourceParameters};
+use top::restype::Runner;
 
 use super::{Session, Unfit};
 use crate::stage::Stage;
@@ -42,7 +43,7 @@ impl<W: Stage> Session<W> {
         }
     }
 
-    /// A resource of a type, by the product's name of it. An address is on the first network that
+    /// A resource of a type, built in or registered. An address is on the first network that
     /// clients use; a network name depends on the addresses of its group at once, because it cannot
     /// be without one; a disk has to be one that is free.
     pub(super) fn bare_resource(
@@ -54,9 +55,9 @@ impl<W: Stage> Session<W> {
     ) -> Result<AdminCommand, Unfit> {
         let plan = self.world.plan();
         let in_group = self.group(group)?;
-        let kind = ResourceKind::from_label(label);
-        let kind = kind.ok_or_else(|| Unfit::Unknown(format!("resource type `{label}`")))?;
-        let mut settings = ResourceSettings::bare(name, in_group, kind, &plan.defaults);
+        let known = plan.model.type_named(label);
+        let known = known.ok_or_else(|| Unfit::Unknown(format!("resource type `{label}`")))?;
+        let mut settings = ResourceSettings::bare(name, in_group, known, &plan.defaults);
         match &mut settings.parameters {
             ResourceParameters::PhysicalDisk { disk: of, .. } => {
                 let why = "which disk? a disk is added from those that are free";
@@ -83,8 +84,11 @@ impl<W: Stage> Session<W> {
                 settings.dependencies = Dependencies(any.into_iter().collect());
             }
             ResourceParameters::DistributedNetworkName { name: label } => name.clone_into(label),
-            ResourceParameters::VirtualMachine { machine } => {
-                *machine = crate::description::guid(&[&plan.lab, "machine", name]);
+            ResourceParameters::Hosted(hosted) => {
+                if let Runner::Machine { id } = hosted.runner() {
+                    let guid = crate::description::guid(&[&plan.lab, "machine", name]);
+                    *hosted = hosted.clone().with(id, &guid);
+                }
             }
             _ => {}
         }

@@ -12,7 +12,7 @@ use plan::Plan;
 use surroundings::Life;
 use surroundings::net::Station;
 use top::api::{AdminCommand, AdminReply, Object};
-use top::rcm::ResourceKind;
+use top::restype::{ResourceKind, Runner};
 
 use super::history::{Call, History};
 use super::{Findings, Look};
@@ -23,13 +23,6 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// The values that it writes count up from here: above all that a lab could have set.
 const FIRST_VALUE: u32 = 1_000_000_000;
 const PROPERTY: &str = "IsAlivePollInterval";
-/// Types with a health check, the rarest first.
-const TYPES: [ResourceKind; 4] = [
-    ResourceKind::WinsService,
-    ResourceKind::DhcpService,
-    ResourceKind::PrintSpooler,
-    ResourceKind::GenericScript,
-];
 /// Random stream of calls.
 const STREAM: u64 = 0x302;
 
@@ -40,6 +33,17 @@ struct Pending {
     began: Timestamp,
     /// What it writes, if it does.
     writes: Option<u32>,
+}
+
+/// A type whose poll interval can be changed without effect on the lab; the rarest one if possible.
+fn unused_type(plan: &Plan) -> ResourceKind {
+    const RAREST: ResourceKind = ResourceKind::WinsService;
+    let all = || ResourceKind::ALL.iter().copied();
+    let services = all().filter(|it| matches!(it.runner(), Runner::SystemService(_)));
+    let scripts = all().filter(|it| it.is_script());
+    let mut types = [RAREST].into_iter().chain(services).chain(scripts);
+    let used = |kind: &ResourceKind| plan.model.resources.values().any(|it| it.kind() == *kind);
+    types.find(|kind| !used(kind)).unwrap_or(RAREST)
 }
 
 /// A management tool.
@@ -59,9 +63,7 @@ pub(super) struct Caller {
 
 impl Caller {
     pub(super) fn new(workload: &Workload, station: Station, plan: &Plan) -> Self {
-        let used = |kind: &ResourceKind| plan.model.resources.values().any(|it| it.kind() == *kind);
-        let unused = TYPES.into_iter().find(|kind| !used(kind));
-        let label = unused.unwrap_or(ResourceKind::WinsService).label();
+        let label = unused_type(plan).label();
         Self {
             station,
             every: workload.every,

@@ -39,14 +39,7 @@ impl Thing {
                 Self::Share(server.clone(), share.clone())
             }
             ResourceParameters::DistributedNetworkName { name } => Self::Name(name.clone()),
-            ResourceParameters::GenericApplication { .. }
-            | ResourceParameters::GenericService { .. }
-            | ResourceParameters::GenericScript { .. }
-            | ResourceParameters::DhcpService { .. }
-            | ResourceParameters::WinsService { .. }
-            | ResourceParameters::PrintSpooler { .. }
-            | ResourceParameters::VirtualMachine { .. }
-            | ResourceParameters::PlugIn { .. } => Self::Program(resource),
+            ResourceParameters::Hosted(_) => Self::Program(resource),
         })
     }
 }

@@ -95,7 +95,7 @@ impl Rcm {
     fn notify_plug_ins(&self, turn: &mut Turn<'_, '_>, server: &VirtualServer) {
         let is_plug_in = |id: &ResourceId| {
             let settings = self.model.resources.get(id);
-            settings.is_some_and(|it| it.kind() == ResourceKind::PlugIn)
+            settings.is_some_and(|it| it.parameters.is_plug_in())
         };
         for (host, record) in &self.hosts {
             if record.opened.iter().any(is_plug_in) {

@@ -12,6 +12,7 @@ mod resource;
 #[cfg(test)]
 mod tests;
 pub(super) mod tree;
+pub(super) mod types;
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -19,11 +20,12 @@ use std::fmt;
 use std::time::Duration;
 
 use base::{Defaults, Generation, GroupId, NodeId, NodeSet, ResourceId};
-use middle::database::{Hive, Value};
+use middle::database::Hive;
 
 pub use cluster::ClusterPolicy;
 pub use group::{ColdStart, Failback, GroupDependency, GroupSettings, Priority};
 pub use resource::{ResourceSettings, RestartAction};
+pub use types::{Registration, TypeSettings};
 
 use crate::restype::ResourceKind;
 
@@ -32,41 +34,9 @@ pub const CORE_GROUP: GroupId = GroupId(0);
 
 const PENDING_TIMEOUT: &str = "PendingTimeout";
 const DEADLOCK_TIMEOUT: &str = "DeadlockTimeout";
-const MAXIMUM_MONITORS: &str = "MaximumMonitors";
 
 /// Shortest poll interval (reference section 1.1: at least 10).
 const INTERVAL_MIN: Duration = Duration::from_millis(10);
-
-/// Timing of a resource type, under `ResourceTypes\<type>` (reference section 1.1). That a resource
-/// without timeouts of its own takes those of its type is inferred from its poll intervals.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct TypeSettings {
-    /// LooksAlivePollInterval.
-    pub looks_alive_interval: Duration,
-    /// IsAlivePollInterval.
-    pub is_alive_interval: Duration,
-    /// PendingTimeout.
-    pub pending_timeout: Duration,
-    /// DeadlockTimeout.
-    pub deadlock_timeout: Duration,
-    /// MaximumMonitors (2016 and later): how many hosts of their own its resources get because they
-    /// hung. Without a limit where nobody has set one; the documented default is unsourced.
-    pub maximum_monitors: u32,
-}
-
-impl TypeSettings {
-    /// What holds for a type of which nothing was set.
-    #[must_use]
-    pub fn of(defaults: &Defaults) -> Self {
-        Self {
-            looks_alive_interval: defaults.looks_alive_poll_interval,
-            is_alive_interval: defaults.is_alive_poll_interval,
-            pending_timeout: defaults.pending_timeout,
-            deadlock_timeout: defaults.deadlock_timeout,
-            maximum_monitors: u32::MAX,
-        }
-    }
-}
 
 /// Groups, resources and types as configured.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
@@ -77,14 +47,16 @@ pub struct Model {
     pub groups: BTreeMap<GroupId, GroupSettings>,
     /// Resources by number.
     pub resources: BTreeMap<ResourceId, ResourceSettings>,
-    /// Types whose timing differs from the generation's.
-    pub types: BTreeMap<ResourceKind, TypeSettings>,
+    /// Types whose timing differs from the generation's, by name.
+    pub types: BTreeMap<String, TypeSettings>,
+    /// Types that are not built in, by name.
+    pub registered: BTreeMap<String, Registration>,
 }
 
 /// Why the database's groups and resources are refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ModelError {
-    /// The type string is not one that this version knows.
+    /// The type string is neither built in nor registered.
     UnknownType { resource: ResourceId, label: String },
     /// The dependency expression is not understood.
     Dependency {
@@ -193,7 +165,7 @@ impl Model {
             let settings = GroupSettings::read(hive, group, &defaults);
             model.groups.insert(group, settings);
         }
-        model.types = read_types(hive, &defaults);
+        model.read_types(hive, &defaults);
         for number in hive.subkeys("Resources").filter_map(|key| key.parse().ok()) {
             let resource = ResourceId(number);
             let settings = ResourceSettings::read(hive, resource, &defaults)?;
@@ -209,18 +181,11 @@ impl Model {
         for (group, settings) in &self.groups {
             settings.write(hive, *group);
         }
-        for (kind, settings) in &self.types {
-            let key = type_key(*kind);
-            let mut set = |name: &str, span: Duration| {
-                let millis = u32::try_from(span.as_millis()).unwrap_or(u32::MAX);
-                hive.set(&key, name, Value::Dword(millis));
-            };
-            set("LooksAlivePollInterval", settings.looks_alive_interval);
-            set("IsAlivePollInterval", settings.is_alive_interval);
-            set(PENDING_TIMEOUT, settings.pending_timeout);
-            set(DEADLOCK_TIMEOUT, settings.deadlock_timeout);
-            let most = Value::Dword(settings.maximum_monitors);
-            hive.set(&key, MAXIMUM_MONITORS, most);
+        for (name, registration) in &self.registered {
+            registration.write(hive, name);
+        }
+        for (name, settings) in &self.types {
+            settings.write(hive, name);
         }
         for (resource, settings) in &self.resources {
             settings.write(hive, *resource);
@@ -286,7 +251,7 @@ impl Model {
         let kind = settings.kind();
         let before =
             |(id, other): (ResourceId, &ResourceSettings)| id < resource && other.kind() == kind;
-        if kind.is_one_per_group() && self.of_group(group).any(before) {
+        if kind.descriptor().one_per_group && self.of_group(group).any(before) {
             return Err(ModelError::SecondOfGroup { resource, kind });
         }
         let same_group = |id: &ResourceId| {
@@ -302,9 +267,9 @@ impl Model {
             .providers()
             .filter_map(|id| self.resources.get(&id).map(ResourceSettings::kind))
             .collect();
-        match settings
-            .kind()
-            .requires()
+        match kind
+            .descriptor()
+            .requires
             .iter()
             .find(|needs| !needs.iter().any(|need| kinds.contains(need)))
         {
@@ -403,7 +368,7 @@ impl Model {
     pub fn intervals(&self, settings: &ResourceSettings, defaults: &Defaults) -> TypeSettings {
         let inherited = self
             .types
-            .get(&settings.kind())
+            .get(settings.type_name())
             .copied()
             .unwrap_or_else(|| TypeSettings::of(defaults));
         let own = |span: Option<Duration>, inherited| span.unwrap_or(inherited).max(INTERVAL_MIN);
@@ -423,37 +388,6 @@ fn generation(hive: &Hive) -> Generation {
     hive.text("", "Generation")
         .and_then(|word| word.parse().ok())
         .unwrap_or_default()
-}
-
-fn type_key(kind: ResourceKind) -> String {
-    format!("ResourceTypes\\{}", kind.label())
-}
-
-/// Timing of a type as the hive has it.
-fn read_type(hive: &Hive, kind: ResourceKind, defaults: &Defaults) -> TypeSettings {
-    let key = type_key(kind);
-    // 0 is forbidden: polling can never be switched off.
-    let span = |name, default| {
-        hive.dword(&key, name)
-            .filter(|millis| *millis > 0)
-            .map_or(default, |millis| Duration::from_millis(millis.into()))
-    };
-    let of = TypeSettings::of(defaults);
-    TypeSettings {
-        looks_alive_interval: span("LooksAlivePollInterval", of.looks_alive_interval),
-        is_alive_interval: span("IsAlivePollInterval", of.is_alive_interval),
-        pending_timeout: span(PENDING_TIMEOUT, of.pending_timeout),
-        deadlock_timeout: span(DEADLOCK_TIMEOUT, of.deadlock_timeout),
-        maximum_monitors: hive.dword(&key, MAXIMUM_MONITORS).unwrap_or(u32::MAX),
-    }
-}
-
-fn read_types(hive: &Hive, defaults: &Defaults) -> BTreeMap<ResourceKind, TypeSettings> {
-    let types = ResourceKind::ALL.into_iter();
-    types
-        .map(|kind| (kind, read_type(hive, kind, defaults)))
-        .filter(|(_, settings)| *settings != TypeSettings::of(defaults))
-        .collect()
 }
 
 fn nodes(texts: &[String]) -> impl Iterator<Item = NodeId> + '_ {

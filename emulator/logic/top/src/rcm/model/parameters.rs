@@ -3,24 +3,25 @@
 //!
 //! `Disk`, `Program` and the subkey `Parameters\\Properties` of plug-ins are our names.
 
+use base::property::Form;
 use base::{DiskId, NetworkId};
 use middle::database::{Hive, Value};
 
 use super::network_name;
 use super::resource::number;
-use crate::restype::{ResourceKind, ResourceParameters, SharePlace};
+use crate::restype::{Hosted, ResourceKind, ResourceParameters, Runner, SharePlace};
 
 /// MaxUsers without a limit.
 const UNLIMITED: u32 = u32::MAX;
 /// Whether a disk carries a cluster shared volume; where the product keeps that is unsourced.
 const SHARED: &str = "IsClusterSharedVolume";
 
-/// Reads the properties below a resource's key; what is missing is empty.
-pub(super) fn read(hive: &Hive, key: &str, kind: ResourceKind) -> ResourceParameters {
+/// Reads the properties below a resource's key; what is missing has its default.
+pub(super) fn read(hive: &Hive, key: &str, type_name: &str) -> ResourceParameters {
     let key = format!("{key}\\Parameters");
     let text = |name| hive.text(&key, name).unwrap_or_default().to_owned();
     let network = || NetworkId(u8::try_from(number(hive, &key, "Network")).unwrap_or(u8::MAX));
-    match kind {
+    match ResourceKind::from_label(type_name).unwrap_or(ResourceKind::Registered) {
         ResourceKind::PhysicalDisk => ResourceParameters::PhysicalDisk {
             disk: DiskId(number(hive, &key, "Disk")),
             shared: hive.dword(&key, SHARED).is_some_and(|it| it != 0),
@@ -55,49 +56,28 @@ pub(super) fn read(hive: &Hive, key: &str, kind: ResourceKind) -> ResourceParame
                 .filter(|count| *count != UNLIMITED),
             place: SharePlace::default(),
         },
-        ResourceKind::PlugIn => ResourceParameters::PlugIn {
-            program: text("Program"),
-            properties: properties(hive, &key),
-        },
-        program => read_program(program, text, hive.dword(&key, "JobCompletionTimeout")),
+        _ => ResourceParameters::Hosted(read_hosted(hive, &key, type_name)),
     }
 }
 
-/// Types that stand for a service, a script or a program.
-fn read_program(
-    kind: ResourceKind,
-    text: impl Fn(&'static str) -> String,
-    timeout: Option<u32>,
-) -> ResourceParameters {
-    let (database, backup) = ("DatabasePath", "BackupPath");
-    match kind {
-        ResourceKind::GenericService => ResourceParameters::GenericService {
-            service: text("ServiceName"),
-            startup_parameters: text("StartupParameters"),
-        },
-        ResourceKind::GenericScript => ResourceParameters::GenericScript {
-            script: text("ScriptFilepath"),
-        },
-        ResourceKind::DhcpService => ResourceParameters::DhcpService {
-            database_path: text(database),
-            backup_path: text(backup),
-        },
-        ResourceKind::WinsService => ResourceParameters::WinsService {
-            database_path: text(database),
-            backup_path: text(backup),
-        },
-        ResourceKind::PrintSpooler => ResourceParameters::PrintSpooler {
-            spool_directory: text("DefaultSpoolDirectory"),
-            job_completion_timeout: timeout.unwrap_or(0),
-        },
-        ResourceKind::VirtualMachine => ResourceParameters::VirtualMachine {
-            machine: text("VmID"),
-        },
-        _ => ResourceParameters::GenericApplication {
-            command_line: text("CommandLine"),
-            current_directory: text("CurrentDirectory"),
-        },
+fn read_hosted(hive: &Hive, key: &str, type_name: &str) -> Hosted {
+    let mut hosted = Hosted::new(type_name);
+    // All resources of a registered type run the program of their type.
+    let source = match hosted.kind() {
+        ResourceKind::Registered => &super::types::key(type_name),
+        _ => key,
+    };
+    for (name, value) in &mut hosted.values {
+        match hive.value(source, name) {
+            Some(Value::Text(text)) => value.clone_from(text),
+            Some(Value::Dword(number)) => *value = number.to_string(),
+            _ => {}
+        }
     }
+    if let Runner::PlugIn { .. } = hosted.kind().runner() {
+        hosted.named = properties(hive, key);
+    }
+    hosted
 }
 
 fn properties(hive: &Hive, key: &str) -> Vec<(String, String)> {
@@ -117,11 +97,9 @@ pub(super) fn write(hive: &mut Hive, key: &str, parameters: &ResourceParameters)
     for (name, value) in values(parameters) {
         hive.set(&key, name, value);
     }
-    if let ResourceParameters::PlugIn { properties, .. } = parameters {
-        for (name, value) in properties {
-            let key = format!("{key}\\Properties");
-            hive.set(&key, name, Value::Text(value.clone()));
-        }
+    for (name, value) in parameters.hosted().iter().flat_map(|it| &it.named) {
+        let key = format!("{key}\\Properties");
+        hive.set(&key, name, Value::Text(value.clone()));
     }
 }
 
@@ -155,43 +133,20 @@ fn values(parameters: &ResourceParameters) -> Vec<(&'static str, Value)> {
             ("Path", text(path)),
             ("MaxUsers", Value::Dword(max_users.unwrap_or(UNLIMITED))),
         ],
-        ResourceParameters::GenericApplication {
-            command_line,
-            current_directory,
-        } => vec![
-            ("CommandLine", text(command_line)),
-            ("CurrentDirectory", text(current_directory)),
-        ],
-        ResourceParameters::GenericService {
-            service,
-            startup_parameters,
-        } => vec![
-            ("ServiceName", text(service)),
-            ("StartupParameters", text(startup_parameters)),
-        ],
-        ResourceParameters::GenericScript { script } => vec![("ScriptFilepath", text(script))],
-        ResourceParameters::DhcpService {
-            database_path,
-            backup_path,
+        ResourceParameters::Hosted(hosted) if hosted.kind() == ResourceKind::Registered => {
+            Vec::new()
         }
-        | ResourceParameters::WinsService {
-            database_path,
-            backup_path,
-        } => vec![
-            ("DatabasePath", text(database_path)),
-            ("BackupPath", text(backup_path)),
-        ],
-        ResourceParameters::PrintSpooler {
-            spool_directory,
-            job_completion_timeout,
-        } => vec![
-            ("DefaultSpoolDirectory", text(spool_directory)),
-            (
-                "JobCompletionTimeout",
-                Value::Dword(*job_completion_timeout),
-            ),
-        ],
-        ResourceParameters::VirtualMachine { machine } => vec![("VmID", text(machine))],
-        ResourceParameters::PlugIn { program, .. } => vec![("Program", text(program))],
+        ResourceParameters::Hosted(hosted) => hosted_values(hosted),
     }
+}
+
+fn hosted_values(hosted: &Hosted) -> Vec<(&'static str, Value)> {
+    let declared = hosted.kind().descriptor().properties.iter();
+    let values = declared.filter(|it| it.starts).map(|property| {
+        let text = hosted.value(property.name);
+        let number = text.parse().ok().filter(|_| property.form != Form::Text);
+        let value = number.map_or_else(|| Value::Text(text.to_owned()), Value::Dword);
+        (property.name, value)
+    });
+    values.collect()
 }

@@ -3,7 +3,7 @@
 use base::{GroupId, ResourceId};
 use middle::database::Hive;
 
-use super::{GroupSettings, Model, ModelError, ResourceSettings, generation, read_types};
+use super::{GroupSettings, Model, ModelError, ResourceSettings, generation};
 
 impl Model {
     /// What [`Self::read`] makes of `hive`, given that this model was read from `before`.
@@ -22,7 +22,7 @@ impl Model {
     fn reread_key(&mut self, hive: &Hive, key: &str) -> Option<()> {
         let defaults = generation(hive).defaults();
         let mut parts = key.split('\\');
-        let is_used = |label: &str| self.resources.values().any(|it| it.kind().label() == label);
+        let is_used = |label: &str| self.resources.values().any(|it| it.type_name() == label);
         match (parts.next()?, parts.next()?) {
             ("Groups", number) => {
                 let id = GroupId(number.parse().ok()?);
@@ -32,7 +32,7 @@ impl Model {
                 let id = ResourceId(number.parse().ok()?);
                 *self.resources.get_mut(&id)? = ResourceSettings::read(hive, id, &defaults).ok()?;
             }
-            ("ResourceTypes", label) if !is_used(label) => self.types = read_types(hive, &defaults),
+            ("ResourceTypes", label) if !is_used(label) => self.read_types(hive, &defaults),
             _ => return None,
         }
         Some(())

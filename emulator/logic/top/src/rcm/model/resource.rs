@@ -9,7 +9,7 @@ use base::{Defaults, GroupId, NodeSet, ResourceId};
 use middle::database::{Hive, Value};
 
 use super::parameters;
-use super::{DEADLOCK_TIMEOUT, ModelError, PENDING_TIMEOUT};
+use super::{DEADLOCK_TIMEOUT, ModelError, PENDING_TIMEOUT, Registration, TypeSettings};
 use crate::rcm::Dependencies;
 use crate::restype::{CheckpointKey, CheckpointKind, ResourceKind, ResourceParameters};
 
@@ -101,10 +101,10 @@ impl ResourceSettings {
     pub fn bare(
         name: impl Into<String>,
         group: GroupId,
-        kind: ResourceKind,
+        type_name: &str,
         defaults: &Defaults,
     ) -> Self {
-        let parameters = parameters::read(&Hive::default(), "", kind);
+        let parameters = parameters::read(&Hive::default(), "", type_name);
         Self::new(name, group, parameters, defaults)
     }
 
@@ -112,6 +112,12 @@ impl ResourceSettings {
     #[must_use]
     pub fn kind(&self) -> ResourceKind {
         self.parameters.kind()
+    }
+
+    /// The name of its type, built in or registered.
+    #[must_use]
+    pub fn type_name(&self) -> &str {
+        self.parameters.type_name()
     }
 
     /// The key of a resource.
@@ -131,15 +137,15 @@ impl ResourceSettings {
     ) -> Result<Self, ModelError> {
         let key = Self::key(resource);
         let label = hive.text(&key, "Type").unwrap_or_default();
-        let kind = ResourceKind::from_label(label).ok_or_else(|| ModelError::UnknownType {
-            resource,
-            label: label.to_owned(),
-        })?;
+        if ResourceKind::from_label(label).is_none() && Registration::read(hive, label).is_none() {
+            let label = label.to_owned();
+            return Err(ModelError::UnknownType { resource, label });
+        }
         let group = GroupId(number(hive, &key, "Group"));
         let name = hive.text(&key, "Name").unwrap_or_default();
-        let parameters = parameters::read(hive, &key, kind);
+        let parameters = parameters::read(hive, &key, label);
         let mut settings = Self::new(name, group, parameters, defaults);
-        let inherited = super::read_type(hive, kind, defaults);
+        let inherited = TypeSettings::read(hive, label, defaults);
         settings.pending_timeout = inherited.pending_timeout;
         settings.deadlock_timeout = inherited.deadlock_timeout;
         let expression = hive.text(&key, "DependencyExpression").unwrap_or_default();
@@ -197,7 +203,7 @@ impl ResourceSettings {
         self.write_timeouts(hive, &key);
         let mut set = |name: &str, value| hive.set(&key, name, value);
         set("Name", Value::Text(self.name.clone()));
-        set("Type", Value::Text(self.kind().label().to_owned()));
+        set("Type", Value::Text(self.type_name().to_owned()));
         set("Group", Value::Dword(self.group.0.into()));
         let expression = self.dependencies.to_string();
         set("DependencyExpression", Value::Text(expression));
@@ -237,7 +243,7 @@ impl ResourceSettings {
     /// Writes what is not inherited from the type.
     fn write_timeouts(&self, hive: &mut Hive, key: &str) {
         let defaults = super::generation(hive).defaults();
-        let inherited = super::read_type(hive, self.kind(), &defaults);
+        let inherited = TypeSettings::read(hive, self.type_name(), &defaults);
         if self.pending_timeout != inherited.pending_timeout {
             hive.set(key, PENDING_TIMEOUT, span(self.pending_timeout));
         }

@@ -1,6 +1,8 @@
+use middle::database::Value;
+
 use super::*;
 use crate::rcm::Dependencies;
-use crate::restype::{NameSettings, ResourceParameters, SharePlace};
+use crate::restype::{Hosted, NameSettings, ResourceParameters, SharePlace};
 use base::{DiskId, NetworkId};
 
 fn defaults() -> Defaults {
@@ -37,6 +39,7 @@ fn model() -> Model {
             (ResourceId(2), name(GroupId(1), "[1]")),
         ]),
         types: BTreeMap::new(),
+        registered: BTreeMap::new(),
     }
 }
 
@@ -88,9 +91,8 @@ fn a_model_reads_back_as_it_was_written() {
         resource.separate_monitor = true;
         resource.persistent_state = Some(false);
     }
-    let kind = ResourceKind::IpAddress;
     model.types.insert(
-        kind,
+        "IP Address".to_owned(),
         TypeSettings {
             looks_alive_interval: Duration::from_secs(2),
             is_alive_interval: Duration::from_secs(30),
@@ -124,10 +126,11 @@ fn every_type_keeps_its_private_properties() {
             max_users: Some(10),
             place: SharePlace::default(),
         },
-        ResourceParameters::GenericApplication {
-            command_line: "app --run".into(),
-            current_directory: "C:\\".into(),
-        },
+        ResourceParameters::Hosted(
+            Hosted::new("Generic Application")
+                .with("CommandLine", "app --run")
+                .with("CurrentDirectory", "7"),
+        ),
         ResourceParameters::Ipv6Address {
             network: NetworkId(1),
             address: "fd00::9".into(),
@@ -135,17 +138,14 @@ fn every_type_keeps_its_private_properties() {
         ResourceParameters::DistributedNetworkName {
             name: "SOFS".into(),
         },
-        ResourceParameters::GenericService {
-            service: "demo-svc".into(),
-            startup_parameters: "-v".into(),
-        },
-        ResourceParameters::GenericScript {
-            script: "check.sh".into(),
-        },
-        ResourceParameters::PlugIn {
-            program: "own --resource".into(),
-            properties: vec![("Colour".into(), "blue".into())],
-        },
+        ResourceParameters::Hosted(Hosted::new("Generic Service").with("StartupParameters", "-v")),
+        ResourceParameters::Hosted(
+            Hosted::new("Generic Script").with("ScriptFilepath", "check.sh"),
+        ),
+        ResourceParameters::Hosted(Hosted {
+            named: vec![("Colour".into(), "blue".into())],
+            ..Hosted::new("Plug-in").with("Program", "own --resource")
+        }),
     ];
     for parameters in parameters {
         let mut model = model();
@@ -195,7 +195,7 @@ fn a_resources_interval_beats_its_types_which_beats_the_generations() {
         is_alive_interval: Duration::from_secs(30),
         ..TypeSettings::of(&defaults())
     };
-    model.types.insert(ResourceKind::IpAddress, settings);
+    model.types.insert("IP Address".to_owned(), settings);
     assert_eq!(seconds(&model), (3, 30));
     let own = Some(Duration::from_secs(1));
     model

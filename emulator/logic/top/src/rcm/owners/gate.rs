@@ -309,7 +309,7 @@ impl Rcm {
         let isolates = turn.middle().settings.resiliency.isolates();
         for id in order.iter().rev() {
             let known = self.model.resources.get(id);
-            let is_machine = known.is_some_and(|it| it.kind() == ResourceKind::VirtualMachine);
+            let is_machine = known.is_some_and(|it| it.kind().is_machine());
             let Some(resource) = self.resources.get(id) else {
                 continue;
             };

@@ -11,7 +11,6 @@ use crate::api::code;
 use crate::rcm::Rcm;
 use crate::rcm::requests::commands::Refusal;
 use crate::rcm::turn::Turn;
-use crate::restype::ResourceKind;
 
 /// Bit of a group's StatusInformation: nobody monitors it.
 pub(crate) const UNMONITORED: u32 = 0x100;
@@ -33,7 +32,7 @@ impl Rcm {
 
     fn is_of_machines(&self, group: GroupId) -> bool {
         let mut resources = self.model.of_group(group);
-        resources.any(|(_, settings)| settings.kind() == ResourceKind::VirtualMachine)
+        resources.any(|(_, settings)| settings.kind().is_machine())
     }
 
     /// Whether a group's virtual machines run on an isolated node.

@@ -204,7 +204,7 @@ impl Rcm {
             GET_CLASS_INFO => Some([dword(class(kind)), dword(0)].concat()),
             GET_REQUIRED_DEPENDENCIES => Some(required(kind)),
             GET_NAME if code < OF_TYPES => Some(text(&settings.name)),
-            GET_RESOURCE_TYPE if code < OF_TYPES => Some(text(kind.label())),
+            GET_RESOURCE_TYPE if code < OF_TYPES => Some(text(settings.type_name())),
             GET_ID if code < OF_TYPES => Some(text(&id.to_string())),
             _ => None,
         }
@@ -212,12 +212,11 @@ impl Rcm {
 
     /// A resource of the type that runs on this node; its host answers for the type.
     pub(crate) fn of_type(&self, turn: &Turn<'_, '_>, label: &str) -> Option<ResourceId> {
-        let kind = ResourceKind::from_label(label)?;
         let here: NodeId = turn.me();
         self.model
             .resources
             .iter()
-            .filter(|(_, settings)| settings.kind() == kind)
+            .filter(|(_, settings)| settings.type_name() == label)
             .map(|(id, settings)| (id, self.owners.get(&settings.group) == Some(&here)))
             .max_by_key(|(id, here)| (*here, std::cmp::Reverse(**id)))
             .map(|(id, _)| *id)
@@ -229,25 +228,26 @@ const ARBITRATION_TIMEOUT_SECONDS: u32 = 60;
 
 /// CLUS_CHAR_*: quorum-capable 1, one per group 0x80.
 fn characteristics(kind: ResourceKind) -> u32 {
-    let quorum_capable = kind.runner() != Runner::Host;
-    u32::from(quorum_capable) | (u32::from(kind.is_one_per_group()) << 7)
+    let quorum_capable = matches!(kind.runner(), Runner::Disk | Runner::Witness);
+    u32::from(quorum_capable) | (u32::from(kind.descriptor().one_per_group) << 7)
 }
 
 /// CLUSTER_RESOURCE_CLASS: storage 1, network 2, otherwise unknown 0.
 fn class(kind: ResourceKind) -> u32 {
-    match kind {
-        ResourceKind::PhysicalDisk => 1,
-        ResourceKind::IpAddress
-        | ResourceKind::Ipv6Address
-        | ResourceKind::NetworkName
-        | ResourceKind::DistributedNetworkName => 2,
+    match kind.runner() {
+        Runner::Disk => 1,
+        Runner::Network => 2,
         _ => 0,
     }
 }
 
 /// The labels of the required types, each as a text; an empty list where nothing is required.
 fn required(kind: ResourceKind) -> Vec<u8> {
-    let labels = kind.requires().iter().filter_map(|needs| needs.first());
+    let labels = kind
+        .descriptor()
+        .requires
+        .iter()
+        .filter_map(|needs| needs.first());
     labels.flat_map(|kind| text(kind.label())).collect()
 }
 

@@ -116,7 +116,7 @@ impl Rcm {
 
     /// What a resource stands for has one user, and a witness is made by a change of the quorum.
     fn refuse_parameters(&self, parameters: &ResourceParameters) -> Result<(), Refusal> {
-        if parameters.kind().runner() == Runner::Share {
+        if parameters.runner() == Runner::Witness {
             let reason = "a witness is made by a change of the quorum model".to_owned();
             return Err(Refusal(code::INVALID_REQUEST, reason));
         }

@@ -1,8 +1,7 @@
 //! Properties that nobody sets: worked out from what there is when somebody asks.
 //!
 //! Facts: reference sections 1.1 (StatusInformation of a resource), 3 (GroupType) and 4.1
-//! (QuorumType, QuorumTypeValue). Numbers are those of the product's metadata (source RS). Which
-//! resource gives a group its type is unsourced: the first of these kinds that it has.
+//! (QuorumType, QuorumTypeValue). Numbers are those of the product's metadata (source RS).
 
 use base::{Feature, GroupId, QuorumModel, ResourceId};
 use middle::database::Value;
@@ -13,6 +12,7 @@ use super::versions;
 use crate::api::Object;
 use crate::rcm::Rcm;
 use crate::rcm::model::CORE_GROUP;
+use crate::rcm::model::types::DISPLAY_NAME;
 use crate::rcm::turn::Turn;
 use crate::restype::{ResourceKind, ResourceParameters};
 
@@ -21,19 +21,6 @@ const LACKS_MEMORY: u32 = 0x8;
 /// The network of a resource does not work on its node (2012 R2 and later).
 const NETWORK_FAILURE: u32 = 0x20;
 
-/// The type of a group with a resource of this kind, the more telling ones first.
-const GROUP_TYPES: &[(ResourceKind, u32)] = &[
-    (ResourceKind::VirtualMachine, 111),
-    (ResourceKind::DistributedNetworkName, 114),
-    (ResourceKind::FileServer, 100),
-    (ResourceKind::FileShare, 100),
-    (ResourceKind::PrintSpooler, 101),
-    (ResourceKind::DhcpService, 102),
-    (ResourceKind::WinsService, 105),
-    (ResourceKind::GenericApplication, 107),
-    (ResourceKind::GenericService, 108),
-    (ResourceKind::GenericScript, 109),
-];
 const CORE: u32 = 1;
 const AVAILABLE_STORAGE: u32 = 2;
 const SHARED_VOLUME: u32 = 4;
@@ -52,6 +39,11 @@ impl Rcm {
             ("QuorumType", Object::Cluster) => Value::Text(quorum_type(settings).to_owned()),
             ("QuorumTypeValue", Object::Cluster) => Value::Dword(quorum_type_value(settings)),
             ("GroupType", Object::Group { group }) => Value::Dword(self.group_type(*group)),
+            (DISPLAY_NAME, Object::Type { label }) => {
+                let stored = turn.middle().hive.text(&object.key(), name);
+                let built_in = || ResourceKind::from_label(label)?.descriptor().display_name;
+                Value::Text(stored.or_else(built_in).unwrap_or(label).to_owned())
+            }
             ("DynamicWeight", Object::Node { node }) => {
                 let known = settings.nodes.get(node)?;
                 Value::Dword(known.dynamic_weight.min(known.weight))
@@ -78,11 +70,12 @@ impl Rcm {
         }
         let parameters = || self.model.of_group(group).map(|(_, it)| &it.parameters);
         let has = |kind| parameters().any(|it| it.kind() == kind);
-        let known = GROUP_TYPES.iter().find(|(kind, _)| has(*kind));
+        let claims = parameters().filter_map(|it| it.kind().descriptor().group_type);
+        let known = claims.min_by_key(|(_, rank)| *rank);
         let is_shared = |it| matches!(it, &ResourceParameters::PhysicalDisk { shared: true, .. });
         let disks = parameters().all(|it| it.kind() == ResourceKind::PhysicalDisk);
         match known {
-            Some((_, number)) => *number,
+            Some((number, _)) => number,
             None if disks && parameters().any(is_shared) => SHARED_VOLUME,
             None if disks && has(ResourceKind::PhysicalDisk) => AVAILABLE_STORAGE,
             None => UNKNOWN,

@@ -135,7 +135,7 @@ impl Rcm {
                 display_name,
                 dll,
             } => self.register_type(turn, name, display_name, dll),
-            AdminCommand::DeleteResourceType { name } => self.unregister_type(turn, name),
+            AdminCommand::DeleteResourceType { name } => self.unregister_type(name),
             AdminCommand::SetPrivate {
                 object,
                 name,

@@ -6,6 +6,7 @@
 use middle::database::{Change, HiveChange, Value};
 
 use super::commands::Refusal;
+use crate::api::property::Stored;
 use crate::api::{Object, code, private};
 use crate::rcm::Rcm;
 use crate::rcm::turn::Turn;
@@ -58,7 +59,7 @@ impl Rcm {
                 let reason = format!("{} can only be read", property.name);
                 Err(Refusal(code::INVALID_PARAMETER, reason))
             }
-            (Some(property), None) if property.names_what_runs() => {
+            (Some(property), None) if property.starts => {
                 let reason = format!("a resource has to have its {}", property.name);
                 Err(Refusal(code::INVALID_PARAMETER, reason))
             }

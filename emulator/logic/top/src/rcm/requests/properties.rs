@@ -16,14 +16,14 @@ use middle::topology;
 use super::commands::Refusal;
 use super::dependencies::EXPRESSION;
 use super::private::private_key;
-use crate::api::property::Property;
+use crate::api::property::{Property, Stored};
 use crate::api::{Entry, Object, code, private};
 use crate::rcm::Rcm;
 use crate::rcm::model::{Model, ResourceSettings};
 use crate::rcm::owners::isolated;
 use crate::rcm::owners::owner::members;
 use crate::rcm::turn::Turn;
-use crate::restype::{ResourceKind, ResourceParameters};
+use crate::restype::ResourceParameters;
 
 impl Rcm {
     /// The value of a property, or why there is none.
@@ -146,13 +146,11 @@ impl Rcm {
                 Err(Refusal(code::GROUP_NOT_FOUND, reason))
             }
             Object::Resource { resource } => self.group_of(*resource).map(|_| ()),
-            Object::Type { label } => match ResourceKind::from_label(label) {
-                Some(_) => Ok(()),
-                None => {
-                    let reason = format!("there is no resource type `{label}`");
-                    Err(Refusal(code::NOT_FOUND, reason))
-                }
-            },
+            Object::Type { label } if self.model.type_names().any(|it| it == label) => Ok(()),
+            Object::Type { label } => {
+                let reason = format!("there is no resource type `{label}`");
+                Err(Refusal(code::NOT_FOUND, reason))
+            }
             Object::Node { node } if turn.middle().settings.nodes.contains_key(node) => Ok(()),
             Object::Node { node } => {
                 let reason = format!("there is no node {node}");
@@ -303,11 +301,11 @@ impl Rcm {
             }
         }
         entries.extend(self.groups_and_resources(turn));
-        let types = ResourceKind::ALL.into_iter().map(|kind| Entry {
+        let types = self.model.type_names().map(|name| Entry {
             object: Object::Type {
-                label: kind.label().to_owned(),
+                label: name.to_owned(),
             },
-            name: kind.label().to_owned(),
+            name: name.to_owned(),
             owner: None,
             state: String::new(),
         });

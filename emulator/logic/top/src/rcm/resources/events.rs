@@ -9,7 +9,7 @@ use middle::settings::Witness;
 use crate::rcm::Rcm;
 use crate::rcm::requests::control::OF_TYPES;
 use crate::rcm::turn::Turn;
-use crate::restype::ResourceKind;
+use crate::restype::{ResourceKind, Runner};
 
 impl Rcm {
     fn event(turn: &mut Turn<'_, '_>, resource: ResourceId, event: ResourceEvent) {
@@ -24,13 +24,13 @@ impl Rcm {
     pub(crate) fn tell_not_online(&self, turn: &mut Turn<'_, '_>, id: ResourceId, code: u32) {
         match self.kind_of(id) {
             _ if code == code::ADDRESS_IN_USE => turn.notice(Notice::AddressInUse { resource: id }),
-            Some(ResourceKind::GenericApplication) => {
+            Some(kind) if matches!(kind.runner(), Runner::Program { .. }) => {
                 Self::event(turn, id, ResourceEvent::ProgramNotStarted);
             }
-            Some(ResourceKind::GenericService) if code == code::SERVICE_DOES_NOT_EXIST => {
+            Some(kind) if is_service(kind) && code == code::SERVICE_DOES_NOT_EXIST => {
                 Self::event(turn, id, ResourceEvent::ServiceNotOpened);
             }
-            Some(ResourceKind::GenericService) => {
+            Some(kind) if is_service(kind) => {
                 Self::event(turn, id, ResourceEvent::ServiceNotStarted);
             }
             Some(ResourceKind::FileShare) => {
@@ -63,7 +63,7 @@ impl Rcm {
             Some(ResourceKind::IpAddress | ResourceKind::Ipv6Address) => {
                 Self::event(turn, id, ResourceEvent::AddressUnhealthy);
             }
-            Some(ResourceKind::GenericService) => {
+            Some(kind) if is_service(kind) => {
                 Self::event(turn, id, ResourceEvent::ServiceFailed);
             }
             _ => {}
@@ -104,4 +104,8 @@ impl Rcm {
     pub(crate) fn tell_incomplete(turn: &mut Turn<'_, '_>, group: GroupId) {
         turn.notice(Notice::GroupIncomplete { group });
     }
+}
+
+fn is_service(kind: ResourceKind) -> bool {
+    matches!(kind.runner(), Runner::Service { .. })
 }

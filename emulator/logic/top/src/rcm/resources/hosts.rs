@@ -191,7 +191,7 @@ impl Rcm {
     /// Whether a resource that hung may get a host of its own: MaximumMonitors of its type is how
     /// many may.
     fn may_isolate(&self, id: ResourceId) -> bool {
-        let kind = |id: &ResourceId| self.model.resources.get(id).map(|it| it.kind());
+        let kind = |id: &ResourceId| self.model.resources.get(id).map(|it| it.type_name());
         let has_own = self.resources.iter().filter(|(_, it)| it.isolated);
         let count = has_own.filter(|(it, _)| kind(it) == kind(&id)).count();
         let most = self

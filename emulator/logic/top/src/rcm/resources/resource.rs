@@ -201,10 +201,11 @@ pub(crate) fn own_host(resource: ResourceId) -> HostId {
 pub(crate) const SHARED_HOST: HostId = HostId(0);
 
 fn place(resource: ResourceId, settings: &ResourceSettings, isolated: bool) -> Place {
-    match (settings.kind().runner(), &settings.parameters) {
+    match (settings.parameters.runner(), &settings.parameters) {
         (Runner::Disk, ResourceParameters::PhysicalDisk { disk, .. }) => Place::Disk(*disk),
-        (Runner::Share, _) => Place::Share,
-        _ if settings.separate_monitor || isolated || settings.kind().has_own_monitor() => {
+        (Runner::Witness, _) => Place::Share,
+        // Plug-ins never share a host (PLUG-1, PLUG-2).
+        _ if settings.separate_monitor || isolated || settings.parameters.is_plug_in() => {
             Place::Host(own_host(resource))
         }
         _ => Place::Host(SHARED_HOST),

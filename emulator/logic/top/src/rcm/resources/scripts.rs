@@ -13,13 +13,12 @@ use super::resource::Place;
 use crate::rcm::Rcm;
 use crate::rcm::model::{Model, ResourceSettings};
 use crate::rcm::turn::Turn;
-use crate::restype::ResourceKind;
 
 impl Rcm {
     /// The call of a resource lasts too long. If it is a script, it is given up; whether it is one.
     pub(crate) fn give_up_script(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) -> bool {
         let settings = self.model.resources.get(&id);
-        let is_script = settings.is_some_and(|it| it.kind() == ResourceKind::GenericScript);
+        let is_script = settings.is_some_and(|it| it.kind().is_script());
         let times_out = turn
             .middle()
             .settings
@@ -69,8 +68,8 @@ impl Rcm {
 /// The longest call of an entry point of a resource; absent where nobody watches.
 pub(crate) fn longest_call(model: &Model, settings: &ResourceSettings) -> Option<Duration> {
     let longest = model.deadlock_timeout(settings);
-    match settings.kind() {
-        ResourceKind::GenericScript => longest.map(|it| it.min(settings.pending_timeout)),
-        _ => longest,
+    match settings.kind().is_script() {
+        true => longest.map(|it| it.min(settings.pending_timeout)),
+        false => longest,
     }
 }

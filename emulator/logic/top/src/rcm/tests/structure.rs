@@ -11,10 +11,7 @@ use crate::rcm::model::{GroupSettings, Model, ResourceSettings};
 use crate::rcm::{Dependencies, ResourceParameters};
 
 fn app(name: &str, group: GroupId) -> ResourceSettings {
-    let parameters = ResourceParameters::GenericApplication {
-        command_line: "app".into(),
-        current_directory: String::new(),
-    };
+    let parameters = ResourceParameters::hosted_of(base::restype::ResourceKind::GenericApplication);
     ResourceSettings::new(name, group, parameters, &Generation::V2022.defaults())
 }
 
@@ -153,10 +150,7 @@ fn refusals_have_the_products_numbers_and_no_effect() {
         with_resources,
     };
     let printer = |name: &str| {
-        let parameters = ResourceParameters::PrintSpooler {
-            spool_directory: String::new(),
-            job_completion_timeout: 0,
-        };
+        let parameters = ResourceParameters::hosted_of(base::restype::ResourceKind::PrintSpooler);
         ResourceSettings::new(name, group, parameters, &Generation::V2022.defaults())
     };
     let stray = {

@@ -47,10 +47,8 @@ impl Build {
 
     /// A generic application, which may depend on anything.
     pub(crate) fn app(&mut self, group: GroupId, depends: &str) -> ResourceId {
-        let parameters = ResourceParameters::GenericApplication {
-            command_line: "app".into(),
-            current_directory: String::new(),
-        };
+        let parameters =
+            ResourceParameters::hosted_of(base::restype::ResourceKind::GenericApplication);
         self.add(group, parameters, depends)
     }
 

@@ -1,0 +1,94 @@
+//! The parameters of a resource whose type the cluster service need not understand: a program, a
+//! service, a script or a model. Its descriptor says what they mean.
+
+use super::{ResourceKind, Runner};
+use crate::property::Unset;
+
+/// The type and the private properties of a resource, as its host gets them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Hosted {
+    /// The name of its type, built in or registered.
+    pub type_name: String,
+    /// The properties of its descriptor that it is started with; numbers are decimal.
+    pub values: Vec<(String, String)>,
+    /// Private properties that no descriptor declares. Only plug-ins get them.
+    pub named: Vec<(String, String)>,
+}
+
+impl Hosted {
+    /// The name under which a plug-in's command line is stored: with the resource if its type is
+    /// Plug-in, with the type if that is a registered one.
+    pub const PROGRAM: &'static str = "Program";
+
+    /// A resource with the defaults of its type. A type that is not built in is a registered one.
+    #[must_use]
+    pub fn new(type_name: &str) -> Self {
+        let kind = ResourceKind::from_label(type_name).unwrap_or(ResourceKind::Registered);
+        let starting = kind.descriptor().properties.iter().filter(|it| it.starts);
+        let values = starting.map(|it| {
+            let default = match it.unset {
+                Unset::Dword(number) => number.to_string(),
+                Unset::Text(text) => text.to_owned(),
+                Unset::Of(_) | Unset::Empty => String::new(),
+            };
+            (it.name.to_owned(), default)
+        });
+        Self {
+            type_name: type_name.to_owned(),
+            values: values.collect(),
+            named: Vec::new(),
+        }
+    }
+
+    /// The same with a property set, if it is one that the resource is started with.
+    #[must_use]
+    pub fn with(mut self, name: &str, value: &str) -> Self {
+        if let Some((_, known)) = self.values.iter_mut().find(|it| it.0 == name) {
+            value.clone_into(known);
+        }
+        self
+    }
+
+    /// Its type.
+    #[must_use]
+    pub fn kind(&self) -> ResourceKind {
+        ResourceKind::from_label(&self.type_name).unwrap_or(ResourceKind::Registered)
+    }
+
+    /// What runs it. A registered type without a program is a model.
+    #[must_use]
+    pub fn runner(&self) -> Runner {
+        match self.kind() {
+            ResourceKind::Registered if self.value(Self::PROGRAM).is_empty() => Runner::Model,
+            kind => kind.runner(),
+        }
+    }
+
+    /// The value of a property that it is started with; empty for any other.
+    #[must_use]
+    pub fn value(&self, name: &str) -> &str {
+        let found = self.values.iter().find(|it| it.0 == name);
+        found.map_or("", |it| &it.1)
+    }
+
+    /// The command line of its program, script or plug-in.
+    #[must_use]
+    pub fn command_line(&self) -> Option<&str> {
+        match self.runner() {
+            Runner::Program { command, .. }
+            | Runner::Script { command }
+            | Runner::PlugIn { command } => Some(self.value(command)),
+            _ => None,
+        }
+    }
+
+    /// The service that it stands for, by its name in the service control manager.
+    #[must_use]
+    pub fn service(&self) -> Option<&str> {
+        match self.runner() {
+            Runner::Service { name, .. } => Some(self.value(name)),
+            Runner::SystemService(name) => Some(name),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,225 @@
+//! Resource types as data: one [`Descriptor`] for each, which lab files, the cluster service and
+//! the resource hosts all read. The descriptors are in `table`.
+//!
+//! Facts: reference sections 2, 2.1 and 3.2. Design: docs/adr/0073.
+
+mod hosted;
+mod table;
+
+pub use hosted::Hosted;
+pub use table::{HOST_RECORD_TTL_SECONDS, ResourceKind};
+
+use crate::Generation;
+use crate::property::{InLab, Property};
+
+/// Everything about a resource type but the code that runs it.
+#[derive(Clone, Copy, Debug)]
+pub struct Descriptor {
+    /// Its name in Windows Server (CLUS_RESTYPE_NAME_*). In lower case and with hyphens for spaces
+    /// it is the keyword of lab files.
+    pub name: &'static str,
+    /// Its display name, where that is not its name.
+    pub display_name: Option<&'static str>,
+    /// What editors show about it, after its name, in the schema of lab files.
+    pub help: &'static str,
+    /// How error messages about its release call a resource of it.
+    pub noun: &'static str,
+    /// The first release that has it.
+    pub since: Generation,
+    /// What runs its resources.
+    pub runner: Runner,
+    /// Its private properties.
+    pub properties: &'static [Property],
+    /// The keys that it takes in lab files, besides those of its properties.
+    pub keys: &'static [&'static str],
+    /// Required dependencies: of every list one type at least (reference section 3.2).
+    pub requires: &'static [&'static [ResourceKind]],
+    /// What LooksAlive checks in current releases.
+    pub looks_alive: &'static [Check],
+    /// What IsAlive checks in addition.
+    pub is_alive: &'static [Check],
+    /// A group may have only one resource of it.
+    pub one_per_group: bool,
+    /// The GroupType of a group that has a resource of it, and the rank of that claim: the lowest
+    /// rank in a group wins. Numbers are from source RS; the ranks are unsourced.
+    pub group_type: Option<(u32, u8)>,
+    /// Shortest and longest time of Online in the simulator, in milliseconds; unsourced.
+    pub online_ms: (u64, u64),
+    /// If only the simulator can run it: how the refusal of other backends calls its resources.
+    pub only_simulated: Option<&'static str>,
+}
+
+/// What runs the resources of a type. Fields hold the names of private properties.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Runner {
+    /// The cluster disk driver.
+    Disk,
+    /// The client of the witness share. Only a change of the quorum creates such a resource.
+    Witness,
+    /// An address or a name on the network.
+    Network,
+    /// The server service.
+    Server,
+    /// A process that runs as long as the resource is online.
+    Program {
+        command: &'static str,
+        directory: &'static str,
+    },
+    /// A service that the node has to have.
+    Service {
+        name: &'static str,
+        arguments: &'static str,
+    },
+    /// The service of this name, which every node has: a model, unless the lab gives it a command.
+    SystemService(&'static str),
+    /// An executable that is called with the name of each entry point.
+    Script { command: &'static str },
+    /// A program that speaks the plug-in protocol, in a resource host of its own.
+    PlugIn { command: &'static str },
+    /// A virtual machine, which keeps running without the cluster service.
+    Machine { id: &'static str },
+    /// No program: it is online from Online to Offline, and healthy unless a fault is injected.
+    Model,
+}
+
+/// One thing that a health check looks at on the node where the resource runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Check {
+    /// The TCP/IP stack still has the address.
+    AddressEntry,
+    /// NetBT still has a device for the address.
+    NetbtDevice,
+    /// NetBT still has the name registered (2003).
+    NetbtName,
+    /// The redirector still has the name registered (2008 and later; event 1215).
+    RedirectorName,
+    /// The server service runs (event 1585).
+    ServerService,
+    /// The server service has the network name that the shares are scoped to (event 1586).
+    ScopedName,
+    /// The server service has the share.
+    Share,
+    /// The server service has the share under its network name (events 1054, 1055).
+    ScopedShare,
+    /// The first file of the share opens through the share's name.
+    FirstFile,
+    /// The share's directory exists.
+    Directory,
+    /// The service control manager says Running.
+    ServiceRunning,
+    /// The process exists.
+    Process,
+    /// The program's own answer to the entry point that is called.
+    OwnAnswer,
+}
+
+impl ResourceKind {
+    /// Its name in Windows Server. A resource of a registered type has its type's own name instead.
+    #[must_use]
+    pub fn label(self) -> &'static str {
+        self.descriptor().name
+    }
+
+    /// The built-in type of exactly this name.
+    #[must_use]
+    pub fn from_label(label: &str) -> Option<Self> {
+        Self::ALL.iter().copied().find(|it| it.label() == label)
+    }
+
+    /// What runs its resources.
+    #[must_use]
+    pub fn runner(self) -> Runner {
+        self.descriptor().runner
+    }
+
+    /// Whether its resources keep running without the cluster service.
+    #[must_use]
+    pub fn is_machine(self) -> bool {
+        matches!(self.runner(), Runner::Machine { .. })
+    }
+
+    /// Whether its resources are scripts.
+    #[must_use]
+    pub fn is_script(self) -> bool {
+        matches!(self.runner(), Runner::Script { .. })
+    }
+}
+
+impl Descriptor {
+    /// The private property of this name, whatever its case.
+    #[must_use]
+    pub fn property(&self, name: &str) -> Option<&'static Property> {
+        let mut properties = self.properties.iter();
+        properties.find(|it| it.name.eq_ignore_ascii_case(name))
+    }
+
+    /// Whether a resource of this type takes this key in lab files.
+    #[must_use]
+    pub fn takes(&self, wanted: &str) -> bool {
+        let is_it = |it: &Property| matches!(it.in_lab, InLab::Key { key, .. } if key == wanted);
+        self.keys.contains(&wanted) || self.properties.iter().any(is_it)
+    }
+}
+
+/// The keyword of lab files for the name of a type: `physical-disk` for `Physical Disk`.
+#[must_use]
+pub fn keyword(name: &str) -> String {
+    name.to_lowercase().replace(' ', "-")
+}
+
+/// Most types that may be registered in one cluster; our limit.
+pub const REGISTERED_MAX: usize = 64;
+/// Longest name, display name and DllName of a registered type, in bytes; our limit.
+pub const NAME_MAX: usize = 255;
+
+/// Why a type cannot be registered under this name, if it cannot. The name becomes a key of the
+/// cluster database.
+#[must_use]
+pub fn invalid_name(name: &str) -> Option<String> {
+    let is_forbidden = |it: char| it == '\\' || it.is_control();
+    let fits = (1..=NAME_MAX).contains(&name.len()) && name.trim() == name;
+    (!fits || name.contains(is_forbidden)).then(|| {
+        format!(
+            "the name of a resource type has 1 to {NAME_MAX} bytes, no backslash or control \
+             character, and no space at either end"
+        )
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_type_is_found_by_its_exact_name() {
+        for kind in ResourceKind::ALL {
+            assert_eq!(ResourceKind::from_label(kind.label()), Some(*kind));
+        }
+        assert_eq!(ResourceKind::from_label("physical disk"), None);
+    }
+
+    #[test]
+    fn a_runner_reads_only_properties_that_its_host_gets() {
+        for kind in ResourceKind::ALL {
+            let read = match kind.runner() {
+                Runner::Program { command, directory } => vec![command, directory],
+                Runner::Service { name, arguments } => vec![name, arguments],
+                Runner::Script { command } | Runner::PlugIn { command } => vec![command],
+                Runner::Machine { id } => vec![id],
+                _ => Vec::new(),
+            };
+            let hosted = Hosted::new(kind.label());
+            for name in read {
+                assert!(hosted.values.iter().any(|it| it.0 == name), "{name}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_name_that_would_be_another_key_of_the_database_is_invalid() {
+        for name in ["", " x", "a\\b", "a\nb", &"x".repeat(NAME_MAX + 1)] {
+            assert!(invalid_name(name).is_some(), "{name}");
+        }
+        assert_eq!(invalid_name("Ledger Engine (2.1)"), None);
+    }
+}

@@ -1,0 +1,313 @@
+//! The resource types: one entry for each. An entry lists what differs from [`PLAIN`].
+//!
+//! Facts: reference sections 2 (health checks), 2.1 (private properties) and 3.2 (required
+//! dependencies). Where no page names a default, it is 0 or empty. The health checks of DHCP, WINS
+//! and the spooler are unsourced: they are checked as the services that they are.
+
+use super::{Check, Descriptor, Hosted, Runner};
+use crate::Generation::{V2003, V2008, V2008R2, V2012};
+use crate::property::{NONE, Property as P};
+use ResourceKind::{IpAddress, Ipv6Address, NetworkName, PhysicalDisk};
+
+/// The default of HostRecordTTL.
+pub const HOST_RECORD_TTL_SECONDS: u32 = 1200;
+
+const PLAIN: Descriptor = Descriptor {
+    name: "",
+    display_name: None,
+    help: "",
+    noun: "this resource type",
+    since: V2003,
+    runner: Runner::Model,
+    properties: &[],
+    keys: &[],
+    requires: &[],
+    looks_alive: &[],
+    is_alive: &[],
+    one_per_group: false,
+    group_type: None,
+    online_ms: (80, 200),
+    only_simulated: None,
+};
+
+const REGISTERED: Descriptor = Descriptor {
+    name: "registered type",
+    runner: Runner::PlugIn {
+        command: Hosted::PROGRAM,
+    },
+    properties: &[P::text(Hosted::PROGRAM).unlisted().starts()],
+    keys: &["memory"],
+    looks_alive: &[Check::OwnAnswer],
+    ..PLAIN
+};
+
+const ADDRESS: &[ResourceKind] = &[IpAddress, Ipv6Address];
+const WITH_DATABASE: &[P] = &[
+    P::text("DatabasePath").starts().key("path"),
+    P::text("BackupPath").starts().applied(),
+];
+
+macro_rules! types {
+    ($($kind:ident $name:literal { $($field:ident: $value:expr,)* })+) => {
+        /// A resource type.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        pub enum ResourceKind {
+            $(#[doc = $name] $kind,)+
+            /// Any type that an administrator has registered.
+            Registered,
+        }
+
+        impl ResourceKind {
+            /// The built-in types.
+            pub const ALL: &'static [Self] = &[$(Self::$kind),+];
+
+            /// Its entry of the table.
+            #[must_use]
+            pub fn descriptor(self) -> &'static Descriptor {
+                match self {
+                    $(Self::$kind => {
+                        const IT: Descriptor =
+                            Descriptor { name: $name, $($field: $value,)* ..PLAIN };
+                        &IT
+                    })+
+                    Self::Registered => &REGISTERED,
+                }
+            }
+        }
+    };
+}
+
+types! {
+    PhysicalDisk "Physical Disk" {
+        help: "needs `lun`",
+        runner: Runner::Disk,
+        keys: &["lun"],
+        properties: &[
+            P::unmodelled("Signature").until(V2003),
+            P::dword("SkipChkdsk", 0, 1, 0).until(V2003).ignored(),
+            P::dword("ConditionalMount", 0, 1, 1).until(V2003).ignored(),
+            // The cluster has the signature among the common properties.
+            P::unmodelled("DiskSignature"),
+            // 0 is an MBR, which all disks of a lab have.
+            P::dword("DiskIdType", 0, 5_000, 0).since(V2008).read_only().ignored(),
+            P::unmodelled("DiskIdGuid"),
+            P::dword("DiskRunChkDsk", 0, 5, 0).since(V2008).ignored(),
+            P::dword("MaintenanceMode", 0, 1, 0).since(V2008).read_only(),
+            // Our name: where Windows Server keeps it is unsourced.
+            P::dword("IsClusterSharedVolume", 0, 1, 0).since(V2008R2).starts(),
+            P::dword("DiskArbInterval", 1, NONE, 3).since(V2008).ignored(),
+            P::unmodelled("DiskArbType"),
+            P::text("DiskPath").since(V2008),
+            P::dword("DiskReload", 0, 1, 0).since(V2008).ignored(),
+            P::dword("MaxIoLatency", 0, NONE, 1_000).since(V2008).ignored(),
+            P::unmodelled("FastOnlineArbitrate"),
+            P::dword("DiskRecoveryAction", 0, 1, 0).since(V2012).ignored(),
+            P::dword("CsvEnforceWriteThrough", 0, 1, 0).since(V2012),
+            P::dword("EnableBlockCache", 0, 1, 0).since(V2012),
+        ],
+    }
+    FileShareWitness "File Share Witness" {
+        // Source: the cmdlet reference on Get-ClusterResourceType.
+        display_name: Some("File Share Quorum Witness"),
+        runner: Runner::Witness,
+        properties: &[
+            P::dword("ArbitrationDelay", 0, 60, 6),
+            P::dword("ImpersonateCNO", 0, 1, 1).since(V2012),
+        ],
+    }
+    CloudWitness "Cloud Witness" {
+        runner: Runner::Witness,
+    }
+    IpAddress "IP Address" {
+        help: "needs `address`",
+        runner: Runner::Network,
+        looks_alive: &[Check::AddressEntry],
+        online_ms: (400, 600),
+        properties: &[
+            P::text("Address").starts().key("address"),
+            // Network, and SubnetMask until it is set, are derived from the cluster's networks.
+            P::text("SubnetMask").ignored(),
+            P::text("Network").starts().optional_key("network"),
+            P::dword("EnableNetBIOS", 0, 2, 1).applied(),
+            P::dword("EnableDhcp", 0, 1, 0).ignored(),
+            P::text("DhcpAddress").since(V2008).read_only(),
+            P::text("DhcpServer").since(V2008).read_only(),
+            P::text("DhcpSubnetMask").since(V2008).read_only(),
+            P::dword("OverrideAddressMatch", 0, 1, 0).since(V2008).ignored(),
+            P::dword("ProbePort", 0, 65_535, 0).since(V2012).ignored(),
+            P::dword("ProbeFailureThreshold", 0, NONE, 0).since(V2012).ignored(),
+        ],
+    }
+    Ipv6Address "IPv6 Address" {
+        help: "needs `address` and `network`",
+        noun: "an IPv6 address",
+        since: V2008,
+        runner: Runner::Network,
+        looks_alive: &[Check::AddressEntry],
+        online_ms: (400, 600),
+        properties: &[
+            P::text("Address").read_only().key("address"),
+            P::text("Network").read_only().key("network"),
+        ],
+    }
+    NetworkName "Network Name" {
+        help: "needs `name` and an ip-address",
+        runner: Runner::Network,
+        keys: &["publish", "ttl", "register-all-ips"],
+        requires: &[ADDRESS],
+        looks_alive: &[Check::RedirectorName],
+        online_ms: (300, 500),
+        // ResourceData, the password, is not shown.
+        properties: &[
+            // The NetBIOS name; the resource itself may be called differently.
+            P::text("Name").read_only().key("name"),
+            P::text("DnsName").since(V2008).ignored(),
+            P::text("DnsSuffix").since(V2012).ignored(),
+            P::dword("HostRecordTTL", 0, NONE, HOST_RECORD_TTL_SECONDS).applied(),
+            P::dword("RegisterAllProvidersIP", 0, 1, 0).since(V2008).applied(),
+            P::dword("PublishPTRRecords", 0, 1, 0).since(V2008).applied(),
+            P::texts("Aliases").since(V2012).ignored(),
+            P::dword("RemapPipeNames", 0, 1, 0).ignored(),
+            P::unmodelled("ADAware"),
+            P::unmodelled("TimerCallbackAdditionalThreshold"),
+            // In which release it came is not documented.
+            P::dword("DeleteVcoOnResCleanup", 0, 1, 0).since(V2008).applied(),
+            P::unmodelled("VcoContainer"),
+            P::dword("RequireDNS", 0, 1, 0).until(V2003).applied(),
+            P::dword("RequireKerberos", 0, 1, 0).until(V2003).applied(),
+            // NONE until the first attempt.
+            P::dword("StatusDNS", 0, NONE, NONE).read_only(),
+            P::dword("StatusNetBIOS", 0, NONE, NONE).read_only(),
+            P::dword("StatusKerberos", 0, NONE, NONE).read_only(),
+            P::shown("LastDNSUpdateTime"),
+            P::text("ObjectGUID").read_only(),
+            P::text("CreatingDC").read_only(),
+            P::texts("ExcludeNetworks").since(V2012),
+        ],
+    }
+    FileServer "File Server" {
+        help: "depends on a network-name",
+        runner: Runner::Server,
+        looks_alive: &[Check::ServerService, Check::ScopedName],
+        group_type: Some((100, 30)),
+        online_ms: (60, 120),
+    }
+    FileShare "File Share" {
+        help: "needs `path`",
+        runner: Runner::Server,
+        keys: &["continuously-available"],
+        looks_alive: &[Check::ScopedShare],
+        group_type: Some((100, 30)),
+        online_ms: (20, 50),
+        properties: &[
+            P::text("ShareName").starts().optional_key("share"),
+            P::text("Path").starts().key("path"),
+            P::dword("MaxUsers", 0, NONE, NONE).until(V2008R2).applied(),
+            P::text("Remark").ignored(),
+            P::unmodelled("Security"),
+            P::unmodelled("Security Descriptor"),
+            P::dword("ShareSubDirs", 0, 1, 0).ignored(),
+            P::dword("HideSubDirShares", 0, 1, 0).ignored(),
+            P::dword("IsDfsRoot", 0, 1, 0).ignored(),
+            P::unmodelled("CSCCache"),
+            P::dword("CATimeout", 0, NONE, 0).since(V2012),
+        ],
+    }
+    GenericApplication "Generic Application" {
+        help: "needs `command`",
+        runner: Runner::Program { command: "CommandLine", directory: "CurrentDirectory" },
+        keys: &["memory"],
+        looks_alive: &[Check::Process],
+        group_type: Some((107, 70)),
+        properties: &[
+            P::text("CommandLine").starts().key("command"),
+            P::text("CurrentDirectory").starts().optional_key("directory"),
+            P::dword("InteractWithDesktop", 0, 1, 0).ignored(),
+            P::dword("UseNetworkName", 0, 1, 0).ignored(),
+        ],
+    }
+    DistributedNetworkName "Distributed Network Name" {
+        help: "needs `name`",
+        runner: Runner::Network,
+        looks_alive: &[Check::RedirectorName],
+        group_type: Some((114, 20)),
+        online_ms: (300, 500),
+        properties: &[
+            P::text("Name").read_only().key("name"),
+            P::unmodelled("DnsName"),
+            P::unmodelled("DnsSuffix"),
+            P::unmodelled("HostRecordTTL"),
+        ],
+    }
+    GenericService "Generic Service" {
+        help: "needs `service`",
+        runner: Runner::Service { name: "ServiceName", arguments: "StartupParameters" },
+        keys: &["memory"],
+        looks_alive: &[Check::ServiceRunning],
+        group_type: Some((108, 80)),
+        online_ms: (150, 400),
+        properties: &[
+            P::text("ServiceName").starts().key("service"),
+            P::text("StartupParameters").starts().applied(),
+            P::dword("UseNetworkName", 0, 1, 0).ignored(),
+        ],
+    }
+    GenericScript "Generic Script" {
+        help: "needs `script`",
+        runner: Runner::Script { command: "ScriptFilepath" },
+        keys: &["memory"],
+        looks_alive: &[Check::OwnAnswer],
+        group_type: Some((109, 90)),
+        properties: &[P::text("ScriptFilepath").starts().key("script")],
+    }
+    DhcpService "DHCP Service" {
+        help: "needs `path` and a disk",
+        runner: Runner::SystemService("DHCPServer"),
+        requires: &[&[PhysicalDisk]],
+        looks_alive: &[Check::ServiceRunning],
+        group_type: Some((102, 50)),
+        online_ms: (150, 400),
+        properties: WITH_DATABASE,
+    }
+    WinsService "WINS Service" {
+        help: "needs `path`, a disk and an ip-address",
+        runner: Runner::SystemService("WINS"),
+        requires: &[&[PhysicalDisk], ADDRESS],
+        looks_alive: &[Check::ServiceRunning],
+        group_type: Some((105, 60)),
+        online_ms: (150, 400),
+        properties: WITH_DATABASE,
+    }
+    PrintSpooler "Print Spooler" {
+        help: "needs `path`, a network-name and a disk",
+        runner: Runner::SystemService("Spooler"),
+        requires: &[&[NetworkName], &[PhysicalDisk]],
+        looks_alive: &[Check::ServiceRunning],
+        one_per_group: true,
+        group_type: Some((101, 40)),
+        online_ms: (150, 400),
+        properties: &[
+            P::text("DefaultSpoolDirectory").starts().key("path"),
+            P::dword("JobCompletionTimeout", 0, NONE, 0).starts().ignored(),
+        ],
+    }
+    VirtualMachine "Virtual Machine" {
+        help: "goes on without the cluster service. Backend `sim`",
+        noun: "a virtual machine",
+        since: V2008,
+        runner: Runner::Machine { id: "VmID" },
+        keys: &["memory"],
+        looks_alive: &[Check::Process],
+        group_type: Some((111, 10)),
+        only_simulated: Some("resources of type `virtual-machine`"),
+        properties: &[P::text("VmID").read_only().starts(), P::unmodelled("CheckHeartbeat")],
+    }
+    // Our name, not one of Windows Server.
+    PlugIn "Plug-in" {
+        help: "a program that speaks the plug-in protocol; needs `program`",
+        runner: Runner::PlugIn { command: Hosted::PROGRAM },
+        keys: &["memory"],
+        looks_alive: &[Check::OwnAnswer],
+        properties: &[P::text(Hosted::PROGRAM).unlisted().starts().key("program")],
+    }
+}
