@@ -9,6 +9,7 @@ mod manifests;
 mod markdown;
 mod purity;
 mod releases;
+mod resource_types;
 mod shape;
 mod source;
 mod text;
@@ -84,6 +85,7 @@ fn rules(tree: &Tree, config: &Config) -> Vec<Problem> {
     let mut found = sources.refused();
     found.extend(text::check(tree, config));
     found.extend(releases::check(tree, config));
+    found.extend(resource_types::check(tree));
     found.extend(shape::check(&sources, config));
     found.extend(dead::check(&sources));
     found.extend(tiers::check(&sources, config));

@@ -2,7 +2,7 @@
 
 use super::config::Config;
 use super::source::Sources;
-use super::{Problem, manifests, markdown, purity, rules};
+use super::{Problem, manifests, markdown, purity, resource_types, rules};
 use crate::tree::Tree;
 
 fn config() -> Config {
@@ -64,6 +64,24 @@ fn logic_that_compares_releases_is_named() {
     };
     assert!(is_named("it >= Generation::V2012") && is_named("it < base::Generation::V2008"));
     assert!(!is_named("match it { 1 => Generation::V2012 }"));
+}
+
+#[test]
+fn a_plain_resource_type_in_a_fifth_source_file_is_named() {
+    let count = |runner: &str, last: &str| {
+        let table = format!("Fax \"Fax Line\" {{\n runner: Runner::{runner},\n}}\n");
+        let tree = Tree::from([
+            (resource_types::TABLE, table.as_str()),
+            ("lab/a.rs", "ResourceKind::Fax"),
+            ("lab/b.rs", "\"Fax Line\""),
+            ("emulator/c.rs", "\"fax-line\""),
+            (last, "type: fax-line"),
+        ]);
+        resource_types::check(&tree).len()
+    };
+    assert_eq!(count("Model", "lab/d.rs"), 1);
+    assert_eq!(count("Model", "lab/tests/d.rs"), 0);
+    assert_eq!(count("Disk", "lab/d.rs"), 0);
 }
 
 #[test]

@@ -1,0 +1,64 @@
+//! Rule: a resource type that the cluster service need not understand is named in few source files.
+//! Everything else asks its descriptor.
+
+use super::Problem;
+use crate::tree::Tree;
+
+pub(super) const TABLE: &str = "emulator/logic/base/src/restype/table.rs";
+/// The table, the simulator's host, the real host, and one more.
+const FILES_MAX: usize = 4;
+/// The runners of disks, witnesses, addresses, names and shares.
+const UNDERSTOOD: [&str; 4] = ["Disk,", "Witness,", "Network,", "Server,"];
+
+pub(super) fn check(tree: &Tree) -> Vec<Problem> {
+    let table = tree.ending(".rs").find(|(path, _)| *path == TABLE);
+    let types = table.map(|(_, text)| plain_types(text)).unwrap_or_default();
+    let problems = types.into_iter().filter_map(|(line, variant, name)| {
+        let others = sources(tree).filter(|(_, text)| names(text, variant, name));
+        let others: Vec<&str> = others.map(|(path, _)| path).collect();
+        let text = format!(
+            "`{name}` is named in more than {FILES_MAX} source files; ask its descriptor in {}",
+            others.join(", ")
+        );
+        (others.len() >= FILES_MAX).then(|| Problem::new(TABLE, line, "resource-type", &text))
+    });
+    problems.collect()
+}
+
+/// Line, variant and name of each entry of the table that has a general runner.
+fn plain_types(table: &str) -> Vec<(usize, &str, &str)> {
+    let mut types = Vec::new();
+    for (number, line) in (1..).zip(table.lines().map(str::trim)) {
+        let head = line
+            .strip_suffix("\" {")
+            .and_then(|it| it.split_once(" \""));
+        let runner = line.strip_prefix("runner: Runner::");
+        if let Some((variant, name)) = head {
+            types.push((number, variant, name));
+        } else if runner.is_some_and(|it| UNDERSTOOD.contains(&it)) {
+            types.pop();
+        }
+    }
+    types
+}
+
+/// The sources of the emulator and the lab without their tests, and without the table.
+fn sources(tree: &Tree) -> impl Iterator<Item = (&str, &str)> {
+    let is_ours = |path: &str| path.starts_with("emulator/") || path.starts_with("lab/");
+    let files = tree.ending(".rs");
+    let files = files.filter(move |(path, _)| is_ours(path) && !path.contains("/test"));
+    let files = files.filter(|(path, _)| *path != TABLE);
+    files.map(|(path, text)| (path, text.split("mod tests {").next().unwrap_or(text)))
+}
+
+fn names(text: &str, variant: &str, name: &str) -> bool {
+    let keyword = name.to_lowercase().replace(' ', "-");
+    let spellings = [
+        format!("Kind::{variant}"),
+        format!("\"{name}\""),
+        format!("\"{keyword}\""),
+        format!("type: {keyword}"),
+    ];
+    let mut code = text.lines().filter(|it| !it.trim().starts_with("//"));
+    code.any(|line| spellings.iter().any(|it| line.contains(it)))
+}
