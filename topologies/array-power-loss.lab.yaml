@@ -22,7 +22,7 @@ cluster:
       - { cluster: quorate, for: 15s }
     explain: >-
       Five nodes have five votes, so nobody needs the witness disk. The file server has tried every
-      node in vain and stays failed.
+      node without success and stays failed.
 
   - name: power-returns
     do: online

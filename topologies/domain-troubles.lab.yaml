@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schemas/lab-1.schema.json
 #
 # A virtual server lives in the domain: its computer object, its NetBIOS names, its records. Each
-# trouble of the domain has its own symptom: some fail the name, some only warn, some are mended.
+# trouble of the domain has its own symptom: some fail the name, some only warn, some are repaired.
 lab: 2
 name: domain-troubles
 about:
@@ -41,7 +41,7 @@ scenario:
 
   - name: password-out-of-step
     fault: { directory: ad, do: change-password, account: FS1 }
-  - name: is-mended
+  - name: is-repaired
     do: move
     group: fs1
     expect:
@@ -49,7 +49,7 @@ scenario:
 
   - name: object-is-gone
     fault: { directory: ad, do: delete, account: FS1 }
-  - name: is-made-anew
+  - name: is-created-again
     do: move
     group: fs1
     expect:

@@ -1,7 +1,7 @@
 lab: 2
 name: force-quorum
 about:
-  title: Two of five nodes are all that is left, and an administrator's word stands for the votes
+  title: Two of five nodes are all that is left, and an administrator forces quorum
   level: advanced
   objectives:
     - a minority waits until it is told to go on

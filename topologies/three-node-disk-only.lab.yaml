@@ -2,7 +2,7 @@
 #
 # No majority, disk only: nodes have no say, whoever owns the quorum disk runs the cluster. Two of
 # three nodes may die at once, but the disk may not: it is a single point of failure, which is why
-# the product no longer recommends this model.
+# Microsoft no longer recommends this model.
 lab: 2
 name: three-node-disk-only
 about:

@@ -60,7 +60,7 @@ compare() {
         echo "passed: $name on $backend"
     elif [ "$code" = 3 ] && why=$(grep "backend \`$backend\` cannot have" "$log"); then
         echo "not played: $name on $backend: ${why#looksalive: }"
-    elif [ "$code" = 3 ] && why=$(grep 'cannot be had here' "$log"); then
+    elif [ "$code" = 3 ] && why=$(grep 'is not available here' "$log"); then
         skip_part "$name on $backend: ${why#looksalive: }"
     else
         fail "$name" "exit $code, and 0 on sim" "$log"

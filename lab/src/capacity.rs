@@ -67,7 +67,7 @@ impl Capacity {
         let busy = busy(self.began?, ticks()?).filter(|it| *it >= BUSY_MIN)?;
         let count = thread::available_parallelism().map_or(1, usize::from);
         Some(format!(
-            "the processor is the limit: {count} of them were busy for {busy} % of the time; take \
+            "the CPU is the limit: {count} cores were busy for {busy} % of the time; take \
              fewer nodes or longer heartbeats"
         ))
     }

@@ -30,7 +30,7 @@ pub enum LabError {
         why: String,
     },
     /// Machines cannot have adapters of their own here.
-    #[error("`expose: tun` cannot be had here: {0}")]
+    #[error("`expose: tun` is not available here: {0}")]
     NoAdapters(String),
     /// No container engine answers.
     #[error(

@@ -54,7 +54,7 @@ pub fn take_all_down() {
 /// A lab that cannot be taken away now is taken away by `gc`.
 pub(crate) fn say_if_left(removed: Result<(), LabError>) {
     if let Err(error) = removed {
-        eprintln!("{error}; `looksalive gc` takes away what is left");
+        eprintln!("{error}; `looksalive gc` removes what is left");
     }
 }
 

@@ -63,7 +63,7 @@ scenario:
       - expect: { group: web, is: online, node: n2, within: 60s }
     ask:
       text: The update is done. Let web run on n2 again.
-      deed: true
+      task: true
       answer: { group: web, is: online, node: n2, within: 30s }
       hint: It takes two orders. A paused node takes no groups.
     explain: >-

@@ -42,7 +42,7 @@ scenario:
       - expect: { group: web, is: online, within: 3m }
     ask:
       text: You have looked, and the other three are really off. Bring web back.
-      deed: true
+      task: true
       answer: { group: web, is: online, within: 3m }
       hint: Without quorum nobody takes orders about groups. A node can be told to go on all the same.
     explain: >-

@@ -103,7 +103,7 @@ struct Told {
 impl Told {
     fn of(cluster: &mut Cluster, alias: String, look: Look) -> Result<Self, String> {
         let none = || {
-            format!("{} is no member. {}", look.host, look.why)
+            format!("{} is not a member. {}", look.host, look.why)
                 .trim()
                 .to_owned()
         };

@@ -46,7 +46,8 @@ impl Guarded {
         while let Some(why) = self.attempt(&mut left, began.elapsed() > UNDO_MAX / 2) {
             if began.elapsed() > UNDO_MAX {
                 return Err(format!(
-                    "not all was taken back: {why}; `looksalive gc --subject FILE` goes on with {}",
+                    "the rollback is incomplete: {why}; `looksalive gc --subject FILE` \
+                     continues with {}",
                     self.journal.path.display()
                 ));
             }

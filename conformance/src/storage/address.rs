@@ -78,7 +78,7 @@ fn with_port(host: &str) -> Result<String, &'static str> {
     match after.split_once(':') {
         None => Ok(format!("{host}:{PORT}")),
         Some((_, port)) if port.parse::<u16>().is_ok_and(|port| port > 0) => Ok(host.to_owned()),
-        Some(_) => Err("the port is no number between 1 and 65535"),
+        Some(_) => Err("the port is not a number between 1 and 65535"),
     }
 }
 

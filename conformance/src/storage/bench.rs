@@ -56,7 +56,7 @@ pub(super) fn reach(library: &Library, address: &Address) -> Result<(), Unreacha
         Some(0) => Ok(()),
         Some(0x7f | 0x3f) => Err(unreachable(format!("there is no unit {}", address.lun))),
         Some(kind) => Err(unreachable(format!(
-            "unit {} is no disk but of peripheral type {kind:02X}h",
+            "LUN {} is not a disk; it has peripheral type {kind:02X}h",
             address.lun
         ))),
         None => Err(unreachable(format!(

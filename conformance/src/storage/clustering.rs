@@ -32,7 +32,7 @@ pub(super) fn cases() -> Vec<Case> {
         ),
         Case::new(
             "clustering/defence-by-registering-again",
-            "An owner that finds its key gone registers and reserves in vain while another holds",
+            "An owner that finds its key gone registers, but cannot reserve while another holds",
             SECTION,
             defence,
         ),
@@ -44,7 +44,7 @@ pub(super) fn cases() -> Vec<Case> {
         ),
         Case::new(
             "clustering/a-change-of-key-by-the-registered-key",
-            "REGISTER with old and new key changes it, and REGISTER AND IGNORE starts anew",
+            "REGISTER with old and new key changes it, and REGISTER AND IGNORE starts again",
             SECTION,
             change_of_key,
         ),

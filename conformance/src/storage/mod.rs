@@ -192,7 +192,7 @@ fn judge(case: &Case, array: &Array) -> Row {
     let (verdict, why) = match attempt(case, array) {
         Ok(()) => (Verdict::Passed, None),
         Err(Stop::Failed(why)) if case.basis == Basis::Hearsay => {
-            let why = format!("{why} (no standard text was read for this: judge it by yours)");
+            let why = format!("{why} (no standard text was read for this: check it against yours)");
             (Verdict::Inconclusive, Some(why))
         }
         Err(Stop::Failed(why)) => (Verdict::Failed, Some(why)),

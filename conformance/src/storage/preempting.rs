@@ -41,7 +41,7 @@ pub(super) fn cases() -> Vec<Case> {
         ),
         Case::new(
             "preempt/without-abort-ends-no-session",
-            "The victim's session stands, its reads and writes are judged by the new type",
+            "The victim's session stands, its reads and writes follow the new type",
             SECTION,
             victim_goes_on,
         ),

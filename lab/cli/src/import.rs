@@ -219,7 +219,7 @@ fn tell(written: &Written) {
     if written.guessed {
         output::error(
             "subnets, addresses or dependencies that were not listed are made up; \
-             `looksalive import --help` names the commands that tell them",
+             `looksalive import --help` names the commands that list them",
         );
     }
     if !written.missing.is_empty() {

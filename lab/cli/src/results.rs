@@ -47,7 +47,7 @@ impl Work {
     /// A command of this program on a lab.
     pub(crate) fn of(command: Vec<String>, lab: Option<&str>) -> anyhow::Result<Self> {
         let own = std::env::current_exe().and_then(fs::read);
-        let own = own.context("cannot read my own program")?;
+        let own = own.context("cannot read the looksalive executable")?;
         Ok(Self {
             command,
             lab: lab.map(|text| hash(text.as_bytes())),
@@ -186,7 +186,7 @@ fn read<F: DeserializeOwned>(path: &Path) -> anyhow::Result<Record<F>> {
         FILE_MAX >> 20
     );
     let record: Record<F> = serde_json::from_slice(&bytes)
-        .with_context(|| format!("{} is no result of a shard", path.display()))?;
+        .with_context(|| format!("{} is not the result of a shard", path.display()))?;
     if record.version != VERSION {
         bail!("{} is of another release of looksalive", path.display());
     }

@@ -70,8 +70,8 @@ fn told(variable: &dyn Fn(&str) -> Option<String>) -> Option<(Option<Shard>, Str
         None => (
             None,
             format!(
-                "{index} is set, but with {count} it does not name one of so many: all is done \
-                 here; name a part with --shard I/N"
+                "{index} is set, but with {count} it does not name a shard: everything runs \
+                 here; choose a shard with --shard I/N"
             ),
         ),
     })
@@ -154,7 +154,7 @@ mod tests {
         ] {
             let (shard, line) = said(variables).unwrap();
             assert_eq!(shard, None, "{variables:?}");
-            assert!(line.contains("all is done here"), "{line}");
+            assert!(line.contains("everything runs here"), "{line}");
         }
     }
 }

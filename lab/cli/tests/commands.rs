@@ -347,7 +347,7 @@ fn without_a_container_engine_a_lab_of_containers_is_not_built_and_doctor_says_w
     }
     let output = nowhere(&["doctor", "--backend", "docker"]);
     assert_eq!(output.status.code(), Some(3));
-    assert!(text(&output.stdout).contains("mend it with: "));
+    assert!(text(&output.stdout).contains("fix it with: "));
     let line = [
         "conformance",
         "run",

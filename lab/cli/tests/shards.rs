@@ -188,7 +188,7 @@ fn results_that_do_not_belong_together_are_refused_by_name() {
     refused(
         "shard-2-of-4.json",
         b"{\"version\":",
-        "is no result of a shard",
+        "is not the result of a shard",
     );
     refused(
         "shard-2-of-4.json",

@@ -53,11 +53,11 @@ pub fn attempt(lab: &Lab, seed: u64, question: Position, orders: &str) -> Result
 pub(crate) fn with_orders(lab: &Lab, question: Position, orders: &str) -> Result<Lab, String> {
     let found = ask::find(&lab.scenario, &|it| it == question);
     let Some((Answer::Deed(goal), shown)) = found.map(|(_, it, steps)| (&it.answer, steps)) else {
-        return Err("this lab asks for no deed there".to_owned());
+        return Err("this lab has no task there".to_owned());
     };
     let actions = actions(lab, orders)?;
     if actions.contains(&Action::Heal) && !play::ahead(shown).iter().any(|it| it == "do: heal") {
-        return Err("what is broken stays so here: give the cluster an order".to_owned());
+        return Err("faults cannot be healed in this task: run a cluster command".to_owned());
     }
     let goal = StepKind::Expect(vec![Expectation {
         position: Position::default(),
@@ -75,7 +75,7 @@ pub(crate) fn with_orders(lab: &Lab, question: Position, orders: &str) -> Result
 fn actions(lab: &Lab, orders: &str) -> Result<Vec<Action>, String> {
     let orders = orders.split(';').map(str::trim).filter(|it| !it.is_empty());
     if !(1..=ORDERS_MAX).contains(&orders.clone().count()) {
-        return Err(format!("a deed has 1 to {ORDERS_MAX} orders"));
+        return Err(format!("a task takes 1 to {ORDERS_MAX} commands"));
     }
     let context = file::words::Context::of(&lab.text)?;
     let read = |order| context.action(&[], &braced(order));

@@ -64,9 +64,9 @@ impl Wish {
     /// It is too long, or no wish.
     pub fn read(bytes: &[u8]) -> Result<Self, String> {
         if bytes.len() > WISH_BYTES_MAX {
-            return Err(format!("more than {WISH_BYTES_MAX} bytes are no lab"));
+            return Err(format!("a request has at most {WISH_BYTES_MAX} bytes"));
         }
-        serde_json::from_slice(bytes).map_err(|why| format!("this is no wish: {why}"))
+        serde_json::from_slice(bytes).map_err(|why| format!("invalid run request: {why}"))
     }
 
     /// Plays the lab in the simulator and films it, for as long as that is awaited.
@@ -98,7 +98,7 @@ impl Wish {
             !is_left && !is_too_long && recorder.has_room()
         });
         if is_left {
-            return Err("nobody waits for this film any more".to_owned());
+            return Err("the client has disconnected".to_owned());
         }
         let deed = self.deed.as_ref().map(|_| Outcome::of(&report, &session));
         let film = recorder.end(&session, report);
@@ -119,7 +119,9 @@ impl Wish {
 
     fn seed(&self, lab: &Lab) -> Result<u64, String> {
         match (&self.seed, lab.backend.seed) {
-            (Some(seed), _) => seed.parse().map_err(|_| format!("`{seed}` is no seed")),
+            (Some(seed), _) => seed
+                .parse()
+                .map_err(|_| format!("`{seed}` is not a valid seed")),
             (None, Some(Seed::Fixed(seed))) => Ok(seed),
             (None, Some(Seed::Random) | None) => Ok(1),
         }
@@ -181,7 +183,7 @@ fn moment(millis: f64) -> Result<Timestamp, String> {
     match span {
         // A quotient may lie a hair beside the whole nanosecond that is meant.
         Ok(span) if span <= LENGTH_MAX => Ok(Timestamp::ZERO + span),
-        _ => Err(format!("{millis} ms is no time of a film")),
+        _ => Err(format!("{millis} ms is outside the time of a run")),
     }
 }
 

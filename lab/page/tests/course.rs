@@ -56,7 +56,7 @@ fn found(film: &Value, question: &str, (from, to): (f64, f64)) -> Option<String>
         // A group that ran on several nodes would have no state of its own.
         seen(at(film, to, "groups", "web")["state"] == "Online", "1")
     } else if question.starts_with("n1 loses power. How many seconds") {
-        let after = (told(film, from, "n1 is missed")? - from) / 1e3;
+        let after = (told(film, from, "n1 is detected as down")? - from) / 1e3;
         Some(format!("{after:.0}"))
     } else if question.starts_with("n2 takes the data disk") {
         let waits = told(film, from, "n1 might have answered for it until now");

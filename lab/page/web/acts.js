@@ -103,7 +103,7 @@ const ACTS = {
 
 /** Everything that makes sense for a thing now. */
 function actsFor(kind, film, state, name) {
-  const mend = order("Mend everything that is broken", "{ do: heal }");
+  const mend = order("Heal all faults", "{ do: heal }");
   return [...ACTS[kind](film, state, name), state.faults.length > 0 && mend].filter(Boolean);
 }
 
@@ -121,7 +121,7 @@ function chooseAct(name, acts, when, done) {
     el("button", { class: "act", disabled: !when, click: () => (shut(), done(act)) }, act.say),
     line("- fault: ", act.fault), line("- ", act.step), line("PS> ", act.shell));
   const why = when ||
-    "This page holds a film only. To go on, save its lab file and use `looksalive open FILE`.";
+    "This page holds only a recording. To continue, save its lab file and use `looksalive open FILE`.";
   const nothing = "Nothing can be done to it now. Try another node or group.";
   open(name, el("p", {}, acts.length ? why : nothing), el("ul", { class: "acts" }, acts.map(item)));
 }

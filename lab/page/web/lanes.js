@@ -87,7 +87,7 @@ function marks(frames, x, end, width) {
     found.push(shape("line", { class: kind, x1: place, x2: place, y1: 0, y2: end }));
     const more = new Set(faults.map((it) => it.fault)).size - 1;
     const first = brief(faults[0].text).replace(/^fault \d+: /, "");
-    const words = heals ? "✓ mended" : `✕ ${first}${more ? ` and ${more} more` : ""}`;
+    const words = heals ? "✓ healed" : `✕ ${first}${more ? ` and ${more} more` : ""}`;
     const long = words.length * 7;
     const left = Math.max(0, Math.min(place, width - long));
     if (left < free) continue;

@@ -158,7 +158,7 @@ async function perform(wish, say) {
   if (document.body.hasAttribute("aria-busy")) return false;
   note(say ? `${say} …` : "The lab is played …");
   document.body.setAttribute("aria-busy", "true");
-  const film = (await play?.(wish)) ?? { error: "This page holds one film only, and not that." };
+  const film = (await play?.(wish)) ?? { error: "This page holds the recording of another run." };
   document.body.removeAttribute("aria-busy");
   if (film.error) {
     note("");
@@ -168,7 +168,7 @@ async function perform(wish, say) {
   const { old, at, stop, teach } = show;
   show.before = { film: show.film, wish: show.wish, old, at, stop, teach };
   take(develop(film), wish, show.film && wish.acts.length ? show.film : undefined);
-  note(film.cut_short ? "The run is longer than a film can be: this is its beginning." : "");
+  note(film.cut_short ? "The run is too long to record: this is its beginning." : "");
   return true;
 }
 

@@ -61,9 +61,9 @@ function someNodes(ask, say) {
 function deedSoFar(ask) {
   const orders = show.wish.deed?.[1];
   return [
-    orders && el("p", {}, "Your orders: ", el("code", {}, orders)),
+    orders && el("p", {}, "Your commands: ", el("code", {}, orders)),
     orders && el("p", {}, el("b", { class: "bad" }, "Not yet: "), show.film.deed.why_not.join("; ")),
-    el("p", {}, `Click a node or a group in the picture, and give ${orders ? "another" : "an"} order.`),
+    el("p", {}, `Click a node or a group in the picture, and choose ${orders ? "another" : "a"} command.`),
     choices(orders && choice("Start again", lesson.back),
       choice("Show me", () => (lesson.back(), lesson.answer(ask, orders ?? null, false)))),
   ];

@@ -97,7 +97,7 @@ impl Line {
         let speaks = |it: &State| it.voices.contains_key(life) || it.orders.is_none();
         let mut state = self.wait(state, left, |it| speaks(it) || !wanted(it));
         let voice = state.voices.remove(life);
-        voice.ok_or_else(|| io::Error::other("the machine did not start its part"))
+        voice.ok_or_else(|| io::Error::other("the machine did not start its process"))
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {

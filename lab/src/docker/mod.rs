@@ -283,7 +283,7 @@ impl Docker {
             return Ok(());
         }
         if !Path::new(TUN).exists() {
-            let why = format!("there is no {TUN}; mend it with: modprobe tun");
+            let why = format!("there is no {TUN}; fix it with: modprobe tun");
             return Err(LabError::NoAdapters(why));
         }
         if user != ROOT {
@@ -299,7 +299,7 @@ impl Docker {
         let (wants, name) = (wanted.processors?, &wanted.name);
         match nature.processors {
             Some(most) if wants > most => {
-                let text = format!("{name} wants {wants} processors and gets the {most} there are");
+                let text = format!("{name} asks for {wants} CPUs and gets the {most} that exist");
                 (self.wishes.progress)(&text);
                 Some(most)
             }

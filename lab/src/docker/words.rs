@@ -49,7 +49,7 @@ pub(crate) fn hello(stream: &mut UnixStream) -> io::Result<Hello> {
             return Ok(serde_json::from_slice(&line)?);
         }
         if line.len() >= HELLO_MAX {
-            return Err(io::Error::other("this is no machine of a lab"));
+            return Err(io::Error::other("the peer is not a machine of a lab"));
         }
         line.extend(byte);
     }

@@ -203,7 +203,6 @@ impl Live {
         gate: Gate,
     ) -> Result<Self, LabError> {
         let span = tracing::info_span!("lab", name = plan.lab, uid = %folder.uid()).entered();
-        tracing::info!(backend = options.backend.label(), folder = ?folder.path(), "building");
         let (lock, mut ledger) = begin(&plan, text, &folder, gate)?;
         let (sender, inbox) = mpsc::channel();
         let clock = Clock::start().at_speed(options.speed);
@@ -223,8 +222,8 @@ impl Live {
         let seats = plan.members.iter().zip(made);
         let seats = seats.map(|(member, machine)| Seat::new(member, machine, &folder));
         let share = plan.witness_share.as_ref();
-        let tap = options.record_frames.then(Tap::default);
         let mut lab = Self {
+            tap: options.record_frames.then(Tap::default),
             _cutter: Cutter::start(folder.path().join("logs")),
             seats: seats.collect::<Result<_, _>>()?,
             share: share.map(|it| Share::new(it, plan.members.len())),
@@ -255,7 +254,6 @@ impl Live {
             requests: 0,
             later: Vec::new(),
             log: Log::new(true),
-            tap,
             checks,
             calls: VecDeque::new(),
             until_gone: None,

@@ -46,7 +46,7 @@ pub(super) fn make_folder(folder: &LabFolder, gate: &Gate) -> Result<(), LabErro
         .map_err(LabError::path("look at", root))?
         .uid();
     if owner != rustix::process::getuid().as_raw() {
-        let error = std::io::Error::other("it belongs to somebody else; set LOOKSALIVE_STATE");
+        let error = std::io::Error::other("it belongs to another user; set LOOKSALIVE_STATE");
         return Err(LabError::path("use", root)(error));
     }
     let path = folder.path();

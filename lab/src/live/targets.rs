@@ -273,7 +273,7 @@ impl Live {
             2 => {
                 let why = reason(&self.folder.log(&format!("array-{name}")));
                 self.note(&format!(
-                    "array {name} does not start, and goes on trying: {why}"
+                    "array {name} does not start, and is retried: {why}"
                 ));
             }
             _ => {}

@@ -144,7 +144,7 @@ fn elements(text: &str) -> Result<Vec<Element>, String> {
     while open.len() < DEPTH_MAX {
         match reader
             .read_event()
-            .map_err(|why| format!("its status is no XML: {why}"))?
+            .map_err(|why| format!("its status is not XML: {why}"))?
         {
             Event::Start(tag) => {
                 let element = Element::new(open.last(), &tag);

@@ -144,5 +144,5 @@ fn order(action: &Action, seen: &Observation) -> Result<Deed, Refusal> {
 }
 
 fn no_command() -> Refusal {
-    unfit("it gives an order that this subject has no command for")
+    unfit("it needs an operation that this subject has no command for")
 }

@@ -57,7 +57,7 @@ impl Script {
         }
         match deeds.is_empty() {
             true => Err(unfit(
-                "the cluster does not tell the addresses of its nodes",
+                "the cluster does not report the addresses of its nodes",
             )),
             false => Ok(deeds),
         }

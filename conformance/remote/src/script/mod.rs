@@ -94,7 +94,7 @@ impl Script {
 
     pub(crate) fn member(&self, in_cases: &str) -> Result<Member, Refusal> {
         let found = self.survey.named().find(|(name, _)| name == in_cases);
-        let none = || unfit("it needs a machine that is no node of the cluster");
+        let none = || unfit("it needs a machine that is not a node of the cluster");
         found.map(|(_, it)| it.clone()).ok_or_else(none)
     }
 

@@ -126,7 +126,7 @@ pub enum Notice {
     GroupMonitored { group: GroupId },
     /// A node is no longer configured (event 1011).
     NodeEvicted { node: NodeId },
-    /// The view has quorum by an administrator's word alone: `have` of `total` votes, `needed` for
+    /// The view has only forced quorum: `have` of `total` votes, `needed` for
     /// quorum (ForceQuorum).
     QuorumForced { have: u32, needed: u32, total: u32 },
     /// Votes were counted: `have` of `total`, `needed` for quorum.

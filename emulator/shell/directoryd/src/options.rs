@@ -59,13 +59,13 @@ impl Options {
         } = self;
         if !is_netbios_name(netbios) {
             return Err(format!(
-                "`{netbios}` is no NetBIOS name for --netbios: it has 1 to \
+                "`{netbios}` is not a valid NetBIOS name for --netbios: it has 1 to \
                  {NETBIOS_CHARACTERS_MAX} letters, digits and hyphens, as CORP has"
             ));
         }
         if !is_netbios_name(controller) {
             return Err(format!(
-                "`{controller}` is no name for --controller: it is one label of at most \
+                "`{controller}` is not a valid name for --controller: it is one label of at most \
                  {NETBIOS_CHARACTERS_MAX} letters, digits and hyphens, as dc1 is"
             ));
         }
@@ -154,7 +154,7 @@ impl FromStr for KeyOption {
             _ => return Err(wrong("a key needs a name and a secret")),
         };
         let known = Algorithm::named(algorithm);
-        let unknown = || wrong(&format!("`{algorithm}` is no algorithm for signing"));
+        let unknown = || wrong(&format!("`{algorithm}` is not a known signing algorithm"));
         Ok(Self {
             name: name(key).map_err(OptionsError)?,
             algorithm: known.ok_or_else(unknown)?,

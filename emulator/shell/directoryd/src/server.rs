@@ -37,7 +37,7 @@ pub enum StartError {
     #[error("cannot use {}: {}", .0.display(), .1)]
     State(PathBuf, io::Error),
     /// A file in the state folder makes no sense.
-    #[error("{} is damaged: {}. Remove it to start anew", .0.display(), .1)]
+    #[error("{} is damaged: {}. Remove it to start again", .0.display(), .1)]
     Damaged(PathBuf, String),
     /// Something else of the machine.
     #[error(transparent)]

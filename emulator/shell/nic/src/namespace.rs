@@ -24,14 +24,14 @@ pub(crate) fn leave() -> io::Result<()> {
 pub fn is_possible() -> Result<(), String> {
     let open = File::options().read(true).write(true).open(TUN);
     if let Err(error) = open {
-        return Err(format!("{TUN}: {error}; mend it with: modprobe tun"));
+        return Err(format!("{TUN}: {error}; fix it with: modprobe tun"));
     }
     // In a thread of its own, which takes the namespace with it.
     let left = std::thread::spawn(leave).join();
     match left {
         Ok(Ok(())) => Ok(()),
         Ok(Err(error)) => Err(format!(
-            "no network namespace can be made: {error}; mend it with: sudo, for CAP_SYS_ADMIN and \
+            "no network namespace can be made: {error}; fix it with: sudo, for CAP_SYS_ADMIN and \
              CAP_NET_ADMIN"
         )),
         Err(_) => Err("the test for network namespaces failed".to_owned()),

@@ -230,7 +230,7 @@ impl LunAddress {
             None => None,
             Some(key) => {
                 let key = ReservationKey::new(key);
-                Some(key.ok_or_else(|| LunError::Unusable("zero is no key".to_owned()))?)
+                Some(key.ok_or_else(|| LunError::Unusable("zero is not a valid key".to_owned()))?)
             }
         };
         Lun::open(settings, scsi::Lun(self.lun), key, CONNECT_MAX).await

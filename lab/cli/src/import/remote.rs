@@ -70,7 +70,7 @@ fn ask(destination: &str) -> anyhow::Result<Vec<u8>> {
     let (listed, complaints) = listed?;
     // Before its last line the client may print a page about keys.
     let complaint = complaints.lines().rfind(|it| !it.trim().is_empty());
-    let complaint = complaint.unwrap_or("no word why").trim();
+    let complaint = complaint.unwrap_or("no reason given").trim();
     ensure!(ended.success() && !listed.is_empty(), "{complaint}");
     Ok(listed)
 }
@@ -94,7 +94,7 @@ fn talk(ssh: &mut Child) -> anyhow::Result<(Vec<u8>, String)> {
     output
         .take(limit)
         .read_to_end(&mut listed)
-        .context("cannot read what ssh says")?;
+        .context("cannot read the output of ssh")?;
     ensure!(listed.len() <= FILE_BYTES_MAX, "its listings do not end");
     let errors = errors.join().unwrap_or_default();
     Ok((listed, errors))

@@ -93,7 +93,7 @@ fn judge(hand_in: HandIn, own: &[Lab]) -> anyhow::Result<Student> {
     let lab = own.map_or_else(|| super::named(&hand_in.lab), Ok);
     let lab = lab.context("no --lab has its name")?;
     let seed = hand_in.seed.map(|seed| seed.parse());
-    let seed = run::seed(&lab, seed.transpose().context("its seed is no number")?);
+    let seed = run::seed(&lab, seed.transpose().context("its seed is not a number")?);
     let session = sim::open(lab.clone(), Options::new(seed))?;
     let mut student = Student {
         name: hand_in.name,

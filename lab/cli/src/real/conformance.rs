@@ -202,7 +202,9 @@ impl Run {
             return Ok(Exit::Usage);
         };
         if self.report.is_some() && clusters.len() != 1 {
-            output::error("--report keeps what one cluster did; name `sim`, `local` or `docker`");
+            output::error(
+                "--report saves the results of one cluster; name `sim`, `local` or `docker`",
+            );
             return Ok(Exit::Usage);
         }
         if clusters.is_empty() {

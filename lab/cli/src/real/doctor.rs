@@ -184,7 +184,7 @@ fn render(needs: &[Need]) -> String {
         match &need.missing {
             None => format!("{backend:<8} {what:<36} ok\n"),
             Some(why) => format!(
-                "{backend:<8} {what:<36} missing: {why}\n{:<8} {:<36} mend it with: {}\n",
+                "{backend:<8} {what:<36} missing: {why}\n{:<8} {:<36} fix it with: {}\n",
                 "", "", need.mend
             ),
         }
@@ -208,7 +208,7 @@ mod tests {
         }];
         let text = render(&needs);
         assert!(
-            text.contains(&why) && text.contains("mend it with: export A=B"),
+            text.contains(&why) && text.contains("fix it with: export A=B"),
             "{text}"
         );
         assert_eq!(document(&needs)["needs"][0]["missing"], why.as_str());

@@ -17,8 +17,9 @@ pub(crate) struct Image {
 
 impl Image {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let program = std::env::current_exe().context("cannot find my own program")?;
-        let image = lab::docker::saved_image(&program).context("cannot read my own program")?;
+        let program = std::env::current_exe().context("cannot find the looksalive executable")?;
+        let image =
+            lab::docker::saved_image(&program).context("cannot read the looksalive executable")?;
         let because = || format!("cannot write {}", self.file.display());
         results::replace(&self.file, &image.archive).with_context(because)?;
         output::print(&format!("{}\n", image.name))?;

@@ -129,8 +129,10 @@ impl Manifest {
         let image = match place.image {
             Some(image) => image,
             None => {
-                let program = std::env::current_exe().context("cannot find my own program")?;
-                lab::docker::image_name(&program).context("cannot read my own program")?
+                let program =
+                    std::env::current_exe().context("cannot find the looksalive executable")?;
+                lab::docker::image_name(&program)
+                    .context("cannot read the looksalive executable")?
             }
         };
         let results = format!("/results/{}", place.name);

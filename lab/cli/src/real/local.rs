@@ -65,7 +65,7 @@ fn options(seed: u64, backend: Backend) -> anyhow::Result<LiveOptions> {
     Ok(LiveOptions {
         backend,
         progress: output::error,
-        program: std::env::current_exe().context("cannot find my own program")?,
+        program: std::env::current_exe().context("cannot find the looksalive executable")?,
         root: lab::root(),
         seed,
         trace_polls: false,

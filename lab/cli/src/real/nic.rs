@@ -139,7 +139,7 @@ impl Watch {
             let line = json!({ "at_ms": at, "answers": answers });
             writeln!(out, "{line}").is_ok() && self.count.is_none_or(|count| looks < count)
         })
-        .with_context(|| format!("cannot look at {}", self.address))?;
+        .with_context(|| format!("cannot probe {}", self.address))?;
         Ok(if answered == looks {
             Exit::Good
         } else {

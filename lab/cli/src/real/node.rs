@@ -153,7 +153,7 @@ impl Node {
             adapters: absolute(self.adapters)?,
             namespace: absolute(self.namespace)?,
             server_service: absolute(self.server_service)?,
-            program: std::env::current_exe().context("cannot find my own program")?,
+            program: std::env::current_exe().context("cannot find the looksalive executable")?,
             mark: self.mark,
             epoch_nanos: self.epoch,
             speed: self.speed,

@@ -125,8 +125,8 @@ fn summary(status: &Status) -> String {
     };
     let (nodes, groups, seconds) = (nodes.len(), groups.len(), status.up_ms / 1_000);
     format!(
-        "{uid}  {lab}  {backend}  {quorum}, nodes up {up}/{nodes}, groups online {online}/{groups}, \
-         for {seconds} s\n"
+        "{uid}  {lab}  {backend}  {quorum}, nodes up {up}/{nodes}, \
+         groups online {online}/{groups}, for {seconds} s\n"
     )
 }
 

@@ -73,7 +73,7 @@ pub(super) fn collect(cluster: &RealCluster, format: Format) -> anyhow::Result<E
     let text = match commands.as_slice() {
         [] => "nothing was left behind\n".to_owned(),
         all => format!(
-            "taken back, each where it was needed:\n    {}\n",
+            "rolled back, each where it was needed:\n    {}\n",
             all.join("\n    ")
         ),
     };
@@ -87,7 +87,7 @@ pub(super) fn doctor(cluster: &RealCluster, format: Format) -> anyhow::Result<Ex
     let line = |it: &Finding| match &it.missing {
         None => format!("{:<36} ok\n", it.needs),
         Some(why) => format!(
-            "{:<36} missing: {why}\n{:<36} to mend it: {}\n",
+            "{:<36} missing: {why}\n{:<36} to fix it: {}\n",
             it.needs, "", it.mend
         ),
     };
@@ -159,7 +159,7 @@ fn words(value: &Value) -> String {
 fn judged(cases: &[Planned], with_commands: bool) -> String {
     let judged = cases.iter().filter(|it| it.why.is_none());
     let mut text = format!(
-        "\nwould be judged: {} of {}\n",
+        "\nwould be tested: {} of {}\n",
         judged.clone().count(),
         cases.len()
     );

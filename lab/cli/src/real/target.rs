@@ -146,10 +146,10 @@ impl Target {
 
     fn options(self) -> Result<Options, &'static str> {
         if self.units.is_empty() {
-            return Err("a target needs a unit: write --lun 0=1GiB, or luns: { 0: 1GiB }");
+            return Err("a target needs a LUN: write --lun 0=1GiB, or luns: { 0: 1GiB }");
         }
         if self.mutual_chap.is_some() && self.chap.is_none() {
-            return Err("mutual CHAP needs CHAP: say what initiators must prove with --chap too");
+            return Err("mutual CHAP needs CHAP: give --chap too");
         }
         let usual = || SocketAddr::from(([127, 0, 0, 1], 3260));
         let listen = match self.listen.is_empty() {

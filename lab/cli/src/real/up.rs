@@ -94,7 +94,7 @@ impl Up {
     }
 
     fn start_keeper(&self, machines: lab::Backend) -> anyhow::Result<Child> {
-        let program = std::env::current_exe().context("cannot find my own program")?;
+        let program = std::env::current_exe().context("cannot find the looksalive executable")?;
         let mut command = Command::new(program);
         command.arg("up").arg(&self.file).arg("--keep");
         command.args(["--backend", machines.label()]);

@@ -96,7 +96,7 @@ impl Run {
 /// What the words of a fault come to at a look: they are tried there, and the log tells.
 fn of_swarm(plan: &SwarmPlan, step: &Step, place: usize) -> anyhow::Result<swarm::Act> {
     let StepKind::Fault(fault) = &step.kind else {
-        bail!("a seed of the swarm takes faults, and no orders");
+        bail!("a seed of the swarm takes faults, but no commands");
     };
     let mut before = 0..place;
     let (_, world) = run_watched(plan, &mut |_| before.next().is_some())?;

@@ -19,11 +19,11 @@ Commands while stepping:
   s [N], r [N]  one or N steps on, or back
   c             on to the next stop
   t TIME        to exactly that moment, later or earlier
-  b TEXT        stop when that is said
-  p [SUBJECT]   the picture, or what it says of a node, group, resource or disk
+  b TEXT        stop when the timeline has that text
+  p [SUBJECT]   the state of the lab, or of a node, group, resource or disk
   d             what changed since the last stop
   f FAULT       break something now, for example f node: n1, do: power-off
-  o ORDER       give an order now, for example o do: move, group: app
+  o ACTION      run a command now, for example o do: move, group: app
   u             undo the last f or o
   q             end";
 
@@ -231,7 +231,7 @@ impl Stepper {
             return Exit::Bug;
         }
         if !breaks.is_empty() && !self.tape.looks.iter().any(|it| it.is_stop(breaks)) {
-            say("nothing of that was said");
+            say("no line of the timeline contains that");
             return Exit::Inconclusive;
         }
         self.tape

@@ -95,7 +95,10 @@ fn lines(world: &World, from: usize) -> Vec<String> {
 
 fn rule_words(broken: &play::checkers::Violation) -> String {
     let at = millis(broken.at);
-    format!("rule {} is broken at {at}: {}", broken.checker, broken.what)
+    format!(
+        "invariant {} is violated at {at}: {}",
+        broken.checker, broken.what
+    )
 }
 
 /// A time for people.

@@ -182,7 +182,7 @@ fn only_a_share_on_a_disk_has_a_first_file_to_damage() {
         String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
     };
     let of_name = said("check", lab.replace("fs/share, do", "fs/name, do"));
-    assert!(of_name.contains("is no file-share"), "{of_name}");
+    assert!(of_name.contains("is not a file-share"), "{of_name}");
     let beside = lab.replace("name and disk", "name");
     let played = said("run", beside.clone());
     assert!(

@@ -131,7 +131,7 @@ fn without_the_right_to_it_a_lab_is_refused() {
     let said = String::from_utf8_lossy(&up.stderr);
     assert_eq!(up.status.code(), Some(3), "{said}");
     assert!(
-        said.contains("`expose: tun` cannot be had here") && said.contains("mend it"),
+        said.contains("`expose: tun` is not available here") && said.contains("fix it"),
         "{said}"
     );
     assert!(

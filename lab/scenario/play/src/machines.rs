@@ -150,7 +150,7 @@ pub trait Machines: Stage {
         }
     }
 
-    /// The machine shuts down in order and boots again.
+    /// The machine shuts down gracefully and boots again.
     fn reboot(&mut self, node: NodeId) {
         let Some(machine) = self.machine_mut(node).filter(|it| it.powered) else {
             return;

@@ -277,7 +277,7 @@ pub struct Event {
     /// Who said it: a node, or nobody for the world and the scenario.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
-    /// The number in the product's event log, if it has one.
+    /// The id in the Windows event log, if it has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub id: Option<u16>,
     /// In words.

@@ -99,7 +99,7 @@ impl Story {
         let name = |node: &NodeId| plan.names.of_node(*node);
         let (topic, said) = match event {
             WorldEvent::PowerOff(node) => {
-                let why = "It tells nobody. Nodes that run will miss its heartbeats.";
+                let why = "There is no warning. The other nodes will miss its heartbeats.";
                 (
                     Topic::Fault,
                     because(format!("{} loses power.", name(node)), why),
@@ -125,7 +125,7 @@ impl Story {
                 )
             }
             WorldEvent::Frozen(node) => {
-                let why = "It answers nobody, and does not know it.";
+                let why = "It stops responding, and does not know it.";
                 (
                     Topic::Fault,
                     because(format!("{} freezes.", name(node)), why),
@@ -151,7 +151,7 @@ impl Story {
                 let words = fault_words(fault, &plan.names);
                 (Topic::Fault, breaks(fault, &words, &plan.names))
             }
-            WorldEvent::Healed(_) => (Topic::Repair, plainly("What was broken is mended.".into())),
+            WorldEvent::Healed(_) => (Topic::Repair, plainly("The fault is healed.".into())),
             WorldEvent::Asked(_, command) => {
                 let say = format!("An administrator: {}.", command_words(command, &plan.names));
                 (Topic::Order, plainly(say))
@@ -182,7 +182,8 @@ impl Story {
             && held
             && let Some(before) = self.total.replace(total).filter(|it| *it != total)
         {
-            let anew = format!("Votes were given out anew: {total} in all, no longer {before}.");
+            let anew =
+                format!("Dynamic quorum changes the total of votes from {before} to {total}.");
             return because(say, &format!("{anew} {}", why.unwrap_or_default()));
         }
         Some((say, why))
@@ -196,7 +197,7 @@ impl Story {
                 let wait = seconds(plan.settings.disk_challenge_wait);
                 let disk = plan.names.of_disk(*disk);
                 let why = format!(
-                    "{disk} is still reserved for another node. {node} waits {wait}: a living \
+                    "{disk} is still reserved for another node. {node} waits {wait}: a live \
                      owner would defend the disk by then."
                 );
                 because(format!("{node} challenges the owner of {disk}."), &why)
@@ -270,7 +271,7 @@ impl Story {
             }
             Notice::FailoversExhausted { group } => because(
                 format!("{} has used up its failovers.", name(group)),
-                "It stays where it is, so that it does not wander for ever.",
+                "It stays where it is, so that it does not move back and forth for ever.",
             ),
             Notice::NoOwnerAvailable { group } => {
                 plainly(format!("No node that is up may own {}.", name(group)))
@@ -304,7 +305,8 @@ impl Story {
             PlacementRule::WitnessHolder => format!("{to} holds the witness."),
             PlacementRule::Failback => format!("{to} is a better preferred owner, and is back."),
             PlacementRule::Random => {
-                "It prefers nobody, so one of the nodes that are up is picked at random.".to_owned()
+                "It has no preferred owner, so one of the nodes that are up is picked at random."
+                    .to_owned()
             }
         };
         Some(format!("Why there? {why}"))
@@ -333,12 +335,12 @@ impl Story {
                 because(format!("The address {} starts.", name(resource)), &why)
             }
             Notice::LooksAliveFailed { resource } => because(
-                format!("The quick check of {} says no.", name(resource)),
-                "LooksAlive only suspects. IsAlive, the thorough check, is asked at once.",
+                format!("LooksAlive of {} fails.", name(resource)),
+                "LooksAlive is only a quick check. IsAlive, the thorough one, runs at once.",
             ),
             Notice::IsAliveFailed { resource } => because(
-                format!("The thorough check of {} says no.", name(resource)),
-                "So the resource has failed and is ended.",
+                format!("IsAlive of {} fails.", name(resource)),
+                "The resource has failed and is terminated.",
             ),
             Notice::RestartScheduled { resource, .. } => because(
                 format!("{} is started again on the same node.", name(resource)),
@@ -358,11 +360,11 @@ fn breaks(fault: &Fault, words: &str, names: &Names) -> Option<Said> {
         // Each direction on each network is one of these; people see one cut.
         Fault::Network(Rule::Cut { from, to, .. }) => because(
             format!(
-                "The line breaks between {} and {}.",
+                "The network is partitioned between {} and {}.",
                 stations_words(*from, names),
                 stations_words(*to, names)
             ),
-            "Whoever cannot hear the others any more has to count votes.",
+            "Each partition has to count its votes.",
         ),
         _ => plainly(format!("Something breaks: {words}.")),
     }
@@ -386,11 +388,12 @@ fn ended(node: &str, reason: HaltReason) -> Option<Said> {
     let say = format!("{node} ends its cluster service.");
     let why = match reason {
         HaltReason::QuorumLost => {
-            "It has no majority. Another side may run the groups by now, and nothing may run twice."
+            "It has no majority. Another partition may run the groups by now; stopping \
+             prevents a split brain."
         }
         HaltReason::Stopped => "An administrator stopped it.",
         HaltReason::ForcedElsewhere => {
-            "Another side runs by an administrator's word, and that one counts."
+            "Another partition was started with ForceQuorum, which takes precedence."
         }
         other => return Some((say, Some(format!("Reason: {other}.")))),
     };
@@ -408,7 +411,7 @@ fn of_member(at: Timestamp, node: NodeId, notice: &Notice, plan: &Plan) -> Optio
         Notice::PeerLost { peer, last_heard } => {
             let silence = seconds(at.since(*last_heard));
             let why = format!("It has not answered a heartbeat for {silence}.");
-            because(format!("{} is missed.", name(peer)), &why)
+            because(format!("{} is detected as down.", name(peer)), &why)
         }
         Notice::Joined { formed: true } => plainly("The cluster is formed.".to_owned()),
         Notice::Joined { formed: false } => because(
@@ -426,7 +429,7 @@ fn of_member(at: Timestamp, node: NodeId, notice: &Notice, plan: &Plan) -> Optio
         Notice::NodeEvicted { node } => plainly(format!("{} is evicted.", name(node))),
         Notice::DrainEnded { completed: true } => plainly(format!("{me} is drained.")),
         Notice::DrainEnded { completed: false } => {
-            plainly(format!("{me} could not be drained wholly."))
+            plainly(format!("{me} could not be drained completely."))
         }
         _ => None,
     }
@@ -451,10 +454,10 @@ fn of_votes(node: NodeId, notice: &Notice, plan: &Plan) -> Option<Said> {
             held: false,
         } => because(
             format!("{me} has no quorum: {have} of {total} votes."),
-            &format!("{needed} are needed. The other side may have them."),
+            &format!("{needed} are needed. The other partition may have them."),
         ),
         Notice::QuorumForced { have, total, .. } => because(
-            format!("{me} goes on by an administrator's word, with {have} of {total} votes."),
+            format!("{me} runs with forced quorum, with {have} of {total} votes."),
             "ForceQuorum: from now on its database is the one that counts.",
         ),
         Notice::WitnessNeeded { have, needed } => because(

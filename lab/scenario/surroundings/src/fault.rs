@@ -21,7 +21,7 @@ pub enum MachineFault {
     Crash,
     /// Nothing runs until healing.
     Freeze,
-    /// The machine shuts down in order and boots again by itself.
+    /// The machine shuts down gracefully and boots again by itself.
     Reboot,
     /// The machine shuts down in order; healing switches it on again.
     ShutDown,

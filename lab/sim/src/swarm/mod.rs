@@ -233,6 +233,6 @@ pub fn run_caught(plan: &SwarmPlan) -> Outcome {
     panic::catch_unwind(AssertUnwindSafe(|| run(plan))).unwrap_or_else(|payload| {
         let text = payload.downcast_ref::<String>().map(String::as_str);
         let text = text.or_else(|| payload.downcast_ref::<&str>().copied());
-        phases::unplayed(plan, text.unwrap_or("a panic without words"))
+        phases::unplayed(plan, text.unwrap_or("a panic without a message"))
     })
 }

@@ -273,7 +273,7 @@ fn refusal(store: &Store, code: Code, now: WallTime) -> Vec<u8> {
     };
     let failure = error::Failure {
         code,
-        data: Some(result(outcome, "the ticket is no good")),
+        data: Some(result(outcome, "the ticket is not valid")),
     };
     let server = principal(2, &["kadmin", "changepw"]);
     frame(&[], &error::message(store, failure, server, now))

@@ -225,7 +225,7 @@ fn shown_name(object: &Object, controls: &Controls) -> String {
 /// No such base; the nearest name above that exists is told.
 fn no_base(store: &Store, text: &str) -> LdapResult {
     if !text.starts_with('<') && Name::parse(text).is_none() {
-        let text = format!("00002089: {text} is no distinguished name");
+        let text = format!("00002089: {text} is not a valid distinguished name");
         return answer::result(ResultCode::InvalidDnSyntax, text);
     }
     let mut above = Name::parse(text).and_then(|name| name.parent());

@@ -110,7 +110,7 @@ fn name(text: &str) -> Result<Name, Refusal> {
 }
 
 fn no_name(text: &str) -> Refusal {
-    let text = format!("{text} is no distinguished name");
+    let text = format!("{text} is not a valid distinguished name");
     Refusal::new(ResultCode::InvalidDnSyntax, 0x2089, text)
 }
 

@@ -219,7 +219,9 @@ impl Zone {
             let data = kept.records.iter().map(|record| {
                 let bytes = hex::decode(record).ok();
                 let data = bytes.and_then(|bytes| Data::from_bytes(rtype, &bytes));
-                data.ok_or_else(|| format!("`{record}` is no data of a record of type {rtype}"))
+                data.ok_or_else(|| {
+                    format!("`{record}` is not valid data for a record of type {rtype}")
+                })
             });
             let data = data.collect::<Result<_, _>>()?;
             node.sets.insert(

@@ -31,7 +31,7 @@ impl Server {
     /// When a name is damaged.
     pub fn restore(&mut self, now: Now, kept: &[KeptName]) -> Result<(), String> {
         for one in kept {
-            let damaged = || format!("`{}` is no name", one.name);
+            let damaged = || format!("`{}` is not a valid name", one.name);
             let name = hex::decode(&one.name)
                 .ok()
                 .and_then(|bytes| NetbiosName::decode(&bytes, 0))

@@ -42,7 +42,7 @@ struct Said<'a> {
 
 impl Said<'_> {
     async fn log_on(&mut self, user: &str, hash: &[u8]) -> io::Result<()> {
-        let no = |_| io::Error::other("the server and its door do not understand each other");
+        let no = |_| io::Error::other("the SMB backend sent an unexpected reply to the proxy");
         let hello = NegotiateRequest {
             structure_size: 36,
             dialect_count: 1,
@@ -60,14 +60,14 @@ impl Said<'_> {
     }
 
     async fn prove(&mut self, user: &str, hash: &[u8]) -> io::Result<()> {
-        let refused = || io::Error::other("the server does not know its door");
+        let refused = || io::Error::other("the proxy could not log on to the SMB backend");
         let challenged = self.token(ntlm::ask()).await?;
         let answer = ntlm::answer(&challenged, user, hash, &mut Random);
         self.token(answer.ok_or_else(refused)?).await.map(drop)
     }
 
     async fn token(&mut self, token: Vec<u8>) -> io::Result<Vec<u8>> {
-        let no = || io::Error::other("the server does not take the door's token");
+        let no = || io::Error::other("the SMB backend refused the proxy's token");
         let setup = SessionSetupRequest {
             structure_size: 25,
             flags: 0,

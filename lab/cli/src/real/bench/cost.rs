@@ -96,6 +96,6 @@ fn resident() -> anyhow::Result<Option<u64>> {
     let kib = line.and_then(|line| line.trim().strip_suffix(" kB"));
     let kib: Option<u64> = kib.map(str::trim).map(str::parse).transpose()?;
     Ok(Some(
-        kib.context("the system does not tell the memory of a process")? * 1_024,
+        kib.context("the system does not report the memory of a process")? * 1_024,
     ))
 }

@@ -99,9 +99,7 @@ impl Failover {
             let report = self.play(lab, backend, seed)?;
             if report.verdict != Verdict::Passed {
                 let (verdict, on) = (report.verdict.label(), backend.label());
-                bail!(
-                    "the scenario is {verdict} on {on} with seed {seed}, so its times say nothing"
-                );
+                bail!("the scenario is {verdict} on {on} with seed {seed}, so its times are void");
             }
             report.failovers.iter().for_each(|it| note(&mut times, it));
         }

@@ -15,7 +15,7 @@ use crate::output;
 /// What the help says about the file.
 pub(super) const HELP: &str = "\
 The file has the same settings: listen and portal (lists), iqn, state, luns, chap, mutual-chap, \
-control, format. A unit is written as after --lun, `0: 1GiB,thin`, or as a mapping with size, \
+control, format. A LUN is written as after --lun, `0: 1GiB,thin`, or as a mapping with size, \
 block, physical, thin, removable, read-only, no-reservations, null and file. Paths are relative \
 to the file's folder.";
 

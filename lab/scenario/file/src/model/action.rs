@@ -46,7 +46,7 @@ pub enum PropertyOwner {
     Nodes(Selector),
     /// Networks.
     Networks(Selector),
-    /// A resource type, by the product's name.
+    /// A resource type, by its name in Windows Server.
     Type(String),
 }
 

@@ -233,9 +233,9 @@ pub enum NodeFault {
     Crash,
     /// Nothing runs on the machine; it goes on later where it was.
     Pause,
-    /// The machine shuts down in order and boots again.
+    /// The machine shuts down gracefully and boots again.
     Reboot,
-    /// The machine shuts down in order and stays off; `for` switches it on again.
+    /// The machine shuts down gracefully and stays off; `for` switches it on again.
     ShutDown,
     /// The cluster service is stopped; `for` starts it again.
     StopService,

@@ -62,7 +62,7 @@ fn answer(
         AnswerSpec::Holds(spec) => {
             let holds = expectation::resolve(spec, selecting, decoder)?;
             if holds.timing != crate::model::Timing::default() {
-                let message = "an answer is judged when its step is over";
+                let message = "an answer is graded when its step is over";
                 decoder
                     .sink
                     .report(Diagnostic::error(Rule::BadTiming, spec.span, message).hint(

@@ -125,7 +125,10 @@ fn prestaged(
     if let (Some(unit), Some(directory)) = (&spec.ou, &lab.directory)
         && !is_unit(&unit.value.0, &directory.domain)
     {
-        let message = format!("`{}` is no organizational unit of the domain", unit.value.0);
+        let message = format!(
+            "`{}` is not an organizational unit of the domain",
+            unit.value.0
+        );
         let parts = directory
             .domain
             .split('.')

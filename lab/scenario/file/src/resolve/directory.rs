@@ -32,7 +32,7 @@ pub(crate) fn resolve(
     if let Some(domain) = domain
         && !is_name(&domain.value.0)
     {
-        let message = format!("`{}` is no name of a domain", domain.value.0);
+        let message = format!("`{}` is not a valid domain name", domain.value.0);
         decoder.sink.error(Rule::BadName, domain.span, message);
     }
     let domain = domain.map_or(DOMAIN, |domain| &domain.value.0);

@@ -184,7 +184,7 @@ forms! {
             let known = cx.lab.group(&group).and_then(|group| group.resource(&resource));
             let kind = known.map(|disk| &disk.kind);
             if kind.is_some_and(|kind| !matches!(kind, ResourceKind::ClusterSharedVolume { .. })) {
-                let message = format!("`{group}/{resource}` is no cluster-shared-volume");
+                let message = format!("`{group}/{resource}` is not a cluster-shared-volume");
                 decoder.sink.error(Rule::BadExpectation, volume.span, message);
             }
             let nodes = node.map(|node| cx.check(&node, Domain::Nodes, decoder));
@@ -265,7 +265,7 @@ forms! {
         };
         /// The event log.
         "" {
-            /// A number of the product's event log, seen since the latest fault began.
+            /// An id of the Windows event log, seen since the latest fault began.
             required event: At<Natural>,
             /// Where.
             optional node: SelectorSpec,

@@ -209,7 +209,7 @@ fn of_resource(
     let in_file = fault == ResourceFault::CorruptFirstFile;
     let disk = cx.lab.group(&group).and_then(|it| it.disk_of(&resource));
     if (in_file || fault == ResourceFault::RemoveShare) && !known.is_none_or(is_share) {
-        let message = format!("`{group}/{resource}` is no file-share");
+        let message = format!("`{group}/{resource}` is not a file-share");
         decoder.sink.error(Rule::BadFault, name.span, message);
     } else if in_file && known.is_some() && disk.is_none() {
         let message =

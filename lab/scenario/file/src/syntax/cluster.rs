@@ -192,7 +192,7 @@ record! {
         /// So many unplanned departures within an hour; 0 turns quarantine off; default 3.
         /// Windows: QuarantineThreshold.
         optional after: At<Natural>,
-        /// Within this time departures are counted; the product knows 1h alone.
+        /// Within this time departures are counted; Windows Server only has 1h.
         optional within: At<Duration>,
         /// How long, at most 30d; default 2h. Windows: QuarantineDuration.
         optional r#for as "for": At<Duration>,
@@ -232,10 +232,10 @@ record! {
         /// ClusSvcRegroupStageTimeout.
         optional stage: At<Duration>,
         /// A service that has decided to end is gone after this, 100ms to 10s; default 1s. Not
-        /// documented for the product: whoever shortens it answers for machines that fast.
+        /// documented by Microsoft: shorten it only for machines that are that fast.
         optional halt: At<Duration>,
         /// It ends as soon as all have answered. Default false: it takes ticks, more of them the
-        /// more nodes survive, as in the product.
+        /// more nodes survive, as in Windows Server.
         optional early: At<bool>,
     }
     later {}
@@ -256,9 +256,9 @@ record! {
 record! {
     /// Interval and tolerance of heartbeats.
     HeartbeatPathSpec {
-        /// Time between two heartbeats, 50ms to 60s; the product takes 250ms to 4s.
+        /// Time between two heartbeats, 50ms to 60s; Windows takes 250ms to 4s.
         optional every: At<Duration>,
-        /// So many missed in a row end the route, 2 to 1000; the product takes 3 to 120.
+        /// So many missed in a row end the route, 2 to 1000; Windows takes 3 to 120.
         optional missed: At<Natural>,
     }
     later {}

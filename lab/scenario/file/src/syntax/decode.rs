@@ -84,7 +84,7 @@ impl Problem {
         let words: Vec<&str> = allowed.iter().map(|(word, _)| *word).collect();
         let problem = Self::new(
             Rule::UnknownWord,
-            format!("`{word}` is not a word known here"),
+            format!("`{word}` is not a known keyword here"),
         );
         let allowed = words.join(", ");
         match nearest(word, words.iter().copied()) {

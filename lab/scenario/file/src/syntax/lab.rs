@@ -38,7 +38,7 @@ record! {
         optional include: OneOrMany<At<Text>>,
         /// Variables, used as `${var.name}`.
         optional vars: Named<VariableSpec>,
-        /// Where and how the lab wants to run; a flag of the command beats it.
+        /// Where and how the lab wants to run; command-line flags override it.
         optional backend: BackendSpec,
         /// What every node has unless its profile or the node itself says otherwise.
         optional defaults: NodeSpec,

@@ -76,10 +76,11 @@ fn read_plain_duration(text: &str) -> Result<Duration, Problem> {
         .filter(|micros| *micros <= MICROS_MAX);
     match micros {
         None => Err(bad_duration(text, "the longest duration is 3650d")),
-        Some(0) => Err(
-            Problem::new(Rule::ZeroDuration, format!("`{text}` is no time at all"))
-                .hint("leave the key out if nothing should be waited for"),
-        ),
+        Some(0) => Err(Problem::new(
+            Rule::ZeroDuration,
+            format!("`{text}` is zero, which is not allowed here"),
+        )
+        .hint("leave the key out if nothing should be waited for")),
         Some(micros) => Ok(Duration::from_micros(micros)),
     }
 }
@@ -130,7 +131,7 @@ text_form!(
         match u64::try_from(bytes) {
             Ok(0) => Err(Problem::new(
                 Rule::ZeroSize,
-                format!("`{text}` is no space at all"),
+                format!("`{text}` is zero, which is not allowed here"),
             )),
             Ok(bytes) if bytes <= BYTES_MAX => Ok(Self(bytes)),
             _ => Err(bad("the largest size is 256TiB")),
@@ -166,7 +167,7 @@ text_form!(
     r"^([0-9]+(\.[0-9]{1,3})?)(bit|kbit|Mbit|Gbit)$",
     |text| {
         let bad = |hint: &str| {
-            let message = format!("`{text}` is no number of bits in a second");
+            let message = format!("`{text}` is not a valid bit rate");
             Problem::new(Rule::BadRate, message).hint(hint)
         };
         let split = text

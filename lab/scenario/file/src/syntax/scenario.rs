@@ -42,7 +42,7 @@ record! {
         optional fault: FaultSpec,
         /// Lets so much time pass.
         optional run: At<Duration>,
-        /// What must be true; several are judged side by side.
+        /// What must be true; several are checked in parallel.
         optional expect: OneOrMany<ExpectationSpec>,
         /// Steps one after the other.
         optional steps: Vec<StepSpec>,
@@ -56,8 +56,8 @@ record! {
         optional random: RandomSpec,
         /// What follows when the rest of the step has ended.
         optional then: OneOrMany<StepSpec>,
-        /// A question to who learns from the lab (`run --ask`), put before the rest of the step and
-        /// judged by what has come of it.
+        /// A question to the student (`run --ask`), asked before the rest of the step and
+        /// graded by its outcome.
         optional ask: AskSpec,
     }
     later {}

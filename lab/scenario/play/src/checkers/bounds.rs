@@ -18,7 +18,7 @@ impl Checker for Bounds {
     }
 
     fn clause(&self) -> &'static str {
-        "design 9.4"
+        "docs/verdicts.md"
     }
 
     fn see(&mut self, scene: &Scene<'_>, _: &Change<'_>) -> Result<(), String> {

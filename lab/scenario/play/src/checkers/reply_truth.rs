@@ -32,7 +32,7 @@ impl Checker for ReplyTruth {
     }
 
     fn clause(&self) -> &'static str {
-        "design 7.3"
+        "docs/verdicts.md"
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {

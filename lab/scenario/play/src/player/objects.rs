@@ -25,7 +25,7 @@ impl<W: Stage> Judge<'_, W> {
             let settings = plan.model.resources.get(&id);
             settings.and_then(|settings| settings.parameters.shared_disk())
         });
-        let disk = disk.ok_or_else(|| format!("{group}/{resource} is no shared volume"))?;
+        let disk = disk.ok_or_else(|| format!("{group}/{resource} is not a shared volume"))?;
         if asked.is_empty() {
             return Err("no node runs that could reach the volume".to_owned());
         }

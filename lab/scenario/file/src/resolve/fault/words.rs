@@ -22,9 +22,9 @@ forms! {
         "crash" {} => Some(NodeFault::Crash);
         /// Node: nothing runs on it, `for` ends that.
         "pause" {} => Some(NodeFault::Pause);
-        /// Node: shuts down in order and boots again.
+        /// Node: shuts down gracefully and boots again.
         "reboot" {} => Some(NodeFault::Reboot);
-        /// Node: shuts down in order and stays off; `for` switches it on again.
+        /// Node: shuts down gracefully and stays off; `for` switches it on again.
         "shut-down" {} => Some(NodeFault::ShutDown);
         /// Node: the cluster service is stopped; `for` starts it again.
         "stop-service" {} => Some(NodeFault::StopService);
