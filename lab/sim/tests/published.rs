@@ -266,7 +266,7 @@ fn section(text: &mut String, title: &str, rows: &BTreeMap<(u8, &'static str), R
 }
 
 fn vendor(text: &mut String) {
-    text.push_str("\n## What the vendor states\n\n");
+    text.push_str("\n## What Microsoft states\n\n");
     text.push_str("Of 2016 and later, and what is played here agrees:\n\n");
     text.push_str("| nodes | witness | survives one loss | then another | two at once |\n");
     text.push_str("| --- | --- | --- | --- | --- |\n");
