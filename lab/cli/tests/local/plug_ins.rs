@@ -132,6 +132,38 @@ fn a_plug_in_reads_every_call_from_hello_to_close() {
     reads(&bench, &entry("close"));
 }
 
+#[test]
+fn the_program_of_a_registered_type_runs_its_resources() {
+    let bench = prepared();
+    let program = format!("sh {}", bench.file("recorder").display());
+    let types = format!("  resource-types: {{ Archive: {{ program: {program} }}, Queue: {{}} }}");
+    let groups = "  groups:
+    own:
+      resources:
+        vault: { type: Archive, properties: { Vault: main } }
+        jobs: { type: Queue, depends: vault }";
+    let lab = LAB.replace("  groups:", &format!("{types}\n{groups}"));
+    fs::write(bench.file("small.lab.yaml"), lab).unwrap();
+    bench.up();
+    let owner = bench.online("own");
+    let online = r#""entry":"online","resource":"vault","properties":{"Vault":"main"}}"#;
+    assert_eq!(read(&bench).matches(online).count(), 1);
+    assert!(!read(&bench).contains("jobs"), "a model has no program");
+    cluster(
+        &bench,
+        &["move", "own", if owner == "n3" { "n2" } else { "n3" }],
+    );
+    wait("it is started on the other node", || {
+        (read(&bench).matches(online).count() == 2).then_some(())
+    });
+    let shown = bench.wait("it is online", |it| {
+        shown_group(it, "own")["state"] == "Online"
+    });
+    let resources = &shown_group(&shown, "own")["resources"];
+    assert_eq!(resources[0]["type"], "Archive");
+    assert_eq!(resources[1]["type"], "Queue");
+}
+
 /// No command sends control codes, so this goes through the interface of conformance cases.
 #[test]
 fn a_plug_in_reads_control_codes_and_its_output_is_the_answer() {

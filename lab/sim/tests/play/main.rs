@@ -5,4 +5,5 @@ mod quarantine;
 mod sides;
 mod snapshot;
 mod steps;
+mod types;
 mod verdicts;
