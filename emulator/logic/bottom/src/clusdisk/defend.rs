@@ -80,6 +80,8 @@ impl Disk {
             return self.lose();
         }
         match keys.into_iter().find(|key| self.is_foreign(*key)) {
+            // The challenger's wait may be over by now, so it may already have the disk.
+            Some(_) if self.proof_due <= now => self.lose(),
             Some(key) => {
                 // The preemption itself changes the generation, so the next look comes back here
                 // until no foreign key is left.
