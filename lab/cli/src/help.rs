@@ -35,8 +35,7 @@ Examples:
   looksalive new mine                      write mine.lab.yaml; then: looksalive run mine
   looksalive open 1                        take the first lesson in the browser
   looksalive up real-time                  start a lab of processes; then: looksalive pwsh
-  looksalive COMMAND --help                the options of a command
-";
+  looksalive COMMAND --help                the options of a command";
 
 /// The program with its list of commands grouped; clap has only one list.
 pub(crate) fn grouped(program: Command) -> Command {

@@ -160,16 +160,20 @@ fn attempt(lab: &str, ask: &Value, orders: &str) -> Value {
 
 #[test]
 fn a_deed_is_done_by_the_orders_of_its_step_and_not_by_idle_ones_or_by_healing() {
-    let labs = LESSONS.iter().filter(|lab| lab.contains("deed: true"));
+    let labs = LESSONS.iter().filter(|lab| lab.contains("task: true"));
     assert!(labs.clone().count() >= 2);
     for lab in labs {
         let asks = film(lab)["asks"].take();
+        assert_eq!(film(&lab.replace("task: true", "deed: true"))["asks"], asks);
         let ask = list(&asks).iter().find(|it| it["kind"] == "deed").unwrap();
         let is_done = |orders| attempt(lab, ask, orders)["deed"]["is_done"].take();
         assert_eq!(is_done(text(&ask["answer"])), true, "{ask:#}");
         assert_eq!(is_done("do: online, group: web"), false, "{ask:#}");
         let healed = attempt(lab, ask, "do: heal");
-        assert!(text(&healed["error"]).contains("stays so"), "{healed}");
+        assert!(
+            text(&healed["error"]).contains("cannot be healed"),
+            "{healed}"
+        );
     }
 }
 

@@ -177,7 +177,7 @@ mod tests {
         let mut answers = BufReader::new(stream).lines().map(Result::unwrap);
         assert_eq!(answers.next().unwrap(), r#"{"ok":true}"#);
         assert_eq!(answers.next().unwrap(), r#"{"error":"unknown","ok":false}"#);
-        assert!(answers.next().unwrap().contains("not an object of words"));
+        assert!(answers.next().unwrap().contains("not a JSON object"));
         drop(control);
         assert!(!path.exists());
     }

@@ -61,7 +61,7 @@ fn everything_wrong_with_a_file_is_told_with_its_place() {
     refused(&folder, &["bad.yaml"], 64, &parts);
     refused(&folder, &["none.yaml"], 3, &["none.yaml"]);
     std::fs::write(folder.path().join("empty.yaml"), "state: s").unwrap();
-    refused(&folder, &["empty.yaml"], 64, &["needs a unit"]);
+    refused(&folder, &["empty.yaml"], 64, &["needs a LUN"]);
 }
 
 #[test]

@@ -111,7 +111,7 @@ fn target(
         ),
     };
     if !fits {
-        let message = format!("`{}/{}` is no {wanted}", found.0, found.1);
+        let message = format!("`{}/{}` is not of type {wanted}", found.0, found.1);
         let problem = Diagnostic::error(Rule::BadValue, target.span, message);
         decoder.sink.report(problem.hint(hint));
         return None;
