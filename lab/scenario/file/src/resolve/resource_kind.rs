@@ -289,7 +289,7 @@ fn needed<'s, T>(
 }
 
 fn wrong_family(family: &str, other: &str, given: &At<IpAddr>, decoder: &mut Decoder<'_>) {
-    let message = format!("{} is no {family} address", given.value);
+    let message = format!("{} is not a valid {family} address", given.value);
     decoder.sink.report(
         Diagnostic::error(Rule::BadAddress, given.span, message)
             .hint(format!("write `type: {other}` for an address of that kind")),

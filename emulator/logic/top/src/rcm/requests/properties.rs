@@ -205,7 +205,7 @@ impl Rcm {
             ("Address", Object::Resource { .. }, Value::Text(text))
                 if text.parse::<Ipv4Addr>().is_err() =>
             {
-                return refuse(format!("`{text}` is no IPv4 address"));
+                return refuse(format!("`{text}` is not a valid IPv4 address"));
             }
             _ => value.clone(),
         };
