@@ -101,11 +101,10 @@ impl Breakable for Live {
     }
 
     fn break_once(&mut self, resource: ResourceId, behaviour: Behaviour) {
-        let message = match behaviour {
-            Behaviour::Hung => FromLab::Hang(resource),
-            _ => FromLab::Break(resource),
-        };
-        self.tell_hosts(&message);
+        match behaviour {
+            Behaviour::Hung => self.tell_hosts(&FromLab::Hang(resource)),
+            _ => self.break_resource(resource),
+        }
     }
 
     fn break_inside(&mut self, node: NodeId, what: MachineFault, on: bool) -> Result<(), Unable> {

@@ -21,6 +21,8 @@ use super::input::ConnectionId;
 pub(super) struct Connection {
     stream: UnixStream,
     who: Option<Who>,
+    /// A fault has broken its resource, which has not been released or started since.
+    is_broken: bool,
 }
 
 /// Whose connection it is.
@@ -64,8 +66,15 @@ impl Connection {
 
 impl Live {
     pub(super) fn connected(&mut self, id: ConnectionId, stream: UnixStream) {
-        let who = None;
-        self.connections.insert(id, Connection { stream, who });
+        let (who, is_broken) = (None, false);
+        self.connections.insert(
+            id,
+            Connection {
+                stream,
+                who,
+                is_broken,
+            },
+        );
     }
 
     pub(super) fn heard(&mut self, id: ConnectionId, message: ToLab, at: Timestamp) {
@@ -98,6 +107,7 @@ impl Live {
                 let (node, resource) = (*node, *resource);
                 let changes_hold = matches!(request, ToLab::Acquire(_) | ToLab::Release);
                 if changes_hold {
+                    connection.is_broken = false;
                     self.drop_closed_connections(Some(resource), at);
                 }
                 let answer = self.serve(node, resource, parameters, request);
@@ -296,12 +306,22 @@ impl Live {
         }
     }
 
-    /// Both checks of a resource are scripted to say no.
-    pub(super) fn is_scripted_broken(&self, resource: ResourceId) -> bool {
-        let broken = |it: &(surroundings::FaultId, ResourceId, Behaviour)| {
-            it.1 == resource && it.2 == Behaviour::BROKEN
-        };
-        self.scripts.iter().any(broken)
+    /// Breaks a resource where it runs, until it is restarted.
+    pub(super) fn break_resource(&mut self, resource: ResourceId) {
+        let connections = self.connections.values_mut();
+        for connection in connections.filter(|it| it.resource() == Some(resource)) {
+            connection.is_broken = true;
+        }
+        self.changes += 1;
+        self.tell_hosts(&FromLab::Break(resource));
+    }
+
+    /// Whether a fault keeps a resource from working on a node, which may not have noticed yet.
+    pub(super) fn is_faulted(&self, node: NodeId, resource: ResourceId) -> bool {
+        let is_scripted = |(_, of, how): &(_, _, _)| (*of, *how) == (resource, Behaviour::BROKEN);
+        let mut broken = self.connections.values().filter(|it| it.is_broken);
+        self.scripts.iter().any(is_scripted)
+            || broken.any(|it| (it.node(), it.resource()) == (Some(node), Some(resource)))
     }
 }
 

@@ -119,8 +119,8 @@ impl Stage for Live {
         })
     }
 
-    fn is_broken(&self, _node: NodeId, resource: ResourceId) -> bool {
-        self.is_scripted_broken(resource)
+    fn is_broken(&self, node: NodeId, resource: ResourceId) -> bool {
+        self.is_faulted(node, resource)
     }
 
     fn node_memory(&self) -> Result<u64, Unable> {

@@ -40,6 +40,15 @@ fn a_disk_without_reservations_fails() {
 }
 
 #[test]
+fn a_resource_that_a_fault_broke_is_not_online_until_it_is_restarted() {
+    let address = "ip: { type: ip-address, address: 10.4.0.101, \
+                   policy: { poll: { looks-alive: 2s } } }";
+    let fault = "{ fault: { resource: g/ip, do: fail } }";
+    let restarted = "{ expect: { event: 1069 } }";
+    passes_on_both("", 2022, address, &[ONLINE, fault, ONLINE, restarted]);
+}
+
+#[test]
 fn a_netbios_name_that_its_owner_defends_is_not_registered() {
     let directory = "directory: { netbios: { mode: p-node } }";
     let name = "ip: { type: ip-address, address: 10.4.0.101 }, \
