@@ -44,7 +44,7 @@ public class UpdateClusterNetworkNameResourceCommand : ClusterCommand
         Each(names ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
         {
             var resource = seen.Resource(name);
-            seen.Lab.Order("repair", "resource", resource.Path);
+            seen.Lab.Run(Operation.RepairResource(resource.Path));
             WriteObject(resource.In(seen.Lab.Look()));
         });
     }

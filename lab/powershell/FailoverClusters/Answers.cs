@@ -62,17 +62,10 @@ public class ClusterQuorumSettings
 
 public class ClusterOwnerNodeList
 {
-    internal ClusterOwnerNodeList(ClusterObject of, string list)
+    internal ClusterOwnerNodeList(ClusterObject of, IEnumerable<string> names)
     {
         ClusterObject = of;
-        var names = of.Told[list].AsArray().Select(it => (string)it);
         OwnerNodes = names.Select(of.Seen.NodeOrNone).Where(it => it != null).ToList();
-    }
-
-    internal ClusterOwnerNodeList(ClusterObject of, ICollection<ClusterNode> nodes)
-    {
-        ClusterObject = of;
-        OwnerNodes = nodes;
     }
 
     public ClusterObject ClusterObject { get; }

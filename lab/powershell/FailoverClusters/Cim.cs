@@ -25,13 +25,13 @@ static class Cim
         ["MSCluster_ResourceGroup"] = Of(seen => seen.Groups, it => new Row(it)
         {
             ("State", Number(it.State)), ("IsCore", it.IsCoreGroup),
-            ("OwnerNode", (string)it.Told["owner"]),
+            ("OwnerNode", it.Info.Owner),
         }),
         ["MSCluster_Resource"] = Of(seen => seen.Resources, it => new Row(it)
         {
-            ("State", Number(it.State)), ("OwnerGroup", (string)it.Told["group"]),
-            ("OwnerNode", (string)it.Told["owner"]), ("CoreResource", (bool)it.Told["core"]),
-            ("IsClusterSharedVolume", (bool)it.Told["shared-volume"]),
+            ("State", Number(it.State)), ("OwnerGroup", it.Info.Group),
+            ("OwnerNode", it.Info.Owner), ("CoreResource", it.Info.Core),
+            ("IsClusterSharedVolume", it.Info.SharedVolume),
         }),
         ["MSCluster_ResourceType"] = Of(seen => seen.Types, it => new Row(it)
         {
@@ -98,7 +98,8 @@ static class Cim
             new Row
             {
                 ("Name", "ClusSvc"), ("DisplayName", "Cluster Service"), ("StartMode", "Auto"),
-                ("State", lab.Machines("running").Contains(node) ? "Running" : "Stopped"),
+                ("State", Lab.Machine(node).Node.Machine == MachineState.Running
+                    ? "Running" : "Stopped"),
             },
         },
     };
@@ -154,7 +155,7 @@ sealed class Row : List<(string Name, object Value)>
     internal Row(ClusterObject of)
     {
         Add(("Name", of.Label));
-        Add(("Id", of.Told["id"]?.ToString()));
+        Add(("Id", of.Key));
         foreach (var (name, value) in of.Common)
         {
             if (name == "Name") { continue; }

@@ -1,4 +1,5 @@
 // The cluster as a whole.
+using System.Collections.Generic;
 using System.Collections.Specialized;
 using System.Text.Json.Nodes;
 
@@ -6,16 +7,19 @@ namespace Microsoft.FailoverClusters.PowerShell;
 
 public class Cluster : ClusterObject
 {
-    internal Cluster(Snapshot seen, JsonObject told) : base(seen, told) { }
-    internal override string Kind => "cluster";
-    internal override string Path => null;
+    internal Cluster(Snapshot seen, ClusterInfo info) : base(seen, info) { }
+    internal ClusterInfo Info => (ClusterInfo)Source;
+    internal override Target Target => Target.Of(Kind.Cluster);
+    internal override string Label => Info.Name;
+    internal override string Key => Info.Id;
+    private protected override Dictionary<string, JsonNode> ReadCommon() => Info.Properties;
+    internal override Dictionary<string, JsonNode> Private => Info.Private;
     internal override ClusterObject In(Snapshot seen) => seen.Cluster;
 
-    public string Domain => (string)Told["domain"];
+    public string Domain => Info.Domain;
     public string Name => Label;
-    public string Id => (string)Told["id"];
-    public AdminAccessPoint AdministrativeAccessPoint =>
-        E<AdminAccessPoint>((string)Told["access-point"]);
+    public string Id => Info.Id;
+    public AdminAccessPoint AdministrativeAccessPoint => As<AdminAccessPoint>(Info.AccessPoint);
     public ClusterEnableSharedVolumes? EnableSharedVolumes =>
         (ClusterEnableSharedVolumes?)U("EnableSharedVolumes");
     public uint? AddEvictDelay

@@ -11,73 +11,59 @@ namespace Microsoft.FailoverClusters.PowerShell;
 public abstract class ClusterObject : IComparable
 {
     internal Snapshot Seen { get; private set; }
-    internal JsonObject Told { get; private set; }
+    /// Its part of the snapshot; each kind has it typed as `Info`.
+    private protected object Source { get; private set; }
+    Dictionary<string, JsonNode> common;
 
-    internal ClusterObject(Snapshot seen, JsonObject told)
-    {
-        Seen = seen;
-        Told = told;
-    }
+    internal ClusterObject(Snapshot seen, object source) => (Seen, Source) = (seen, source);
 
-    /// The word for objects of this kind.
-    internal abstract string Kind { get; }
-    /// What the lab knows it by.
+    /// How operations name it; nothing for a disk, which has no properties.
+    internal abstract Target Target { get; }
+    /// Its name, with its group if it is a resource.
     internal virtual string Path => Label;
-    /// What orders call it.
-    internal virtual string InOrders => Path;
-    internal virtual string Label => (string)Told["name"];
+    internal abstract string Label { get; }
+    /// Its id, if it has one.
+    internal abstract string Key { get; }
     /// Whether it is shown to those who ask for all of its kind.
     internal virtual bool IsListed => true;
     /// The same object as another snapshot has it.
     internal abstract ClusterObject In(Snapshot seen);
 
-    internal JsonObject Common => Told["properties"].AsObject();
-    internal JsonObject Private => Told["private"]?.AsObject() ?? new JsonObject();
+    private protected virtual Dictionary<string, JsonNode> ReadCommon() => [];
+    internal Dictionary<string, JsonNode> Common => common ??= ReadCommon();
+    internal virtual Dictionary<string, JsonNode> Private => [];
 
-    /// Names compare without case, as in the product.
-    static JsonNode Named(JsonObject values, string name)
-    {
-        if (values.TryGetPropertyValue(name, out var exact)) { return exact; }
-        foreach (var (known, value) in values)
-        {
-            if (Lab.Same(known, name)) { return value; }
-        }
-        return null;
-    }
+    /// A private property as scripts see it.
+    internal object PrivateValue(string name) => Json.Plain(Private.GetValueOrDefault(name));
 
     /// A number; nothing where this release has no such property.
-    internal uint? U(string name) =>
-        Named(Common, name) is JsonNode value ? (uint?)(ulong)value : null;
+    internal uint? U(string name) => (uint?)(ulong?)Common.GetValueOrDefault(name);
 
-    internal string T(string name) => (string)Named(Common, name);
+    internal string T(string name) => (string)Common.GetValueOrDefault(name);
 
     internal StringCollection L(string name) =>
-        Json.Plain(Named(Common, name)) as StringCollection ?? new StringCollection();
+        Json.Plain(Common.GetValueOrDefault(name)) as StringCollection ?? new StringCollection();
 
-    internal T E<T>(string text) where T : struct, Enum =>
-        Enum.TryParse<T>((text ?? "").Replace(" ", ""), out var word)
-            ? word : Enum.Parse<T>("Unknown");
+    /// The value of a public enum that has the same name as a state of the API.
+    internal static T As<T>(Enum state) where T : struct, Enum =>
+        Enum.TryParse<T>(state.ToString(), out var same) ? same : Enum.Parse<T>("Unknown");
 
-    internal void Set(string name, object value)
-    {
-        Seen.Lab.Order(
-            "set", "kind", Kind, "name", InOrders, "property", name, "value", value);
-        Refresh();
-    }
+    internal void Set(string name, object value) =>
+        Become(Seen.Lab.Change(Operation.SetProperty(Target, name, Json.Of(value))));
 
-    /// Reads everything anew.
-    public void Update() => Refresh();
+    internal void SetPrivate(string name, object value, bool create = false) =>
+        Seen.Lab.Run(Operation.SetPrivateProperty(Target, name, create, Json.Of(value)));
 
-    internal void Refresh()
-    {
-        var now = In(Seen.Lab.Look());
-        Seen = now.Seen;
-        Told = now.Told;
-    }
+    /// Reads all properties again.
+    public void Update() => Become(Seen.Lab.Look());
 
-    /// Whether somebody who says this means this object: its name or its id.
+    void Become(Snapshot seen) => (Source, Seen, common) = (In(seen).Source, seen, null);
+
+    /// Whether a script that gives this name or id means this object.
     internal virtual bool Answers(string name) =>
-        Lab.Same(name, Label) || Lab.Same(name, Told["id"]?.ToString());
+        name != null && (Lab.Same(name, Label) || Lab.Same(name, Key));
+
+    Type Family => this is ManagedResource ? typeof(ManagedResource) : GetType();
 
     public override string ToString() => Label;
 
@@ -85,7 +71,7 @@ public abstract class ClusterObject : IComparable
     {
         PSObject wrapped => Equals(wrapped.BaseObject),
         string text => Lab.Same(text, Label),
-        ClusterObject it => it.Kind == Kind && Lab.Same(it.Path, Path),
+        ClusterObject it => it.Family == Family && Lab.Same(it.Path, Path),
         _ => false,
     };
 

@@ -4,6 +4,7 @@ using System.Collections.Generic;
 using System.Collections.Specialized;
 using System.Linq;
 using System.Management.Automation;
+using System.Reflection;
 
 namespace Microsoft.FailoverClusters.PowerShell;
 
@@ -11,6 +12,22 @@ namespace Microsoft.FailoverClusters.PowerShell;
 public abstract class ReportingCommand : PSCmdlet
 {
     protected abstract void Run();
+
+    protected override void BeginProcessing()
+    {
+        foreach (var (name, value) in MyInvocation.BoundParameters)
+        {
+            var mark = GetType().GetProperty(name)?.GetCustomAttribute<NoEffectAttribute>();
+            if (mark != null && value is not (null or SwitchParameter { IsPresent: false }))
+            {
+                WarnNoEffect(name, mark.Reason);
+            }
+        }
+    }
+
+    /// For a parameter that acts with some values only; otherwise see NoEffectAttribute.
+    internal void WarnNoEffect(string parameter, string reason) =>
+        WriteWarning($"-{parameter} has no effect in a lab: {reason}.");
 
     protected override void ProcessRecord()
     {
@@ -109,28 +126,31 @@ public abstract class ListCommand : ClusterCommand
 /// A cmdlet that begins something that takes time, and by default waits until it has settled.
 public abstract class SettlingCommand : ClusterCommand
 {
-    /// As long as scripts wait when they do not say how long.
-    const int Patience = 3600;
+    /// Seconds that a cmdlet waits if the script does not say how long.
+    internal const int DefaultTimeout = 3600;
 
     [Parameter]
     [ValidateRange(0, int.MaxValue)]
-    public int Wait { get; set; } = Patience;
+    public int Wait { get; set; } = DefaultTimeout;
 
-    /// Gives an order, and shows how things are when that has settled or the time is over.
-    internal Snapshot Settle(Snapshot seen, string action, params object[] words)
+    /// Runs an operation, and returns the cluster when it has settled or the time is over.
+    internal Snapshot Settle(Lab lab, Operation operation)
     {
-        if (Wait == 0)
+        var response = lab.Run(operation, Wait);
+        if (response.Snapshot != null && !response.Settled)
         {
-            seen.Lab.Order(action, words);
-            return seen.Lab.Look();
+            WriteWarning($"The operation has not finished within {Wait} seconds, and may go on.");
         }
-        var answer = seen.Lab.Order(action, words.Concat(new object[] { "wait", Wait }).ToArray());
-        if ((bool?)answer["settled"] == false)
-        {
-            WriteWarning($"It has not settled within {Wait} seconds, and may still go on.");
-        }
-        return answer["snapshot"] is { } now ? new Snapshot(seen.Lab, now) : seen.Lab.Look();
+        return lab.After(response);
     }
+}
+
+/// Marks a parameter that a lab accepts and does not act on. Using it gives a warning with the
+/// reason. The suite fails for a parameter that is neither read nor marked.
+[AttributeUsage(AttributeTargets.Property)]
+sealed class NoEffectAttribute(string reason) : Attribute
+{
+    internal string Reason => reason;
 }
 
 /// Scripts say `$node` where its name is meant, which PowerShell does not put into a collection.

@@ -32,11 +32,9 @@ public class AddClusterDiskCommand : ReportingCommand
     {
         if (group == Available) { Storage.HaveRoom(seen); }
         var name = disk.Name;
-        seen.Lab.Order(
-            "create-resource", "group", group, "name", name, "type", "Physical Disk",
-            "disk", disk.Unit);
+        seen.Lab.Run(Operation.CreateResource(group, name, "Physical Disk", disk.Unit));
         var resource = group + "/" + name;
-        seen.Lab.Order("online", "resource", resource, "wait", 60);
+        seen.Lab.Run(Operation.OnlineResource(resource), Lab.StepTimeout);
         return seen.Lab.Look().Resource(resource);
     }
 }
@@ -47,9 +45,9 @@ static class Storage
     internal static void HaveRoom(Snapshot seen)
     {
         var group = seen.Group(AddClusterDiskCommand.Available);
-        if (group.Told["made"] is { } made && !(bool)made)
+        if (!group.Info.Made)
         {
-            seen.Lab.Order("create-group", "group", AddClusterDiskCommand.Available);
+            seen.Lab.Run(Operation.CreateGroup(AddClusterDiskCommand.Available));
         }
     }
 }
@@ -71,13 +69,10 @@ public abstract class ShareVolumeCommand : ClusterCommand
             var disk = seen.Resource(name);
             if (!disk.IsStorageClassResource) { throw seen.Missing("disk", name, 5007); }
             if (!ShouldChange(disk.Name)) { return; }
-            seen.Lab.Order("offline", "resource", disk.Path, "wait", 180);
-            seen.Lab.Order(
-                "set", "private", true, "kind", "resource", "name", disk.Path,
-                "property", "IsClusterSharedVolume", "value", Shares ? 1 : 0);
+            seen.Lab.Run(Operation.OfflineResource(disk.Path), Lab.StepTimeout);
+            disk.SetPrivate("IsClusterSharedVolume", Shares);
             var path = Rehouse(seen, disk) + "/" + disk.Name;
-            var answer = seen.Lab.Order("online", "resource", path, "wait", 180);
-            var now = new Snapshot(seen.Lab, answer["snapshot"]);
+            var now = seen.Lab.Change(Operation.OnlineResource(path), Lab.StepTimeout);
             WriteObject(Shares ? now.Volumes.First(it => it.Id == disk.Id) : disk.In(now));
         });
     }
@@ -88,15 +83,15 @@ public abstract class ShareVolumeCommand : ClusterCommand
         const string Available = AddClusterDiskCommand.Available;
         var (from, to) = Shares ? (Available, disk.Id) : (disk.Id, Available);
         if (disk.OwnerGroup.Name != from) { return disk.OwnerGroup.Name; }
-        if (Shares) { seen.Lab.Order("create-group", "group", to); }
+        if (Shares) { seen.Lab.Run(Operation.CreateGroup(to)); }
         var now = seen.Lab.Look();
         var (own, beside) = (now.Group(disk.Id), now.Group(Available).OwnerNode);
         if (!beside.Equals(own.OwnerNode))
         {
-            seen.Lab.Order("move", "group", own.Name, "to", beside.Name, "wait", 60);
+            seen.Lab.Run(Operation.MoveGroup(own.Name, to: beside.Name), Lab.StepTimeout);
         }
-        seen.Lab.Order("change-group", "resource", disk.Path, "to-group", to);
-        if (!Shares) { seen.Lab.Order("delete-group", "group", from); }
+        seen.Lab.Run(Operation.MoveResource(disk.Path, to));
+        if (!Shares) { seen.Lab.Run(Operation.DeleteGroup(from)); }
         return to;
     }
 
@@ -125,6 +120,7 @@ public abstract class MaintenanceCommand : ClusterCommand
     public string Name { get; set; }
 
     [Parameter]
+    [NoEffect("a disk has only one volume")]
     public string VolumeName { get; set; }
 
     internal void Switch(bool on, bool redirects)
@@ -132,7 +128,7 @@ public abstract class MaintenanceCommand : ClusterCommand
         var seen = Look();
         var disk = Structure.Resource(seen, Input, Name);
         if (redirects) { disk.Set("RedirectedAccess", on); }
-        else { seen.Lab.Order("maintenance", "resource", disk.Path, "on", on); }
+        else { seen.Lab.Run(Operation.SetMaintenance(disk.Path, on)); }
         WriteObject(disk.In(seen.Lab.Look()));
     }
 }

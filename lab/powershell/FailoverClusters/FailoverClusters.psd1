@@ -5,7 +5,7 @@
     GUID = '2f0b3c3e-52f7-4c0e-9c1b-6a4a1f7d5e21'
     Author = 'looksalive'
     Description = 'Cmdlets for the failover clusters of looksalive labs'
-    PowerShellVersion = '7.2'
+    PowerShellVersion = '7.4'
     CompatiblePSEditions = 'Core'
     # Compiles the module when it is imported for the first time.
     ScriptsToProcess = 'build.ps1'

@@ -13,12 +13,15 @@ public abstract class TopologyCommand : ReportingCommand
     public PSObject[] CimSession { get; set; }
 
     [Parameter]
+    [NoEffect("no flags are documented")]
     public uint Flags { get; set; }
 
     [Parameter]
+    [NoEffect("one cluster is asked at a time")]
     public int ThrottleLimit { get; set; }
 
     [Parameter]
+    [NoEffect("the cmdlet runs in the foreground")]
     public SwitchParameter AsJob { get; set; }
 
     private protected abstract void Run(Topology tree);
@@ -31,19 +34,13 @@ public abstract class TopologyCommand : ReportingCommand
         Run(new Topology(seen));
     }
 
-    /// Sets what was said of a fault domain.
-    private protected void Describe(Topology tree, ClusterFaultDomain domain)
+    /// Sets the attributes that were given.
+    private protected static void Describe(
+        ClusterFaultDomain domain, params (string Name, string Value)[] attributes)
     {
-        foreach (var (name, value) in MyInvocation.BoundParameters)
+        foreach (var (name, value) in attributes.Where(it => it.Value != null))
         {
-            switch (name)
-            {
-                case "Description" or "Location":
-                    domain.Element.SetAttributeValue(name, value);
-                    break;
-                case "NewName": domain.Element.SetAttributeValue("Name", value); break;
-                case "FaultDomain": tree.Move(domain, (string)value ?? ""); break;
-            }
+            domain.Element.SetAttributeValue(name, value);
         }
     }
 }
@@ -110,7 +107,8 @@ public class NewClusterFaultDomainCommand : TopologyCommand
     private protected override void Run(Topology tree)
     {
         var domain = tree.Add(FaultDomainType, Name);
-        Describe(tree, domain);
+        Describe(domain, ("Description", Description), ("Location", Location));
+        if (FaultDomain != null) { tree.Move(domain, FaultDomain); }
         tree.Save();
         WriteObject(domain);
     }
@@ -138,7 +136,15 @@ public class SetClusterFaultDomainCommand : FaultDomainCommand
     private protected override void Run(Topology tree)
     {
         var chosen = Chosen(tree);
-        chosen.ForEach(domain => Describe(tree, domain));
+        foreach (var domain in chosen)
+        {
+            Describe(
+                domain, ("Name", NewName), ("Description", Description), ("Location", Location));
+            if (MyInvocation.BoundParameters.ContainsKey(nameof(FaultDomain)))
+            {
+                tree.Move(domain, FaultDomain ?? "");
+            }
+        }
         tree.Save();
         if (PassThru) { WriteObject(chosen, true); }
     }

@@ -77,7 +77,7 @@ public class GetResourceCommand : ListCommand
 static class Machines
 {
     internal static IEnumerable<ManagedResource> Of(Snapshot seen, Guid id) =>
-        seen.Resources.Where(it => Lab.Same((string)it.Private["VmID"], id.ToString()));
+        seen.Resources.Where(it => Lab.Same(it.PrivateValue("VmID") as string, id.ToString()));
 }
 
 [Cmdlet("Get", "ClusterResourceType")]
@@ -225,17 +225,17 @@ public class GetClusterOwnerNodeCommand : ClusterCommand
         if (Input is ClusterGroup || Group != null)
         {
             var group = seen.Group((Input as ClusterGroup)?.Id ?? Group);
-            WriteObject(new ClusterOwnerNodeList(group, "preferred-owners"));
+            WriteObject(new ClusterOwnerNodeList(group, group.Info.PreferredOwners));
         }
         else if (Input is ManagedResource || Resource != null)
         {
             var resource = seen.Resource((Input as ManagedResource)?.Id ?? Resource);
-            WriteObject(new ClusterOwnerNodeList(resource, "possible-owners"));
+            WriteObject(new ClusterOwnerNodeList(resource, resource.Info.PossibleOwners));
         }
         else if (Input is ClusterResourceType || ResourceType != null)
         {
             var type = seen.Type((Input as ClusterResourceType)?.Name ?? ResourceType);
-            WriteObject(new ClusterOwnerNodeList(type, seen.Nodes));
+            WriteObject(new ClusterOwnerNodeList(type, seen.Nodes.Select(it => it.Name)));
         }
         else { throw Unnamed(); }
     }

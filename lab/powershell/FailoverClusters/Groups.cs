@@ -37,7 +37,7 @@ public class MoveClusterGroupCommand : SettlingCommand
         var node = Node ?? (Input is ClusterGroup or ManagedResource ? Name : null);
         var to = node == null ? null : seen.Node(node).Name;
         var now = Settle(
-            seen, "move", "group", group.Name, "to", to, "ignore-lock", IgnoreLocked);
+            seen.Lab, Operation.MoveGroup(group.Name, ignoreLock: IgnoreLocked, to: to));
         WriteObject(Result(now, group));
     }
 
@@ -91,7 +91,7 @@ public abstract class SwitchGroupCommand : SettlingCommand
     [Parameter]
     public SwitchParameter IgnoreLocked { get; set; }
 
-    private protected abstract string Verb { get; }
+    private protected abstract Operation Switch(string name);
 
     protected override void Run()
     {
@@ -101,7 +101,7 @@ public abstract class SwitchGroupCommand : SettlingCommand
         {
             var group = seen.Group(name);
             if (group.Name == AddClusterDiskCommand.Available) { Storage.HaveRoom(seen); }
-            WriteObject(Settle(seen, Verb, "group", group.Name).Group(group.Id));
+            WriteObject(Settle(seen.Lab, Switch(group.Name)).Group(group.Id));
         });
     }
 }
@@ -113,14 +113,14 @@ public class StartClusterGroupCommand : SwitchGroupCommand
     [Parameter]
     public SwitchParameter ChooseBestNode { get; set; }
 
-    private protected override string Verb => "online";
+    private protected override Operation Switch(string name) => Operation.OnlineGroup(name);
 }
 
 [Cmdlet("Stop", "ClusterGroup")]
 [OutputType(typeof(ClusterGroup))]
 public class StopClusterGroupCommand : SwitchGroupCommand
 {
-    private protected override string Verb => "offline";
+    private protected override Operation Switch(string name) => Operation.OfflineGroup(name);
 }
 
 /// Brings resources online or takes them offline.
@@ -132,7 +132,7 @@ public abstract class SwitchResourceCommand : SettlingCommand
     [Parameter]
     public SwitchParameter IgnoreLocked { get; set; }
 
-    private protected abstract string Verb { get; }
+    private protected abstract Operation Switch(string name);
 
     protected override void Run()
     {
@@ -141,7 +141,7 @@ public abstract class SwitchResourceCommand : SettlingCommand
         Each(names ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
         {
             var resource = seen.Resource(name);
-            var now = Settle(seen, Verb, "resource", resource.Path);
+            var now = Settle(seen.Lab, Switch(resource.Path));
             WriteObject(resource.In(now));
         });
     }
@@ -154,14 +154,14 @@ public class StartClusterResourceCommand : SwitchResourceCommand
     [Parameter]
     public SwitchParameter ChooseBestNode { get; set; }
 
-    private protected override string Verb => "online";
+    private protected override Operation Switch(string name) => Operation.OnlineResource(name);
 }
 
 [Cmdlet("Stop", "ClusterResource")]
 [OutputType(typeof(ClusterResource))]
 public class StopClusterResourceCommand : SwitchResourceCommand
 {
-    private protected override string Verb => "offline";
+    private protected override Operation Switch(string name) => Operation.OfflineResource(name);
 }
 
 [Cmdlet("Test", "ClusterResourceFailure")]
@@ -175,8 +175,7 @@ public class TestClusterResourceFailureCommand : ClusterCommand
     {
         var seen = Look();
         var resource = Structure.Resource(seen, Input, Name);
-        seen.Lab.Order("fail", "resource", resource.Path);
-        WriteObject(resource.In(seen.Lab.Look()));
+        WriteObject(resource.In(seen.Lab.Change(Operation.FailResource(resource.Path))));
     }
 }
 
@@ -195,10 +194,7 @@ public class AddClusterGroupCommand : ClusterCommand
     {
         var seen = Look();
         Each(Names(Name), name =>
-        {
-            seen.Lab.Order("create-group", "group", name);
-            WriteObject(seen.Lab.Look().Group(name));
-        });
+            WriteObject(seen.Lab.Change(Operation.CreateGroup(name)).Group(name)));
     }
 }
 
@@ -230,8 +226,7 @@ public class RemoveClusterGroupCommand : ClusterCommand
         {
             if (!Agreed(group.Name, Force)) { return; }
             if (RemoveResources) { Structure.TakeOffline(seen, group); }
-            seen.Lab.Order(
-                "delete-group", "group", group.Name, "with-resources", RemoveResources);
+            seen.Lab.Run(Operation.DeleteGroup(group.Name, RemoveResources));
         });
     }
 }

@@ -12,28 +12,32 @@ namespace Microsoft.FailoverClusters.PowerShell;
 
 internal static class Json
 {
-    /// A value as the lab wants it.
-    internal static JsonNode Of(object value)
+    /// A property value of the API: a number from 0, a text, a list of texts, or bytes.
+    internal static JsonNode Of(object value) => (value as PSObject)?.BaseObject switch
     {
-        switch (value is PSObject wrapped ? wrapped.BaseObject : value)
-        {
-            case null: return null;
-            case JsonNode node: return node.DeepClone();
-            case string text: return text;
-            case bool flag: return flag;
-            case SwitchParameter flag: return (bool)flag;
-            case byte[] bytes: return new JsonObject { ["bytes"] = Convert.ToHexString(bytes) };
-            case Enum word: return Convert.ToInt64(word);
-            case int or long or short or uint or ushort or byte or ulong:
-                return JsonValue.Create(Convert.ToDecimal(value, CultureInfo.InvariantCulture));
-            case double number: return number;
-            case IEnumerable list:
-                return new JsonArray(list.Cast<object>().Select(it => Of(it)).ToArray());
-            default: return Convert.ToString(value, CultureInfo.InvariantCulture);
-        }
-    }
+        null or PSCustomObject => OfPlain(value),
+        var inner => OfPlain(inner),
+    };
 
-    /// What scripts get: numbers as the product types them, lists as collections.
+    static JsonNode OfPlain(object value) => value switch
+    {
+        null => "",
+        string text => text,
+        bool flag => flag ? 1 : 0,
+        SwitchParameter flag => flag ? 1 : 0,
+        byte[] bytes => new JsonObject { ["bytes"] = Convert.ToHexString(bytes) },
+        // PowerShell reads 0xFFFFFFFF as -1.
+        int number => unchecked((uint)number),
+        Enum choice => OfPlain(Convert.ToInt64(choice)),
+        IEnumerable list =>
+            new JsonArray([.. list.Cast<object>().Select(it => (JsonNode)Text(it))]),
+        ValueType when ulong.TryParse(Text(value), out var number) => number,
+        _ => Text(value),
+    };
+
+    static string Text(object value) => Convert.ToString(value, CultureInfo.InvariantCulture);
+
+    /// What scripts get: numbers as Windows Server types them, lists as collections.
     internal static object Plain(JsonNode node)
     {
         switch (node)

@@ -1,4 +1,5 @@
-// A lab that is up, and how its keeper is asked: one line of JSON there, one line back.
+// A running lab, and how its daemon is asked: one line of JSON there, one line back.
+global using Microsoft.FailoverClusters.PowerShell.Api;
 using System;
 using System.Collections.Generic;
 using System.ComponentModel;
@@ -12,7 +13,7 @@ using System.Text.Json.Nodes;
 
 namespace Microsoft.FailoverClusters.PowerShell;
 
-/// What a cmdlet reports. The inner exception has the product's error number.
+/// What a cmdlet reports. The inner exception has the Win32 error number.
 public class ClusterCmdletException : Exception
 {
     internal string Id { get; }
@@ -36,7 +37,13 @@ public class ClusterCmdletException : Exception
 internal sealed class Lab
 {
     /// RPC_S_SERVER_UNAVAILABLE and EPT_S_NOT_REGISTERED.
-    const int Unavailable = 1722, NotRegistered = 1753;
+    internal const int Unavailable = 1722, NotRegistered = 1753;
+
+    /// Seconds that a cmdlet waits for one of its own steps.
+    internal const int StepTimeout = 180;
+
+    /// The shell's lab. Not LOOKSALIVE_LAB: processes that have that are killed with the lab.
+    internal const string Variable = "LOOKSALIVE_SHELL_LAB";
 
     internal string Folder { get; }
     internal string Name { get; }
@@ -52,174 +59,113 @@ internal sealed class Lab
     [DllImport("libc")]
     static extern uint getuid();
 
-    static string Root
-    {
-        get
-        {
-            var set = Environment.GetEnvironmentVariable("LOOKSALIVE_STATE");
-            var own = Path.Combine(Path.GetTempPath(), "looksalive-" + getuid());
-            return string.IsNullOrEmpty(set) ? own : set;
-        }
-    }
+    internal static string Setting(string variable) =>
+        Environment.GetEnvironmentVariable(variable) is { Length: > 0 } value ? value : null;
 
-    internal JsonNode Ask(JsonObject what)
+    static string Root =>
+        Setting("LOOKSALIVE_STATE") ?? Path.Combine(Path.GetTempPath(), "looksalive-" + getuid());
+
+    /// The response, or nothing if the daemon closes the connection without one.
+    Response Exchange(Request request)
     {
         using var socket = new Socket(
             AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        string line;
         try
         {
             socket.Connect(new UnixDomainSocketEndPoint(Path.Combine(Folder, "lab.sock")));
-            socket.Send(Encoding.UTF8.GetBytes(what.ToJsonString() + "\n"));
+            socket.Send(Encoding.UTF8.GetBytes(request.Json.ToJsonString() + "\n"));
             using var reader = new StreamReader(new NetworkStream(socket));
-            line = reader.ReadLine();
+            return reader.ReadLine() is { } line ? new Response(JsonNode.Parse(line)) : null;
         }
-        catch (Exception error) when (error is SocketException or IOException)
-        {
-            line = null;
-        }
-        return line == null ? throw Silence() : JsonNode.Parse(line);
+        catch (Exception error) when (error is SocketException or IOException) { return null; }
     }
 
-    static ClusterCmdletException Silence() => new(
-        "The cluster service is not running: no lab is up here, or its keeper has ended.",
+    internal static ClusterCmdletException NotRunning(string why) => new(
+        $"The cluster service is not running: {why}.",
         "ClusterEndpointNotRegistered", ErrorCategory.ConnectionError, NotRegistered);
 
-    /// Asks for something that can be refused.
-    internal JsonNode Demand(JsonObject what)
+    /// Sends a request; a refusal becomes an exception.
+    internal Response Send(Request request)
     {
-        var answer = Ask(what);
-        if ((bool?)answer["ok"] == true) { return answer; }
-        var reason = (string)answer["reason"] ?? (string)answer["error"];
-        throw new ClusterCmdletException(
-            reason ?? "The lab gives no reason.", code: (int?)answer["code"] ?? 0);
+        var response = Exchange(request) ?? throw NotRunning($"the lab '{Name}' does not answer");
+        return response.Refusal is { } refusal
+            ? throw new ClusterCmdletException(refusal.Reason, code: (int)(refusal.Code ?? 0))
+            : response;
     }
 
-    /// An administrator's order, with its words as pairs of name and value.
-    internal JsonNode Order(string action, params object[] words)
-    {
-        var what = new JsonObject { ["do"] = "cluster", ["action"] = action };
-        for (var place = 0; place + 1 < words.Length; place += 2)
-        {
-            what[(string)words[place]] = Json.Of(words[place + 1]);
-        }
-        return Demand(what);
-    }
+    /// Carries out an operation, and waits at most so many seconds for the state it leads to.
+    internal Response Run(Operation operation, int wait = 0) =>
+        Send(Request.Cluster(operation, wait > 0 ? (uint)wait : null));
 
-    /// A step in the words of lab files.
-    internal JsonNode Step(JsonObject step, params object[] words) =>
-        Order("step", words.Concat(new object[] { "step", step.ToJsonString() }).ToArray());
+    /// As Run, and returns the cluster as it is afterwards.
+    internal Snapshot Change(Operation operation, int wait = 0) => After(Run(operation, wait));
 
-    /// Everything that the cluster tells of itself now.
-    internal Snapshot Look() =>
-        new(this, Demand(new JsonObject { ["do"] = "snapshot" })["snapshot"]);
+    internal Snapshot After(Response response) =>
+        response.Snapshot is { } now ? new Snapshot(this, now) : Look();
 
-    static IEnumerable<Lab> All()
-    {
-        if (!Directory.Exists(Root)) { yield break; }
-        foreach (var folder in Directory.GetDirectories(Root).OrderBy(it => it))
-        {
-            var answers = File.Exists(Path.Combine(folder, "lab.sock"));
-            if (answers) { yield return new Lab(folder); }
-        }
-    }
+    /// The cluster as its members report it now.
+    internal Snapshot Look() => new(this, Send(Request.Snapshot()).Snapshot);
 
-    static bool IsHere(string name) =>
-        string.IsNullOrEmpty(name) || name == "." || Same(name, "localhost");
+    /// The lab from outside, which needs no quorum.
+    internal Status Status() => Send(Request.Show()).Status;
+
+    /// Takes the lab down; the daemon closes the connection when everything is gone.
+    internal void Down() => Exchange(Request.Down());
+
+    /// The running labs, the shell's own first.
+    static IEnumerable<Lab> All() => (Directory.Exists(Root) ? Directory.GetDirectories(Root) : [])
+        .Where(it => File.Exists(Path.Combine(it, "lab.sock"))).Order()
+        .Select(it => new Lab(it)).OrderBy(it => !it.IsOwn);
+
+    bool IsOwn => (Setting(Variable) ?? Setting("LOOKSALIVE_LAB")) is not { } own
+        || own == Name || own == Uid;
+
+    internal static Lab Own => All().FirstOrDefault(it => it.IsOwn);
+
+    internal static bool IsHere(string name) =>
+        name is null or "" or "." or "127.0.0.1" || Same(name, "localhost");
 
     internal static bool Same(string one, string other) =>
         string.Equals(one, other, StringComparison.OrdinalIgnoreCase);
 
-    /// What runs on the machines of nodes can be asked though no node answers: `running`, or
-    /// `stopped` where the cluster service does not run.
-    internal IEnumerable<string> Machines(string state) =>
-        Ask(new JsonObject { ["do"] = "show" })["nodes"].AsArray()
-            .Where(it => (string)it["machine"] == state).Select(it => (string)it["name"]);
-
-    /// The machine of that name among all labs, and what runs on it.
-    internal static (Lab Lab, JsonNode Node) Machine(string name)
+    /// The machine with that name or address, in any lab.
+    internal static (Lab Lab, NodeStatus Node) Machine(string name)
     {
         foreach (var lab in All())
         {
-            JsonNode nodes;
-            try { nodes = lab.Ask(new JsonObject { ["do"] = "show" })["nodes"]; }
-            catch (ClusterCmdletException) { continue; }
-            var found = nodes.AsArray().FirstOrDefault(it => Same((string)it["name"], name));
+            var found = lab.Exchange(Request.Show())?.Status?.Nodes.FirstOrDefault(it =>
+                Same(it.Name, name?.Split('.')[0]) || it.Adapters.Any(one => one.Address == name));
             if (found != null) { return (lab, found); }
         }
         return default;
     }
 
-    /// A name of a cluster leads to the node that owns its core group.
-    internal static string NodeOf(string computer)
-    {
-        var name = computer.Split('.')[0];
-        if (IsHere(name) || Machine(name).Node != null) { return name; }
-        var seen = Find(name);
-        return (string)seen.Cluster.Told["owner"] ?? seen.Nodes.First(it => it.IsUp).Name;
-    }
-
-    /// Whether a lab that is up has a node of that name.
-    internal static bool Has(string node) => All().Any(lab =>
-        lab.Machines("running").Concat(lab.Machines("stopped")).Any(it => Same(it, node)));
-
-    /// Takes the lab down; its keeper ends the connection when everything is gone.
-    internal void Down()
-    {
-        try { Ask(new JsonObject { ["do"] = "down" }); }
-        catch (ClusterCmdletException) { return; }
-    }
+    /// The first lab with quorum whose snapshot passes a test.
+    internal static Snapshot Search(Func<Snapshot, bool> fits) => All()
+        .Select(lab => lab.Exchange(Request.Snapshot())?.Snapshot is { } now
+            ? new Snapshot(lab, now) : null)
+        .FirstOrDefault(it => it != null && fits(it));
 
     /// As Find, for a cluster that may have stopped.
     internal static Lab OfNodes(string cluster)
     {
-        var own = Environment.GetEnvironmentVariable("LOOKSALIVE_LAB");
         var labs = All().ToList();
-        if (!IsHere(cluster) && labs.Count > 1)
-        {
-            var known = labs.FirstOrDefault(it => Same(it.Name, cluster.Split('.')[0]));
-            return known ?? Find(cluster).Lab;
-        }
-        var any = string.IsNullOrEmpty(own);
-        return labs.FirstOrDefault(it => any || it.Name == own || it.Uid == own)
-            ?? throw Silence();
+        if (IsHere(cluster) || labs.Count < 2) { return Own ?? throw NotRunning("no lab is up"); }
+        return labs.FirstOrDefault(it => Same(it.Name, cluster.Split('.')[0]))
+            ?? Machine(cluster).Lab ?? Find(cluster).Lab;
     }
 
-    /// Whoever says `.` asks the service of this shell's node, and no other answers for it.
-    void DemandMemberHere()
-    {
-        var name = Environment.GetEnvironmentVariable("COMPUTERNAME");
-        var node = Ask(new JsonObject { ["do"] = "show" })["nodes"].AsArray()
-            .FirstOrDefault(it => Same((string)it["name"], name));
-        if (node == null || ((string)node["machine"], (string)node["state"])
-            is ("running", "Up" or "Paused")) { return; }
-        throw new ClusterCmdletException(
-            $"The cluster service of '{name}' does not run, or is no member.",
-            "ClusterEndpointNotRegistered", ErrorCategory.ConnectionError, NotRegistered);
-    }
-
-    /// The cluster that a script means: by its name or that of a node, each with or without a
-    /// domain; by nothing at all the one of this shell.
+    /// The cluster that a script means: by its name or that of a node, with or without a domain.
+    /// Without a name the shell's node is asked. A node answers only while it is a member.
     internal static Snapshot Find(string cluster)
     {
-        if (IsHere(cluster))
-        {
-            var own = Environment.GetEnvironmentVariable("LOOKSALIVE_LAB");
-            var any = string.IsNullOrEmpty(own);
-            var here = All().FirstOrDefault(it => any || it.Name == own || it.Uid == own);
-            if (!string.IsNullOrEmpty(cluster)) { here?.DemandMemberHere(); }
-            return (here ?? throw Silence()).Look();
-        }
-        var wanted = cluster.Split('.')[0];
-        foreach (var lab in All())
-        {
-            Snapshot seen;
-            try { seen = lab.Look(); } catch (ClusterCmdletException) { continue; }
-            if (seen.IsCalled(wanted)) { return seen; }
-        }
-        throw new ClusterCmdletException(
-            $"The cluster '{cluster}' cannot be reached: no lab that is up has a cluster or "
-            + "node of that name.",
-            "ClusterRpcConnection", ErrorCategory.ConnectionError, Unavailable);
+        var seen = IsHere(cluster)
+            ? (Own ?? throw NotRunning("no lab is up")).Look()
+            : Search(it => it.IsCalled(cluster)) ?? throw new ClusterCmdletException(
+                $"The cluster '{cluster}' cannot be reached: no running lab has a cluster or "
+                + "member of that name.",
+                "ClusterRpcConnection", ErrorCategory.ConnectionError, Unavailable);
+        seen.RequireMember(IsHere(cluster) ? Setting("COMPUTERNAME") : cluster.Split('.')[0]);
+        return seen;
     }
 }

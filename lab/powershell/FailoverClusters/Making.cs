@@ -79,7 +79,7 @@ public class NewClusterCommand : ReportingCommand
         var nodes = ClusterCommand.Names(Node) ?? new[] { own ?? "node1" };
         foreach (var node in nodes)
         {
-            if (Lab.Has(node))
+            if (Lab.Machine(node).Node != null)
             {
                 throw new ClusterCmdletException(
                     $"'{node}' is a node of a cluster already.",
@@ -94,7 +94,7 @@ public class NewClusterCommand : ReportingCommand
             Program.Run("up", file, "--backend", "local", "--format", "json");
         }
         finally { File.Delete(file); }
-        Environment.SetEnvironmentVariable("LOOKSALIVE_LAB", Name.ToLowerInvariant());
+        Environment.SetEnvironmentVariable(Lab.Variable, Name.ToLowerInvariant());
         WriteObject(Lab.Find(Name).Cluster);
     }
 

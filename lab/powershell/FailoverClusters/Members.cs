@@ -4,7 +4,6 @@ using System.Collections.Generic;
 using System.Collections.Specialized;
 using System.Linq;
 using System.Management.Automation;
-using System.Text.Json.Nodes;
 
 namespace Microsoft.FailoverClusters.PowerShell;
 
@@ -27,9 +26,6 @@ public abstract class NodesCommand : SettlingCommand
 [OutputType(typeof(ClusterNode))]
 public class SuspendClusterNodeCommand : ClusterCommand
 {
-    /// As long as a drain is waited for.
-    const int Patience = 3600;
-
     [Parameter(Position = 0), AsNames]
     public StringCollection Name { get; set; }
 
@@ -56,14 +52,11 @@ public class SuspendClusterNodeCommand : ClusterCommand
         {
             if (!ShouldProcess(node.Name)) { return; }
             var drains = Drain || ForceDrain || TargetNode != null;
-            var words = new List<object> { "node", node.Name };
-            if (drains && TargetNode != null)
-            {
-                words.AddRange(new object[] { "to", seen.Node(TargetNode).Name });
-            }
-            if (drains && Wait) { words.AddRange(new object[] { "wait", Patience }); }
-            seen.Lab.Order(drains ? "drain" : "pause", words.ToArray());
-            var now = seen.Lab.Look().Node(node.Name);
+            var to = TargetNode == null ? null : seen.Node(TargetNode).Name;
+            var pause = drains
+                ? Operation.DrainNode(node.Name, to) : Operation.PauseNode(node.Name);
+            var now = seen.Lab.Change(pause, Wait ? SettlingCommand.DefaultTimeout : 0)
+                .Node(node.Name);
             // Whoever waits is about to restart the node, with whatever is still on it.
             if (drains && Wait && now.DrainStatus == ClusterNodeDrainStatus.Failed)
             {
@@ -97,8 +90,7 @@ public class ResumeClusterNodeCommand : ClusterCommand
         {
             if (!ShouldProcess(node.Name)) { return; }
             var back = Failback == ResumeClusterNodeFailbackType.Immediate;
-            seen.Lab.Order("resume", "node", node.Name, "failback", back);
-            WriteObject(seen.Lab.Look().Node(node.Name));
+            WriteObject(seen.Lab.Change(Operation.ResumeNode(node.Name, back)).Node(node.Name));
         });
     }
 }
@@ -128,11 +120,18 @@ public class StartClusterNodeCommand : NodesCommand
         var lab = Lab.OfNodes(Cluster ?? (Input as ClusterNode)?.Cluster.Name);
         var names = Input is ClusterNode one ? new[] { one.Name } : Names(Name);
         names ??= new[] { Environment.GetEnvironmentVariable("COMPUTERNAME") };
-        var step = new JsonObject { ["do"] = "start", ["node"] = Json.Of(names) };
-        if (ForceQuorum) { step["force-quorum"] = true; }
-        if (PreventQuorum) { step["prevent-quorum"] = true; }
-        if (ClearQuarantine) { step["clear-quarantine"] = true; }
-        var now = Members.Change(lab, "start", names, Wait, step);
+        var options = new (bool On, StartOption? Option)[]
+        {
+            (ForceQuorum, StartOption.ForceQuorum), (PreventQuorum, StartOption.PreventQuorum),
+            (ClearQuarantine, StartOption.ClearQuarantine),
+        }.Where(it => it.On).Select(it => it.Option).ToList();
+        if (options.Count > 1)
+        {
+            throw new ClusterCmdletException(
+                "Give only one of -ForceQuorum, -PreventQuorum and -ClearQuarantine.",
+                category: ErrorCategory.InvalidArgument, code: 87);
+        }
+        var now = Settle(lab, Operation.StartNodes(names, options.FirstOrDefault()));
         Each(names, name => WriteObject(now.Node(name)));
     }
 }
@@ -147,31 +146,15 @@ public class StopClusterNodeCommand : NodesCommand
         Each(Chosen(seen), node =>
         {
             if (!ShouldProcess(node.Name)) { return; }
+            var stop = Operation.StopNodes([node.Name]);
             // The last one takes the cluster with it, and then nobody can be asked.
             if (!seen.Lab.Look().Nodes.Any(it => it.IsUp && !it.Equals(node)))
             {
-                Members.Do(seen.Lab, "stop", node.Name);
+                seen.Lab.Run(stop);
                 return;
             }
-            var now = Members.Change(seen.Lab, "stop", new[] { node.Name }, Wait);
-            WriteObject(now.Node(node.Name));
+            WriteObject(Settle(seen.Lab, stop).Node(node.Name));
         });
-    }
-}
-
-static class Members
-{
-    internal static void Do(Lab lab, string verb, params string[] nodes) =>
-        lab.Step(new JsonObject { ["do"] = verb, ["node"] = Json.Of(nodes) });
-
-    /// Starts or stops nodes, and shows how things are once all members know.
-    internal static Snapshot Change(
-        Lab lab, string verb, string[] nodes, int wait, JsonObject step = null)
-    {
-        step ??= new JsonObject { ["do"] = verb, ["node"] = Json.Of(nodes) };
-        var until = new JsonObject { ["action"] = verb, ["nodes"] = Json.Of(nodes) };
-        var answer = wait == 0 ? lab.Step(step) : lab.Step(step, "wait", wait, "until", until);
-        return answer["snapshot"] is { } now ? new Snapshot(lab, now) : lab.Look();
     }
 }
 
@@ -186,10 +169,7 @@ public class AddClusterNodeCommand : NodesCommand
     {
         var lab = Look().Lab;
         Each(Names(Name) ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
-        {
-            var add = new JsonObject { ["do"] = "add", ["node"] = name };
-            WriteObject(Members.Change(lab, "start", new[] { name }, Wait, add).Node(name));
-        });
+            WriteObject(Settle(lab, Operation.AddNodes([name])).Node(name)));
     }
 }
 
@@ -210,14 +190,14 @@ public class RemoveClusterNodeCommand : NodesCommand
         var seen = Look();
         Each(Chosen(seen), node =>
         {
-            if (Agreed(node.Name, Force)) { Members.Do(seen.Lab, "evict", node.Name); }
+            if (Agreed(node.Name, Force)) { seen.Lab.Run(Operation.EvictNodes([node.Name])); }
         });
     }
 }
 
 [Cmdlet("Start", "Cluster")]
 [OutputType(typeof(Cluster))]
-public class StartClusterCommand : PSCmdlet
+public class StartClusterCommand : ReportingCommand
 {
     [Parameter(Position = 0)]
     [Alias("Cluster")]
@@ -230,12 +210,13 @@ public class StartClusterCommand : PSCmdlet
     [Alias("ips")]
     public SwitchParameter IgnorePersistentState { get; set; }
 
-    protected override void ProcessRecord()
+    protected override void Run()
     {
         var lab = Lab.OfNodes(Name);
-        var down = lab.Machines("stopped").ToArray();
+        var down = lab.Status().Nodes.Where(it => it.Machine == MachineState.Stopped)
+            .Select(it => it.Name).ToArray();
         var now = down.Length == 0
-            ? lab.Look() : Members.Change(lab, "start", down, Math.Max(Wait, 1));
+            ? lab.Look() : lab.Change(Operation.StartNodes(down), Math.Max(Wait, 1));
         WriteObject(now.Cluster);
     }
 }
@@ -258,7 +239,7 @@ public class StopClusterCommand : ClusterCommand
         var seen = Look();
         if (!Agreed(seen.Cluster.Name, Force)) { return; }
         var up = seen.Nodes.Where(it => it.IsUp).Select(it => it.Name);
-        Members.Do(seen.Lab, "stop", up.ToArray());
+        seen.Lab.Run(Operation.StopNodes([.. up]));
     }
 }
 
@@ -274,8 +255,7 @@ public class UpdateClusterFunctionalLevelCommand : ClusterCommand
     {
         var seen = Look();
         if (!Agreed(seen.Cluster.Name, Force)) { return; }
-        seen.Lab.Step(new JsonObject { ["do"] = "update-functional-level" });
-        WriteObject(seen.Lab.Look().Cluster);
+        WriteObject(seen.Lab.Change(Operation.UpdateFunctionalLevel()).Cluster);
     }
 }
 

@@ -1,5 +1,6 @@
 // Networks, and the adapters of nodes on them.
 using System;
+using System.Collections.Generic;
 using System.Collections.Specialized;
 using System.Linq;
 using System.Net;
@@ -9,20 +10,23 @@ namespace Microsoft.FailoverClusters.PowerShell;
 
 public class ClusterNetwork : ClusterObject
 {
-    internal ClusterNetwork(Snapshot seen, JsonObject told) : base(seen, told) { }
-    internal override string Kind => "network";
+    internal ClusterNetwork(Snapshot seen, NetworkInfo info) : base(seen, info) { }
+    internal NetworkInfo Info => (NetworkInfo)Source;
+    internal override Target Target => Target.Of(Kind.Network, NameInLab);
+    internal override string Label => Info.Name;
+    internal override string Key => Info.Id;
+    private protected override Dictionary<string, JsonNode> ReadCommon() => Info.Properties;
+    internal override Dictionary<string, JsonNode> Private => Info.Private;
     internal override ClusterObject In(Snapshot seen) => seen.Networks.First(it => it.Id == Id);
-    /// A lab goes on calling it as its file does when it has got another name.
-    internal override string InOrders => Seen.Lab.Ask(new JsonObject { ["do"] = "show" })["nodes"]
-        .AsArray().SelectMany(it => it["adapters"].AsArray())
-        .Where(it => Has((string)it["address"]))
-        .Select(it => (string)it["network"]).FirstOrDefault() ?? Label;
+    /// Operations use the name in the lab file, also after a rename.
+    internal string NameInLab => Seen.Lab.Status().Nodes.SelectMany(it => it.Adapters)
+        .FirstOrDefault(it => Has(it.Address))?.Network ?? Label;
 
     public Cluster Cluster => Seen.Cluster;
     public string Name { get => Label; set => Set("Name", value); }
-    public string Id => (string)Told["id"];
+    public string Id => Info.Id;
     public string Description { get => T("Description"); set => Set("Description", value); }
-    public ClusterNetworkState State => E<ClusterNetworkState>((string)Told["state"]);
+    public ClusterNetworkState State => As<ClusterNetworkState>(Info.State);
     public ClusterNetworkRole Role
     {
         get => (ClusterNetworkRole)(U("Role") ?? 0);
@@ -30,10 +34,10 @@ public class ClusterNetwork : ClusterObject
     }
     public uint? Metric { get => U("Metric"); set => Set("Metric", value); }
     public bool AutoMetric { get => U("AutoMetric") == 1; set => Set("AutoMetric", value); }
-    public string Address => (string)Told["address"];
-    public string AddressMask => Mask((int?)Told["prefix-length"] ?? 0).ToString();
+    public string Address => Info.Address;
+    public string AddressMask => Mask((int)(Info.PrefixLength ?? 0)).ToString();
     public StringCollection Ipv4Addresses => new() { Address };
-    public StringCollection Ipv4PrefixLengths => new() { Told["prefix-length"]?.ToString() };
+    public StringCollection Ipv4PrefixLengths => new() { Info.PrefixLength?.ToString() };
     public StringCollection Ipv6Addresses => new();
     public StringCollection Ipv6PrefixLengths => new();
 
@@ -57,7 +61,7 @@ public class ClusterNetwork : ClusterObject
     internal string FreeAddress()
     {
         var used = Seen.Interfaces.Select(it => it.Address)
-            .Concat(Seen.Resources.Select(it => (string)it.Private["Address"])).ToHashSet();
+            .Concat(Seen.Resources.Select(it => it.PrivateValue("Address") as string)).ToHashSet();
         var first = Bits(Address);
         for (var next = (first | ~Bits(AddressMask)) - 1; next > first; next--)
         {
@@ -70,22 +74,26 @@ public class ClusterNetwork : ClusterObject
 
 public class ClusterNetworkInterface : ClusterObject
 {
-    internal ClusterNetworkInterface(Snapshot seen, JsonObject told) : base(seen, told) { }
-    internal override string Kind => "interface";
+    internal ClusterNetworkInterface(Snapshot seen, InterfaceInfo info) : base(seen, info) { }
+    internal InterfaceInfo Info => (InterfaceInfo)Source;
+    internal override Target Target => Target.Of(Kind.Interface, $"{Node}/{Network.NameInLab}");
+    internal override string Label => Info.Name;
+    internal override string Key => Info.Id;
+    private protected override Dictionary<string, JsonNode> ReadCommon() => Info.Properties;
     internal override ClusterObject In(Snapshot seen) =>
         seen.Interfaces.First(it => it.Id == Id);
 
     public Cluster Cluster => Seen.Cluster;
     public string Name => Label;
-    public string Id => (string)Told["id"];
+    public string Id => Info.Id;
     public string Description => "";
-    public string Adapter => (string)Told["network"];
-    public Guid AdapterId => Guid.Parse((string)Told["adapter-id"]);
-    public string Address => (string)Told["address"];
-    public ClusterNetwork Network => Seen.Network((string)Told["network"]);
-    public ClusterNode Node => Seen.Node((string)Told["node"]);
+    public string Adapter => Info.Network;
+    public Guid AdapterId => Guid.Parse(Info.AdapterId);
+    public string Address => Info.Address;
+    public ClusterNetwork Network => Seen.Network(Info.Network);
+    public ClusterNode Node => Seen.Node(Info.Node);
     public ClusterNetworkInterfaceState State =>
-        E<ClusterNetworkInterfaceState>((string)Told["state"]);
+        As<ClusterNetworkInterfaceState>(Info.State);
     public bool DhcpEnabled => false;
     public StringCollection Ipv4Addresses => new() { Address };
     public StringCollection Ipv6Addresses => new();

@@ -1,5 +1,6 @@
 // Nodes, and groups of resources.
 using System;
+using System.Collections.Generic;
 using System.Collections.Specialized;
 using System.Linq;
 using System.Text.Json.Nodes;
@@ -8,21 +9,26 @@ namespace Microsoft.FailoverClusters.PowerShell;
 
 public class ClusterNode : ClusterObject
 {
-    internal ClusterNode(Snapshot seen, JsonObject told) : base(seen, told) { }
-    internal override string Kind => "node";
+    internal ClusterNode(Snapshot seen, NodeInfo info) : base(seen, info) { }
+    internal NodeInfo Info => (NodeInfo)Source;
+    internal override Target Target => Target.Of(Kind.Node, Label);
+    internal override string Label => Info.Name;
+    internal override string Key => Info.Id.ToString();
+    private protected override Dictionary<string, JsonNode> ReadCommon() => Info.Properties;
+    internal override Dictionary<string, JsonNode> Private => Info.Private;
     internal override ClusterObject In(Snapshot seen) => seen.Node(Name);
 
     public Cluster Cluster => Seen.Cluster;
     public string Name => Label;
     public string NodeName => Label;
-    public string Id => Told["id"].ToString();
-    public Guid NodeInstanceID => Guid.Parse((string)Told["instance"]);
+    public string Id => Key;
+    public Guid NodeInstanceID => Guid.Parse(Info.Instance);
     public NodeType Type => NodeType.Node;
-    public ClusterNodeState State => (string)Told["state"] switch
+    public ClusterNodeState State => Info.State switch
     {
         // An isolated node runs on its own, a quarantined one is kept out.
-        "Isolated" or "Quarantined" => ClusterNodeState.Down,
-        var word => E<ClusterNodeState>(word),
+        NodeState.Isolated or NodeState.Quarantined => ClusterNodeState.Down,
+        var state => As<ClusterNodeState>(state),
     };
     public ClusterNodeStatusInformation StatusInformation =>
         (ClusterNodeStatusInformation)(U("StatusInformation") ?? 0);
@@ -57,8 +63,13 @@ public class ClusterNode : ClusterObject
 
 public class ClusterGroup : ClusterObject
 {
-    internal ClusterGroup(Snapshot seen, JsonObject told) : base(seen, told) { }
-    internal override string Kind => "group";
+    internal ClusterGroup(Snapshot seen, GroupInfo info) : base(seen, info) { }
+    internal GroupInfo Info => (GroupInfo)Source;
+    internal override Target Target => Target.Of(Kind.Group, Label);
+    internal override string Label => Info.Name;
+    internal override string Key => Info.Id;
+    private protected override Dictionary<string, JsonNode> ReadCommon() => Info.Properties;
+    internal override Dictionary<string, JsonNode> Private => Info.Private;
     /// The group that a shared volume was given is named by its id, and is no role.
     internal override bool IsListed => !Seen.Volumes.Any(it => it.Id == Name);
     internal override ClusterObject In(Snapshot seen) =>
@@ -66,10 +77,10 @@ public class ClusterGroup : ClusterObject
 
     public Cluster Cluster => Seen.Cluster;
     public string Name { get => Label; set => Set("Name", value); }
-    public string Id => (string)Told["id"];
-    public bool IsCoreGroup => (bool)Told["core"];
-    public ClusterNode OwnerNode => Seen.NodeOrNone((string)Told["owner"]);
-    public ClusterGroupState State => E<ClusterGroupState>((string)Told["state"]);
+    public string Id => Info.Id;
+    public bool IsCoreGroup => Info.Core;
+    public ClusterNode OwnerNode => Seen.NodeOrNone(Info.Owner);
+    public ClusterGroupState State => As<ClusterGroupState>(Info.State);
     public GroupType GroupType => (GroupType)(U("GroupType") ?? (uint)GroupType.Unknown);
     public ulong StatusInformation => U("StatusInformation") ?? 0;
     public uint? AutoFailbackType

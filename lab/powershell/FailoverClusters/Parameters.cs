@@ -82,13 +82,12 @@ public class SetParameterCommand : ParameterCommand
             }
         }
         else { values.Add((Name ?? known?.Name, Name == null ? known?.Value : Value)); }
-        Each(values, one => of.Seen.Lab.Order(
-            "set", "private", true, "kind", of.Kind, "name", of.InOrders,
-            "property", one.Name, "value", Delete ? null : one.Value ?? "", "create", Create));
+        Each(values, one => of.Seen.Lab.Run(Operation.SetPrivateProperty(
+            of.Target, one.Name, Create, Delete ? null : Json.Of(one.Value))));
         if (of is ManagedResource { State: not ClusterResourceState.Offline } resource)
         {
             WriteWarning(
-                $"What '{resource.Name}' is started with counts when it comes online next.");
+                $"The properties are stored. Some apply when '{resource}' next comes online.");
         }
     }
 }

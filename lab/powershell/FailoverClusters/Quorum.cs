@@ -2,7 +2,6 @@
 using System.Collections.Specialized;
 using System.Linq;
 using System.Management.Automation;
-using System.Text.Json.Nodes;
 
 namespace Microsoft.FailoverClusters.PowerShell;
 
@@ -26,6 +25,7 @@ public class SetClusterQuorumCommand : ClusterCommand
     public string FileShareWitness { get; set; }
 
     [Parameter]
+    [NoEffect("the lab file says how a share is accessed")]
     public PSCredential Credential { get; set; }
 
     [Parameter]
@@ -35,45 +35,35 @@ public class SetClusterQuorumCommand : ClusterCommand
     public string AccountName { get; set; }
 
     [Parameter]
+    [NoEffect("the lab file says how a cloud account is accessed")]
     public string AccessKey { get; set; }
 
     [Parameter]
+    [NoEffect("the lab file gives the address of a cloud account")]
     public string Endpoint { get; set; }
 
     protected override void Run()
     {
         var seen = Look();
-        var step = new JsonObject { ["do"] = "quorum" };
-        if (DiskWitness != null || DiskOnly != null)
-        {
-            step["witness"] = new JsonObject { ["disk"] = Free(seen, DiskWitness ?? DiskOnly) };
-            if (DiskOnly != null) { step["model"] = "disk-only"; }
-        }
-        else if (FileShareWitness != null)
-        {
-            step["witness"] = new JsonObject { ["share"] = Known(seen, FileShareWitness) };
-        }
-        else if (CloudWitness)
-        {
-            step["witness"] = new JsonObject { ["cloud"] = Known(seen, AccountName) };
-        }
-        else if (NoWitness) { step["witness"] = "none"; }
-        else
-        {
-            throw new ClusterCmdletException(
-                "Which witness? Say -NoWitness, -DiskWitness, -FileShareWitness or "
-                + "-CloudWitness.", "PSArgument", ErrorCategory.InvalidArgument, 87);
-        }
-        seen.Lab.Step(step);
+        seen.Lab.Run(Operation.SetQuorum(Chosen(seen), diskOnly: DiskOnly != null));
         KeepName(seen);
         WriteObject(new ClusterQuorumSettings(seen.Lab.Look()));
     }
+
+    Witness Chosen(Snapshot seen) =>
+        (DiskWitness ?? DiskOnly) is { } disk ? Witness.Disk(Free(seen, disk))
+        : FileShareWitness != null ? Witness.Share(Known(seen, FileShareWitness))
+        : CloudWitness ? Witness.Cloud(Known(seen, AccountName))
+        : NoWitness ? Witness.None()
+        : throw new ClusterCmdletException(
+            "Specify -NoWitness, -DiskWitness, -FileShareWitness or -CloudWitness.",
+            "PSArgument", ErrorCategory.InvalidArgument, 87);
 
     /// A disk that has become the witness is called what it was called before.
     static void KeepName(Snapshot before)
     {
         var witness = new ClusterQuorumSettings(before.Lab.Look()).QuorumResource;
-        var disk = before.Disks.FirstOrDefault(it => it.Unit == (string)witness?.Told["disk"]);
+        var disk = before.Disks.FirstOrDefault(it => it.Unit == witness?.Info.Disk);
         if (disk?.Resource != null && disk.Resource != witness.Name) { witness.Name = disk.Name; }
     }
 
@@ -82,11 +72,11 @@ public class SetClusterQuorumCommand : ClusterCommand
     {
         var disk = seen.Disks.FirstOrDefault(it => it.Answers(name) || it.Unit == name)
             ?? throw seen.Missing("disk", name, 5007);
-        var user = seen.Resources.FirstOrDefault(it => (string)it.Told["disk"] == disk.Unit);
+        var user = seen.Resources.FirstOrDefault(it => it.Info.Disk == disk.Unit);
         if (user is { IsCoreResource: false })
         {
-            seen.Lab.Order("offline", "resource", user.Path, "wait", 180);
-            seen.Lab.Order("delete-resource", "resource", user.Path);
+            seen.Lab.Run(Operation.OfflineResource(user.Path), Lab.StepTimeout);
+            seen.Lab.Run(Operation.DeleteResource(user.Path));
         }
         return disk.Unit;
     }
@@ -94,13 +84,12 @@ public class SetClusterQuorumCommand : ClusterCommand
     /// A lab knows its shares and clouds by their endpoints; scripts say \\HOST\SHARE.
     static string Known(Snapshot seen, string name)
     {
-        var endpoints = seen.Root["endpoints"]?.AsArray().Select(it => it.AsObject());
-        var fitting = endpoints?.FirstOrDefault(it => it.Any(
-            word => Lab.Same((string)word.Value, name)));
-        return (string)fitting?["name"] ?? throw new ClusterCmdletException(
-            $"The lab has no endpoint for '{name}'. Its file declares what can be a witness; "
-            + "there are: " + string.Join(", ", endpoints?.Select(it => (string)it["path"])
-                ?? new string[0]) + ".",
+        var endpoints = seen.Info.Endpoints;
+        var found = endpoints.FirstOrDefault(it =>
+            Lab.Same(it.Name, name) || Lab.Same(it.Path ?? it.Name, name));
+        return found?.Name ?? throw new ClusterCmdletException(
+            $"The lab has no endpoint for '{name}'. Its file declares what can be a witness: "
+            + string.Join(", ", endpoints.Select(it => it.Path ?? it.Name)) + ".",
             "ClusterObjectNotFound", ErrorCategory.ObjectNotFound, 53);
     }
 }

@@ -6,7 +6,6 @@ using System.Globalization;
 using System.IO;
 using System.Linq;
 using System.Management.Automation;
-using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 
 namespace Microsoft.FailoverClusters.PowerShell;
@@ -42,9 +41,7 @@ public class GetClusterLogCommand : ClusterCommand
     protected override void Run()
     {
         var lab = Input is ClusterObject known ? known.Seen.Lab : Lab.OfNodes(Cluster);
-        var order = new JsonObject { ["do"] = "cluster-log" };
-        if (TimeSpan > 0) { order["minutes"] = TimeSpan; }
-        var logs = lab.Demand(order)["logs"].AsObject();
+        var logs = lab.Send(Request.ClusterLog(minutes: TimeSpan > 0 ? TimeSpan : null)).Logs;
         var wanted = Input is ClusterNode one ? new[] { one.Name } : Names(Node);
         foreach (var name in wanted ?? logs.Select(it => it.Key).ToArray())
         {
@@ -57,7 +54,7 @@ public class GetClusterLogCommand : ClusterCommand
                 continue;
             }
             var path = At(lab, text.Key);
-            File.WriteAllText(path, UseLocalTime ? Local((string)text.Value) : (string)text.Value);
+            File.WriteAllText(path, UseLocalTime ? Local(text.Value) : text.Value);
             // As Get-Item has it, so that it can be piped into Get-Content or Copy-Item.
             WriteObject(InvokeProvider.Item.Get(new[] { path }, true, true), true);
         }

@@ -1,4 +1,5 @@
 // Resources and their types.
+using System.Collections.Generic;
 using System.Collections.Specialized;
 using System.Linq;
 using System.Text.Json.Nodes;
@@ -7,13 +8,18 @@ namespace Microsoft.FailoverClusters.PowerShell;
 
 public class ClusterResourceType : ClusterObject
 {
-    internal ClusterResourceType(Snapshot seen, JsonObject told) : base(seen, told) { }
-    internal override string Kind => "type";
+    internal ClusterResourceType(Snapshot seen, TypeInfo info) : base(seen, info) { }
+    internal TypeInfo Info => (TypeInfo)Source;
+    internal override Target Target => Target.Of(Kind.Type, Label);
+    internal override string Label => Info.Name;
+    internal override string Key => null;
+    private protected override Dictionary<string, JsonNode> ReadCommon() => Info.Properties;
+    internal override Dictionary<string, JsonNode> Private => Info.Private;
     internal override ClusterObject In(Snapshot seen) => seen.Type(Name);
 
     public Cluster Cluster => Seen.Cluster;
     public string Name => Label;
-    public string DisplayName => (string)Told["display-name"];
+    public string DisplayName => Info.DisplayName;
     public string Description { get => T("Description"); set => Set("Description", value); }
     public string DllName => T("DllName");
     public uint? LooksAlivePollInterval
@@ -66,8 +72,8 @@ public class ClusterResourceType : ClusterObject
 
 public class ClusterResource : ManagedResource
 {
-    internal ClusterResource(Snapshot seen, JsonObject told) : base(seen, told) { }
-    internal override bool IsListed => (string)Told["group"] != Id;
+    internal ClusterResource(Snapshot seen, ResourceInfo info) : base(seen, info) { }
+    internal override bool IsListed => !Info.SharedVolume;
 
     /// A shared volume has no such property, and scripts add one of their own.
     public Cluster Cluster => Seen.Cluster;
@@ -76,22 +82,27 @@ public class ClusterResource : ManagedResource
 /// What resources and shared volumes have in common.
 public abstract class ManagedResource : ClusterObject
 {
-    internal ManagedResource(Snapshot seen, JsonObject told) : base(seen, told) { }
-    internal override string Kind => "resource";
-    internal override string Path => (string)Told["group"] + "/" + Label;
+    internal ManagedResource(Snapshot seen, ResourceInfo info) : base(seen, info) { }
+    internal ResourceInfo Info => (ResourceInfo)Source;
+    internal override Target Target => Target.Of(Kind.Resource, Path);
+    internal override string Label => Info.Name;
+    internal override string Key => Info.Id;
+    private protected override Dictionary<string, JsonNode> ReadCommon() => Info.Properties;
+    internal override Dictionary<string, JsonNode> Private => Info.Private;
+    internal override string Path => Info.Group + "/" + Label;
     internal override ClusterObject In(Snapshot seen) =>
         seen.Resources.FirstOrDefault(it => it.Id == Id) ?? seen.Resource(Name);
     internal override bool Answers(string name) => base.Answers(name) || Lab.Same(name, Path);
 
     public string Name { get => Label; set => Set("Name", value); }
-    public string Id => (string)Told["id"];
-    public ClusterResourceState State => E<ClusterResourceState>((string)Told["state"]);
-    public ClusterGroup OwnerGroup => Seen.Group((string)Told["group"]);
-    public ClusterNode OwnerNode => Seen.NodeOrNone((string)Told["owner"]);
-    public ClusterResourceType ResourceType => Seen.Type((string)Told["type"]);
-    public bool IsCoreResource => (bool)Told["core"];
-    public bool IsStorageClassResource => (string)Told["type"] == "Physical Disk";
-    public bool IsNetworkClassResource => (string)Told["type"]
+    public string Id => Info.Id;
+    public ClusterResourceState State => As<ClusterResourceState>(Info.State);
+    public ClusterGroup OwnerGroup => Seen.Group(Info.Group);
+    public ClusterNode OwnerNode => Seen.NodeOrNone(Info.Owner);
+    public ClusterResourceType ResourceType => Seen.Type(Info.Type);
+    public bool IsCoreResource => Info.Core;
+    public bool IsStorageClassResource => Info.Type == "Physical Disk";
+    public bool IsNetworkClassResource => Info.Type
         is "IP Address" or "IPv6 Address" or "Network Name" or "Distributed Network Name";
     public bool SeparateMonitor
     {
@@ -99,7 +110,7 @@ public abstract class ManagedResource : ClusterObject
         set => Set("SeparateMonitor", value);
     }
     public bool PersistentState => U("PersistentState") != 0;
-    public bool MaintenanceMode => Json.Plain(Private["MaintenanceMode"]) is uint and not 0;
+    public bool MaintenanceMode => PrivateValue("MaintenanceMode") is uint and not 0;
     public ulong StatusInformation => U("StatusInformation") ?? 0;
     public uint? DeadlockTimeout
     {

@@ -45,7 +45,7 @@ public abstract class RoleCommand : SettlingCommand
             }
             Fill(role);
         });
-        WriteObject(Settle(seen, "online", "group", name).Group(name));
+        WriteObject(Settle(seen.Lab, Operation.OnlineGroup(name)).Group(name));
     }
 
     string Unused(Snapshot seen)
@@ -80,11 +80,11 @@ internal sealed class Role
     /// Makes a group with all its resources, or nothing: half a role helps nobody.
     internal static void Build(Lab lab, string group, Action<Role> fill)
     {
-        lab.Order("create-group", "group", group);
+        lab.Run(Operation.CreateGroup(group));
         try { fill(new Role(lab, group)); }
         catch (ClusterCmdletException)
         {
-            lab.Order("delete-group", "group", group, "with-resources", true);
+            lab.Run(Operation.DeleteGroup(group, withResources: true));
             throw;
         }
     }
@@ -92,13 +92,11 @@ internal sealed class Role
     /// Makes a resource, and sets what it is started with.
     internal void Make(string name, string type, params (string Name, object Value)[] values)
     {
-        lab.Order("create-resource", "group", group, "name", name, "type", type);
+        lab.Run(Operation.CreateResource(group, name, type));
         foreach (var one in values)
         {
             if (one.Value == null) { continue; }
-            lab.Order(
-                "set", "private", true, "kind", "resource", "name", group + "/" + name,
-                "property", one.Name, "value", one.Value);
+            lab.Run(Operation.SetPrivateProperty(Named(name), one.Name, value: Json.Of(one.Value)));
         }
         if (type.EndsWith("Network Name")) { providers.Add(name); }
     }
@@ -117,7 +115,7 @@ internal sealed class Role
     {
         var disk = seen.Disks.FirstOrDefault(it => it.Answers(name))
             ?? throw seen.Missing("disk", name, 5007);
-        var user = seen.Resources.FirstOrDefault(it => (string)it.Told["disk"] == disk.Unit);
+        var user = seen.Resources.FirstOrDefault(it => it.Info.Disk == disk.Unit);
         providers.Add(user?.Name ?? disk.Name);
         if (user == null) { AddClusterDiskCommand.Add(seen, disk, group); return; }
         if (user.OwnerGroup.Name != AddClusterDiskCommand.Available)
@@ -126,15 +124,16 @@ internal sealed class Role
                 $"'{name}' is in use by the group '{user.OwnerGroup}'.", code: 5020);
         }
         var owner = user.OwnerNode.Name;
-        lab.Order("move", "group", group, "to", owner, "wait", 60);
+        lab.Run(Operation.MoveGroup(group, to: owner), Lab.StepTimeout);
         Structure.Regroup(user, group);
     }
 
     /// A resource comes online after the group's name and disks.
-    internal void ComesLast(string resource) => lab.Order(
-        "set", "kind", "resource", "name", group + "/" + resource,
-        "property", "DependencyExpression",
-        "value", string.Join(" and ", providers.Select(it => $"[{it}]")));
+    internal void ComesLast(string resource) => lab.Run(Operation.SetProperty(
+        Named(resource), "DependencyExpression",
+        string.Join(" and ", providers.Select(it => $"[{it}]"))));
+
+    Target Named(string resource) => Target.Of(Kind.Resource, group + "/" + resource);
 }
 
 [Cmdlet("Add", "ClusterFileServerRole")]

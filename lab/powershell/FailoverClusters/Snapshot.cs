@@ -1,16 +1,14 @@
-// Everything that a cluster tells of itself at one moment, as objects for scripts.
-using System;
+// A cluster at one moment, as objects for scripts.
 using System.Collections.Generic;
 using System.Linq;
 using System.Management.Automation;
-using System.Text.Json.Nodes;
 
 namespace Microsoft.FailoverClusters.PowerShell;
 
 internal sealed class Snapshot
 {
     internal Lab Lab { get; }
-    internal JsonNode Root { get; }
+    internal Api.Snapshot Info { get; }
     Cluster cluster;
     List<ClusterNode> nodes;
     List<ClusterGroup> groups;
@@ -18,41 +16,42 @@ internal sealed class Snapshot
     List<ClusterResourceType> types;
     List<ClusterNetwork> networks;
 
-    internal Snapshot(Lab lab, JsonNode root)
-    {
-        Lab = lab;
-        Root = root;
-    }
+    internal Snapshot(Lab lab, Api.Snapshot info) => (Lab, Info) = (lab, info);
 
-    List<T> Objects<T>(string kind, Func<JsonObject, T> make) =>
-        Root[kind].AsArray().Select(it => make(it.AsObject())).ToList();
-
-    internal Cluster Cluster => cluster ??= new Cluster(this, Root["cluster"].AsObject());
-    internal List<ClusterNode> Nodes => nodes ??= Objects("nodes", it => new ClusterNode(this, it));
+    internal Cluster Cluster => cluster ??= new Cluster(this, Info.Cluster);
+    internal List<ClusterNode> Nodes =>
+        nodes ??= [.. Info.Nodes.Select(it => new ClusterNode(this, it))];
     internal List<ClusterGroup> Groups =>
-        groups ??= Objects("groups", it => new ClusterGroup(this, it));
+        groups ??= [.. Info.Groups.Select(it => new ClusterGroup(this, it))];
     internal List<ManagedResource> Resources =>
-        resources ??= Objects<ManagedResource>("resources", it => new ClusterResource(this, it));
+        resources ??= [.. Info.Resources.Select(it => new ClusterResource(this, it))];
     internal List<ClusterResourceType> Types =>
-        types ??= Objects("types", it => new ClusterResourceType(this, it));
+        types ??= [.. Info.Types.Select(it => new ClusterResourceType(this, it))];
     internal List<ClusterNetwork> Networks =>
-        networks ??= Objects("networks", it => new ClusterNetwork(this, it));
+        networks ??= [.. Info.Networks.Select(it => new ClusterNetwork(this, it))];
     internal List<ClusterNetworkInterface> Interfaces =>
-        Objects("interfaces", it => new ClusterNetworkInterface(this, it));
+        [.. Info.Interfaces.Select(it => new ClusterNetworkInterface(this, it))];
     internal List<ClusterDiskInfo> Disks =>
-        Objects("disks", it => new ClusterDiskInfo(this, it));
+        [.. Info.Disks.Select(it => new ClusterDiskInfo(this, it))];
     internal IEnumerable<ClusterSharedVolume> Volumes => Resources
-        .Where(it => (bool)it.Told["shared-volume"])
-        .Select(it => new ClusterSharedVolume(this, it.Told));
+        .Where(it => it.Info.SharedVolume).Select(it => new ClusterSharedVolume(this, it.Info));
 
-    /// The release that the cluster behaves like: 2008r2, 2012r2, 2016 …
-    internal string Generation => (string)Root["generation"];
+    internal bool IsBefore2016 => string.CompareOrdinal(Info.Generation, "2016") < 0;
 
-    internal bool IsBefore2016 =>
-        string.CompareOrdinal(Generation, "2016") < 0;
+    /// Whether the cluster or one of its nodes has that name.
+    internal bool IsCalled(string name) => Nodes.Select(it => it.Name).Append(Cluster.Name)
+        .Any(it => Lab.Same(it, name.Split('.')[0]));
 
-    internal bool IsCalled(string name) =>
-        Lab.Same(name, Cluster.Name) || Nodes.Any(it => Lab.Same(name, it.Name));
+    /// Fails if `name` is a machine of the lab on which no member of the cluster runs.
+    internal void RequireMember(string name)
+    {
+        if (name == null || Lab.Same(name, Cluster.Name)) { return; }
+        var node = Nodes.Find(it => Lab.Same(it.Name, name));
+        var answers = node == null
+            ? !Lab.Status().Nodes.Any(it => Lab.Same(it.Name, name))
+            : node.IsUp && node.Info.Machine == MachineState.Running;
+        if (!answers) { throw Lab.NotRunning($"'{name}' is stopped, or is not a member"); }
+    }
 
     internal ClusterNode NodeOrNone(string name) =>
         Nodes.FirstOrDefault(it => it.Answers(name));

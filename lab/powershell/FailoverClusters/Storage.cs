@@ -1,33 +1,33 @@
 // Disks, and the volumes that all nodes share.
-using System;
 using System.Collections.Generic;
 using System.Linq;
-using System.Text.Json.Nodes;
 
 namespace Microsoft.FailoverClusters.PowerShell;
 
 /// A disk that every node sees.
 public class ClusterDiskInfo : ClusterObject
 {
-    internal ClusterDiskInfo(Snapshot seen, JsonObject told) : base(seen, told) { }
-    internal override string Kind => "disk";
+    internal ClusterDiskInfo(Snapshot seen, DiskInfo info) : base(seen, info) { }
+    internal DiskInfo Info => (DiskInfo)Source;
+    internal override Target Target => null;
+    internal override string Key => Info.Id;
     internal override ClusterObject In(Snapshot seen) => seen.Disks.First(it => it.Id == Id);
     internal override string Label => Name;
 
     public Cluster Cluster => Seen.Cluster;
-    public string Id => (string)Told["id"];
+    public string Id => Info.Id;
     /// What its resource is called, or will be.
     public string Name => Resource ?? "Cluster Disk " + (Number + 1);
-    public uint Number => (uint)Told["number"];
+    public uint Number => Info.Number;
     /// Port, bus, target and unit in a byte each.
-    public uint ScsiAddress => (uint)Told["lun"];
-    public ulong Size => (ulong)Told["size"];
+    public uint ScsiAddress => Info.Lun;
+    public ulong Size => Info.Size;
     public ClusterDiskPartitionInfo[] Partitions => new[] { new ClusterDiskPartitionInfo(this) };
 
     /// The disk as lab files name it.
-    internal string Unit => (string)Told["name"];
-    internal string Resource => ((string)Told["resource"])?.Split('/', 2)[1];
-    internal bool IsFree => Told["resource"] == null && Told["holder"] == null;
+    internal string Unit => Info.Name;
+    internal string Resource => Info.Resource?.Split('/', 2)[1];
+    internal bool IsFree => Info.Resource == null && Info.Holder == null;
 }
 
 public class ClusterDiskPartitionInfo
@@ -44,17 +44,17 @@ public class ClusterDiskPartitionInfo
 /// A disk whose volume every node uses at the same time.
 public class ClusterSharedVolume : ManagedResource
 {
-    internal ClusterSharedVolume(Snapshot seen, JsonObject told) : base(seen, told) { }
+    internal ClusterSharedVolume(Snapshot seen, ResourceInfo info) : base(seen, info) { }
     internal override ClusterObject In(Snapshot seen) => seen.Volumes.First(it => it.Id == Id);
 
-    internal ClusterDiskInfo Disk => Seen.Disks.First(it => it.Unit == (string)Told["disk"]);
+    internal ClusterDiskInfo Disk => Seen.Disks.First(it => it.Unit == Info.Disk);
 
     public ClusterSharedVolumeInfo[] SharedVolumeInfo =>
         new[] { new ClusterSharedVolumeInfo(this) };
 
     internal IEnumerable<ClusterSharedVolumeState> States()
     {
-        var nodes = Disk.Told["volume"]?.AsObject() ?? new JsonObject();
+        var nodes = Disk.Info.Volume ?? [];
         return nodes.Select(it => new ClusterSharedVolumeState(this, it.Key, it.Value));
     }
 }
@@ -64,12 +64,12 @@ public class ClusterSharedVolumeInfo
     readonly ClusterSharedVolume volume;
     internal ClusterSharedVolumeInfo(ClusterSharedVolume volume) => this.volume = volume;
 
-    bool Is(string state) => volume.States().Any(it => (string)it.Told["state"] == state);
+    bool Is(VolumeState state) => volume.States().Any(it => it.State == state);
 
     public string FriendlyVolumeName => volume.Seen.Cluster.SharedVolumesRoot + @"\" + volume.Name;
     public string VolumeName => $@"\\?\Volume{volume.Disk.Id}\";
-    public bool MaintenanceMode => Is("Maintenance");
-    public bool RedirectedAccess => Is("File System Redirected");
+    public bool MaintenanceMode => Is(VolumeState.InMaintenance);
+    public bool RedirectedAccess => Is(VolumeState.FileSystemRedirected);
     public ClusterDiskPartition Partition => new(volume.Disk, FriendlyVolumeName);
     public override string ToString() => FriendlyVolumeName;
 }
@@ -96,28 +96,31 @@ public class ClusterDiskPartition
 /// How one node reaches a shared volume.
 public class ClusterSharedVolumeState
 {
-    internal JsonNode Told { get; }
+    internal VolumeState State { get; }
 
-    internal ClusterSharedVolumeState(ClusterSharedVolume volume, string node, JsonNode told)
+    internal ClusterSharedVolumeState(ClusterSharedVolume volume, string node, VolumeAccess access)
     {
-        Told = told;
+        State = access.State;
         Name = volume.Name;
         Node = node;
         var info = volume.SharedVolumeInfo[0];
         (VolumeName, VolumeFriendlyName) = (info.VolumeName, volume.Name);
     }
 
-    string Word => ((string)Told["state"]).Replace(" ", "");
-
     public string Name { get; }
     public string Node { get; }
     public string VolumeName { get; }
     public string VolumeFriendlyName { get; }
-    public ClusterSharedVolumeStateInfo StateInfo =>
-        Enum.TryParse<ClusterSharedVolumeStateInfo>(Word, out var state)
-            ? state : ClusterSharedVolumeStateInfo.Unavailable;
+    public ClusterSharedVolumeStateInfo StateInfo => State switch
+    {
+        VolumeState.Direct => ClusterSharedVolumeStateInfo.Direct,
+        VolumeState.Paused => ClusterSharedVolumeStateInfo.Paused,
+        VolumeState.FileSystemRedirected => ClusterSharedVolumeStateInfo.FileSystemRedirected,
+        VolumeState.BlockRedirected => ClusterSharedVolumeStateInfo.BlockRedirected,
+        _ => ClusterSharedVolumeStateInfo.Unavailable,
+    };
     public string FileSystemRedirectedIOReason =>
-        Word == "FileSystemRedirected" ? "UserRequest" : "NotFileSystemRedirected";
+        State == VolumeState.FileSystemRedirected ? "UserRequest" : "NotFileSystemRedirected";
     public string BlockRedirectedIOReason =>
-        Word == "BlockRedirected" ? "NoDiskConnectivity" : "NotBlockRedirected";
+        State == VolumeState.BlockRedirected ? "NoDiskConnectivity" : "NotBlockRedirected";
 }

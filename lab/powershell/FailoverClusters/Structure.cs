@@ -3,7 +3,6 @@ using System.Collections.Generic;
 using System.Collections.Specialized;
 using System.Linq;
 using System.Management.Automation;
-using System.Text.Json.Nodes;
 
 namespace Microsoft.FailoverClusters.PowerShell;
 
@@ -19,7 +18,7 @@ static class Structure
     {
         if (group.State != ClusterGroupState.Offline)
         {
-            seen.Lab.Order("offline", "group", group.Name, "wait", 180);
+            seen.Lab.Run(Operation.OfflineGroup(group.Name), Lab.StepTimeout);
         }
     }
 
@@ -28,10 +27,10 @@ static class Structure
     {
         var lab = resource.Seen.Lab;
         var runs = resource.State != ClusterResourceState.Offline;
-        if (runs) { lab.Order("offline", "resource", resource.Path, "wait", 180); }
-        lab.Order("change-group", "resource", resource.Path, "to-group", group);
+        if (runs) { lab.Run(Operation.OfflineResource(resource.Path), Lab.StepTimeout); }
+        lab.Run(Operation.MoveResource(resource.Path, group));
         var path = group + "/" + resource.Name;
-        if (runs) { lab.Order("online", "resource", path, "wait", 180); }
+        if (runs) { lab.Run(Operation.OnlineResource(path), Lab.StepTimeout); }
     }
 
     /// Those that can do with another provider instead no longer depend on this one.
@@ -40,8 +39,8 @@ static class Structure
         var all = provider.Seen.Lab.Look().Resources;
         foreach (var one in all.Where(it => it.OwnerGroup.Equals(provider.OwnerGroup)))
         {
-            var items = one.Told["depends"].AsArray()
-                .Select(any => any.AsArray().Select(it => $"[{(string)it}]").ToList()).ToList();
+            var items = one.Info.Depends
+                .Select(any => any.Select(it => $"[{it}]").ToList()).ToList();
             if (items.Count(any => any.Count > 1 && any.Remove($"[{provider.Name}]")) > 0)
             {
                 var left = items.Select(any => "(" + string.Join(" or ", any) + ")");
@@ -53,17 +52,15 @@ static class Structure
     /// Brings the possible owners of a resource to what is wanted.
     internal static void Own(ManagedResource resource, ICollection<string> wanted)
     {
-        var now = resource.Told["possible-owners"].AsArray().Select(it => (string)it).ToList();
-        void Change(string verb, IEnumerable<string> nodes)
+        var now = resource.Info.PossibleOwners;
+        void Change(IEnumerable<string> nodes, bool remove)
         {
-            foreach (var node in nodes)
-            {
-                resource.Seen.Lab.Order(verb, "resource", resource.Path, "node", node);
-            }
+            if (!nodes.Any()) { return; }
+            resource.Seen.Lab.Run(Operation.SetPossibleOwners(resource.Path, [.. nodes], remove));
         }
         // One more comes before one less, so that there is always somebody.
-        Change("own", wanted.Except(now));
-        Change("disown", now.Except(wanted));
+        Change(wanted.Except(now), remove: false);
+        Change(now.Except(wanted), remove: true);
     }
 }
 
@@ -90,9 +87,8 @@ public class AddClusterResourceCommand : ClusterCommand
         var name = (Input as ClusterGroup)?.Id ?? Group;
         var group = seen.Group(name ?? throw GetClusterOwnerNodeCommand.Unnamed());
         var type = seen.Type(ResourceType);
-        seen.Lab.Order(
-            "create-resource", "group", group.Name, "name", Name, "type", type.Name);
-        var made = seen.Lab.Look().Resource(group.Name + "/" + Name);
+        var made = seen.Lab.Change(Operation.CreateResource(group.Name, Name, type.Name))
+            .Resource(group.Name + "/" + Name);
         if (SeparateMonitor) { made.SeparateMonitor = true; }
         WriteObject(made);
     }
@@ -121,9 +117,9 @@ public class RemoveClusterResourceCommand : ClusterCommand
             Structure.Dispense(resource);
             if (resource.State != ClusterResourceState.Offline)
             {
-                seen.Lab.Order("offline", "resource", resource.Path, "wait", 180);
+                seen.Lab.Run(Operation.OfflineResource(resource.Path), Lab.StepTimeout);
             }
-            seen.Lab.Order("delete-resource", "resource", resource.Path);
+            seen.Lab.Run(Operation.DeleteResource(resource.Path));
         });
     }
 }
@@ -148,7 +144,7 @@ public class MoveClusterResourceCommand : ClusterCommand
         {
             // Both groups have to be at one node for this.
             var at = resource.OwnerNode.Name;
-            seen.Lab.Order("move", "group", group.Name, "to", at, "wait", 180);
+            seen.Lab.Run(Operation.MoveGroup(group.Name, to: at), Lab.StepTimeout);
         }
         Structure.Regroup(resource, group.Name);
         WriteObject(resource.In(seen.Lab.Look()));
@@ -171,14 +167,10 @@ public abstract class DependencyCommand : ClusterCommand
     {
         var seen = Look();
         var resource = Structure.Resource(seen, Input, Resource);
-        var step = new JsonObject
-        {
-            ["do"] = "depend",
-            ["resource"] = resource.Path,
-            ["provider"] = seen.Resource(Provider).Name,
-            ["remove"] = this is RemoveClusterResourceDependencyCommand,
-        };
-        try { seen.Lab.Step(step); }
+        var remove = this is RemoveClusterResourceDependencyCommand;
+        if (remove && !ShouldProcess(resource.Name)) { return; }
+        var provider = seen.Resource(Provider).Name;
+        try { seen.Lab.Run(Operation.SetDependency(resource.Path, provider, remove)); }
         // In a lab a network name depends on its addresses before a script says so.
         catch (ClusterCmdletException error)
             when (error.Code == AlreadyExists && resource.ResourceType.Equals("Network Name")) { }

@@ -19,13 +19,13 @@ public static class Surroundings
     static readonly string[] Levels = { "", "Critical", "Error", "Warning", "Information" };
 
     /// The machine of that name, without its domain; nothing means the one of this shell.
-    static (Lab Lab, JsonNode Node) Machine(string computer)
+    static (Lab Lab, NodeStatus Node) Machine(string computer)
     {
         var here = string.IsNullOrEmpty(computer) || computer is "." or "localhost";
         var own = Environment.GetEnvironmentVariable("COMPUTERNAME");
         var name = (here ? own : computer)?.Split('.')[0];
         var found = Lab.Machine(name);
-        if (found.Node == null || (string)found.Node["machine"] is "off" or "frozen")
+        if (found.Node == null || found.Node.Machine is MachineState.Off or MachineState.Frozen)
         {
             throw new ClusterCmdletException(
                 $"The computer '{name}' cannot be reached.", "ComputerNotReached",
@@ -49,27 +49,27 @@ public static class Surroundings
     /// Whether a node has power; nothing for a computer that no lab has.
     public static bool? Answers(string computer) =>
         Lab.Machine(computer.Split('.')[0]).Node is { } node
-            ? (string)node["machine"] is not ("off" or "frozen") : null;
+            ? node.Machine is not (MachineState.Off or MachineState.Frozen) : null;
 
     /// The cluster service of a machine.
     public static PSObject Service(string computer)
     {
         var (_, node) = Machine(computer);
-        var runs = (string)node["machine"] == "running";
+        var runs = node.Machine == MachineState.Running;
         return Make(
             "System.ServiceProcess.ServiceController",
             ("Name", "ClusSvc"), ("ServiceName", "ClusSvc"), ("DisplayName", "Cluster Service"),
             ("Status", runs ? "Running" : "Stopped"), ("StartType", "Automatic"),
-            ("MachineName", (string)node["name"]));
+            ("MachineName", node.Name));
     }
 
     /// Starts the cluster service of a machine, or stops it.
     public static void Turn(string computer, bool on)
     {
         var (lab, node) = Machine(computer);
-        if (on != ((string)node["machine"] == "running"))
+        if (on != (node.Machine == MachineState.Running))
         {
-            Members.Do(lab, on ? "start" : "stop", (string)node["name"]);
+            lab.Run(on ? Operation.StartNodes([node.Name]) : Operation.StopNodes([node.Name]));
         }
     }
 
@@ -77,16 +77,16 @@ public static class Surroundings
     public static void ShutDown(string computer, bool again, int wait)
     {
         var (lab, node) = Machine(computer);
-        var name = (string)node["name"];
+        var name = node.Name;
         Turn(name, false);
         var off = new JsonObject { ["node"] = name, ["do"] = "power-off" };
         if (again) { off["for"] = "1s"; }
-        lab.Demand(new JsonObject { ["do"] = "fault", ["fault"] = off.ToJsonString() });
+        lab.Send(Request.Fault(off.ToJsonString()));
         var until = DateTime.UtcNow.AddSeconds(wait);
         while (DateTime.UtcNow < until)
         {
             System.Threading.Thread.Sleep(200);
-            if ((bool?)Lab.Machine(name).Node?["quorate"] != false) { return; }
+            if (Lab.Machine(name).Node?.Quorate != false) { return; }
         }
     }
 
@@ -135,20 +135,20 @@ public static class Surroundings
     static IEnumerable<(string, object)[]> Events(string computer)
     {
         var (lab, node) = Machine(computer);
-        var name = (string)node["name"];
-        var log = lab.Demand(new JsonObject { ["do"] = "event-log", ["node"] = name });
+        var name = node.Name;
+        var log = lab.Send(Request.EventLog(name));
         var records = new Dictionary<string, long>();
-        return log["events"].AsArray().Select(it =>
+        return log.Events.Select(it =>
         {
-            var level = Array.IndexOf(Levels, (string)it["level"]);
+            var level = Array.IndexOf(Levels, it.Level.Label());
             var operational = level == 4 ? Provider + "/Operational" : "System";
-            var at = DateTimeOffset.FromUnixTimeMilliseconds((long)it["time_ms"]);
-            var by = (string)it["node"];
+            var at = DateTimeOffset.FromUnixTimeMilliseconds((long)it.TimeMs);
+            var by = it.Node;
             records[by] = records.GetValueOrDefault(by) + 1;
             return new (string, object)[]
             {
-                ("TimeCreated", at.LocalDateTime), ("Id", (int)it["id"]), ("Level", level),
-                ("LevelDisplayName", Levels[level]), ("Message", (string)it["text"]),
+                ("TimeCreated", at.LocalDateTime), ("Id", (int)it.Id), ("Level", level),
+                ("LevelDisplayName", Levels[level]), ("Message", it.Text),
                 ("ProviderName", Provider), ("LogName", operational), ("MachineName", by),
                 ("RecordId", records[by]),
             };
@@ -159,8 +159,9 @@ public static class Surroundings
     /// clusters ask for.
     public static IEnumerable<PSObject> Instances(string computer, string type, string where)
     {
-        var (lab, node) = Machine(string.IsNullOrEmpty(computer) ? null : Lab.NodeOf(computer));
-        var name = (string)node["name"];
+        var (lab, node) = Machine(Lab.IsHere(computer) || Answers(computer) != null
+            ? computer : Lab.Find(computer).Cluster.Info.Owner);
+        var name = node.Name;
         var known = Cim.Classes.FirstOrDefault(it => Lab.Same(it.Key, type));
         if (known.Key == null)
         {

@@ -45,7 +45,7 @@ internal sealed class Topology
     internal Topology(Snapshot seen)
     {
         this.seen = seen;
-        root = Parse(seen.Cluster.Private[Property]?.ToString() ?? "<Topology/>");
+        root = Parse(seen.Cluster.PrivateValue(Property) as string ?? "<Topology/>");
         All.Where(IsStranger).Select(it => it.Element).Remove();
         foreach (var node in seen.Nodes)
         {
@@ -102,10 +102,7 @@ internal sealed class Topology
     internal void Save()
     {
         foreach (var domain in All) { Check(domain); }
-        seen.Lab.Order(
-            "set", "private", true, "kind", "cluster", "name", seen.Cluster.InOrders,
-            "property", Property, "value", root.ToString(SaveOptions.DisableFormatting),
-            "create", true);
+        seen.Cluster.SetPrivate(Property, root.ToString(SaveOptions.DisableFormatting), true);
         foreach (var node in seen.Nodes)
         {
             var site = Find(node.Name)?.Site ?? "";

@@ -12,13 +12,13 @@ namespace Microsoft.FailoverClusters.PowerShell;
 internal sealed record Test(
     string Category, string Name, Func<Snapshot, IEnumerable<(string Result, string Text)>> Run)
 {
-    const string Good = "Success", Odd = "Warning", Bad = "Failed", Told = "Information";
+    const string Good = "Success", Odd = "Warning", Bad = "Failed", Note = "Information";
 
     static (string, string) Judge(bool good, string text, string otherwise = Bad) =>
         (good ? Good : otherwise, text);
 
     static Test List(string category, string name, Func<Snapshot, IEnumerable<string>> tell) =>
-        new(category, name, seen => tell(seen).Select(it => (Told, it)));
+        new(category, name, seen => tell(seen).Select(it => (Note, it)));
 
     const string Configuration = "Cluster Configuration", Network = "Network";
 
@@ -58,8 +58,8 @@ internal sealed record Test(
             .Select(it => Judge(it.BuildNumber == seen.Nodes[0].BuildNumber,
                 $"{it.Name} runs build {it.BuildNumber}"))),
         new("System Configuration", "Validate Required Services", seen => seen.Nodes
-            .Select(it => Judge((string)it.Told["machine"] == "running",
-                $"The cluster service of {it.Name} is {it.Told["machine"]}"))),
+            .Select(it => Judge(it.Info.Machine == MachineState.Running,
+                $"The cluster service of {it.Name} is {it.Info.Machine.Label()}"))),
     };
 
     static IEnumerable<(string, string)> Quorum(Snapshot seen)

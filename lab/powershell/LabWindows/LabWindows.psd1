@@ -5,7 +5,7 @@
     GUID = '8f6a1c7e-91a5-4f0d-8a44-7a0f0b8a2c11'
     Author = 'looksalive'
     Description = 'Services, events and CIM classes of the nodes of looksalive labs'
-    PowerShellVersion = '7.2'
+    PowerShellVersion = '7.4'
     CompatiblePSEditions = 'Core'
     FunctionsToExport = @(
         'Get-Service', 'Start-Service', 'Stop-Service', 'Restart-Service', 'Get-WinEvent',

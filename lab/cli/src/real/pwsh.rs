@@ -55,7 +55,8 @@ impl Pwsh {
             .env("LOOKSALIVE_STATE", lab::root());
         shell.env("PSModulePath", paths(&modules)?);
         if let Some(folder) = folder {
-            shell.env("LOOKSALIVE_LAB", folder.uid().as_str());
+            // Not LOOKSALIVE_LAB: processes that have that are killed with the lab.
+            shell.env("LOOKSALIVE_SHELL_LAB", folder.uid().as_str());
             let shown = local::status(&folder)?;
             let Some(node) = self.stands_for(&shown) else {
                 let name = self.node.unwrap_or_default();
