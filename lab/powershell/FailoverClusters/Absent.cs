@@ -52,22 +52,19 @@ internal static class Lacks
     internal const string Affinity = "affinity rules; AntiAffinityClassNames keeps groups apart";
     internal const string GroupSets = "group sets";
     internal const string GuestMonitoring = "monitoring inside virtual machines";
-    internal const string Workgroups = "cmdlets of their own for clusters without a domain; "
-        + "the plain ones serve them";
+    internal const string Workgroups = "separate cmdlets for workgroup clusters; "
+        + "use the ordinary ones";
     internal const string Access = "access control: whoever runs it may do everything";
-    internal const string Checkpoints = "checkpoints that are made later; its file declares them";
-    internal const string ExcludedAdapters = "adapters that a cluster could leave out";
-    internal const string CredentialsOfNodes = "credentials of nodes";
-    internal const string ResourceTypes = "resource types that are added later; its file declares "
-        + "plug-ins";
+    internal const string Checkpoints = "cmdlets for checkpoints; declare them in the lab file";
+    internal const string ExcludedAdapters = "excluded adapters";
+    internal const string CredentialsOfNodes = "node credentials";
     internal const string Accounts = "computer objects that are made or repaired by hand; "
-        + "Update-ClusterNetworkNameResource mends them";
+        + "Update-ClusterNetworkNameResource repairs them";
     internal const string ClearingReservations = "cmdlet that clears reservations; "
         + "`looksalive fault` does";
-    internal const string Remains = "remains on a node that was removed";
-    internal const string AddressesByDhcp = "addresses by DHCP";
+    internal const string AddressesByDhcp = "DHCP addresses";
     internal const string HyperV = "Hyper-V host";
     internal const string IscsiTargetRole = "iSCSI target role; `looksalive target` is one";
-    internal const string Diagnostics = "diagnostics of Windows; Get-ClusterLog and Test-Cluster "
-        + "tell of the cluster";
+    internal const string Diagnostics = "Windows diagnostics; Get-ClusterLog and Test-Cluster "
+        + "report on the cluster";
 }

@@ -279,14 +279,6 @@ public class ClearClusterDiskReservationCommand : Absent
         "Disk Force? Node@0") { }
 }
 
-[Cmdlet("Clear", "ClusterNode", SupportsShouldProcess = true)]
-public class ClearClusterNodeCommand : Absent
-{
-    public ClearClusterNodeCommand() : base(
-        Lacks.Remains,
-        "CleanupDisks? Cluster Force? Name@0 Wait") { }
-}
-
 [Cmdlet("Update", "ClusterIPResource")]
 public class UpdateClusterIPResourceCommand : Absent
 {

@@ -189,22 +189,6 @@ public class RemoveClusterCheckpointCommand : Absent
         "CheckpointName Cluster CryptoCheckpoint? Force? RegistryCheckpoint? ResourceName@0") { }
 }
 
-[Cmdlet("Add", "ClusterResourceType")]
-public class AddClusterResourceTypeCommand : Absent
-{
-    public AddClusterResourceTypeCommand() : base(
-        Lacks.ResourceTypes,
-        "Cluster DisplayName@2 Dll@1 Name@0") { }
-}
-
-[Cmdlet("Remove", "ClusterResourceType", SupportsShouldProcess = true)]
-public class RemoveClusterResourceTypeCommand : Absent
-{
-    public RemoveClusterResourceTypeCommand() : base(
-        Lacks.ResourceTypes,
-        "Cluster Name@0") { }
-}
-
 [Cmdlet("New", "ClusterNameAccount")]
 public class NewClusterNameAccountCommand : Absent
 {

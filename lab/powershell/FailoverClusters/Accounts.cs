@@ -40,7 +40,7 @@ public class UpdateClusterNetworkNameResourceCommand : ClusterCommand
     protected override void Run()
     {
         var seen = Look();
-        var names = Input is ManagedResource one ? new[] { one.Id } : Names(Name);
+        var names = Given<ManagedResource>(Name);
         Each(names ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
         {
             var resource = seen.Resource(name);

@@ -170,6 +170,11 @@ public class Cluster : ClusterObject
         get => U("LowerQuorumPriorityNodeId");
         set => Set("LowerQuorumPriorityNodeId", value);
     }
+    public uint? MaximumParallelMigrations
+    {
+        get => U("MaximumParallelMigrations");
+        set => Set("MaximumParallelMigrations", value);
+    }
     public uint? MessageBufferLength
     {
         get => U("MessageBufferLength");

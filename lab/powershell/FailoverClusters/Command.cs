@@ -2,6 +2,7 @@
 using System;
 using System.Collections.Generic;
 using System.Collections.Specialized;
+using System.IO;
 using System.Linq;
 using System.Management.Automation;
 using System.Reflection;
@@ -18,25 +19,67 @@ public abstract class ReportingCommand : PSCmdlet
         foreach (var (name, value) in MyInvocation.BoundParameters)
         {
             var mark = GetType().GetProperty(name)?.GetCustomAttribute<NoEffectAttribute>();
-            if (mark != null && value is not (null or SwitchParameter { IsPresent: false }))
-            {
-                WarnNoEffect(name, mark.Reason);
-            }
+            var isUnset = value is null or SwitchParameter { IsPresent: false }
+                || value == PSCredential.Empty;
+            if (mark == null || isUnset) { continue; }
+            if (mark.Quiet) { WriteVerbose(NoEffect(name, mark.Reason)); }
+            else { WarnNoEffect(name, mark.Reason); }
         }
     }
 
     /// For a parameter that acts with some values only; otherwise see NoEffectAttribute.
     internal void WarnNoEffect(string parameter, string reason) =>
-        WriteWarning($"-{parameter} has no effect in a lab: {reason}.");
+        WriteWarning(NoEffect(parameter, reason));
+
+    static string NoEffect(string parameter, string reason) =>
+        $"-{parameter} has no effect in a lab: {reason}.";
 
     protected override void ProcessRecord()
     {
-        try { Run(); } catch (ClusterCmdletException error) { Report(error, null); }
+        try { Run(); }
+        catch (ClusterCmdletException error) { Report(error, null); }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            Report(new(error.Message, category: ErrorCategory.WriteError), null);
+        }
     }
 
     internal void Report(ClusterCmdletException error, object target) =>
-        WriteError(new ErrorRecord(
-            error, error.Id ?? MyInvocation.MyCommand.Name, error.Category, target));
+        WriteError(Record(error, target));
+
+    internal ErrorRecord Record(ClusterCmdletException error, object target) =>
+        new(error, error.Id ?? MyInvocation.MyCommand.Name, error.Category, target);
+
+    /// Runs an operation, and returns the cluster when it has settled or the time is over.
+    internal Snapshot Settle(Lab lab, Operation operation, int wait)
+    {
+        var response = lab.Run(operation, wait);
+        if (response.Snapshot != null && !response.Settled) { WarnUnfinished(wait); }
+        return lab.After(response);
+    }
+
+    internal void WarnUnfinished(int wait) =>
+        WriteWarning($"The operation has not finished within {wait} seconds, and may go on.");
+
+    /// Starts the cluster service where it is not a member yet, and waits for those nodes of the
+    /// cluster to join. Returns nothing if there is no quorum, which more nodes may bring.
+    internal Snapshot Start(Lab lab, string[] nodes, StartOption? option, int wait)
+    {
+        const int FormTimeout = 20;
+        string[] Waiting(Func<NodeStatus, bool> counts) => [.. lab.Status().Nodes
+            .Where(it => nodes.Contains(it.Name) && !it.Quorate && counts(it)).Select(it => it.Name)];
+        var starting = Waiting(it => option != null || it.Machine != MachineState.Running);
+        if (starting.Length > 0) { lab.Run(Operation.StartNodes(starting, option)); }
+        if (!Computer.Until(() => lab.Status().Quorate, Math.Min(wait, FormTimeout)))
+        {
+            WriteWarning("The cluster service is started, but the cluster has no quorum yet.");
+            return null;
+        }
+        Snapshot now = null;
+        bool HaveJoined() => (now = lab.Look()).Nodes.All(it => it.IsUp || !nodes.Contains(it.Name));
+        if (!Computer.Until(HaveJoined, wait) && wait > 0) { WarnUnfinished(wait); }
+        return now;
+    }
 
     /// Does something with each of several, and goes on where one fails.
     internal void Each<T>(IEnumerable<T> targets, Action<T> act)
@@ -60,9 +103,27 @@ public abstract class ClusterCommand : ReportingCommand
     /// What came through the pipeline, if anything did.
     protected object Input => InputObject?.BaseObject;
 
-    /// How things are in the cluster that is meant.
-    internal Snapshot Look() =>
-        Input is ClusterObject known ? known.Seen.Lab.Look() : Lab.Find(Cluster);
+    /// The cluster that is meant, as it is now.
+    internal Snapshot Look() => Input switch
+    {
+        ClusterObject known => known.Seen.Lab.Look(),
+        ClusterParameter known => known.ClusterObject.Seen.Lab.Look(),
+        null or string or CimObject => Lab.Find(Cluster),
+        _ => throw Invalid($"The input '{InputObject}' is not an object of a cluster."),
+    };
+
+    /// The object of this kind or the name that came through the pipeline, or else `names`.
+    internal string[] Given<T>(StringCollection names) where T : ClusterObject => Input switch
+    {
+        ClusterNode node when node is T => [node.Name],
+        T one => [one.Key ?? one.Label],
+        string name => [name],
+        null or PowerShell.Cluster => Names(names),
+        _ => Names(names) ?? throw Invalid($"The input '{Input}' is not a {typeof(T).Name}."),
+    };
+
+    internal static ClusterCmdletException Invalid(string why) =>
+        new(why, category: ErrorCategory.InvalidArgument, code: 87);
 
     /// Those whose name or id fits one of the patterns; a name that nothing has is reported.
     internal IEnumerable<T> Named<T>(
@@ -133,16 +194,7 @@ public abstract class SettlingCommand : ClusterCommand
     [ValidateRange(0, int.MaxValue)]
     public int Wait { get; set; } = DefaultTimeout;
 
-    /// Runs an operation, and returns the cluster when it has settled or the time is over.
-    internal Snapshot Settle(Lab lab, Operation operation)
-    {
-        var response = lab.Run(operation, Wait);
-        if (response.Snapshot != null && !response.Settled)
-        {
-            WriteWarning($"The operation has not finished within {Wait} seconds, and may go on.");
-        }
-        return lab.After(response);
-    }
+    internal Snapshot Settle(Lab lab, Operation operation) => Settle(lab, operation, Wait);
 }
 
 /// Marks a parameter that a lab accepts and does not act on. Using it gives a warning with the
@@ -151,6 +203,10 @@ public abstract class SettlingCommand : ClusterCommand
 sealed class NoEffectAttribute(string reason) : Attribute
 {
     internal string Reason => reason;
+
+    /// A verbose message instead, where the result is the same on Windows, as for the options of a
+    /// transport: a warning would spoil the output of monitoring plug-ins. For LabWindows only.
+    public bool Quiet { get; set; }
 }
 
 /// Scripts say `$node` where its name is meant, which PowerShell does not put into a collection.

@@ -52,13 +52,13 @@ sealed class Condition
         if (Takes("(")) { var inner = Any(); return Takes(")") ? inner : throw Stray(Next()); }
         var name = Next();
         var test = Test(Takes("is") ? (Takes("not") ? "<>" : "=") : Next(), Value(Next()));
-        return row => test(row.Find(it => Lab.Same(it.Name, name)).Value);
+        return row => test(row.Get(name));
     }
 
     Func<object, bool> Test(string how, string other) => how.ToLowerInvariant() switch
     {
-        "=" => it => Lab.Same(it?.ToString(), other),
-        "<>" or "!=" => it => !Lab.Same(it?.ToString(), other),
+        "=" => it => Is(it, other),
+        "<>" or "!=" => it => !Is(it, other),
         "<" => it => LanguagePrimitives.Compare(it, other, true) < 0,
         "<=" => it => LanguagePrimitives.Compare(it, other, true) <= 0,
         ">" => it => LanguagePrimitives.Compare(it, other, true) > 0,
@@ -66,6 +66,9 @@ sealed class Condition
         "like" => it => Pattern(other ?? "").IsMatch(it?.ToString() ?? ""),
         _ => throw Stray(how),
     };
+
+    static bool Is(object value, string other) =>
+        Lab.Same(value?.ToString(), other) || (value is bool flag && other == (flag ? "1" : "0"));
 
     static WildcardPattern Pattern(string like) => new(
         Regex.Replace(like, "[*?`]", "`$0").Replace('%', '*').Replace('_', '?'),
@@ -83,5 +86,5 @@ sealed class Condition
 
     string Next() => words.TryDequeue(out var word) ? word : throw Invalid("ends too early");
     Exception Stray(string word) => Invalid($"is not understood at {word}");
-    Exception Invalid(string why) => new ArgumentException($"The condition \"{text}\" {why}.");
+    Exception Invalid(string why) => Cim.InvalidQuery($"the condition \"{text}\" {why}.");
 }

@@ -1,4 +1,4 @@
-// States and choices, with the numbers that the product publishes for them.
+// States and choices, with the numbers that Microsoft publishes for them.
 using System;
 
 namespace Microsoft.FailoverClusters.PowerShell;
@@ -73,6 +73,11 @@ public enum AdminAccessPointResType { Automatic = 0, Singleton = 1, Distributed 
 public enum VmMigrationType { TurnOff = 0, Quick = 1, Shutdown = 2, ShutdownForce = 3, Live = 4 }
 
 public enum FaultDomainType { Unknown = 0, Site = 1000, Rack = 2000, Chassis = 3000, Node = 4000 }
+
+public enum ClusterSharedVolumeFaultState
+{
+    NoFaults = 0, NoDirectIO = 1, NoAccess = 2, InMaintenance = 4, Dismounted = 8,
+}
 
 public enum ClusterSharedVolumeStateInfo
 {

@@ -17,7 +17,12 @@ public class GetClusterCommand : ReportingCommand
     [Parameter]
     public string Domain { get; set; }
 
-    protected override void Run() => WriteObject(Lab.Find(Name).Cluster);
+    protected override void Run()
+    {
+        if (Domain == null) { WriteObject(Lab.Find(Name).Cluster); return; }
+        WriteObject(Lab.Clusters().Select(it => it.Cluster).Where(it =>
+            Lab.Same(it.Domain, Domain) && ComputerCommand.Like(it.Name, Name ?? "*")), true);
+    }
 }
 
 [Cmdlet("Get", "ClusterNode")]
@@ -180,8 +185,8 @@ public class GetClusterAvailableDiskCommand : ClusterCommand
     [Parameter(Position = 0)]
     public override string Cluster { get; set; }
 
-    /// Disks that not every node sees as well. In a lab every node sees all.
     [Parameter]
+    [NoEffect("every node sees all disks")]
     public SwitchParameter All { get; set; }
 
     [Parameter]
@@ -189,8 +194,9 @@ public class GetClusterAvailableDiskCommand : ClusterCommand
 
     protected override void Run()
     {
+        var disk = Disk ?? Input as CimObject;
         var free = Look().Disks.Where(it => it.IsFree);
-        WriteObject(free.Where(it => Disk == null || it.Answers(Disk.ToString())), true);
+        WriteObject(free.Where(it => disk == null || it.Answers($"{disk}")), true);
     }
 }
 
@@ -241,7 +247,7 @@ public class GetClusterOwnerNodeCommand : ClusterCommand
     }
 
     internal static ClusterCmdletException Unnamed() => new(
-        "Which group or resource? Name it, or send it through the pipeline.",
+        "Name the object, or send it through the pipeline.",
         "NoClusterObject", ErrorCategory.InvalidArgument, 87);
 }
 

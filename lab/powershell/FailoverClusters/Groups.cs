@@ -24,6 +24,7 @@ public class MoveClusterGroupCommand : SettlingCommand
     {
         ClusterGroup group => seen.Group(group.Id),
         ManagedResource one => seen.Resource(one.Id).OwnerGroup,
+        string name => seen.Group(name),
         _ when Name != null => seen.Group(Name),
         _ => throw GetClusterOwnerNodeCommand.Unnamed(),
     };
@@ -34,7 +35,7 @@ public class MoveClusterGroupCommand : SettlingCommand
         var group = Chosen(seen);
         if (group.Name == AddClusterDiskCommand.Available) { Storage.HaveRoom(seen); }
         // What is moved has come through the pipeline, so a first word says where to.
-        var node = Node ?? (Input is ClusterGroup or ManagedResource ? Name : null);
+        var node = Node ?? (Input is ClusterGroup or ManagedResource or string ? Name : null);
         var to = node == null ? null : seen.Node(node).Name;
         var now = Settle(
             seen.Lab, Operation.MoveGroup(group.Name, ignoreLock: IgnoreLocked, to: to));
@@ -52,8 +53,8 @@ public class MoveClusterVirtualMachineRoleCommand : MoveClusterGroupCommand
     [Parameter]
     public Guid VMId { get; set; }
 
-    /// In a lab every way to move a machine ends with it running elsewhere.
     [Parameter]
+    [NoEffect("a virtual machine moves like any other group")]
     public VmMigrationType MigrationType { get; set; } = VmMigrationType.Live;
 
     [Parameter]
@@ -89,6 +90,7 @@ public abstract class SwitchGroupCommand : SettlingCommand
     public StringCollection Name { get; set; }
 
     [Parameter]
+    [NoEffect("a lock only prevents moves")]
     public SwitchParameter IgnoreLocked { get; set; }
 
     private protected abstract Operation Switch(string name);
@@ -96,7 +98,7 @@ public abstract class SwitchGroupCommand : SettlingCommand
     protected override void Run()
     {
         var seen = Look();
-        var names = Input is ClusterGroup one ? new[] { one.Id } : Names(Name);
+        var names = Given<ClusterGroup>(Name);
         Each(names ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
         {
             var group = seen.Group(name);
@@ -111,6 +113,7 @@ public abstract class SwitchGroupCommand : SettlingCommand
 public class StartClusterGroupCommand : SwitchGroupCommand
 {
     [Parameter]
+    [NoEffect("the group comes online on its owner")]
     public SwitchParameter ChooseBestNode { get; set; }
 
     private protected override Operation Switch(string name) => Operation.OnlineGroup(name);
@@ -130,6 +133,7 @@ public abstract class SwitchResourceCommand : SettlingCommand
     public StringCollection Name { get; set; }
 
     [Parameter]
+    [NoEffect("a lock only prevents moves")]
     public SwitchParameter IgnoreLocked { get; set; }
 
     private protected abstract Operation Switch(string name);
@@ -137,7 +141,7 @@ public abstract class SwitchResourceCommand : SettlingCommand
     protected override void Run()
     {
         var seen = Look();
-        var names = Input is ManagedResource one ? new[] { one.Id } : Names(Name);
+        var names = Given<ManagedResource>(Name);
         Each(names ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
         {
             var resource = seen.Resource(name);
@@ -152,6 +156,7 @@ public abstract class SwitchResourceCommand : SettlingCommand
 public class StartClusterResourceCommand : SwitchResourceCommand
 {
     [Parameter]
+    [NoEffect("the group comes online on its owner")]
     public SwitchParameter ChooseBestNode { get; set; }
 
     private protected override Operation Switch(string name) => Operation.OnlineResource(name);
@@ -186,8 +191,8 @@ public class AddClusterGroupCommand : ClusterCommand
     [Parameter(Position = 0, Mandatory = true), AsNames]
     public StringCollection Name { get; set; }
 
-    /// A lab tells the type of a group by what is in it.
     [Parameter(Position = 1)]
+    [NoEffect("the type of a group follows from its resources")]
     public GroupType GroupType { get; set; } = GroupType.Unknown;
 
     protected override void Run()
@@ -216,7 +221,7 @@ public class RemoveClusterGroupCommand : ClusterCommand
     protected override void Run()
     {
         var seen = Look();
-        var names = Input is ClusterGroup one ? new[] { one.Id } : Names(Name);
+        var names = Given<ClusterGroup>(Name);
         var groups = VMId == Guid.Empty
             ? Named(
                 seen.Groups, names ?? throw GetClusterOwnerNodeCommand.Unnamed(),
@@ -224,9 +229,7 @@ public class RemoveClusterGroupCommand : ClusterCommand
             : Machines.Of(seen, VMId).Select(it => it.OwnerGroup);
         Each(groups, group =>
         {
-            if (!Agreed(group.Name, Force)) { return; }
-            if (RemoveResources) { Structure.TakeOffline(seen, group); }
-            seen.Lab.Run(Operation.DeleteGroup(group.Name, RemoveResources));
+            if (Agreed(group.Name, Force)) { Structure.Delete(group, RemoveResources); }
         });
     }
 }

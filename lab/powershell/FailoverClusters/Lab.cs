@@ -56,6 +56,8 @@ internal sealed class Lab
 
     internal string Uid => Path.GetFileName(Folder);
 
+    internal string NodeFolder(string node) => Path.Combine(Folder, "nodes", node);
+
     [DllImport("libc")]
     static extern uint getuid();
 
@@ -140,11 +142,13 @@ internal sealed class Lab
         return default;
     }
 
-    /// The first lab with quorum whose snapshot passes a test.
-    internal static Snapshot Search(Func<Snapshot, bool> fits) => All()
+    /// The snapshots of the labs that have quorum.
+    internal static IEnumerable<Snapshot> Clusters() => All()
         .Select(lab => lab.Exchange(Request.Snapshot())?.Snapshot is { } now
             ? new Snapshot(lab, now) : null)
-        .FirstOrDefault(it => it != null && fits(it));
+        .Where(it => it != null);
+
+    internal static Snapshot Search(Func<Snapshot, bool> fits) => Clusters().FirstOrDefault(fits);
 
     /// As Find, for a cluster that may have stopped.
     internal static Lab OfNodes(string cluster)
@@ -161,7 +165,8 @@ internal sealed class Lab
     {
         var seen = IsHere(cluster)
             ? (Own ?? throw NotRunning("no lab is up")).Look()
-            : Search(it => it.IsCalled(cluster)) ?? throw new ClusterCmdletException(
+            : Search(it => it.IsCalled(cluster)) ?? Computer.Find(cluster)?.Cluster
+            ?? throw new ClusterCmdletException(
                 $"The cluster '{cluster}' cannot be reached: no running lab has a cluster or "
                 + "member of that name.",
                 "ClusterRpcConnection", ErrorCategory.ConnectionError, Unavailable);

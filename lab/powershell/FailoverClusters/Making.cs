@@ -53,6 +53,7 @@ public class NewClusterCommand : ReportingCommand
     public StringCollection StaticAddress { get; set; }
 
     [Parameter, AsNames]
+    [NoEffect("New-Cluster creates one network")]
     public StringCollection IgnoreNetwork { get; set; }
 
     [Parameter]
@@ -70,13 +71,23 @@ public class NewClusterCommand : ReportingCommand
     public AdminAccessPointResType ManagementPointNetworkType { get; set; }
 
     [Parameter]
+    [NoEffect("the cmdlet asks for no confirmation")]
     public SwitchParameter Force { get; set; }
 
     protected override void Run()
     {
+        if (ManagementPointNetworkType == AdminAccessPointResType.Distributed)
+        {
+            WarnNoEffect("ManagementPointNetworkType Distributed", "the name gets an address");
+        }
+        if (StaticAddress?.Count > 1)
+        {
+            WarnNoEffect($"StaticAddress {StaticAddress[1]}", "New-Cluster creates one network");
+        }
         if (S2D) { throw Absent.Because("Storage Spaces Direct"); }
         var own = Environment.GetEnvironmentVariable("COMPUTERNAME");
-        var nodes = ClusterCommand.Names(Node) ?? new[] { own ?? "node1" };
+        var nodes = (ClusterCommand.Names(Node) ?? ["."])
+            .Select(it => Lab.IsHere(it) ? own ?? "node1" : it.Split('.')[0]).ToArray();
         foreach (var node in nodes)
         {
             if (Lab.Machine(node).Node != null)
@@ -95,7 +106,12 @@ public class NewClusterCommand : ReportingCommand
         }
         finally { File.Delete(file); }
         Environment.SetEnvironmentVariable(Lab.Variable, Name.ToLowerInvariant());
-        WriteObject(Lab.Find(Name).Cluster);
+        var here = nodes.FirstOrDefault(it => Lab.Same(it, own)) ?? nodes[0];
+        Environment.SetEnvironmentVariable("COMPUTERNAME", here);
+        var lab = Lab.Own;
+        Computer.Until(() => lab.Look() is var now && now.Nodes.All(it => it.IsUp)
+            && now.Groups.All(it => it.State != ClusterGroupState.Pending), Lab.StepTimeout);
+        WriteObject(lab.Look().Cluster);
     }
 
     /// A lab with these nodes on one network, and with disks unless nobody wants any.
@@ -120,6 +136,14 @@ public class NewClusterCommand : ReportingCommand
             ["nodes"] = new JsonObject(machines),
             ["cluster"] = new JsonObject { ["name"] = Name, ["address"] = address },
         };
+        if (AdministrativeAccessPoint == AdminAccessPoint.None)
+        {
+            lab["cluster"] = new JsonObject { ["name"] = Name, ["access-point"] = "none" };
+        }
+        else if (AdministrativeAccessPoint == AdminAccessPoint.Dns)
+        {
+            lab["cluster"]["access-point"] = "dns";
+        }
         if (!NoStorage)
         {
             var disks = Enumerable.Range(1, 3).Select(it => new System.Collections.Generic
@@ -141,11 +165,12 @@ public class RemoveClusterCommand : ClusterCommand
     public SwitchParameter Force { get; set; }
 
     [Parameter]
+    [NoEffect("the lab's directory is removed with it")]
     public SwitchParameter CleanupAD { get; set; }
 
     protected override void Run()
     {
         var seen = Look();
-        if (Agreed(seen.Cluster.Name, Force)) { seen.Lab.Down(); }
+        if (Agreed(seen.Cluster.Name, Force)) { SystemDrive.Outlive(seen.Lab, SessionState); }
     }
 }

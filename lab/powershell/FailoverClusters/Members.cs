@@ -1,5 +1,4 @@
 // Nodes: paused, started, stopped, added and removed; and the cluster as a whole.
-using System;
 using System.Collections.Generic;
 using System.Collections.Specialized;
 using System.Linq;
@@ -8,27 +7,32 @@ using System.Management.Automation;
 namespace Microsoft.FailoverClusters.PowerShell;
 
 /// A cmdlet about nodes: those that are named, or the one that the shell stands for.
-public abstract class NodesCommand : SettlingCommand
+public abstract class NodesCommand : ClusterCommand
 {
     [Parameter(Position = 0), AsNames]
     public StringCollection Name { get; set; }
 
-    internal List<ClusterNode> Chosen(Snapshot seen)
-    {
-        var names = Input is ClusterNode one ? new[] { one.Name } : Names(Name);
-        return Named(
-            seen.Nodes, names ?? new[] { Here(seen) },
-            name => seen.Missing("node", name, 5042)).ToList();
-    }
+    internal List<ClusterNode> Chosen(Snapshot seen) => [.. Named(
+        seen.Nodes, (Given<ClusterNode>(Name) ?? [Here(seen)]).Select(it => it.Split('.')[0]),
+        name => seen.Missing("node", name, 5042))];
+
+    /// The machines that are meant, which need not be members.
+    internal string[] Machines =>
+        Given<ClusterNode>(Name) ?? [Lab.Setting("COMPUTERNAME") ?? throw Invalid("Name a node.")];
+}
+
+/// A cmdlet that changes which nodes are members, and by default waits for it.
+public abstract class MembershipCommand : NodesCommand
+{
+    [Parameter]
+    [ValidateRange(0, int.MaxValue)]
+    public int Wait { get; set; } = SettlingCommand.DefaultTimeout;
 }
 
 [Cmdlet("Suspend", "ClusterNode", SupportsShouldProcess = true)]
 [OutputType(typeof(ClusterNode))]
-public class SuspendClusterNodeCommand : ClusterCommand
+public class SuspendClusterNodeCommand : NodesCommand
 {
-    [Parameter(Position = 0), AsNames]
-    public StringCollection Name { get; set; }
-
     [Parameter(Position = 1)]
     public string TargetNode { get; set; }
 
@@ -44,11 +48,7 @@ public class SuspendClusterNodeCommand : ClusterCommand
     protected override void Run()
     {
         var seen = Look();
-        var names = Input is ClusterNode one ? new[] { one.Name } : Names(Name);
-        var nodes = Named(
-            seen.Nodes, names ?? new[] { Here(seen) },
-            name => seen.Missing("node", name, 5042));
-        Each(nodes, node =>
+        Each(Chosen(seen), node =>
         {
             if (!ShouldProcess(node.Name)) { return; }
             var drains = Drain || ForceDrain || TargetNode != null;
@@ -57,6 +57,10 @@ public class SuspendClusterNodeCommand : ClusterCommand
                 ? Operation.DrainNode(node.Name, to) : Operation.PauseNode(node.Name);
             var now = seen.Lab.Change(pause, Wait ? SettlingCommand.DefaultTimeout : 0)
                 .Node(node.Name);
+            if (ForceDrain && now.DrainStatus != ClusterNodeDrainStatus.Completed)
+            {
+                WarnNoEffect(nameof(ForceDrain), "it drains, but stops no group that cannot move");
+            }
             // Whoever waits is about to restart the node, with whatever is still on it.
             if (drains && Wait && now.DrainStatus == ClusterNodeDrainStatus.Failed)
             {
@@ -70,25 +74,21 @@ public class SuspendClusterNodeCommand : ClusterCommand
 
 [Cmdlet("Resume", "ClusterNode", SupportsShouldProcess = true)]
 [OutputType(typeof(ClusterNode))]
-public class ResumeClusterNodeCommand : ClusterCommand
+public class ResumeClusterNodeCommand : NodesCommand
 {
-    [Parameter(Position = 0), AsNames]
-    public StringCollection Name { get; set; }
-
-    /// Policy: groups come back as their AutoFailbackType says.
     [Parameter(Position = 1)]
     public ResumeClusterNodeFailbackType Failback { get; set; }
 
     protected override void Run()
     {
         var seen = Look();
-        var names = Input is ClusterNode one ? new[] { one.Name } : Names(Name);
-        var nodes = Named(
-            seen.Nodes, names ?? new[] { Here(seen) },
-            name => seen.Missing("node", name, 5042));
-        Each(nodes, node =>
+        Each(Chosen(seen), node =>
         {
             if (!ShouldProcess(node.Name)) { return; }
+            if (Failback == ResumeClusterNodeFailbackType.Policy)
+            {
+                WarnNoEffect("Failback Policy", "drained groups return only with Immediate");
+            }
             var back = Failback == ResumeClusterNodeFailbackType.Immediate;
             WriteObject(seen.Lab.Change(Operation.ResumeNode(node.Name, back)).Node(node.Name));
         });
@@ -97,7 +97,7 @@ public class ResumeClusterNodeCommand : ClusterCommand
 
 [Cmdlet("Start", "ClusterNode")]
 [OutputType(typeof(ClusterNode))]
-public class StartClusterNodeCommand : NodesCommand
+public class StartClusterNodeCommand : MembershipCommand
 {
     [Parameter]
     [Alias("fq", "FixQuorum")]
@@ -113,13 +113,11 @@ public class StartClusterNodeCommand : NodesCommand
 
     [Parameter]
     [Alias("ips")]
+    [NoEffect("groups always return to their persistent state")]
     public SwitchParameter IgnorePersistentState { get; set; }
 
     protected override void Run()
     {
-        var lab = Lab.OfNodes(Cluster ?? (Input as ClusterNode)?.Cluster.Name);
-        var names = Input is ClusterNode one ? new[] { one.Name } : Names(Name);
-        names ??= new[] { Environment.GetEnvironmentVariable("COMPUTERNAME") };
         var options = new (bool On, StartOption? Option)[]
         {
             (ForceQuorum, StartOption.ForceQuorum), (PreventQuorum, StartOption.PreventQuorum),
@@ -127,18 +125,24 @@ public class StartClusterNodeCommand : NodesCommand
         }.Where(it => it.On).Select(it => it.Option).ToList();
         if (options.Count > 1)
         {
-            throw new ClusterCmdletException(
-                "Give only one of -ForceQuorum, -PreventQuorum and -ClearQuarantine.",
-                category: ErrorCategory.InvalidArgument, code: 87);
+            throw Invalid("Give only one of -ForceQuorum, -PreventQuorum and -ClearQuarantine.");
         }
-        var now = Settle(lab, Operation.StartNodes(names, options.FirstOrDefault()));
-        Each(names, name => WriteObject(now.Node(name)));
+        var machines = new List<Computer>();
+        Each(Machines, name => machines.Add(Computer.Reach(name)));
+        if (machines.Count == 0) { return; }
+        var lab = (Input as ClusterObject)?.Seen.Lab
+            ?? (Cluster == null ? machines[0].Lab : Lab.OfNodes(Cluster));
+        string[] names = [.. machines.Select(it => it.Name)];
+        if (Start(lab, names, options.FirstOrDefault(), Wait) is { } now)
+        {
+            Each(names, name => WriteObject(now.Node(name)));
+        }
     }
 }
 
 [Cmdlet("Stop", "ClusterNode", SupportsShouldProcess = true)]
 [OutputType(typeof(ClusterNode))]
-public class StopClusterNodeCommand : NodesCommand
+public class StopClusterNodeCommand : MembershipCommand
 {
     protected override void Run()
     {
@@ -153,36 +157,42 @@ public class StopClusterNodeCommand : NodesCommand
                 seen.Lab.Run(stop);
                 return;
             }
-            WriteObject(Settle(seen.Lab, stop).Node(node.Name));
+            WriteObject(Settle(seen.Lab, stop, Wait).Node(node.Name));
         });
     }
 }
 
 [Cmdlet("Add", "ClusterNode")]
 [OutputType(typeof(ClusterNode))]
-public class AddClusterNodeCommand : NodesCommand
+public class AddClusterNodeCommand : MembershipCommand
 {
     [Parameter]
+    [NoEffect("adding a node never adds disks")]
     public SwitchParameter NoStorage { get; set; }
 
     protected override void Run()
     {
         var lab = Look().Lab;
-        Each(Names(Name) ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
-            WriteObject(Settle(lab, Operation.AddNodes([name])).Node(name)));
+        Each(Machines, name =>
+        {
+            var server = Lab.Machine(name).Node?.Name ?? name.Split('.')[0];
+            WriteObject(Settle(lab, Operation.AddNodes([server]), Wait).Node(server));
+        });
     }
 }
 
 [Cmdlet("Remove", "ClusterNode", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
-public class RemoveClusterNodeCommand : NodesCommand
+public class RemoveClusterNodeCommand : MembershipCommand
 {
     [Parameter]
     public SwitchParameter Force { get; set; }
 
     [Parameter]
+    [NoEffect("there is no Storage Spaces Direct")]
     public SwitchParameter CleanupDisks { get; set; }
 
     [Parameter]
+    [NoEffect("every node sees all disks")]
     public SwitchParameter IgnoreStorageConnectivityLoss { get; set; }
 
     protected override void Run()
@@ -190,9 +200,40 @@ public class RemoveClusterNodeCommand : NodesCommand
         var seen = Look();
         Each(Chosen(seen), node =>
         {
-            if (Agreed(node.Name, Force)) { seen.Lab.Run(Operation.EvictNodes([node.Name])); }
+            if (!Agreed(node.Name, Force)) { return; }
+            seen.Lab.Run(Operation.EvictNodes([node.Name]));
+            bool IsGone() => !seen.Lab.Status().Nodes.Any(it => it.Name == node.Name && it.Quorate);
+            if (!Computer.Until(IsGone, Wait) && Wait > 0) { WarnUnfinished(Wait); }
         });
     }
+}
+
+/// An eviction leaves nothing on a node of a lab, so this only checks that it is not a member.
+[Cmdlet("Clear", "ClusterNode", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
+public class ClearClusterNodeCommand : NodesCommand
+{
+    [Parameter]
+    public SwitchParameter Force { get; set; }
+
+    [Parameter]
+    [NoEffect("there is no Storage Spaces Direct")]
+    public SwitchParameter CleanupDisks { get; set; }
+
+    [Parameter]
+    [NoEffect("there is nothing to wait for")]
+    public int Wait { get; set; }
+
+    protected override void Run() => Each(Machines, name =>
+    {
+        var computer = Computer.Reach(name);
+        if (!Agreed(computer.Name, Force) || computer.Node == null) { return; }
+        var seen = Cluster == null ? computer.AnyView : Lab.Find(Cluster);
+        if (seen == null || seen.NodeOrNone(computer.Name) != null)
+        {
+            throw Absent.Because(
+                $"way to clear '{name}' before its eviction; use Remove-ClusterNode or Remove-Cluster");
+        }
+    });
 }
 
 [Cmdlet("Start", "Cluster")]
@@ -208,16 +249,17 @@ public class StartClusterCommand : ReportingCommand
 
     [Parameter]
     [Alias("ips")]
+    [NoEffect("groups always return to their persistent state")]
     public SwitchParameter IgnorePersistentState { get; set; }
 
     protected override void Run()
     {
         var lab = Lab.OfNodes(Name);
-        var down = lab.Status().Nodes.Where(it => it.Machine == MachineState.Stopped)
-            .Select(it => it.Name).ToArray();
-        var now = down.Length == 0
-            ? lab.Look() : lab.Change(Operation.StartNodes(down), Math.Max(Wait, 1));
-        WriteObject(now.Cluster);
+        var stopped = lab.Status().Nodes.Where(it => it.Machine == MachineState.Stopped);
+        if (Start(lab, [.. stopped.Select(it => it.Name)], null, Wait) is { } now)
+        {
+            WriteObject(now.Cluster);
+        }
     }
 }
 
@@ -238,8 +280,8 @@ public class StopClusterCommand : ClusterCommand
     {
         var seen = Look();
         if (!Agreed(seen.Cluster.Name, Force)) { return; }
-        var up = seen.Nodes.Where(it => it.IsUp).Select(it => it.Name);
-        seen.Lab.Run(Operation.StopNodes([.. up]));
+        var up = seen.Nodes.Where(it => it.Info.Machine == MachineState.Running);
+        seen.Lab.Run(Operation.StopNodes([.. up.Select(it => it.Name)]), Wait);
     }
 }
 

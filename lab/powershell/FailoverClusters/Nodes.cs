@@ -34,6 +34,7 @@ public class ClusterNode : ClusterObject
         (ClusterNodeStatusInformation)(U("StatusInformation") ?? 0);
     public ClusterNodeDrainStatus DrainStatus =>
         (ClusterNodeDrainStatus)(U("NodeDrainStatus") ?? 0);
+    public uint? DrainTarget => U("NodeDrainTarget");
     public string[] FaultDomain => new Topology(Seen).Around(Name);
     public uint? NodeHighestVersion => U("NodeHighestVersion");
     public uint? NodeLowestVersion => U("NodeLowestVersion");

@@ -33,16 +33,18 @@ public class GetClusterLogCommand : ClusterCommand
 
     [Parameter]
     [Alias("scs")]
+    [NoEffect("the log has no section on the cluster state")]
     public SwitchParameter SkipClusterState { get; set; }
 
     [Parameter]
+    [NoEffect("there is no health service")]
     public SwitchParameter Health { get; set; }
 
     protected override void Run()
     {
         var lab = Input is ClusterObject known ? known.Seen.Lab : Lab.OfNodes(Cluster);
         var logs = lab.Send(Request.ClusterLog(minutes: TimeSpan > 0 ? TimeSpan : null)).Logs;
-        var wanted = Input is ClusterNode one ? new[] { one.Name } : Names(Node);
+        var wanted = Given<ClusterNode>(Node);
         foreach (var name in wanted ?? logs.Select(it => it.Key).ToArray())
         {
             var text = logs.FirstOrDefault(it => Lab.Same(it.Key, name.Split('.')[0]));
@@ -68,8 +70,7 @@ public class GetClusterLogCommand : ClusterCommand
             var folder = GetUnresolvedProviderPathFromPSPath(Destination);
             return Path.Combine(folder, node + "_cluster.log");
         }
-        var own = Path.Combine(lab.Folder, "logs", "reports", node);
-        return Path.Combine(Directory.CreateDirectory(own).FullName, "Cluster.log");
+        return Path.Combine(SystemDrive.Create(lab, node), "Windows/Cluster/Reports/Cluster.log");
     }
 
     static string Local(string text) => Regex.Replace(
@@ -94,7 +95,8 @@ public class GetClusterResourceDependencyReportCommand : ClusterCommand
         var seen = Look();
         var group = Input is ClusterGroup one ? seen.Group(one.Id)
             : Group != null ? seen.Group(Group)
-            : Resource != null ? seen.Resource(Resource).OwnerGroup : null;
+            : Input is ManagedResource || Resource != null
+                ? Structure.Resource(seen, Input, Resource).OwnerGroup : null;
         var resources = seen.Resources.Where(it => group == null || group.Equals(it.OwnerGroup));
         var rows = resources.Select(it => new[]
         {

@@ -134,6 +134,10 @@ public abstract class ManagedResource : ClusterObject
         get => U("LooksAlivePollInterval");
         set => Set("LooksAlivePollInterval", value);
     }
+    /// The resource host: the shared one, or the separate one if the node has only one such.
+    public uint? MonitorProcessId => U("MonitorProcessId") ?? (Seen.Processes.FindAll(it =>
+        it.IsResourceHost && it.Node == Info.Owner && it.Host != "0" == SeparateMonitor)
+        is [var host] ? host.Id : null);
     public uint? PendingTimeout
     {
         get => U("PendingTimeout");

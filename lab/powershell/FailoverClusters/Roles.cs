@@ -43,6 +43,10 @@ public abstract class RoleCommand : SettlingCommand
                 foreach (var address in addresses) { role.Address(seen, address); }
                 role.Make(name, "Network Name");
             }
+            else if (StaticAddress != null || IgnoreNetwork != null)
+            {
+                WarnNoEffect("StaticAddress or -IgnoreNetwork", "this role has no address");
+            }
             Fill(role);
         });
         WriteObject(Settle(seen.Lab, Operation.OnlineGroup(name)).Group(name));
@@ -62,7 +66,7 @@ public abstract class RoleCommand : SettlingCommand
             it.Role == ClusterNetworkRole.ClusterAndClient
             && !ignored.Any(name => it.Answers(name) || name.StartsWith(it.Address + "/")));
         return (network ?? throw new ClusterCmdletException(
-            "No network is left that clients use; say -StaticAddress.")).FreeAddress();
+            "No network is left that clients use. Specify -StaticAddress.")).FreeAddress();
     }
 }
 
@@ -76,6 +80,8 @@ internal sealed class Role
     readonly List<string> providers = new();
 
     Role(Lab lab, string group) => (this.lab, this.group) = (lab, group);
+
+    internal string Name => group;
 
     /// Makes a group with all its resources, or nothing: half a role helps nobody.
     internal static void Build(Lab lab, string group, Action<Role> fill)
@@ -128,10 +134,13 @@ internal sealed class Role
         Structure.Regroup(user, group);
     }
 
-    /// A resource comes online after the group's name and disks.
-    internal void ComesLast(string resource) => lab.Run(Operation.SetProperty(
-        Named(resource), "DependencyExpression",
-        string.Join(" and ", providers.Select(it => $"[{it}]"))));
+    /// As Make, for a resource that comes online after the group's name and disks.
+    internal void MakeLast(string name, string type, params (string, object)[] values)
+    {
+        Make(name, type, values);
+        var expression = string.Join(" and ", providers.Select(it => $"[{it}]"));
+        lab.Run(Operation.SetProperty(Named(name), "DependencyExpression", expression));
+    }
 
     Target Named(string resource) => Target.Of(Kind.Resource, group + "/" + resource);
 }
@@ -145,16 +154,15 @@ public class AddClusterFileServerRoleCommand : RoleCommand
 
     private protected override string Kind => "FileServer";
     private protected override StringCollection Disks => Storage;
-    private protected override void Fill(Role role) => FileServer.Make(role, Name);
+    private protected override void Fill(Role role) => FileServer.Make(role);
 }
 
 static class FileServer
 {
-    internal static void Make(Role role, string name)
+    internal static void Make(Role role)
     {
-        var server = $"File Server (\\\\{name ?? "FileServer"})";
-        role.Make(server, "File Server");
-        role.ComesLast(server);
+        var server = $"File Server (\\\\{role.Name})";
+        role.MakeLast(server, "File Server");
     }
 }
 
@@ -163,14 +171,15 @@ static class FileServer
 public class AddClusterScaleOutFileServerRoleCommand : RoleCommand
 {
     [Parameter]
+    [NoEffect("there is no infrastructure file server")]
     public SwitchParameter Infrastructure { get; set; }
 
     private protected override string Kind => "SOFS";
     private protected override bool HasAddress => false;
     private protected override void Fill(Role role)
     {
-        role.Make(Name ?? Kind, "Distributed Network Name");
-        FileServer.Make(role, Name);
+        role.Make(role.Name, "Distributed Network Name");
+        FileServer.Make(role);
     }
 }
 
@@ -185,6 +194,7 @@ public class AddClusterGenericApplicationRoleCommand : RoleCommand
     public string Parameters { get; set; }
 
     [Parameter, AsNames]
+    [NoEffect("checkpoints are declared in the lab file")]
     public StringCollection CheckpointKey { get; set; }
 
     [Parameter, AsNames]
@@ -192,7 +202,7 @@ public class AddClusterGenericApplicationRoleCommand : RoleCommand
 
     private protected override string Kind => "GenericApplication";
     private protected override StringCollection Disks => Storage;
-    private protected override void Fill(Role role) => role.Make(
+    private protected override void Fill(Role role) => role.MakeLast(
         CommandLine.Split('/', '\\').Last().Split(' ')[0] + " Application",
         "Generic Application", ("CommandLine", $"{CommandLine} {Parameters}".Trim()));
 }
@@ -205,6 +215,7 @@ public class AddClusterGenericServiceRoleCommand : RoleCommand
     public string ServiceName { get; set; }
 
     [Parameter, AsNames]
+    [NoEffect("checkpoints are declared in the lab file")]
     public StringCollection CheckpointKey { get; set; }
 
     [Parameter, AsNames]
@@ -213,7 +224,7 @@ public class AddClusterGenericServiceRoleCommand : RoleCommand
     private protected override string Kind => "GenericService";
     private protected override StringCollection Disks => Storage;
     private protected override void Fill(Role role) =>
-        role.Make(ServiceName, "Generic Service", ("ServiceName", ServiceName));
+        role.MakeLast(ServiceName, "Generic Service", ("ServiceName", ServiceName));
 }
 
 [Cmdlet("Add", "ClusterGenericScriptRole")]
@@ -228,7 +239,7 @@ public class AddClusterGenericScriptRoleCommand : RoleCommand
 
     private protected override string Kind => "GenericScript";
     private protected override StringCollection Disks => Storage;
-    private protected override void Fill(Role role) => role.Make(
+    private protected override void Fill(Role role) => role.MakeLast(
         ScriptFilePath.Split('/', '\\').Last() + " Script", "Generic Script",
         ("ScriptFilepath", ScriptFilePath));
 }
@@ -246,6 +257,7 @@ public class AddClusterVirtualMachineRoleCommand : ClusterCommand
     public string VirtualMachine { get; set; }
 
     [Parameter]
+    [NoEffect("a virtual machine gets its id from the cluster")]
     public Guid VMId { get; set; }
 
     [Parameter]

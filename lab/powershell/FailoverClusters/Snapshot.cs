@@ -15,6 +15,7 @@ internal sealed class Snapshot
     List<ManagedResource> resources;
     List<ClusterResourceType> types;
     List<ClusterNetwork> networks;
+    List<NodeProcess> processes;
 
     internal Snapshot(Lab lab, Api.Snapshot info) => (Lab, Info) = (lab, info);
 
@@ -35,6 +36,8 @@ internal sealed class Snapshot
         [.. Info.Disks.Select(it => new ClusterDiskInfo(this, it))];
     internal IEnumerable<ClusterSharedVolume> Volumes => Resources
         .Where(it => it.Info.SharedVolume).Select(it => new ClusterSharedVolume(this, it.Info));
+
+    internal List<NodeProcess> Processes => processes ??= NodeProcess.Of(Lab);
 
     internal bool IsBefore2016 => string.CompareOrdinal(Info.Generation, "2016") < 0;
 

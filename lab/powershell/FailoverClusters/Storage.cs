@@ -27,6 +27,14 @@ public class ClusterDiskInfo : ClusterObject
     /// The disk as lab files name it.
     internal string Unit => Info.Name;
     internal string Resource => Info.Resource?.Split('/', 2)[1];
+    internal ManagedResource User => Seen.Resources.Find(it => it.Info.Disk == Unit);
+    internal uint? Signature => User?.PrivateValue("DiskSignature") as uint?;
+    internal string VolumePath => $@"\\?\Volume{Id}\";
+    internal string FileSystem => User?.Info.SharedVolume == true ? "CSVFS" : "FAT";
+    internal string[] MountPoints => User?.Info.SharedVolume == true
+        ? [$@"{Seen.Cluster.SharedVolumesRoot}\{Name}"] : [];
+    /// Also by the path of its CIM instance, which is how the output of Get-Disk prints.
+    internal override bool Answers(string name) => base.Answers(name) || name?.Contains(Id) == true;
     internal bool IsFree => Info.Resource == null && Info.Holder == null;
 }
 
@@ -36,7 +44,7 @@ public class ClusterDiskPartitionInfo
     internal ClusterDiskPartitionInfo(ClusterDiskInfo disk) => this.disk = disk;
 
     public string Name => $@"\\?\GLOBALROOT\Device\Harddisk{disk.Number}\Partition1\";
-    public string FileSystem => "FAT";
+    public string FileSystem => disk.FileSystem;
     public ulong Size => disk.Size;
     public override string ToString() => Name;
 }
@@ -49,8 +57,8 @@ public class ClusterSharedVolume : ManagedResource
 
     internal ClusterDiskInfo Disk => Seen.Disks.First(it => it.Unit == Info.Disk);
 
-    public ClusterSharedVolumeInfo[] SharedVolumeInfo =>
-        new[] { new ClusterSharedVolumeInfo(this) };
+    public ClusterSharedVolumeInfo[] SharedVolumeInfo => [Details];
+    internal ClusterSharedVolumeInfo Details => new(this);
 
     internal IEnumerable<ClusterSharedVolumeState> States()
     {
@@ -66,11 +74,18 @@ public class ClusterSharedVolumeInfo
 
     bool Is(VolumeState state) => volume.States().Any(it => it.State == state);
 
-    public string FriendlyVolumeName => volume.Seen.Cluster.SharedVolumesRoot + @"\" + volume.Name;
-    public string VolumeName => $@"\\?\Volume{volume.Disk.Id}\";
-    public bool MaintenanceMode => Is(VolumeState.InMaintenance);
+    public string FriendlyVolumeName => volume.Disk.MountPoints[0];
+    public string VolumeName => volume.Disk.VolumePath;
+    public bool MaintenanceMode => volume.MaintenanceMode || Is(VolumeState.InMaintenance);
     public bool RedirectedAccess => Is(VolumeState.FileSystemRedirected);
-    public ClusterDiskPartition Partition => new(volume.Disk, FriendlyVolumeName);
+    public ClusterSharedVolumeFaultState FaultState =>
+        MaintenanceMode ? ClusterSharedVolumeFaultState.InMaintenance
+        : volume.State != ClusterResourceState.Online ? ClusterSharedVolumeFaultState.NoAccess
+        : RedirectedAccess ? ClusterSharedVolumeFaultState.NoDirectIO
+        : ClusterSharedVolumeFaultState.NoFaults;
+    public uint PartitionNumber => 1;
+    public ulong VolumeOffset => 0;
+    public ClusterDiskPartition Partition => new(volume.Disk);
     public override string ToString() => FriendlyVolumeName;
 }
 
@@ -78,14 +93,20 @@ public class ClusterSharedVolumeInfo
 public class ClusterDiskPartition
 {
     readonly ClusterDiskInfo disk;
-    internal ClusterDiskPartition(ClusterDiskInfo disk, string name)
-    {
-        this.disk = disk;
-        Name = name;
-    }
+    internal ClusterDiskPartition(ClusterDiskInfo disk) => this.disk = disk;
 
-    public string Name { get; }
-    public string FileSystem => "CSVFS";
+    public string Name => disk.VolumePath;
+    public string FileSystem => disk.FileSystem;
+    public uint PartitionNumber => 1;
+    public bool IsPartitionNumberValid => true;
+    public string DriveLetter => "";
+    public uint DriveLetterMask => 0;
+    public bool HasDriveLetter => false;
+    public bool IsCompressed => false;
+    public bool IsDirty => false;
+    public bool IsFormatted => true;
+    public bool IsNtfs => false;
+    public string[] MountPoints => [];
     public ulong Size => disk.Size;
     public ulong FreeSpace => disk.Size;
     public ulong UsedSpace => Size - FreeSpace;
@@ -103,7 +124,7 @@ public class ClusterSharedVolumeState
         State = access.State;
         Name = volume.Name;
         Node = node;
-        var info = volume.SharedVolumeInfo[0];
+        var info = volume.Details;
         (VolumeName, VolumeFriendlyName) = (info.VolumeName, volume.Name);
     }
 

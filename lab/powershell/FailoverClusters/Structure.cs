@@ -11,15 +11,17 @@ static class Structure
     /// The resource that a cmdlet is about.
     internal static ManagedResource Resource(Snapshot seen, object input, string name) =>
         input is ManagedResource one ? seen.Resource(one.Id)
-        : name != null ? seen.Resource(name)
+        : (name ?? input as string) is { } given ? seen.Resource(given)
         : throw GetClusterOwnerNodeCommand.Unnamed();
 
-    internal static void TakeOffline(Snapshot seen, ClusterGroup group)
+    internal static void Delete(ClusterGroup group, bool withResources)
     {
-        if (group.State != ClusterGroupState.Offline)
+        var lab = group.Seen.Lab;
+        if (withResources && group.State != ClusterGroupState.Offline)
         {
-            seen.Lab.Run(Operation.OfflineGroup(group.Name), Lab.StepTimeout);
+            lab.Run(Operation.OfflineGroup(group.Name), Lab.StepTimeout);
         }
+        lab.Run(Operation.DeleteGroup(group.Name, withResources));
     }
 
     /// Puts a resource into another group; a lab does that with those alone that are offline.
@@ -107,7 +109,7 @@ public class RemoveClusterResourceCommand : ClusterCommand
     protected override void Run()
     {
         var seen = Look();
-        var names = Input is ManagedResource one ? new[] { one.Id } : Names(Name);
+        var names = Given<ManagedResource>(Name);
         var resources = Named(
             seen.Resources, names ?? throw GetClusterOwnerNodeCommand.Unnamed(),
             name => seen.Missing("resource", name, 5007));
@@ -169,7 +171,9 @@ public abstract class DependencyCommand : ClusterCommand
         var resource = Structure.Resource(seen, Input, Resource);
         var remove = this is RemoveClusterResourceDependencyCommand;
         if (remove && !ShouldProcess(resource.Name)) { return; }
-        var provider = seen.Resource(Provider).Name;
+        var provider = (seen.Resources.Find(it =>
+            it.Info.Group == resource.Info.Group && it.Answers(Provider))
+            ?? seen.Resource(Provider)).Name;
         try { seen.Lab.Run(Operation.SetDependency(resource.Path, provider, remove)); }
         // In a lab a network name depends on its addresses before a script says so.
         catch (ClusterCmdletException error)
@@ -224,5 +228,39 @@ public class SetClusterOwnerNodeCommand : ClusterCommand
         }
         var resource = Structure.Resource(seen, Input, Resource);
         Structure.Own(resource, nodes.Select(it => it.Name).ToList());
+    }
+}
+
+[Cmdlet("Add", "ClusterResourceType")]
+[OutputType(typeof(ClusterResourceType))]
+public class AddClusterResourceTypeCommand : ClusterCommand
+{
+    [Parameter(Position = 0, Mandatory = true)]
+    public string Name { get; set; }
+
+    [Parameter(Position = 1, Mandatory = true)]
+    public string Dll { get; set; }
+
+    [Parameter(Position = 2)]
+    public string DisplayName { get; set; }
+
+    protected override void Run() => WriteObject(
+        Look().Lab.Change(Operation.CreateResourceType(Name, Dll, DisplayName)).Type(Name));
+}
+
+[Cmdlet("Remove", "ClusterResourceType", SupportsShouldProcess = true)]
+public class RemoveClusterResourceTypeCommand : ClusterCommand
+{
+    [Parameter(Position = 0), AsNames]
+    public StringCollection Name { get; set; }
+
+    protected override void Run()
+    {
+        var seen = Look();
+        Each(Given<ClusterResourceType>(Name) ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
+        {
+            var type = seen.Type(name).Name;
+            if (ShouldProcess(type)) { seen.Lab.Run(Operation.DeleteResourceType(type)); }
+        });
     }
 }

@@ -1,4 +1,4 @@
-// Test-Cluster: whether a cluster is fit, as a report. Tests have the product's names; those that
+// Test-Cluster: whether a cluster is fit, as a report. Tests have the names of Windows Server; those that
 // look at hardware and Windows itself find nothing in a lab and are not here.
 using System;
 using System.Collections.Generic;
@@ -66,7 +66,7 @@ internal sealed record Test(
     {
         var votes = seen.Nodes.Sum(it => (int)(it.NodeWeight ?? 1));
         var witness = new ClusterQuorumSettings(seen).QuorumResource;
-        var text = $"{votes} nodes vote, and the witness is {witness?.Name ?? "nobody"}";
+        var text = $"{votes} nodes vote, and the witness is {witness?.Name ?? "not configured"}";
         // An even number of votes can be halved.
         yield return Judge((votes + (witness == null ? 0 : 1)) % 2 == 1, text, Odd);
     }
@@ -83,9 +83,11 @@ public class TestClusterCommand : ClusterCommand
     public StringCollection Node { get; set; }
 
     [Parameter]
+    [NoEffect("disks are listed, not tested")]
     public object[] Disk { get; set; }
 
     [Parameter]
+    [NoEffect("there are no storage pools")]
     public object[] Pool { get; set; }
 
     [Parameter, AsNames]
@@ -118,10 +120,23 @@ public class TestClusterCommand : ClusterCommand
             }), true);
             return;
         }
-        var seen = Node == null ? Look() : Lab.Find(Node[0]);
-        // Nobody tests nodes that are not there.
-        Each(ClusterCommand.Names(Node) ?? Array.Empty<string>(), name => seen.Node(name));
-        if (ShouldProcess(seen.Cluster.Name)) { Report(seen, tests); }
+        foreach (var name in include?.Where(name => !Test.All.Any(it => it.IsMeant([name]))) ?? [])
+        {
+            WriteWarning($"A lab has no test '{name}', so it is not run. -List names the tests.");
+        }
+        if (Node != null && Lab.Own == null)
+        {
+            // Scripts validate servers before New-Cluster, which is what creates them here.
+            const string Why = "No test was run: the servers exist once New-Cluster has made a lab.";
+            WriteWarning(Why);
+            var page = new Page("Failover Cluster Validation Report");
+            page.Paragraph(Why);
+            Write(page);
+            return;
+        }
+        var seen = Node == null ? Look() : Lab.OfNodes(Cluster ?? Node[0]).Look();
+        Each(Names(Node) ?? [], name => Computer.Reach(name));
+        if (Agreed(seen.Cluster.Name, Force)) { Report(seen, tests); }
     }
 
     void Report(Snapshot seen, List<Test> tests)
@@ -141,11 +156,16 @@ public class TestClusterCommand : ClusterCommand
                 it.Result, it.Text,
             }));
         }
-        var worst = Worst(found.SelectMany(it => it.Lines));
+        var worst = found.Count == 0 ? "no result" : Worst(found.SelectMany(it => it.Lines));
         if (worst != "Success")
         {
             WriteWarning($"{seen.Cluster.Name}: the tests end with {worst}; the report says why.");
         }
+        Write(page);
+    }
+
+    void Write(Page page)
+    {
         var name = ReportName == null
             ? $"Validation Report {DateTime.Now:yyyy.MM.dd} At {DateTime.Now:HH.mm.ss}"
             : GetUnresolvedProviderPathFromPSPath(ReportName);

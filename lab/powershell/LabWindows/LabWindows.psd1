@@ -7,13 +7,28 @@
     Description = 'Services, events and CIM classes of the nodes of looksalive labs'
     PowerShellVersion = '7.4'
     CompatiblePSEditions = 'Core'
+    # The cmdlets are compiled with those of FailoverClusters, from Windows*.cs and Cim*.cs there.
+    ScriptsToProcess = '../FailoverClusters/build.ps1'
+    NestedModules = '../FailoverClusters/bin/FailoverClusters.dll'
+    FormatsToProcess = 'LabWindows.format.ps1xml'
     FunctionsToExport = @(
-        'Get-Service', 'Start-Service', 'Stop-Service', 'Restart-Service', 'Get-WinEvent',
-        'Get-CimInstance', 'Get-WmiObject', 'New-CimSession', 'Remove-CimSession', 'Invoke-Command',
-        'New-PSSession', 'Remove-PSSession', 'Restart-Computer', 'Stop-Computer', 'mode',
-        'hostname', 'Get-Volume', 'Get-EventLog', 'Get-WindowsFeature', 'Test-Connection'
+        'Restart-Computer', 'Stop-Computer', 'Test-Connection', 'halt', 'hostname', 'init', 'mkdir',
+        'mode', 'net', 'poweroff', 'reboot', 'sc', 'shutdown', 'systemctl', 'telinit'
     )
-    CmdletsToExport = @()
+    CmdletsToExport = @(
+        'Get-CimAssociatedInstance', 'Get-CimClass', 'Get-CimInstance', 'Get-CimSession', 'Get-Disk',
+        'Get-EventLog', 'Get-NetAdapter', 'Get-NetIPAddress', 'Get-PSSession', 'Get-Partition',
+        'Get-PhysicalDisk', 'Get-Service', 'Get-StorageJob', 'Get-Volume', 'Get-WinEvent',
+        'Get-WindowsFeature', 'Get-WmiObject', 'Install-WindowsFeature', 'Invoke-CimMethod',
+        'Invoke-Command', 'Invoke-WmiMethod', 'New-CimSession', 'New-CimSessionOption',
+        'New-PSSession', 'Remove-CimSession', 'Remove-PSSession', 'Restart-Service',
+        'Set-CimInstance', 'Set-Service', 'Start-Service', 'Stop-Service', 'Test-NetConnection',
+        'Test-WSMan'
+    )
     VariablesToExport = @()
-    AliasesToExport = @('gsv', 'gwmi', 'gcim', 'icm', 'sort', 'sleep')
+    AliasesToExport = @(
+        'Add-WindowsFeature', 'Get-HotFix', 'Get-StoragePool', 'Get-VirtualDisk',
+        'New-PSSessionOption', 'Set-WmiInstance', 'gcai', 'gcim', 'gcls', 'gcms', 'gsv', 'gwmi',
+        'icim', 'iwmi', 'ncms', 'rcms', 'sasv', 'scim', 'sleep', 'sort', 'spsv', 'tnc'
+    )
 }

@@ -1,179 +1,54 @@
-# What scripts for clusters expect of the Windows around them. Every command here acts on the nodes
-# of labs; what is asked without a node is asked of the one that the shell stands for.
+# The commands of LabWindows that have to be functions: a function is found before any cmdlet or
+# program of the same name, whichever module is imported later. They act on nodes, not on the host.
 using namespace Microsoft.FailoverClusters.PowerShell
 
-# Errors of the lab become errors of the command, with their own ids and categories.
-function Try-Node($Computer, [scriptblock]$What) {
-    try { & $What $Computer } catch {
-        $inner = $_.Exception.GetBaseException()
-        $PSCmdlet.WriteError([Management.Automation.ErrorRecord]::new(
-            $inner, 'ComputerNotReached', 'ConnectionError', $Computer))
-    }
-}
-
-function Get-Service {
-    [CmdletBinding()]
-    param(
-        [Parameter(Position = 0, ValueFromPipeline, ValueFromPipelineByPropertyName)]
-        [Alias('ServiceName', 'DisplayName')] [string[]]$Name = '*',
-        [Parameter(ValueFromPipelineByPropertyName)]
-        [Alias('Cn', 'MachineName')] [string[]]$ComputerName = $env:COMPUTERNAME
-    )
-    process {
-        foreach ($computer in $ComputerName) {
-            foreach ($wanted in $Name) {
-                if ('ClusSvc', 'Cluster Service' -like $wanted) {
-                    Try-Node $computer { param($it) [Surroundings]::Service($it) }
-                } elseif ($wanted -notmatch '[*?]') {
-                    $text = "A lab has no service '$wanted': of Windows it has ClusSvc alone."
-                    Write-Error $text -Category ObjectNotFound -TargetObject $wanted `
-                        -ErrorId NoServiceFoundForGivenName
-                }
-            }
+# A function of a module does not see the preferences of the script that calls it.
+$InheritPreferences = {
+    foreach ($it in 'ErrorAction', 'WarningAction', 'WhatIf', 'Confirm', 'Verbose') {
+        $name = ($it -replace 'WarningAction', 'Warning') + 'Preference'
+        if (-not $PSCmdlet.MyInvocation.BoundParameters.ContainsKey($it)) {
+            Set-Variable $name $PSCmdlet.GetVariableValue($name) -WhatIf:$false -Confirm:$false
         }
     }
 }
 
-function Set-Running([object[]]$Service, [string[]]$Name, [string[]]$Computer, [bool]$On) {
-    $found = if ($Service) { $Service } else { Get-Service $Name -ComputerName $Computer }
-    foreach ($one in $found) {
-        Try-Node $one.MachineName { param($it) [Surroundings]::Turn($it, $On) }
+function Invoke-Shutdown($Cmdlet, [string]$Computer, [bool]$Restart, [pscredential]$Credential) {
+    if ($Credential) {
+        $Cmdlet.WriteWarning('-Credential has no effect in a lab: nodes do not check credentials.')
     }
+    if (-not $Cmdlet.ShouldProcess($Computer)) { return }
+    try { [WindowsPrograms]::ShutDown($Computer, $Restart); return $Computer }
+    catch { $failure = $_.Exception.InnerException }
+    Write-Failure $Cmdlet $failure ComputerNotReached ConnectionError $Computer
 }
 
-function Start-Service {
-    [CmdletBinding(SupportsShouldProcess)]
-    param(
-        [Parameter(Position = 0)] [Alias('ServiceName')] [string[]]$Name,
-        [Parameter(ValueFromPipeline)] [object[]]$InputObject,
-        [string[]]$ComputerName = $env:COMPUTERNAME, [switch]$PassThru
-    )
-    process {
-        if ($PSCmdlet.ShouldProcess('ClusSvc')) {
-            Set-Running $InputObject $Name $ComputerName $true
-        }
-        if ($PassThru) { Get-Service ClusSvc -ComputerName $ComputerName }
-    }
+function Write-Failure($Cmdlet, [Exception]$Why, [string]$Id, [string]$Category, $Target) {
+    $Cmdlet.WriteError([Management.Automation.ErrorRecord]::new($Why, $Id, $Category, $Target))
 }
 
-function Stop-Service {
-    [CmdletBinding(SupportsShouldProcess)]
-    param(
-        [Parameter(Position = 0)] [Alias('ServiceName')] [string[]]$Name,
-        [Parameter(ValueFromPipeline)] [object[]]$InputObject,
-        [string[]]$ComputerName = $env:COMPUTERNAME, [switch]$Force, [switch]$PassThru
-    )
-    process {
-        if ($PSCmdlet.ShouldProcess('ClusSvc')) {
-            Set-Running $InputObject $Name $ComputerName $false
-        }
-        if ($PassThru) { Get-Service ClusSvc -ComputerName $ComputerName }
-    }
-}
-
-function Restart-Service {
-    [CmdletBinding()]
-    param(
-        [Parameter(Position = 0)] [Alias('ServiceName')] [string[]]$Name,
-        [Parameter(ValueFromPipeline)] [object[]]$InputObject,
-        [string[]]$ComputerName = $env:COMPUTERNAME, [switch]$Force
-    )
-    process {
-        Set-Running $InputObject $Name $ComputerName $false
-        Set-Running $InputObject $Name $ComputerName $true
-    }
-}
-
-function Get-WinEvent {
-    [CmdletBinding(DefaultParameterSetName = 'Log')]
-    param(
-        [Parameter(Position = 0, ParameterSetName = 'Log')] [string[]]$LogName = '*',
-        [Parameter(ParameterSetName = 'Provider')] [string[]]$ProviderName = '*',
-        [Parameter(Position = 0, ParameterSetName = 'Hash')] [hashtable[]]$FilterHashtable,
-        [long]$MaxEvents = [long]::MaxValue, [string]$ComputerName = $env:COMPUTERNAME,
-        [string]$FilterXPath = '*', [switch]$Oldest, [pscredential]$Credential
-    )
-    $filters = if ($FilterHashtable) { $FilterHashtable } else {
-        @{ LogName = $LogName; ProviderName = $ProviderName; XPath = $FilterXPath }
-    }
-    $found = Try-Node $ComputerName {
-        param($it) [Surroundings]::Events($it, $filters, $MaxEvents, $Oldest)
-    }
-    if (-not $found) {
-        return Write-Error 'No event fits what was asked for.' -ErrorId NoMatchingEventsFound `
-            -Category ObjectNotFound
-    }
-    $found
-}
-
-# The older way to the same events, which knows no level above Error.
-function Get-EventLog {
-    [CmdletBinding()]
-    param(
-        [Parameter(Position = 0, Mandatory)] [string]$LogName,
-        [Parameter(Position = 1)] [int[]]$InstanceId, [string[]]$Source = '*',
-        [string[]]$EntryType = ('Error', 'Warning', 'Information'), [string]$Message = '*',
-        [datetime]$After = [datetime]::MinValue, [datetime]$Before = [datetime]::MaxValue,
-        [int]$Newest = [int]::MaxValue, [Alias('Cn')] [string[]]$ComputerName = $env:COMPUTERNAME
-    )
-    $filter = @{ LogName = $LogName; ProviderName = $Source; StartTime = $After; EndTime = $Before }
-    if ($InstanceId) { $filter.Id = $InstanceId }
-    foreach ($computer in $ComputerName) {
-        Get-WinEvent -FilterHashtable $filter -ComputerName $computer | ForEach-Object {
-            [pscustomobject]@{
-                Index = $_.RecordId; TimeGenerated = $_.TimeCreated; TimeWritten = $_.TimeCreated
-                EntryType = $_.LevelDisplayName -replace 'Critical', 'Error'
-                Source = $_.ProviderName; InstanceId = $_.Id; EventID = $_.Id
-                MachineName = $_.MachineName; Message = $_.Message
-            }
-        } | Where-Object { $_.EntryType -in $EntryType -and $_.Message -like $Message } |
-            Select-Object -First $Newest
-    }
-}
-
-# Scripts ask for these before they begin. A lab has no others.
-function Get-WindowsFeature {
-    [CmdletBinding()]
-    param([string[]]$Name = '*', [string]$ComputerName = $env:COMPUTERNAME)
-    if (-not (Try-Node $ComputerName { param($it) [Surroundings]::Service($it) })) { return }
-    foreach ($it in 'Failover-Clustering', 'RSAT-Clustering', 'RSAT-Clustering-PowerShell') {
-        if ($Name.Where({ $it -like $_ })) {
-            [pscustomobject]@{ Name = $it; Installed = $true; InstallState = 'Installed' }
-        }
-    }
-}
-
-# No name server knows the nodes; other computers are left to PowerShell's own cmdlet.
-function Test-Connection {
-    [CmdletBinding()]
-    param(
-        [Parameter(Position = 0, Mandatory)] [Alias('ComputerName', 'Cn')] [string[]]$TargetName,
-        [int]$Count = 4, [switch]$Quiet, [int]$BufferSize, [int]$Delay, [int]$TimeoutSeconds
-    )
-    foreach ($computer in $TargetName) {
-        $answers = [Surroundings]::Answers($computer)
-        if ($null -eq $answers) {
-            $PSBoundParameters['TargetName'] = $computer
-            Microsoft.PowerShell.Management\Test-Connection @PSBoundParameters
-        } elseif ($Quiet) { $answers } elseif ($answers) {
-            , [pscustomobject]@{ Address = $computer; Status = 'Success'; StatusCode = 0 } * $Count
-        } else { Write-Error "'$computer' does not answer." -Category ResourceUnavailable }
-    }
-}
-
-# PowerShell's own two would end the computer that the lab runs on.
+# A node has no users whom -Force would log off, and all its services return together.
 function Restart-Computer {
     [CmdletBinding(SupportsShouldProcess)]
     param(
-        [Parameter(Position = 0, ValueFromPipeline)]
+        [Parameter(Position = 0, ValueFromPipeline)] [ValidateNotNullOrEmpty()]
         [Alias('Cn')] [string[]]$ComputerName = $env:COMPUTERNAME,
-        [switch]$Force, [switch]$Wait, [int]$Timeout = 600, $For, $Delay, $Protocol,
-        [pscredential]$Credential
+        [switch]$Wait, [Alias('TimeoutSec')] [int]$Timeout = 600, [pscredential]$Credential,
+        [switch]$Force, $For, $Delay, $Protocol, $WsmanAuthentication
     )
     process {
-        $seconds = if ($Wait) { $Timeout } else { 0 }
-        foreach ($computer in $ComputerName | Where-Object { $PSCmdlet.ShouldProcess($_) }) {
-            Try-Node $computer { param($it) [Surroundings]::ShutDown($it, $true, $seconds) }
+        . $InheritPreferences
+        if ($Force -or $For -or $Delay -or $Protocol -or $WsmanAuthentication) {
+            Write-Verbose 'Only -Wait and -Timeout change how a node of a lab restarts.'
+        }
+        $restarted = foreach ($it in $ComputerName) {
+            Invoke-Shutdown $PSCmdlet $it $true $Credential
+        }
+        $seconds = if ($Timeout -lt 0) { [int]::MaxValue } else { $Timeout }
+        foreach ($it in $restarted) {
+            if ($Wait -and -not [WindowsPrograms]::WaitForRestart($it, $seconds)) {
+                $why = [TimeoutException]"'$it' has not restarted within $seconds seconds."
+                Write-Failure $PSCmdlet $why RestartComputerTimeout OperationTimeout $it
+            }
         }
     }
 }
@@ -181,139 +56,105 @@ function Restart-Computer {
 function Stop-Computer {
     [CmdletBinding(SupportsShouldProcess)]
     param(
-        [Alias('Cn')] [string[]]$ComputerName = $env:COMPUTERNAME, [switch]$Force,
-        [pscredential]$Credential
+        [Parameter(Position = 0, ValueFromPipeline)] [ValidateNotNullOrEmpty()]
+        [Alias('Cn')] [string[]]$ComputerName = $env:COMPUTERNAME,
+        [pscredential]$Credential, [switch]$Force
     )
-    foreach ($computer in $ComputerName | Where-Object { $PSCmdlet.ShouldProcess($_) }) {
-        Try-Node $computer { param($it) [Surroundings]::ShutDown($it, $false, 0) }
+    process {
+        . $InheritPreferences
+        if ($Force) { Write-Verbose '-Force has no effect in a lab: a node has no users.' }
+        foreach ($it in $ComputerName) { $null = Invoke-Shutdown $PSCmdlet $it $false $Credential }
     }
 }
 
-function Get-CimInstance {
+# No name server knows the nodes. Other computers are left to PowerShell's own cmdlet.
+function Test-Connection {
     [CmdletBinding()]
     param(
-        [Parameter(Position = 0)] [Alias('Class')] [string]$ClassName, [string]$Namespace,
-        [Alias('CN')] [string[]]$ComputerName, [object[]]$CimSession, [string]$Filter,
-        [string]$Query, [string[]]$Property, [switch]$KeyOnly, [int]$OperationTimeoutSec
+        [Parameter(Position = 0, Mandatory, ValueFromPipeline)]
+        [Alias('ComputerName', 'Cn')] [string[]]$TargetName,
+        [int]$Count = 4, [switch]$Quiet, [int]$BufferSize, [int]$Delay, [int]$TimeoutSeconds
     )
-    if ($Query -match '(?i)^\s*select\s+.+?\s+from\s+(\w+)(?:\s+where\s+(.+?))?\s*$') {
-        $ClassName, $Filter = $Matches[1], $Matches[2]
-    }
-    $computers = @($ComputerName) + @($CimSession.ComputerName) | Where-Object { $_ }
-    if (-not $computers) { $computers = @('') }
-    foreach ($computer in $computers) {
-        try { [Surroundings]::Instances($computer, $ClassName, $Filter) } catch {
-            $inner = $_.Exception.GetBaseException()
-            $PSCmdlet.WriteError([Management.Automation.ErrorRecord]::new(
-                $inner, 'HRESULT 0x80041010', 'MetadataError', $ClassName))
-        }
-    }
-}
-
-function Get-WmiObject {
-    [CmdletBinding()]
-    param(
-        [Parameter(Position = 0)] [string]$Class, [string]$Namespace, [string[]]$ComputerName,
-        [string]$Filter, [string]$Query, [pscredential]$Credential, $Authentication, $Impersonation
-    )
-    $said = @{}
-    foreach ($key in 'Namespace', 'ComputerName', 'Filter', 'Query') {
-        if ($PSBoundParameters.ContainsKey($key)) { $said[$key] = $PSBoundParameters[$key] }
-    }
-    Get-CimInstance -ClassName $Class @said
-}
-
-function New-CimSession {
-    [CmdletBinding()]
-    param([string[]]$ComputerName = $env:COMPUTERNAME, [pscredential]$Credential, $SessionOption)
-    foreach ($computer in $ComputerName) {
-        [pscustomobject]@{ ComputerName = $computer; Protocol = 'WSMAN' }
-    }
-}
-
-function Remove-CimSession { param([Parameter(ValueFromPipeline)] $CimSession) }
-
-function New-PSSession {
-    [CmdletBinding()]
-    param([string[]]$ComputerName = $env:COMPUTERNAME, [pscredential]$Credential, [string]$Name)
-    foreach ($computer in $ComputerName) {
-        $null = Try-Node $computer { param($it) [Surroundings]::Service($it) }
-        [pscustomobject]@{ ComputerName = $computer; State = 'Opened'; Availability = 'Available' }
-    }
-}
-
-function Remove-PSSession { param([Parameter(ValueFromPipeline)] $Session) }
-
-# Runs a block for each node in turn, in this process: $env:COMPUTERNAME says which node it is.
-function Invoke-Command {
-    [CmdletBinding()]
-    param(
-        # Names, nodes or sessions; or the block, if it is to run here.
-        [Parameter(Position = 0)] [Alias('Cn', 'Session')] [object[]]$ComputerName,
-        [Parameter(Position = 1)] [Alias('Command')] [scriptblock]$ScriptBlock,
-        [object[]]$ArgumentList = @(), [pscredential]$Credential, $Authentication,
-        [int]$ThrottleLimit, [switch]$HideComputerName, [Parameter(ValueFromPipeline)] $InputObject
-    )
-    end {
-        $before = $env:COMPUTERNAME
-        $computers = foreach ($it in $ComputerName) {
-            if ($it -is [scriptblock]) { $ScriptBlock = $it } else { $it.ComputerName ?? "$it" }
-        }
-        # `$using:` is for other processes, and this is none: the block sees variables of this scope.
-        $block, $used = $ScriptBlock, [regex]'(?i)(?<=\$\{?)using:(\w+)'
-        foreach ($match in $used.Matches("$ScriptBlock")) {
-            $name = $match.Groups[1].Value
-            Set-Variable "using_$name" $PSCmdlet.SessionState.PSVariable.GetValue($name)
-        }
-        if ("$ScriptBlock" -match $used) {
-            $block = [scriptblock]::Create($used.Replace("$ScriptBlock", 'using_$1'))
-        }
-        try {
-            foreach ($computer in $(if ($computers) { $computers } else { $before })) {
-                if ($computers) {
-                    $reached = Try-Node $computer { param($it) [Surroundings]::Service($it) }
-                    if (-not $reached) { continue }
-                }
-                $env:COMPUTERNAME = $computer.Split('.')[0]
-                & $block @ArgumentList | ForEach-Object {
-                    if ($computers -and $null -ne $_) {
-                        $_ | Add-Member PSComputerName $computer -Force -PassThru
-                    } else { $_ }
-                }
+    process {
+        . $InheritPreferences
+        foreach ($computer in $TargetName) {
+            $ping = [WindowsPrograms]::Ping($computer)
+            if (-not $ping) {
+                $PSBoundParameters['TargetName'] = $computer
+                Microsoft.PowerShell.Management\Test-Connection @PSBoundParameters
+                continue
             }
-        } finally { $env:COMPUTERNAME = $before }
-    }
-}
-
-# The shared volumes, which every node has; a lab's nodes have no drives of their own.
-function Get-Volume {
-    [CmdletBinding()]
-    param([Alias('FriendlyName')] [string]$FileSystemLabel = '*', $CimSession)
-    foreach ($it in Get-ClusterSharedVolume | Where-Object Name -like $FileSystemLabel) {
-        $part = $it.SharedVolumeInfo[0].Partition
-        [pscustomobject]@{
-            FileSystemLabel = $it.Name; FileSystem = $part.FileSystem; Path = $part.Name
-            Size = $part.Size; SizeRemaining = $part.FreeSpace
+            if ($BufferSize -or $Delay -or $TimeoutSeconds) {
+                Write-Verbose 'No packets are sent to a node of a lab.'
+            }
+            if ($Quiet) { $ping.Item2 } elseif ($ping.Item2) {
+                , [pscustomobject]@{
+                    Address = $computer; IPV4Address = [ipaddress]$ping.Item1; Status = 'Success'
+                    StatusCode = 0; ResponseTime = 0; Latency = 0
+                } * $Count
+            } else {
+                $why = [Net.NetworkInformation.PingException]"'$computer' does not answer."
+                Write-Failure $PSCmdlet $why TestConnectionException ResourceUnavailable $computer
+            }
         }
     }
 }
 
-function hostname { $env:COMPUTERNAME ?? [Environment]::MachineName }
+# Like a program, it sets $LASTEXITCODE, and its error message ends no script.
+function Invoke-Program([string]$Name, [string[]]$Arguments) {
+    $result = [WindowsPrograms]::Run($Name, $Arguments)
+    $result.Item1
+    if ($result.Item2) { Write-Error $result.Item2 -ErrorAction Continue }
+    $global:LASTEXITCODE = $result.Item3
+}
+
+function shutdown { Invoke-Program shutdown $args }
+function net { Invoke-Program net $args }
+function sc { Invoke-Program sc $args }
+function reboot { Invoke-Program reboot $args }
+function poweroff { Invoke-Program poweroff $args }
+function halt { Invoke-Program halt $args }
+function init { Invoke-Program init $args }
+function telinit { Invoke-Program telinit $args }
+function systemctl { Invoke-Program systemctl $args }
+
+function hostname { $env:COMPUTERNAME }
+
+# The host's program would not know C:.
+function mkdir {
+    [CmdletBinding()]
+    param([Parameter(Mandatory)] [Alias('p')] [string[]]$Path, [switch]$Force)
+    . $InheritPreferences
+    $likeLinux = $MyInvocation.Line -match '\s-p\s'
+    $made = New-Item $Path -ItemType Directory -Force:($Force -or $likeLinux)
+    if (-not $likeLinux) { $made }
+}
 
 # Scripts widen the console with it, so that lines are not broken; here nothing breaks them.
 function mode { }
 
-# Scripts choose their way by the version of Windows. .NET has no door for saying another one.
+# The other spellings of the same commands. Such names cannot be exported.
+foreach ($it in 'shutdown', 'net', 'sc', 'hostname') {
+    Set-Alias "$it.exe" $it -Scope Global
+    Set-Alias "C:\Windows\System32\$it.exe" $it -Scope Global
+}
+foreach ($it in 'shutdown', 'reboot', 'poweroff', 'halt') {
+    Set-Alias "/sbin/$it" $it -Scope Global
+    Set-Alias "/usr/sbin/$it" $it -Scope Global
+}
+foreach ($it in 'Restart-Computer', 'Stop-Computer') {
+    Set-Alias "Microsoft.PowerShell.Management\$it" $it -Scope Global
+}
+
+[SystemDrive]::Mount($ExecutionContext.SessionState)
+
+# Scripts branch on the version of Windows. .NET has no public way to change it.
 $Version = [Environment].GetField('s_osVersion', [Reflection.BindingFlags]'NonPublic, Static')
 if ($Version -and $env:LOOKSALIVE_WINDOWS) {
     $Version.SetValue($null, [OperatingSystem]::new('Unix', $env:LOOKSALIVE_WINDOWS))
 }
 
-# Windows has these, and PowerShell elsewhere leaves them to the programs of those names.
-Set-Alias gsv Get-Service
-Set-Alias gwmi Get-WmiObject
-Set-Alias gcim Get-CimInstance
-Set-Alias icm Invoke-Command
+# Windows has these aliases; elsewhere PowerShell leaves the names to programs.
 Set-Alias sort Sort-Object
 Set-Alias sleep Start-Sleep
-Export-ModuleMember -Function * -Alias *
+Export-ModuleMember -Function * -Cmdlet * -Alias *

@@ -1,6 +1,8 @@
 # What `looksalive pwsh` runs first: the modules, and then the script that was asked for.
-Import-Module "$PSScriptRoot/../FailoverClusters/FailoverClusters.psd1"
-Import-Module "$PSScriptRoot/LabWindows.psd1" -WarningAction Ignore
+try { . "$PSScriptRoot/import.ps1" } catch {
+    [Console]::Error.WriteLine("Cannot import the modules of looksalive: $_")
+    [Environment]::Exit(70)
+}
 $LooksaliveScript, $env:LOOKSALIVE_SCRIPT = $env:LOOKSALIVE_SCRIPT, $null
 if ($LooksaliveScript) {
     # A name without a folder would be looked for on the PATH alone.

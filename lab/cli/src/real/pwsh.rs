@@ -4,10 +4,12 @@ mod arguments;
 mod module;
 
 use std::env;
+use std::io::{self, Write};
 use std::os::unix::process::CommandExt;
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use admin::{MachineState, Status};
+use anyhow::Context;
 use clap::Args;
 use lab::client::{self, NotFound};
 
@@ -53,7 +55,8 @@ impl Pwsh {
         shell
             .env("LOOKSALIVE", program)
             .env("LOOKSALIVE_STATE", lab::root());
-        shell.env("PSModulePath", paths(&modules)?);
+        shell.env("PSModulePath", first_in("PSModulePath", &modules)?);
+        shell.env("PATH", first_in("PATH", &modules.join(module::PROGRAMS))?);
         if let Some(folder) = folder {
             // Not LOOKSALIVE_LAB: processes that have that are killed with the lab.
             shell.env("LOOKSALIVE_SHELL_LAB", folder.uid().as_str());
@@ -70,6 +73,9 @@ impl Pwsh {
         let started = arguments::with(&first.to_string_lossy(), &self.arguments);
         if let Some(script) = &started.script {
             shell.env("LOOKSALIVE_SCRIPT", script);
+        }
+        if let Some(line) = &started.first_input {
+            shell.stdin(input_after(line)?);
         }
         // From here on this process is the shell: signals and the exit code are its own.
         let error = shell.args(started.arguments).exec();
@@ -98,11 +104,22 @@ fn windows(shown: &Status) -> Option<String> {
     Some(format!("{major}.{minor}.{build}"))
 }
 
-/// Where PowerShell looks for modules: first in ours, for this shell alone.
-fn paths(modules: &std::path::Path) -> anyhow::Result<std::ffi::OsString> {
-    let others = env::var_os("PSModulePath").unwrap_or_default();
+/// A search path with a folder of ours first, for this shell alone.
+fn first_in(variable: &str, folder: &std::path::Path) -> anyhow::Result<std::ffi::OsString> {
+    let others = env::var_os(variable).unwrap_or_default();
     let others: Vec<_> = env::split_paths(&others).collect();
     Ok(env::join_paths(
-        [modules.to_owned()].into_iter().chain(others),
+        [folder.to_owned()].into_iter().chain(others),
     )?)
+}
+
+/// A pipe with a line and then our standard input. `cat` copies it, because this process is about
+/// to become the shell.
+fn input_after(line: &str) -> anyhow::Result<io::PipeReader> {
+    let (reader, mut writer) = io::pipe()?;
+    writeln!(writer, "{line}")?;
+    let mut copy = Command::new("cat");
+    copy.stdout(writer).stderr(Stdio::null());
+    copy.spawn().context("cannot start `cat`")?;
+    Ok(reader)
 }

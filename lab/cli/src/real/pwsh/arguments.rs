@@ -3,21 +3,26 @@
 //! Facts: `pwsh -Help`. Options may be shortened; a first word that is none is a file.
 
 /// A changed command line.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Started {
     /// What PowerShell is given.
     pub(super) arguments: Vec<String>,
     /// The script that ours has to run.
     pub(super) script: Option<String>,
+    /// The line that has to precede commands from standard input.
+    pub(super) first_input: Option<String>,
 }
 
 /// Options that are followed by a value, with how short they may be.
-const WITH_VALUE: [(&str, usize); 10] = [
+const WITH_VALUE: [(&str, usize); 13] = [
     ("configurationfile", 14),
     ("configurationname", 6),
     ("custompipename", 2),
+    ("ep", 2),
     ("executionpolicy", 2),
+    ("if", 2),
     ("inputformat", 3),
+    ("of", 2),
     ("outputformat", 1),
     ("settingsfile", 8),
     ("windowstyle", 1),
@@ -30,60 +35,66 @@ fn is(word: &str, option: &str, shortest: usize) -> bool {
     word.starts_with('-') && name.len() >= shortest && option.starts_with(&name)
 }
 
-/// What an option and the words after it have PowerShell run.
-fn command(option: &str, rest: &[String]) -> Option<String> {
-    let is_base64 = |it: char| it.is_ascii_alphanumeric() || "+/=".contains(it);
-    match rest {
-        [first, ..] if is(option, "command", 1) && first != "-" => Some(rest.join(" ")),
-        [text] if is(option, "encodedcommand", 1) && text.chars().all(is_base64) => Some(format!(
-            "Invoke-Expression ([Text.Encoding]::Unicode.GetString(\
-             [Convert]::FromBase64String('{text}')))"
-        )),
-        _ => None,
-    }
+fn own(words: &[&str]) -> Vec<String> {
+    words.iter().map(|it| (*it).to_owned()).collect()
+}
+
+/// A command that runs the Base64 text of `-EncodedCommand`.
+fn decoding(text: &str) -> String {
+    let text = text.replace('\'', "''");
+    format!(
+        "Invoke-Expression ([Text.Encoding]::Unicode.GetString(\
+         [Convert]::FromBase64String('{text}')))"
+    )
+}
+
+/// What replaces the arguments from the one on that says what to run; nothing for another option.
+fn replaced(first: &str, arguments: &[String]) -> Option<Started> {
+    let import = format!(". '{}'", first.replace('\'', "''"));
+    let command = |option, text: &str| own(&[option, &format!("{import}; {text}")]);
+    let mut started = Started::default();
+    started.arguments = match arguments {
+        [option, dash, ..] if dash == "-" && (is(option, "command", 1) || is(option, "file", 1)) => {
+            started.first_input = Some(import);
+            arguments.to_vec()
+        }
+        [option, script, rest @ ..] if is(option, "file", 1) => {
+            started.script = Some(script.clone());
+            [&own(&["-File", first]), rest].concat()
+        }
+        [script, rest @ ..] if !script.starts_with('-') => {
+            started.script = Some(script.clone());
+            [&own(&["-File", first]), rest].concat()
+        }
+        [option, rest @ ..] if is(option, "command", 1) => command("-Command", &rest.join(" ")),
+        [option, text, rest @ ..] if is(option, "commandwithargs", 8) || is(option, "cwa", 3) => {
+            [&command("-CommandWithArgs", text), rest].concat()
+        }
+        [option, text, rest @ ..] if is(option, "encodedcommand", 1) || is(option, "ec", 2) => {
+            [rest, &command("-Command", &decoding(text))].concat()
+        }
+        [option, ..] if is(option, "version", 1) => arguments.to_vec(),
+        _ => return None,
+    };
+    Some(started)
 }
 
 /// Has `first` run before everything else.
 pub(super) fn with(first: &str, arguments: &[String]) -> Started {
-    let own = |words: &[&str]| words.iter().map(|it| (*it).to_owned()).collect::<Vec<_>>();
     let mut place = 0;
-    while let Some(word) = arguments.get(place) {
-        let before = arguments.get(..place).unwrap_or_default();
-        let after = |skipped: usize| arguments.get(place + skipped..).unwrap_or_default();
-        let is_file = is(word, "file", 1);
-        if is_file || !word.starts_with('-') {
-            let (script, rest) = match is_file {
-                true => (after(1).first().cloned(), after(2)),
-                false => (Some(word.clone()), after(1)),
-            };
-            let arguments = [before, &own(&["-File", first]), rest].concat();
-            return Started { arguments, script };
-        }
-        if let Some(command) = command(word, after(1)) {
-            let quoted = first.replace('\'', "''");
-            let text = format!(". '{quoted}'; {command}");
-            let arguments = [before, &own(&["-Command", &text])].concat();
-            return Started {
-                arguments,
-                script: None,
-            };
-        }
-        // Commands in other clothes find the modules by themselves.
-        if is(word, "command", 1) || is(word, "encodedcommand", 1) || is(word, "version", 1) {
-            return Started {
-                arguments: arguments.to_vec(),
-                script: None,
-            };
+    while let Some((before, rest @ [word, ..])) = arguments.split_at_checked(place) {
+        if let Some(mut started) = replaced(first, rest) {
+            started.arguments.splice(..0, before.iter().cloned());
+            return started;
         }
         let has_value = WITH_VALUE
             .iter()
             .any(|(option, short)| is(word, option, *short));
         place += if has_value { 2 } else { 1 };
     }
-    let arguments = [arguments, &own(&["-NoExit", "-File", first])].concat();
     Started {
-        arguments,
-        script: None,
+        arguments: [arguments, &own(&["-NoExit", "-File", first])].concat(),
+        ..Started::default()
     }
 }
 
@@ -125,7 +136,21 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_from_standard_input_is_left_alone() {
-        assert_eq!(started("-Command -").0, "-Command -");
+    fn commands_from_standard_input_come_after_ours() {
+        for line in [["-Command", "-"], ["-File", "-"]] {
+            let started = with("/m/first.ps1", &own(&line));
+            assert_eq!(started.arguments, line);
+            assert_eq!(started.first_input.unwrap(), ". '/m/first.ps1'");
+        }
+        assert_eq!(with("/m/first.ps1", &own(&["-c", "1"])).first_input, None);
+    }
+
+    #[test]
+    fn no_other_way_to_give_a_command_goes_without_ours() {
+        for line in ["-ep Bypass -ec MQA=", "-e MQA= -NoProfile", "-cwa $args 1"] {
+            let (changed, script) = started(line);
+            assert!(changed.contains(" . '/m/first.ps1'; "), "{changed}");
+            assert_eq!(script, None);
+        }
     }
 }

@@ -5,6 +5,7 @@
 //! What PowerShell compiles lies beside the sources.
 
 use std::ffi::OsString;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
@@ -13,6 +14,20 @@ use play::description::guid;
 
 /// The module of the cluster's cmdlets.
 pub(super) const NAME: &str = "FailoverClusters";
+
+/// The folder beside the modules that comes first on the shell's PATH.
+pub(super) const PROGRAMS: &str = "programs";
+
+/// Programs that act on a node, also when another program starts them.
+const SHADOWED: [&str; 7] = [
+    "halt",
+    "net.exe",
+    "poweroff",
+    "reboot",
+    "sc.exe",
+    "shutdown",
+    "shutdown.exe",
+];
 
 macro_rules! file {
     ($name:literal) => {
@@ -32,9 +47,14 @@ const FILES: &[(&str, &str)] = &[
     file!("FailoverClusters/Answers.cs"),
     file!("FailoverClusters/Api.cs"),
     file!("FailoverClusters/Cim.cs"),
+    file!("FailoverClusters/CimCluster.cs"),
+    file!("FailoverClusters/CimCommands.cs"),
+    file!("FailoverClusters/CimMachine.cs"),
+    file!("FailoverClusters/CimMethods.cs"),
     file!("FailoverClusters/Cluster.cs"),
     file!("FailoverClusters/ClusterObject.cs"),
     file!("FailoverClusters/Command.cs"),
+    file!("FailoverClusters/Computer.cs"),
     file!("FailoverClusters/Condition.cs"),
     file!("FailoverClusters/Disks.cs"),
     file!("FailoverClusters/Enums.cs"),
@@ -57,12 +77,21 @@ const FILES: &[(&str, &str)] = &[
     file!("FailoverClusters/Snapshot.cs"),
     file!("FailoverClusters/Storage.cs"),
     file!("FailoverClusters/Structure.cs"),
-    file!("FailoverClusters/Surroundings.cs"),
     file!("FailoverClusters/Topology.cs"),
     file!("FailoverClusters/Validation.cs"),
+    file!("FailoverClusters/WindowsEvents.cs"),
+    file!("FailoverClusters/WindowsMachine.cs"),
+    file!("FailoverClusters/WindowsPrograms.cs"),
+    file!("FailoverClusters/WindowsRemoting.cs"),
+    file!("FailoverClusters/WindowsServices.cs"),
+    file!("FailoverClusters/WindowsSessions.cs"),
     file!("FailoverClusters/build.ps1"),
+    file!("LabWindows/LabWindows.format.ps1xml"),
     file!("LabWindows/LabWindows.psd1"),
     file!("LabWindows/LabWindows.psm1"),
+    file!("LabWindows/import.ps1"),
+    file!("LabWindows/program.ps1"),
+    file!("LabWindows/program.sh"),
     file!("LabWindows/shell.ps1"),
 ];
 
@@ -93,6 +122,12 @@ fn write(folder: &Path) -> io::Result<()> {
         let path = folder.join(name);
         fs::create_dir_all(path.parent().unwrap_or(folder))?;
         fs::write(path, text)?;
+    }
+    let programs = folder.join(PROGRAMS);
+    fs::create_dir_all(&programs)?;
+    for name in SHADOWED {
+        fs::copy(folder.join("LabWindows/program.sh"), programs.join(name))?;
+        fs::set_permissions(programs.join(name), fs::Permissions::from_mode(0o755))?;
     }
     Ok(())
 }

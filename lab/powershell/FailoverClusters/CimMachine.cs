@@ -1,0 +1,185 @@
+// The CIM classes of a node's machine. Processors, memory and the space of C: are the host's.
+using System;
+using System.Collections.Generic;
+using System.IO;
+using System.Linq;
+
+namespace Microsoft.FailoverClusters.PowerShell;
+
+static class CimMachine
+{
+    const string Maker = "looksalive";
+
+    internal static readonly CimClass[] Classes =
+    [
+        One("Win32_ComputerSystem", "Name", it => new
+        {
+            it.Name, DNSHostName = it.Name, Domain = Domain(it) ?? "WORKGROUP",
+            PartOfDomain = Domain(it) != null, DomainRole = (ushort)(Domain(it) == null ? 2 : 3),
+            Manufacturer = Maker, Model = "lab", SystemType = "x64-based PC",
+            NumberOfProcessors = 1u, NumberOfLogicalProcessors = Processors,
+            TotalPhysicalMemory = Kilobytes("MemTotal") * 1024,
+        }),
+        One("Win32_OperatingSystem", "CSName", it => new
+        {
+            CSName = it.Name, Caption = Caption(it), Version = $"{Version(it)}",
+            BuildNumber = $"{Version(it).Build}", OSArchitecture = "64-bit", ProductType = 3u,
+            LastBootUpTime = it.BootTime, LocalDateTime = DateTime.Now, SystemDrive = "C:",
+            WindowsDirectory = @"C:\Windows", ServicePackMajorVersion = (ushort)0,
+            TotalVisibleMemorySize = Kilobytes("MemTotal"),
+            FreePhysicalMemory = Kilobytes("MemAvailable"),
+        }),
+        One("Win32_Processor", "DeviceID", it => new
+        {
+            DeviceID = "CPU0", Name = "Virtual CPU", Manufacturer = Maker, SystemName = it.Name,
+            NumberOfCores = Processors, NumberOfLogicalProcessors = Processors,
+            AddressWidth = (ushort)64, Status = "OK",
+        }),
+        One("Win32_PhysicalMemory", "Tag", it => new
+        {
+            Tag = "Physical Memory 0", Capacity = Kilobytes("MemTotal") * 1024,
+        }),
+        One("Win32_BIOS", "Name", it => new
+        {
+            Name = "lab", Manufacturer = Maker, SerialNumber = it.Name,
+        }),
+        One("Win32_LogicalDisk", "DeviceID", it => new
+        {
+            DeviceID = "C:", Name = "C:", DriveType = 3u, FileSystem = "NTFS", VolumeName = "",
+            Size = SystemVolume(it).Size, FreeSpace = SystemVolume(it).Free, SystemName = it.Name,
+        }),
+        new("Win32_QuickFixEngineering", "HotFixID", _ => []),
+        new("Win32_Service", "Name", on => NodeService.Of(on).Select(it => new Row(new
+        {
+            it.Name, it.DisplayName, State = $"{it.Status}", Started = it.Runs, StartMode = "Auto",
+            StartName = "LocalSystem", Status = "OK", ExitCode = 0u, SystemName = on.Name,
+            ProcessId = (it.Name == NodeService.ClusSvc ? on.Node?.Process : null) ?? 0,
+        }, it))),
+        new("Win32_Process", "ProcessId", on => NodeProcess.Of(on.Lab)
+            .Where(it => it.Node == on.Name).Select(it => new Row(new
+            {
+                ProcessId = it.Id, Name = Path.GetFileName(it.Arguments[0]),
+                CommandLine = string.Join(" ", it.Arguments),
+            }))),
+        new("Win32_Volume", "DeviceID", on => Volumes(on).Select(it => new Row(new
+        {
+            DeviceID = it.Path, Name = it.MountPoint, Caption = it.MountPoint, it.Label,
+            DriveLetter = it.Disk == null ? "C:" : null, DriveType = 3u, it.FileSystem,
+            Capacity = it.Size, FreeSpace = it.Free, SystemName = on.Name,
+        }))),
+        new("MSFT_Volume", "Path", on => Volumes(on).Select(it => new Row(new
+        {
+            DriveLetter = it.Disk == null ? 'C' : (char?)null, FileSystemLabel = it.Label,
+            it.FileSystem, FileSystemType = it.FileSystem, DriveType = "Fixed",
+            HealthStatus = "Healthy", OperationalStatus = "OK", it.Size, SizeRemaining = it.Free,
+            it.Path, UniqueId = it.Path,
+        }, (object)it.Disk ?? "C"))),
+        Disks("Win32_DiskDrive", "DeviceID", (on, it) => new
+        {
+            DeviceID = $@"\\.\PHYSICALDRIVE{it.Number}", Index = it.Number, Model = it.Unit, it.Size,
+            it.Signature, Partitions = 1u, BytesPerSector = it.Info.BlockSize, InterfaceType = "SCSI",
+            SCSILogicalUnit = (ushort)it.Info.Lun,
+        }),
+        Disks("MSFT_Disk", "Guid", (on, it) => new
+        {
+            it.Number, FriendlyName = it.Unit, SerialNumber = Serial(it), HealthStatus = "Healthy",
+            OperationalStatus = IsOnline(on, it) ? "Online" : "Offline", it.Size,
+            PartitionStyle = "GPT", Guid = it.Id, UniqueId = Serial(it), Path = DiskPath(it),
+            it.Signature, BusType = "iSCSI", IsClustered = it.Resource != null,
+            IsOffline = !IsOnline(on, it), IsBoot = false, IsSystem = false, IsReadOnly = false,
+            NumberOfPartitions = 1u, AllocatedSize = it.Size, LogicalSectorSize = it.Info.BlockSize,
+        }),
+        Disks("MSFT_PhysicalDisk", "UniqueId", (on, it) => new
+        {
+            it.Number, DeviceId = $"{it.Number}", FriendlyName = it.Unit, SerialNumber = Serial(it),
+            UniqueId = Serial(it), MediaType = "Unspecified", CanPool = false, BusType = "iSCSI",
+            OperationalStatus = "OK", HealthStatus = "Healthy", it.Size,
+        }),
+        Disks("MSFT_Partition", "Guid", (on, it) => new
+        {
+            DiskNumber = it.Number, PartitionNumber = 1u, DriveLetter = '\0', Offset = 0ul, it.Size,
+            Type = "Basic", Guid = it.Id, DiskId = DiskPath(it), DiskPath = DiskPath(it),
+            AccessPaths = it.MountPoints.Append(it.VolumePath).ToArray(),
+        }),
+        Adapters("MSFT_NetAdapter", "Name", (on, it, index) => new
+        {
+            Name = it.Network, InterfaceAlias = it.Network, InterfaceDescription = it.Network,
+            InterfaceIndex = index, ifIndex = index, Status = it.Linked ? "Up" : "Disconnected",
+        }),
+        Adapters("MSFT_NetIPAddress", "IPAddress", (on, it, index) => new
+        {
+            IPAddress = it.Address, InterfaceAlias = it.Network, InterfaceIndex = index,
+            AddressFamily = "IPv4", PrefixLength = Network(on, it)?.Info.PrefixLength,
+            PrefixOrigin = "Manual",
+        }),
+        Adapters("Win32_NetworkAdapter", "Index", (on, it, index) => new
+        {
+            Index = index, InterfaceIndex = index, Name = it.Network, NetConnectionID = it.Network,
+            NetEnabled = it.Linked, NetConnectionStatus = (ushort)(it.Linked ? 2 : 7),
+        }),
+        Adapters("Win32_NetworkAdapterConfiguration", "Index", (on, it, index) => new
+        {
+            Index = index, InterfaceIndex = index, Description = it.Network, IPEnabled = true,
+            DHCPEnabled = false, IPAddress = new[] { it.Address }, DNSHostName = on.Name,
+            IPSubnet = new[] { Network(on, it)?.AddressMask },
+        }),
+    ];
+
+    static CimClass One(string name, string key, Func<Computer, object> values) =>
+        new(name, key, it => [new Row(values(it))]);
+
+    static CimClass Disks(string name, string key, Func<Computer, ClusterDiskInfo, object> values) =>
+        new(name, key, on =>
+            (on.AnyView ?? throw Absent.Because("list of disks while its cluster has no quorum"))
+            .Disks.Select(it => new Row(values(on, it), it)));
+
+    static CimClass Adapters(
+        string name, string key, Func<Computer, AdapterStatus, uint, object> values) =>
+        new(name, key, on => (on.Node?.Adapters ?? [])
+            .Select((it, at) => new Row(values(on, it, (uint)at + 1), it.Address)));
+
+    static ClusterNetwork Network(Computer on, AdapterStatus adapter) =>
+        on.AnyView?.Networks.Find(it => it.Has(adapter.Address));
+
+    static string Domain(Computer it) => it.AnyView?.Cluster.Domain;
+
+    static Version Version(Computer computer) =>
+        computer.AnyView?.NodeOrNone(computer.Name) is { BuildNumber: not null } it
+            ? new((int)it.MajorVersion, (int)it.MinorVersion, (int)it.BuildNumber)
+            : new(Environment.OSVersion.Version.ToString(3));
+
+    static string Caption(Computer it) => "Microsoft Windows Server "
+        + (it.Node == null ? "" : it.Lab.Status().Generation.Replace("r2", " R2") + " ") + "Datacenter";
+
+    static uint Processors => (uint)Environment.ProcessorCount;
+
+    static ulong Kilobytes(string name) => File.ReadLines("/proc/meminfo")
+        .Select(it => it.Split([' ', ':'], StringSplitOptions.RemoveEmptyEntries))
+        .Where(it => it[0] == name).Select(it => ulong.Parse(it[1])).FirstOrDefault();
+
+    static string Serial(ClusterDiskInfo disk) => Guid.Parse(disk.Id).ToString("N");
+    static string DiskPath(ClusterDiskInfo disk) => $@"\\?\Disk{disk.Id}";
+
+    static bool IsOnline(Computer on, ClusterDiskInfo disk) =>
+        disk.User is { State: ClusterResourceState.Online } it && it.Info.Owner == on.Name;
+
+    sealed record Volume(
+        ClusterDiskInfo Disk, string Path, string MountPoint, string Label, string FileSystem,
+        ulong Size, ulong Free);
+
+    static Volume SystemVolume(Computer on)
+    {
+        var drive = new DriveInfo(on.Drive);
+        var (size, free) = ((ulong)drive.TotalSize, (ulong)drive.AvailableFreeSpace);
+        return new(null, @"C:\", @"C:\", "", "NTFS", size, free);
+    }
+
+    /// C:, the shared volumes that are online, and the disks that are online on this node.
+    static IEnumerable<Volume> Volumes(Computer on) => (on.AnyView?.Disks ?? [])
+        .Where(it => IsOnline(on, it) || (on.RunsService
+            && it.User is { Info.SharedVolume: true, State: ClusterResourceState.Online }))
+        .Select(it => new Volume(
+            it, it.VolumePath, it.MountPoints.FirstOrDefault() ?? it.VolumePath, it.Name,
+            it.FileSystem, it.Size, it.Size))
+        .Prepend(SystemVolume(on));
+}

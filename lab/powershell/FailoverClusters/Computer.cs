@@ -1,0 +1,232 @@
+// The machine of a node, as the commands of the module LabWindows reach it.
+using System;
+using System.Collections.Generic;
+using System.IO;
+using System.Linq;
+using System.Management.Automation;
+using System.Text.Json.Nodes;
+using System.Threading;
+
+namespace Microsoft.FailoverClusters.PowerShell;
+
+/// A machine at one moment. While no lab is up, the shell's own has no `Lab` and no `Node`.
+sealed class Computer(Lab lab, NodeStatus node)
+{
+    Snapshot seen;
+
+    internal Lab Lab => lab ?? throw Lab.NotRunning("no lab is up");
+    internal NodeStatus Node => node;
+    internal string Name => node?.Name ?? Lab.Setting("COMPUTERNAME");
+    internal bool Answers => node?.Machine is not (MachineState.Off or MachineState.Frozen);
+    internal bool RunsService => node?.Machine == MachineState.Running;
+
+    /// The machine of a node, or the one on which a clustered name or address is online.
+    /// Nothing if no lab has it.
+    internal static Computer Find(string name)
+    {
+        var own = Lab.Setting("COMPUTERNAME");
+        var isOwn = Lab.IsHere(name) || Lab.Same(name, own);
+        if (isOwn && Lab.Own == null) { return new(null, null); }
+        var (lab, node) = Lab.Machine(isOwn ? own : name);
+        if (node == null && !isOwn && Lab.Search(it => OwnerOf(it, name) != null) is { } seen)
+        {
+            (lab, node) = Lab.Machine(OwnerOf(seen, name));
+        }
+        return node == null ? null : new(lab, node);
+    }
+
+    static string OwnerOf(Snapshot seen, string name) =>
+        Lab.Same(seen.Cluster.Name, name.Split('.')[0]) ? seen.Cluster.Info.Owner
+        : seen.Resources.Find(it => it.State == ClusterResourceState.Online
+            && (Lab.Same(it.PrivateValue("DnsName") as string, name.Split('.')[0])
+                || Lab.Same(it.PrivateValue("Address") as string, name)))?.Info.Owner;
+
+    /// As Find, and fails for a machine that is unknown, off or frozen.
+    internal static Computer Reach(string name) => Find(name) is { Answers: true } found
+        ? found
+        : throw new ClusterCmdletException(
+            $"The computer '{(Lab.IsHere(name) ? Lab.Setting("COMPUTERNAME") : name)}' cannot be "
+            + "reached: it is off or frozen, or no running lab has it.",
+            "ComputerNotReached", ErrorCategory.ConnectionError, Lab.Unavailable);
+
+    /// The cluster as this machine's own service reports it.
+    internal Snapshot Cluster
+    {
+        get
+        {
+            if (!RunsService || !node.Quorate)
+            {
+                throw Lab.NotRunning($"'{Name}' is stopped, or is not a member");
+            }
+            return seen ??= Lab.Look();
+        }
+    }
+
+    /// The cluster as any member reports it; nothing without quorum.
+    internal Snapshot AnyView => seen ??= lab?.Status().Quorate == true ? lab.Look() : null;
+
+    internal void SetService(bool running)
+    {
+        if (running == RunsService) { return; }
+        Lab.Run(running ? Operation.StartNodes([Name]) : Operation.StopNodes([Name]));
+        // Stop-Service returns when the other members know, as Stop-ClusterNode does.
+        Until(() => Lab.Status().Nodes.Any(it => it.Name == Name
+            && (running ? it.Machine == MachineState.Running : !it.Quorate)), 30);
+    }
+
+    /// Stops the cluster service gracefully and cuts the power; with `restart` for one second.
+    internal void ShutDown(bool restart)
+    {
+        SetService(false);
+        var fault = new JsonObject { ["node"] = Name, ["do"] = "power-off" };
+        if (restart) { fault["for"] = "1s"; }
+        Lab.Send(Request.Fault(fault.ToJsonString()));
+        Directory.CreateDirectory(Folder);
+        File.WriteAllText(BootRecord, "");
+    }
+
+    string Folder => Lab.NodeFolder(Name);
+    string BootRecord => Path.Combine(Folder, "shut-down");
+
+    /// When the lab started, or a script last shut the machine down.
+    internal DateTime BootTime => lab == null ? System.Diagnostics.Process.GetCurrentProcess()
+        .StartTime : File.GetLastWriteTime(
+            File.Exists(BootRecord) ? BootRecord : Path.Combine(lab.Folder, "name"));
+
+    /// The folder that is its drive C:.
+    internal string Drive => SystemDrive.Create(lab, Name);
+
+    /// Polls until a condition holds; false if it does not within the time.
+    internal static bool Until(Func<bool> holds, double seconds)
+    {
+        var end = DateTime.UtcNow.AddSeconds(seconds);
+        while (!holds())
+        {
+            if (DateTime.UtcNow >= end) { return false; }
+            Thread.Sleep(100);
+        }
+        return true;
+    }
+}
+
+/// A process of the host that belongs to a node, by the mark in its environment.
+sealed record NodeProcess(uint Id, string[] Arguments, string Node, string Host)
+{
+    internal static List<NodeProcess> Of(Lab lab) =>
+        [.. Directory.GetDirectories("/proc").Select(it => Read(it, lab)).Where(it => it != null)];
+
+    static NodeProcess Read(string folder, Lab lab)
+    {
+        if (!uint.TryParse(Path.GetFileName(folder), out var id)) { return null; }
+        try
+        {
+            // Kernel threads have no command line, and their environment cannot be read.
+            var arguments = File.ReadAllText(folder + "/cmdline").TrimEnd('\0').Split('\0');
+            if (arguments[0] == "") { return null; }
+            var variables = File.ReadAllText(folder + "/environ").Split('\0');
+            string Mark(string name) => variables
+                .FirstOrDefault(it => it.StartsWith($"{name}={lab.Uid}/"))?.Split('/')[^1];
+            return Mark("LOOKSALIVE_NODE") is { } node
+                ? new(id, arguments, node, Mark("LOOKSALIVE_HOST")) : null;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    internal bool IsResourceHost => Arguments is [_, "rhs", ..];
+}
+
+/// The drive C: of a shell: a folder of its node, or a temporary one while no lab is up.
+public static class SystemDrive
+{
+    static readonly string[] Folders =
+        ["Windows/Temp", "Windows/Cluster/Reports", "ProgramData", "Program Files", "Users"];
+
+    static readonly Lazy<string> Temporary = new(() =>
+    {
+        var folder = Directory.CreateTempSubdirectory("looksalive-drive-");
+        AppDomain.CurrentDomain.ProcessExit += (_, _) => folder.Delete(recursive: true);
+        return folder.FullName;
+    });
+
+    internal static string Create(Lab lab, string node)
+    {
+        var root = lab == null ? Temporary.Value : Path.Combine(lab.NodeFolder(node), "C");
+        foreach (var it in Folders) { Directory.CreateDirectory(Path.Combine(root, it)); }
+        return root;
+    }
+
+    /// Gives a runspace the drive and the environment variables of the shell's node.
+    public static void Mount(SessionState state)
+    {
+        var node = Lab.Setting("COMPUTERNAME") ?? "node1";
+        var root = Create(Lab.Setting(Lab.Variable) == null ? null : Lab.Own, node);
+        var files = state.Provider.GetOne("FileSystem");
+        if (state.Drive.GetAll().Any(it => it.Name == "C"))
+        {
+            state.Drive.Remove("C", true, "global");
+        }
+        state.Drive.New(new PSDriveInfo("C", files, root, $"System drive of {node}", null), "global");
+        // TEMP is a path of the host, so that .NET and programs can use it too.
+        var temp = Path.Combine(root, Folders[0]);
+        string[] variables =
+        [
+            "COMPUTERNAME", node, "SystemDrive", "C:", "SystemRoot", @"C:\Windows",
+            "windir", @"C:\Windows", "ProgramData", @"C:\ProgramData",
+            "ProgramFiles", @"C:\Program Files", "TEMP", temp, "TMP", temp,
+            "USERNAME", Environment.UserName,
+        ];
+        for (var at = 0; at < variables.Length; at += 2)
+        {
+            Environment.SetEnvironmentVariable(variables[at], variables[at + 1]);
+        }
+    }
+
+    /// Takes a lab down. A script that has its drive there keeps a temporary copy.
+    internal static void Outlive(Lab lab, SessionState state)
+    {
+        var root = state.Drive.GetAll().FirstOrDefault(it => it.Name == "C")?.Root;
+        var isLost = root?.StartsWith(lab.Folder) == true;
+        if (isLost) { Copy(new DirectoryInfo(root), Temporary.Value); }
+        lab.Down();
+        if (isLost) { Mount(state); }
+    }
+
+    static void Copy(DirectoryInfo from, string to)
+    {
+        Directory.CreateDirectory(to);
+        foreach (var entry in from.EnumerateFileSystemInfos().Where(it => it.LinkTarget == null))
+        {
+            var path = Path.Combine(to, entry.Name);
+            if (entry is FileInfo file) { file.CopyTo(path, overwrite: true); }
+            else { Copy((DirectoryInfo)entry, path); }
+        }
+    }
+}
+
+/// A command of LabWindows for computers that are named; by default for the shell's node.
+public abstract class ComputerCommand : ReportingCommand
+{
+    internal const string NoTransport = "nodes are not reached over a network";
+
+    [Parameter]
+    [Alias("Cn")]
+    public virtual string[] ComputerName { get; set; }
+
+    [Parameter, Credential]
+    [NoEffect("nodes do not check credentials")]
+    public PSCredential Credential { get; set; }
+
+    private protected virtual IEnumerable<string> Targets =>
+        ComputerName is { Length: > 0 } names ? names : ["."];
+
+    private protected abstract void Run(Computer computer, string name);
+
+    protected override void Run() => Each(Targets, name => Run(Computer.Reach(name), name));
+
+    internal static bool Like(string text, params string[] patterns) =>
+        patterns?.Any(it => WildcardPattern.Get(it, WildcardOptions.IgnoreCase).IsMatch(text ?? ""))
+        ?? true;
+}
