@@ -28,7 +28,7 @@ fn at_least_one(text: &str) -> Result<u64, String> {
     runs.ok_or_else(|| "write a number from 1 on".to_owned())
 }
 
-/// Measure failovers for real, by phase, beside what the lab's parameters predict
+/// Measure real failovers by phase, beside what the lab's settings predict
 #[derive(Debug, Args)]
 pub(crate) struct Failover {
     /// The lab file; every failover in its scenario is measured
@@ -36,7 +36,7 @@ pub(crate) struct Failover {
     /// Where to measure
     #[arg(long, value_enum, default_value_t = Backend::Local)]
     backend: Backend,
-    /// How often
+    /// How many times to run the lab
     #[arg(long, value_name = "N", default_value_t = 30, value_parser = at_least_one)]
     runs: u64,
 }
@@ -99,9 +99,7 @@ impl Failover {
             let report = self.play(lab, backend, seed)?;
             if report.verdict != Verdict::Passed {
                 let (verdict, on) = (report.verdict.label(), backend.label());
-                bail!(
-                    "the scenario is {verdict} on {on} with seed {seed}, so its times say nothing"
-                );
+                bail!("the scenario is {verdict} on {on} with seed {seed}, so its times are void");
             }
             report.failovers.iter().for_each(|it| note(&mut times, it));
         }

@@ -13,8 +13,8 @@ use super::macros::{record, words};
 use super::number::{Hour, Natural};
 use super::plain::{LunName, Name, ObjectName, Text};
 use super::words::ModelWord;
-use super::{At, Objects, OneOrMany, ResourceSpec};
-use crate::model::{AccessPoint, ColdStart, Priority, Protection, ResourceType};
+use super::{At, Objects, OneOrMany, ResourceSpec, ResourceTypes, TypeName};
+use crate::model::{AccessPoint, ColdStart, Priority, Protection};
 use crate::yaml::{Node, Value};
 
 record! {
@@ -52,6 +52,9 @@ record! {
         /// A group stays offline rather than share a node with one that it avoids (2012 and later);
         /// default false. Windows: ClusterEnforcedAntiAffinity.
         optional enforced_anti_affinity: At<bool>,
+        /// Resource types of your own, by name. Windows: Add-ClusterResourceType.
+        // Before `groups`: keys are decoded in this order, and resources name these types.
+        optional resource_types: ResourceTypes,
         /// What moves together.
         optional groups: Objects<GroupSpec>,
     }
@@ -192,7 +195,7 @@ record! {
         /// So many unplanned departures within an hour; 0 turns quarantine off; default 3.
         /// Windows: QuarantineThreshold.
         optional after: At<Natural>,
-        /// Within this time departures are counted; the product knows 1h alone.
+        /// Within this time departures are counted; Windows Server only has 1h.
         optional within: At<Duration>,
         /// How long, at most 30d; default 2h. Windows: QuarantineDuration.
         optional r#for as "for": At<Duration>,
@@ -232,10 +235,10 @@ record! {
         /// ClusSvcRegroupStageTimeout.
         optional stage: At<Duration>,
         /// A service that has decided to end is gone after this, 100ms to 10s; default 1s. Not
-        /// documented for the product: whoever shortens it answers for machines that fast.
+        /// documented by Microsoft: shorten it only for machines that are that fast.
         optional halt: At<Duration>,
         /// It ends as soon as all have answered. Default false: it takes ticks, more of them the
-        /// more nodes survive, as in the product.
+        /// more nodes survive, as in Windows Server.
         optional early: At<bool>,
     }
     later {}
@@ -256,9 +259,9 @@ record! {
 record! {
     /// Interval and tolerance of heartbeats.
     HeartbeatPathSpec {
-        /// Time between two heartbeats, 50ms to 60s; the product takes 250ms to 4s.
+        /// Time between two heartbeats, 50ms to 60s; Windows takes 250ms to 4s.
         optional every: At<Duration>,
-        /// So many missed in a row end the route, 2 to 1000; the product takes 3 to 120.
+        /// So many missed in a row end the route, 2 to 1000; Windows takes 3 to 120.
         optional missed: At<Natural>,
     }
     later {}
@@ -269,7 +272,7 @@ record! {
     GroupSpec {
         /// What it is for: the type of a resource that it has to have. Windows derives GroupType
         /// from that.
-        optional kind: At<ResourceType>,
+        optional kind: TypeName,
         /// Comes online with the cluster; default true. Windows: PersistentState.
         optional start: At<bool>,
         /// Order of starting and placing; default medium. Windows: Priority.
