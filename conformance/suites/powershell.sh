@@ -20,6 +20,14 @@ down() {
 }
 trap down EXIT
 
+# If a command that should stop a node ever reaches for the host's program, it finds these.
+mkdir "$folder/host"
+for name in shutdown reboot poweroff halt systemctl; do
+    printf '#!/bin/sh\necho "%s $*" >>"%s"\n' "$name" "$folder/called" >"$folder/host/$name"
+    chmod +x "$folder/host/$name"
+done
+PATH=$folder/host:$PATH
+
 "$program" up "$here/powershell/lab.yaml" --backend local >/dev/null
 outcome=0
 # By their bare names, as people start scripts.
@@ -27,4 +35,8 @@ cd "$here/powershell"
 for script in [0-9]*.ps1; do
     timeout 300 "$program" pwsh -- -NoProfile -NonInteractive -File "$script" || outcome=1
 done
+if [ -e "$folder/called" ]; then
+    echo "FAILED: programs of the host were called: $(cat "$folder/called")"
+    outcome=1
+fi
 exit "$outcome"

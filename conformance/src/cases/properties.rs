@@ -276,9 +276,8 @@ const TABLE: &[Row] = &[
         .refuses(&["3"]),
     row(Resource, "RestartThreshold", EVER, restarts, LATER_ROWS).takes(&["0", "7"]),
     row(Resource, "RestartPeriod", EVER, |_| "900000", RESOURCES).takes(&["60000"]),
-    row(Resource, "RestartDelay", SINCE_2012, |_| "500", RESOURCES)
-        .at_least_there()
-        .refuses(&["1000"]),
+    // Microsoft's pages disagree on whether it can be set.
+    row(Resource, "RestartDelay", SINCE_2012, |_| "500", RESOURCES).at_least_there(),
     // Not less than RestartPeriod, which is 900000.
     row(
         Resource,

@@ -27,7 +27,7 @@ it 'has CIM classes with numbers for states' {
 it 'reads conditions with or, not and brackets, and refuses what it cannot read' {
     $where = "(Name = 'N1' or Name like ""%3"") and not Name = 'a and b' and Id is not null"
     "$((Get-CimInstance MSCluster_Node -Filter $where).Name)" -eq 'n1 n3' -and
-    (refuses { Get-CimInstance MSCluster_Node -Filter "Name = 'n1" } HRESULT) -is [bool]
+    (refuses { Get-CimInstance MSCluster_Node -Filter "Name = 'n1" } HRESULT)
 }
 it 'answers what scripts ask before they begin' {
     (Get-WindowsFeature Failover*).Installed -and (Test-Connection -ComputerName n2 -Quiet)

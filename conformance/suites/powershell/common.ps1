@@ -12,14 +12,28 @@ function it([string]$Does, [scriptblock]$Shows) {
     "  FAILED  $Does`n          $($seen -join '; ')"
 }
 
-# Whether a block reports an error of that id, and what else there is to it.
+# Whether a block reports an error of that id and category; if not, it throws what it found.
 function refuses([scriptblock]$Tried, [string]$Id, [string]$Category) {
-    $errors = @()
-    try { $null = & $Tried -ErrorVariable errors 2>$null } catch { $errors = @($_) }
-    $last = $Error[0]
-    $right = $last.FullyQualifiedErrorId -like "$Id*" -and (
+    $output = try { & $Tried 2>&1 } catch { $_ }
+    $last = @($output).Where({ $_ -is [Management.Automation.ErrorRecord] }, 'Last')[0]
+    $right = $last -and $last.FullyQualifiedErrorId -like "$Id*" -and (
         -not $Category -or $last.CategoryInfo.Category -eq $Category)
-    if ($right) { $true } else { "$($last.FullyQualifiedErrorId) $($last.CategoryInfo)" }
+    if ($right) { return $true }
+    throw "{$Tried} gave: $($last.FullyQualifiedErrorId) $($last.CategoryInfo.Category) $output"
+}
+
+function same([string]$Found, [string]$Expected) {
+    if ($Found -ceq $Expected) { $true } else { throw "found '$Found', expected '$Expected'" }
+}
+
+# Whether all names that stop a machine lead to LabWindows. Nothing calls one without asking this.
+function guarded {
+    $names = 'Restart-Computer', 'Stop-Computer', 'shutdown', 'shutdown.exe', '/sbin/shutdown',
+        'reboot', 'poweroff', 'halt', 'systemctl', 'Microsoft.PowerShell.Management\Stop-Computer'
+    -not $names.Where({
+        $found = $ExecutionContext.InvokeCommand.GetCommand($_, 'All')
+        ($found.ResolvedCommand ?? $found).Source -ne 'LabWindows'
+    })
 }
 
 # Waits for what comes by itself.

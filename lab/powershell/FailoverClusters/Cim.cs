@@ -189,7 +189,8 @@ sealed class Row : Dictionary<string, object>
         made ??= new PSObject();
         foreach (var (name, value) in this)
         {
-            made.Properties.Add(new PSNoteProperty(name, value is Row row ? row.ToObject() : value));
+            made.Properties.Add(
+                new PSNoteProperty(name, value is Row row ? row.ToObject() : value));
         }
         return made;
     }
@@ -246,7 +247,8 @@ public sealed class CimObject
     public PSObject[] GetRelated() => GetRelated(null);
 
     public PSObject[] GetRelated(string resultClass) => [.. Cim
-        .Associated(Reach(), Row, null, resultClass).Select(it => Create(it, Computer, asked, isWmi))];
+        .Associated(Reach(), Row, null, resultClass)
+            .Select(it => Create(it, Computer, asked, isWmi))];
 
     /// Reads the properties again.
     public void Get()
@@ -264,18 +266,23 @@ public sealed class CimObject
         if (Row.Get("PrivateProperties") is Row stored)
         {
             var edited = PSObject.AsPSObject(self.Properties["PrivateProperties"].Value);
-            foreach (var (name, value) in Changes(stored, edited)) { Target().SetPrivate(name, value); }
+            foreach (var (name, value) in Changes(stored, edited))
+            {
+                Target().SetPrivate(name, value);
+            }
         }
         foreach (var (name, value) in Changes(Row, self))
         {
             Target().Set(name == "DynamicQuorumEnabled" ? "DynamicQuorum" : name, value);
         }
+        // A rename changes the path, but not the object.
         if (target != null) { Row = new Row(null, target) { Class = Row.Class }; }
         Get();
     }
 
     static List<(string, object)> Changes(Row before, PSObject now) => [.. before
-        .Where(it => it.Value is not PowerShell.Row && !Equals(it.Value, now.Properties[it.Key].Value))
+        .Where(it => it.Value is not PowerShell.Row
+            && !Equals(it.Value, now.Properties[it.Key].Value))
         .Select(it => (it.Key, now.Properties[it.Key].Value))];
 
     internal void Assign(string name, object value) => (self.Properties[name]

@@ -15,7 +15,8 @@ static class CimCluster
         Objects("Cluster", seen => new[] { seen.Cluster }, it => new
         {
             Fqdn = it.Domain == null ? it.Name : $"{it.Name}.{it.Domain}", MaxNumberOfNodes = 64u,
-            DynamicQuorumEnabled = it.DynamicQuorum, AdminAccessPoint = Number(it.AdministrativeAccessPoint),
+            DynamicQuorumEnabled = it.DynamicQuorum,
+            AdminAccessPoint = Number(it.AdministrativeAccessPoint),
             QuorumPath = Witness(it.Seen)?.PrivateValue("SharePath") ?? "",
         }),
         Objects("Node", seen => seen.Nodes, it => new
@@ -39,7 +40,8 @@ static class CimCluster
         Objects("Network", seen => seen.Networks, it => new
         {
             State = Number(it.State), it.Address, it.AddressMask, it.AutoMetric,
-            IPv4Addresses = new[] { it.Address }, IPv4PrefixLengths = new[] { $"{it.Info.PrefixLength}" },
+            IPv4Addresses = new[] { it.Address },
+            IPv4PrefixLengths = new[] { $"{it.Info.PrefixLength}" },
             IPv6Addresses = Array.Empty<string>(), IPv6PrefixLengths = Array.Empty<string>(),
         }),
         Objects("NetworkInterface", seen => seen.Interfaces, it => new
@@ -83,7 +85,8 @@ static class CimCluster
             (ClusterNode node, ManagedResource it) => node.Equals(it.Info.Owner)),
         Link("Node", "NetworkInterface", null,
             (ClusterNode node, ClusterNetworkInterface it) => node.Equals(it.Node)),
-        Link("Node", "HostedService", "Service", (ClusterNode node, ClusterNode it) => node.Equals(it))
+        Link("Node", "HostedService", "Service",
+            (ClusterNode node, ClusterNode it) => node.Equals(it))
             with { FromRole = "Antecedent", ToRole = "Dependent" },
         Link("Network", "NetworkInterface", null,
             (ClusterNetwork network, ClusterNetworkInterface it) => network.Equals(it.Network)),
@@ -95,8 +98,9 @@ static class CimCluster
             (ClusterResourceType type, ManagedResource it) => type.Equals(it.Info.Type)),
         Link("Resource", "PossibleOwner", "Node",
             (ManagedResource of, ClusterNode it) => of.Info.PossibleOwners.Contains(it.Name)),
-        Link("Resource", "DependentResource", "Resource", (ManagedResource of, ManagedResource it) =>
-            of.Info.Group == it.Info.Group && it.Info.Depends.Any(any => any.Contains(of.Name)))
+        Link("Resource", "DependentResource", "Resource",
+            (ManagedResource of, ManagedResource it) =>
+                of.Info.Group == it.Info.Group && it.Info.Depends.Any(any => any.Contains(of.Name)))
             with { FromRole = "Antecedent", ToRole = "Dependent" },
         Link<ManagedResource, ClusterDiskInfo>("Resource", "Disk", null, Uses),
         Link<ManagedResource, ClusterDiskInfo>("Resource", "DiskPartition", null, Uses),
@@ -126,7 +130,8 @@ static class CimCluster
     static uint Number(Enum state) => unchecked((uint)Convert.ToInt32(state));
 
     /// A class of objects that have common and private properties.
-    static CimClass Objects<T>(string name, Func<Snapshot, IEnumerable<T>> list, Func<T, object> more) =>
+    static CimClass Objects<T>(
+        string name, Func<Snapshot, IEnumerable<T>> list, Func<T, object> more) =>
         new(Prefix + name, "Name", computer =>
             list(computer.Cluster).Select(it => new Row(more(it), it, withCommon: true)));
 
@@ -135,10 +140,12 @@ static class CimCluster
         new(Prefix + name, key, computer =>
             list(computer.Cluster).Select(it => new Row(values(it), it)));
 
-    static Association All(string part) => Link("Cluster", part, null, (object _, object _) => true);
+    static Association All(string part) =>
+        Link("Cluster", part, null, (object _, object _) => true);
 
     /// `MSCluster_<from>To<role>`; `to` is the class of the other end if it is not the role.
-    static Association Link<A, B>(string from, string role, string to, Func<A, B, bool> links) => new(
+    static Association Link<A, B>(
+        string from, string role, string to, Func<A, B, bool> links) => new(
         $"{Prefix}{from}To{role}", Prefix + from, Prefix + (to ?? role),
         (one, other) => links((A)one, (B)other));
 }

@@ -204,7 +204,8 @@ public abstract class MethodCommand : InstancesCommand
     private protected override void Run(Computer computer, string name) =>
         Each(ClassName == null ? Selected(computer) : [null], row =>
         {
-            var method = CimMethods.Find(row?.Class ?? Cim.Class($"{ClassName}", Namespace), MethodName);
+            var method = CimMethods.Find(
+                row?.Class ?? Cim.Class($"{ClassName}", Namespace), MethodName);
             if (!ShouldProcess(row?.Path ?? method.Class, method.Name)) { return; }
             WriteObject(method.Invoke(computer, row, ArgumentsOf(method)));
         });

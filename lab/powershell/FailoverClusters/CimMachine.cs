@@ -76,9 +76,9 @@ static class CimMachine
         }, (object)it.Disk ?? "C"))),
         Disks("Win32_DiskDrive", "DeviceID", (on, it) => new
         {
-            DeviceID = $@"\\.\PHYSICALDRIVE{it.Number}", Index = it.Number, Model = it.Unit, it.Size,
-            it.Signature, Partitions = 1u, BytesPerSector = it.Info.BlockSize, InterfaceType = "SCSI",
-            SCSILogicalUnit = (ushort)it.Info.Lun,
+            DeviceID = $@"\\.\PHYSICALDRIVE{it.Number}", Index = it.Number, Model = it.Unit,
+            it.Size, it.Signature, Partitions = 1u, BytesPerSector = it.Info.BlockSize,
+            InterfaceType = "SCSI", SCSILogicalUnit = (ushort)it.Info.Lun,
         }),
         Disks("MSFT_Disk", "Guid", (on, it) => new
         {
@@ -128,7 +128,8 @@ static class CimMachine
     static CimClass One(string name, string key, Func<Computer, object> values) =>
         new(name, key, it => [new Row(values(it))]);
 
-    static CimClass Disks(string name, string key, Func<Computer, ClusterDiskInfo, object> values) =>
+    static CimClass Disks(
+        string name, string key, Func<Computer, ClusterDiskInfo, object> values) =>
         new(name, key, on =>
             (on.AnyView ?? throw Absent.Because("list of disks while its cluster has no quorum"))
             .Disks.Select(it => new Row(values(on, it), it)));
@@ -148,8 +149,8 @@ static class CimMachine
             ? new((int)it.MajorVersion, (int)it.MinorVersion, (int)it.BuildNumber)
             : new(Environment.OSVersion.Version.ToString(3));
 
-    static string Caption(Computer it) => "Microsoft Windows Server "
-        + (it.Node == null ? "" : it.Lab.Status().Generation.Replace("r2", " R2") + " ") + "Datacenter";
+    static string Caption(Computer it) => it.Node == null ? "Microsoft Windows Server"
+        : $"Microsoft Windows Server {it.Lab.Status().Generation.Replace("r2", " R2")} Datacenter";
 
     static uint Processors => (uint)Environment.ProcessorCount;
 

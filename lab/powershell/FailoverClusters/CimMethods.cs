@@ -27,7 +27,8 @@ sealed record Call(Computer Computer, object Source, Row Arguments)
     internal object Run(Operation operation) => Do(() => Seen.Lab.Run(
         operation, (int)Math.Min(Optional<uint>("TimeOut"), int.MaxValue)));
 
-    internal object Set(string name, object value) => Do(() => ((ClusterObject)Source).Set(name, value));
+    internal object Set(string name, object value) =>
+        Do(() => ((ClusterObject)Source).Set(name, value));
 
     internal object Do(Action act) { act(); return null; }
 }
@@ -71,7 +72,8 @@ static class CimMethods
 
     static readonly CimMethod[] All =
     [
-        new(Cluster, "AddNode", "NodeName", it => it.Run(Operation.AddNodes([it.Text("NodeName")]))),
+        new(Cluster, "AddNode", "NodeName", it =>
+            it.Run(Operation.AddNodes([it.Text("NodeName")]))),
         new(Cluster, "EvictNode", "NodeName", it => it.Run(Operation.EvictNodes([it.NodeName()]))),
         new(Node, "Pause", "DrainType TargetNode", it => it.Run(it.Optional<uint>("DrainType") == 0
             ? Operation.PauseNode(it.Node.Name)
@@ -102,7 +104,8 @@ static class CimMethods
             it.Run(Operation.CreateResource(it.Seen.Group(it.Text("Group")).Name,
                 it.Text("ResourceName"), it.Seen.Type(it.Text("ResourceType")).Name)))
             { IsStatic = true },
-        new(Resource, "DeleteResource", "", it => it.Run(Operation.DeleteResource(it.Resource.Path))),
+        new(Resource, "DeleteResource", "", it =>
+            it.Run(Operation.DeleteResource(it.Resource.Path))),
         new(Resource, "Rename", "NewName", it => it.Set("Name", it.Text("NewName"))),
         new(Resource, "MoveToNewGroup", "Group", it =>
             it.Run(Operation.MoveResource(it.Resource.Path, it.Seen.Group(it.Text("Group")).Name))),
@@ -112,8 +115,8 @@ static class CimMethods
             it.Set("DependencyExpression", it.Text("Expression"))),
         new(Resource, "GetDependencies", "AsResourceIds", it => new
         {
-            Expression = new ClusterResourceDependency(it.Resource, it.Optional<bool>("AsResourceIds"))
-                .DependencyExpression,
+            Expression = new ClusterResourceDependency(
+                it.Resource, it.Optional<bool>("AsResourceIds")).DependencyExpression,
         }),
         new(Resource, "AddPossibleOwner", "NodeName", it => Own(it, remove: false)),
         new(Resource, "RemovePossibleOwner", "NodeName", it => Own(it, remove: true)),

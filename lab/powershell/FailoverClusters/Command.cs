@@ -66,9 +66,9 @@ public abstract class ReportingCommand : PSCmdlet
     internal Snapshot Start(Lab lab, string[] nodes, StartOption? option, int wait)
     {
         const int FormTimeout = 20;
-        string[] Waiting(Func<NodeStatus, bool> counts) => [.. lab.Status().Nodes
-            .Where(it => nodes.Contains(it.Name) && !it.Quorate && counts(it)).Select(it => it.Name)];
-        var starting = Waiting(it => option != null || it.Machine != MachineState.Running);
+        var starting = lab.Status().Nodes.Where(it => nodes.Contains(it.Name) && !it.Quorate
+            && (option != null || it.Machine != MachineState.Running))
+            .Select(it => it.Name).ToArray();
         if (starting.Length > 0) { lab.Run(Operation.StartNodes(starting, option)); }
         if (!Computer.Until(() => lab.Status().Quorate, Math.Min(wait, FormTimeout)))
         {
@@ -76,7 +76,8 @@ public abstract class ReportingCommand : PSCmdlet
             return null;
         }
         Snapshot now = null;
-        bool HaveJoined() => (now = lab.Look()).Nodes.All(it => it.IsUp || !nodes.Contains(it.Name));
+        bool HaveJoined() =>
+            (now = lab.Look()).Nodes.All(it => it.IsUp || !nodes.Contains(it.Name));
         if (!Computer.Until(HaveJoined, wait) && wait > 0) { WarnUnfinished(wait); }
         return now;
     }

@@ -9,14 +9,15 @@ using System.Threading;
 
 namespace Microsoft.FailoverClusters.PowerShell;
 
-/// A machine at one moment. While no lab is up, the shell's own has no `Lab` and no `Node`.
-sealed class Computer(Lab lab, NodeStatus node)
+/// A machine at one moment. While the shell has no lab, any name is a server that New-Cluster may
+/// yet make a node: it has no `Lab` and no `Node`.
+sealed class Computer(Lab lab, NodeStatus node, string server = null)
 {
     Snapshot seen;
 
     internal Lab Lab => lab ?? throw Lab.NotRunning("no lab is up");
     internal NodeStatus Node => node;
-    internal string Name => node?.Name ?? Lab.Setting("COMPUTERNAME");
+    internal string Name => node?.Name ?? server;
     internal bool Answers => node?.Machine is not (MachineState.Off or MachineState.Frozen);
     internal bool RunsService => node?.Machine == MachineState.Running;
 
@@ -26,7 +27,7 @@ sealed class Computer(Lab lab, NodeStatus node)
     {
         var own = Lab.Setting("COMPUTERNAME");
         var isOwn = Lab.IsHere(name) || Lab.Same(name, own);
-        if (isOwn && Lab.Own == null) { return new(null, null); }
+        if (isOwn && Lab.Own == null) { return new(null, null, own); }
         var (lab, node) = Lab.Machine(isOwn ? own : name);
         if (node == null && !isOwn && Lab.Search(it => OwnerOf(it, name) != null) is { } seen)
         {
@@ -41,9 +42,13 @@ sealed class Computer(Lab lab, NodeStatus node)
             && (Lab.Same(it.PrivateValue("DnsName") as string, name.Split('.')[0])
                 || Lab.Same(it.PrivateValue("Address") as string, name)))?.Info.Owner;
 
+    static Computer Unbuilt(string name) =>
+        Lab.Own == null && Uri.CheckHostName(name) == UriHostNameType.Dns
+            ? new(null, null, name.Split('.')[0]) : null;
+
     /// As Find, and fails for a machine that is unknown, off or frozen.
-    internal static Computer Reach(string name) => Find(name) is { Answers: true } found
-        ? found
+    internal static Computer Reach(string name) => (Find(name) ?? Unbuilt(name))
+        is { Answers: true } found ? found
         : throw new ClusterCmdletException(
             $"The computer '{(Lab.IsHere(name) ? Lab.Setting("COMPUTERNAME") : name)}' cannot be "
             + "reached: it is off or frozen, or no running lab has it.",
@@ -69,7 +74,6 @@ sealed class Computer(Lab lab, NodeStatus node)
     {
         if (running == RunsService) { return; }
         Lab.Run(running ? Operation.StartNodes([Name]) : Operation.StopNodes([Name]));
-        // Stop-Service returns when the other members know, as Stop-ClusterNode does.
         Until(() => Lab.Status().Nodes.Any(it => it.Name == Name
             && (running ? it.Machine == MachineState.Running : !it.Quorate)), 30);
     }
@@ -89,8 +93,9 @@ sealed class Computer(Lab lab, NodeStatus node)
     string BootRecord => Path.Combine(Folder, "shut-down");
 
     /// When the lab started, or a script last shut the machine down.
-    internal DateTime BootTime => lab == null ? System.Diagnostics.Process.GetCurrentProcess()
-        .StartTime : File.GetLastWriteTime(
+    internal DateTime BootTime => lab == null
+        ? System.Diagnostics.Process.GetCurrentProcess().StartTime
+        : File.GetLastWriteTime(
             File.Exists(BootRecord) ? BootRecord : Path.Combine(lab.Folder, "name"));
 
     /// The folder that is its drive C:.
@@ -153,7 +158,7 @@ public static class SystemDrive
 
     internal static string Create(Lab lab, string node)
     {
-        var root = lab == null ? Temporary.Value : Path.Combine(lab.NodeFolder(node), "C");
+        var root = Path.Combine(lab?.NodeFolder(node) ?? Path.Combine(Temporary.Value, node), "C");
         foreach (var it in Folders) { Directory.CreateDirectory(Path.Combine(root, it)); }
         return root;
     }
@@ -168,7 +173,8 @@ public static class SystemDrive
         {
             state.Drive.Remove("C", true, "global");
         }
-        state.Drive.New(new PSDriveInfo("C", files, root, $"System drive of {node}", null), "global");
+        state.Drive.New(
+            new PSDriveInfo("C", files, root, $"System drive of {node}", null), "global");
         // TEMP is a path of the host, so that .NET and programs can use it too.
         var temp = Path.Combine(root, Folders[0]);
         string[] variables =
@@ -189,7 +195,7 @@ public static class SystemDrive
     {
         var root = state.Drive.GetAll().FirstOrDefault(it => it.Name == "C")?.Root;
         var isLost = root?.StartsWith(lab.Folder) == true;
-        if (isLost) { Copy(new DirectoryInfo(root), Temporary.Value); }
+        if (isLost) { Copy(new DirectoryInfo(root), Create(null, Lab.Setting("COMPUTERNAME"))); }
         lab.Down();
         if (isLost) { Mount(state); }
     }
@@ -222,7 +228,8 @@ public abstract class ComputerCommand : ReportingCommand
     private protected virtual IEnumerable<string> Targets =>
         ComputerName is { Length: > 0 } names ? names : ["."];
 
-    private protected abstract void Run(Computer computer, string name);
+    /// `name` is what the script called the computer.
+    private protected virtual void Run(Computer computer, string name) { }
 
     protected override void Run() => Each(Targets, name => Run(Computer.Reach(name), name));
 

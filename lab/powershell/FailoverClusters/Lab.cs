@@ -124,6 +124,13 @@ internal sealed class Lab
 
     internal static Lab Own => All().FirstOrDefault(it => it.IsOwn);
 
+    /// Makes the shell stand for a node of a lab.
+    internal static void Adopt(string lab, string node)
+    {
+        Environment.SetEnvironmentVariable(Variable, lab);
+        Environment.SetEnvironmentVariable("COMPUTERNAME", node);
+    }
+
     internal static bool IsHere(string name) =>
         name is null or "" or "." or "127.0.0.1" || Same(name, "localhost");
 

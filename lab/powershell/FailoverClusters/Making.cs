@@ -105,9 +105,8 @@ public class NewClusterCommand : ReportingCommand
             Program.Run("up", file, "--backend", "local", "--format", "json");
         }
         finally { File.Delete(file); }
-        Environment.SetEnvironmentVariable(Lab.Variable, Name.ToLowerInvariant());
         var here = nodes.FirstOrDefault(it => Lab.Same(it, own)) ?? nodes[0];
-        Environment.SetEnvironmentVariable("COMPUTERNAME", here);
+        Lab.Adopt(Name.ToLowerInvariant(), here);
         var lab = Lab.Own;
         Computer.Until(() => lab.Look() is var now && now.Nodes.All(it => it.IsUp)
             && now.Groups.All(it => it.State != ClusterGroupState.Pending), Lab.StepTimeout);

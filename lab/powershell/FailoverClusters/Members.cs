@@ -231,7 +231,7 @@ public class ClearClusterNodeCommand : NodesCommand
         if (seen == null || seen.NodeOrNone(computer.Name) != null)
         {
             throw Absent.Because(
-                $"way to clear '{name}' before its eviction; use Remove-ClusterNode or Remove-Cluster");
+                $"way to clear '{name}' before its eviction; use Remove-ClusterNode");
         }
     });
 }

@@ -1,5 +1,5 @@
-// Test-Cluster: whether a cluster is fit, as a report. Tests have the names of Windows Server; those that
-// look at hardware and Windows itself find nothing in a lab and are not here.
+// Test-Cluster: validates a cluster and writes a report. Tests have the names that Windows Server
+// gives them. Those of hardware and of Windows itself do not apply to a lab and are left out.
 using System;
 using System.Collections.Generic;
 using System.Collections.Specialized;
@@ -127,7 +127,8 @@ public class TestClusterCommand : ClusterCommand
         if (Node != null && Lab.Own == null)
         {
             // Scripts validate servers before New-Cluster, which is what creates them here.
-            const string Why = "No test was run: the servers exist once New-Cluster has made a lab.";
+            const string Why =
+                "No test was run: the servers exist once New-Cluster has made a lab.";
             WriteWarning(Why);
             var page = new Page("Failover Cluster Validation Report");
             page.Paragraph(Why);

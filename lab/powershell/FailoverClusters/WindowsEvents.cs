@@ -57,7 +57,10 @@ public sealed class NodeEvent
             it => Millis(DateTimeOffset.Parse(it.Groups[1].Value)).ToString());
         path = path.Replace("timediff(", $"({Millis(DateTime.Now)} - ");
         try { return (bool)Xml(logged.TimeMs).XPathEvaluate($"boolean({path})"); }
-        catch (XPathException why) { throw ClusterCommand.Invalid($"Invalid XPath: {why.Message}"); }
+        catch (XPathException why)
+        {
+            throw ClusterCommand.Invalid($"Invalid XPath: {why.Message}");
+        }
     }
 
     internal bool Matches(DictionaryEntry filter)

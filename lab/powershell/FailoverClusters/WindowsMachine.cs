@@ -28,7 +28,8 @@ public abstract class ListClassCommand : CimCommand
         foreach (var (property, patterns) in Filters.Where(it => it.Patterns != null))
         {
             rows.RemoveAll(it => !Like($"{it.Get(property)}", patterns));
-            if (rows.Count > 0 || patterns.Any(WildcardPattern.ContainsWildcardCharacters)) { continue; }
+            var hasWildcard = patterns.Any(WildcardPattern.ContainsWildcardCharacters);
+            if (rows.Count > 0 || hasWildcard) { continue; }
             throw new ClusterCmdletException(
                 $"No {Class} object has {property} '{string.Join("', '", patterns)}'.",
                 "CmdletizationQuery_NotFound_" + property, ErrorCategory.ObjectNotFound);
@@ -160,10 +161,7 @@ public class GetNetIPAddressCommand : ListClassCommand
 
 /// Maintenance scripts list these before they restart a node. A lab has none of them.
 [Cmdlet("Get", "StorageJob"), Alias("Get-VirtualDisk", "Get-StoragePool", "Get-HotFix")]
-public class GetNothingCommand : CimCommand
-{
-    private protected override void Run(Computer computer, string name) { }
-}
+public class GetNothingCommand : CimCommand { }
 
 /// Answers from the state of the lab, and sends nothing.
 [Cmdlet("Test", "NetConnection"), Alias("tnc")]

@@ -28,7 +28,8 @@ public static class WindowsPrograms
         }
         catch (ClusterCmdletException error)
         {
-            return ([], $"{program}: {error.Message}", program == "net" ? 2 : Math.Max(error.Code, 1));
+            var code = program == "net" ? 2 : Math.Max(error.Code, 1);
+            return ([], $"{program}: {error.Message}", code);
         }
     }
 
@@ -52,17 +53,18 @@ public static class WindowsPrograms
     {
         var usage = Usage(@"/r or /s, with /m \\NODE, /t SECONDS, /f, /c COMMENT, /d REASON");
         var (restart, computer, delay) = ((bool?)null, ".", "0");
-        string Value() => arguments.TryDequeue(out var it) ? it : throw usage;
         while (arguments.TryDequeue(out var argument))
         {
             var parts = argument.TrimStart('/', '-').Split(':', 2);
+            string Value() =>
+                parts.Length > 1 ? parts[1] : arguments.TryDequeue(out var it) ? it : throw usage;
             switch (parts[0].ToLowerInvariant())
             {
                 case "r" or "g" or "reboot": restart = true; break;
                 case "s" or "p" or "h" or "poweroff" or "halt": restart ??= false; break;
-                case "m": computer = (parts.ElementAtOrDefault(1) ?? Value()).TrimStart('\\'); break;
-                case "t": delay = parts.ElementAtOrDefault(1) ?? Value(); break;
-                case "c" or "d": _ = parts.ElementAtOrDefault(1) ?? Value(); break;
+                case "m": computer = Value().TrimStart('\\'); break;
+                case "t": delay = Value(); break;
+                case "c" or "d": Value(); break;
                 case "f" or "now" or "+0": break;
                 case "a":
                     throw new ClusterCmdletException("no shutdown is in progress.", code: 1116);
@@ -76,7 +78,8 @@ public static class WindowsPrograms
 
     static string[] Linux(string program, string[] arguments)
     {
-        var restart = (program, arguments.Where(it => it is not ("-f" or "--force")).ToArray()) switch
+        var words = arguments.Where(it => it is not ("-f" or "--force")).ToArray();
+        var restart = (program, words) switch
         {
             ("reboot", []) or ("systemctl", ["reboot"]) or ("init" or "telinit", ["6"]) => true,
             ("poweroff" or "halt", [] or ["-p"]) or ("systemctl", ["poweroff" or "halt"])
@@ -92,14 +95,16 @@ public static class WindowsPrograms
         var (here, verb) = (Computer.Reach("."), arguments.FirstOrDefault()?.ToLowerInvariant());
         if (verb == "start" && arguments.Length == 1)
         {
-            return [.. NodeService.Of(here).Where(it => it.Runs).Select(it => "   " + it.DisplayName)];
+            var running = NodeService.Of(here).Where(it => it.Runs);
+            return [.. running.Select(it => "   " + it.DisplayName)];
         }
         if (verb is not ("start" or "stop") || arguments.Length < 2)
         {
             throw Usage("start [SERVICE [/SWITCH]], stop SERVICE");
         }
         var service = NodeService.Named(here, arguments[1]);
-        Control(here, service, verb == "start", [.. arguments[2..].Where(it => !Lab.Same(it, "/y"))]);
+        var switches = arguments[2..].Where(it => !Lab.Same(it, "/y"));
+        Control(here, service, verb == "start", [.. switches]);
         var done = verb == "start" ? "started" : "stopped";
         return [$"The {service.DisplayName} service was {done} successfully."];
     }
@@ -108,7 +113,8 @@ public static class WindowsPrograms
     {
         var isRemote = arguments.FirstOrDefault()?.StartsWith(@"\\") == true;
         var usage = Usage(@"[\\NODE] query|start|stop SERVICE");
-        if (arguments[(isRemote ? 1 : 0)..] is not [var verb, var name, .. var rest]) { throw usage; }
+        var command = isRemote ? arguments[1..] : arguments;
+        if (command is not [var verb, var name, .. var rest]) { throw usage; }
         var computer = Computer.Reach(isRemote ? arguments[0][2..] : ".");
         var service = NodeService.Named(computer, name);
         switch (verb.ToLowerInvariant())
@@ -119,7 +125,8 @@ public static class WindowsPrograms
         }
         return
         [
-            "", $"SERVICE_NAME: {service.Name}", "        TYPE               : 10  WIN32_OWN_PROCESS",
+            "", $"SERVICE_NAME: {service.Name}",
+            "        TYPE               : 10  WIN32_OWN_PROCESS",
             $"        STATE              : {(service.Runs ? "4  RUNNING" : "1  STOPPED")}",
         ];
     }

@@ -62,7 +62,8 @@ public class InvokeCommandCommand : ConnectingCommand
 
     protected override void EndProcessing() => Each([this], _ =>
     {
-        List<object> targets = [.. Target?.Select(it => it?.BaseObject) ?? [], .. ComputerName ?? []];
+        List<object> targets =
+            [.. Target?.Select(it => it?.BaseObject) ?? [], .. ComputerName ?? []];
         ScriptBlock ??= targets.OfType<ScriptBlock>().FirstOrDefault() ?? Script();
         targets.RemoveAll(it => it is ScriptBlock);
         // An empty variable must not make a block for a node run here.
@@ -70,7 +71,8 @@ public class InvokeCommandCommand : ConnectingCommand
             || MyInvocation.BoundParameters.ContainsKey(nameof(ComputerName))
             || (Target is null or [] && MyInvocation.BoundParameters.ContainsKey(nameof(Target)));
         if (isRemote) { RunOn(targets); return; }
-        WriteObject(InvokeCommand.InvokeScript(!NoNewScope, ScriptBlock, input, ArgumentList), true);
+        WriteObject(
+            InvokeCommand.InvokeScript(!NoNewScope, ScriptBlock, input, ArgumentList), true);
     });
 
     ScriptBlock Script() => ScriptBlock.Create(File.ReadAllText(GetUnresolvedProviderPathFromPSPath(
@@ -94,17 +96,13 @@ public class InvokeCommandCommand : ConnectingCommand
         WriteObject(job);
     }
 
-    private protected override void Run(Computer computer, string name) =>
-        throw new NotSupportedException();
-
     void RunOn(object target, bool throws)
     {
         var session = target as RemoteSession ?? new(Computer.Reach($"{target}"), $"{target}");
         var (text, values) = ResolveUsing($"{ScriptBlock}");
         try { session.Use(runspace => Execute(session, runspace, text, values)); }
         // A `throw` ends the caller too, if only one computer was asked.
-        catch (RuntimeException error) when (error is RemoteFailure
-            && !(throws && error.InnerException is RuntimeException { WasThrownFromThrowStatement: true }))
+        catch (RemoteFailure error) when (!(throws && error.WasThrownFromThrowStatement))
         {
             Fail(((RuntimeException)error.InnerException).ErrorRecord, isFatal: true);
         }
@@ -121,7 +119,10 @@ public class InvokeCommandCommand : ConnectingCommand
     void Execute(
         RemoteSession session, Runspace runspace, string text, Dictionary<string, object> values)
     {
-        foreach (var (name, value) in values) { runspace.SessionStateProxy.SetVariable(name, value); }
+        foreach (var (name, value) in values)
+        {
+            runspace.SessionStateProxy.SetVariable(name, value);
+        }
         using var shell = running = Shell.Create(runspace).AddScript(text);
         foreach (var argument in ArgumentList ?? []) { shell.AddArgument(Copy(argument)); }
         // A cmdlet writes on its own thread only.
@@ -132,7 +133,7 @@ public class InvokeCommandCommand : ConnectingCommand
         output.DataAdding += (_, it) =>
         {
             var copy = Tagged(Copy(it.ItemAdded), session);
-            writes.Add(() => { if (job == null) { WriteObject(copy); } else { job.Output.Add(copy); } });
+            writes.Add(job == null ? () => WriteObject(copy) : () => job.Output.Add(copy));
         };
         Forward(shell.Streams.Error, it => Fail(it));
         Forward(shell.Streams.Warning, it => WriteWarning(it.Message));
@@ -149,12 +150,15 @@ public class InvokeCommandCommand : ConnectingCommand
         }
     }
 
-    static object Copy(object value) => PSSerializer.Deserialize(PSSerializer.Serialize(value));
+    /// An enum on its own stays one: the serializer would leave only its number.
+    static object Copy(object value) => ((value as PSObject)?.BaseObject ?? value) as Enum
+        ?? PSSerializer.Deserialize(PSSerializer.Serialize(value));
 
     PSObject Tagged(object value, RemoteSession session)
     {
         if (value == null) { return null; }
         var tagged = PSObject.AsPSObject(value);
+        if (value is Enum) { tagged.Properties.Add(new PSNoteProperty("Value", $"{value}")); }
         tagged.Properties.Add(new PSNoteProperty("PSComputerName", session.ComputerName));
         tagged.Properties.Add(new PSNoteProperty("RunspaceId", session.InstanceId));
         tagged.Properties.Add(new PSNoteProperty("PSShowComputerName", !HideComputerName));
@@ -177,8 +181,8 @@ public class InvokeCommandCommand : ConnectingCommand
             values[name] = value != undefined ? Copy(value) : throw new ClusterCmdletException(
                 $"The variable of '{variable}' is not set in the local session.",
                 "UsingVariableIsUndefined", ErrorCategory.InvalidOperation);
-            text = text[..use.Extent.StartOffset] + (variable.Splatted ? "@" + name : $"${{{name}}}")
-                + text[variable.Extent.EndOffset..];
+            var local = variable.Splatted ? "@" + name : $"${{{name}}}";
+            text = text[..use.Extent.StartOffset] + local + text[variable.Extent.EndOffset..];
         }
         return (text, values);
     }

@@ -22,7 +22,8 @@ public sealed class NodeService
         yield return new(computer, "WinRM", "Windows Remote Management (WS-Management)", true);
         foreach (var resource in computer.AnyView?.Resources ?? [])
         {
-            if (resource.PrivateValue("ServiceName") is not string { Length: > 0 } name) { continue; }
+            var name = resource.PrivateValue("ServiceName") as string;
+            if (string.IsNullOrEmpty(name)) { continue; }
             yield return new(computer, name, name, resource.State == ClusterResourceState.Online
                 && resource.Info.Owner == computer.Name);
         }

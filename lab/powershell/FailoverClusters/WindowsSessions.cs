@@ -35,20 +35,20 @@ public class NodeSession
 public sealed class RemoteSession : NodeSession
 {
     readonly string node;
-    readonly DateTime booted;
+    readonly DateTime? booted;
     IDictionary environment = Environment.GetEnvironmentVariables();
     Runspace runspace;
     bool isClosed;
 
     internal RemoteSession(Computer computer, string asked, string name = null) : base(asked, name)
     {
-        (node, booted) = (computer.Name, computer.BootTime);
+        (node, booted) = (computer.Name, computer.Node == null ? null : computer.BootTime);
         environment["COMPUTERNAME"] = node;
         if (computer.Node != null) { environment[Lab.Variable] = computer.Lab.Uid; }
     }
 
     public RunspaceState State => isClosed ? RunspaceState.Closed
-        : Computer.Find(node) is { Answers: true } now && now.BootTime == booted
+        : booted == null || (Computer.Find(node) is { Answers: true } now && now.BootTime == booted)
             ? RunspaceState.Opened : RunspaceState.Broken;
     public RunspaceAvailability Availability => State == RunspaceState.Opened
         ? RunspaceAvailability.Available : RunspaceAvailability.None;
@@ -72,6 +72,11 @@ public sealed class RemoteSession : NodeSession
         }
         var outer = Swap(environment);
         try { act(runspace ??= Start()); } finally { environment = Swap(outer); }
+        // A shell without a lab takes the one that the block has created.
+        if (booted == null && !Equals(environment[Lab.Variable], outer[Lab.Variable]))
+        {
+            Lab.Adopt((string)environment[Lab.Variable], (string)environment["COMPUTERNAME"]);
+        }
     }
 
     static IDictionary Swap(IDictionary to)

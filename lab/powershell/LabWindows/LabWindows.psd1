@@ -16,14 +16,14 @@
         'mode', 'net', 'poweroff', 'reboot', 'sc', 'shutdown', 'systemctl', 'telinit'
     )
     CmdletsToExport = @(
-        'Get-CimAssociatedInstance', 'Get-CimClass', 'Get-CimInstance', 'Get-CimSession', 'Get-Disk',
-        'Get-EventLog', 'Get-NetAdapter', 'Get-NetIPAddress', 'Get-PSSession', 'Get-Partition',
-        'Get-PhysicalDisk', 'Get-Service', 'Get-StorageJob', 'Get-Volume', 'Get-WinEvent',
-        'Get-WindowsFeature', 'Get-WmiObject', 'Install-WindowsFeature', 'Invoke-CimMethod',
-        'Invoke-Command', 'Invoke-WmiMethod', 'New-CimSession', 'New-CimSessionOption',
-        'New-PSSession', 'Remove-CimSession', 'Remove-PSSession', 'Restart-Service',
-        'Set-CimInstance', 'Set-Service', 'Start-Service', 'Stop-Service', 'Test-NetConnection',
-        'Test-WSMan'
+        'Get-CimAssociatedInstance', 'Get-CimClass', 'Get-CimInstance', 'Get-CimSession',
+        'Get-Disk', 'Get-EventLog', 'Get-NetAdapter', 'Get-NetIPAddress', 'Get-PSSession',
+        'Get-Partition', 'Get-PhysicalDisk', 'Get-Service', 'Get-StorageJob', 'Get-Volume',
+        'Get-WinEvent', 'Get-WindowsFeature', 'Get-WmiObject', 'Install-WindowsFeature',
+        'Invoke-CimMethod', 'Invoke-Command', 'Invoke-WmiMethod', 'New-CimSession',
+        'New-CimSessionOption', 'New-PSSession', 'Remove-CimSession', 'Remove-PSSession',
+        'Restart-Service', 'Set-CimInstance', 'Set-Service', 'Start-Service', 'Stop-Service',
+        'Test-NetConnection', 'Test-WSMan'
     )
     VariablesToExport = @()
     AliasesToExport = @(

@@ -5,7 +5,7 @@
 //! property (reference section 0, sources RS, M and W; PSGC for what a cluster prints of itself).
 //! Where no page names a default, it is 0 or empty.
 
-use base::Generation::{V2008, V2008R2, V2012, V2012R2, V2016};
+use base::Generation::{V2008, V2008R2, V2012, V2012R2, V2016, V2022};
 
 use super::Object;
 use super::property::{Form, NONE, Property, Unset};
@@ -70,6 +70,8 @@ const CLUSTER: &[Property] = &[
     Property::dword("DumpPolicy", 0, NONE, 0).since(V2016),
     Property::dword("GracePeriodEnabled", 0, 1, 0).since(V2016),
     Property::dword("GracePeriodTimeout", 0, NONE, 0).since(V2016),
+    // Example 7 of Get-Cluster, which names no default.
+    Property::dword("MaximumParallelMigrations", 0, NONE, 1).since(V2022),
     // There is no Storage Spaces Direct here.
     Property::dword("S2DEnabled", 0, 1, 0)
         .since(V2016)

@@ -54,7 +54,9 @@ fn replaced(first: &str, arguments: &[String]) -> Option<Started> {
     let command = |option, text: &str| own(&[option, &format!("{import}; {text}")]);
     let mut started = Started::default();
     started.arguments = match arguments {
-        [option, dash, ..] if dash == "-" && (is(option, "command", 1) || is(option, "file", 1)) => {
+        [option, dash, ..]
+            if dash == "-" && (is(option, "command", 1) || is(option, "file", 1)) =>
+        {
             started.first_input = Some(import);
             arguments.to_vec()
         }

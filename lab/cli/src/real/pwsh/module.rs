@@ -29,6 +29,15 @@ const SHADOWED: [&str; 7] = [
     "shutdown.exe",
 ];
 
+/// Modules of Windows that scripts import by name. LabWindows has their commands.
+const EMPTY_MODULES: [&str; 5] = [
+    "CimCmdlets",
+    "NetAdapter",
+    "NetTCPIP",
+    "ServerManager",
+    "Storage",
+];
+
 macro_rules! file {
     ($name:literal) => {
         (
@@ -122,6 +131,10 @@ fn write(folder: &Path) -> io::Result<()> {
         let path = folder.join(name);
         fs::create_dir_all(path.parent().unwrap_or(folder))?;
         fs::write(path, text)?;
+    }
+    for name in EMPTY_MODULES {
+        fs::create_dir_all(folder.join(name))?;
+        fs::write(folder.join(name).join(format!("{name}.psm1")), "")?;
     }
     let programs = folder.join(PROGRAMS);
     fs::create_dir_all(&programs)?;
