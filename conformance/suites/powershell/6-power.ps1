@@ -9,7 +9,7 @@ function booted([string]$Node) {
 function restarts([string]$Node, [scriptblock]$Does) {
     $before = booted $Node
     $null = & $Does
-    (soon { (Get-ClusterNode $Node).State -eq 'Up' } 120) -and (booted $Node) -gt $before
+    soon { (booted $Node) -gt $before -and (Get-Cluster $Node -ErrorAction Ignore) } 60
 }
 
 it 'stops and starts the service with net and sc' {

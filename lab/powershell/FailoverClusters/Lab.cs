@@ -106,7 +106,12 @@ internal sealed class Lab
         response.Snapshot is { } now ? new Snapshot(this, now) : Look();
 
     /// The cluster as its members report it now.
-    internal Snapshot Look() => new(this, Send(Request.Snapshot()).Snapshot);
+    internal Snapshot Look()
+    {
+        var response = Exchange(Request.Snapshot());
+        return new(this, response?.Snapshot
+            ?? throw NotRunning(response?.Refusal?.Reason ?? $"the lab '{Name}' does not answer"));
+    }
 
     /// The lab from outside, which needs no quorum.
     internal Status Status() => Send(Request.Show()).Status;

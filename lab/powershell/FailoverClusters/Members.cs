@@ -1,6 +1,7 @@
 // Nodes: paused, started, stopped, added and removed; and the cluster as a whole.
 using System.Collections.Generic;
 using System.Collections.Specialized;
+using System.IO;
 using System.Linq;
 using System.Management.Automation;
 
@@ -255,7 +256,10 @@ public class StartClusterCommand : ReportingCommand
     protected override void Run()
     {
         var lab = Lab.OfNodes(Name);
-        var stopped = lab.Status().Nodes.Where(it => it.Machine == MachineState.Stopped);
+        var stopped = lab.Status().Nodes.Where(it => it.Machine == MachineState.Stopped).ToList();
+        // An evicted node has no cluster database. A stopped cluster cannot be asked for its nodes.
+        bool HasDatabase(NodeStatus it) => File.Exists(lab.NodeFolder(it.Name) + "/CLUSDB");
+        if (lab.Status().Nodes.Any(HasDatabase)) { stopped = stopped.FindAll(HasDatabase); }
         if (Start(lab, [.. stopped.Select(it => it.Name)], null, Wait) is { } now)
         {
             WriteObject(now.Cluster);
