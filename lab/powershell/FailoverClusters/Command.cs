@@ -120,7 +120,7 @@ public abstract class ClusterCommand : ReportingCommand
         T one => [one.Key ?? one.Label],
         string name => [name],
         null or PowerShell.Cluster => Names(names),
-        _ => Names(names) ?? throw Invalid($"The input '{Input}' is not a {typeof(T).Name}."),
+        _ => Names(names) ?? throw Invalid($"The input '{Input}' is of the wrong kind."),
     };
 
     internal static ClusterCmdletException Invalid(string why) =>
