@@ -101,7 +101,11 @@ fn piece(entries: &[Entry], plan: &Plan) -> Piece {
     let hit = hit(entries);
     let mut chains = groups(entries, plan);
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
-    for member in plan.members.iter().filter(|it| !hit.contains(it.id)) {
+    for member in plan
+        .members
+        .iter()
+        .filter(|it| it.spare.is_none() && !hit.contains(it.id))
+    {
         let chain = node_chain(entries, plan, member.id);
         if !chain.is_empty() {
             *counts.entry(chain.join(", ")).or_default() += 1;

@@ -264,9 +264,7 @@ fn dependencies_are_added_and_removed() -> Case {
 fn a_resource_moves_with_what_it_is_tied_to() -> Case {
     Case {
         id: "structure/a-resource-moves-to-a-group-of-its-owner".into(),
-        title: "A resource goes to another group while it is offline, and only where both groups \
-                have one owner"
-            .into(),
+        title: "A resource goes to another group only where both groups have one owner".into(),
         clauses: &["RCM-3", "RCM-10"],
         source: REQUESTS,
         generations: SAMPLE,

@@ -22,7 +22,7 @@ mod states;
 pub mod status;
 mod value;
 
-pub use operation::{Kind, Operation, StartOption, Target, Witness};
+pub use operation::{FaultDomain, FaultDomainKind, Kind, Operation, StartOption, Target, Witness};
 pub use request::Request;
 pub use response::{Event, LoggedEvent, ObjectEntry, Refusal, Response};
 pub use snapshot::Snapshot;

@@ -52,7 +52,7 @@ api! {
         /// Deletes a group that is offline (Remove-ClusterGroup).
         DeleteGroup {
             group: String,
-            /// Delete its resources too; otherwise it has to be empty.
+            /// Delete its resources too, but for disks, which return to Available Storage.
             #[serde(default)]
             with_resources: bool,
         },
@@ -96,6 +96,12 @@ api! {
         CreateResourceType { name: String, dll: String, display_name: Option<String> },
         /// Unregisters a resource type that no resource has (Remove-ClusterResourceType).
         DeleteResourceType { name: String },
+        /// Adds a disk to Available Storage and brings it online (Add-ClusterDisk).
+        AddDisk { disk: String },
+        /// Makes a disk of Available Storage a Cluster Shared Volume (Add-ClusterSharedVolume).
+        AddSharedVolume { resource: String },
+        /// Returns a Cluster Shared Volume to Available Storage (Remove-ClusterSharedVolume).
+        RemoveSharedVolume { resource: String },
         /// Reads a page of a Cluster Shared Volume on a node. Answered by `value`.
         ReadVolume { resource: String, node: String, page: u32 },
         /// Writes a page of a Cluster Shared Volume on a node.
@@ -110,6 +116,9 @@ api! {
             /// Bring back the groups that were drained.
             #[serde(default)]
             failback: bool,
+            /// With `failback`: only those whose failback policy allows it at this hour.
+            #[serde(default)]
+            by_policy: bool,
         },
         /// Starts the cluster service (Start-ClusterNode).
         StartNodes {
@@ -135,7 +144,41 @@ api! {
             #[serde(default)]
             disk_only: bool,
         },
+        /// Creates a site, rack or chassis (New-ClusterFaultDomain).
+        CreateFaultDomain { domain: FaultDomain },
+        /// Changes what is given of a fault domain or node (Set-ClusterFaultDomain).
+        SetFaultDomain {
+            name: String,
+            new_name: Option<String>,
+            /// The fault domain that it is in; empty for none.
+            parent: Option<String>,
+            description: Option<String>,
+            location: Option<String>,
+        },
+        /// Deletes an empty site, rack or chassis (Remove-ClusterFaultDomain).
+        DeleteFaultDomain { name: String },
+        /// Replaces all fault domains (Set-ClusterFaultDomainXML).
+        ReplaceFaultDomains { domains: Vec<FaultDomain> },
     }
+
+    /// A site, rack, chassis or node in the tree of fault domains.
+    pub struct FaultDomain {
+        /// Its name.
+        pub name: String,
+        /// Its level.
+        pub kind: FaultDomainKind,
+        /// The fault domain that it is in.
+        pub parent: Option<String>,
+        /// Free text.
+        pub description: Option<String>,
+        /// Free text.
+        pub location: Option<String>,
+    }
+
+    /// The levels of fault domains, the outermost first.
+    #[derive(Copy, Eq)]
+    #[serde(rename_all = "kebab-case")]
+    pub enum FaultDomainKind { Site, Rack, Chassis, Node }
 
     /// An object that has properties.
     pub struct Target {

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    AccessPoint, GroupState, InterfaceState, MachineState, NetworkState, NodeState, Properties,
-    ResourceState, VolumeState,
+    AccessPoint, FaultDomain, GroupState, InterfaceState, MachineState, NetworkState, NodeState,
+    Properties, ResourceState, VolumeState,
 };
 
 /// Version of the snapshot. It only gains keys.
@@ -46,6 +46,17 @@ api! {
         pub disks: Vec<DiskInfo>,
         /// Shares and cloud accounts that can be a witness.
         pub endpoints: Vec<EndpointInfo>,
+        /// Its sites, racks, chassis and nodes, in that order; none before 2016.
+        #[serde(default, rename = "fault-domains")]
+        pub fault_domains: Vec<FaultDomainInfo>,
+    }
+
+    /// A fault domain with its identity.
+    pub struct FaultDomainInfo {
+        /// A GUID that survives a rename; of a node, its `instance`.
+        pub id: String,
+        /// What it is, and where.
+        pub domain: FaultDomain,
     }
 
     /// The cluster.

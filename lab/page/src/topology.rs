@@ -127,11 +127,16 @@ fn router(router: &file::model::Router) -> Router {
     }
 }
 
-/// Members in the order of their numbers, then all others.
+/// Members and spare servers in the order of their numbers, then all others.
 fn machines(lab: &Lab) -> Vec<Machine> {
     let is_member = |node: &file::model::Node| lab.cluster.members.contains(&node.name);
     let members = lab.cluster.members.iter().filter_map(|name| lab.node(name));
-    let others = lab.nodes.iter().filter(|node| !is_member(node));
+    let is_spare = |node: &file::model::Node| lab.spares().any(|it| it.name == node.name);
+    let others = lab
+        .nodes
+        .iter()
+        .filter(|it| !is_member(it) && !is_spare(it));
+    let others = lab.spares().chain(others);
     let machine = |node: &file::model::Node| Machine {
         name: node.name.clone(),
         site: node.site.clone(),

@@ -135,7 +135,14 @@ fn a_node_that_wakes_up_in_a_view_that_is_long_gone_takes_nothing_back() {
 
 /// Asks for another witness and lets the cluster take it over.
 fn change_witness(world: &mut World, at: NodeId, witness: Witness, disk_only: bool) {
-    world.ask(at, AdminCommand::SetQuorum { witness, disk_only });
+    world.ask(
+        at,
+        AdminCommand::SetQuorum {
+            witness,
+            endpoint: 0,
+            disk_only,
+        },
+    );
     runs(world, 30);
 }
 

@@ -2,9 +2,13 @@
 
 use admin::snapshot::ResourceInfo;
 use admin::{GroupState, Operation, ResourceState, Snapshot, Status, Value};
+use top::api::AVAILABLE_STORAGE;
 
 /// NodeDrainStatus while a drain is in progress. Releases before 2012 do not have the property.
 const DRAINING: Value = Value::Number(1);
+
+/// The bit of a group's StatusInformation that says that a move is queued.
+const QUEUED: u64 = 4;
 
 /// What a client waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,6 +26,10 @@ pub(super) enum Goal {
     Resource { resource: String, online: bool },
     /// The drain of a node has completed or failed.
     Drained { node: String },
+    /// No move is queued any more, and the groups of a node are up.
+    FailedBack { node: String },
+    /// Available Storage and the shared volumes are up.
+    Disks,
     /// Nodes are members, or no longer.
     Members { nodes: Vec<String>, up: bool },
 }
@@ -31,11 +39,10 @@ impl Goal {
     pub(super) fn of(operation: &Operation, before: &Status) -> Option<Self> {
         Some(match operation.clone() {
             Operation::MoveGroup { group, to, .. } => {
-                let known = before.groups.iter().find(|it| it.name == group)?;
-                let (from, was_offline) = (
-                    known.owner.clone(),
-                    known.state == Some(GroupState::Offline),
-                );
+                // Available Storage is missing until it is first used.
+                let known = before.groups.iter().find(|it| it.name == group);
+                let from = known.and_then(|it| it.owner.clone());
+                let was_offline = known.is_none_or(|it| it.state == Some(GroupState::Offline));
                 Self::Moved {
                     group,
                     from,
@@ -60,6 +67,14 @@ impl Goal {
                 online: false,
             },
             Operation::DrainNode { node, .. } => Self::Drained { node },
+            Operation::ResumeNode {
+                node,
+                failback: true,
+                ..
+            } => Self::FailedBack { node },
+            Operation::AddDisk { .. }
+            | Operation::AddSharedVolume { .. }
+            | Operation::RemoveSharedVolume { .. } => Self::Disks,
             Operation::StartNodes { nodes, .. } | Operation::AddNodes { nodes } => {
                 Self::Members { nodes, up: true }
             }
@@ -109,6 +124,17 @@ impl Goal {
                     .and_then(|it| it.properties.get("NodeDrainStatus"));
                 status != Some(&DRAINING)
             }
+            Self::FailedBack { node } => now.groups.iter().all(|group| {
+                let status = group.properties.get("StatusInformation");
+                match group.owner.as_ref() == Some(node) {
+                    true => is_up(now, &group.name),
+                    false => !matches!(status, Some(Value::Number(bits)) if bits & QUEUED != 0),
+                }
+            }),
+            Self::Disks => now.resources.iter().all(|it| {
+                let is_watched = it.shared_volume || it.group == AVAILABLE_STORAGE;
+                !is_watched || is_up(now, &it.group)
+            }),
             Self::Members { nodes, up } => {
                 let is_member =
                     |name: &String| now.node(name).is_some_and(|it| it.state.is_member());

@@ -37,6 +37,7 @@ pub(super) fn of(session: &Session<Live>) -> Status {
         nodes: plan
             .members
             .iter()
+            .filter(|it| it.spare.is_none())
             .map(|it| node(live, &seen, it))
             .collect(),
         groups: groups(live, &seen),

@@ -4,15 +4,15 @@
 use std::fs;
 use std::time::Duration;
 
-use base::{NodeId, RequestId, Timestamp};
+use base::{Feature, NodeId, QuorumModel, RequestId, ResourceId, Timestamp};
 use bottom::txlog::FileName;
 use file::model::DatabaseDamage;
 use middle::database::{Hive, Value};
-use middle::settings::NodeSettings;
+use middle::settings::{NodeSettings, Settings};
 use node::Picture;
 use play::{Machines, Stage};
 use surroundings::damage::damaged;
-use top::api::{AdminCommand, AdminReply};
+use top::api::{AVAILABLE_STORAGE, AdminCommand, AdminReply};
 use top::rcm::model::{GroupSettings, ResourceSettings};
 
 use super::Live;
@@ -147,6 +147,27 @@ fn is_shown(hive: &Hive, command: &AdminCommand) -> Option<bool> {
             let now = hive.dword(&ResourceSettings::key(*resource), "Group");
             now == Some(group.0.into())
         }
+        AdminCommand::MoveToAvailableStorage { resource } => is_available(hive, *resource),
+        AdminCommand::SetSharedVolume { resource, shared } => {
+            is_available(hive, *resource) != *shared
+        }
+        AdminCommand::PlaceAvailableStorage { .. } => {
+            let mut groups = hive.subkeys("Groups");
+            groups.any(|id| is_called(&format!("Groups\\{id}"), AVAILABLE_STORAGE))
+        }
+        AdminCommand::AddDisk { disk } => hive.subkeys("Resources").any(|id| {
+            hive.dword(&format!("Resources\\{id}\\Parameters"), "Disk") == Some(disk.0.into())
+        }),
+        AdminCommand::SetQuorum {
+            witness,
+            endpoint,
+            disk_only,
+        } => {
+            let now = Settings::read(hive);
+            let is_same = (now.witness, now.witness_endpoint) == (*witness, *endpoint);
+            let has_model = (now.model == QuorumModel::DiskOnly) == *disk_only;
+            is_same && (has_model || now.generation.has(Feature::QuorumDevice))
+        }
         AdminCommand::AddNode { node, .. } => has_node(hive, *node),
         AdminCommand::EvictNode { node } => !has_node(hive, *node),
         _ => return None,
@@ -155,4 +176,9 @@ fn is_shown(hive: &Hive, command: &AdminCommand) -> Option<bool> {
 
 fn has_node(hive: &Hive, node: NodeId) -> bool {
     hive.text(&NodeSettings::key(node), "NodeName").is_some()
+}
+
+fn is_available(hive: &Hive, resource: ResourceId) -> bool {
+    let group = hive.dword(&ResourceSettings::key(resource), "Group");
+    group.and_then(|it| hive.text(&format!("Groups\\{it}"), "Name")) == Some(AVAILABLE_STORAGE)
 }

@@ -15,7 +15,7 @@ use surroundings::names::Clocks;
 use surroundings::net::{self, Station};
 use surroundings::outside::Outside;
 use surroundings::script::Behaviour;
-use surroundings::share::Share;
+use surroundings::share::Shares;
 use surroundings::{Fault, FaultId, MachineFault, storage};
 
 use super::Live;
@@ -34,8 +34,8 @@ impl Breakable for Live {
         &mut self.outside
     }
 
-    fn share_mut(&mut self) -> Option<&mut Share> {
-        self.share.as_mut()
+    fn shares_mut(&mut self) -> &mut Shares {
+        &mut self.shares
     }
 
     /// The nodes of a live lab share the clock of this computer.
@@ -155,6 +155,7 @@ impl Breakable for Live {
             | Fault::BreakOnce(_)
             | Fault::HangOnce(_)
             | Fault::WitnessUnreachable(_)
+            | Fault::EndpointDown(_)
             | Fault::Directory(_) => Ok(()),
         }
     }

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use base::{NodeId, NodeSet, Timestamp};
+use base::{NodeId, Timestamp};
 use play::checkers::{Change, Scene};
 use play::log::WorldEvent;
 use play::{Backup, Due, MachineState, Machines, Unable};
@@ -70,12 +70,9 @@ impl Machines for Live {
             self.tell_disks(place);
         }
         self.tell_units();
-        let (awake, networks, now) = (self.awake(), &self.networks, self.clock.mono());
-        if let Some(share) = &mut self.share {
-            let reached = awake.iter().filter(|it| share.reaches(*it, networks));
-            let reached: NodeSet = reached.collect();
-            share.refresh(now, |node| reached.contains(node));
-        }
+        let awake = self.awake();
+        self.shares
+            .refresh(self.clock.mono(), awake, &self.networks);
     }
 
     fn cut_power(&mut self, node: NodeId) {
@@ -85,9 +82,7 @@ impl Machines for Live {
         self.power_nic_off(node.index());
         self.forget_hosts(node);
         let now = self.clock.mono();
-        if let Some(share) = &mut self.share {
-            share.abandon(now, node);
-        }
+        self.shares.abandon(now, node);
     }
 
     fn give_power(&mut self, node: NodeId) {
@@ -102,9 +97,7 @@ impl Machines for Live {
             seat.bury();
         }
         self.forget_hosts(node);
-        if let Some(share) = &mut self.share {
-            share.close(node);
-        }
+        self.shares.close(node);
         self.surroundings_changed();
     }
 
@@ -213,7 +206,7 @@ impl Live {
         for (node, timeout) in limits.collect::<Vec<_>>() {
             self.schedule(timeout, node, Due::NotHealthy);
         }
-        for node in self.those(|it| it.needs.is_empty()).iter() {
+        for node in self.those(MachineState::starts_with_lab).iter() {
             self.launch(node)?;
         }
         self.start_waiting();

@@ -49,7 +49,7 @@ use setup::{begin, make_folder};
 use surroundings::net::{Networks, Segment, Station, Stations};
 use surroundings::outside::Outside;
 use surroundings::script::Behaviour;
-use surroundings::share::Share;
+use surroundings::share::Shares;
 use surroundings::tap::Tap;
 use surroundings::{FaultId, storage};
 use targets::Target;
@@ -138,7 +138,7 @@ pub struct Live {
     machines: Box<dyn Machines>,
     networks: Networks,
     fabric: Fabric,
-    share: Option<Share>,
+    shares: Shares,
     outside: Outside,
     connections: BTreeMap<ConnectionId, Connection>,
     scripts: Vec<(FaultId, ResourceId, Behaviour)>,
@@ -216,12 +216,11 @@ impl Live {
         let others = arrays.split_off(plan.arrays.len().min(arrays.len()));
         let seats = plan.members.iter().zip(made);
         let seats = seats.map(|(member, machine)| Seat::new(member, machine, &folder));
-        let share = plan.witness_share.as_ref();
         let tap = options.record_frames.then(Tap::default);
         let mut lab = Self {
             _cutter: Cutter::start(folder.path().join("logs")),
             seats: seats.collect::<Result<_, _>>()?,
-            share: share.map(|it| Share::new(it, plan.members.len())),
+            shares: Shares::of(&plan),
             plan,
             options,
             folder,

@@ -76,7 +76,9 @@ fn write_files(plan: &Plan, text: &str, folder: &LabFolder) -> Result<(), LabErr
     crate::chap::create(plan, &folder.chap_file())?;
     let image = plan.database_image();
     for member in &plan.members {
-        seat::install(&folder.node(&member.machine.name), &image)?;
+        // A spare server gets its database when it is added.
+        let image = member.spare.as_ref().map_or(image.as_slice(), |_| &[]);
+        seat::install(&folder.node(&member.machine.name), image)?;
     }
     Ok(())
 }

@@ -95,7 +95,7 @@ impl Stage for Live {
     }
 
     fn share(&self) -> Option<&Share> {
-        self.share.as_ref()
+        self.shares.get(self.plan.settings.witness_endpoint)
     }
 
     fn holder(&self, disk: DiskId) -> Option<NodeId> {
@@ -430,18 +430,9 @@ impl Live {
 
     fn share_asked(&mut self, node: NodeId, io: IoId, request: ShareRequest) {
         let now = self.clock.mono();
-        let networks = &self.networks;
-        let outcome: Option<ShareOutcome> = self
-            .share
-            .as_mut()
-            .filter(|share| share.reaches(node, networks))
-            .map(|share| share.execute(now, node, request));
+        let served = self.shares.serve(now, node, request, &self.networks);
+        let (outcome, after) = served.unwrap_or((ShareOutcome::Unreachable, SHARE_TIMEOUT));
         self.changes += 1;
-        let latency = self.share.as_ref().map_or(Duration::ZERO, Share::latency);
-        let (outcome, after) = match outcome {
-            Some(outcome) => (outcome, latency),
-            None => (ShareOutcome::Unreachable, SHARE_TIMEOUT),
-        };
         if after.is_zero() {
             self.fabric.tell(node, &FromFabric::Share { io, outcome });
         } else {

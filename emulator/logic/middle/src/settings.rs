@@ -72,6 +72,8 @@ pub struct Settings {
     pub model: QuorumModel,
     /// The witness.
     pub witness: Witness,
+    /// Which file share or cloud account it is, by a number that the shell knows; else 0.
+    pub witness_endpoint: u8,
     /// WitnessDynamicWeight: 0 or 1.
     pub witness_dynamic_weight: u32,
     /// The witness resource has failed or is kept offline, as the members had it last.
@@ -128,6 +130,7 @@ impl Settings {
             cross_site: beat(defaults.cross_site_delay, defaults.cross_site_threshold),
             model: QuorumModel::NodeMajority,
             witness: Witness::None,
+            witness_endpoint: 0,
             witness_dynamic_weight: 1,
             witness_failed: false,
             dynamic_quorum: defaults.dynamic_quorum,
@@ -295,6 +298,8 @@ impl Settings {
             (None, None, Some(_)) => Witness::Cloud,
             (None, None, None) => Witness::None,
         };
+        let endpoint = value("Share").or(value("Cloud")).unwrap_or(0);
+        self.witness_endpoint = u8::try_from(endpoint.saturating_sub(1)).unwrap_or(u8::MAX);
         self.model = match (hive.text("Quorum", "Type"), self.witness) {
             (Some("No Majority"), _) => QuorumModel::DiskOnly,
             // The product has no word of its own for a majority of nodes and a cloud.
@@ -346,7 +351,7 @@ impl Settings {
             "Majority"
         };
         hive.set("Quorum", "Type", Value::Text(kind.to_owned()));
-        if let Some((name, number)) = self.witness.value() {
+        if let Some((name, number)) = self.witness.value(self.witness_endpoint) {
             hive.set("Quorum", name, Value::Dword(number));
         }
         for (node, settings) in &self.nodes {

@@ -30,6 +30,8 @@ pub enum Reserve {
     /// For a cluster shared volume: the file [`crate::SHARED_FILE`], whose content every node
     /// writes in place.
     SharedFile,
+    /// For a disk that may become either.
+    Both,
 }
 
 /// Bytes that are not zero, at an offset of the disk; whole blocks.
@@ -77,7 +79,7 @@ pub fn format(disk: Disk, label: &str, reserve: Reserve) -> Result<Vec<Piece>, F
         .volume_id(disk.signature)
         .volume_label(padded(label));
     fatfs::format_volume(&mut window, options).map_err(|error| too_small(error.to_string()))?;
-    if reserve == Reserve::SharedFile {
+    if matches!(reserve, Reserve::SharedFile | Reserve::Both) {
         keep_file(&mut window).map_err(|error| too_small(error.to_string()))?;
     }
     let table = table::write(disk.signature, &partitions, disk.block_bytes);
@@ -102,7 +104,7 @@ fn keep_file(window: &mut Window) -> IoResult<()> {
 fn partitions(disk: Disk, reserve: Reserve) -> Option<Vec<Partition>> {
     let block = |bytes: u64| bytes / u64::from(disk.block_bytes);
     let start = match reserve {
-        Reserve::Copy => block(COPY_OFFSET + COPY_BYTES),
+        Reserve::Copy | Reserve::Both => block(COPY_OFFSET + COPY_BYTES),
         Reserve::Nothing | Reserve::SharedFile => block(START).min(disk.blocks / 8),
     };
     let blocks = disk.blocks.checked_sub(start)?.min(u64::from(u32::MAX));
@@ -117,7 +119,7 @@ fn partitions(disk: Disk, reserve: Reserve) -> Option<Vec<Partition>> {
         blocks: u32::try_from(block(COPY_BYTES)).ok()?,
     };
     Some(match reserve {
-        Reserve::Copy => vec![copy, volume],
+        Reserve::Copy | Reserve::Both => vec![copy, volume],
         Reserve::Nothing | Reserve::SharedFile => vec![volume],
     })
 }

@@ -37,6 +37,7 @@ fn flags_and_options_may_be_left_out() {
     let operation = Operation::ResumeNode {
         node: "n1".to_owned(),
         failback: false,
+        by_policy: false,
     };
     let (read, wait): (Request, _) = (serde_json::from_str(line).unwrap(), None);
     assert_eq!(read, Request::Cluster { operation, wait });

@@ -77,7 +77,7 @@ pub(crate) fn defaults(lab: &Lab, settings: &Settings) -> Defaults {
     defaults
 }
 
-/// The members in the order of their numbers.
+/// Members and spare servers in the order of their numbers.
 pub(crate) fn members(
     lab: &Lab,
     names: &Names,
@@ -86,11 +86,18 @@ pub(crate) fn members(
     let member = |name: &String| {
         let node = find(lab, name)?;
         // Every machine has power from the start.
-        let needed = node.needs.iter().filter_map(|it| lab.node(it));
+        let is_member = |it: &String| lab.cluster.members.contains(it);
+        let needed = node
+            .needs
+            .iter()
+            .filter(|it| is_member(name) && is_member(it));
+        let needed = needed.filter_map(|it| lab.node(it));
+        let spare = (!is_member(name)).then(|| self::node(lab, names, name));
         let needed = needed.filter(|it| it.health.probe == HealthProbe::Service);
         Ok(Member {
             id: names.node(name).ok_or(PlanError::unknown("node", name))?,
             machine: machine(lab, node, names)?,
+            spare: spare.transpose()?,
             version: node.version,
             needs: needed.filter_map(|it| names.node(&it.name)).collect(),
             health_timeout: node.health.timeout,
@@ -98,7 +105,7 @@ pub(crate) fn members(
             service_restart: defaults.service_restart,
         })
     };
-    lab.cluster.members.iter().map(member).collect()
+    names.nodes.iter().map(member).collect()
 }
 
 /// The place of a machine among those that are no members.

@@ -6,6 +6,7 @@
 
 mod cluster;
 mod error;
+mod fault_domains;
 mod files;
 mod groups;
 mod names;
@@ -19,7 +20,7 @@ use std::time::Duration;
 use base::{Defaults, Generation, NetworkId, NodeId, NodeSet, PaxosTag, ResourceId};
 use file::model::{AccessPoint, Directory, Lab, NodeKind};
 use middle::database::{Hive, Value};
-use middle::settings::Settings;
+use middle::settings::{NodeSettings, Settings};
 use top::api::private;
 use top::rcm::model::{GroupSettings, Model, ResourceSettings};
 use top::rcm::{ResourceKind, ResourceParameters};
@@ -70,13 +71,15 @@ impl Machine {
     }
 }
 
-/// A member of the cluster.
+/// A member of the cluster, or a spare server that can become one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
     /// Its number.
     pub id: NodeId,
     /// The machine that it is.
     pub machine: Machine,
+    /// Of a spare server that was not added yet, what it is added with.
+    pub spare: Option<NodeSettings>,
     /// The release that it runs at first.
     pub version: Generation,
     /// Members whose cluster service runs before this machine starts with the lab.
@@ -104,7 +107,7 @@ pub struct Plan {
     pub detection_max: Duration,
     /// Groups and resources.
     pub model: Model,
-    /// Members in the order of their numbers.
+    /// Members and spare servers in the order of their numbers.
     pub members: Vec<Member>,
     /// Machines that are not members.
     pub others: Vec<Machine>,
@@ -116,8 +119,8 @@ pub struct Plan {
     pub arrays: Vec<Array>,
     /// Disks; a disk's number is its place.
     pub disks: Vec<Disk>,
-    /// The share that votes, if one does.
-    pub witness_share: Option<WitnessShare>,
+    /// What can be a file share or cloud witness, by the number of its endpoint.
+    pub witness_shares: Vec<WitnessShare>,
     /// The resource that stands for the witness, if there is one.
     pub witness_resource: Option<ResourceId>,
     /// Bytes of memory that resources need on their node.
@@ -172,6 +175,7 @@ impl Plan {
         let mut hive = Hive::default();
         settings.write(&mut hive);
         grouped.model.write(&mut hive);
+        fault_domains::write(lab, &mut hive);
         for (id, value) in &grouped.netbios {
             let key = format!("{}\\{}", ResourceSettings::key(*id), private::SUBKEY);
             hive.set(&key, groups::ENABLE_NETBIOS, Value::Dword(*value));
@@ -199,7 +203,7 @@ impl Plan {
             has_narrow_lines: lab.has_narrow_lines(),
             arrays: storage::arrays(lab, &names)?,
             disks: storage::disks(lab, &names),
-            witness_share: storage::witness_share(lab, &names)?,
+            witness_shares: storage::witness_shares(lab, &names)?,
             witness_resource: grouped.witness,
             memory: grouped.memory,
             names: grouped.names,
@@ -255,7 +259,34 @@ impl Plan {
         if let Ok(model) = Model::read(hive) {
             self.names.follow(&model);
             self.model = model;
+            self.follow_settings(&Settings::read(hive));
         }
+    }
+
+    /// The witness may be another, and a spare server a member.
+    fn follow_settings(&mut self, now: &Settings) {
+        let settings = &mut self.settings;
+        (settings.witness, settings.witness_endpoint) = (now.witness, now.witness_endpoint);
+        self.witness_resource = top::rcm::witness_in(&self.model, now.witness);
+        for member in &mut self.members {
+            let added = member.spare.take_if(|_| now.nodes.contains_key(&member.id));
+            settings.nodes.extend(added.map(|it| (member.id, it)));
+        }
+        self.detection_max = self.detection_max.max(settings.detection_max());
+    }
+
+    /// The share or cloud account that is the witness, or else the first that could be.
+    #[must_use]
+    pub fn witness_share(&self) -> Option<&WitnessShare> {
+        let endpoint = usize::from(self.settings.witness_endpoint);
+        self.witness_shares.get(endpoint)
+    }
+
+    /// What a member or spare server is added to the cluster with.
+    #[must_use]
+    pub fn node_settings(&self, node: NodeId) -> Option<&NodeSettings> {
+        let spare = || self.member(node)?.spare.as_ref();
+        self.settings.nodes.get(&node).or_else(spare)
     }
 
     /// What of the lab only the simulator can have, in words; nothing where every backend can have
@@ -271,9 +302,16 @@ impl Plan {
             .or(self.simulated_shares)
     }
 
-    /// All members.
+    /// All members, evicted ones included; spare servers once they were added.
     #[must_use]
     pub fn all(&self) -> NodeSet {
+        let members = self.members.iter().filter(|it| it.spare.is_none());
+        members.map(|member| member.id).collect()
+    }
+
+    /// All members and spare servers.
+    #[must_use]
+    pub fn servers(&self) -> NodeSet {
         self.members.iter().map(|member| member.id).collect()
     }
 

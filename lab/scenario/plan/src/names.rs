@@ -11,7 +11,7 @@ use crate::PlanError;
 /// Names of everything that has a number; a number is a place in its list.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Names {
-    /// Members; node 1 comes first.
+    /// Members, then spare servers; node 1 comes first.
     pub nodes: Vec<String>,
     /// Machines that are no members.
     pub others: Vec<String>,
@@ -29,12 +29,13 @@ pub struct Names {
 
 impl Names {
     pub(crate) fn new(lab: &Lab) -> Result<Self, PlanError> {
-        let is_other = |it: &&file::model::Node| !lab.cluster.members.contains(&it.name);
-        let others = lab.nodes.iter().filter(is_other);
+        let mut nodes = lab.cluster.members.clone();
+        nodes.extend(lab.spares().map(|it| it.name.clone()));
+        let others = lab.nodes.iter().filter(|it| !nodes.contains(&it.name));
         let own = lab.cluster.groups.iter().map(|group| group.name.clone());
         let names = Self {
-            nodes: lab.cluster.members.clone(),
             others: others.map(|it| it.name.clone()).collect(),
+            nodes,
             networks: lab.networks.iter().map(|it| it.name.clone()).collect(),
             arrays: lab.storage.iter().map(|it| it.name.clone()).collect(),
             disks: lab.disks().collect(),

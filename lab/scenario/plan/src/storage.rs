@@ -39,6 +39,14 @@ pub struct Disk {
     pub physical_exponent: u8,
 }
 
+impl Disk {
+    /// Whether it is large enough for a disk witness.
+    #[must_use]
+    pub fn can_be_witness(&self) -> bool {
+        self.blocks * u64::from(self.block_bytes) >= model::WITNESS_DISK_BYTES_MIN
+    }
+}
+
 /// Where the file server of the witness share is.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ShareHost {
@@ -50,7 +58,7 @@ pub enum ShareHost {
     Beyond(Vec<NetworkId>),
 }
 
-/// The share that votes.
+/// A file share or cloud account that can be the witness.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WitnessShare {
     /// Name of the endpoint.
@@ -108,18 +116,31 @@ pub(crate) fn disks(lab: &Lab, names: &Names) -> Vec<Disk> {
 /// The container in which a cloud witness has its blob (reference section 4.1).
 const CLOUD_CONTAINER: &str = "msft-cloud-witness";
 
-pub(crate) fn witness_share(lab: &Lab, names: &Names) -> Result<Option<WitnessShare>, PlanError> {
-    let name = match &lab.cluster.witness {
-        model::Witness::Share(name) | model::Witness::Cloud(name) => name,
-        // An administrator may make the first endpoint the witness later.
-        model::Witness::None | model::Witness::Disk(_) => match lab.endpoints.first() {
-            Some(endpoint) => &endpoint.name,
-            None => return Ok(None),
-        },
+/// All endpoints, the first witness in front: the database of a new cluster names endpoint 0.
+pub(crate) fn witness_shares(lab: &Lab, names: &Names) -> Result<Vec<WitnessShare>, PlanError> {
+    let first = match &lab.cluster.witness {
+        model::Witness::Share(name) | model::Witness::Cloud(name) => {
+            let endpoint = lab.endpoint(name);
+            Some(endpoint.ok_or_else(|| PlanError::unknown("endpoint", name))?)
+        }
+        model::Witness::None | model::Witness::Disk(_) => None,
     };
-    let endpoint = lab
-        .endpoint(name)
-        .ok_or_else(|| PlanError::unknown("endpoint", name))?;
+    // A share on a member cannot be the witness.
+    let is_outside = |it: &model::Endpoint| match &it.host {
+        EndpointHost::Node(node) => names.node(node).is_none(),
+        EndpointHost::Address { .. } => true,
+    };
+    let others = lab.endpoints.iter();
+    let others = others.filter(|it| Some(*it) != first && is_outside(it));
+    let all = first.into_iter().chain(others).take(u8::MAX.into());
+    all.map(|it| witness_share(lab, names, it)).collect()
+}
+
+fn witness_share(
+    lab: &Lab,
+    names: &Names,
+    endpoint: &model::Endpoint,
+) -> Result<WitnessShare, PlanError> {
     let path = match &endpoint.kind {
         EndpointKind::SmbShare { path } => path,
         EndpointKind::CloudBlob => CLOUD_CONTAINER,
@@ -143,10 +164,10 @@ pub(crate) fn witness_share(lab: &Lab, names: &Names) -> Result<Option<WitnessSh
             ShareHost::Machine(place)
         }
     };
-    Ok(Some(WitnessShare {
-        endpoint: name.clone(),
+    Ok(WitnessShare {
+        endpoint: endpoint.name.clone(),
         path: path.to_owned(),
         latency,
         host,
-    }))
+    })
 }

@@ -167,14 +167,14 @@ fn a_witness_share_lives_on_a_machine_or_at_an_address() {
         text.replace("cluster:\n", &format!("{endpoints}cluster:\n"))
     };
     let on_machine = plan(&endpoint("node: files"));
-    let share = on_machine.witness_share.unwrap();
+    let share = on_machine.witness_share().unwrap().clone();
     assert_eq!(share.host, ShareHost::Machine(0));
     assert_eq!(
         on_machine.settings.model,
         QuorumModel::NodeAndFileShareMajority
     );
     let at_address = plan(&endpoint("network: lan, address: 10.1.0.9"));
-    let share = at_address.witness_share.unwrap();
+    let share = at_address.witness_share().unwrap().clone();
     assert_eq!(share.host, ShareHost::Network(NetworkId(0)));
 }
 

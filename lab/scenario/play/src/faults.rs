@@ -14,7 +14,7 @@ use surroundings::contents::Corruption;
 use surroundings::names::Clocks;
 use surroundings::outside::Outside;
 use surroundings::script::Behaviour;
-use surroundings::share::Share;
+use surroundings::share::Shares;
 use surroundings::{Fault, FaultId, MachineFault, net, storage};
 use top::rcm::ResourceParameters;
 use top::restype::Runner;
@@ -68,8 +68,8 @@ pub trait Breakable: Machines {
     fn standing(&mut self) -> &mut Standing;
     /// What resources have put into the world.
     fn outside_mut(&mut self) -> &mut Outside;
-    /// The witness share, if the lab has one.
-    fn share_mut(&mut self) -> Option<&mut Share>;
+    /// The servers of file share and cloud witnesses.
+    fn shares_mut(&mut self) -> &mut Shares;
     /// What clocks show that are right.
     fn clocks(&self) -> Clocks;
 
@@ -121,6 +121,11 @@ pub trait Breakable: Machines {
             Fault::BreakOnce(resource) => self.until_restart(id, resource, Behaviour::BROKEN)?,
             Fault::HangOnce(resource) => self.until_restart(id, resource, Behaviour::Hung)?,
             Fault::WitnessUnreachable(from) => self.cut_witness(id, from),
+            Fault::EndpointDown(endpoint) => {
+                let all = self.plan().servers();
+                self.shares_mut().cut_off(id, endpoint, all);
+                self.surroundings_changed();
+            }
             Fault::Directory(fault) => {
                 let clocks = self.clocks();
                 self.outside_mut().names_mut().add_fault(id, fault, clocks);
@@ -155,9 +160,7 @@ pub trait Breakable: Machines {
         self.heal_parts(id);
         let restored = contents::restore(self, id);
         self.admit(restored);
-        if let Some(share) = self.share_mut() {
-            share.heal(id);
-        }
+        self.shares_mut().heal(id);
         self.surroundings_changed();
         for (fault, node) in self.standing().heal_machines(id) {
             let healed = self.heal_machine(node, fault);
@@ -282,22 +285,17 @@ pub trait Breakable: Machines {
     fn repair(&mut self, resource: ResourceId) {
         for fault in self.standing().repair(resource) {
             self.heal_disks(fault);
-            if let Some(share) = self.share_mut() {
-                share.heal(fault);
-            }
+            self.shares_mut().heal(fault);
             self.surroundings_changed();
         }
     }
 
     /// These nodes do not reach the witness.
     fn cut_witness(&mut self, id: FaultId, from: NodeSet) {
-        let witness = self.plan().settings.witness;
-        match (self.share_mut(), witness) {
-            (Some(share), _) => share.cut_off(id, from),
-            (None, Witness::Disk(disk)) => {
-                self.break_disk(id, storage::Rule::UnitUnreachable(disk, from));
-            }
-            (None, _) => {}
+        let endpoint = self.plan().settings.witness_endpoint;
+        match self.plan().settings.witness {
+            Witness::Disk(disk) => self.break_disk(id, storage::Rule::UnitUnreachable(disk, from)),
+            _ => self.shares_mut().cut_off(id, endpoint, from),
         }
         self.surroundings_changed();
     }

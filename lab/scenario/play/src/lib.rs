@@ -7,6 +7,7 @@ pub mod checkers;
 pub mod cluster_log;
 mod database_text;
 pub mod description;
+mod fault_domains;
 mod faults;
 pub mod log;
 mod machine_state;

@@ -36,7 +36,7 @@ pub struct MachineState {
     pub(crate) order: u32,
     /// The service was ordered to start while it was stopping, which waits for the end.
     pub(crate) start_after_stop: bool,
-    /// It was evicted: its cluster service starts no more by itself.
+    /// It was evicted, or never added: its cluster service does not start by itself.
     pub(crate) evicted: bool,
     /// The next end of the service is followed by a restart of the machine.
     pub(crate) reboots: bool,
@@ -66,7 +66,7 @@ impl MachineState {
             service_restart: member.service_restart,
             order: 0,
             start_after_stop: false,
-            evicted: false,
+            evicted: member.spare.is_some(),
             reboots: false,
             stays_off: false,
             unreadable: false,
@@ -89,6 +89,12 @@ impl MachineState {
     #[must_use]
     pub fn is_awake(&self) -> bool {
         self.powered && (!self.frozen || self.hung)
+    }
+
+    /// Whether its cluster service starts with the lab, without waiting for others.
+    #[must_use]
+    pub fn starts_with_lab(&self) -> bool {
+        self.needs.is_empty() && !self.evicted
     }
 
     /// The first order to start, with the lab.

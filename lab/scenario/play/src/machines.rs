@@ -94,7 +94,7 @@ pub trait Machines: Stage {
 
     /// Members whose machines are like this.
     fn those(&self, wanted: impl Fn(&MachineState) -> bool) -> NodeSet {
-        let all = self.plan().all();
+        let all = self.plan().servers();
         let fits = |node: &NodeId| self.machine(*node).is_some_and(&wanted);
         all.iter().filter(fits).collect()
     }

@@ -105,7 +105,7 @@ impl Observation {
         let groups = groups
             .map(|group| (*group, see_group(world, &pictures, &resources, *group)))
             .collect();
-        let members = world.plan().members.iter().map(|member| member.id);
+        let members = world.plan().all().iter();
         Self {
             at: world.now(),
             nodes: members

@@ -78,6 +78,8 @@ pub enum Fault {
     Lost(ResourceId, Check),
     /// These nodes do not reach the witness.
     WitnessUnreachable(NodeSet),
+    /// Nobody reaches this endpoint, which is not the witness when the fault begins.
+    EndpointDown(u8),
     /// With the directory.
     Directory(DirectoryFault),
 }

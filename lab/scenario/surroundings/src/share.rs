@@ -3,11 +3,12 @@
 //! The server closes the file of a node whose process ended at once, and that of a node which it
 //! cannot reach any more after a while; how long is unsourced, so it is a constant of this model.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{NodeId, NodeSet, Timestamp, WitnessLog};
 use bottom::share::{ShareOutcome, ShareRequest};
-use plan::{ShareHost, WitnessShare};
+use plan::{Plan, ShareHost, WitnessShare};
 
 use crate::FaultId;
 use crate::net::{Networks, Station};
@@ -18,6 +19,89 @@ pub const SHARE_DELAY: Duration = Duration::from_micros(300);
 pub const SHARE_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long the server keeps the file open for a node that it cannot reach.
 const SESSION_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The servers of all endpoints that can be the witness.
+#[derive(Debug)]
+pub struct Shares {
+    servers: Vec<Share>,
+    /// The endpoint that each node has last tried to lock.
+    opened: BTreeMap<NodeId, u8>,
+}
+
+impl Shares {
+    /// The servers of a lab, with empty files.
+    #[must_use]
+    pub fn of(plan: &Plan) -> Self {
+        let servers = plan.witness_shares.iter();
+        Self {
+            servers: servers
+                .map(|it| Share::new(it, plan.members.len()))
+                .collect(),
+            opened: BTreeMap::new(),
+        }
+    }
+
+    /// The server of an endpoint.
+    #[must_use]
+    pub fn get(&self, endpoint: u8) -> Option<&Share> {
+        self.servers.get(usize::from(endpoint))
+    }
+
+    /// From now on these nodes do not reach an endpoint, until the fault heals.
+    pub fn cut_off(&mut self, fault: FaultId, endpoint: u8, nodes: NodeSet) {
+        if let Some(server) = self.servers.get_mut(usize::from(endpoint)) {
+            server.unreachable.push((fault, nodes));
+        }
+    }
+
+    /// Undoes a fault.
+    pub fn heal(&mut self, fault: FaultId) {
+        for server in &mut self.servers {
+            server.unreachable.retain(|(owner, _)| *owner != fault);
+        }
+    }
+
+    /// Power, processes or networks changed; `awake` are the machines that answer.
+    pub fn refresh(&mut self, now: Timestamp, awake: NodeSet, networks: &Networks) {
+        for server in &mut self.servers {
+            let reached = awake.iter().filter(|it| server.reaches(*it, networks));
+            let reached: NodeSet = reached.collect();
+            server.refresh(now, |node| reached.contains(node));
+        }
+    }
+
+    /// A node's cluster service ended while its machine runs on: its open file is closed.
+    pub fn close(&mut self, node: NodeId) {
+        self.servers.iter_mut().for_each(|it| it.close(node));
+    }
+
+    /// A node's machine stopped: no server hears of it.
+    pub fn abandon(&mut self, now: Timestamp, node: NodeId) {
+        self.servers.iter_mut().for_each(|it| it.abandon(now, node));
+    }
+
+    /// The outcome of a request and the server's latency; nothing if the server is not reached.
+    pub fn serve(
+        &mut self,
+        now: Timestamp,
+        node: NodeId,
+        request: ShareRequest,
+        networks: &Networks,
+    ) -> Option<(ShareOutcome, Duration)> {
+        if let ShareRequest::Lock(endpoint) = request
+            && self
+                .opened
+                .insert(node, endpoint)
+                .is_some_and(|it| it != endpoint)
+        {
+            self.close(node);
+        }
+        let endpoint = self.opened.get(&node).copied().unwrap_or_default();
+        let server = self.servers.get_mut(usize::from(endpoint));
+        let server = server.filter(|it| it.reaches(node, networks))?;
+        Some((server.execute(now, node, request), server.latency))
+    }
+}
 
 /// The file server of the witness share, with its one file.
 #[derive(Debug)]
@@ -36,8 +120,7 @@ pub struct Share {
 
 impl Share {
     /// A new, empty file.
-    #[must_use]
-    pub fn new(share: &WitnessShare, members: usize) -> Self {
+    fn new(share: &WitnessShare, members: usize) -> Self {
         let station = match share.host {
             ShareHost::Machine(place) => u8::try_from(members + place).ok().map(Station),
             ShareHost::Network(_) | ShareHost::Beyond(_) => None,
@@ -60,31 +143,6 @@ impl Share {
         self.holder
     }
 
-    /// From now on these nodes do not reach the server, until the fault heals.
-    pub fn cut_off(&mut self, fault: FaultId, nodes: NodeSet) {
-        self.unreachable.push((fault, nodes));
-    }
-
-    /// Takes what a fault did away.
-    pub fn heal(&mut self, fault: FaultId) {
-        self.unreachable.retain(|(owner, _)| *owner != fault);
-    }
-
-    /// The machine of the server, by place among those that are no members.
-    #[must_use]
-    pub fn machine(&self) -> Option<usize> {
-        match self.host {
-            ShareHost::Machine(place) => Some(place),
-            ShareHost::Network(_) | ShareHost::Beyond(_) => None,
-        }
-    }
-
-    /// How much longer than elsewhere its answers take.
-    #[must_use]
-    pub fn latency(&self) -> Duration {
-        self.latency
-    }
-
     /// Whether a node and the server can exchange packets.
     #[must_use]
     pub fn reaches(&self, node: NodeId, networks: &Networks) -> bool {
@@ -102,7 +160,7 @@ impl Share {
 
     /// Power, process or network of some node changed: `alive` tells whether the holder's machine
     /// answers the server.
-    pub fn refresh(&mut self, now: Timestamp, alive: impl Fn(NodeId) -> bool) {
+    fn refresh(&mut self, now: Timestamp, alive: impl Fn(NodeId) -> bool) {
         self.break_lost_session(now);
         let gone = self.holder.is_some_and(|holder| !alive(holder)) || self.orphaned;
         self.lost_since = match (gone, self.lost_since) {
@@ -111,15 +169,14 @@ impl Share {
         };
     }
 
-    /// A node's cluster service ended while its machine runs on: its open file is closed.
-    pub fn close(&mut self, node: NodeId) {
+    fn close(&mut self, node: NodeId) {
         if self.holder == Some(node) {
             self.free();
         }
     }
 
     /// A node's machine stopped: the server does not hear of it and waits for a while.
-    pub fn abandon(&mut self, now: Timestamp, node: NodeId) {
+    fn abandon(&mut self, now: Timestamp, node: NodeId) {
         if self.holder == Some(node) {
             self.orphaned = true;
             self.lost_since.get_or_insert(now);
@@ -133,16 +190,16 @@ impl Share {
     }
 
     /// Carries out a request that has reached the server.
-    pub fn execute(&mut self, now: Timestamp, node: NodeId, request: ShareRequest) -> ShareOutcome {
+    fn execute(&mut self, now: Timestamp, node: NodeId, request: ShareRequest) -> ShareOutcome {
         self.break_lost_session(now);
         let mine = self.holder == Some(node);
         match request {
-            ShareRequest::Lock if self.holder.is_none() || mine => {
+            ShareRequest::Lock(_) if self.holder.is_none() || mine => {
                 self.free();
                 self.holder = Some(node);
                 ShareOutcome::Done
             }
-            ShareRequest::Lock => ShareOutcome::Held,
+            ShareRequest::Lock(_) => ShareOutcome::Held,
             ShareRequest::Read if mine => ShareOutcome::Read(self.log),
             ShareRequest::Write(log) if mine => {
                 self.log = Some(log);
@@ -192,22 +249,22 @@ mod tests {
         let mut share = share();
         let now = Timestamp::ZERO;
         let done = ShareOutcome::Done;
-        assert_eq!(share.execute(now, node(1), ShareRequest::Lock), done);
-        let second = share.execute(now, node(2), ShareRequest::Lock);
+        assert_eq!(share.execute(now, node(1), ShareRequest::Lock(0)), done);
+        let second = share.execute(now, node(2), ShareRequest::Lock(0));
         assert_eq!(second, ShareOutcome::Held);
         assert_eq!(share.execute(now, node(1), ShareRequest::Unlock), done);
-        assert_eq!(share.execute(now, node(2), ShareRequest::Lock), done);
+        assert_eq!(share.execute(now, node(2), ShareRequest::Lock(0)), done);
     }
 
     #[test]
     fn a_lost_holder_keeps_the_file_for_a_while_and_cannot_write_afterwards() {
         let mut share = share();
         let later = |seconds| Timestamp::ZERO + Duration::from_secs(seconds);
-        share.execute(later(0), node(1), ShareRequest::Lock);
+        share.execute(later(0), node(1), ShareRequest::Lock(0));
         share.refresh(later(10), |_| false);
-        let early = share.execute(later(11), node(2), ShareRequest::Lock);
+        let early = share.execute(later(11), node(2), ShareRequest::Lock(0));
         assert_eq!(early, ShareOutcome::Held);
-        let late = share.execute(later(15), node(2), ShareRequest::Lock);
+        let late = share.execute(later(15), node(2), ShareRequest::Lock(0));
         assert_eq!(late, ShareOutcome::Done);
         let write = ShareRequest::Write(WitnessLog::default());
         let stale = share.execute(later(16), node(1), write);
@@ -218,12 +275,12 @@ mod tests {
     fn the_file_of_a_machine_that_stopped_and_booted_again_is_closed_after_a_while() {
         let mut share = share();
         let later = |seconds| Timestamp::ZERO + Duration::from_secs(seconds);
-        share.execute(later(0), node(1), ShareRequest::Lock);
+        share.execute(later(0), node(1), ShareRequest::Lock(0));
         share.abandon(later(10), node(1));
         share.refresh(later(11), |_| true);
-        let early = share.execute(later(12), node(2), ShareRequest::Lock);
+        let early = share.execute(later(12), node(2), ShareRequest::Lock(0));
         assert_eq!(early, ShareOutcome::Held);
-        let late = share.execute(later(15), node(2), ShareRequest::Lock);
+        let late = share.execute(later(15), node(2), ShareRequest::Lock(0));
         assert_eq!(late, ShareOutcome::Done);
     }
 
@@ -231,10 +288,10 @@ mod tests {
     fn a_holder_that_comes_back_in_time_keeps_the_file() {
         let mut share = share();
         let later = |seconds| Timestamp::ZERO + Duration::from_secs(seconds);
-        share.execute(later(0), node(1), ShareRequest::Lock);
+        share.execute(later(0), node(1), ShareRequest::Lock(0));
         share.refresh(later(10), |_| false);
         share.refresh(later(12), |_| true);
-        let second = share.execute(later(20), node(2), ShareRequest::Lock);
+        let second = share.execute(later(20), node(2), ShareRequest::Lock(0));
         assert_eq!(second, ShareOutcome::Held);
     }
 }

@@ -3,7 +3,6 @@
 use base::DiskId;
 use middle::settings::Witness;
 use plan::Plan;
-use top::rcm::ResourceParameters;
 
 /// The partition tables of disks carry this signature, and the disk's number on top.
 const SIGNATURE: u32 = 0x4c41_0000;
@@ -17,16 +16,16 @@ pub fn volume_of(plan: &Plan, disk: &plan::Disk) -> Vec<volume::Piece> {
         block_bytes: disk.block_bytes,
         signature: SIGNATURE + u32::from(disk.id.0),
     };
-    let reserve = if may_be_witness(plan, disk) {
-        volume::Reserve::Copy
-    } else if is_shared(plan, disk.id) || is_written(plan, disk.id) {
-        volume::Reserve::SharedFile
-    } else {
-        volume::Reserve::Nothing
-    };
     let name = plan.names.disks.get(usize::from(disk.id.0));
     let label = name.map_or("", |name| name.lun.as_str());
-    volume::format(unit, label, reserve).unwrap_or_default()
+    // An administrator can make any disk a shared volume later, and a large one the witness.
+    let reserve = match disk.can_be_witness() {
+        true => volume::Reserve::Both,
+        false => volume::Reserve::SharedFile,
+    };
+    let bare = |_| volume::format(unit, label, volume::Reserve::Nothing);
+    let pieces = volume::format(unit, label, reserve).or_else(bare);
+    pieces.unwrap_or_default()
 }
 
 /// What to write to a disk so that its volume is marked as corrupt, and on the witness the copy of
@@ -42,19 +41,6 @@ pub fn corruption_of(plan: &Plan, disk: DiskId) -> Vec<volume::Piece> {
         .into_iter()
         .chain(garbage.filter(|_| is_witness))
         .collect()
-}
-
-/// Whether a disk is the witness, or may become it because nothing else uses it.
-fn may_be_witness(plan: &Plan, disk: &plan::Disk) -> bool {
-    let uses = |it: &ResourceParameters| match it {
-        ResourceParameters::PhysicalDisk { disk: used, .. } => *used == disk.id,
-        _ => false,
-    };
-    let mut resources = plan.model.resources.values();
-    let spare = !resources.any(|it| uses(&it.parameters));
-    let bytes = disk.blocks * u64::from(disk.block_bytes);
-    let fits = bytes >= file::model::WITNESS_DISK_BYTES_MIN;
-    plan.settings.witness == Witness::Disk(disk.id) || spare && fits
 }
 
 /// Whether a disk carries a cluster shared volume.

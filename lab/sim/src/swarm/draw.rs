@@ -3,15 +3,16 @@
 
 use std::time::Duration;
 
-use base::{DiskId, Feature, Generation, GroupId, NetworkId, NodeId, NodeSet, ResourceId, Rng};
+use base::{DiskId, Feature, GroupId, NetworkId, NodeId, NodeSet, ResourceId, Rng};
 use file::model::{Directory, Lab};
 use plan::Plan;
 use surroundings::net::{Burst, Impairment, Rule, Stations};
 use surroundings::script::Behaviour;
 use surroundings::{Fault, MachineFault, storage};
 
-use super::{Act, Deed, SwarmPlan, requests};
-use crate::shape::{Shape, WitnessShape};
+use super::outline::{another_release, draw_shape};
+use super::{Act, Deed, SwarmPlan, operations, requests};
+use crate::shape::Shape;
 use crate::world::Options;
 
 /// Random stream of plans.
@@ -22,8 +23,6 @@ const BYTES_STREAM: u64 = 0x401;
 const VOLUME_STREAM: u64 = 0x402;
 /// Random stream of whether there is a domain.
 const DOMAIN_STREAM: u64 = 0x403;
-/// Random stream of whether another release is attacked than seeds had at first.
-const RELEASE_STREAM: u64 = 0x404;
 /// Nothing breaks before the cluster has had time to form.
 pub(super) const QUIET: Duration = Duration::from_secs(30);
 
@@ -90,6 +89,7 @@ pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
             .lab();
             let has_domain = Rng::new(seed, DOMAIN_STREAM).below(6) == 0;
             lab.directory = has_domain.then(|| Directory::of_domain("corp.example"));
+            operations::equip(seed, &mut lab);
             (plain, lab)
         }
     };
@@ -109,7 +109,8 @@ pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
     // `run` says why a lab cannot be built.
     let old = Plan::new(&plain).map(|cluster| Drawer::new(&cluster, &mut rng).acts(length));
     let new = Plan::new(&lab).map(|cluster| requests::acts(seed, &cluster, length));
-    let acts = [old, new].into_iter().flatten().flatten().collect();
+    let mut acts = [old, new].into_iter().flatten().flatten().collect();
+    operations::draw(seed, &lab, length, &mut acts);
     SwarmPlan {
         seed,
         lab,
@@ -117,74 +118,6 @@ pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
         length,
         acts,
     }
-}
-
-/// Most bugs need few nodes.
-fn draw_shape(rng: &mut Rng) -> Shape {
-    let nodes = match rng.below(100) {
-        0..30 => 2,
-        30..62 => 3,
-        62..77 => 4,
-        77..92 => 5,
-        92..96 => 7,
-        96..99 => 8,
-        _ => 16,
-    };
-    let witness = match rng.below(10) {
-        0..3 => WitnessShape::None,
-        3..7 => WitnessShape::Disk,
-        7..9 => WitnessShape::Share,
-        _ => WitnessShape::DiskOnly,
-    };
-    let generation = match rng.below(4) {
-        0 => Generation::V2008R2,
-        1 => Generation::V2012R2,
-        _ => Generation::V2022,
-    };
-    Shape {
-        nodes,
-        networks: if rng.chance(500_000) { 2 } else { 1 },
-        witness,
-        fenced_groups: small(rng, 3),
-        unfenced_groups: small(rng, 3),
-        shared_volumes: 0,
-        generation,
-        service_restart: None,
-    }
-}
-
-/// A quarter of the seeds attacks a release that is not among those of [`draw_shape`].
-fn another_release(seed: u64, shape: Shape) -> Shape {
-    let mut rng = Rng::new(seed, RELEASE_STREAM);
-    let generation = match rng.below(20) {
-        0 => Generation::V2003,
-        1 => Generation::V2008,
-        2 => Generation::V2012,
-        3 => Generation::V2016,
-        4 => Generation::V2019,
-        _ => return shape,
-    };
-    if !generation.has(Feature::QuorumDevice) {
-        return Shape {
-            generation,
-            ..shape
-        };
-    }
-    // A cluster of 2003 has eight nodes at most; its quorum is a disk or a majority of the nodes.
-    let witness = match shape.witness {
-        WitnessShape::None | WitnessShape::Share => WitnessShape::None,
-        WitnessShape::Disk | WitnessShape::DiskOnly => WitnessShape::DiskOnly,
-    };
-    Shape {
-        generation,
-        witness,
-        nodes: shape.nodes.min(8),
-        ..shape
-    }
-}
-
-fn small(rng: &mut Rng, below: u64) -> u8 {
-    u8::try_from(rng.below(below)).unwrap_or(0)
 }
 
 struct Drawer<'a> {

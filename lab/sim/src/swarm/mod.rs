@@ -3,6 +3,8 @@
 
 mod draw;
 mod exempted;
+mod operations;
+mod outline;
 mod phases;
 mod recovery;
 mod requests;
@@ -29,6 +31,7 @@ use crate::world::Options;
 
 pub use draw::plan;
 pub use exempted::Exemptions;
+pub use operations::Operation;
 pub use phases::{run, run_kept, run_watched};
 pub use shrink::{Shrunk, shrink};
 
@@ -76,21 +79,35 @@ pub enum Deed {
     UpdateFunctionalLevel,
     /// A program on a node reads a page of a shared volume, or writes this to it.
     UseVolume(base::ResourceId, base::NodeId, Option<u64>),
+    /// Changes the use of a disk, the witness or the fault domains, or fails groups back.
+    Operate(Operation),
 }
 
 impl Deed {
-    /// What the administrator asks the cluster for; nothing where the machine is asked.
+    /// What the administrator asks the cluster for; nothing where the machine is asked, or
+    /// where the command depends on what the cluster has by then.
     #[must_use]
     pub fn command(self) -> Option<AdminCommand> {
         Some(match self {
             Self::MoveGroup(group) => AdminCommand::MoveGroup { group, to: None },
             Self::Pause(node, drain) => AdminCommand::PauseNode { node, drain },
-            Self::Resume(node) => AdminCommand::ResumeNode { node },
+            Self::Resume(node) => AdminCommand::ResumeNode {
+                node,
+                failback: None,
+            },
             Self::FailResource(resource) => AdminCommand::FailResource { resource },
-            Self::SetQuorum(witness, disk_only) => AdminCommand::SetQuorum { witness, disk_only },
+            Self::SetQuorum(witness, disk_only) => AdminCommand::SetQuorum {
+                witness,
+                endpoint: 0,
+                disk_only,
+            },
             Self::Evict(node) => AdminCommand::EvictNode { node },
             Self::UpdateFunctionalLevel => AdminCommand::UpdateFunctionalLevel,
-            Self::PreventQuorum(_) | Self::ForceQuorum(_) | Self::Add(_) | Self::Upgrade(_) => {
+            Self::PreventQuorum(_)
+            | Self::ForceQuorum(_)
+            | Self::Add(_)
+            | Self::Upgrade(_)
+            | Self::Operate(_) => {
                 return None;
             }
             Self::UseVolume(resource, at, value) => {

@@ -16,7 +16,7 @@ use play::stage::Stage;
 use surroundings::{FaultId, Life};
 use top::api::AdminCommand;
 
-use super::{Act, Deed, Exemptions, Failure, Outcome, SwarmPlan};
+use super::{Act, Deed, Exemptions, Failure, Operation, Outcome, SwarmPlan};
 use crate::world::World;
 
 /// Runs a plan.
@@ -176,6 +176,12 @@ impl Run<'_> {
             Act::Deed(Deed::ForceQuorum(node)) => self.force_quorum(*node),
             Act::Deed(Deed::Add(node)) => self.add(*node),
             Act::Deed(Deed::Upgrade(node)) => self.upgrade(*node),
+            Act::Deed(Deed::Operate(operation)) => {
+                self.another_quorum |= matches!(operation, Operation::SetWitness(..));
+                if let Some(command) = operation.command(self.world.plan()) {
+                    self.ask(command);
+                }
+            }
             Act::Deed(deed) => self.do_deed(*deed),
         }
     }
@@ -235,7 +241,7 @@ impl Run<'_> {
             self.world.install(node, level);
             return;
         }
-        let settings = self.world.plan().settings.nodes.get(&node).cloned();
+        let settings = self.world.plan().node_settings(node).cloned();
         if let (Some(asked), Some(settings)) = (seen.quorate().first(), settings) {
             self.world.stop(node);
             self.world

@@ -114,7 +114,10 @@ impl Run<'_> {
         let out = half_added.map(|node| AdminCommand::EvictNode { node: *node });
         let paused = seen.nodes.iter();
         let paused = paused.filter(|(_, it)| it.state == NodeState::Paused);
-        let resume = paused.map(|(node, _)| AdminCommand::ResumeNode { node: *node });
+        let resume = paused.map(|(node, _)| AdminCommand::ResumeNode {
+            node: *node,
+            failback: None,
+        });
         let groups = seen.groups.iter();
         let broken =
             groups.filter(|(_, it)| it.resources > 0 && it.state != Some(GroupState::Online));

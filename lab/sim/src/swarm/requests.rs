@@ -10,7 +10,7 @@
 use std::time::Duration;
 
 use base::{Feature, Generation, NodeId, QuorumModel, ResourceId, Rng};
-use middle::settings::Witness;
+use middle::settings::{Settings, Witness};
 use nameservice::dns;
 use plan::Plan;
 use surroundings::Fault;
@@ -198,6 +198,6 @@ fn can_be_upgraded(level: Generation) -> bool {
 
 /// The request that brings the quorum back that the lab has.
 pub(super) fn planned_quorum(plan: &Plan) -> Deed {
-    let disk_only = plan.settings.model == QuorumModel::DiskOnly;
-    Deed::SetQuorum(plan.settings.witness, disk_only)
+    let first = Settings::read(&plan.hive);
+    Deed::SetQuorum(first.witness, first.model == QuorumModel::DiskOnly)
 }

@@ -29,7 +29,7 @@ impl fmt::Display for SwarmPlan {
         let mut acts: Vec<_> = (1..).zip(&self.acts).collect();
         acts.sort_by_key(|(_, (at, _))| *at);
         for (number, (at, act)) in acts {
-            let act = act_words(act, names);
+            let act = act_words(act, names, cluster.members.len());
             writeln!(f, "{number:>4} {:>10.3} s  {act}", at.as_secs_f64())?;
         }
         Ok(())
@@ -48,7 +48,7 @@ fn options_words(options: Options) -> String {
     }
 }
 
-fn act_words(act: &Act, names: &Names) -> String {
+fn act_words(act: &Act, names: &Names, members: usize) -> String {
     match act {
         Act::Break { faults, lasts } => {
             let faults: Vec<String> = faults.iter().map(|it| fault_words(it, names)).collect();
@@ -62,12 +62,18 @@ fn act_words(act: &Act, names: &Names) -> String {
             format!("an administrator forces quorum on {}", names.of_node(*node))
         }
         Act::Deed(Deed::Add(node)) => {
-            format!("an administrator adds {} again", names.of_node(*node))
+            let again = if node.index() >= members {
+                ""
+            } else {
+                " again"
+            };
+            format!("an administrator adds {}{again}", names.of_node(*node))
         }
         Act::Deed(Deed::Upgrade(node)) => {
             let node = names.of_node(*node);
             format!("an administrator gives {node} the next release")
         }
+        Act::Deed(Deed::Operate(it)) => format!("an administrator asks: {}", it.words(names)),
         Act::Deed(deed) => {
             let command = deed.command();
             let command = command.map(|command| command_words(&command, names));

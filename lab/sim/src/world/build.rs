@@ -16,9 +16,9 @@ use surroundings::names::Names;
 use surroundings::net::{Networks, Segment, Station, Stations, routers};
 use surroundings::outside::Outside;
 use surroundings::script::Scripts;
-use surroundings::share::Share;
+use surroundings::share::Shares;
 use surroundings::tap::Tap;
-use surroundings::volumes::{is_shared, is_written, volume_of};
+use surroundings::volumes::{is_written, volume_of};
 use target::{Array, Config, UnitConfig};
 use volume::{RootReader, SharedFile, Step};
 
@@ -103,7 +103,7 @@ impl<S: Service> World<S> {
         let mut clocks = rng(stream::CLOCKS);
         let storage = storage(&plan);
         let mut seat = |member: &Member| seat(member, &plan, options, &mut clocks);
-        let is_small = plan.members.len() <= BY_BYTES_MAX;
+        let is_small = plan.settings.nodes.len() <= BY_BYTES_MAX;
         let mut world = Self {
             now: Timestamp::ZERO,
             queue: Queue::new(networks.count(), ties),
@@ -115,10 +115,7 @@ impl<S: Service> World<S> {
                 ..Files::default()
             },
             storage,
-            share: plan
-                .witness_share
-                .as_ref()
-                .map(|share| Share::new(share, plan.members.len())),
+            shares: Shares::of(&plan),
             outside: Outside::with(Names::of(&plan)).beside(&plan),
             scripts: Scripts::default(),
             hosts_rng: rng(stream::HOSTS),
@@ -152,7 +149,7 @@ impl<S: Service> World<S> {
         for Seat { machine, .. } in &self.seats {
             let at = Timestamp::ZERO + Duration::from_micros(rng.below(stagger));
             let (node, what) = (machine.id, machine.first_start());
-            if machine.needs.is_empty() {
+            if machine.starts_with_lab() {
                 self.queue.push(at, Happening::Due { node, what });
             }
         }
@@ -187,8 +184,9 @@ fn networks(plan: &Plan, rng: Rng) -> Networks {
 fn seat<S>(member: &Member, plan: &Plan, options: Options, clocks: &mut Rng) -> Seat<S> {
     let number = u64::from(member.id.number());
     let mut disk = NodeDisk::new(Rng::new(options.seed, stream::DISK + number));
-    let image = plan.database_image();
-    disk.install(FileName::Hive, image);
+    if member.spare.is_none() {
+        disk.install(FileName::Hive, plan.database_image());
+    }
     let drift_max = u64::from(options.drift_ppm_max) * 1_000;
     let drift = i64::try_from(clocks.below(2 * drift_max + 1)).unwrap_or(0);
     let drift = drift - i64::try_from(drift_max).unwrap_or(0);
@@ -239,14 +237,13 @@ fn shared_file(storage: &Storage, disk: &plan::Disk) -> Option<SharedFile> {
     }
 }
 
-/// The shared files of all cluster shared volumes, with the length of a block of their disks.
+/// The shared files of all disks, with the length of a block.
 fn shared_files(plan: &Plan, storage: &Storage) -> BTreeMap<DiskId, (SharedFile, u32)> {
-    let disks = plan.disks.iter().filter(|disk| is_shared(plan, disk.id));
     let file = |disk: &plan::Disk| {
         let file = shared_file(storage, disk)?;
         Some((disk.id, (file, disk.block_bytes)))
     };
-    disks.filter_map(file).collect()
+    plan.disks.iter().filter_map(file).collect()
 }
 
 /// Where clients of shares write, by disk.

@@ -9,7 +9,7 @@ use surroundings::names::Clocks;
 use surroundings::net::{self, Station};
 use surroundings::outside::Outside;
 use surroundings::script::Behaviour;
-use surroundings::share::Share;
+use surroundings::share::Shares;
 use surroundings::{Fault, FaultId, MachineFault, storage};
 use target::Intrusion;
 use top::restype::Check;
@@ -26,8 +26,8 @@ impl<S: Service> Breakable for World<S> {
         &mut self.outside
     }
 
-    fn share_mut(&mut self) -> Option<&mut Share> {
-        self.share.as_mut()
+    fn shares_mut(&mut self) -> &mut Shares {
+        &mut self.shares
     }
 
     fn clocks(&self) -> Clocks {
@@ -135,6 +135,7 @@ impl<S: Service> Breakable for World<S> {
             | Fault::BreakOnce(_)
             | Fault::HangOnce(_)
             | Fault::WitnessUnreachable(_)
+            | Fault::EndpointDown(_)
             | Fault::Directory(_) => {}
         }
         Ok(())

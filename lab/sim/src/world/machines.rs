@@ -57,12 +57,7 @@ impl<S: Service> Machines for World<S> {
     fn surroundings_changed(&mut self) {
         self.storage.drop_sessions(&self.networks);
         let awake = self.awake();
-        let (networks, now) = (&self.networks, self.now);
-        if let Some(share) = &mut self.share {
-            let reached = awake.iter().filter(|it| share.reaches(*it, networks));
-            let reached: NodeSet = reached.collect();
-            share.refresh(now, |node| reached.contains(node));
-        }
+        self.shares.refresh(self.now, awake, &self.networks);
     }
 
     fn cut_power(&mut self, node: NodeId) {
@@ -71,17 +66,13 @@ impl<S: Service> Machines for World<S> {
         self.storage.lose_node(node);
         self.files.lose(node);
         self.outside.lose_machine(node);
-        if let Some(share) = &mut self.share {
-            share.abandon(self.now, node);
-        }
+        self.shares.abandon(self.now, node);
     }
 
     fn bury(&mut self, node: NodeId) {
         self.seats[node.index()].disk.lose_process();
         self.end_life(node);
-        if let Some(share) = &mut self.share {
-            share.close(node);
-        }
+        self.shares.close(node);
         self.share_seen();
     }
 

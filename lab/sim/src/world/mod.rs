@@ -37,7 +37,7 @@ use surroundings::Life;
 use surroundings::net::{Arrival, Networks};
 use surroundings::outside::Outside;
 use surroundings::script::Scripts;
-use surroundings::share::Share;
+use surroundings::share::{Share, Shares};
 use surroundings::tap::Tap;
 use top::api::AdminCommand;
 use top::rcm::HostCommand;
@@ -130,7 +130,7 @@ pub struct World<S: Service = Node> {
     /// The file on each cluster shared volume that nodes write in place, and the length of a block
     /// of its disk; all else on the disk is its file system.
     shared_files: BTreeMap<base::DiskId, (volume::SharedFile, u32)>,
-    share: Option<Share>,
+    shares: Shares,
     files: Files,
     outside: Outside,
     scripts: Scripts,
@@ -231,7 +231,7 @@ impl<S: Service> World<S> {
     /// The witness share, if the lab has one.
     #[must_use]
     pub fn share(&self) -> Option<&Share> {
-        self.share.as_ref()
+        self.shares.get(self.plan.settings.witness_endpoint)
     }
 
     /// What resources have put into the world.

@@ -104,10 +104,7 @@ impl<S: Service> World<S> {
 
     /// The witness share may have another holder.
     pub(super) fn share_seen(&mut self) {
-        let holder = self
-            .share
-            .as_ref()
-            .and_then(surroundings::share::Share::holder);
+        let holder = self.share().and_then(surroundings::share::Share::holder);
         if self.share_holder != holder {
             self.share_holder = holder;
             self.changes += 1;

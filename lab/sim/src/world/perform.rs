@@ -10,6 +10,7 @@ use play::checkers::Change;
 use scsi::{Command, Outcome};
 use surroundings::net::Load;
 use surroundings::share::{SHARE_DELAY, SHARE_TIMEOUT};
+use surroundings::volumes::is_shared;
 
 use super::{ForNode, Happening, World};
 use crate::disk::file_of;
@@ -166,7 +167,7 @@ impl<S: Service> World<S> {
             return;
         };
         let page = lba * u64::from(*block_bytes) / u64::from(volume::PAGE_BYTES);
-        if !file.has(page) {
+        if !file.has(page) && is_shared(&self.plan, disk) {
             let holder = self.storage.holder(disk);
             let change = Change::FileSystemWritten { disk, node, holder };
             self.judge(&change);
@@ -195,12 +196,9 @@ impl<S: Service> World<S> {
         if seat.machine.life != life || !seat.machine.powered {
             return;
         }
-        let (outcome, after) = match &mut self.share {
-            Some(share) if share.reaches(node, &self.networks) => {
-                let after = SHARE_DELAY + share.latency();
-                (share.execute(self.now, node, request), after)
-            }
-            _ => (ShareOutcome::Unreachable, SHARE_TIMEOUT),
+        let (outcome, after) = match self.shares.serve(self.now, node, request, &self.networks) {
+            Some((outcome, latency)) => (outcome, SHARE_DELAY + latency),
+            None => (ShareOutcome::Unreachable, SHARE_TIMEOUT),
         };
         let event = Event::Share { io, outcome };
         self.send_to_node(node, after, ForNode::Event(event));

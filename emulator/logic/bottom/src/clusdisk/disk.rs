@@ -172,7 +172,7 @@ impl Disk {
         if request == Request::Release {
             let dropped = std::mem::take(&mut self.waiting);
             // Readers and writers of a shared volume are still there, and wait for an answer.
-            if self.sharing.is_some() {
+            if self.is_shared() {
                 dropped.iter().for_each(|request| self.refuse(request));
             } else {
                 self.dropped.extend(dropped.into_iter().filter(is_transfer));

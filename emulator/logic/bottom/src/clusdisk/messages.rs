@@ -43,7 +43,7 @@ pub enum Request {
     /// Stop defending and give the reservation back. Ends in `Released`.
     Release,
     /// The disk carries a cluster shared volume, and these nodes may be registered beside the
-    /// owner. Holds from now on; not answered.
+    /// owner; with none it is a plain disk again. Holds from now on; not answered.
     Share { with: NodeSet },
     /// Register beside the owner, without the reservation, and see to it that this stays so until
     /// `Arbitrate` or `Release`. Answered by `Attached` whenever that changes, or by `Fenced`.

@@ -56,6 +56,11 @@ impl Disk {
         key != self.key && !spared
     }
 
+    /// Whether the disk carries a shared volume now.
+    pub(super) fn is_shared(&self) -> bool {
+        self.sharing.as_ref().is_some_and(|it| !it.with.is_empty())
+    }
+
     pub(super) fn share(&mut self, with: NodeSet) {
         let sharing = self.sharing.get_or_insert_default();
         if sharing.with != with {
@@ -140,7 +145,8 @@ impl Disk {
     /// The root of the volume was listed. The owner of a shared volume marks it first.
     pub(super) fn listed(&mut self, root: &Root) {
         let block_bytes = self.block_bytes.unwrap_or(PAGE_BYTES);
-        let marked = self.sharing.as_ref().map(|it| it.boot.is_some());
+        let sharing = self.sharing.as_ref().filter(|_| self.is_shared());
+        let marked = sharing.map(|it| it.boot.is_some());
         if marked.is_some()
             && let Some(file) = SharedFile::find(root, block_bytes)
         {

@@ -18,6 +18,7 @@ mod state;
 mod tests;
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::time::Duration;
 
 use base::{DiskId, Manager, NodeId, Notice, Outbox, Timestamp, VolumeState};
@@ -86,9 +87,12 @@ impl Csvfs {
         mut roles: BTreeMap<DiskId, Role>,
         out: &mut Outbox<Output>,
     ) {
-        let known: Vec<DiskId> = self.volumes.keys().copied().collect();
-        for disk in known {
-            roles.entry(disk).or_default();
+        for (disk, volume) in &mut self.volumes {
+            if let Entry::Vacant(gone) = roles.entry(*disk) {
+                // No coordinator will come back, so nothing waits for one.
+                gone.insert(Role::default());
+                volume.enter(cx, *disk, VolumeState::Offline, false, out);
+            }
         }
         for (disk, role) in roles {
             let volume = self.volumes.entry(disk).or_insert_with(Volume::new);

@@ -5,9 +5,9 @@ use base::{IoId, WitnessLog};
 /// One operation on the witness share. The shell answers each exactly once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ShareRequest {
-    /// Open `witness.log` for this node alone. The server breaks the hold of a node whose session
-    /// it has lost.
-    Lock,
+    /// Open `witness.log` on this endpoint for this node alone; the other requests go to the file
+    /// that was opened last. The server breaks the hold of a node whose session it has lost.
+    Lock(u8),
     /// Read what was last written.
     Read,
     /// Write the file; only while locked.
@@ -32,6 +32,8 @@ pub enum ShareOutcome {
 /// What the client of the witness share hears.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Input {
+    /// From the settings: the share or cloud account that is the witness.
+    Configure { endpoint: u8 },
     /// From rcm: get the lock, waiting ArbitrationDelay first unless this node owns the core
     /// group.
     Arbitrate { owns_core_group: bool },
@@ -60,5 +62,5 @@ pub enum Output {
     Remembers { log: Option<WitnessLog> },
 }
 
-wire::codec!(enum ShareRequest { 0 = Lock, 1 = Read, 2 = Write(log), 3 = Unlock });
+wire::codec!(enum ShareRequest { 0 = Lock(endpoint), 1 = Read, 2 = Write(log), 3 = Unlock });
 wire::codec!(enum ShareOutcome { 0 = Done, 1 = Read(log), 2 = Held, 3 = Unreachable });

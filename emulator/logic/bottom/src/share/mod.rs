@@ -45,6 +45,7 @@ enum Timer {
 #[derive(Debug)]
 pub struct Share {
     state: State,
+    endpoint: u8,
     arbitration_delay: Duration,
     flight: Option<(IoId, ShareRequest)>,
     next_io: u64,
@@ -64,6 +65,7 @@ impl Share {
     pub fn new(arbitration_delay: Duration) -> Self {
         Self {
             state: State::default(),
+            endpoint: 0,
             arbitration_delay,
             flight: None,
             next_io: 0,
@@ -95,6 +97,14 @@ impl Share {
         }
     }
 
+    /// What the old endpoint still answers says nothing about the new one.
+    fn configure(&mut self, endpoint: u8) {
+        if std::mem::replace(&mut self.endpoint, endpoint) != endpoint {
+            self.locked |= self.flight.take().is_some();
+            self.release();
+        }
+    }
+
     fn release(&mut self) {
         self.state = State::Idle;
         self.timers = Timers::default();
@@ -123,7 +133,7 @@ impl Share {
                 self.lose(true, out);
                 self.unlock_later(cx);
             }
-            (ShareRequest::Lock, _) => {
+            (ShareRequest::Lock(_), _) => {
                 self.locked = true;
                 if self.state == State::ExpectLock {
                     self.state = State::ExpectTag;
@@ -171,7 +181,7 @@ impl Share {
                 }
                 ShareRequest::Unlock
             }
-            State::ExpectLock => ShareRequest::Lock,
+            State::ExpectLock => ShareRequest::Lock(self.endpoint),
             State::ExpectTag => ShareRequest::Read,
             State::Held => match self.unwritten.take() {
                 Some(log) => ShareRequest::Write(log),
@@ -205,6 +215,7 @@ impl Manager for Share {
     fn handle(&mut self, cx: &mut Context<'_>, input: Input, out: &mut Outbox<Output>) {
         match input {
             Input::Arbitrate { owns_core_group } => self.arbitrate(cx, owns_core_group),
+            Input::Configure { endpoint } => self.configure(endpoint),
             Input::Release => self.release(),
             // Said before the file was given back: whoever has it next may know more.
             Input::Remember(_) if self.remembered.is_none() => {}

@@ -82,7 +82,7 @@ fn the_core_groups_owner_goes_first_and_others_wait_six_seconds() {
     let said = owner.call(Some(Input::Arbitrate {
         owns_core_group: true,
     }));
-    assert_eq!(asked(&said), [ShareRequest::Lock]);
+    assert_eq!(asked(&said), [ShareRequest::Lock(0)]);
     let mut other = Bench::new();
     assert!(
         other
@@ -96,7 +96,7 @@ fn the_core_groups_owner_goes_first_and_others_wait_six_seconds() {
         Some(Timestamp::ZERO + Duration::from_secs(6))
     );
     other.now = Timestamp::ZERO + Duration::from_secs(6);
-    assert_eq!(asked(&other.call(None)), [ShareRequest::Lock]);
+    assert_eq!(asked(&other.call(None)), [ShareRequest::Lock(0)]);
 }
 
 #[test]

@@ -52,7 +52,8 @@ fn promised(facts: &Facts) -> Option<Settings> {
     let (next, now) = (Settings::read(&hive), &facts.settings);
     let disk_only = [next.model, now.model].contains(&QuorumModel::DiskOnly);
     let owned = next.witness != Witness::None;
-    let decides = owned && next.witness != now.witness || disk_only && next.model != now.model;
+    let other = (next.witness, next.witness_endpoint) != (now.witness, now.witness_endpoint);
+    let decides = owned && other || disk_only && next.model != now.model;
     (!decides).then_some(next)
 }
 

@@ -68,6 +68,7 @@ pub fn adjust(
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Basis {
     pub(super) witness: Witness,
+    pub(super) endpoint: u8,
     model: QuorumModel,
     votes: BTreeMap<NodeId, u32>,
     dynamic: bool,
@@ -80,6 +81,7 @@ impl Basis {
         let nodes = settings.nodes.iter();
         Self {
             witness: settings.witness,
+            endpoint: settings.witness_endpoint,
             model: settings.model,
             votes: nodes.map(|(node, known)| (*node, known.weight)).collect(),
             dynamic: settings.dynamic_quorum,

@@ -23,7 +23,7 @@ impl Quorum {
         if before == now {
             return;
         }
-        if before.witness != now.witness {
+        if (before.witness, before.endpoint) != (now.witness, now.endpoint) {
             self.replace_witness(cx, before.witness, out);
         }
     }

@@ -22,12 +22,12 @@ impl Witness {
 
     /// The value under the key `Quorum` that names it, with its number; none without a witness.
     #[must_use]
-    pub fn value(self) -> Option<(&'static str, u32)> {
+    pub fn value(self, endpoint: u8) -> Option<(&'static str, u32)> {
         match self {
             Self::None => None,
             Self::Disk(disk) => Some(("Disk", disk.0.into())),
-            Self::Share => Some(("Share", 1)),
-            Self::Cloud => Some(("Cloud", 1)),
+            Self::Share => Some(("Share", u32::from(endpoint) + 1)),
+            Self::Cloud => Some(("Cloud", u32::from(endpoint) + 1)),
         }
     }
 

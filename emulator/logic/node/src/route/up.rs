@@ -444,7 +444,7 @@ impl Node {
         }
     }
 
-    /// Tells topology, security and clusdisk what the settings say.
+    /// Tells topology, security, share and clusdisk what the settings say.
     pub(super) fn configure(&mut self) {
         let settings = self.middle.neighbourhood().into_owned();
         middle!(self, topology, handle, topology::Input::SettingsChanged);
@@ -456,6 +456,8 @@ impl Node {
             names: names.map(|(id, node)| (*id, node.name.clone())).collect(),
         };
         bottom!(self, security, handle, input);
+        let endpoint = settings.witness_endpoint;
+        bottom!(self, share, handle, share::Input::Configure { endpoint });
         let input = clusdisk::Input::Configure {
             interval: settings.disk_arbitration_interval,
             challenge_wait: settings.disk_challenge_wait,

@@ -3,6 +3,7 @@
 //! Properties go by the names that administrators know; `property` has their table.
 
 mod description;
+pub mod fault_domains;
 mod hang;
 mod kept;
 pub mod private;
@@ -10,7 +11,7 @@ pub mod property;
 
 use std::collections::BTreeMap;
 
-use base::{GroupId, NetworkId, NodeId, ResourceId};
+use base::{DiskId, GroupId, NetworkId, NodeId, ResourceId};
 use bottom::csvfs::PageIo;
 use middle::database::Value;
 use middle::settings::{NodeSettings, Witness};
@@ -19,7 +20,12 @@ pub use base::code;
 pub use description::Described;
 pub use hang::{HangPolicy, HangRecovery};
 
+use fault_domains::{FaultDomain, FaultDomainChange};
+
 use crate::rcm::model::{GroupSettings, ResourceSettings};
+
+/// The group of the disks that no role uses (2008 and later).
+pub const AVAILABLE_STORAGE: &str = "Available Storage";
 
 /// One request of an administrator. Any member takes it; it reaches the owner by itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,8 +55,11 @@ pub enum AdminCommand {
     PauseNode { node: NodeId, drain: bool },
     /// Let a node take no new groups, and move its groups to another one (2012 and later).
     DrainTo { node: NodeId, to: NodeId },
-    /// End a pause.
-    ResumeNode { node: NodeId },
+    /// End a pause, and move the groups back that were drained from the node if that is asked for.
+    ResumeNode {
+        node: NodeId,
+        failback: Option<DrainFailback>,
+    },
     /// CLUSCTL_RESOURCE_SET_MAINTENANCE_MODE of a disk: what its health checks answer is ignored.
     /// `at` names the node that has to own it, as the product's call can.
     SetMaintenanceMode {
@@ -114,8 +123,23 @@ pub enum AdminCommand {
     /// (Update-ClusterFunctionalLevel).
     UpdateFunctionalLevel,
     /// Change the quorum model: another witness, or whether the disk counts alone
-    /// (Set-ClusterQuorum).
-    SetQuorum { witness: Witness, disk_only: bool },
+    /// (Set-ClusterQuorum). `endpoint` tells file shares and cloud accounts apart.
+    SetQuorum {
+        witness: Witness,
+        endpoint: u8,
+        disk_only: bool,
+    },
+    /// Put a disk that is not clustered yet into Available Storage, online (Add-ClusterDisk).
+    AddDisk { disk: DiskId },
+    /// As `ChangeResourceGroup`, to an Available Storage that does not exist yet.
+    MoveToAvailableStorage { resource: ResourceId },
+    /// As `MoveGroup`, for an Available Storage that does not exist yet.
+    PlaceAvailableStorage { to: Option<NodeId> },
+    /// Make a disk of Available Storage a Cluster Shared Volume in a group of its own, or return it
+    /// (Add-ClusterSharedVolume, Remove-ClusterSharedVolume).
+    SetSharedVolume { resource: ResourceId, shared: bool },
+    /// Change the tree of fault domains (2016 and later).
+    ChangeFaultDomains { change: FaultDomainChange },
     /// Make a group (Add-ClusterGroup), with resources if any are given; it stays offline until
     /// somebody brings it online. The resources have numbers that settings and dependencies refer
     /// to; the cluster gives its own.
@@ -124,7 +148,7 @@ pub enum AdminCommand {
         resources: BTreeMap<ResourceId, ResourceSettings>,
     },
     /// Delete a group that is offline (Remove-ClusterGroup), with its resources if that is asked
-    /// for; else it has to be empty.
+    /// for; else it has to be empty. Its disks return to Available Storage.
     DeleteGroup {
         group: GroupId,
         with_resources: bool,
@@ -170,12 +194,12 @@ impl AdminCommand {
     #[must_use]
     pub fn needs_lock(&self) -> bool {
         match self {
-            Self::EvictNode { .. } | Self::AddNode { .. } | Self::SetQuorum { .. } => true,
+            Self::EvictNode { .. } | Self::ChangeFaultDomains { .. } => true,
             other => other.changes_objects(),
         }
     }
 
-    /// Whether it makes, deletes or renames groups or resources, or ties them together differently.
+    /// Whether it adds a node, or creates, deletes, renames or rearranges groups or resources.
     #[must_use]
     pub fn changes_objects(&self) -> bool {
         if let Self::SetProperty { name, .. } = self {
@@ -186,6 +210,12 @@ impl AdminCommand {
         matches!(
             self,
             Self::CreateGroup { .. }
+                | Self::AddNode { .. }
+                | Self::SetQuorum { .. }
+                | Self::AddDisk { .. }
+                | Self::MoveToAvailableStorage { .. }
+                | Self::PlaceAvailableStorage { .. }
+                | Self::SetSharedVolume { .. }
                 | Self::DeleteGroup { .. }
                 | Self::CreateResource { .. }
                 | Self::DeleteResource { .. }
@@ -223,6 +253,15 @@ pub struct MoveRules {
     pub returns: bool,
     /// 32: it comes online beside groups that it avoids, even where that is enforced.
     pub ignores_affinity: bool,
+}
+
+/// Which drained groups return to a node that resumes (Resume-ClusterNode -Failback).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DrainFailback {
+    /// All of them.
+    Immediate,
+    /// Those whose failback policy allows it at this hour.
+    Policy,
 }
 
 /// What has properties.
@@ -270,8 +309,11 @@ pub enum AdminReply {
     Properties { values: Vec<(String, Value)> },
     /// Objects, kind by kind.
     Objects { entries: Vec<Entry> },
-    /// Objects with all that is known of them, kind by kind.
-    Description { objects: Vec<Described> },
+    /// Objects with all that is known of them, kind by kind, and the fault domains.
+    Description {
+        objects: Vec<Described>,
+        fault_domains: Vec<(u32, FaultDomain)>,
+    },
     /// Not carried out. `code` is the product's error number; `definite` tells whether it
     /// certainly had no effect.
     Refused {
@@ -289,7 +331,7 @@ wire::codec!(enum AdminCommand {
     4 = OfflineResource { resource },
     5 = FailResource { resource },
     6 = PauseNode { node, drain },
-    7 = ResumeNode { node },
+    7 = ResumeNode { node, failback },
     8 = SetMaintenanceMode { resource, on, at },
     9 = ControlResource { resource, code, input },
     10 = ControlType { label, code, input },
@@ -301,8 +343,13 @@ wire::codec!(enum AdminCommand {
     16 = DrainTo { node, to },
     20 = EvictNode { node },
     21 = AddNode { node, settings },
-    22 = SetQuorum { witness, disk_only },
+    22 = SetQuorum { witness, endpoint, disk_only },
     23 = UpdateFunctionalLevel,
+    24 = AddDisk { disk },
+    25 = MoveToAvailableStorage { resource },
+    26 = PlaceAvailableStorage { to },
+    27 = SetSharedVolume { resource, shared },
+    28 = ChangeFaultDomains { change },
     30 = VolumeIo { resource, at, io },
     31 = QueueMove { group, to },
     32 = ListObjects,
@@ -320,6 +367,7 @@ wire::codec!(enum AdminCommand {
     49 = CreateResourceType { name, display_name, dll },
     50 = DeleteResourceType { name },
 });
+wire::codec!(enum DrainFailback { 0 = Immediate, 1 = Policy });
 wire::codec!(struct MoveRules { ignores_lock, returns, ignores_affinity });
 wire::codec!(enum Object {
     0 = Cluster,
@@ -338,5 +386,5 @@ wire::codec!(enum AdminReply {
     3 = Value { value },
     4 = Properties { values },
     5 = Objects { entries },
-    6 = Description { objects },
+    6 = Description { objects, fault_domains },
 });

@@ -58,6 +58,7 @@ use resources::hosts::Hosts;
 use resources::policy::Window;
 use resources::resource::{Resource, Timer};
 use storage::volumes::Volumes;
+pub use storage::witness::witness_in;
 use turn::Turn;
 
 /// The resource control manager of one node.

@@ -1,28 +1,36 @@
 //! Taking a changed database over: groups and resources are read anew where an update or a new
 //! replica touched them.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use base::{GroupId, Notice, ResourceId};
-use middle::database::{Change, HiveChange};
+use base::{GroupId, Notice, ResourceId, ResourceState};
+use middle::database::{Change, Hive, HiveChange};
 
 use super::Rcm;
 use super::model::Model;
 use super::turn::Turn;
 use crate::rcm::groups::group::Group;
+use crate::rcm::requests::disks::disk_in;
 use crate::rcm::resources::resource::{Place, Resource};
+use crate::rcm::resources::state::Cause;
 
 impl Rcm {
     /// Reads groups and resources anew; a hive that makes no sense leaves the old ones in force.
     pub(crate) fn reload_model(&mut self, turn: &mut Turn<'_, '_>) {
         let hive = &turn.middle().hive;
         let read = self.model.reread(&self.model_source, hive);
+        let old_witness = witness_disk(&self.model_source);
         if read.is_ok() {
             self.model_source = Arc::clone(hive);
         }
         match read {
             Ok(model) if model == *self.model => {}
-            Ok(model) => self.adopt(turn, model),
+            Ok(model) => {
+                let before = self.disk_uses(old_witness);
+                self.adopt(turn, model);
+                self.remount(turn, &before);
+            }
             Err(error) => turn.notice(Notice::Refused {
                 what: format!("groups and resources of the cluster database: {error}"),
             }),
@@ -36,6 +44,10 @@ impl Rcm {
         self.volumes.read(&model);
         self.tell_disks(turn);
         let groups: Vec<GroupId> = self.groups.keys().copied().collect();
+        // The object table also has a group that the same update creates.
+        let rows = &turn.middle().objects.groups;
+        let me = turn.me();
+        let is_own = |id| groups.contains(id) || rows.get(id).is_some_and(|it| it.owner == me);
         for id in &groups {
             let Some(group) = self.groups.get_mut(id) else {
                 continue;
@@ -44,7 +56,7 @@ impl Rcm {
             let before = std::mem::replace(&mut group.order, order);
             for resource in before {
                 let settings = model.resources.get(&resource);
-                if settings.is_none_or(|it| !groups.contains(&it.group)) {
+                if settings.is_none_or(|it| !is_own(&it.group)) {
                     self.end_deleted(turn, resource);
                 }
             }
@@ -52,13 +64,42 @@ impl Rcm {
         for id in groups {
             let order = self.groups.get(&id).map(|group| group.order.clone());
             for resource in order.unwrap_or_default() {
-                if self.resources.contains_key(&resource) {
-                    self.refresh_resource(&model, resource);
-                } else {
-                    self.add_resource(&model, id, resource);
-                }
+                self.adopt_resource(&model, id, resource);
             }
             self.unsettled.insert(id);
+        }
+    }
+
+    /// A resource that comes from another group of this node keeps running.
+    pub(crate) fn adopt_resource(&mut self, model: &Model, group: GroupId, id: ResourceId) {
+        if self.resources.contains_key(&id) {
+            self.refresh_resource(model, id);
+        } else {
+            self.add_resource(model, group, id);
+        }
+    }
+
+    /// For each disk resource of this node, whether it is a shared volume and the witness.
+    fn disk_uses(&self, witness: Option<u32>) -> BTreeMap<ResourceId, [bool; 2]> {
+        let used = |id: &ResourceId| {
+            let parameters = &self.model.resources.get(id)?.parameters;
+            let is_witness = witness == Some(disk_in(parameters)?.0.into());
+            Some((*id, [parameters.shared_disk().is_some(), is_witness]))
+        };
+        self.resources.keys().filter_map(used).collect()
+    }
+
+    /// A disk with another use is released and taken again, because the volume is marked as shared
+    /// when it is mounted, and the witness replica is opened when it is reserved.
+    fn remount(&mut self, turn: &mut Turn<'_, '_>, before: &BTreeMap<ResourceId, [bool; 2]>) {
+        let now = self.disk_uses(witness_disk(&self.model_source)).into_iter();
+        for (id, _) in now.filter(|(id, used)| before.get(id).is_some_and(|it| it != used)) {
+            self.want(id, self.is_kept_online(id));
+            let state = self.state_of(id);
+            if matches!(state, ResourceState::Online | ResourceState::OnlinePending) {
+                self.transition(turn, id, Cause::OfflineBegun);
+                self.terminate(turn, id);
+            }
         }
     }
 
@@ -72,6 +113,10 @@ impl Rcm {
         }
         self.remove_resource(id);
     }
+}
+
+fn witness_disk(hive: &Hive) -> Option<u32> {
+    hive.dword("Quorum", "Disk")
 }
 
 /// Whether a change touches what the model is read from.

@@ -17,6 +17,7 @@ use super::turn::Turn;
 use super::{Output, Rcm};
 use crate::api::{AdminCommand, code};
 use crate::rcm::requests::commands::{Origin, Refusal};
+use crate::rcm::requests::evict::is_being_evicted;
 
 /// How soon a proposal that met a full queue is sent again.
 const BUSY_WAIT: Duration = Duration::from_millis(100);
@@ -116,6 +117,12 @@ impl Report {
             .iter()
             .chain(sent)
             .any(|item| item.then == Then::Placed)
+    }
+
+    /// Whether a change of groups or resources was validated and is being committed.
+    pub(crate) fn is_changing_objects(&self) -> bool {
+        let mut sent = self.outstanding.iter().flat_map(|(_, items)| items);
+        sent.any(|it| matches!(&it.then, Then::Act { command, .. } if command.changes_objects()))
     }
 
     /// Whether anything waits to be sent.
@@ -235,6 +242,20 @@ impl Rcm {
         changes
     }
 
+    /// The object table has taken a state. If it is not from this node, which runs the resource,
+    /// it came with a change of group or from the owner before that, and may need correcting.
+    pub(crate) fn state_applied(&mut self, id: ResourceId, group: GroupId, state: ResourceState) {
+        if let Some(record) = self.resources.get(&id) {
+            // No report equals a pending state, so one follows that has the right group.
+            let shown = match record.group == group {
+                true => state,
+                false => ResourceState::OnlinePending,
+            };
+            self.report.reported.insert(id, shown);
+            self.report.touch(id);
+        }
+    }
+
     /// A proposal ended.
     pub(crate) fn proposal_done(
         &mut self,
@@ -276,6 +297,9 @@ impl Rcm {
                     .push(Vec::new(), Then::Judge { origin, command });
             }
             Then::Act { origin, command } => {
+                if command.changes_objects() {
+                    self.unsettled.extend(self.groups.keys().copied());
+                }
                 self.act(turn, &command);
                 self.answer_done(turn, origin);
             }
@@ -300,8 +324,9 @@ impl Rcm {
     /// Nothing of these items happens, or nobody knows; commands are answered accordingly.
     fn end_items(&mut self, turn: &mut Turn<'_, '_>, items: Vec<Item>, definite: bool) {
         for item in items {
-            if let Then::Act { origin, .. } | Then::Judge { origin, .. } = item.then {
-                self.answer_no_quorum(turn, origin, definite);
+            if let Then::Act { origin, command } | Then::Judge { origin, command } = item.then {
+                let has_begun = is_half_evicted(turn, &command);
+                self.answer_no_quorum(turn, origin, definite && !has_begun);
             }
         }
         self.reread_states(turn);
@@ -333,7 +358,7 @@ impl Rcm {
 
 fn is_half_evicted(turn: &Turn<'_, '_>, command: &AdminCommand) -> bool {
     match command {
-        AdminCommand::EvictNode { node } => turn.middle().settings.nodes.contains_key(node),
+        AdminCommand::EvictNode { node } => is_being_evicted(turn, *node),
         _ => false,
     }
 }

@@ -1,7 +1,7 @@
 //! The subcommands of `looksalive cluster` and their arguments.
 
 use base::Generation;
-use clap::{Subcommand, ValueEnum};
+use clap::{Args, Subcommand, ValueEnum};
 
 #[derive(Clone, Debug, Subcommand)]
 pub(super) enum Action {
@@ -116,6 +116,9 @@ pub(super) enum Action {
         /// Bring the groups back that its drain has moved away
         #[arg(long)]
         failback: bool,
+        /// Only those whose failback policy allows it at this hour
+        #[arg(long, requires = "failback")]
+        by_policy: bool,
     },
     /// Start the cluster service of nodes that are no members
     Start {
@@ -181,7 +184,7 @@ pub(super) enum Action {
         /// The node
         node: String,
     },
-    /// Take a node that was evicted into the cluster again
+    /// Add an evicted node or a spare server to the cluster
     Add {
         /// The node
         node: String,
@@ -206,6 +209,24 @@ pub(super) enum Action {
         #[arg(long)]
         disk_only: bool,
     },
+    /// Add a disk to Available Storage
+    AddDisk {
+        /// The disk, as ARRAY/LUN
+        disk: String,
+    },
+    /// Make a disk of Available Storage a Cluster Shared Volume
+    AddVolume {
+        /// The disk resource
+        resource: String,
+    },
+    /// Return a Cluster Shared Volume to Available Storage
+    RemoveVolume {
+        /// The volume, as GROUP/RESOURCE
+        resource: String,
+    },
+    /// Create, change or delete a site, rack or chassis; `snapshot` lists them
+    #[command(subcommand)]
+    FaultDomain(FaultDomainAction),
     /// Bring the computer object of a network name back in order, whatever has become of it
     Repair {
         /// The network name, as GROUP/RESOURCE
@@ -216,6 +237,56 @@ pub(super) enum Action {
         /// The resource, as GROUP/RESOURCE
         resource: String,
     },
+}
+
+#[derive(Clone, Debug, Subcommand)]
+pub(super) enum FaultDomainAction {
+    /// Create a fault domain
+    Create {
+        /// Its level
+        #[arg(value_enum)]
+        kind: FaultDomainKind,
+        /// Its name
+        name: String,
+        #[command(flatten)]
+        details: FaultDomainDetails,
+    },
+    /// Change a fault domain, or put a node into one
+    Set {
+        /// The site, rack, chassis or node
+        name: String,
+        /// Its new name
+        #[arg(long, value_name = "NAME")]
+        rename: Option<String>,
+        #[command(flatten)]
+        details: FaultDomainDetails,
+    },
+    /// Delete an empty fault domain
+    Delete {
+        /// Its name
+        name: String,
+    },
+}
+
+#[derive(Clone, Debug, Args)]
+pub(super) struct FaultDomainDetails {
+    /// The fault domain that it is in; '' for none
+    #[arg(long, value_name = "NAME")]
+    pub parent: Option<String>,
+    /// What it is, as free text
+    #[arg(long, value_name = "TEXT")]
+    pub description: Option<String>,
+    /// Where it is, as free text
+    #[arg(long, value_name = "TEXT")]
+    pub location: Option<String>,
+}
+
+/// The levels of fault domains that can be created.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(super) enum FaultDomainKind {
+    Site,
+    Rack,
+    Chassis,
 }
 
 /// Kinds of objects.

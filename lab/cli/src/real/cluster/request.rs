@@ -2,7 +2,7 @@
 
 use admin::{Operation, Request, StartOption, Target, Value, Witness};
 
-use super::commands::{Action, Kind, Switch, WitnessKind};
+use super::commands::{Action, FaultDomainAction, FaultDomainKind, Kind, Switch, WitnessKind};
 
 /// The request, or what the arguments lack that the parser cannot check.
 pub(super) fn request(action: Action, wait: Option<u32>) -> Result<Request, &'static str> {
@@ -130,7 +130,19 @@ fn operation(action: Action) -> Result<Operation, &'static str> {
             to,
         } => Operation::DrainNode { node, to },
         Action::Pause { node, .. } => Operation::PauseNode { node },
-        Action::Resume { node, failback } => Operation::ResumeNode { node, failback },
+        Action::Resume {
+            node,
+            failback,
+            by_policy,
+        } => Operation::ResumeNode {
+            node,
+            failback,
+            by_policy,
+        },
+        Action::AddDisk { disk } => Operation::AddDisk { disk },
+        Action::AddVolume { resource } => Operation::AddSharedVolume { resource },
+        Action::RemoveVolume { resource } => Operation::RemoveSharedVolume { resource },
+        Action::FaultDomain(action) => fault_domain(action),
         Action::Start {
             nodes,
             force_quorum,
@@ -230,5 +242,39 @@ fn witness(kind: WitnessKind, name: Option<String>) -> Result<Witness, &'static 
         (WitnessKind::None, Some(_)) => Err("`none` takes no name"),
         (WitnessKind::Disk, None) => Err("which disk? name it as ARRAY/LUN"),
         (WitnessKind::Share | WitnessKind::Cloud, None) => Err("which endpoint?"),
+    }
+}
+
+fn fault_domain(action: FaultDomainAction) -> Operation {
+    match action {
+        FaultDomainAction::Create {
+            kind,
+            name,
+            details,
+        } => Operation::CreateFaultDomain {
+            domain: admin::FaultDomain {
+                name,
+                kind: match kind {
+                    FaultDomainKind::Site => admin::FaultDomainKind::Site,
+                    FaultDomainKind::Rack => admin::FaultDomainKind::Rack,
+                    FaultDomainKind::Chassis => admin::FaultDomainKind::Chassis,
+                },
+                parent: details.parent,
+                description: details.description,
+                location: details.location,
+            },
+        },
+        FaultDomainAction::Set {
+            name,
+            rename,
+            details,
+        } => Operation::SetFaultDomain {
+            name,
+            new_name: rename,
+            parent: details.parent,
+            description: details.description,
+            location: details.location,
+        },
+        FaultDomainAction::Delete { name } => Operation::DeleteFaultDomain { name },
     }
 }

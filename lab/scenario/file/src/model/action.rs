@@ -51,8 +51,10 @@ pub enum PropertyOwner {
 }
 
 /// What an administrator does.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq)]
 pub enum Action {
+    /// An operation that needs no selector.
+    Operation(admin::Operation),
     /// Moves a group; no target: the best possible node.
     MoveGroup {
         /// The group.
@@ -100,6 +102,13 @@ pub enum Action {
     Drain(Selector),
     /// Ends pause and drain.
     Resume(Selector),
+    /// As resume, and the groups that were drained move back.
+    FailBack {
+        /// The nodes.
+        nodes: Selector,
+        /// Only those whose failback policy allows it at this hour.
+        by_policy: bool,
+    },
     /// Starts the cluster service of nodes.
     Start {
         /// The nodes; in 2003 with `force-quorum` also the ones that the majority is counted among.
@@ -111,7 +120,7 @@ pub enum Action {
     Stop(Selector),
     /// Takes nodes out of the cluster's configuration.
     Evict(Selector),
-    /// Takes nodes that were evicted into the cluster again.
+    /// Adds evicted nodes or spare servers to the cluster.
     Add(Selector),
     /// Nodes restart with another release of the product.
     Upgrade {

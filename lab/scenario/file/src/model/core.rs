@@ -42,8 +42,9 @@ impl Lab {
         }
     }
 
-    /// The disks that neither a group nor the quorum uses, as a group.
-    pub(crate) fn available_storage(&self) -> Group {
+    /// The disks that neither a group nor the quorum uses, as a group; without those that are
+    /// `added` by a step.
+    pub(crate) fn available_storage(&self, added: &[String]) -> Group {
         let groups = self.cluster.groups.iter();
         let used: Vec<&LunRef> = groups
             .flat_map(|group| &group.resources)
@@ -55,7 +56,8 @@ impl Lab {
             })
             .collect();
         let is_free = |lun: &LunRef| {
-            !used.contains(&lun) && self.cluster.witness != Witness::Disk(lun.clone())
+            let is_witness = self.cluster.witness == Witness::Disk(lun.clone());
+            !used.contains(&lun) && !is_witness && !added.contains(&lun.to_string())
         };
         let disks = self.disks().enumerate().filter(|(_, lun)| is_free(lun));
         let disks = disks.map(|(place, lun)| Resource {

@@ -148,6 +148,30 @@ impl Lab {
         (is_member || node.kind != NodeKind::Member).then_some(node.kind)
     }
 
+    /// Spare servers, in file order: machines that could be members, are none at first, and serve
+    /// the lab in no other way. An administrator can add them to the cluster.
+    pub fn spares(&self) -> impl Iterator<Item = &Node> {
+        let room = base::limits::NODES_MAX.saturating_sub(self.cluster.members.len());
+        let outside = self.nodes.iter().filter(|it| self.kind_of(it).is_none());
+        outside.filter(|it| !self.is_in_use(&it.name)).take(room)
+    }
+
+    fn is_in_use(&self, machine: &String) -> bool {
+        let host = EndpointHost::Node(machine.clone());
+        let serves_directory = |it: &Directory| {
+            let time = it.time.iter().map(|it| &it.machine);
+            let mut servers = it.controllers.iter().chain(&it.wins).chain(time);
+            servers.any(|it| it == machine)
+        };
+        self.endpoints.iter().any(|it| it.host == host)
+            || self.workloads.iter().any(|it| it.from == *machine)
+            || self
+                .nodes
+                .iter()
+                .any(|it| it.name_servers.contains(machine))
+            || self.directory.as_ref().is_some_and(serves_directory)
+    }
+
     /// The included file that a place lies in; nothing for the lab file itself.
     #[must_use]
     pub fn included_at(&self, position: Position) -> Option<&str> {

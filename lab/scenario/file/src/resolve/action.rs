@@ -1,18 +1,18 @@
 //! What an administrator does in a step: each word of `do` with its keys, and what it comes to.
 
-use base::{Feature, Generation, QuorumModel};
+use admin::FaultDomainKind;
+use base::Generation;
 
-use super::cluster::{since, witness_of};
+use super::cluster::since;
 use super::scenario::resource;
 use super::selector::{Domain, Selecting};
-use super::{start, structure};
+use super::{operations, start, structure};
 use crate::diagnostic::Diagnostic;
-use crate::model::{Action, Lab, MoveHow, PropertyOwner, Witness};
+use crate::model::{Action, MoveHow, PropertyOwner};
 use crate::rule::Rule;
-use crate::source::Span;
 use crate::syntax::forms::forms;
 use crate::syntax::{
-    AnyScalar, At, Decoder, ModelWord, ObjectName, Objects, ResourceName, ResourceSpec,
+    AnyScalar, At, Decoder, LunName, ModelWord, ObjectName, Objects, ResourceName, ResourceSpec,
     SelectorSpec, StepSpec, Text, WitnessSpec,
 };
 
@@ -125,7 +125,14 @@ forms! {
         "resume" {
             /// The nodes.
             required node: SelectorSpec,
-        } => Some(Action::Resume(cx.check(&node, Domain::Nodes, decoder)));
+            /// True moves the groups back that were drained. Windows: -Failback Immediate.
+            optional failback: At<bool>,
+            /// True moves only those back whose policy allows it now. Windows: -Failback Policy.
+            optional by_policy: At<bool>,
+        } => {
+            let nodes = cx.check(&node, Domain::Nodes, decoder);
+            operations::resume(nodes, is(failback.as_ref()), by_policy, decoder)
+        };
         /// Starts the cluster service of nodes that are no members. Windows: Start-ClusterNode.
         "start" {
             /// The nodes.
@@ -157,7 +164,7 @@ forms! {
             /// The nodes.
             required node: SelectorSpec,
         } => Some(Action::Evict(cx.check(&node, Domain::Nodes, decoder)));
-        /// Takes evicted nodes into the cluster again. Windows: Add-ClusterNode.
+        /// Adds evicted nodes or spare servers to the cluster. Windows: Add-ClusterNode.
         "add" {
             /// The nodes.
             required node: SelectorSpec,
@@ -241,7 +248,46 @@ forms! {
             required witness: WitnessSpec,
             /// `disk-only` if the witness disk is to count alone; otherwise the witness decides.
             optional model: At<ModelWord>,
-        } => Some(quorum(&witness, model.as_ref(), rest.word_span(), cx, decoder));
+        } => Some(operations::quorum(&witness, model.as_ref(), rest.word_span(), cx, decoder));
+        /// Adds a disk to Available Storage. Windows: Add-ClusterDisk.
+        "add-disk" {
+            /// The disk, as `array/lun`.
+            required lun: At<LunName>,
+        } => operations::add_disk(&lun, cx, decoder);
+        /// Makes a disk of Available Storage a shared volume, in a group that is named after it.
+        /// Windows: Add-ClusterSharedVolume.
+        "add-volume" {
+            /// The disk.
+            required resource: At<ResourceName>,
+        } => operations::volume(&resource, true, cx, decoder);
+        /// Returns a shared volume to Available Storage. Windows: Remove-ClusterSharedVolume.
+        "remove-volume" {
+            /// The volume.
+            required resource: At<ResourceName>,
+        } => operations::volume(&resource, false, cx, decoder);
+        /// Creates a site, rack or chassis (2016 and later). Windows: New-ClusterFaultDomain.
+        "create-fault-domain" {
+            /// What it is called.
+            required fault_domain: At<Text>,
+            /// What it is.
+            required of_type as "type": At<FaultDomainKind>,
+            /// The fault domain that it is in.
+            optional parent: At<Text>,
+        } => Some(operations::create_fault_domain(fault_domain, of_type.value, parent));
+        /// Moves or renames a fault domain. Windows: Set-ClusterFaultDomain.
+        "set-fault-domain" {
+            /// The site, rack, chassis or node.
+            required fault_domain: At<Text>,
+            /// The fault domain that it is in from now on; `""` for none.
+            optional parent: At<AnyScalar>,
+            /// Its new name.
+            optional rename: At<Text>,
+        } => Some(operations::set_fault_domain(fault_domain, parent, rename));
+        /// Deletes an empty site, rack or chassis. Windows: Remove-ClusterFaultDomain.
+        "delete-fault-domain" {
+            /// The fault domain.
+            required fault_domain: At<Text>,
+        } => Some(operations::delete_fault_domain(fault_domain));
         /// Undoes every fault still in force.
         "heal" {} => Some(Action::Heal);
         /// Sets a property of a group, a resource, a resource type, nodes, networks or else of the
@@ -374,36 +420,6 @@ fn how(
         return None;
     }
     Some(how)
-}
-
-fn quorum(
-    witness: &WitnessSpec,
-    model: Option<&At<ModelWord>>,
-    span: Span,
-    cx: &Selecting<'_>,
-    decoder: &mut Decoder<'_>,
-) -> Action {
-    let witness = witness_of(witness, cx.lab, cx.scope, decoder);
-    let is_disk = matches!(witness, Witness::Disk(_));
-    check_witness_change(&witness, span, cx.lab, decoder);
-    let disk_only = model.is_some_and(|at| at.value.model() == QuorumModel::DiskOnly);
-    if let Some(model) = model.filter(|_| !(disk_only && is_disk)) {
-        let message = "only `disk-only` is given, and it needs a disk as witness";
-        let problem = Diagnostic::error(Rule::QuorumModel, model.span, message);
-        decoder
-            .sink
-            .report(problem.hint("leave `model` out: it follows from the witness"));
-    }
-    Action::Quorum { witness, disk_only }
-}
-
-pub(super) fn check_witness_change(to: &Witness, span: Span, lab: &Lab, decoder: &mut Decoder<'_>) {
-    let cluster = &lab.cluster;
-    let replaces = matches!(to, Witness::Disk(_)) && cluster.quorum.model == QuorumModel::DiskOnly;
-    if cluster.generation.has(Feature::QuorumDevice) && !replaces {
-        let message = "in 2003 only a quorum disk is replaced, by another disk";
-        decoder.sink.error(Rule::BadStep, span, message);
-    }
 }
 
 /// On or off, in any of YAML's words and the product's numbers.

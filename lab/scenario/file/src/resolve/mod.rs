@@ -21,6 +21,7 @@ mod machine_kinds;
 mod machines;
 mod names;
 mod only_in;
+mod operations;
 mod properties;
 mod publish;
 mod quorum;
@@ -117,7 +118,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
     lab.storage = storage::arrays(file, &lab, &scope, decoder);
     lab.endpoints = storage::endpoints(file, &lab, &scope, decoder);
     cluster::resolve(file, &mut lab, &mut scope, decoder);
-    undeclared(&mut lab, &mut scope, decoder);
+    undeclared(file, &mut lab, &mut scope, decoder);
     controllers::finish(file, &mut lab, decoder);
     lab.workloads = workload::workloads(file, &lab, &scope, decoder);
     (lab, scope)
@@ -135,6 +136,8 @@ pub(crate) struct Scope {
     pub(crate) groups: Names,
     /// By group.
     pub(crate) resources: BTreeMap<String, Names>,
+    /// The disks that steps add, as `array/lun`.
+    added_disks: Vec<String>,
 }
 
 impl Scope {
@@ -151,6 +154,7 @@ impl Scope {
             arrays: Names::declared("array", file.storage.as_ref()),
             endpoints: Names::declared("endpoint", file.endpoints.as_ref()),
             groups: Names::declared("group", groups),
+            added_disks: Vec::new(),
             resources: groups
                 .iter()
                 .flat_map(|named| &named.entries)
@@ -164,17 +168,22 @@ impl Scope {
 }
 
 /// What the cluster has without the file declaring it.
-fn undeclared(lab: &mut Lab, scope: &mut Scope, decoder: &Decoder<'_>) {
+fn undeclared(file: &LabFile, lab: &mut Lab, scope: &mut Scope, decoder: &Decoder<'_>) {
     scope.add_known(&[(CORE_GROUP.to_owned(), lab.core_resources())]);
     let is_known = lab.group(AVAILABLE_STORAGE).is_some();
     if decoder.has_available_storage
         && !is_known
         && lab.cluster.generation.has(Feature::AvailableStorage)
     {
-        let group = lab.available_storage();
-        let disks = group.resources.iter().map(|it| it.name.clone());
-        scope.add_known(&[(group.name.clone(), disks.collect())]);
+        let disks = lab.available_storage(&[]).resources.into_iter();
+        let disks = disks.map(|it| it.name).collect();
+        scope.add_known(&[(AVAILABLE_STORAGE.to_owned(), disks)]);
+        let group = lab.available_storage(&scope.added_disks);
         lab.cluster.groups.push(group);
+    }
+    if decoder.has_available_storage {
+        // Now that the group is known, so is what steps put into it.
+        scope.add_made(file);
     }
 }
 

@@ -38,6 +38,11 @@ impl Names {
         }
     }
 
+    /// All of them, in order.
+    pub(crate) fn all(&self) -> impl Iterator<Item = &String> {
+        self.known.iter()
+    }
+
     /// One name more.
     pub(crate) fn add(&mut self, name: &str) {
         self.known.insert(name.to_owned());

@@ -67,7 +67,6 @@ impl Resolved {
 /// Reports why the lab cannot have this witness.
 pub(crate) fn check_witness(lab: &Lab, witness: &Witness, decoder: &mut Decoder<'_>) {
     cluster::check_witness(witness, Span::default(), lab, decoder);
-    action::check_witness_change(witness, Span::default(), lab, decoder);
 }
 
 /// The option of a start, given as such or as a switch.

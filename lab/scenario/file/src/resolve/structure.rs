@@ -6,6 +6,7 @@
 use super::names::Names;
 use super::selector::refuse_word;
 use super::{Scope, group, resource};
+use crate::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 use crate::model::{Action, Lab};
 use crate::rule::Rule;
 use crate::syntax::forms::Rest;
@@ -61,6 +62,21 @@ impl Scope {
             }
             (Some("create"), None, Some((group, resource))) => self.add_resource(group, resource),
             (Some("move"), Some(to), Some((_, resource))) => self.add_resource(to, resource),
+            (Some("add-disk"), ..) => self.added_disks.extend(act.text("lun").map(str::to_owned)),
+            (Some("add-volume"), ..) => {
+                let path = act.text("resource").unwrap_or_default();
+                let disk = resource.map_or(path, |(_, disk)| disk);
+                self.add_group(disk);
+                self.add_resource(disk, disk);
+            }
+            (Some("remove-volume"), _, Some((_, disk))) => {
+                self.add_resource(AVAILABLE_STORAGE, disk);
+            }
+            (Some("delete"), Some(group), _) => self.add_all(group, AVAILABLE_STORAGE, ""),
+            (Some("quorum"), ..) => {
+                self.add_all(CORE_GROUP, AVAILABLE_STORAGE, "Cluster Disk");
+                self.add_all(AVAILABLE_STORAGE, CORE_GROUP, "");
+            }
             (Some("set"), ..) => self.add_renamed(act, group, resource),
             _ => {}
         }
@@ -80,6 +96,15 @@ impl Scope {
         }
         if let Some((group, _)) = resource {
             self.add_resource(group, name);
+        }
+    }
+
+    /// Any resource of one group whose name begins so may turn up in another.
+    fn add_all(&mut self, from: &str, to: &str, prefix: &str) {
+        let names = self.resources.get(from).cloned();
+        let names = names.iter().flat_map(Names::all);
+        for name in names.filter(|it| it.starts_with(prefix)) {
+            self.add_resource(to, name);
         }
     }
 

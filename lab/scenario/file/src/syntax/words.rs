@@ -1,5 +1,6 @@
 //! The words of enumerations, with the property of the product that each one stands for.
 
+use admin::FaultDomainKind;
 use base::QuorumModel;
 use serde_json::{Value as Json, json};
 
@@ -18,6 +19,16 @@ words! {
         "cluster" => Self::Cluster, "Role 1: heartbeats and cluster messages only.";
         "cluster-and-client" => Self::ClusterAndClient,
             "Role 3: cluster messages and client access; addresses of groups live here.";
+    }
+    later {}
+}
+
+words! {
+    /// The level of a fault domain. Windows: FaultDomainType.
+    FaultDomainKind {
+        "site" => Self::Site, "A site; nodes of different sites use the cross-site heartbeats.";
+        "rack" => Self::Rack, "A rack, in a site.";
+        "chassis" => Self::Chassis, "A chassis, in a rack or a site.";
     }
     later {}
 }

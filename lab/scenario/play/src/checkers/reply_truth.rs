@@ -109,7 +109,7 @@ fn judge(scene: &Scene<'_>, promise: &Promise) -> Result<(), String> {
 fn subject(command: &AdminCommand) -> Option<(NodeId, bool)> {
     match command {
         AdminCommand::PauseNode { node, .. } => Some((*node, true)),
-        AdminCommand::ResumeNode { node } => Some((*node, false)),
+        AdminCommand::ResumeNode { node, .. } => Some((*node, false)),
         _ => None,
     }
 }

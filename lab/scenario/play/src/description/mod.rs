@@ -12,11 +12,12 @@ mod storage;
 use std::collections::BTreeMap;
 
 use admin::{MachineState, Properties, Snapshot, Value};
-use base::NodeId;
+use base::{Feature, NodeId};
 use file::model::Lab;
 use middle::database::Value as Stored;
 use surroundings::Life;
-use top::api::{Described, Object};
+use top::api::fault_domains::FaultDomain;
+use top::api::{AVAILABLE_STORAGE, Described, Object};
 
 use crate::stage::Stage;
 pub use guid::guid;
@@ -28,6 +29,8 @@ pub struct Told<'t> {
     pub by: NodeId,
     /// All objects as it has them.
     pub all: &'t [Described],
+    /// The fault domains as it has them, by number.
+    pub fault_domains: &'t [(u32, FaultDomain)],
     /// What other members know of what they act for.
     pub others: Vec<(NodeId, &'t [Described])>,
 }
@@ -54,7 +57,8 @@ fn key(object: &Object) -> String {
 pub fn snapshot<W: Stage>(world: &W, lab: &Lab, told: &Told<'_>) -> Option<Snapshot> {
     let (all, plan) = (told.objects(), world.plan());
     let mut groups = each(&all, |it| objects::group(world, it));
-    if !groups.iter().any(|it| it.name == objects::AVAILABLE) {
+    let has_storage = world.functional_level().has(Feature::AvailableStorage);
+    if has_storage && !groups.iter().any(|it| it.name == AVAILABLE_STORAGE) {
         groups.push(objects::available_storage(world, &all));
     }
     Some(Snapshot {
@@ -74,6 +78,7 @@ pub fn snapshot<W: Stage>(world: &W, lab: &Lab, told: &Told<'_>) -> Option<Snaps
         types: each(&all, objects::kind),
         disks: storage::disks(world, &all),
         endpoints: storage::endpoints(lab),
+        fault_domains: objects::fault_domains(plan, told.fault_domains),
     })
 }
 

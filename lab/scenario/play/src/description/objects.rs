@@ -1,13 +1,15 @@
 //! One object of the cluster in a snapshot.
 
 use admin::snapshot::{
-    ClusterInfo, GroupInfo, InterfaceInfo, NetworkInfo, NodeInfo, ResourceInfo, TypeInfo,
+    ClusterInfo, FaultDomainInfo, GroupInfo, InterfaceInfo, NetworkInfo, NodeInfo, ResourceInfo,
+    TypeInfo,
 };
 use admin::{GroupState, InterfaceState, NetworkState, Properties, ResourceState, Value};
 use base::{GroupId, NodeId, NodeState};
 use file::model::AccessPoint;
 use plan::{Names, Plan, ShareHost};
-use top::api::{Described, Object};
+use top::api::fault_domains::{FaultDomain, FaultDomainKind};
+use top::api::{AVAILABLE_STORAGE, Described, Object};
 use top::rcm::ResourceParameters;
 use top::rcm::model::CORE_GROUP;
 use top::restype::ResourceKind;
@@ -16,9 +18,7 @@ use super::storage::unc;
 use super::{guid, machine_state, typed};
 use crate::stage::Stage;
 
-/// The group in which disks wait for a use.
-pub(super) const AVAILABLE: &str = "Available Storage";
-/// Its number among the types of groups.
+/// The GroupType of Available Storage.
 const AVAILABLE_TYPE: u64 = 2;
 
 /// The GUID of an object, by its kind and what it is counted by.
@@ -95,7 +95,7 @@ pub(super) fn group<W: Stage>(world: &W, described: &Described) -> Option<GroupI
         .collect();
     let name = &described.entry.name;
     let mut properties = typed(&described.common);
-    if name == AVAILABLE {
+    if name == AVAILABLE_STORAGE {
         properties.insert("GroupType".into(), Value::Number(AVAILABLE_TYPE));
     }
     Some(GroupInfo {
@@ -103,7 +103,7 @@ pub(super) fn group<W: Stage>(world: &W, described: &Described) -> Option<GroupI
         id: group_id(world.plan(), group, name),
         owner: owner(names, described),
         state: GroupState::from_label(&described.entry.state),
-        core: group == CORE_GROUP || name == AVAILABLE,
+        core: group == CORE_GROUP || name == AVAILABLE_STORAGE,
         made: true,
         preferred_owners: preferred,
         properties,
@@ -114,7 +114,7 @@ pub(super) fn group<W: Stage>(world: &W, described: &Described) -> Option<GroupI
 /// The group for unused disks has its id before it is made.
 fn group_id(plan: &Plan, group: GroupId, name: &str) -> String {
     match name {
-        AVAILABLE => id(plan, "group", AVAILABLE),
+        AVAILABLE_STORAGE => id(plan, "group", AVAILABLE_STORAGE),
         _ => id(plan, "group", &group.to_string()),
     }
 }
@@ -130,11 +130,11 @@ pub(super) fn available_storage<W: Stage>(world: &W, objects: &[&Described]) -> 
     };
     unset.extend(object.values(&middle::database::Hive::default(), world.functional_level()));
     let mut properties = typed(&unset);
-    properties.insert("Name".into(), Value::Text(AVAILABLE.into()));
+    properties.insert("Name".into(), Value::Text(AVAILABLE_STORAGE.into()));
     properties.insert("GroupType".into(), Value::Number(AVAILABLE_TYPE));
     GroupInfo {
-        name: AVAILABLE.to_owned(),
-        id: id(world.plan(), "group", AVAILABLE),
+        name: AVAILABLE_STORAGE.to_owned(),
+        id: id(world.plan(), "group", AVAILABLE_STORAGE),
         owner: owner.map(|node| world.plan().names.of_node(node)),
         state: GroupState::Offline,
         core: true,
@@ -170,7 +170,7 @@ pub(super) fn resource<W: Stage>(world: &W, described: &Described) -> Option<Res
             set("SharePath", share_path(plan));
         }
         Some(ResourceParameters::CloudWitness) => {
-            let share = plan.witness_share.as_ref();
+            let share = plan.witness_share();
             set("AccountName", share.map(|it| it.endpoint.clone()));
             set("ContainerName", share.map(|it| it.path.clone()));
         }
@@ -204,7 +204,7 @@ pub(super) fn disk_guid(plan: &Plan, disk: base::DiskId) -> String {
 
 /// The path under which members know the share that votes.
 fn share_path(plan: &Plan) -> Option<String> {
-    let share = plan.witness_share.as_ref()?;
+    let share = plan.witness_share()?;
     let host = match &share.host {
         ShareHost::Machine(place) => plan.others.get(*place).map(|it| it.name.clone()),
         ShareHost::Network(_) | ShareHost::Beyond(_) => None,
@@ -278,6 +278,20 @@ pub(super) fn kind(described: &Described) -> Option<TypeInfo> {
         properties: typed(&described.common),
         private: typed(&described.private),
     })
+}
+
+pub(super) fn fault_domains(plan: &Plan, all: &[(u32, FaultDomain)]) -> Vec<FaultDomainInfo> {
+    let mut all: Vec<_> = all.iter().collect();
+    all.sort_by_key(|(_, it)| it.kind);
+    let info = |(number, domain): &(u32, FaultDomain)| {
+        let is_node = domain.kind == FaultDomainKind::Node;
+        let kind = if is_node { "node" } else { "fault domain" };
+        FaultDomainInfo {
+            id: id(plan, kind, &number.to_string()),
+            domain: crate::fault_domains::from_cluster(domain),
+        }
+    };
+    all.into_iter().map(info).collect()
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use admin::VolumeState;
 use admin::snapshot::{DiskInfo, EndpointInfo, VolumeAccess};
 use base::DiskId;
 use file::model::{Endpoint, EndpointHost, EndpointKind, Lab};
+use surroundings::volumes::is_shared;
 use top::api::{Described, Object};
 use top::rcm::ResourceParameters;
 
@@ -29,7 +30,7 @@ pub(super) fn disks<W: Stage>(world: &W, objects: &[&Described]) -> Vec<DiskInfo
             block_size: disk.block_bytes,
             resource: user.map(|it| it.entry.name.clone()),
             holder: world.holder(disk.id).map(|node| plan.names.of_node(node)),
-            volume: volumes(world, disk.id),
+            volume: volumes(world, disk.id).filter(|_| is_shared(plan, disk.id)),
         }
     };
     plan.disks.iter().map(disk).collect()

@@ -1,5 +1,6 @@
 //! Actions in the words of the lab file.
 
+use admin::Operation;
 use file::model::{Action, StartOption, Witness};
 
 /// An action in the words of the file, without `do:`.
@@ -30,6 +31,11 @@ pub(super) fn action_words(action: &Action) -> String {
         Action::Pause(nodes) => format!("pause, node: {nodes}"),
         Action::Drain(nodes) => format!("drain, node: {nodes}"),
         Action::Resume(nodes) => format!("resume, node: {nodes}"),
+        Action::FailBack { nodes, by_policy } => {
+            let by_policy = if *by_policy { ", by-policy: true" } else { "" };
+            format!("resume, node: {nodes}, failback: true{by_policy}")
+        }
+        Action::Operation(operation) => operation_words(operation),
         Action::Start { .. }
         | Action::Stop(_)
         | Action::Evict(_)
@@ -57,6 +63,39 @@ pub(super) fn action_words(action: &Action) -> String {
         Action::WriteRegistry { nodes, key, value } => {
             format!("write-registry, node: {nodes}, property: {key}, value: {value}")
         }
+    }
+}
+
+fn operation_words(operation: &Operation) -> String {
+    let key = |key, value: &Option<String>| {
+        value
+            .as_ref()
+            .map_or(String::new(), |it| format!(", {key}: {it:?}"))
+    };
+    match operation {
+        Operation::AddDisk { disk } => format!("add-disk, lun: {disk}"),
+        Operation::AddSharedVolume { resource } => format!("add-volume, resource: {resource}"),
+        Operation::RemoveSharedVolume { resource } => {
+            format!("remove-volume, resource: {resource}")
+        }
+        Operation::CreateFaultDomain { domain } => {
+            let (name, parent) = (&domain.name, key("parent", &domain.parent));
+            let kind = crate::fault_domains::to_cluster(domain).kind.label();
+            format!("create-fault-domain, fault-domain: {name}, type: {kind}{parent}")
+        }
+        Operation::SetFaultDomain {
+            name,
+            new_name,
+            parent,
+            ..
+        } => {
+            let (parent, rename) = (key("parent", parent), key("rename", new_name));
+            format!("set-fault-domain, fault-domain: {name}{parent}{rename}")
+        }
+        Operation::DeleteFaultDomain { name } => {
+            format!("delete-fault-domain, fault-domain: {name}")
+        }
+        other => format!("{other:?}"),
     }
 }
 

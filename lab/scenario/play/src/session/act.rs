@@ -122,6 +122,7 @@ impl<W: Stage> Session<W> {
                 nodes: self.names(&nodes)?,
                 release: to.to_string(),
             },
+            Action::Operation(operation) => operation,
             Action::UpdateFunctionalLevel => Operation::UpdateFunctionalLevel,
             Action::Quorum { witness, disk_only } => Operation::SetQuorum {
                 witness: named(witness),
@@ -141,7 +142,15 @@ impl<W: Stage> Session<W> {
             Action::Resume(nodes) => self.each(nodes, |node| Operation::ResumeNode {
                 node,
                 failback: false,
+                by_policy: false,
             }),
+            Action::FailBack { nodes, by_policy } => {
+                self.each(nodes, |node| Operation::ResumeNode {
+                    node,
+                    failback: true,
+                    by_policy: *by_policy,
+                })
+            }
             Action::ReadVolume {
                 nodes,
                 group,

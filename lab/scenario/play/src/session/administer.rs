@@ -79,9 +79,8 @@ impl<W: Stage> Session<W> {
     pub(super) fn additions(&mut self, nodes: &[String]) -> Result<Vec<AdminCommand>, Unfit> {
         let nodes = self.select(nodes)?;
         self.world.can_set_up()?;
-        let planned = &self.world.plan().settings.nodes;
         let command = |node| {
-            let settings = planned.get(&node)?.clone();
+            let settings = self.world.plan().node_settings(node)?.clone();
             Some(AdminCommand::AddNode { node, settings })
         };
         Ok(nodes.into_iter().filter_map(command).collect())
@@ -110,7 +109,17 @@ impl<W: Stage> Session<W> {
             ),
         };
         file::words::check_witness(&self.lab, &declared).map_err(Unfit::Unplanned)?;
-        Ok(AdminCommand::SetQuorum { witness, disk_only })
+        let is_declared = |it: &plan::WitnessShare| {
+            use model::Witness::{Cloud, Share};
+            matches!(&declared, Share(name) | Cloud(name) if *name == it.endpoint)
+        };
+        let mut shares = (0..).zip(&self.world.plan().witness_shares);
+        let endpoint = shares.find(|(_, it)| is_declared(it)).map_or(0, |it| it.0);
+        Ok(AdminCommand::SetQuorum {
+            witness,
+            endpoint,
+            disk_only,
+        })
     }
 
     fn endpoint(&self, name: &str) -> Result<String, Unfit> {

@@ -34,7 +34,7 @@ impl<W: Stage> Session<W> {
     pub fn learned(&self, inquiry: &Inquiry, patiently: bool) -> Option<Snapshot> {
         let answers = inquiry.0.iter().map(|(node, request)| {
             let told = match self.answer(*request) {
-                Some(AdminReply::Description { objects }) => Some(objects.as_slice()),
+                Some(AdminReply::Description { objects, .. }) => Some(objects.as_slice()),
                 _ => None,
             };
             (*node, told)
@@ -44,10 +44,15 @@ impl<W: Stage> Session<W> {
         if patiently && others.iter().any(|(_, told)| told.is_none()) {
             return None;
         }
+        let first = self.answer(inquiry.0.first()?.1)?;
+        let AdminReply::Description { fault_domains, .. } = first else {
+            return None;
+        };
         let others = others.iter();
         let told = Told {
             by: *by,
             all: (*all)?,
+            fault_domains,
             others: others
                 .filter_map(|(node, told)| Some((*node, (*told)?)))
                 .collect(),

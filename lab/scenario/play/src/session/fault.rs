@@ -152,10 +152,6 @@ impl<W: Stage> Session<W> {
         fault: NodeFault,
         stays_off: bool,
     ) -> Result<Vec<Made>, Unfit> {
-        let share_machine = self
-            .world
-            .share()
-            .and_then(surroundings::share::Share::machine);
         let members = self.world.plan().members.len();
         let mut made = Vec::new();
         for station in self.stations(nodes)? {
@@ -168,10 +164,8 @@ impl<W: Stage> Session<W> {
                 // Machines outside the cluster serve the witness share and the directory.
                 None => {
                     let place = place.checked_sub(members);
-                    if place.is_some() && share_machine == place {
-                        let from = self.world.plan().all();
-                        made.push(Made::Fault(Fault::WitnessUnreachable(from)));
-                    }
+                    let shares = place.into_iter().flat_map(|it| self.shares_on(it));
+                    made.extend(shares.map(Made::Fault));
                     if place.is_some_and(|it| self.world.plan().controllers.contains(&it)) {
                         let off = DirectoryFault::MachineOff(station);
                         made.push(Made::Fault(Fault::Directory(off)));
@@ -180,6 +174,20 @@ impl<W: Stage> Session<W> {
             }
         }
         Ok(made)
+    }
+
+    /// What the loss of a machine outside the cluster does to the shares on it.
+    fn shares_on(&self, place: usize) -> impl Iterator<Item = Fault> {
+        let plan = self.world.plan();
+        let now = &plan.settings;
+        let shares = (0..).zip(&plan.witness_shares);
+        let shares = shares.filter(move |(_, it)| it.host == plan::ShareHost::Machine(place));
+        shares.map(|(endpoint, _)| {
+            match now.witness.is_file() && now.witness_endpoint == endpoint {
+                true => Fault::WitnessUnreachable(plan.all()),
+                false => Fault::EndpointDown(endpoint),
+            }
+        })
     }
 
     fn nics(&mut self, nics: &NicSelector) -> Result<Vec<(Station, NetworkId)>, Unfit> {

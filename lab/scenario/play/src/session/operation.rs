@@ -7,9 +7,11 @@ use admin::Operation;
 use base::{NodeId, RequestId};
 use bottom::csvfs::PageIo;
 use surroundings::names::REPAIR_OBJECT;
-use top::api::{AdminCommand, MoveRules};
+use top::api::fault_domains::FaultDomainChange;
+use top::api::{AVAILABLE_STORAGE, AdminCommand, DrainFailback, MoveRules};
 
 use super::{Session, Unfit};
+use crate::fault_domains;
 use crate::stage::Stage;
 
 impl<W: Stage> Session<W> {
@@ -75,12 +77,19 @@ impl<W: Stage> Session<W> {
                     true => AdminCommand::RemovePossibleOwner { resource, node },
                 })
             }
+            // There is nothing in it to start or stop.
+            Operation::OnlineGroup { group } | Operation::OfflineGroup { group }
+                if self.is_future_storage(group) =>
+            {
+                Ok(Vec::new())
+            }
             other => Ok(vec![self.command(other)?]),
         }
     }
 
     /// The command of an operation on one object.
     fn command(&self, operation: &Operation) -> Result<AdminCommand, Unfit> {
+        let of_tree = |change| AdminCommand::ChangeFaultDomains { change };
         Ok(match operation {
             Operation::ListObjects => AdminCommand::ListObjects,
             Operation::GetProperties { target } => AdminCommand::ListProperties {
@@ -101,6 +110,10 @@ impl<W: Stage> Session<W> {
                 value,
                 create,
             } => self.set_private(target, name, value.as_ref(), *create)?,
+            Operation::MoveGroup { group, to, .. } if self.is_future_storage(group) => {
+                let to = to.as_deref().map(|it| self.node(it)).transpose()?;
+                AdminCommand::PlaceAvailableStorage { to }
+            }
             Operation::MoveGroup { .. } => self.move_group(operation)?,
             Operation::OnlineGroup { group } => AdminCommand::OnlineGroup {
                 group: self.group(group)?,
@@ -144,6 +157,18 @@ impl<W: Stage> Session<W> {
             Operation::DeleteResource { resource } => AdminCommand::DeleteResource {
                 resource: self.resource_at(resource)?,
             },
+            Operation::AddDisk { disk } => AdminCommand::AddDisk {
+                disk: self.disk_named(disk)?,
+            },
+            Operation::AddSharedVolume { resource }
+            | Operation::RemoveSharedVolume { resource } => AdminCommand::SetSharedVolume {
+                resource: self.resource_at(resource)?,
+                shared: matches!(operation, Operation::AddSharedVolume { .. }),
+            },
+            Operation::MoveResource { resource, group } if self.is_future_storage(group) => {
+                let resource = self.resource_at(resource)?;
+                AdminCommand::MoveToAvailableStorage { resource }
+            }
             Operation::MoveResource { resource, group } => AdminCommand::ChangeResourceGroup {
                 resource: self.resource_at(resource)?,
                 group: self.group(group)?,
@@ -191,9 +216,40 @@ impl<W: Stage> Session<W> {
                 node: self.node(node)?,
                 to: self.node(to)?,
             },
-            Operation::ResumeNode { node, .. } => AdminCommand::ResumeNode {
+            Operation::ResumeNode {
+                node,
+                failback,
+                by_policy,
+            } => AdminCommand::ResumeNode {
                 node: self.node(node)?,
+                failback: failback.then_some(match by_policy {
+                    true => DrainFailback::Policy,
+                    false => DrainFailback::Immediate,
+                }),
             },
+            Operation::CreateFaultDomain { domain } => {
+                of_tree(FaultDomainChange::Create(fault_domains::to_cluster(domain)))
+            }
+            Operation::SetFaultDomain {
+                name,
+                new_name,
+                parent,
+                description,
+                location,
+            } => of_tree(FaultDomainChange::Set {
+                name: name.clone(),
+                new_name: new_name.clone(),
+                parent: parent.clone(),
+                description: description.clone(),
+                location: location.clone(),
+            }),
+            Operation::DeleteFaultDomain { name } => {
+                of_tree(FaultDomainChange::Delete(name.clone()))
+            }
+            Operation::ReplaceFaultDomains { domains } => {
+                let domains = domains.iter().map(fault_domains::to_cluster);
+                of_tree(FaultDomainChange::Replace(domains.collect()))
+            }
             Operation::UpdateFunctionalLevel => AdminCommand::UpdateFunctionalLevel,
             Operation::SetQuorum { witness, disk_only } => self.set_quorum(witness, *disk_only)?,
             Operation::StartNodes { .. }
@@ -205,6 +261,11 @@ impl<W: Stage> Session<W> {
                 unreachable!("`commands` takes lists of nodes")
             }
         })
+    }
+
+    /// Whether it names Available Storage before the cluster has created that group.
+    fn is_future_storage(&self, group: &str) -> bool {
+        group == AVAILABLE_STORAGE && self.group(group).is_err()
     }
 
     fn move_group(&self, operation: &Operation) -> Result<AdminCommand, Unfit> {

@@ -242,7 +242,13 @@ impl<W: Stage> Session<W> {
 
     /// In how many sites no member is among these.
     fn whole_sites(&self, gone: NodeSet) -> usize {
-        let members = || self.world.plan().members.iter();
+        let members = || {
+            self.world
+                .plan()
+                .members
+                .iter()
+                .filter(|it| it.spare.is_none())
+        };
         let hurt = members().filter(|it| gone.contains(it.id));
         let hurt: BTreeSet<_> = hurt.filter_map(|it| it.machine.site.as_ref()).collect();
         let sites: BTreeSet<_> = members()

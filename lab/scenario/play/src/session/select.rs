@@ -47,7 +47,7 @@ impl<W: Stage> Session<W> {
     }
 
     fn members(&self, picked: NodeSet, selector: &Selector) -> Result<Vec<NodeId>, Unfit> {
-        let picked = picked.intersection(self.world.plan().all());
+        let picked = picked.intersection(self.world.plan().servers());
         let picked: Vec<NodeId> = picked.iter().collect();
         if picked.is_empty() {
             return Err(Unfit::PicksNothing(selector.to_string()));
@@ -66,7 +66,9 @@ impl<W: Stage> Session<W> {
             Err(other) => return Err(other),
         };
         let mut stations: Vec<Station> = picked.iter().map(Station::from).collect();
-        stations.extend(self.other_stations(selector));
+        let mut others = self.other_stations(selector);
+        others.retain(|it| !stations.contains(it));
+        stations.extend(others);
         if stations.is_empty() {
             return Err(Unfit::PicksNothing(selector.to_string()));
         }
@@ -76,16 +78,15 @@ impl<W: Stage> Session<W> {
     /// Machines outside the cluster that a selector picks, as stations.
     pub(super) fn other_stations(&self, selector: &Selector) -> Vec<Station> {
         let plan = self.world.plan();
-        let first = plan.members.len();
-        let mut picked = Vec::new();
-        for (place, machine) in plan.others.iter().enumerate() {
-            if selector.surely_picks(&machine.name, machine.site.as_deref(), machine.kind)
-                && let Ok(number) = u8::try_from(first + place)
-            {
-                picked.push(Station(number));
-            }
-        }
-        picked
+        let members = plan
+            .members
+            .iter()
+            .map(|it| it.spare.as_ref().map(|_| &it.machine));
+        let machines = (0..=u8::MAX).zip(members.chain(plan.others.iter().map(Some)));
+        let picks =
+            |it: &plan::Machine| selector.surely_picks(&it.name, it.site.as_deref(), it.kind);
+        let picked = machines.filter(|(_, it)| it.is_some_and(picks));
+        picked.map(|(number, _)| Station(number)).collect()
     }
 
     /// The networks that a selector picks; absent: all.
@@ -190,6 +191,9 @@ impl<W: Stage> Session<W> {
             let machine = &member.machine;
             selector.surely_picks(&machine.name, machine.site.as_deref(), machine.kind)
         };
+        // Patterns mean members; a spare server is picked by its name.
+        let is_named = matches!(selector, Selector::Name(_));
+        let members = members.filter(|it| is_named || it.spare.is_none());
         members.filter(picks).map(|member| member.id).collect()
     }
 

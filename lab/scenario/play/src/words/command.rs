@@ -5,7 +5,8 @@ use bottom::csvfs::PageIo;
 use middle::database::Value;
 use middle::settings::Witness;
 use plan::Names;
-use top::api::{AdminCommand, Object};
+use top::api::fault_domains::FaultDomainChange;
+use top::api::{AVAILABLE_STORAGE, AdminCommand, DrainFailback, Object};
 
 /// What an administrator asks for.
 #[must_use]
@@ -37,7 +38,35 @@ pub fn command_words(command: &AdminCommand, names: &Names) -> String {
             let drain = if *drain { " and drain it" } else { "" };
             format!("pause {}{drain}", node(id))
         }
-        AdminCommand::ResumeNode { node: id } => format!("resume {}", node(id)),
+        AdminCommand::ResumeNode { node: id, failback } => {
+            let failback = match failback {
+                None => "",
+                Some(DrainFailback::Immediate) => " with failback",
+                Some(DrainFailback::Policy) => " with failback by policy",
+            };
+            format!("resume {}{failback}", node(id))
+        }
+        AdminCommand::AddDisk { disk } => format!("add disk {}", names.of_disk(*disk)),
+        AdminCommand::MoveToAvailableStorage { resource: id } => {
+            format!(
+                "move resource {} to group {AVAILABLE_STORAGE}",
+                resource(id)
+            )
+        }
+        AdminCommand::PlaceAvailableStorage { to } => {
+            format!("move group {AVAILABLE_STORAGE} to {}", target(to))
+        }
+        AdminCommand::SetSharedVolume {
+            resource: id,
+            shared,
+        } => match shared {
+            true => format!("make {} a shared volume", resource(id)),
+            false => format!(
+                "return shared volume {} to {AVAILABLE_STORAGE}",
+                resource(id)
+            ),
+        },
+        AdminCommand::ChangeFaultDomains { change } => fault_domain_words(change),
         AdminCommand::DrainTo { node: id, to } => {
             format!("pause {} and drain it to {}", node(id), node(to))
         }
@@ -99,7 +128,9 @@ pub fn command_words(command: &AdminCommand, names: &Names) -> String {
         AdminCommand::EvictNode { node: id } => format!("evict {}", node(id)),
         AdminCommand::AddNode { node: id, .. } => format!("add {}", node(id)),
         AdminCommand::UpdateFunctionalLevel => "update the functional level".to_owned(),
-        AdminCommand::SetQuorum { witness, disk_only } => quorum_words(*witness, *disk_only, names),
+        AdminCommand::SetQuorum {
+            witness, disk_only, ..
+        } => quorum_words(*witness, *disk_only, names),
         AdminCommand::CreateGroup { settings, .. } => format!("create group {}", settings.name),
         AdminCommand::CreateResource { settings } => {
             let group = group(&settings.group);
@@ -143,6 +174,19 @@ pub fn command_words(command: &AdminCommand, names: &Names) -> String {
         } => format!("let {} no longer own {}", node(owner), resource(id)),
         AdminCommand::CreateResourceType { name, .. } => format!("register resource type {name}"),
         AdminCommand::DeleteResourceType { name } => format!("unregister resource type {name}"),
+    }
+}
+
+fn fault_domain_words(change: &FaultDomainChange) -> String {
+    match change {
+        FaultDomainChange::Create(it) => format!("create {} {}", it.kind.label(), it.name),
+        FaultDomainChange::Set { name, parent, .. } => match parent.as_deref() {
+            None => format!("change fault domain {name}"),
+            Some("") => format!("take {name} out of its fault domain"),
+            Some(parent) => format!("put {name} into fault domain {parent}"),
+        },
+        FaultDomainChange::Delete(name) => format!("delete fault domain {name}"),
+        FaultDomainChange::Replace(_) => "replace all fault domains".to_owned(),
     }
 }
 

@@ -62,6 +62,7 @@ pub fn fault_words(fault: &Fault, names: &Names) -> String {
             format!("{resource} loses {}", lost_words(*check))
         }
         Fault::Directory(fault) => directory_words(*fault, names),
+        Fault::EndpointDown(_) => "a share that is not the witness is unreachable".to_owned(),
         Fault::WitnessUnreachable(from) => {
             format!("witness unreachable from {}", names.of_nodes(*from))
         }

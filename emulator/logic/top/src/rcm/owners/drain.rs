@@ -1,11 +1,18 @@
 //! Draining a paused node: its groups move away, and how that ended is known.
 //!
 //! Facts: reference section 1.3 (NodeDrainStatus; bits 4, 8 and 16 of a node's StatusInformation)
-//! and section 9 (events 1137 and 1677).
+//! and section 9 (events 1137 and 1677); the cmdlet reference on Resume-ClusterNode -Failback.
+//! Drained groups are marked in the cluster database, so they return after a reboot too. That
+//! `Policy` does not wait for a failback window that opens later is unsourced.
 
-use base::{GroupId, NodeId, Notice};
+use base::{GroupId, NodeId, NodeSet, Notice};
+use middle::database::{Change, HiveChange, Value};
+use middle::object::StateChange;
 
+use crate::api::{DrainFailback, code};
 use crate::rcm::Rcm;
+use crate::rcm::model::GroupSettings;
+use crate::rcm::requests::commands::Refusal;
 use crate::rcm::turn::Turn;
 
 /// NodeDrainStatus.
@@ -46,7 +53,75 @@ impl DrainStatus {
     }
 }
 
+/// The value that marks a group as drained from a node. One for each node, so that the updates of
+/// two nodes never overwrite each other.
+pub(crate) fn drained_from(node: NodeId) -> String {
+    format!("DrainedFrom{node}")
+}
+
 impl Rcm {
+    /// The update that pauses this node, and for a drain marks the groups that it owns.
+    pub(crate) fn pause_changes(&self, turn: &Turn<'_, '_>, drain: bool) -> Vec<Change> {
+        let (node, mut changes) = (turn.me(), Vec::new());
+        if !turn.middle().objects.paused.contains(node) {
+            // Marks outlast a restart of the whole cluster, which ends all pauses.
+            changes.extend(self.drained(turn).map(|it| unmark(it, node)));
+            changes.push(Change::State(StateChange::NodePaused {
+                node,
+                paused: true,
+            }));
+        }
+        let owned = self.groups.iter().filter(|(_, it)| drain && !it.foreign);
+        changes.extend(owned.map(|(group, _)| {
+            let (key, name) = (GroupSettings::key(*group), drained_from(node));
+            let value = Value::Dword(1);
+            Change::Hive(HiveChange::Set { key, name, value })
+        }));
+        changes
+    }
+
+    /// The update that resumes this node. Failback queues moves, which the owners carry out.
+    pub(crate) fn resume_changes(
+        &self,
+        turn: &Turn<'_, '_>,
+        failback: Option<DrainFailback>,
+    ) -> Result<Vec<Change>, Refusal> {
+        let (node, paused) = (turn.me(), false);
+        if failback.is_some() && matches!(self.drain, DrainStatus::InProgress { .. }) {
+            let name = turn.middle().settings.node_name(node);
+            let reason = format!("{name} is still being drained; try again when that has ended");
+            return Err(Refusal(code::GROUP_MOVING, reason));
+        }
+        let mut changes = Vec::new();
+        if turn.middle().objects.paused.contains(node) {
+            changes.push(Change::State(StateChange::NodePaused { node, paused }));
+        }
+        for group in self.drained(turn) {
+            changes.push(unmark(group, node));
+            if failback.is_some_and(|it| self.returns(turn, group, it)) {
+                let to = Some(node);
+                changes.push(Change::State(StateChange::MoveQueued { group, to }));
+            }
+        }
+        Ok(changes)
+    }
+
+    fn drained<'a>(&'a self, turn: &'a Turn<'_, '_>) -> impl Iterator<Item = GroupId> + 'a {
+        let (hive, name) = (&turn.middle().hive, drained_from(turn.me()));
+        let groups = self.model.groups.keys().copied();
+        groups.filter(move |it| hive.dword(&GroupSettings::key(*it), &name).is_some())
+    }
+
+    fn returns(&self, turn: &Turn<'_, '_>, group: GroupId, failback: DrainFailback) -> bool {
+        let possible = self.model.possible_owners(group, NodeSet::one(turn.me()));
+        let is_away = self.owners.get(&group) != Some(&turn.me());
+        let is_due = failback == DrainFailback::Immediate
+            || self
+                .until_failback(turn, group)
+                .is_some_and(|it| it.is_zero());
+        is_away && is_due && !possible.is_empty() && self.refuse_locked(group).is_ok()
+    }
+
     /// Sends every group of this node away: to `target`, or to the best node for each.
     pub(crate) fn drain(&mut self, turn: &mut Turn<'_, '_>, target: Option<NodeId>) {
         self.drain = DrainStatus::InProgress { failed: false };
@@ -90,4 +165,9 @@ impl Rcm {
         };
         turn.notice(Notice::DrainEnded { completed });
     }
+}
+
+fn unmark(group: GroupId, node: NodeId) -> Change {
+    let (key, name) = (GroupSettings::key(group), drained_from(node));
+    Change::Hive(HiveChange::Unset { key, name })
 }

@@ -43,14 +43,20 @@ impl Rcm {
         placement::better(&settings.preferred_owners, turn.me(), available)
     }
 
-    fn fail_back(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
-        let failback = self.model.groups.get(&id).map(|settings| settings.failback);
-        let wait = match failback {
-            None | Some(Failback::Never) => return,
-            Some(Failback::Immediate) => Duration::ZERO,
-            Some(Failback::Window { from_hour, to_hour }) => {
-                until_window(turn.cx.now.wall, from_hour, to_hour)
+    /// How long until a group's policy allows failback; nothing if it never does.
+    pub(crate) fn until_failback(&self, turn: &Turn<'_, '_>, id: GroupId) -> Option<Duration> {
+        match self.model.groups.get(&id)?.failback {
+            Failback::Never => None,
+            Failback::Immediate => Some(Duration::ZERO),
+            Failback::Window { from_hour, to_hour } => {
+                Some(until_window(turn.cx.now.wall, from_hour, to_hour))
             }
+        }
+    }
+
+    fn fail_back(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
+        let Some(wait) = self.until_failback(turn, id) else {
+            return;
         };
         if wait.is_zero() {
             self.go_home(turn, id);

@@ -56,6 +56,7 @@ impl Rcm {
             self.lose(group);
         }
         self.restart_report(turn);
+        self.resume_evictions(turn);
         self.tell_version(turn);
         self.place_orphans(turn);
         self.retry_leaving();
@@ -150,7 +151,14 @@ impl Rcm {
                 let window = Window::resumed(turn.now(), count.count, count.age);
                 self.failovers.insert(*group, window);
             }
-            Change::State(StateChange::Resource { group, .. }) => self.wake_dependents(*group),
+            Change::State(StateChange::Resource {
+                resource,
+                group,
+                state,
+            }) => {
+                self.state_applied(*resource, *group, *state);
+                self.wake_dependents(*group);
+            }
             Change::State(StateChange::NoRoom { group, node }) => {
                 self.no_room(turn, *group, *node);
             }
@@ -248,7 +256,7 @@ impl Rcm {
             self.tell_gated(turn, &record, group, (node, until));
         }
         for resource in &record.order {
-            self.add_resource(&model, group, *resource);
+            self.adopt_resource(&model, group, *resource);
             self.leave_to_people(turn, *resource, cause);
         }
         if group == CORE_GROUP {
@@ -308,7 +316,9 @@ impl Rcm {
         let Some(leaving) = group.leaving else {
             return;
         };
-        if !self.open || leaving.proposed || leaving.to.is_none() {
+        // An update that is under way may yet put a running resource into the group.
+        let may_grow = self.report.is_changing_objects();
+        if !self.open || leaving.proposed || leaving.to.is_none() || may_grow {
             return;
         }
         match leaving.to.filter(|to| self.can_host(turn, id, *to)) {

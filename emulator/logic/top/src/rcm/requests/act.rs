@@ -54,6 +54,11 @@ impl Rcm {
             | AdminCommand::SetProperty { .. }
             | AdminCommand::EvictNode { .. }
             | AdminCommand::AddNode { .. }
+            | AdminCommand::AddDisk { .. }
+            | AdminCommand::MoveToAvailableStorage { .. }
+            | AdminCommand::PlaceAvailableStorage { .. }
+            | AdminCommand::SetSharedVolume { .. }
+            | AdminCommand::ChangeFaultDomains { .. }
             | AdminCommand::UpdateFunctionalLevel
             | AdminCommand::CreateResourceType { .. }
             | AdminCommand::DeleteResourceType { .. }
@@ -102,7 +107,7 @@ impl Rcm {
         }
     }
 
-    fn want(&mut self, id: ResourceId, wanted: bool) {
+    pub(crate) fn want(&mut self, id: ResourceId, wanted: bool) {
         if let Some(record) = self.resources.get_mut(&id) {
             record.wanted = wanted;
             record.last_try = false;

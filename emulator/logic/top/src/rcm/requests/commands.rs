@@ -19,6 +19,9 @@ use crate::rcm::{Message, Output, Rcm};
 /// Most requests of this node that wait for an answer from another.
 const REQUESTS_MAX: usize = 1_024;
 
+/// The request of a command that this manager gives itself; nobody waits for the answer.
+pub(crate) const INTERNAL: RequestId = RequestId(u64::MAX - 1);
+
 /// Where a request came in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Origin {
@@ -105,7 +108,7 @@ impl Rcm {
             }
             AdminCommand::PauseNode { node, .. }
             | AdminCommand::DrainTo { node, .. }
-            | AdminCommand::ResumeNode { node }
+            | AdminCommand::ResumeNode { node, .. }
             | AdminCommand::VolumeIo { at: node, .. } => self.live_member(turn, *node),
             // What only the owner, or the node itself, knows.
             AdminCommand::GetProperty {
@@ -137,6 +140,8 @@ impl Rcm {
             AdminCommand::CreateResource { settings } => self.owner_of(turn, settings.group),
             AdminCommand::DeleteResource { resource }
             | AdminCommand::ChangeResourceGroup { resource, .. }
+            | AdminCommand::MoveToAvailableStorage { resource }
+            | AdminCommand::SetSharedVolume { resource, .. }
             | AdminCommand::AddDependency { resource, .. }
             | AdminCommand::RemoveDependency { resource, .. }
             | AdminCommand::AddPossibleOwner { resource, .. }
@@ -146,6 +151,9 @@ impl Rcm {
             // Who owns the core group knows whether the witness is online.
             AdminCommand::SetQuorum { .. } => self.owner_of(turn, CORE_GROUP),
             AdminCommand::AddNode { .. }
+            | AdminCommand::AddDisk { .. }
+            | AdminCommand::PlaceAvailableStorage { .. }
+            | AdminCommand::ChangeFaultDomains { .. }
             | AdminCommand::CreateGroup { .. }
             | AdminCommand::ControlType { .. }
             | AdminCommand::ControlCluster { .. }
@@ -171,7 +179,7 @@ impl Rcm {
         })
     }
 
-    fn owner_of(&self, turn: &Turn<'_, '_>, group: GroupId) -> Result<NodeId, Refusal> {
+    pub(super) fn owner_of(&self, turn: &Turn<'_, '_>, group: GroupId) -> Result<NodeId, Refusal> {
         if !self.model.groups.contains_key(&group) {
             let reason = format!("there is no group {group}");
             return Err(Refusal(code::GROUP_NOT_FOUND, reason));
@@ -287,7 +295,12 @@ impl Rcm {
             }
             AdminCommand::Describe { own } => {
                 let objects = self.describe(turn, own);
-                answer(turn, origin, AdminReply::Description { objects });
+                let fault_domains = super::fault_domains::list(turn);
+                let reply = AdminReply::Description {
+                    objects,
+                    fault_domains,
+                };
+                answer(turn, origin, reply);
             }
             AdminCommand::ListProperties { object } => {
                 let values = self.properties_of(turn, &object);
@@ -354,6 +367,9 @@ fn no_quorum() -> Refusal {
 /// Answers a request where it came in.
 pub(crate) fn answer(turn: &mut Turn<'_, '_>, origin: Origin, reply: AdminReply) {
     let request = origin.request;
+    if request == INTERNAL {
+        return;
+    }
     if origin.node == turn.me() {
         turn.say(Output::Reply { request, reply });
     } else {

@@ -7,12 +7,13 @@
 use std::collections::BTreeMap;
 
 use base::limits::{CHANGES_MAX, GROUPS_MAX, RESOURCES_MAX};
-use base::{Feature, GroupId, NodeId, NodeSet, ResourceId, StateChangeCause};
+use base::{GroupId, NodeId, NodeSet, ResourceId};
 use middle::database::{Change, Hive, Value};
-use middle::object::StateChange;
 
 use super::commands::Refusal;
-use crate::api::{Object, code};
+use super::disks::disk_in;
+use super::draft::Draft;
+use crate::api::{AVAILABLE_STORAGE, Object, code};
 use crate::rcm::Rcm;
 use crate::rcm::model::{GroupSettings, Model, ModelError, ResourceSettings};
 use crate::rcm::owners::owner::members;
@@ -32,25 +33,21 @@ impl Rcm {
     ) -> Result<Vec<Change>, Refusal> {
         let names = self.model.groups.values().map(|it| it.name.as_str());
         refuse_name(&settings.name, "a group", names, NEW)?;
-        let mut hive = (*turn.middle().hive).clone();
-        let group = GroupId(next_number(&mut hive, "Groups")?);
-        let owner = first_owner(turn, resources)?;
-        let mut made = GroupSettings {
+        let mut draft = Draft::new(turn);
+        let mut created = GroupSettings {
             resources: Vec::new(),
             persistent_state: false,
-            default_owner: Some(owner)
-                .filter(|_| turn.middle().settings.generation.has(Feature::DefaultOwner)),
             ..settings.clone()
         };
         let mut numbers = BTreeMap::new();
-        for asked in resources.keys() {
-            let number = ResourceId(next_number(&mut hive, "Resources")?);
-            numbers.insert(*asked, number);
-            made.resources.push(number);
-        }
-        made.write(&mut hive, group);
         for (asked, resource) in resources {
-            self.refuse_parameters(&resource.parameters)?;
+            self.claim(turn, &mut draft, &resource.parameters)?;
+            let number = ResourceId(next_number(&mut draft.hive, "Resources")?);
+            numbers.insert(*asked, number);
+            created.resources.push(number);
+        }
+        let group = draft.create_group(turn, created, first_owner(turn, resources)?)?;
+        for (asked, resource) in resources {
             let mut resource = resource.clone();
             (resource.group, resource.persistent_state) = (group, None);
             for provider in resource.dependencies.0.iter_mut().flatten() {
@@ -58,15 +55,9 @@ impl Rcm {
                 *provider = known.ok_or_else(|| no_provider(&resource.name))?;
             }
             let number = numbers.get(asked).copied().unwrap_or(*asked);
-            resource.write(&mut hive, number);
+            resource.write(&mut draft.hive, number);
         }
-        let mut changes = self.changes_to(turn, &hive)?;
-        changes.push(Change::State(StateChange::GroupOwner {
-            group,
-            owner,
-            cause: StateChangeCause::Unknown,
-        }));
-        Ok(changes)
+        draft.finish(self, turn)
     }
 
     /// A resource that is offline, in a group of this node.
@@ -75,34 +66,34 @@ impl Rcm {
         turn: &Turn<'_, '_>,
         settings: &ResourceSettings,
     ) -> Result<Vec<Change>, Refusal> {
-        let id = settings.group;
-        self.stays_put(id)?;
-        let of_group = self.model.of_group(id);
-        let names = of_group.map(|(_, it)| it.name.as_str());
-        refuse_name(&settings.name, "a resource of that group", names, NEW)?;
-        self.refuse_parameters(&settings.parameters)?;
-        let mut hive = (*turn.middle().hive).clone();
-        let number = ResourceId(next_number(&mut hive, "Resources")?);
-        let made = ResourceSettings {
+        self.stays_put(settings.group)?;
+        self.refuse_taken_name(settings.group, &settings.name)?;
+        let mut draft = Draft::new(turn);
+        self.claim(turn, &mut draft, &settings.parameters)?;
+        draft.create_resource(&ResourceSettings {
             persistent_state: Some(false),
             ..settings.clone()
-        };
-        made.write(&mut hive, number);
-        if let Some(group) = self.model.groups.get(&id) {
-            let mut group = group.clone();
-            group.resources.push(number);
-            group.write(&mut hive, id);
-        }
-        self.changes_to(turn, &hive)
+        })?;
+        draft.finish(self, turn)
+    }
+
+    /// The resources of a group have different names.
+    pub(super) fn refuse_taken_name(&self, group: GroupId, name: &str) -> Result<(), Refusal> {
+        let names = self.model.of_group(group).map(|(_, it)| it.name.as_str());
+        refuse_name(name, "a resource of that group", names, NEW)
     }
 
     /// A group or resource gets another name; the case of its own may change.
     pub(crate) fn refuse_rename(&self, object: &Object, name: &str) -> Result<(), Refusal> {
         match object {
+            Object::Group { group } if Some(*group) == self.available_storage_id() => {
+                let reason = format!("{AVAILABLE_STORAGE} cannot be renamed");
+                Err(Refusal(code::CORE_RESOURCE, reason))
+            }
             Object::Group { group } => {
                 let others = self.model.groups.iter().filter(|(id, _)| *id != group);
                 let names = others.map(|(_, it)| it.name.as_str());
-                refuse_name(name, "a group", names, RENAMED)
+                refuse_name(name, "a group", names.chain([AVAILABLE_STORAGE]), RENAMED)
             }
             Object::Resource { resource } => {
                 let of_group = self.model.of_group(self.group_of(*resource)?);
@@ -115,15 +106,17 @@ impl Rcm {
     }
 
     /// What a resource stands for has one user, and a witness is made by a change of the quorum.
-    fn refuse_parameters(&self, parameters: &ResourceParameters) -> Result<(), Refusal> {
+    fn claim(
+        &self,
+        turn: &Turn<'_, '_>,
+        draft: &mut Draft,
+        parameters: &ResourceParameters,
+    ) -> Result<(), Refusal> {
         if parameters.kind().runner() == Runner::Share {
             let reason = "a witness is made by a change of the quorum model".to_owned();
             return Err(Refusal(code::INVALID_REQUEST, reason));
         }
-        match parameters {
-            ResourceParameters::PhysicalDisk { disk, .. } => self.refuse_used_disk(*disk, None),
-            _ => Ok(()),
-        }
+        disk_in(parameters).map_or(Ok(()), |disk| self.claim_disk(turn, draft, disk))
     }
 
     /// The changes that lead to this cluster database, if its groups and resources make sense.

@@ -7,18 +7,18 @@
 use std::collections::BTreeSet;
 
 use base::{GroupId, ResourceId, ResourceState};
-use middle::database::{Change, Hive, HiveChange, Value};
-use middle::object::StateChange;
+use middle::database::Change;
 
 use super::commands::Refusal;
+use super::draft::Draft;
 use crate::api::code;
 use crate::rcm::Rcm;
-use crate::rcm::model::{CORE_GROUP, GroupSettings, ResourceSettings};
+use crate::rcm::model::{CORE_GROUP, ResourceSettings};
 use crate::rcm::turn::Turn;
 use crate::restype::ResourceKind;
 
 impl Rcm {
-    /// The group goes with all that names it.
+    /// The group goes with all that names it; its disks stay in the cluster.
     pub(crate) fn judge_deleted_group(
         &self,
         turn: &Turn<'_, '_>,
@@ -26,7 +26,7 @@ impl Rcm {
         with_resources: bool,
     ) -> Result<Vec<Change>, Refusal> {
         let name = self.model.group_name(group);
-        if group == CORE_GROUP {
+        if group == CORE_GROUP || Some(group) == self.available_storage_id() {
             let reason = format!("the cluster itself needs group {name}");
             return Err(Refusal(code::CORE_RESOURCE, reason));
         }
@@ -36,25 +36,13 @@ impl Rcm {
             let reason = format!("group {name} has {} resources", resources.len());
             return Err(Refusal(code::DIR_NOT_EMPTY, reason));
         }
-        let mut hive = (*turn.middle().hive).clone();
-        for resource in resources {
-            self.refuse_running(resource)?;
-            delete_resource(&mut hive, resource);
-        }
-        let key = GroupSettings::key(group);
-        hive.apply(&HiveChange::DeleteKey { key });
-        for (id, other) in &self.model.groups {
-            if other.after.iter().any(|it| it.group == group) {
-                let mut other = other.clone();
-                other.after.retain(|it| it.group != group);
-                let (key, name) = (GroupSettings::key(*id), "StartAfter".to_owned());
-                hive.apply(&HiveChange::Unset { key, name });
-                other.write(&mut hive, *id);
-            }
-        }
-        let mut changes = self.changes_to(turn, &hive)?;
-        changes.push(Change::State(StateChange::GroupDeleted { group }));
-        Ok(changes)
+        resources
+            .iter()
+            .try_for_each(|it| self.refuse_running(*it))?;
+        let mut draft = Draft::new(turn);
+        self.retire(turn, &mut draft, &resources)?;
+        draft.delete_group(self, group);
+        draft.finish(self, turn)
     }
 
     /// The resource goes; nothing may lean on it.
@@ -78,14 +66,9 @@ impl Rcm {
             let reason = format!("resource {dependent} depends on {name}");
             return Err(Refusal(code::DEPENDENT_RESOURCE_EXISTS, reason));
         }
-        let mut hive = (*turn.middle().hive).clone();
-        delete_resource(&mut hive, resource);
-        self.write_members(&mut hive, group, |resources| {
-            resources.retain(|id| *id != resource);
-        });
-        let mut changes = self.changes_to(turn, &hive)?;
-        changes.push(Change::State(StateChange::ResourceDeleted { resource }));
-        Ok(changes)
+        let mut draft = Draft::new(turn);
+        draft.delete_resource(resource);
+        draft.finish(self, turn)
     }
 
     /// The resource goes into another group, with all that it leans on and that leans on it.
@@ -111,35 +94,44 @@ impl Rcm {
             let reason = format!("group {group} belongs to another node than {name}");
             return refuse(code::NOT_RESOURCE_OWNER, reason);
         }
-        self.stays_put(from)?;
         self.stays_put(to)?;
+        let mut draft = Draft::new(turn);
+        self.change_group(turn, &mut draft, resource, to)?;
+        draft.finish(self, turn)
+    }
+
+    /// Moves a dependency tree to another group of this node; what is online stays online.
+    pub(super) fn change_group(
+        &self,
+        turn: &Turn<'_, '_>,
+        draft: &mut Draft,
+        resource: ResourceId,
+        to: GroupId,
+    ) -> Result<(), Refusal> {
+        let from = self.group_of(resource)?;
+        self.stays_put(from)?;
         if self.witness_resource(turn) == Some(resource) {
+            let name = self.model.resource_name(resource);
             let reason = format!("{name} is the witness and stays where it is");
-            return refuse(code::QUORUM_NOT_ALLOWED, reason);
+            return Err(Refusal(code::QUORUM_NOT_ALLOWED, reason));
         }
         let going = self.connected(from, resource);
-        let mut hive = (*turn.middle().hive).clone();
-        let mut states = Vec::new();
-        for resource in &going {
-            self.refuse_core(turn, *resource)?;
-            self.refuse_running(*resource)?;
-            let key = ResourceSettings::key(*resource);
-            hive.set(&key, "Group", Value::Dword(to.0.into()));
-            states.push(Change::State(StateChange::Resource {
-                resource: *resource,
-                group: to,
-                state: self.state_of(*resource),
-            }));
+        for (id, settings) in self.model.of_group(from).filter(|it| going.contains(&it.0)) {
+            self.refuse_core(turn, id)?;
+            self.refuse_taken_name(to, &settings.name)?;
+            self.refuse_pending(id)?;
+            if self.is_gated(from, id) {
+                let name = self.model.resource_name(id);
+                let reason = format!("{name} may still run on a node that was lost; try again");
+                return Err(Refusal(code::GROUP_NOT_AVAILABLE, reason));
+            }
+            draft.move_resource(id, to, self.is_kept_online(id), self.state_of(id));
         }
-        self.write_members(&mut hive, from, |all| all.retain(|id| !going.contains(id)));
-        self.write_members(&mut hive, to, |all| all.extend(&going));
-        let mut changes = self.changes_to(turn, &hive)?;
-        changes.extend(states);
-        Ok(changes)
+        Ok(())
     }
 
     /// A resource with all that it is tied to by dependencies, whichever way they point.
-    fn connected(&self, group: GroupId, resource: ResourceId) -> BTreeSet<ResourceId> {
+    pub(super) fn connected(&self, group: GroupId, resource: ResourceId) -> BTreeSet<ResourceId> {
         let mut found = BTreeSet::from([resource]);
         loop {
             let before = found.len();
@@ -154,19 +146,6 @@ impl Rcm {
             if found.len() == before {
                 return found;
             }
-        }
-    }
-
-    fn write_members(
-        &self,
-        hive: &mut Hive,
-        group: GroupId,
-        change: impl FnOnce(&mut Vec<ResourceId>),
-    ) {
-        if let Some(settings) = self.model.groups.get(&group) {
-            let mut settings = settings.clone();
-            change(&mut settings.resources);
-            settings.write(hive, group);
         }
     }
 
@@ -187,17 +166,21 @@ impl Rcm {
     }
 
     fn refuse_running(&self, resource: ResourceId) -> Result<(), Refusal> {
-        let name = self.model.resource_name(resource);
-        match self.state_of(resource) {
-            ResourceState::Offline | ResourceState::Failed => Ok(()),
-            ResourceState::Online => {
-                let reason = format!("resource {name} is online; take it offline first");
-                Err(Refusal(code::RESOURCE_ONLINE, reason))
-            }
-            state @ (ResourceState::OnlinePending | ResourceState::OfflinePending) => {
-                let reason = format!("resource {name} is {state}");
-                Err(Refusal(code::INVALID_STATE, reason))
-            }
+        if self.state_of(resource) == ResourceState::Online {
+            let name = self.model.resource_name(resource);
+            let reason = format!("resource {name} is online; take it offline first");
+            return Err(Refusal(code::RESOURCE_ONLINE, reason));
+        }
+        self.refuse_pending(resource)
+    }
+
+    fn refuse_pending(&self, resource: ResourceId) -> Result<(), Refusal> {
+        let (name, state) = (self.model.resource_name(resource), self.state_of(resource));
+        let refusal = || Refusal(code::INVALID_STATE, format!("resource {name} is {state}"));
+        if state.is_pending() {
+            Err(refusal())
+        } else {
+            Ok(())
         }
     }
 
@@ -212,9 +195,4 @@ impl Rcm {
         self.unsettled.remove(&group);
         self.report.forget_owner(group);
     }
-}
-
-fn delete_resource(hive: &mut Hive, resource: ResourceId) {
-    let key = ResourceSettings::key(resource);
-    hive.apply(&HiveChange::DeleteKey { key });
 }

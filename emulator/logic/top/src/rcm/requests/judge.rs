@@ -9,6 +9,7 @@ use middle::object::StateChange;
 use middle::settings::ReadWriteMode;
 
 use super::commands::Refusal;
+use super::fault_domains;
 use crate::api::{AdminCommand, code};
 use crate::rcm::Rcm;
 use crate::rcm::groups::persist;
@@ -24,18 +25,10 @@ impl Rcm {
         turn: &mut Turn<'_, '_>,
         command: &AdminCommand,
     ) -> Result<Vec<Change>, Refusal> {
-        let pause = |node, paused| Change::State(StateChange::NodePaused { node, paused });
-        let paused = |node| turn.middle().objects.paused.contains(node);
         match command {
-            AdminCommand::PauseNode { node, .. } | AdminCommand::DrainTo { node, .. }
-                if !paused(*node) =>
-            {
-                Ok(vec![pause(*node, true)])
-            }
-            AdminCommand::ResumeNode { node } if paused(*node) => Ok(vec![pause(*node, false)]),
-            AdminCommand::PauseNode { .. }
-            | AdminCommand::DrainTo { .. }
-            | AdminCommand::ResumeNode { .. } => Ok(vec![]),
+            AdminCommand::PauseNode { drain, .. } => Ok(self.pause_changes(turn, *drain)),
+            AdminCommand::DrainTo { .. } => Ok(self.pause_changes(turn, true)),
+            AdminCommand::ResumeNode { failback, .. } => self.resume_changes(turn, *failback),
             AdminCommand::MoveGroup { group, to } => {
                 self.stays_put(*group)?;
                 self.judge_move(turn, *group, *to)
@@ -100,9 +93,21 @@ impl Rcm {
                 }
                 judged
             }
-            AdminCommand::SetQuorum { witness, disk_only } => {
-                self.judge_quorum(turn, *witness, *disk_only)
+            AdminCommand::SetQuorum {
+                witness,
+                endpoint,
+                disk_only,
+            } => self.judge_quorum(turn, (*witness, *endpoint), *disk_only),
+            AdminCommand::AddDisk { disk } => self.add_disk(turn, *disk),
+            AdminCommand::MoveToAvailableStorage { resource } => {
+                self.move_to_available_storage(turn, *resource)
             }
+            AdminCommand::PlaceAvailableStorage { to } => self.place_available_storage(turn, *to),
+            AdminCommand::SetSharedVolume { resource, shared } => match shared {
+                true => self.add_shared_volume(turn, *resource),
+                false => self.remove_shared_volume(turn, *resource),
+            },
+            AdminCommand::ChangeFaultDomains { change } => fault_domains::change(turn, change),
             AdminCommand::CreateGroup {
                 settings,
                 resources,
@@ -206,17 +211,24 @@ impl Rcm {
                 None => Err(Refusal(code::NODE_CANNOT_HOST, reason)),
             };
         };
-        let name = turn.middle().settings.node_name(to);
-        self.live_member(turn, to)?;
-        if turn.middle().objects.paused.contains(to) {
-            return Err(Refusal(code::NODE_PAUSED, format!("{name} is paused")));
-        }
+        self.refuse_absent(turn, to)?;
         if !self.can_host(turn, group, to) {
+            let name = turn.middle().settings.node_name(to);
             let group = self.model.group_name(group);
             let reason = format!("{name} is not a possible owner of group {group}");
             return Err(Refusal(code::NODE_CANNOT_HOST, reason));
         }
         Ok(vec![])
+    }
+
+    /// A node takes a group only while it is a member and not paused.
+    pub(super) fn refuse_absent(&self, turn: &Turn<'_, '_>, node: NodeId) -> Result<(), Refusal> {
+        self.live_member(turn, node)?;
+        if turn.middle().objects.paused.contains(node) {
+            let name = turn.middle().settings.node_name(node);
+            return Err(Refusal(code::NODE_PAUSED, format!("{name} is paused")));
+        }
+        Ok(())
     }
 
     fn judge_failing(&self, resource: ResourceId) -> Result<Vec<Change>, Refusal> {

@@ -11,9 +11,29 @@ pub(super) mod delete;
 pub(super) mod dependencies;
 pub(super) mod derived;
 pub(super) mod describe;
+pub(super) mod disks;
+pub(super) mod draft;
+pub(super) mod evict;
+pub(super) mod fault_domains;
 pub(super) mod judge;
 pub(super) mod possible;
 pub(super) mod private;
 pub(super) mod properties;
 pub(super) mod types;
 pub(super) mod versions;
+
+use base::Feature;
+
+use crate::api::code;
+use crate::rcm::turn::Turn;
+use commands::Refusal;
+
+/// Refuses a request for something that the cluster's release does not have.
+fn require(turn: &Turn<'_, '_>, feature: Feature, what: &str) -> Result<(), Refusal> {
+    let release = turn.middle().settings.generation;
+    if release.has(feature) {
+        return Ok(());
+    }
+    let reason = format!("a cluster of {release} has no {what}");
+    Err(Refusal(code::INVALID_REQUEST, reason))
+}

@@ -16,14 +16,14 @@ use crate::rcm::model::{Model, ResourceSettings};
 use crate::rcm::owners::owner::members;
 use crate::rcm::report::Then;
 use crate::rcm::requests::commands::{Origin, Refusal, answer};
+use crate::rcm::requests::disks::disk_in;
 use crate::rcm::turn::Turn;
 use crate::rcm::{Output, Rcm};
-use crate::restype::ResourceParameters;
 
 /// Reads and writes of programs that are under way at once.
 const REQUESTS_MAX: usize = 64;
 /// Whether an administrator has everything go through the coordinator; our name.
-const REDIRECTED: &str = "RedirectedAccess";
+pub(crate) const REDIRECTED: &str = "RedirectedAccess";
 /// Whether the volume is in maintenance mode; our name for where that is kept.
 pub(crate) const MAINTENANCE: &str = "MaintenanceMode";
 
@@ -72,10 +72,7 @@ impl Rcm {
 
     /// Tells the partition manager which disks belong to the cluster, if that has changed.
     pub(crate) fn tell_disks(&mut self, turn: &mut Turn<'_, '_>) {
-        let disk = |settings: &ResourceSettings| match settings.parameters {
-            ResourceParameters::PhysicalDisk { disk, .. } => Some(disk),
-            _ => None,
-        };
+        let disk = |settings: &ResourceSettings| disk_in(&settings.parameters);
         let disks: BTreeSet<DiskId> = self.model.resources.values().filter_map(disk).collect();
         if disks != self.volumes.known {
             self.volumes.known.clone_from(&disks);

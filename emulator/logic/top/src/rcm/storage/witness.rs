@@ -10,7 +10,7 @@ use middle::settings::Witness;
 
 use super::devices::owns_core_group;
 use crate::api::AdminCommand;
-use crate::rcm::model::CORE_GROUP;
+use crate::rcm::model::{CORE_GROUP, Model};
 use crate::rcm::owners::owner::members;
 use crate::rcm::turn::Turn;
 use crate::rcm::{Message, Output, Rcm};
@@ -50,20 +50,7 @@ impl Rcm {
 
     /// The resource of the core group that stands for the witness.
     pub(crate) fn witness_resource(&self, turn: &Turn<'_, '_>) -> Option<ResourceId> {
-        let witness = turn.middle().settings.witness;
-        let is_witness = |parameters: &ResourceParameters| match witness {
-            Witness::None => false,
-            Witness::Disk(witness) => match parameters {
-                ResourceParameters::PhysicalDisk { disk, .. } => *disk == witness,
-                _ => false,
-            },
-            Witness::Share => parameters.kind() == ResourceKind::FileShareWitness,
-            Witness::Cloud => parameters.kind() == ResourceKind::CloudWitness,
-        };
-        self.model
-            .of_group(CORE_GROUP)
-            .find(|(_, settings)| is_witness(&settings.parameters))
-            .map(|(id, _)| id)
+        witness_in(&self.model, turn.middle().settings.witness)
     }
 
     /// Tells quorum when the witness resource has failed or is kept offline, and when it is online
@@ -76,7 +63,9 @@ impl Rcm {
         let before = self.witness_out.filter(|id| Some(*id) == resource);
         let out = match state {
             Some(ResourceState::Failed) => resource,
-            Some(ResourceState::Offline) => before.or(resource.filter(|id| self.stays_off(*id))),
+            Some(ResourceState::Offline) => {
+                before.or(resource.filter(|id| !self.is_kept_online(*id)))
+            }
             Some(ResourceState::OnlinePending | ResourceState::OfflinePending) => before,
             Some(ResourceState::Online) | None => None,
         };
@@ -87,14 +76,14 @@ impl Rcm {
         self.witness_out = out;
     }
 
-    /// Whether an administrator has taken a resource offline.
-    fn stays_off(&self, id: ResourceId) -> bool {
+    /// Whether a resource is meant to be online, by its own PersistentState or its group's.
+    pub(crate) fn is_kept_online(&self, id: ResourceId) -> bool {
         let Some(settings) = self.model.resources.get(&id) else {
-            return false;
+            return true;
         };
         let group = self.model.groups.get(&settings.group);
         let group = group.is_none_or(|group| group.persistent_state);
-        !settings.persistent_state.unwrap_or(group)
+        settings.persistent_state.unwrap_or(group)
     }
 
     /// The core group follows the witness (reference section 3.1): a node that got it for quorum
@@ -206,4 +195,22 @@ pub(crate) fn is_asked_on_demand(turn: &Turn<'_, '_>) -> bool {
         .settings
         .generation
         .has(Feature::OnDemandWitness)
+}
+
+/// The resource of the core group that stands for a witness.
+#[must_use]
+pub fn witness_in(model: &Model, witness: Witness) -> Option<ResourceId> {
+    let is_witness = |parameters: &ResourceParameters| match witness {
+        Witness::None => false,
+        Witness::Disk(witness) => match parameters {
+            ResourceParameters::PhysicalDisk { disk, .. } => *disk == witness,
+            _ => false,
+        },
+        Witness::Share => parameters.kind() == ResourceKind::FileShareWitness,
+        Witness::Cloud => parameters.kind() == ResourceKind::CloudWitness,
+    };
+    model
+        .of_group(CORE_GROUP)
+        .find(|(_, settings)| is_witness(&settings.parameters))
+        .map(|(id, _)| id)
 }

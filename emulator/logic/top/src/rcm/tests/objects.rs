@@ -236,7 +236,7 @@ fn a_private_property_of_ones_own_is_made_told_and_forgotten() {
     assert_eq!(keep(&mut world, &object, ticket(), true), AdminReply::Done);
     let told = |world: &mut World| {
         let reply = world.admin(2, AdminCommand::Describe { own: false });
-        let AdminReply::Description { objects } = reply else {
+        let AdminReply::Description { objects, .. } = reply else {
             panic!("{reply:?}")
         };
         let of = objects.into_iter().find(|it| it.entry.object == object);
@@ -256,7 +256,7 @@ fn a_member_asked_for_its_own_tells_of_what_it_acts_for() {
     let app = build.app(group, "");
     let mut world = World::formed(2, build);
     let mut told = |at| match world.admin(at, AdminCommand::Describe { own: true }) {
-        AdminReply::Description { objects } => {
+        AdminReply::Description { objects, .. } => {
             let objects = objects.into_iter();
             objects.map(|it| it.entry.object).collect::<Vec<_>>()
         }

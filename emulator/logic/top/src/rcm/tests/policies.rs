@@ -272,7 +272,13 @@ fn a_drain_is_completed_when_the_last_group_has_gone() {
     let status = |world: &mut World, name| value(world, object.clone(), name);
     assert_eq!(status(&mut world, "NodeDrainStatus"), number(2));
     assert_eq!(status(&mut world, "StatusInformation"), number(8));
-    world.admin(1, AdminCommand::ResumeNode { node: node(1) });
+    world.admin(
+        1,
+        AdminCommand::ResumeNode {
+            node: node(1),
+            failback: None,
+        },
+    );
     assert_eq!(status(&mut world, "NodeDrainStatus"), number(0));
 }
 

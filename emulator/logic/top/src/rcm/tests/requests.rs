@@ -106,7 +106,13 @@ fn refusals_carry_the_products_numbers_and_have_no_effect() {
             AdminCommand::MoveGroup { group, to: None },
             code::NODE_CANNOT_HOST,
         ),
-        (AdminCommand::ResumeNode { node: node(3) }, code::NODE_DOWN),
+        (
+            AdminCommand::ResumeNode {
+                node: node(3),
+                failback: None,
+            },
+            code::NODE_DOWN,
+        ),
     ];
     let before = world.proposals.len();
     for (command, expected) in cases {
@@ -217,7 +223,10 @@ fn a_drained_node_gives_its_groups_away_and_gets_none_until_it_resumes() {
     world.lose(owner);
     world.run(seconds(60));
     assert!(!matches!(world.owner(group), Some(1)));
-    let resume = AdminCommand::ResumeNode { node: node(1) };
+    let resume = AdminCommand::ResumeNode {
+        node: node(1),
+        failback: None,
+    };
     assert_eq!(world.admin(1, resume), AdminReply::Done);
     assert!(paused(&world).is_empty());
 }

@@ -189,7 +189,13 @@ fn a_queued_move_waits_until_its_target_is_resumed() {
     world.run(seconds(5));
     assert_eq!(world.owner(group), Some(1));
     assert_eq!(status(&mut world, group), Value::Dword(4));
-    world.admin(1, AdminCommand::ResumeNode { node: node_2 });
+    world.admin(
+        1,
+        AdminCommand::ResumeNode {
+            node: node_2,
+            failback: None,
+        },
+    );
     world.run(seconds(5));
     assert_eq!(
         world.moves(group).last(),
@@ -235,7 +241,13 @@ fn a_queued_move_outlives_the_node_that_owned_the_group() {
     world.lose(1);
     world.run(seconds(30));
     assert_eq!(world.owner(group), Some(2), "node 3 is still paused");
-    world.admin(2, AdminCommand::ResumeNode { node: node_3 });
+    world.admin(
+        2,
+        AdminCommand::ResumeNode {
+            node: node_3,
+            failback: None,
+        },
+    );
     world.run(seconds(5));
     assert_eq!(world.owner(group), Some(3));
     let failed = Notice::QueuedMoveFailed { group };

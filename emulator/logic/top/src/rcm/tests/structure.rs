@@ -244,8 +244,6 @@ fn a_resource_changes_its_group_with_all_that_it_is_tied_to() {
         resource: lower,
         group: to,
     };
-    let online = world.admin(1, change(other));
-    assert_eq!(refused(&online), Some(code::RESOURCE_ONLINE));
     world.admin(1, AdminCommand::OfflineGroup { group });
     let same = world.admin(1, change(group));
     assert_eq!(refused(&same), Some(code::ALREADY_EXISTS));

@@ -1,0 +1,197 @@
+//! Evicting a node.
+//!
+//! Facts: reference sections 4.3 (evict) and 9 (event 1011). That an evicted member ends is
+//! membership's to see. A node that has quorum alone is evicted in two updates: its vote goes
+//! first. The first update marks the node, so that the next view completes an eviction that a
+//! regroup has interrupted, or rolls it back if no member could take the vote.
+
+use base::{NodeId, NodeSet};
+use middle::database::{Change, Hive, HiveChange, Value};
+use middle::object::{InterfaceRow, StateChange};
+use middle::quorum::{adjust, count};
+use middle::settings::{NodeSettings, Settings};
+
+use super::commands::{INTERNAL, Origin, Refusal};
+use crate::api::fault_domains::FaultDomains;
+use crate::api::{AdminCommand, code};
+use crate::rcm::Rcm;
+use crate::rcm::owners::drain::drained_from;
+use crate::rcm::owners::owner::members;
+use crate::rcm::report::Then;
+use crate::rcm::turn::Turn;
+
+/// The value of a node between the two updates of its eviction.
+const EVICTING: &str = "Evicting";
+
+impl Rcm {
+    /// A view has opened: evictions that are half done are completed or rolled back.
+    pub(crate) fn resume_evictions(&mut self, turn: &Turn<'_, '_>) {
+        let nodes = turn.middle().settings.nodes.keys().copied();
+        for node in nodes.filter(|it| is_being_evicted(turn, *it)) {
+            let (me, heir) = (turn.me(), heirs(turn, node).first());
+            if heir == Some(me) {
+                let request = INTERNAL;
+                let origin = Origin { node: me, request };
+                let command = AdminCommand::EvictNode { node };
+                self.report
+                    .push(Vec::new(), Then::Judge { origin, command });
+            } else if heir.is_none() && members(turn).first() == Some(me) {
+                // Quorum gives the vote back, as it does to any node that joins.
+                let (key, name) = (NodeSettings::key(node), EVICTING.to_owned());
+                let unmark = Change::Hive(HiveChange::Unset { key, name });
+                self.report.push(vec![unmark], Then::Nothing);
+            }
+        }
+    }
+
+    /// The member that a node is evicted at: any but the node itself, which ends.
+    pub(crate) fn evicting_member(
+        &self,
+        turn: &Turn<'_, '_>,
+        node: NodeId,
+    ) -> Result<NodeId, Refusal> {
+        let others = members(turn).without(node);
+        if others.contains(turn.me()) {
+            return Ok(turn.me());
+        }
+        others.first().ok_or_else(|| {
+            let reason = "the only member cannot be evicted: stop the cluster instead".to_owned();
+            Refusal(code::INVALID_STATE, reason)
+        })
+    }
+
+    /// Everything that names the node goes: its key, its place among owners, its pause. Its vote is
+    /// with the members that stay, and is so before where the node could go on without them.
+    pub(crate) fn judge_evict(
+        &self,
+        turn: &Turn<'_, '_>,
+        node: NodeId,
+    ) -> Result<Vec<Change>, Refusal> {
+        let facts = turn.middle();
+        if !facts.settings.nodes.contains_key(&node) {
+            let reason = format!("there is no node {node}");
+            return Err(Refusal(code::NODE_NOT_FOUND, reason));
+        }
+        if heirs(turn, node).is_empty() {
+            let reason = "no other member can take its vote while they are being added or \
+                          evicted; try again";
+            return Err(Refusal(code::INVALID_STATE, reason.to_owned()));
+        }
+        if let Some(first) = votes_before_eviction(turn, node, self.witness_out.is_none()) {
+            return Ok(first);
+        }
+        let mut hive = (*facts.hive).clone();
+        let key = NodeSettings::key(node);
+        hive.apply(&HiveChange::DeleteKey { key });
+        if hive.dword("", "LowerQuorumPriorityNodeID") == Some(node.number().into()) {
+            hive.set("", "LowerQuorumPriorityNodeID", Value::Dword(0));
+        }
+        self.forget_owner(&mut hive, node);
+        FaultDomains::forget_node(&mut hive, node);
+        hand_votes_over(turn, &mut hive, node, self.witness_out.is_none());
+        let rows = facts.objects.interfaces.keys();
+        let rows =
+            rows.filter(|(of, _)| *of == node)
+                .map(|(node, network)| StateChange::Interface {
+                    node: *node,
+                    network: *network,
+                    row: InterfaceRow::SOUND,
+                });
+        let paused = StateChange::NodePaused {
+            node,
+            paused: false,
+        };
+        let states = rows.chain([paused]).map(Change::State);
+        Ok(facts
+            .hive
+            .changes_to(&hive)
+            .map(Change::Hive)
+            .chain(states)
+            .collect())
+    }
+
+    fn forget_owner(&self, hive: &mut Hive, node: NodeId) {
+        let (gone, keys) = (node.to_string(), hive.keys().clone());
+        for (key, values) in keys {
+            for (name, value) in (*values).clone() {
+                let list = matches!(name.as_str(), "PossibleOwners" | "PreferredOwners");
+                match value {
+                    Value::Texts(mut owners) if list && owners.contains(&gone) => {
+                        owners.retain(|owner| *owner != gone);
+                        hive.set(&key, &name, Value::Texts(owners));
+                    }
+                    Value::Dword(owner)
+                        if name == "DefaultOwner" && owner == u32::from(node.number()) =>
+                    {
+                        let key = key.clone();
+                        hive.apply(&HiveChange::Unset { key, name });
+                    }
+                    _ if name == drained_from(node) => {
+                        let key = key.clone();
+                        hive.apply(&HiveChange::Unset { key, name });
+                    }
+                    _ => {}
+                }
+            }
+        }
+    }
+}
+
+/// Whether the first of the two updates of a node's eviction is committed.
+pub(crate) fn is_being_evicted(turn: &Turn<'_, '_>, node: NodeId) -> bool {
+    let hive = &turn.middle().hive;
+    hive.dword(&NodeSettings::key(node), EVICTING).is_some()
+}
+
+/// The members that can take over the vote of a node.
+fn heirs(turn: &Turn<'_, '_>, node: NodeId) -> NodeSet {
+    let newcomers = turn.middle().settings.newcomers;
+    members(turn).without(node).difference(newcomers)
+}
+
+/// What has to be agreed on before a member is evicted that has quorum alone, or with the witness:
+/// its vote goes to the others, as if its service stopped. Where they were lost while they hear of
+/// the eviction, that member would carry it out, end, and leave a cluster behind that nobody forms.
+fn votes_before_eviction(
+    turn: &Turn<'_, '_>,
+    node: NodeId,
+    witness_serves: bool,
+) -> Option<Vec<Change>> {
+    let facts = turn.middle();
+    let life = facts.view.as_ref()?.reports.get(&node)?.incarnation;
+    let alone = count(&facts.settings, NodeSet::one(node), true);
+    let known = facts.objects.leaving.get(&node) == Some(&life);
+    if known || facts.settings.fix_quorum || !alone.has_quorum() {
+        return None;
+    }
+    let staying = members(turn).without(node);
+    // It has no vote any more, which the last of two would else keep beside the witness.
+    let mut hive = (*facts.hive).clone();
+    NodeSettings::mark_newcomer(&mut hive, node);
+    hive.set(&NodeSettings::key(node), EVICTING, Value::Dword(1));
+    let rng = &mut turn.cx.rng.clone();
+    let weights = adjust(&Settings::read(&hive), staying, witness_serves, rng);
+    if weights.is_empty() {
+        return None;
+    }
+    let mut changes: Vec<Change> = facts.hive.changes_to(&hive).map(Change::Hive).collect();
+    changes.extend(weights);
+    changes.push(Change::State(StateChange::NodeLeaving { node, life }));
+    Some(changes)
+}
+
+/// The votes that dynamic quorum gives the members that stay, which may have had none beside the
+/// node's.
+fn hand_votes_over(turn: &Turn<'_, '_>, hive: &mut Hive, node: NodeId, witness_serves: bool) {
+    let after = Settings::read(hive);
+    if after.fix_quorum {
+        return;
+    }
+    let staying = members(turn).without(node);
+    let mut rng = turn.cx.rng.clone();
+    for change in adjust(&after, staying, witness_serves, &mut rng) {
+        if let Change::Hive(change) = change {
+            hive.apply(&change);
+        }
+    }
+}

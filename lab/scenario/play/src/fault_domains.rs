@@ -1,0 +1,35 @@
+//! Fault domains between the administration API and the cluster.
+
+use top::api::fault_domains::{FaultDomain, FaultDomainKind};
+
+pub(crate) fn to_cluster(domain: &admin::FaultDomain) -> FaultDomain {
+    let text = |it: &Option<String>| it.clone().unwrap_or_default();
+    FaultDomain {
+        name: domain.name.clone(),
+        kind: match domain.kind {
+            admin::FaultDomainKind::Site => FaultDomainKind::Site,
+            admin::FaultDomainKind::Rack => FaultDomainKind::Rack,
+            admin::FaultDomainKind::Chassis => FaultDomainKind::Chassis,
+            admin::FaultDomainKind::Node => FaultDomainKind::Node,
+        },
+        parent: text(&domain.parent),
+        description: text(&domain.description),
+        location: text(&domain.location),
+    }
+}
+
+pub(crate) fn from_cluster(domain: &FaultDomain) -> admin::FaultDomain {
+    let text = |it: &String| Some(it.clone()).filter(|it| !it.is_empty());
+    admin::FaultDomain {
+        name: domain.name.clone(),
+        kind: match domain.kind {
+            FaultDomainKind::Site => admin::FaultDomainKind::Site,
+            FaultDomainKind::Rack => admin::FaultDomainKind::Rack,
+            FaultDomainKind::Chassis => admin::FaultDomainKind::Chassis,
+            FaultDomainKind::Node => admin::FaultDomainKind::Node,
+        },
+        parent: text(&domain.parent),
+        description: text(&domain.description),
+        location: text(&domain.location),
+    }
+}
