@@ -161,7 +161,7 @@ api! {
         ReplaceFaultDomains { domains: Vec<FaultDomain> },
     }
 
-    /// A site, rack, chassis or node in the tree of fault domains.
+    /// A fault domain as it is to be.
     pub struct FaultDomain {
         /// Its name.
         pub name: String,

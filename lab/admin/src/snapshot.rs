@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    AccessPoint, FaultDomain, GroupState, InterfaceState, MachineState, NetworkState, NodeState,
-    Properties, ResourceState, VolumeState,
+    AccessPoint, FaultDomainKind, GroupState, InterfaceState, MachineState, NetworkState,
+    NodeState, Properties, ResourceState, VolumeState,
 };
 
 /// Version of the snapshot. It only gains keys.
@@ -51,12 +51,20 @@ api! {
         pub fault_domains: Vec<FaultDomainInfo>,
     }
 
-    /// A fault domain with its identity.
+    /// A site, rack, chassis or node in the tree of fault domains.
     pub struct FaultDomainInfo {
         /// A GUID that survives a rename; of a node, its `instance`.
         pub id: String,
-        /// What it is, and where.
-        pub domain: FaultDomain,
+        /// Its name.
+        pub name: String,
+        /// Its level.
+        pub kind: FaultDomainKind,
+        /// The fault domain that it is in.
+        pub parent: Option<String>,
+        /// Free text.
+        pub description: String,
+        /// Free text.
+        pub location: String,
     }
 
     /// The cluster.

@@ -40,11 +40,11 @@ public class UpdateClusterNetworkNameResourceCommand : ClusterCommand
     protected override void Run()
     {
         var seen = Look();
-        var names = Input is ManagedResource one ? new[] { one.Id } : Names(Name);
+        var names = Given<ManagedResource>(Name);
         Each(names ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
         {
             var resource = seen.Resource(name);
-            seen.Lab.Order("repair", "resource", resource.Path);
+            seen.Lab.Run(Operation.RepairResource(resource.Path));
             WriteObject(resource.In(seen.Lab.Look()));
         });
     }

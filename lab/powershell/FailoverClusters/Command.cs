@@ -2,8 +2,10 @@
 using System;
 using System.Collections.Generic;
 using System.Collections.Specialized;
+using System.IO;
 using System.Linq;
 using System.Management.Automation;
+using System.Reflection;
 
 namespace Microsoft.FailoverClusters.PowerShell;
 
@@ -12,14 +14,72 @@ public abstract class ReportingCommand : PSCmdlet
 {
     protected abstract void Run();
 
+    protected override void BeginProcessing()
+    {
+        foreach (var (name, value) in MyInvocation.BoundParameters)
+        {
+            var mark = GetType().GetProperty(name)?.GetCustomAttribute<NoEffectAttribute>();
+            var isUnset = value is null or SwitchParameter { IsPresent: false }
+                || value == PSCredential.Empty;
+            if (mark == null || isUnset) { continue; }
+            if (mark.Quiet) { WriteVerbose(NoEffect(name, mark.Reason)); }
+            else { WarnNoEffect(name, mark.Reason); }
+        }
+    }
+
+    /// For a parameter that acts with some values only; otherwise see NoEffectAttribute.
+    internal void WarnNoEffect(string parameter, string reason) =>
+        WriteWarning(NoEffect(parameter, reason));
+
+    static string NoEffect(string parameter, string reason) =>
+        $"-{parameter} has no effect in a lab: {reason}.";
+
     protected override void ProcessRecord()
     {
-        try { Run(); } catch (ClusterCmdletException error) { Report(error, null); }
+        try { Run(); }
+        catch (ClusterCmdletException error) { Report(error, null); }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            Report(new(error.Message, category: ErrorCategory.WriteError), null);
+        }
     }
 
     internal void Report(ClusterCmdletException error, object target) =>
-        WriteError(new ErrorRecord(
-            error, error.Id ?? MyInvocation.MyCommand.Name, error.Category, target));
+        WriteError(Record(error, target));
+
+    internal ErrorRecord Record(ClusterCmdletException error, object target) =>
+        new(error, error.Id ?? MyInvocation.MyCommand.Name, error.Category, target);
+
+    /// Runs an operation, and returns the cluster when it has settled or the time is over.
+    internal Snapshot Settle(Lab lab, Operation operation, int wait)
+    {
+        var response = lab.Run(operation, wait);
+        if (response.Snapshot != null && !response.Settled) { WarnUnfinished(wait); }
+        return lab.After(response);
+    }
+
+    internal void WarnUnfinished(int wait) =>
+        WriteWarning($"The operation has not finished within {wait} seconds, and may go on.");
+
+    /// Starts the cluster service where it is not a member yet, and waits for those nodes of the
+    /// cluster to join. Returns nothing if there is no quorum, which more nodes may bring.
+    internal Snapshot Start(Lab lab, string[] nodes, StartOption? option, int wait)
+    {
+        const int FormTimeout = 20;
+        string[] Waiting(Func<NodeStatus, bool> counts) => [.. lab.Status().Nodes
+            .Where(it => nodes.Contains(it.Name) && !it.Quorate && counts(it)).Select(it => it.Name)];
+        var starting = Waiting(it => option != null || it.Machine != MachineState.Running);
+        if (starting.Length > 0) { lab.Run(Operation.StartNodes(starting, option)); }
+        if (!Computer.Until(() => lab.Status().Quorate, Math.Min(wait, FormTimeout)))
+        {
+            WriteWarning("The cluster service is started, but the cluster has no quorum yet.");
+            return null;
+        }
+        Snapshot now = null;
+        bool HaveJoined() => (now = lab.Look()).Nodes.All(it => it.IsUp || !nodes.Contains(it.Name));
+        if (!Computer.Until(HaveJoined, wait) && wait > 0) { WarnUnfinished(wait); }
+        return now;
+    }
 
     /// Does something with each of several, and goes on where one fails.
     internal void Each<T>(IEnumerable<T> targets, Action<T> act)
@@ -43,9 +103,27 @@ public abstract class ClusterCommand : ReportingCommand
     /// What came through the pipeline, if anything did.
     protected object Input => InputObject?.BaseObject;
 
-    /// How things are in the cluster that is meant.
-    internal Snapshot Look() =>
-        Input is ClusterObject known ? known.Seen.Lab.Look() : Lab.Find(Cluster);
+    /// The cluster that is meant, as it is now.
+    internal Snapshot Look() => Input switch
+    {
+        ClusterObject known => known.Seen.Lab.Look(),
+        ClusterParameter known => known.ClusterObject.Seen.Lab.Look(),
+        null or string or CimObject => Lab.Find(Cluster),
+        _ => throw Invalid($"The input '{InputObject}' is not an object of a cluster."),
+    };
+
+    /// The object of this kind or the name that came through the pipeline, or else `names`.
+    internal string[] Given<T>(StringCollection names) where T : ClusterObject => Input switch
+    {
+        ClusterNode node when node is T => [node.Name],
+        T one => [one.Key ?? one.Label],
+        string name => [name],
+        null or PowerShell.Cluster => Names(names),
+        _ => Names(names) ?? throw Invalid($"The input '{Input}' is not a {typeof(T).Name}."),
+    };
+
+    internal static ClusterCmdletException Invalid(string why) =>
+        new(why, category: ErrorCategory.InvalidArgument, code: 87);
 
     /// Those whose name or id fits one of the patterns; a name that nothing has is reported.
     internal IEnumerable<T> Named<T>(
@@ -109,28 +187,26 @@ public abstract class ListCommand : ClusterCommand
 /// A cmdlet that begins something that takes time, and by default waits until it has settled.
 public abstract class SettlingCommand : ClusterCommand
 {
-    /// As long as scripts wait when they do not say how long.
-    const int Patience = 3600;
+    /// Seconds that a cmdlet waits if the script does not say how long.
+    internal const int DefaultTimeout = 3600;
 
     [Parameter]
     [ValidateRange(0, int.MaxValue)]
-    public int Wait { get; set; } = Patience;
+    public int Wait { get; set; } = DefaultTimeout;
 
-    /// Gives an order, and shows how things are when that has settled or the time is over.
-    internal Snapshot Settle(Snapshot seen, string action, params object[] words)
-    {
-        if (Wait == 0)
-        {
-            seen.Lab.Order(action, words);
-            return seen.Lab.Look();
-        }
-        var answer = seen.Lab.Order(action, words.Concat(new object[] { "wait", Wait }).ToArray());
-        if ((bool?)answer["settled"] == false)
-        {
-            WriteWarning($"It has not settled within {Wait} seconds, and may still go on.");
-        }
-        return answer["snapshot"] is { } now ? new Snapshot(seen.Lab, now) : seen.Lab.Look();
-    }
+    internal Snapshot Settle(Lab lab, Operation operation) => Settle(lab, operation, Wait);
+}
+
+/// Marks a parameter that a lab accepts and does not act on. Using it gives a warning with the
+/// reason. The suite fails for a parameter that is neither read nor marked.
+[AttributeUsage(AttributeTargets.Property)]
+sealed class NoEffectAttribute(string reason) : Attribute
+{
+    internal string Reason => reason;
+
+    /// A verbose message instead, where the result is the same on Windows, as for the options of a
+    /// transport: a warning would spoil the output of monitoring plug-ins. For LabWindows only.
+    public bool Quiet { get; set; }
 }
 
 /// Scripts say `$node` where its name is meant, which PowerShell does not put into a collection.

@@ -24,33 +24,18 @@ public class AddClusterDiskCommand : ReportingCommand
         var wanted = named?.Id ?? input.ToString();
         var disk = seen.Disks.FirstOrDefault(it => it.Answers(wanted))
             ?? throw seen.Missing("disk", wanted, 5007);
-        WriteObject(Add(seen, disk, Available));
+        var now = Settle(seen.Lab, Operation.AddDisk(disk.Unit), Lab.StepTimeout);
+        WriteObject(now.Resources.Find(it => it.Info.Disk == disk.Unit));
     });
 
     /// Makes a free disk a resource of a group, and brings it online.
     internal static ManagedResource Add(Snapshot seen, ClusterDiskInfo disk, string group)
     {
-        if (group == Available) { Storage.HaveRoom(seen); }
         var name = disk.Name;
-        seen.Lab.Order(
-            "create-resource", "group", group, "name", name, "type", "Physical Disk",
-            "disk", disk.Unit);
+        seen.Lab.Run(Operation.CreateResource(group, name, "Physical Disk", disk.Unit));
         var resource = group + "/" + name;
-        seen.Lab.Order("online", "resource", resource, "wait", 60);
+        seen.Lab.Run(Operation.OnlineResource(resource), Lab.StepTimeout);
         return seen.Lab.Look().Resource(resource);
-    }
-}
-
-static class Storage
-{
-    /// The group for disks without a use is made with the first of them.
-    internal static void HaveRoom(Snapshot seen)
-    {
-        var group = seen.Group(AddClusterDiskCommand.Available);
-        if (group.Told["made"] is { } made && !(bool)made)
-        {
-            seen.Lab.Order("create-group", "group", AddClusterDiskCommand.Available);
-        }
     }
 }
 
@@ -69,35 +54,12 @@ public abstract class ShareVolumeCommand : ClusterCommand
         Each(names ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
         {
             var disk = seen.Resource(name);
-            if (!disk.IsStorageClassResource) { throw seen.Missing("disk", name, 5007); }
             if (!ShouldChange(disk.Name)) { return; }
-            seen.Lab.Order("offline", "resource", disk.Path, "wait", 180);
-            seen.Lab.Order(
-                "set", "private", true, "kind", "resource", "name", disk.Path,
-                "property", "IsClusterSharedVolume", "value", Shares ? 1 : 0);
-            var path = Rehouse(seen, disk) + "/" + disk.Name;
-            var answer = seen.Lab.Order("online", "resource", path, "wait", 180);
-            var now = new Snapshot(seen.Lab, answer["snapshot"]);
-            WriteObject(Shares ? now.Volumes.First(it => it.Id == disk.Id) : disk.In(now));
+            var operation = Shares
+                ? Operation.AddSharedVolume(disk.Path) : Operation.RemoveSharedVolume(disk.Path);
+            var now = Settle(seen.Lab, operation, Lab.StepTimeout);
+            WriteObject(Shares ? now.Volumes.First(it => it.Id == disk.Id) : now.Resource(disk.Id));
         });
-    }
-
-    /// A volume moves alone, so it leaves Available Storage for a group of its own, and returns.
-    string Rehouse(Snapshot seen, ManagedResource disk)
-    {
-        const string Available = AddClusterDiskCommand.Available;
-        var (from, to) = Shares ? (Available, disk.Id) : (disk.Id, Available);
-        if (disk.OwnerGroup.Name != from) { return disk.OwnerGroup.Name; }
-        if (Shares) { seen.Lab.Order("create-group", "group", to); }
-        var now = seen.Lab.Look();
-        var (own, beside) = (now.Group(disk.Id), now.Group(Available).OwnerNode);
-        if (!beside.Equals(own.OwnerNode))
-        {
-            seen.Lab.Order("move", "group", own.Name, "to", beside.Name, "wait", 60);
-        }
-        seen.Lab.Order("change-group", "resource", disk.Path, "to-group", to);
-        if (!Shares) { seen.Lab.Order("delete-group", "group", from); }
-        return to;
     }
 
     private protected virtual bool ShouldChange(string name) => true;
@@ -125,6 +87,7 @@ public abstract class MaintenanceCommand : ClusterCommand
     public string Name { get; set; }
 
     [Parameter]
+    [NoEffect("a disk has only one volume")]
     public string VolumeName { get; set; }
 
     internal void Switch(bool on, bool redirects)
@@ -132,7 +95,7 @@ public abstract class MaintenanceCommand : ClusterCommand
         var seen = Look();
         var disk = Structure.Resource(seen, Input, Name);
         if (redirects) { disk.Set("RedirectedAccess", on); }
-        else { seen.Lab.Order("maintenance", "resource", disk.Path, "on", on); }
+        else { seen.Lab.Run(Operation.SetMaintenance(disk.Path, on)); }
         WriteObject(disk.In(seen.Lab.Look()));
     }
 }

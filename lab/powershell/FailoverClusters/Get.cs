@@ -17,7 +17,12 @@ public class GetClusterCommand : ReportingCommand
     [Parameter]
     public string Domain { get; set; }
 
-    protected override void Run() => WriteObject(Lab.Find(Name).Cluster);
+    protected override void Run()
+    {
+        if (Domain == null) { WriteObject(Lab.Find(Name).Cluster); return; }
+        WriteObject(Lab.Clusters().Select(it => it.Cluster).Where(it =>
+            Lab.Same(it.Domain, Domain) && ComputerCommand.Like(it.Name, Name ?? "*")), true);
+    }
 }
 
 [Cmdlet("Get", "ClusterNode")]
@@ -77,7 +82,7 @@ public class GetResourceCommand : ListCommand
 static class Machines
 {
     internal static IEnumerable<ManagedResource> Of(Snapshot seen, Guid id) =>
-        seen.Resources.Where(it => Lab.Same((string)it.Private["VmID"], id.ToString()));
+        seen.Resources.Where(it => Lab.Same(it.PrivateValue("VmID") as string, id.ToString()));
 }
 
 [Cmdlet("Get", "ClusterResourceType")]
@@ -180,8 +185,8 @@ public class GetClusterAvailableDiskCommand : ClusterCommand
     [Parameter(Position = 0)]
     public override string Cluster { get; set; }
 
-    /// Disks that not every node sees as well. In a lab every node sees all.
     [Parameter]
+    [NoEffect("every node sees all disks")]
     public SwitchParameter All { get; set; }
 
     [Parameter]
@@ -189,8 +194,9 @@ public class GetClusterAvailableDiskCommand : ClusterCommand
 
     protected override void Run()
     {
+        var disk = Disk ?? Input as CimObject;
         var free = Look().Disks.Where(it => it.IsFree);
-        WriteObject(free.Where(it => Disk == null || it.Answers(Disk.ToString())), true);
+        WriteObject(free.Where(it => disk == null || it.Answers($"{disk}")), true);
     }
 }
 
@@ -225,23 +231,23 @@ public class GetClusterOwnerNodeCommand : ClusterCommand
         if (Input is ClusterGroup || Group != null)
         {
             var group = seen.Group((Input as ClusterGroup)?.Id ?? Group);
-            WriteObject(new ClusterOwnerNodeList(group, "preferred-owners"));
+            WriteObject(new ClusterOwnerNodeList(group, group.Info.PreferredOwners));
         }
         else if (Input is ManagedResource || Resource != null)
         {
             var resource = seen.Resource((Input as ManagedResource)?.Id ?? Resource);
-            WriteObject(new ClusterOwnerNodeList(resource, "possible-owners"));
+            WriteObject(new ClusterOwnerNodeList(resource, resource.Info.PossibleOwners));
         }
         else if (Input is ClusterResourceType || ResourceType != null)
         {
             var type = seen.Type((Input as ClusterResourceType)?.Name ?? ResourceType);
-            WriteObject(new ClusterOwnerNodeList(type, seen.Nodes));
+            WriteObject(new ClusterOwnerNodeList(type, seen.Nodes.Select(it => it.Name)));
         }
         else { throw Unnamed(); }
     }
 
     internal static ClusterCmdletException Unnamed() => new(
-        "Which group or resource? Name it, or send it through the pipeline.",
+        "Name the object, or send it through the pipeline.",
         "NoClusterObject", ErrorCategory.InvalidArgument, 87);
 }
 

@@ -24,6 +24,7 @@ public class MoveClusterGroupCommand : SettlingCommand
     {
         ClusterGroup group => seen.Group(group.Id),
         ManagedResource one => seen.Resource(one.Id).OwnerGroup,
+        string name => seen.Group(name),
         _ when Name != null => seen.Group(Name),
         _ => throw GetClusterOwnerNodeCommand.Unnamed(),
     };
@@ -32,12 +33,11 @@ public class MoveClusterGroupCommand : SettlingCommand
     {
         var seen = Look();
         var group = Chosen(seen);
-        if (group.Name == AddClusterDiskCommand.Available) { Storage.HaveRoom(seen); }
         // What is moved has come through the pipeline, so a first word says where to.
-        var node = Node ?? (Input is ClusterGroup or ManagedResource ? Name : null);
+        var node = Node ?? (Input is ClusterGroup or ManagedResource or string ? Name : null);
         var to = node == null ? null : seen.Node(node).Name;
         var now = Settle(
-            seen, "move", "group", group.Name, "to", to, "ignore-lock", IgnoreLocked);
+            seen.Lab, Operation.MoveGroup(group.Name, ignoreLock: IgnoreLocked, to: to));
         WriteObject(Result(now, group));
     }
 
@@ -52,8 +52,8 @@ public class MoveClusterVirtualMachineRoleCommand : MoveClusterGroupCommand
     [Parameter]
     public Guid VMId { get; set; }
 
-    /// In a lab every way to move a machine ends with it running elsewhere.
     [Parameter]
+    [NoEffect("a virtual machine moves like any other group")]
     public VmMigrationType MigrationType { get; set; } = VmMigrationType.Live;
 
     [Parameter]
@@ -89,19 +89,19 @@ public abstract class SwitchGroupCommand : SettlingCommand
     public StringCollection Name { get; set; }
 
     [Parameter]
+    [NoEffect("a lock only prevents moves")]
     public SwitchParameter IgnoreLocked { get; set; }
 
-    private protected abstract string Verb { get; }
+    private protected abstract Operation Switch(string name);
 
     protected override void Run()
     {
         var seen = Look();
-        var names = Input is ClusterGroup one ? new[] { one.Id } : Names(Name);
+        var names = Given<ClusterGroup>(Name);
         Each(names ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
         {
             var group = seen.Group(name);
-            if (group.Name == AddClusterDiskCommand.Available) { Storage.HaveRoom(seen); }
-            WriteObject(Settle(seen, Verb, "group", group.Name).Group(group.Id));
+            WriteObject(Settle(seen.Lab, Switch(group.Name)).Group(group.Id));
         });
     }
 }
@@ -111,16 +111,17 @@ public abstract class SwitchGroupCommand : SettlingCommand
 public class StartClusterGroupCommand : SwitchGroupCommand
 {
     [Parameter]
+    [NoEffect("the group comes online on its owner")]
     public SwitchParameter ChooseBestNode { get; set; }
 
-    private protected override string Verb => "online";
+    private protected override Operation Switch(string name) => Operation.OnlineGroup(name);
 }
 
 [Cmdlet("Stop", "ClusterGroup")]
 [OutputType(typeof(ClusterGroup))]
 public class StopClusterGroupCommand : SwitchGroupCommand
 {
-    private protected override string Verb => "offline";
+    private protected override Operation Switch(string name) => Operation.OfflineGroup(name);
 }
 
 /// Brings resources online or takes them offline.
@@ -130,18 +131,19 @@ public abstract class SwitchResourceCommand : SettlingCommand
     public StringCollection Name { get; set; }
 
     [Parameter]
+    [NoEffect("a lock only prevents moves")]
     public SwitchParameter IgnoreLocked { get; set; }
 
-    private protected abstract string Verb { get; }
+    private protected abstract Operation Switch(string name);
 
     protected override void Run()
     {
         var seen = Look();
-        var names = Input is ManagedResource one ? new[] { one.Id } : Names(Name);
+        var names = Given<ManagedResource>(Name);
         Each(names ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
         {
             var resource = seen.Resource(name);
-            var now = Settle(seen, Verb, "resource", resource.Path);
+            var now = Settle(seen.Lab, Switch(resource.Path));
             WriteObject(resource.In(now));
         });
     }
@@ -152,16 +154,17 @@ public abstract class SwitchResourceCommand : SettlingCommand
 public class StartClusterResourceCommand : SwitchResourceCommand
 {
     [Parameter]
+    [NoEffect("the group comes online on its owner")]
     public SwitchParameter ChooseBestNode { get; set; }
 
-    private protected override string Verb => "online";
+    private protected override Operation Switch(string name) => Operation.OnlineResource(name);
 }
 
 [Cmdlet("Stop", "ClusterResource")]
 [OutputType(typeof(ClusterResource))]
 public class StopClusterResourceCommand : SwitchResourceCommand
 {
-    private protected override string Verb => "offline";
+    private protected override Operation Switch(string name) => Operation.OfflineResource(name);
 }
 
 [Cmdlet("Test", "ClusterResourceFailure")]
@@ -175,8 +178,7 @@ public class TestClusterResourceFailureCommand : ClusterCommand
     {
         var seen = Look();
         var resource = Structure.Resource(seen, Input, Name);
-        seen.Lab.Order("fail", "resource", resource.Path);
-        WriteObject(resource.In(seen.Lab.Look()));
+        WriteObject(resource.In(seen.Lab.Change(Operation.FailResource(resource.Path))));
     }
 }
 
@@ -187,18 +189,15 @@ public class AddClusterGroupCommand : ClusterCommand
     [Parameter(Position = 0, Mandatory = true), AsNames]
     public StringCollection Name { get; set; }
 
-    /// A lab tells the type of a group by what is in it.
     [Parameter(Position = 1)]
+    [NoEffect("the type of a group follows from its resources")]
     public GroupType GroupType { get; set; } = GroupType.Unknown;
 
     protected override void Run()
     {
         var seen = Look();
         Each(Names(Name), name =>
-        {
-            seen.Lab.Order("create-group", "group", name);
-            WriteObject(seen.Lab.Look().Group(name));
-        });
+            WriteObject(seen.Lab.Change(Operation.CreateGroup(name)).Group(name)));
     }
 }
 
@@ -220,7 +219,7 @@ public class RemoveClusterGroupCommand : ClusterCommand
     protected override void Run()
     {
         var seen = Look();
-        var names = Input is ClusterGroup one ? new[] { one.Id } : Names(Name);
+        var names = Given<ClusterGroup>(Name);
         var groups = VMId == Guid.Empty
             ? Named(
                 seen.Groups, names ?? throw GetClusterOwnerNodeCommand.Unnamed(),
@@ -228,10 +227,7 @@ public class RemoveClusterGroupCommand : ClusterCommand
             : Machines.Of(seen, VMId).Select(it => it.OwnerGroup);
         Each(groups, group =>
         {
-            if (!Agreed(group.Name, Force)) { return; }
-            if (RemoveResources) { Structure.TakeOffline(seen, group); }
-            seen.Lab.Order(
-                "delete-group", "group", group.Name, "with-resources", RemoveResources);
+            if (Agreed(group.Name, Force)) { Structure.Delete(group, RemoveResources); }
         });
     }
 }

@@ -1,38 +1,38 @@
 // Nodes: paused, started, stopped, added and removed; and the cluster as a whole.
-using System;
 using System.Collections.Generic;
 using System.Collections.Specialized;
 using System.Linq;
 using System.Management.Automation;
-using System.Text.Json.Nodes;
 
 namespace Microsoft.FailoverClusters.PowerShell;
 
 /// A cmdlet about nodes: those that are named, or the one that the shell stands for.
-public abstract class NodesCommand : SettlingCommand
+public abstract class NodesCommand : ClusterCommand
 {
     [Parameter(Position = 0), AsNames]
     public StringCollection Name { get; set; }
 
-    internal List<ClusterNode> Chosen(Snapshot seen)
-    {
-        var names = Input is ClusterNode one ? new[] { one.Name } : Names(Name);
-        return Named(
-            seen.Nodes, names ?? new[] { Here(seen) },
-            name => seen.Missing("node", name, 5042)).ToList();
-    }
+    internal List<ClusterNode> Chosen(Snapshot seen) => [.. Named(
+        seen.Nodes, (Given<ClusterNode>(Name) ?? [Here(seen)]).Select(it => it.Split('.')[0]),
+        name => seen.Missing("node", name, 5042))];
+
+    /// The machines that are meant, which need not be members.
+    internal string[] Machines =>
+        Given<ClusterNode>(Name) ?? [Lab.Setting("COMPUTERNAME") ?? throw Invalid("Name a node.")];
+}
+
+/// A cmdlet that changes which nodes are members, and by default waits for it.
+public abstract class MembershipCommand : NodesCommand
+{
+    [Parameter]
+    [ValidateRange(0, int.MaxValue)]
+    public int Wait { get; set; } = SettlingCommand.DefaultTimeout;
 }
 
 [Cmdlet("Suspend", "ClusterNode", SupportsShouldProcess = true)]
 [OutputType(typeof(ClusterNode))]
-public class SuspendClusterNodeCommand : ClusterCommand
+public class SuspendClusterNodeCommand : NodesCommand
 {
-    /// As long as a drain is waited for.
-    const int Patience = 3600;
-
-    [Parameter(Position = 0), AsNames]
-    public StringCollection Name { get; set; }
-
     [Parameter(Position = 1)]
     public string TargetNode { get; set; }
 
@@ -48,22 +48,19 @@ public class SuspendClusterNodeCommand : ClusterCommand
     protected override void Run()
     {
         var seen = Look();
-        var names = Input is ClusterNode one ? new[] { one.Name } : Names(Name);
-        var nodes = Named(
-            seen.Nodes, names ?? new[] { Here(seen) },
-            name => seen.Missing("node", name, 5042));
-        Each(nodes, node =>
+        Each(Chosen(seen), node =>
         {
             if (!ShouldProcess(node.Name)) { return; }
             var drains = Drain || ForceDrain || TargetNode != null;
-            var words = new List<object> { "node", node.Name };
-            if (drains && TargetNode != null)
+            var to = TargetNode == null ? null : seen.Node(TargetNode).Name;
+            var pause = drains
+                ? Operation.DrainNode(node.Name, to) : Operation.PauseNode(node.Name);
+            var now = seen.Lab.Change(pause, Wait ? SettlingCommand.DefaultTimeout : 0)
+                .Node(node.Name);
+            if (ForceDrain && now.DrainStatus != ClusterNodeDrainStatus.Completed)
             {
-                words.AddRange(new object[] { "to", seen.Node(TargetNode).Name });
+                WarnNoEffect(nameof(ForceDrain), "it drains, but stops no group that cannot move");
             }
-            if (drains && Wait) { words.AddRange(new object[] { "wait", Patience }); }
-            seen.Lab.Order(drains ? "drain" : "pause", words.ToArray());
-            var now = seen.Lab.Look().Node(node.Name);
             // Whoever waits is about to restart the node, with whatever is still on it.
             if (drains && Wait && now.DrainStatus == ClusterNodeDrainStatus.Failed)
             {
@@ -77,35 +74,30 @@ public class SuspendClusterNodeCommand : ClusterCommand
 
 [Cmdlet("Resume", "ClusterNode", SupportsShouldProcess = true)]
 [OutputType(typeof(ClusterNode))]
-public class ResumeClusterNodeCommand : ClusterCommand
+public class ResumeClusterNodeCommand : NodesCommand
 {
-    [Parameter(Position = 0), AsNames]
-    public StringCollection Name { get; set; }
-
-    /// Policy: groups come back as their AutoFailbackType says.
     [Parameter(Position = 1)]
     public ResumeClusterNodeFailbackType Failback { get; set; }
 
     protected override void Run()
     {
         var seen = Look();
-        var names = Input is ClusterNode one ? new[] { one.Name } : Names(Name);
-        var nodes = Named(
-            seen.Nodes, names ?? new[] { Here(seen) },
-            name => seen.Missing("node", name, 5042));
-        Each(nodes, node =>
+        Each(Chosen(seen), node =>
         {
             if (!ShouldProcess(node.Name)) { return; }
+            if (Failback == ResumeClusterNodeFailbackType.Policy)
+            {
+                WarnNoEffect("Failback Policy", "drained groups return only with Immediate");
+            }
             var back = Failback == ResumeClusterNodeFailbackType.Immediate;
-            seen.Lab.Order("resume", "node", node.Name, "failback", back);
-            WriteObject(seen.Lab.Look().Node(node.Name));
+            WriteObject(seen.Lab.Change(Operation.ResumeNode(node.Name, back)).Node(node.Name));
         });
     }
 }
 
 [Cmdlet("Start", "ClusterNode")]
 [OutputType(typeof(ClusterNode))]
-public class StartClusterNodeCommand : NodesCommand
+public class StartClusterNodeCommand : MembershipCommand
 {
     [Parameter]
     [Alias("fq", "FixQuorum")]
@@ -121,25 +113,36 @@ public class StartClusterNodeCommand : NodesCommand
 
     [Parameter]
     [Alias("ips")]
+    [NoEffect("groups always return to their persistent state")]
     public SwitchParameter IgnorePersistentState { get; set; }
 
     protected override void Run()
     {
-        var lab = Lab.OfNodes(Cluster ?? (Input as ClusterNode)?.Cluster.Name);
-        var names = Input is ClusterNode one ? new[] { one.Name } : Names(Name);
-        names ??= new[] { Environment.GetEnvironmentVariable("COMPUTERNAME") };
-        var step = new JsonObject { ["do"] = "start", ["node"] = Json.Of(names) };
-        if (ForceQuorum) { step["force-quorum"] = true; }
-        if (PreventQuorum) { step["prevent-quorum"] = true; }
-        if (ClearQuarantine) { step["clear-quarantine"] = true; }
-        var now = Members.Change(lab, "start", names, Wait, step);
-        Each(names, name => WriteObject(now.Node(name)));
+        var options = new (bool On, StartOption? Option)[]
+        {
+            (ForceQuorum, StartOption.ForceQuorum), (PreventQuorum, StartOption.PreventQuorum),
+            (ClearQuarantine, StartOption.ClearQuarantine),
+        }.Where(it => it.On).Select(it => it.Option).ToList();
+        if (options.Count > 1)
+        {
+            throw Invalid("Give only one of -ForceQuorum, -PreventQuorum and -ClearQuarantine.");
+        }
+        var machines = new List<Computer>();
+        Each(Machines, name => machines.Add(Computer.Reach(name)));
+        if (machines.Count == 0) { return; }
+        var lab = (Input as ClusterObject)?.Seen.Lab
+            ?? (Cluster == null ? machines[0].Lab : Lab.OfNodes(Cluster));
+        string[] names = [.. machines.Select(it => it.Name)];
+        if (Start(lab, names, options.FirstOrDefault(), Wait) is { } now)
+        {
+            Each(names, name => WriteObject(now.Node(name)));
+        }
     }
 }
 
 [Cmdlet("Stop", "ClusterNode", SupportsShouldProcess = true)]
 [OutputType(typeof(ClusterNode))]
-public class StopClusterNodeCommand : NodesCommand
+public class StopClusterNodeCommand : MembershipCommand
 {
     protected override void Run()
     {
@@ -147,62 +150,49 @@ public class StopClusterNodeCommand : NodesCommand
         Each(Chosen(seen), node =>
         {
             if (!ShouldProcess(node.Name)) { return; }
+            var stop = Operation.StopNodes([node.Name]);
             // The last one takes the cluster with it, and then nobody can be asked.
             if (!seen.Lab.Look().Nodes.Any(it => it.IsUp && !it.Equals(node)))
             {
-                Members.Do(seen.Lab, "stop", node.Name);
+                seen.Lab.Run(stop);
                 return;
             }
-            var now = Members.Change(seen.Lab, "stop", new[] { node.Name }, Wait);
-            WriteObject(now.Node(node.Name));
+            WriteObject(Settle(seen.Lab, stop, Wait).Node(node.Name));
         });
-    }
-}
-
-static class Members
-{
-    internal static void Do(Lab lab, string verb, params string[] nodes) =>
-        lab.Step(new JsonObject { ["do"] = verb, ["node"] = Json.Of(nodes) });
-
-    /// Starts or stops nodes, and shows how things are once all members know.
-    internal static Snapshot Change(
-        Lab lab, string verb, string[] nodes, int wait, JsonObject step = null)
-    {
-        step ??= new JsonObject { ["do"] = verb, ["node"] = Json.Of(nodes) };
-        var until = new JsonObject { ["action"] = verb, ["nodes"] = Json.Of(nodes) };
-        var answer = wait == 0 ? lab.Step(step) : lab.Step(step, "wait", wait, "until", until);
-        return answer["snapshot"] is { } now ? new Snapshot(lab, now) : lab.Look();
     }
 }
 
 [Cmdlet("Add", "ClusterNode")]
 [OutputType(typeof(ClusterNode))]
-public class AddClusterNodeCommand : NodesCommand
+public class AddClusterNodeCommand : MembershipCommand
 {
     [Parameter]
+    [NoEffect("adding a node never adds disks")]
     public SwitchParameter NoStorage { get; set; }
 
     protected override void Run()
     {
         var lab = Look().Lab;
-        Each(Names(Name) ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
+        Each(Machines, name =>
         {
-            var add = new JsonObject { ["do"] = "add", ["node"] = name };
-            WriteObject(Members.Change(lab, "start", new[] { name }, Wait, add).Node(name));
+            var server = Lab.Machine(name).Node?.Name ?? name.Split('.')[0];
+            WriteObject(Settle(lab, Operation.AddNodes([server]), Wait).Node(server));
         });
     }
 }
 
 [Cmdlet("Remove", "ClusterNode", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
-public class RemoveClusterNodeCommand : NodesCommand
+public class RemoveClusterNodeCommand : MembershipCommand
 {
     [Parameter]
     public SwitchParameter Force { get; set; }
 
     [Parameter]
+    [NoEffect("there is no Storage Spaces Direct")]
     public SwitchParameter CleanupDisks { get; set; }
 
     [Parameter]
+    [NoEffect("every node sees all disks")]
     public SwitchParameter IgnoreStorageConnectivityLoss { get; set; }
 
     protected override void Run()
@@ -210,14 +200,45 @@ public class RemoveClusterNodeCommand : NodesCommand
         var seen = Look();
         Each(Chosen(seen), node =>
         {
-            if (Agreed(node.Name, Force)) { Members.Do(seen.Lab, "evict", node.Name); }
+            if (!Agreed(node.Name, Force)) { return; }
+            seen.Lab.Run(Operation.EvictNodes([node.Name]));
+            bool IsGone() => !seen.Lab.Status().Nodes.Any(it => it.Name == node.Name && it.Quorate);
+            if (!Computer.Until(IsGone, Wait) && Wait > 0) { WarnUnfinished(Wait); }
         });
     }
 }
 
+/// An eviction leaves nothing on a node of a lab, so this only checks that it is not a member.
+[Cmdlet("Clear", "ClusterNode", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
+public class ClearClusterNodeCommand : NodesCommand
+{
+    [Parameter]
+    public SwitchParameter Force { get; set; }
+
+    [Parameter]
+    [NoEffect("there is no Storage Spaces Direct")]
+    public SwitchParameter CleanupDisks { get; set; }
+
+    [Parameter]
+    [NoEffect("there is nothing to wait for")]
+    public int Wait { get; set; }
+
+    protected override void Run() => Each(Machines, name =>
+    {
+        var computer = Computer.Reach(name);
+        if (!Agreed(computer.Name, Force) || computer.Node == null) { return; }
+        var seen = Cluster == null ? computer.AnyView : Lab.Find(Cluster);
+        if (seen == null || seen.NodeOrNone(computer.Name) != null)
+        {
+            throw Absent.Because(
+                $"way to clear '{name}' before its eviction; use Remove-ClusterNode or Remove-Cluster");
+        }
+    });
+}
+
 [Cmdlet("Start", "Cluster")]
 [OutputType(typeof(Cluster))]
-public class StartClusterCommand : PSCmdlet
+public class StartClusterCommand : ReportingCommand
 {
     [Parameter(Position = 0)]
     [Alias("Cluster")]
@@ -228,15 +249,17 @@ public class StartClusterCommand : PSCmdlet
 
     [Parameter]
     [Alias("ips")]
+    [NoEffect("groups always return to their persistent state")]
     public SwitchParameter IgnorePersistentState { get; set; }
 
-    protected override void ProcessRecord()
+    protected override void Run()
     {
         var lab = Lab.OfNodes(Name);
-        var down = lab.Machines("stopped").ToArray();
-        var now = down.Length == 0
-            ? lab.Look() : Members.Change(lab, "start", down, Math.Max(Wait, 1));
-        WriteObject(now.Cluster);
+        var stopped = lab.Status().Nodes.Where(it => it.Machine == MachineState.Stopped);
+        if (Start(lab, [.. stopped.Select(it => it.Name)], null, Wait) is { } now)
+        {
+            WriteObject(now.Cluster);
+        }
     }
 }
 
@@ -257,8 +280,8 @@ public class StopClusterCommand : ClusterCommand
     {
         var seen = Look();
         if (!Agreed(seen.Cluster.Name, Force)) { return; }
-        var up = seen.Nodes.Where(it => it.IsUp).Select(it => it.Name);
-        Members.Do(seen.Lab, "stop", up.ToArray());
+        var up = seen.Nodes.Where(it => it.Info.Machine == MachineState.Running);
+        seen.Lab.Run(Operation.StopNodes([.. up.Select(it => it.Name)]), Wait);
     }
 }
 
@@ -274,8 +297,7 @@ public class UpdateClusterFunctionalLevelCommand : ClusterCommand
     {
         var seen = Look();
         if (!Agreed(seen.Cluster.Name, Force)) { return; }
-        seen.Lab.Step(new JsonObject { ["do"] = "update-functional-level" });
-        WriteObject(seen.Lab.Look().Cluster);
+        WriteObject(seen.Lab.Change(Operation.UpdateFunctionalLevel()).Cluster);
     }
 }
 

@@ -108,6 +108,8 @@ pub struct LiveOptions {
     pub root: PathBuf,
     /// Machines of backend `local` have network namespaces with adapters of their own.
     pub expose_tun: bool,
+    /// Added to the environment of nodes and targets.
+    pub environment: Vec<(&'static str, String)>,
 }
 
 impl LiveOptions {
@@ -166,6 +168,8 @@ pub struct Live {
     ran: Vec<commands::Ran>,
     /// Somebody gives orders from outside.
     is_kept: bool,
+    /// Entered while the lab exists, on the thread that drives it.
+    _span: tracing::span::EnteredSpan,
     _cutter: Cutter,
 }
 
@@ -198,6 +202,7 @@ impl Live {
         folder: LabFolder,
         gate: Gate,
     ) -> Result<Self, LabError> {
+        let span = tracing::info_span!("lab", name = plan.lab, uid = %folder.uid()).entered();
         let (lock, mut ledger) = begin(&plan, text, &folder, gate)?;
         let (sender, inbox) = mpsc::channel();
         let clock = Clock::start().at_speed(options.speed);
@@ -216,8 +221,8 @@ impl Live {
         let others = arrays.split_off(plan.arrays.len().min(arrays.len()));
         let seats = plan.members.iter().zip(made);
         let seats = seats.map(|(member, machine)| Seat::new(member, machine, &folder));
-        let tap = options.record_frames.then(Tap::default);
         let mut lab = Self {
+            tap: options.record_frames.then(Tap::default),
             _cutter: Cutter::start(folder.path().join("logs")),
             seats: seats.collect::<Result<_, _>>()?,
             shares: Shares::of(&plan),
@@ -248,7 +253,6 @@ impl Live {
             requests: 0,
             later: Vec::new(),
             log: Log::new(true),
-            tap,
             checks,
             calls: VecDeque::new(),
             until_gone: None,
@@ -256,6 +260,7 @@ impl Live {
             changes: 0,
             ran: Vec::new(),
             is_kept: false,
+            _span: span,
         };
         lab.start_parts(arrays).map(|()| lab)
     }
@@ -336,6 +341,7 @@ impl Live {
             plan: &self.plan,
             folder: &self.folder,
             inbox: &self.sender,
+            environment: &self.options.environment,
         };
         for (place, (array, machine)) in self.plan.arrays.iter().zip(machines).enumerate() {
             let what = format!("target {}", array.name);

@@ -17,13 +17,14 @@ use crate::exit::Exit;
 use crate::format::Format;
 use crate::{check, output, run};
 
-/// Judge the answers of a class, and print one sheet
+/// Grade the answers of a class, and print one sheet
 #[derive(Debug, Args)]
 pub(super) struct Grade {
-    /// What the page hands in, or CSV with the columns name, lesson, question and given
+    /// Files that students saved from the page, or CSV with the columns name, lesson, question and
+    /// given
     #[arg(required = true, value_name = "FILES")]
     answers: Vec<PathBuf>,
-    /// A lab file of your own that answers are about; may be given several times
+    /// A lesson file of your own that the answers refer to; may be repeated
     #[arg(long = "lab", value_name = "FILE")]
     files: Vec<PathBuf>,
     /// `text` is CSV, for a spreadsheet
@@ -92,7 +93,7 @@ fn judge(hand_in: HandIn, own: &[Lab]) -> anyhow::Result<Student> {
     let lab = own.map_or_else(|| super::named(&hand_in.lab), Ok);
     let lab = lab.context("no --lab has its name")?;
     let seed = hand_in.seed.map(|seed| seed.parse());
-    let seed = run::seed(&lab, seed.transpose().context("its seed is no number")?);
+    let seed = run::seed(&lab, seed.transpose().context("its seed is not a number")?);
     let session = sim::open(lab.clone(), Options::new(seed))?;
     let mut student = Student {
         name: hand_in.name,

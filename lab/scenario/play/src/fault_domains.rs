@@ -1,5 +1,6 @@
 //! Fault domains between the administration API and the cluster.
 
+use admin::snapshot::FaultDomainInfo;
 use top::api::fault_domains::{FaultDomain, FaultDomainKind};
 
 pub(crate) fn to_cluster(domain: &admin::FaultDomain) -> FaultDomain {
@@ -18,9 +19,9 @@ pub(crate) fn to_cluster(domain: &admin::FaultDomain) -> FaultDomain {
     }
 }
 
-pub(crate) fn from_cluster(domain: &FaultDomain) -> admin::FaultDomain {
-    let text = |it: &String| Some(it.clone()).filter(|it| !it.is_empty());
-    admin::FaultDomain {
+pub(crate) fn info(id: String, domain: &FaultDomain) -> FaultDomainInfo {
+    FaultDomainInfo {
+        id,
         name: domain.name.clone(),
         kind: match domain.kind {
             FaultDomainKind::Site => admin::FaultDomainKind::Site,
@@ -28,8 +29,8 @@ pub(crate) fn from_cluster(domain: &FaultDomain) -> admin::FaultDomain {
             FaultDomainKind::Chassis => admin::FaultDomainKind::Chassis,
             FaultDomainKind::Node => admin::FaultDomainKind::Node,
         },
-        parent: text(&domain.parent),
-        description: text(&domain.description),
-        location: text(&domain.location),
+        parent: Some(domain.parent.clone()).filter(|it| !it.is_empty()),
+        description: domain.description.clone(),
+        location: domain.location.clone(),
     }
 }

@@ -104,7 +104,10 @@ impl Operation {
 }
 
 fn resource_of(plan: &Plan, wanted: DiskId) -> Option<ResourceId> {
-    let is_it = |it: &ResourceParameters| matches!(it, ResourceParameters::PhysicalDisk { disk, .. } if *disk == wanted);
+    let is_it = |it: &ResourceParameters| match it {
+        ResourceParameters::PhysicalDisk { disk, .. } => *disk == wanted,
+        _ => false,
+    };
     let mut resources = plan.model.resources.iter();
     resources.find_map(|(id, it)| is_it(&it.parameters).then_some(*id))
 }

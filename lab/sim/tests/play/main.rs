@@ -1,6 +1,8 @@
 //! What the words of scenarios mean, shown in the virtual world.
 
 mod administrators;
+mod operations;
+mod quarantine;
 mod sides;
 mod snapshot;
 mod steps;

@@ -217,6 +217,7 @@ impl FaultDomains {
             }
         }
         tree.domains.values().try_for_each(|it| tree.validate(it))?;
+        tree.spell_parents();
         Ok(tree)
     }
 
@@ -304,6 +305,16 @@ impl FaultDomains {
             self.domains.entry(*number).or_insert_with(at_top);
         }
         Ok(())
+    }
+
+    /// A parent may be given in any case, and is stored as it is named.
+    fn spell_parents(&mut self) {
+        let names: Vec<String> = self.domains.values().map(|it| it.name.clone()).collect();
+        for domain in self.domains.values_mut() {
+            if let Some(name) = names.iter().find(|it| same(it, &domain.parent)) {
+                domain.parent.clone_from(name);
+            }
+        }
     }
 
     fn validate(&self, domain: &FaultDomain) -> Result<(), Invalid> {

@@ -12,7 +12,6 @@ use top::api::fault_domains::{FaultDomain, FaultDomainKind};
 use top::api::{AVAILABLE_STORAGE, Described, Object};
 use top::rcm::ResourceParameters;
 use top::rcm::model::CORE_GROUP;
-use top::restype::ResourceKind;
 
 use super::storage::unc;
 use super::{guid, machine_state, typed};
@@ -267,15 +266,12 @@ pub(super) fn kind(described: &Described) -> Option<TypeInfo> {
     let Object::Type { label } = &described.entry.object else {
         return None;
     };
-    // The one whose name for people differs (the cmdlet reference on Get-ClusterResourceType).
-    let display = match ResourceKind::from_label(label) {
-        Some(ResourceKind::FileShareWitness) => "File Share Quorum Witness",
-        _ => label,
-    };
+    let mut properties = typed(&described.common);
+    properties.remove("DisplayName");
     Some(TypeInfo {
         name: label.clone(),
-        display_name: display.to_owned(),
-        properties: typed(&described.common),
+        display_name: text(described, "DisplayName"),
+        properties,
         private: typed(&described.private),
     })
 }
@@ -286,10 +282,7 @@ pub(super) fn fault_domains(plan: &Plan, all: &[(u32, FaultDomain)]) -> Vec<Faul
     let info = |(number, domain): &(u32, FaultDomain)| {
         let is_node = domain.kind == FaultDomainKind::Node;
         let kind = if is_node { "node" } else { "fault domain" };
-        FaultDomainInfo {
-            id: id(plan, kind, &number.to_string()),
-            domain: crate::fault_domains::from_cluster(domain),
-        }
+        crate::fault_domains::info(id(plan, kind, &number.to_string()), domain)
     };
     all.into_iter().map(info).collect()
 }

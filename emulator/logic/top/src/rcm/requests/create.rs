@@ -112,7 +112,7 @@ impl Rcm {
         draft: &mut Draft,
         parameters: &ResourceParameters,
     ) -> Result<(), Refusal> {
-        if parameters.kind().runner() == Runner::Share {
+        if parameters.runner() == Runner::Witness {
             let reason = "a witness is made by a change of the quorum model".to_owned();
             return Err(Refusal(code::INVALID_REQUEST, reason));
         }
