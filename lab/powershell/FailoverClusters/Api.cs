@@ -149,6 +149,63 @@ internal static class EventLevelLabels
     };
 }
 
+internal sealed class FaultDomain(JsonNode json)
+{
+    internal JsonNode Json { get; } = json;
+    internal static FaultDomain Read(JsonNode json) => json is null ? null : new(json);
+
+    internal static FaultDomain Of(string name, FaultDomainKind kind, string description = default, string location = default, string parent = default) =>
+        new(new JsonObject
+        {
+            ["name"] = name,
+            ["kind"] = kind.Label(),
+            ["description"] = description,
+            ["location"] = location,
+            ["parent"] = parent,
+        });
+}
+
+internal sealed class FaultDomainInfo(JsonNode json)
+{
+    internal JsonNode Json { get; } = json;
+    internal static FaultDomainInfo Read(JsonNode json) => json is null ? null : new(json);
+    internal string Id => (string)Json["id"];
+    internal string Name => (string)Json["name"];
+    internal FaultDomainKind Kind => FaultDomainKindLabels.Read(Json["kind"]).Value;
+    internal string Description => (string)Json["description"];
+    internal string Location => (string)Json["location"];
+    internal string Parent => (string)Json["parent"];
+}
+
+internal enum FaultDomainKind
+{
+    Site,
+    Rack,
+    Chassis,
+    Node,
+}
+
+internal static class FaultDomainKindLabels
+{
+    internal static FaultDomainKind? Read(JsonNode json) => (string)json switch
+    {
+        "site" => FaultDomainKind.Site,
+        "rack" => FaultDomainKind.Rack,
+        "chassis" => FaultDomainKind.Chassis,
+        "node" => FaultDomainKind.Node,
+        _ => null,
+    };
+
+    internal static string Label(this FaultDomainKind value) => value switch
+    {
+        FaultDomainKind.Site => "site",
+        FaultDomainKind.Rack => "rack",
+        FaultDomainKind.Chassis => "chassis",
+        FaultDomainKind.Node => "node",
+        _ => null,
+    };
+}
+
 internal sealed class GroupInfo(JsonNode json)
 {
     internal JsonNode Json { get; } = json;
@@ -638,6 +695,27 @@ internal sealed class Operation(JsonNode json)
             ["name"] = name,
         });
 
+    internal static Operation AddDisk(string disk) =>
+        new(new JsonObject
+        {
+            ["action"] = "add-disk",
+            ["disk"] = disk,
+        });
+
+    internal static Operation AddSharedVolume(string resource) =>
+        new(new JsonObject
+        {
+            ["action"] = "add-shared-volume",
+            ["resource"] = resource,
+        });
+
+    internal static Operation RemoveSharedVolume(string resource) =>
+        new(new JsonObject
+        {
+            ["action"] = "remove-shared-volume",
+            ["resource"] = resource,
+        });
+
     internal static Operation ReadVolume(string resource, string node, uint page) =>
         new(new JsonObject
         {
@@ -672,11 +750,12 @@ internal sealed class Operation(JsonNode json)
             ["to"] = to,
         });
 
-    internal static Operation ResumeNode(string node, bool failback = default) =>
+    internal static Operation ResumeNode(string node, bool byPolicy = default, bool failback = default) =>
         new(new JsonObject
         {
             ["action"] = "resume-node",
             ["node"] = node,
+            ["by-policy"] = byPolicy,
             ["failback"] = failback,
         });
 
@@ -730,6 +809,38 @@ internal sealed class Operation(JsonNode json)
             ["action"] = "set-quorum",
             ["witness"] = witness?.Json.DeepClone(),
             ["disk-only"] = diskOnly,
+        });
+
+    internal static Operation CreateFaultDomain(FaultDomain domain) =>
+        new(new JsonObject
+        {
+            ["action"] = "create-fault-domain",
+            ["domain"] = domain?.Json.DeepClone(),
+        });
+
+    internal static Operation SetFaultDomain(string name, string description = default, string location = default, string newName = default, string parent = default) =>
+        new(new JsonObject
+        {
+            ["action"] = "set-fault-domain",
+            ["name"] = name,
+            ["description"] = description,
+            ["location"] = location,
+            ["new-name"] = newName,
+            ["parent"] = parent,
+        });
+
+    internal static Operation DeleteFaultDomain(string name) =>
+        new(new JsonObject
+        {
+            ["action"] = "delete-fault-domain",
+            ["name"] = name,
+        });
+
+    internal static Operation ReplaceFaultDomains(IReadOnlyList<FaultDomain> domains) =>
+        new(new JsonObject
+        {
+            ["action"] = "replace-fault-domains",
+            ["domains"] = Wire.Array(domains, it0 => it0?.Json.DeepClone()),
         });
 }
 
@@ -930,6 +1041,7 @@ internal sealed class Snapshot(JsonNode json)
     internal IReadOnlyList<TypeInfo> Types => Wire.List(Json["types"], it0 => Api.TypeInfo.Read(it0));
     internal IReadOnlyList<DiskInfo> Disks => Wire.List(Json["disks"], it0 => Api.DiskInfo.Read(it0));
     internal IReadOnlyList<EndpointInfo> Endpoints => Wire.List(Json["endpoints"], it0 => Api.EndpointInfo.Read(it0));
+    internal IReadOnlyList<FaultDomainInfo> FaultDomains => Wire.List(Json["fault-domains"], it0 => Api.FaultDomainInfo.Read(it0));
 }
 
 internal enum StartOption
