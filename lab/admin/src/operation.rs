@@ -5,8 +5,8 @@ use crate::Value;
 api! {
     /// An operation of an administrator.
     ///
-    /// A `resource` is `GROUP/RESOURCE`, or the name alone if only one group has it. Each of `nodes`
-    /// is a name or a selector of lab files. A `disk` is `ARRAY/LUN`.
+    /// A `resource` is `GROUP/RESOURCE`, or the name alone if only one group has it. Each of
+    /// `nodes` is a name or a selector of lab files. A `disk` is `ARRAY/LUN`.
     #[serde(tag = "action", rename_all = "kebab-case", rename_all_fields = "kebab-case")]
     pub enum Operation {
         /// Lists all objects. Answered by `objects`.

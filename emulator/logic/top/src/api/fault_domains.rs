@@ -258,6 +258,9 @@ impl FaultDomains {
     }
 
     fn rename(&mut self, old: &str, new: &str) -> Result<(), Invalid> {
+        if self.find(new).is_some() && !same(old, new) {
+            return Err(taken(new));
+        }
         let domain = self.named(old)?;
         if domain.kind == FaultDomainKind::Node {
             return invalid(format!("`{old}` is a node, which cannot be renamed"));

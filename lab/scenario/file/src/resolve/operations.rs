@@ -8,6 +8,7 @@ use super::cluster::{self, witness_of};
 use super::scenario;
 use super::selector::Selecting;
 use crate::diagnostic::Diagnostic;
+use crate::model::core::AVAILABLE_STORAGE;
 use crate::model::{Action, Lab, Selector, Witness};
 use crate::rule::Rule;
 use crate::source::Span;
@@ -49,7 +50,13 @@ pub(super) fn volume(
     cx: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
 ) -> Option<Action> {
-    let (group, name) = scenario::resource(disk, cx, decoder)?;
+    // The step itself puts the name into a second group, so the name alone would be ambiguous.
+    let mut disk = disk.clone();
+    if shared {
+        let group = &mut disk.value.group;
+        group.get_or_insert_with(|| AVAILABLE_STORAGE.to_owned());
+    }
+    let (group, name) = scenario::resource(&disk, cx, decoder)?;
     let resource = format!("{group}/{name}");
     Some(Action::Operation(match shared {
         true => Operation::AddSharedVolume { resource },

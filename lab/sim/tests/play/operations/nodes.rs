@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use base::{NodeId, code};
+use base::{NodeId, NodeSet, StartMode, code};
 use middle::settings::{NodeSettings, Settings, votes};
 use play::Machines;
 use top::api::{AdminCommand, AdminReply};
@@ -156,16 +156,18 @@ fn a_half_done_eviction_is_rolled_back_where_its_node_is_all_that_is_left() {
     let world = cluster.0.world_mut();
     let other = world.plan().all().without(node).first().unwrap();
     world.ask(other, AdminCommand::EvictNode { node });
-    assert!(world.run_until(world.now() + super::MINUTE, |it| {
-        it.picture(node)
-            .unwrap()
-            .hive
-            .dword(&key, "Evicting")
-            .is_some()
-    }));
+    let is_marked = |world: &sim::World, at| {
+        let hive = world.picture(at).map(|it| &it.hive);
+        hive.is_some_and(|it| it.dword(&key, "Evicting").is_some())
+    };
+    let limit = world.now() + super::MINUTE;
+    assert!(world.run_until(limit, |it| is_marked(it, other)));
     world.power_off(other);
     cluster.settle();
-    cluster.step(&format!("start, node: n{node}, force-quorum: true"));
+    let (world, nodes) = (cluster.0.world_mut(), NodeSet::one(node));
+    world.start_with(node, StartMode::ForceQuorum { nodes });
+    assert!(world.run_until(limit + super::MINUTE, |it| is_marked(it, node)));
+    cluster.settle();
     cluster.0.world_mut().power_on(other);
     (0..3).for_each(|_| cluster.settle());
     assert_eq!(cluster.database().dword(&key, "Evicting"), None);

@@ -50,7 +50,7 @@ fn a_former_disk_of_a_role_votes() {
   - expect: { witness: online }
   - expect: { group: app, is: online }
 ";
-    assert_eq!(failure(&pair("none"), scenario), None);
+    assert_eq!(failure(&pair("{ share: files }"), scenario), None);
 }
 
 #[test]
