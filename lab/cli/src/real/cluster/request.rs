@@ -79,19 +79,7 @@ fn operation(action: Action) -> Result<Operation, &'static str> {
             node,
             page,
             write,
-        } => match write {
-            Some(text) => Operation::WriteVolume {
-                resource,
-                node,
-                page,
-                text,
-            },
-            None => Operation::ReadVolume {
-                resource,
-                node,
-                page,
-            },
-        },
+        } => volume(resource, node, page, write),
         Action::Online { what } if is_resource(&what) => {
             Operation::OnlineResource { resource: what }
         }
@@ -171,6 +159,22 @@ fn operation(action: Action) -> Result<Operation, &'static str> {
         | Action::Log { .. }
         | Action::Create { .. } => unreachable!("`request` takes what is not an operation"),
     })
+}
+
+fn volume(resource: String, node: String, page: u32, write: Option<String>) -> Operation {
+    match write {
+        Some(text) => Operation::WriteVolume {
+            resource,
+            node,
+            page,
+            text,
+        },
+        None => Operation::ReadVolume {
+            resource,
+            node,
+            page,
+        },
+    }
 }
 
 fn target(kind: Kind, name: Option<String>) -> Target {

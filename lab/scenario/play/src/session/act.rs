@@ -34,8 +34,16 @@ impl<W: Stage> Session<W> {
 
     /// The operations that a step stands for now; none for one that [`Self::act`] does itself.
     fn operations(&mut self, action: &Action) -> Result<Vec<Operation>, Unfit> {
+        match self.single(action)? {
+            Some(operation) => Ok(vec![operation]),
+            None => self.one_for_each(action),
+        }
+    }
+
+    /// The operation of a step that is exactly one.
+    fn single(&mut self, action: &Action) -> Result<Option<Operation>, Unfit> {
         let path = |group: String, resource: String| format!("{group}/{resource}");
-        Ok(vec![match action.clone() {
+        Ok(Some(match action.clone() {
             Action::MoveGroup { group, to, how } => Operation::MoveGroup {
                 group,
                 to: to.map(|it| self.names(&it)).transpose()?.and_then(first),
@@ -128,8 +136,8 @@ impl<W: Stage> Session<W> {
                 witness: named(witness),
                 disk_only,
             },
-            _ => return self.one_for_each(action),
-        }])
+            _ => return Ok(None),
+        }))
     }
 
     /// Steps that are one operation for each node or network that they select.
