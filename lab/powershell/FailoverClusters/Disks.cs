@@ -24,31 +24,18 @@ public class AddClusterDiskCommand : ReportingCommand
         var wanted = named?.Id ?? input.ToString();
         var disk = seen.Disks.FirstOrDefault(it => it.Answers(wanted))
             ?? throw seen.Missing("disk", wanted, 5007);
-        WriteObject(Add(seen, disk, Available));
+        var now = Settle(seen.Lab, Operation.AddDisk(disk.Unit), Lab.StepTimeout);
+        WriteObject(now.Resources.Find(it => it.Info.Disk == disk.Unit));
     });
 
     /// Makes a free disk a resource of a group, and brings it online.
     internal static ManagedResource Add(Snapshot seen, ClusterDiskInfo disk, string group)
     {
-        if (group == Available) { Storage.HaveRoom(seen); }
         var name = disk.Name;
         seen.Lab.Run(Operation.CreateResource(group, name, "Physical Disk", disk.Unit));
         var resource = group + "/" + name;
         seen.Lab.Run(Operation.OnlineResource(resource), Lab.StepTimeout);
         return seen.Lab.Look().Resource(resource);
-    }
-}
-
-static class Storage
-{
-    /// The group for disks without a use is made with the first of them.
-    internal static void HaveRoom(Snapshot seen)
-    {
-        var group = seen.Group(AddClusterDiskCommand.Available);
-        if (!group.Info.Made)
-        {
-            seen.Lab.Run(Operation.CreateGroup(AddClusterDiskCommand.Available));
-        }
     }
 }
 
@@ -67,32 +54,12 @@ public abstract class ShareVolumeCommand : ClusterCommand
         Each(names ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
         {
             var disk = seen.Resource(name);
-            if (!disk.IsStorageClassResource) { throw seen.Missing("disk", name, 5007); }
             if (!ShouldChange(disk.Name)) { return; }
-            seen.Lab.Run(Operation.OfflineResource(disk.Path), Lab.StepTimeout);
-            disk.SetPrivate("IsClusterSharedVolume", Shares);
-            var path = Rehouse(seen, disk) + "/" + disk.Name;
-            var now = seen.Lab.Change(Operation.OnlineResource(path), Lab.StepTimeout);
-            WriteObject(Shares ? now.Volumes.First(it => it.Id == disk.Id) : disk.In(now));
+            var operation = Shares
+                ? Operation.AddSharedVolume(disk.Path) : Operation.RemoveSharedVolume(disk.Path);
+            var now = Settle(seen.Lab, operation, Lab.StepTimeout);
+            WriteObject(Shares ? now.Volumes.First(it => it.Id == disk.Id) : now.Resource(disk.Id));
         });
-    }
-
-    /// A volume moves alone, so it leaves Available Storage for a group of its own, and returns.
-    string Rehouse(Snapshot seen, ManagedResource disk)
-    {
-        const string Available = AddClusterDiskCommand.Available;
-        var (from, to) = Shares ? (Available, disk.Id) : (disk.Id, Available);
-        if (disk.OwnerGroup.Name != from) { return disk.OwnerGroup.Name; }
-        if (Shares) { seen.Lab.Run(Operation.CreateGroup(to)); }
-        var now = seen.Lab.Look();
-        var (own, beside) = (now.Group(disk.Id), now.Group(Available).OwnerNode);
-        if (!beside.Equals(own.OwnerNode))
-        {
-            seen.Lab.Run(Operation.MoveGroup(own.Name, to: beside.Name), Lab.StepTimeout);
-        }
-        seen.Lab.Run(Operation.MoveResource(disk.Path, to));
-        if (!Shares) { seen.Lab.Run(Operation.DeleteGroup(from)); }
-        return to;
     }
 
     private protected virtual bool ShouldChange(string name) => true;

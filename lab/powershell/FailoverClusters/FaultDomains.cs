@@ -1,4 +1,4 @@
-// The cmdlets of fault domains. The product's are made from CIM, hence their parameters.
+// The cmdlets of fault domains. Those of Windows are generated from CIM, hence their parameters.
 using System.Collections.Generic;
 using System.Linq;
 using System.Management.Automation;
@@ -33,16 +33,6 @@ public abstract class TopologyCommand : ReportingCommand
         if (seen.IsBefore2016) { throw Absent.Because("fault domains before generation 2016"); }
         Run(new Topology(seen));
     }
-
-    /// Sets the attributes that were given.
-    private protected static void Describe(
-        ClusterFaultDomain domain, params (string Name, string Value)[] attributes)
-    {
-        foreach (var (name, value) in attributes.Where(it => it.Value != null))
-        {
-            domain.Element.SetAttributeValue(name, value);
-        }
-    }
 }
 
 /// A cmdlet for fault domains that are named, or come through the pipeline.
@@ -60,7 +50,7 @@ public abstract class FaultDomainCommand : TopologyCommand
     private protected List<ClusterFaultDomain> Chosen(Topology tree)
     {
         var named = InputObject?.Select(it => tree.Named(it.Name))
-            ?? Name?.SelectMany(name => Fitting(tree, name)) ?? tree.All.OrderBy(it => it.Type);
+            ?? Name?.SelectMany(name => Fitting(tree, name)) ?? tree.All;
         return named.Where(it => Id?.Contains(it.Id) ?? true).DistinctBy(it => it.Name).ToList();
     }
 
@@ -106,11 +96,10 @@ public class NewClusterFaultDomainCommand : TopologyCommand
 
     private protected override void Run(Topology tree)
     {
-        var domain = tree.Add(FaultDomainType, Name);
-        Describe(domain, ("Description", Description), ("Location", Location));
-        if (FaultDomain != null) { tree.Move(domain, FaultDomain); }
-        tree.Save();
-        WriteObject(domain);
+        var domain = Api.FaultDomain.Of(
+            name: Name, kind: Topology.Kind(FaultDomainType.ToString()), parent: FaultDomain,
+            description: Description, location: Location);
+        WriteObject(tree.Change(Operation.CreateFaultDomain(domain)).Named(Name));
     }
 }
 
@@ -133,21 +122,14 @@ public class SetClusterFaultDomainCommand : FaultDomainCommand
     [Parameter]
     public SwitchParameter PassThru { get; set; }
 
-    private protected override void Run(Topology tree)
+    private protected override void Run(Topology tree) => Each(Chosen(tree), domain =>
     {
-        var chosen = Chosen(tree);
-        foreach (var domain in chosen)
-        {
-            Describe(
-                domain, ("Name", NewName), ("Description", Description), ("Location", Location));
-            if (MyInvocation.BoundParameters.ContainsKey(nameof(FaultDomain)))
-            {
-                tree.Move(domain, FaultDomain ?? "");
-            }
-        }
-        tree.Save();
-        if (PassThru) { WriteObject(chosen, true); }
-    }
+        var moves = MyInvocation.BoundParameters.ContainsKey(nameof(FaultDomain));
+        var now = tree.Change(Operation.SetFaultDomain(
+            domain.Name, newName: NewName, parent: moves ? FaultDomain ?? "" : null,
+            description: Description, location: Location));
+        if (PassThru) { WriteObject(now.Named(NewName ?? domain.Name)); }
+    });
 }
 
 [Cmdlet("Remove", "ClusterFaultDomain", SupportsShouldProcess = true)]
@@ -158,14 +140,8 @@ public class RemoveClusterFaultDomainCommand : FaultDomainCommand
 
     private protected override void Run(Topology tree) => Each(Chosen(tree), domain =>
     {
-        if (domain.Type == FaultDomainType.Node || domain.Element.HasElements)
-        {
-            throw Topology.Invalid($"'{domain.Name}' is a node or has others in it; "
-                + "Set-ClusterFaultDomain -Parent '' takes those out.");
-        }
         if (!ShouldProcess(domain.Name)) { return; }
-        domain.Element.Remove();
-        tree.Save();
+        tree.Change(Operation.DeleteFaultDomain(domain.Name));
         if (PassThru) { WriteObject(domain); }
     });
 }
@@ -174,7 +150,7 @@ public class RemoveClusterFaultDomainCommand : FaultDomainCommand
 [OutputType(typeof(string))]
 public class GetClusterFaultDomainXmlCommand : TopologyCommand
 {
-    private protected override void Run(Topology tree) => WriteObject(tree.ToString());
+    private protected override void Run(Topology tree) => WriteObject(tree.ToXml());
 }
 
 [Cmdlet("Set", "ClusterFaultDomainXML")]
@@ -183,9 +159,6 @@ public class SetClusterFaultDomainXmlCommand : TopologyCommand
     [Parameter(Position = 0, Mandatory = true, ValueFromPipeline = true)]
     public string XML { get; set; }
 
-    private protected override void Run(Topology tree)
-    {
-        tree.Replace(XML);
-        tree.Save();
-    }
+    private protected override void Run(Topology tree) =>
+        tree.Change(Operation.ReplaceFaultDomains(tree.FromXml(XML)));
 }

@@ -72,7 +72,8 @@ public class ClusterGroup : ClusterObject
     private protected override Dictionary<string, JsonNode> ReadCommon() => Info.Properties;
     internal override Dictionary<string, JsonNode> Private => Info.Private;
     /// The group that a shared volume was given is named by its id, and is no role.
-    internal override bool IsListed => !Seen.Volumes.Any(it => it.Id == Name);
+    internal override bool IsListed =>
+        !Seen.Volumes.Any(it => it.Info.Group == Name && Name.StartsWith(it.Name));
     internal override ClusterObject In(Snapshot seen) =>
         seen.Groups.FirstOrDefault(it => it.Id == Id) ?? seen.Group(Name);
 

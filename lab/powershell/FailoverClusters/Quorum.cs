@@ -1,5 +1,4 @@
 // The witness and the quorum model.
-using System.Collections.Specialized;
 using System.Linq;
 using System.Management.Automation;
 
@@ -45,13 +44,12 @@ public class SetClusterQuorumCommand : ClusterCommand
     protected override void Run()
     {
         var seen = Look();
-        seen.Lab.Run(Operation.SetQuorum(Chosen(seen), diskOnly: DiskOnly != null));
-        KeepName(seen);
-        WriteObject(new ClusterQuorumSettings(seen.Lab.Look()));
+        var operation = Operation.SetQuorum(Chosen(seen), diskOnly: DiskOnly != null);
+        WriteObject(new ClusterQuorumSettings(seen.Lab.Change(operation)));
     }
 
     Witness Chosen(Snapshot seen) =>
-        (DiskWitness ?? DiskOnly) is { } disk ? Witness.Disk(Free(seen, disk))
+        (DiskWitness ?? DiskOnly) is { } disk ? Witness.Disk(Unit(seen, disk))
         : FileShareWitness != null ? Witness.Share(Known(seen, FileShareWitness))
         : CloudWitness ? Witness.Cloud(Known(seen, AccountName))
         : NoWitness ? Witness.None()
@@ -59,27 +57,9 @@ public class SetClusterQuorumCommand : ClusterCommand
             "Specify -NoWitness, -DiskWitness, -FileShareWitness or -CloudWitness.",
             "PSArgument", ErrorCategory.InvalidArgument, 87);
 
-    /// A disk that has become the witness is called what it was called before.
-    static void KeepName(Snapshot before)
-    {
-        var witness = new ClusterQuorumSettings(before.Lab.Look()).QuorumResource;
-        var disk = before.Disks.FirstOrDefault(it => it.Unit == witness?.Info.Disk);
-        if (disk?.Resource != null && disk.Resource != witness.Name) { witness.Name = disk.Name; }
-    }
-
-    /// A disk that waits in Available Storage leaves it: a witness is made by the cluster.
-    string Free(Snapshot seen, string name)
-    {
-        var disk = seen.Disks.FirstOrDefault(it => it.Answers(name) || it.Unit == name)
-            ?? throw seen.Missing("disk", name, 5007);
-        var user = seen.Resources.FirstOrDefault(it => it.Info.Disk == disk.Unit);
-        if (user is { IsCoreResource: false })
-        {
-            seen.Lab.Run(Operation.OfflineResource(user.Path), Lab.StepTimeout);
-            seen.Lab.Run(Operation.DeleteResource(user.Path));
-        }
-        return disk.Unit;
-    }
+    static string Unit(Snapshot seen, string name) =>
+        seen.Disks.FirstOrDefault(it => it.Answers(name) || it.Unit == name)?.Unit
+        ?? throw seen.Missing("disk", name, 5007);
 
     /// A lab knows its shares and clouds by their endpoints; scripts say \\HOST\SHARE.
     static string Known(Snapshot seen, string name)

@@ -175,3 +175,25 @@ fn orders_go_to_another_node_than_the_one_that_was_just_evicted() {
     done(&bench, &["evict", "n1"]);
     orders_are_carried_out(&bench);
 }
+
+#[test]
+fn a_spare_server_is_added_and_its_drained_group_fails_back() {
+    let bench = Bench::new("local");
+    let lab = LAB.replace("n[1-3]", "n[1-4]");
+    let lab = lab.replace("  groups:", "  members: [n1, n2, n3]\n  groups:");
+    fs::write(bench.file("small.lab.yaml"), lab).unwrap();
+    bench.up();
+    bench.online("app");
+    assert_eq!(
+        bench.json(&["inspect"])["nodes"].as_array().unwrap().len(),
+        3
+    );
+    done(&bench, &["add", "n4", "--wait", "60"]);
+    wait_for(&bench, "n4", "Up");
+    let owner = || shown_group(&bench.json(&["inspect"]), "app")["owner"].clone();
+    done(&bench, &["move", "app", "n4", "--wait", "60"]);
+    done(&bench, &["pause", "n4", "--drain", "--wait", "60"]);
+    assert_ne!(owner(), "n4");
+    done(&bench, &["resume", "n4", "--failback", "--wait", "60"]);
+    assert_eq!(owner(), "n4");
+}
