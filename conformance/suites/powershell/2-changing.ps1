@@ -50,6 +50,16 @@ it 'drains a node, patches it and brings its groups back' {
     $paused.State -eq 'Paused' -and $paused.DrainStatus -eq 'Completed' -and $away -and
     (soon { $group = Get-ClusterGroup app; $group.OwnerNode -eq $node -and $group.State -eq 'Online' })
 }
+it 'brings back by policy only the groups that allow failback' {
+    $node = (Get-ClusterGroup app).OwnerNode.Name
+    $null = Move-ClusterGroup fs1 $node -ErrorAction Ignore
+    (Get-ClusterGroup fs1).AutoFailbackType = 1
+    $null = Suspend-ClusterNode $node -Drain -Wait | Resume-ClusterNode -Failback Policy
+    $isBack = soon { Get-ClusterNode $node | Get-ClusterGroup | Where-Object {
+        $_.Name -eq 'fs1' -and $_.State -eq 'Online' } }
+    (Get-ClusterGroup fs1).AutoFailbackType = 0
+    $isBack -and (Get-ClusterGroup app).OwnerNode -ne $node
+}
 it 'drains a node to another one' {
     $node = (Get-ClusterGroup app).OwnerNode.Name
     $to = (Get-ClusterNode | Where-Object Name -ne $node | Select-Object -Last 1).Name

@@ -80,7 +80,7 @@ static class CimMethods
             : Operation.DrainNode(it.Node.Name, it.Optional<string>("TargetNode") is { Length: > 0 }
                 ? it.NodeName("TargetNode") : null))),
         new(Node, "Resume", "FailbackType", it =>
-            it.Run(Operation.ResumeNode(it.Node.Name, it.Optional<uint>("FailbackType") == 1))),
+            it.Run(it.Node.Resume(it.Optional<ResumeClusterNodeFailbackType>("FailbackType")))),
         new(Group, "BringOnline", "TimeOut", it => it.Run(Operation.OnlineGroup(it.Group.Name))),
         new(Group, "TakeOffline", "TimeOut", it => it.Run(Operation.OfflineGroup(it.Group.Name))),
         new(Group, "MoveToNewNode", "NodeName TimeOut", it =>

@@ -86,12 +86,7 @@ public class ResumeClusterNodeCommand : NodesCommand
         Each(Chosen(seen), node =>
         {
             if (!ShouldProcess(node.Name)) { return; }
-            if (Failback == ResumeClusterNodeFailbackType.Policy)
-            {
-                WarnNoEffect("Failback Policy", "drained groups return only with Immediate");
-            }
-            var back = Failback == ResumeClusterNodeFailbackType.Immediate;
-            WriteObject(seen.Lab.Change(Operation.ResumeNode(node.Name, back)).Node(node.Name));
+            WriteObject(seen.Lab.Change(node.Resume(Failback)).Node(node.Name));
         });
     }
 }
@@ -176,8 +171,16 @@ public class AddClusterNodeCommand : MembershipCommand
         var lab = Look().Lab;
         Each(Machines, name =>
         {
-            var server = Lab.Machine(name).Node?.Name ?? name.Split('.')[0];
-            WriteObject(Settle(lab, Operation.AddNodes([server]), Wait).Node(server));
+            var known = Lab.Machine(name).Node;
+            var server = known?.Name ?? name.Split('.')[0];
+            try { WriteObject(Settle(lab, Operation.AddNodes([server]), Wait).Node(server)); }
+            // Without a number it is the lab that does not know the name.
+            catch (ClusterCmdletException error) when (error.Code == 0 && known == null)
+            {
+                throw new ClusterCmdletException(
+                    $"'{name}' is neither an evicted node nor a spare server of the lab file.",
+                    "ClusterObjectNotFound", ErrorCategory.ObjectNotFound, 5042);
+            }
         });
     }
 }

@@ -59,6 +59,10 @@ public class ClusterNode : ClusterObject
     public string Model => T("Model");
     public string SerialNumber => T("SerialNumber");
 
+    internal Operation Resume(ResumeClusterNodeFailbackType how) => Operation.ResumeNode(
+        Name, failback: how != ResumeClusterNodeFailbackType.NoFailback,
+        byPolicy: how == ResumeClusterNodeFailbackType.Policy);
+
     internal bool IsUp => State is ClusterNodeState.Up or ClusterNodeState.Paused;
 }
 

@@ -90,7 +90,7 @@ internal sealed class Role
         try { fill(new Role(lab, group)); }
         catch (ClusterCmdletException)
         {
-            lab.Run(Operation.DeleteGroup(group, withResources: true));
+            Structure.Delete(lab.Look().Group(group), withResources: true);
             throw;
         }
     }
@@ -121,7 +121,7 @@ internal sealed class Role
     {
         var disk = seen.Disks.FirstOrDefault(it => it.Answers(name))
             ?? throw seen.Missing("disk", name, 5007);
-        var user = seen.Resources.FirstOrDefault(it => it.Info.Disk == disk.Unit);
+        var user = disk.User;
         providers.Add(user?.Name ?? disk.Name);
         if (user == null) { AddClusterDiskCommand.Add(seen, disk, group); return; }
         if (user.OwnerGroup.Name != AddClusterDiskCommand.Available)
@@ -129,9 +129,12 @@ internal sealed class Role
             throw new ClusterCmdletException(
                 $"'{name}' is in use by the group '{user.OwnerGroup}'.", code: 5020);
         }
-        var owner = user.OwnerNode.Name;
-        lab.Run(Operation.MoveGroup(group, to: owner), Lab.StepTimeout);
-        Structure.Regroup(user, group);
+        // Resources only move between groups of one node.
+        if (lab.Look().Group(group).Info.Owner != user.Info.Owner)
+        {
+            lab.Run(Operation.MoveGroup(group, to: user.Info.Owner), Lab.StepTimeout);
+        }
+        lab.Run(Operation.MoveResource(user.Path, group));
     }
 
     /// As Make, for a resource that comes online after the group's name and disks.

@@ -24,17 +24,6 @@ static class Structure
         lab.Run(Operation.DeleteGroup(group.Name, withResources));
     }
 
-    /// Puts a resource into another group; a lab does that with those alone that are offline.
-    internal static void Regroup(ManagedResource resource, string group)
-    {
-        var lab = resource.Seen.Lab;
-        var runs = resource.State != ClusterResourceState.Offline;
-        if (runs) { lab.Run(Operation.OfflineResource(resource.Path), Lab.StepTimeout); }
-        lab.Run(Operation.MoveResource(resource.Path, group));
-        var path = group + "/" + resource.Name;
-        if (runs) { lab.Run(Operation.OnlineResource(path), Lab.StepTimeout); }
-    }
-
     /// Those that can do with another provider instead no longer depend on this one.
     internal static void Dispense(ManagedResource provider)
     {
@@ -141,15 +130,8 @@ public class MoveClusterResourceCommand : ClusterCommand
         var seen = Look();
         var resource = Structure.Resource(seen, Input, Name);
         var group = seen.Group(Group);
-        if (!group.Equals(resource.OwnerGroup) && !Lab.Same(
-            group.OwnerNode?.Name, resource.OwnerNode?.Name))
-        {
-            // Both groups have to be at one node for this.
-            var at = resource.OwnerNode.Name;
-            seen.Lab.Run(Operation.MoveGroup(group.Name, to: at), Lab.StepTimeout);
-        }
-        Structure.Regroup(resource, group.Name);
-        WriteObject(resource.In(seen.Lab.Look()));
+        var move = Operation.MoveResource(resource.Path, group.Name);
+        WriteObject(resource.In(seen.Lab.Change(move)));
     }
 }
 
