@@ -120,7 +120,9 @@ it 'removes roles, and asks for force' {
     Remove-ClusterGroup built -RemoveResources -WhatIf *>$null
     $still = Get-ClusterGroup built
     Remove-ClusterGroup built, FS2 -RemoveResources -Force
-    $still -and !(Get-ClusterGroup built, FS2 -ErrorAction SilentlyContinue)
+    $returned = @(Get-ClusterGroup 'Available Storage' | Get-ClusterResource).Count
+    freeDisks
+    $still -and $returned -eq 1 -and !(Get-ClusterGroup built, FS2 -ErrorAction SilentlyContinue)
 }
 it 'makes a virtual machine, and moves it by its id' {
     $null = Add-ClusterVirtualMachineRole vm1 | Start-ClusterGroup
@@ -157,6 +159,7 @@ it 'changes the witness' {
     $share = Set-ClusterQuorum -FileShareWitness '\\files\votes'
     $path = ($share.QuorumResource | Get-ClusterParameter SharePath).Value
     $none = Set-ClusterQuorum -NoWitness
+    freeDisks
     $disk.QuorumResource.ResourceType -eq 'Physical Disk' -and $path -eq '\\files\votes' -and
     !$none.QuorumResource
 }

@@ -27,6 +27,7 @@ it 'keeps the name of a disk that becomes the witness' {
     $disk.Name = 'Witness'
     $name = (Set-ClusterQuorum -DiskWitness Witness).QuorumResource.Name
     $null = Set-ClusterQuorum -NoWitness
+    freeDisks
     $name -eq 'Witness'
 }
 it 'removes one of two addresses that a name can do with' {

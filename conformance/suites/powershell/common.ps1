@@ -36,6 +36,11 @@ function guarded {
     })
 }
 
+# Takes the disks that roles and witnesses have left in Available Storage out of the cluster.
+function freeDisks {
+    Get-ClusterGroup 'Available Storage' | Get-ClusterResource | Remove-ClusterResource -Force
+}
+
 # Waits for what comes by itself.
 function soon([scriptblock]$Comes, [int]$Seconds = 20) {
     $until = [DateTime]::UtcNow.AddSeconds($Seconds)
