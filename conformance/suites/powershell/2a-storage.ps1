@@ -2,22 +2,20 @@
 . $PSScriptRoot/common.ps1
 $ErrorActionPreference = 'Stop'
 
-function disk([string]$Size) {
-    $free = Get-ClusterAvailableDisk | Where-Object Size -eq $Size | Select-Object -First 1
-    if ($free) { return $free | Add-ClusterDisk }
-    Get-ClusterGroup 'Available Storage' | Get-ClusterResource | Where-Object {
-        ($_ | Get-ClusterParameter DiskIdGuid).Value -in (Get-ClusterAvailableDisk -All |
-            Where-Object Size -eq $Size).Id
-    } | Select-Object -First 1 | Start-ClusterResource
+# Earlier scripts have left disks there, and later ones want them free.
+function Clear-AvailableStorage {
+    Get-ClusterGroup 'Available Storage' | Get-ClusterResource | Stop-ClusterResource |
+        Remove-ClusterResource -Force
 }
 
+Clear-AvailableStorage
 it 'refuses the disk of a role as witness, and leaves it online' {
     $code = try { Set-ClusterQuorum -DiskWitness disk } catch { $_.Exception.Message }
     $disk = Get-ClusterResource disk
     $code -is [string] -and $disk.State -eq 'Online' -and $disk.OwnerGroup -eq 'fs1'
 }
 it 'makes a disk of Available Storage the witness under its name, and returns it' {
-    $disk = disk 512MB
+    $disk = Get-ClusterAvailableDisk | Where-Object Size -eq 512MB | Add-ClusterDisk
     $disk.Name = 'Vote'
     $witness = (Set-ClusterQuorum -DiskWitness Vote).QuorumResource
     $online = soon { (Get-ClusterResource Vote).State -eq 'Online' }
@@ -47,6 +45,5 @@ it 'keeps the id of a fault domain that is renamed, and writes it as XML' {
     $renamed.Id -eq $site.Id -and "$($renamed.ChildrenNames)" -eq 'n3' -and
     $xml.Topology.Site.Description -eq 'first floor' -and $xml.Topology.Site.Node.Name -eq 'n3'
 }
-$null = Stop-ClusterResource Vote
-Remove-ClusterResource Vote -Force
+Clear-AvailableStorage
 done
