@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    AccessPoint, GroupState, InterfaceState, MachineState, NetworkState, NodeState, Properties,
-    ResourceState, VolumeState,
+    AccessPoint, FaultDomainKind, GroupState, InterfaceState, MachineState, NetworkState,
+    NodeState, Properties, ResourceState, VolumeState,
 };
 
 /// Version of the snapshot. It only gains keys.
@@ -46,6 +46,25 @@ api! {
         pub disks: Vec<DiskInfo>,
         /// Shares and cloud accounts that can be a witness.
         pub endpoints: Vec<EndpointInfo>,
+        /// Its sites, racks, chassis and nodes, in that order; none before 2016.
+        #[serde(default, rename = "fault-domains")]
+        pub fault_domains: Vec<FaultDomainInfo>,
+    }
+
+    /// A site, rack, chassis or node in the tree of fault domains.
+    pub struct FaultDomainInfo {
+        /// A GUID that survives a rename; of a node, its `instance`.
+        pub id: String,
+        /// Its name.
+        pub name: String,
+        /// Its level.
+        pub kind: FaultDomainKind,
+        /// The fault domain that it is in.
+        pub parent: Option<String>,
+        /// Free text.
+        pub description: String,
+        /// Free text.
+        pub location: String,
     }
 
     /// The cluster.

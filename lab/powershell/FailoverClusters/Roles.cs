@@ -43,9 +43,13 @@ public abstract class RoleCommand : SettlingCommand
                 foreach (var address in addresses) { role.Address(seen, address); }
                 role.Make(name, "Network Name");
             }
+            else if (StaticAddress != null || IgnoreNetwork != null)
+            {
+                WarnNoEffect("StaticAddress or -IgnoreNetwork", "this role has no address");
+            }
             Fill(role);
         });
-        WriteObject(Settle(seen, "online", "group", name).Group(name));
+        WriteObject(Settle(seen.Lab, Operation.OnlineGroup(name)).Group(name));
     }
 
     string Unused(Snapshot seen)
@@ -62,7 +66,7 @@ public abstract class RoleCommand : SettlingCommand
             it.Role == ClusterNetworkRole.ClusterAndClient
             && !ignored.Any(name => it.Answers(name) || name.StartsWith(it.Address + "/")));
         return (network ?? throw new ClusterCmdletException(
-            "No network is left that clients use; say -StaticAddress.")).FreeAddress();
+            "No network is left that clients use. Specify -StaticAddress.")).FreeAddress();
     }
 }
 
@@ -77,14 +81,16 @@ internal sealed class Role
 
     Role(Lab lab, string group) => (this.lab, this.group) = (lab, group);
 
+    internal string Name => group;
+
     /// Makes a group with all its resources, or nothing: half a role helps nobody.
     internal static void Build(Lab lab, string group, Action<Role> fill)
     {
-        lab.Order("create-group", "group", group);
+        lab.Run(Operation.CreateGroup(group));
         try { fill(new Role(lab, group)); }
         catch (ClusterCmdletException)
         {
-            lab.Order("delete-group", "group", group, "with-resources", true);
+            Structure.Delete(lab.Look().Group(group), withResources: true);
             throw;
         }
     }
@@ -92,13 +98,11 @@ internal sealed class Role
     /// Makes a resource, and sets what it is started with.
     internal void Make(string name, string type, params (string Name, object Value)[] values)
     {
-        lab.Order("create-resource", "group", group, "name", name, "type", type);
+        lab.Run(Operation.CreateResource(group, name, type));
         foreach (var one in values)
         {
             if (one.Value == null) { continue; }
-            lab.Order(
-                "set", "private", true, "kind", "resource", "name", group + "/" + name,
-                "property", one.Name, "value", one.Value);
+            lab.Run(Operation.SetPrivateProperty(Named(name), one.Name, value: Json.Of(one.Value)));
         }
         if (type.EndsWith("Network Name")) { providers.Add(name); }
     }
@@ -117,7 +121,7 @@ internal sealed class Role
     {
         var disk = seen.Disks.FirstOrDefault(it => it.Answers(name))
             ?? throw seen.Missing("disk", name, 5007);
-        var user = seen.Resources.FirstOrDefault(it => (string)it.Told["disk"] == disk.Unit);
+        var user = disk.User;
         providers.Add(user?.Name ?? disk.Name);
         if (user == null) { AddClusterDiskCommand.Add(seen, disk, group); return; }
         if (user.OwnerGroup.Name != AddClusterDiskCommand.Available)
@@ -125,16 +129,23 @@ internal sealed class Role
             throw new ClusterCmdletException(
                 $"'{name}' is in use by the group '{user.OwnerGroup}'.", code: 5020);
         }
-        var owner = user.OwnerNode.Name;
-        lab.Order("move", "group", group, "to", owner, "wait", 60);
-        Structure.Regroup(user, group);
+        // Resources only move between groups of one node.
+        if (lab.Look().Group(group).Info.Owner != user.Info.Owner)
+        {
+            lab.Run(Operation.MoveGroup(group, to: user.Info.Owner), Lab.StepTimeout);
+        }
+        lab.Run(Operation.MoveResource(user.Path, group));
     }
 
-    /// A resource comes online after the group's name and disks.
-    internal void ComesLast(string resource) => lab.Order(
-        "set", "kind", "resource", "name", group + "/" + resource,
-        "property", "DependencyExpression",
-        "value", string.Join(" and ", providers.Select(it => $"[{it}]")));
+    /// As Make, for a resource that comes online after the group's name and disks.
+    internal void MakeLast(string name, string type, params (string, object)[] values)
+    {
+        Make(name, type, values);
+        var expression = string.Join(" and ", providers.Select(it => $"[{it}]"));
+        lab.Run(Operation.SetProperty(Named(name), "DependencyExpression", expression));
+    }
+
+    Target Named(string resource) => Target.Of(Kind.Resource, group + "/" + resource);
 }
 
 [Cmdlet("Add", "ClusterFileServerRole")]
@@ -146,16 +157,15 @@ public class AddClusterFileServerRoleCommand : RoleCommand
 
     private protected override string Kind => "FileServer";
     private protected override StringCollection Disks => Storage;
-    private protected override void Fill(Role role) => FileServer.Make(role, Name);
+    private protected override void Fill(Role role) => FileServer.Make(role);
 }
 
 static class FileServer
 {
-    internal static void Make(Role role, string name)
+    internal static void Make(Role role)
     {
-        var server = $"File Server (\\\\{name ?? "FileServer"})";
-        role.Make(server, "File Server");
-        role.ComesLast(server);
+        var server = $"File Server (\\\\{role.Name})";
+        role.MakeLast(server, "File Server");
     }
 }
 
@@ -164,14 +174,15 @@ static class FileServer
 public class AddClusterScaleOutFileServerRoleCommand : RoleCommand
 {
     [Parameter]
+    [NoEffect("there is no infrastructure file server")]
     public SwitchParameter Infrastructure { get; set; }
 
     private protected override string Kind => "SOFS";
     private protected override bool HasAddress => false;
     private protected override void Fill(Role role)
     {
-        role.Make(Name ?? Kind, "Distributed Network Name");
-        FileServer.Make(role, Name);
+        role.Make(role.Name, "Distributed Network Name");
+        FileServer.Make(role);
     }
 }
 
@@ -186,6 +197,7 @@ public class AddClusterGenericApplicationRoleCommand : RoleCommand
     public string Parameters { get; set; }
 
     [Parameter, AsNames]
+    [NoEffect("checkpoints are declared in the lab file")]
     public StringCollection CheckpointKey { get; set; }
 
     [Parameter, AsNames]
@@ -193,7 +205,7 @@ public class AddClusterGenericApplicationRoleCommand : RoleCommand
 
     private protected override string Kind => "GenericApplication";
     private protected override StringCollection Disks => Storage;
-    private protected override void Fill(Role role) => role.Make(
+    private protected override void Fill(Role role) => role.MakeLast(
         CommandLine.Split('/', '\\').Last().Split(' ')[0] + " Application",
         "Generic Application", ("CommandLine", $"{CommandLine} {Parameters}".Trim()));
 }
@@ -206,6 +218,7 @@ public class AddClusterGenericServiceRoleCommand : RoleCommand
     public string ServiceName { get; set; }
 
     [Parameter, AsNames]
+    [NoEffect("checkpoints are declared in the lab file")]
     public StringCollection CheckpointKey { get; set; }
 
     [Parameter, AsNames]
@@ -214,7 +227,7 @@ public class AddClusterGenericServiceRoleCommand : RoleCommand
     private protected override string Kind => "GenericService";
     private protected override StringCollection Disks => Storage;
     private protected override void Fill(Role role) =>
-        role.Make(ServiceName, "Generic Service", ("ServiceName", ServiceName));
+        role.MakeLast(ServiceName, "Generic Service", ("ServiceName", ServiceName));
 }
 
 [Cmdlet("Add", "ClusterGenericScriptRole")]
@@ -229,7 +242,7 @@ public class AddClusterGenericScriptRoleCommand : RoleCommand
 
     private protected override string Kind => "GenericScript";
     private protected override StringCollection Disks => Storage;
-    private protected override void Fill(Role role) => role.Make(
+    private protected override void Fill(Role role) => role.MakeLast(
         ScriptFilePath.Split('/', '\\').Last() + " Script", "Generic Script",
         ("ScriptFilepath", ScriptFilePath));
 }
@@ -247,6 +260,7 @@ public class AddClusterVirtualMachineRoleCommand : ClusterCommand
     public string VirtualMachine { get; set; }
 
     [Parameter]
+    [NoEffect("a virtual machine gets its id from the cluster")]
     public Guid VMId { get; set; }
 
     [Parameter]

@@ -3,7 +3,6 @@ using System.Collections.Generic;
 using System.Collections.Specialized;
 using System.Linq;
 using System.Management.Automation;
-using System.Text.Json.Nodes;
 
 namespace Microsoft.FailoverClusters.PowerShell;
 
@@ -12,26 +11,17 @@ static class Structure
     /// The resource that a cmdlet is about.
     internal static ManagedResource Resource(Snapshot seen, object input, string name) =>
         input is ManagedResource one ? seen.Resource(one.Id)
-        : name != null ? seen.Resource(name)
+        : (name ?? input as string) is { } given ? seen.Resource(given)
         : throw GetClusterOwnerNodeCommand.Unnamed();
 
-    internal static void TakeOffline(Snapshot seen, ClusterGroup group)
+    internal static void Delete(ClusterGroup group, bool withResources)
     {
-        if (group.State != ClusterGroupState.Offline)
+        var lab = group.Seen.Lab;
+        if (withResources && group.State != ClusterGroupState.Offline)
         {
-            seen.Lab.Order("offline", "group", group.Name, "wait", 180);
+            lab.Run(Operation.OfflineGroup(group.Name), Lab.StepTimeout);
         }
-    }
-
-    /// Puts a resource into another group; a lab does that with those alone that are offline.
-    internal static void Regroup(ManagedResource resource, string group)
-    {
-        var lab = resource.Seen.Lab;
-        var runs = resource.State != ClusterResourceState.Offline;
-        if (runs) { lab.Order("offline", "resource", resource.Path, "wait", 180); }
-        lab.Order("change-group", "resource", resource.Path, "to-group", group);
-        var path = group + "/" + resource.Name;
-        if (runs) { lab.Order("online", "resource", path, "wait", 180); }
+        lab.Run(Operation.DeleteGroup(group.Name, withResources));
     }
 
     /// Those that can do with another provider instead no longer depend on this one.
@@ -40,8 +30,8 @@ static class Structure
         var all = provider.Seen.Lab.Look().Resources;
         foreach (var one in all.Where(it => it.OwnerGroup.Equals(provider.OwnerGroup)))
         {
-            var items = one.Told["depends"].AsArray()
-                .Select(any => any.AsArray().Select(it => $"[{(string)it}]").ToList()).ToList();
+            var items = one.Info.Depends
+                .Select(any => any.Select(it => $"[{it}]").ToList()).ToList();
             if (items.Count(any => any.Count > 1 && any.Remove($"[{provider.Name}]")) > 0)
             {
                 var left = items.Select(any => "(" + string.Join(" or ", any) + ")");
@@ -53,17 +43,15 @@ static class Structure
     /// Brings the possible owners of a resource to what is wanted.
     internal static void Own(ManagedResource resource, ICollection<string> wanted)
     {
-        var now = resource.Told["possible-owners"].AsArray().Select(it => (string)it).ToList();
-        void Change(string verb, IEnumerable<string> nodes)
+        var now = resource.Info.PossibleOwners;
+        void Change(IEnumerable<string> nodes, bool remove)
         {
-            foreach (var node in nodes)
-            {
-                resource.Seen.Lab.Order(verb, "resource", resource.Path, "node", node);
-            }
+            if (!nodes.Any()) { return; }
+            resource.Seen.Lab.Run(Operation.SetPossibleOwners(resource.Path, [.. nodes], remove));
         }
         // One more comes before one less, so that there is always somebody.
-        Change("own", wanted.Except(now));
-        Change("disown", now.Except(wanted));
+        Change(wanted.Except(now), remove: false);
+        Change(now.Except(wanted), remove: true);
     }
 }
 
@@ -90,9 +78,8 @@ public class AddClusterResourceCommand : ClusterCommand
         var name = (Input as ClusterGroup)?.Id ?? Group;
         var group = seen.Group(name ?? throw GetClusterOwnerNodeCommand.Unnamed());
         var type = seen.Type(ResourceType);
-        seen.Lab.Order(
-            "create-resource", "group", group.Name, "name", Name, "type", type.Name);
-        var made = seen.Lab.Look().Resource(group.Name + "/" + Name);
+        var made = seen.Lab.Change(Operation.CreateResource(group.Name, Name, type.Name))
+            .Resource(group.Name + "/" + Name);
         if (SeparateMonitor) { made.SeparateMonitor = true; }
         WriteObject(made);
     }
@@ -111,7 +98,7 @@ public class RemoveClusterResourceCommand : ClusterCommand
     protected override void Run()
     {
         var seen = Look();
-        var names = Input is ManagedResource one ? new[] { one.Id } : Names(Name);
+        var names = Given<ManagedResource>(Name);
         var resources = Named(
             seen.Resources, names ?? throw GetClusterOwnerNodeCommand.Unnamed(),
             name => seen.Missing("resource", name, 5007));
@@ -121,9 +108,9 @@ public class RemoveClusterResourceCommand : ClusterCommand
             Structure.Dispense(resource);
             if (resource.State != ClusterResourceState.Offline)
             {
-                seen.Lab.Order("offline", "resource", resource.Path, "wait", 180);
+                seen.Lab.Run(Operation.OfflineResource(resource.Path), Lab.StepTimeout);
             }
-            seen.Lab.Order("delete-resource", "resource", resource.Path);
+            seen.Lab.Run(Operation.DeleteResource(resource.Path));
         });
     }
 }
@@ -143,15 +130,8 @@ public class MoveClusterResourceCommand : ClusterCommand
         var seen = Look();
         var resource = Structure.Resource(seen, Input, Name);
         var group = seen.Group(Group);
-        if (!group.Equals(resource.OwnerGroup) && !Lab.Same(
-            group.OwnerNode?.Name, resource.OwnerNode?.Name))
-        {
-            // Both groups have to be at one node for this.
-            var at = resource.OwnerNode.Name;
-            seen.Lab.Order("move", "group", group.Name, "to", at, "wait", 180);
-        }
-        Structure.Regroup(resource, group.Name);
-        WriteObject(resource.In(seen.Lab.Look()));
+        var move = Operation.MoveResource(resource.Path, group.Name);
+        WriteObject(resource.In(seen.Lab.Change(move)));
     }
 }
 
@@ -171,14 +151,12 @@ public abstract class DependencyCommand : ClusterCommand
     {
         var seen = Look();
         var resource = Structure.Resource(seen, Input, Resource);
-        var step = new JsonObject
-        {
-            ["do"] = "depend",
-            ["resource"] = resource.Path,
-            ["provider"] = seen.Resource(Provider).Name,
-            ["remove"] = this is RemoveClusterResourceDependencyCommand,
-        };
-        try { seen.Lab.Step(step); }
+        var remove = this is RemoveClusterResourceDependencyCommand;
+        if (remove && !ShouldProcess(resource.Name)) { return; }
+        var provider = (seen.Resources.Find(it =>
+            it.Info.Group == resource.Info.Group && it.Answers(Provider))
+            ?? seen.Resource(Provider)).Name;
+        try { seen.Lab.Run(Operation.SetDependency(resource.Path, provider, remove)); }
         // In a lab a network name depends on its addresses before a script says so.
         catch (ClusterCmdletException error)
             when (error.Code == AlreadyExists && resource.ResourceType.Equals("Network Name")) { }
@@ -232,5 +210,39 @@ public class SetClusterOwnerNodeCommand : ClusterCommand
         }
         var resource = Structure.Resource(seen, Input, Resource);
         Structure.Own(resource, nodes.Select(it => it.Name).ToList());
+    }
+}
+
+[Cmdlet("Add", "ClusterResourceType")]
+[OutputType(typeof(ClusterResourceType))]
+public class AddClusterResourceTypeCommand : ClusterCommand
+{
+    [Parameter(Position = 0, Mandatory = true)]
+    public string Name { get; set; }
+
+    [Parameter(Position = 1, Mandatory = true)]
+    public string Dll { get; set; }
+
+    [Parameter(Position = 2)]
+    public string DisplayName { get; set; }
+
+    protected override void Run() => WriteObject(
+        Look().Lab.Change(Operation.CreateResourceType(Name, Dll, DisplayName)).Type(Name));
+}
+
+[Cmdlet("Remove", "ClusterResourceType", SupportsShouldProcess = true)]
+public class RemoveClusterResourceTypeCommand : ClusterCommand
+{
+    [Parameter(Position = 0), AsNames]
+    public StringCollection Name { get; set; }
+
+    protected override void Run()
+    {
+        var seen = Look();
+        Each(Given<ClusterResourceType>(Name) ?? throw GetClusterOwnerNodeCommand.Unnamed(), name =>
+        {
+            var type = seen.Type(name).Name;
+            if (ShouldProcess(type)) { seen.Lab.Run(Operation.DeleteResourceType(type)); }
+        });
     }
 }

@@ -34,8 +34,16 @@ impl<W: Stage> Session<W> {
 
     /// The operations that a step stands for now; none for one that [`Self::act`] does itself.
     fn operations(&mut self, action: &Action) -> Result<Vec<Operation>, Unfit> {
+        match self.single(action)? {
+            Some(operation) => Ok(vec![operation]),
+            None => self.one_for_each(action),
+        }
+    }
+
+    /// The operation of a step that is exactly one.
+    fn single(&mut self, action: &Action) -> Result<Option<Operation>, Unfit> {
         let path = |group: String, resource: String| format!("{group}/{resource}");
-        Ok(vec![match action.clone() {
+        Ok(Some(match action.clone() {
             Action::MoveGroup { group, to, how } => Operation::MoveGroup {
                 group,
                 to: to.map(|it| self.names(&it)).transpose()?.and_then(first),
@@ -122,13 +130,14 @@ impl<W: Stage> Session<W> {
                 nodes: self.names(&nodes)?,
                 release: to.to_string(),
             },
+            Action::Operation(operation) => operation,
             Action::UpdateFunctionalLevel => Operation::UpdateFunctionalLevel,
             Action::Quorum { witness, disk_only } => Operation::SetQuorum {
                 witness: named(witness),
                 disk_only,
             },
-            _ => return self.one_for_each(action),
-        }])
+            _ => return Ok(None),
+        }))
     }
 
     /// Steps that are one operation for each node or network that they select.
@@ -141,7 +150,15 @@ impl<W: Stage> Session<W> {
             Action::Resume(nodes) => self.each(nodes, |node| Operation::ResumeNode {
                 node,
                 failback: false,
+                by_policy: false,
             }),
+            Action::FailBack { nodes, by_policy } => {
+                self.each(nodes, |node| Operation::ResumeNode {
+                    node,
+                    failback: true,
+                    by_policy: *by_policy,
+                })
+            }
             Action::ReadVolume {
                 nodes,
                 group,
