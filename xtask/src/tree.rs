@@ -33,8 +33,9 @@ impl Tree {
             }
             if path.is_dir() {
                 self.walk(root, &path, ignored)?;
-            } else if let Ok(text) = fs::read_to_string(&path) {
-                // What is not text has no lines to judge.
+            } else {
+                // A file that is not text has no lines to check, but links may lead to it.
+                let text = fs::read_to_string(&path).unwrap_or_default();
                 self.files.insert(relative, text);
             }
         }

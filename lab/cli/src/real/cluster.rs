@@ -15,16 +15,16 @@ use crate::format::Format;
 use crate::output;
 use crate::real::{local, show};
 
-/// Ask the cluster of a lab for something, as its administrator would
+/// Administer the cluster of a running lab
 #[derive(Debug, Args)]
 pub(crate) struct Cluster {
-    /// The lab; may be left out while one is up
+    /// The lab; optional if only one lab is running
     #[arg(long, global = true)]
     lab: Option<String>,
-    /// How to print what was asked for
+    /// Output format
     #[arg(long, value_enum, global = true, default_value_t = Format::Text)]
     format: Format,
-    /// Return when a move, a start, a stop or a drain has settled, after so many seconds at most
+    /// Wait at most this long until a move, start, stop, drain, online or offline has settled
     #[arg(long, global = true, value_name = "SECONDS")]
     wait: Option<u32>,
     #[command(subcommand)]

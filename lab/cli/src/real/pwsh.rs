@@ -17,18 +17,18 @@ use super::local;
 use crate::exit::Exit;
 use crate::output;
 
-/// Start PowerShell with the cmdlets of the module FailoverClusters for a lab
+/// Start PowerShell with the FailoverClusters module for a running lab
 #[derive(Debug, Args)]
 pub(crate) struct Pwsh {
-    /// The lab; may be left out while one is up
+    /// The lab; optional if only one lab is running
     lab: Option<String>,
-    /// The node that the shell stands for; the first one that runs, if nothing is said
+    /// The node that the shell runs on; default: the first running one
     #[arg(long)]
     node: Option<String>,
     /// Print the folder of the module, for `Import-Module` in a shell of your own
     #[arg(long, conflicts_with_all = ["lab", "node", "arguments"])]
     path: bool,
-    /// What PowerShell is started with, such as `-NoProfile -File report.ps1`
+    /// Arguments for PowerShell, such as `-NoProfile -File report.ps1`
     #[arg(last = true)]
     arguments: Vec<String>,
 }

@@ -9,9 +9,9 @@ pub(super) enum Action {
     Get,
     /// Show votes and who holds the witness
     Quorum,
-    /// Show everything that the cluster tells of itself, as one document
+    /// Print every object and property of the cluster as JSON
     Snapshot,
-    /// Show the log that the cluster services write, in the product's format
+    /// Print the cluster log, in the format of Windows Server
     Log {
         /// Only of this node
         node: Option<String>,
@@ -25,7 +25,7 @@ pub(super) enum Action {
         group: String,
         /// The node, or the other group
         to: Option<String>,
-        /// Have the move wait when the node cannot take the group now
+        /// Queue the move if the node cannot take the group now
         #[arg(
             long,
             conflicts_with_all = ["ignore_lock", "return_on_error", "ignore_anti_affinity"]
@@ -37,7 +37,7 @@ pub(super) enum Action {
         /// Move the group back if it does not come online there
         #[arg(long)]
         return_on_error: bool,
-        /// Let it come online beside groups that it avoids
+        /// Ignore enforced anti-affinity
         #[arg(long)]
         ignore_anti_affinity: bool,
     },
@@ -59,12 +59,13 @@ pub(super) enum Action {
         property: Option<String>,
     },
     /// Set a property of an object by its documented name
+    #[command(override_usage = "looksalive cluster set [OPTIONS] <KIND> [NAME] <PROPERTY> <VALUE>")]
     Set {
         /// The kind of object
         #[arg(value_enum)]
         kind: Kind,
-        /// NAME PROPERTY VALUE; of the cluster PROPERTY VALUE
-        #[arg(num_args = 2..=3, required = true)]
+        /// The object, the property and its value; the cluster needs no NAME
+        #[arg(num_args = 2..=3, required = true, value_name = "ARG")]
         words: Vec<String>,
     },
     /// Turn maintenance mode of a disk on or off
@@ -79,7 +80,7 @@ pub(super) enum Action {
     Volume {
         /// The volume's disk, as GROUP/RESOURCE
         resource: String,
-        /// The node whose program it is
+        /// The node that does the I/O
         node: String,
         /// The page
         #[arg(long, default_value_t = 0)]
@@ -90,15 +91,17 @@ pub(super) enum Action {
     },
     /// Bring a group, or one resource as GROUP/RESOURCE, online
     Online {
-        /// What
+        /// The group, or the resource as GROUP/RESOURCE
+        #[arg(value_name = "NAME")]
         what: String,
     },
     /// Take a group, or one resource as GROUP/RESOURCE, offline
     Offline {
-        /// What
+        /// The group, or the resource as GROUP/RESOURCE
+        #[arg(value_name = "NAME")]
         what: String,
     },
-    /// Let a node take no new groups
+    /// Pause a node, so that no group moves to it
     Pause {
         /// The node
         node: String,
@@ -109,7 +112,7 @@ pub(super) enum Action {
         #[arg(long, requires = "drain", value_name = "NODE")]
         to: Option<String>,
     },
-    /// End the pause of a node
+    /// Resume a paused node
     Resume {
         /// The node
         node: String,
@@ -120,66 +123,68 @@ pub(super) enum Action {
         #[arg(long, requires = "failback")]
         by_policy: bool,
     },
-    /// Start the cluster service of nodes that are no members
+    /// Start the cluster service on these nodes
     Start {
         /// The nodes, and a switch as after `net start clussvc`, such as /fq
         #[arg(required = true)]
         nodes: Vec<String>,
-        /// Form a cluster without enough votes if there is none to join; the nodes' database
-        /// becomes the one that counts
+        /// Force quorum: form a cluster without enough votes if there is none to join. These nodes'
+        /// database becomes authoritative
         #[arg(long, conflicts_with_all = ["prevent_quorum", "clear_quarantine"])]
         force_quorum: bool,
         /// Only join a cluster, never form one
         #[arg(long, conflicts_with = "clear_quarantine")]
         prevent_quorum: bool,
-        /// Have the cluster forget that it has quarantined the nodes
+        /// Clear the quarantine of the nodes
         #[arg(long)]
         clear_quarantine: bool,
     },
-    /// Stop the cluster service of nodes in order, and wait until it has ended
+    /// Gracefully stop the cluster service on these nodes, and wait until it has stopped
     Stop {
         /// The nodes
         #[arg(required = true)]
         nodes: Vec<String>,
     },
-    /// Make a group or a resource; it stays offline until it is brought online
+    /// Create a group or a resource; it stays offline until it is brought online
     Create {
         /// The group, or the resource as GROUP/RESOURCE
+        #[arg(value_name = "NAME")]
         what: String,
-        /// What the resource is, as in a lab file: '{ type: ip-address, address: 10.1.0.9 }'; of a
-        /// group its resources by name
+        /// The resource's definition, as in a lab file: '{ type: ip-address, address: 10.1.0.9 }';
+        /// for a group, its resources by name
         r#as: Option<String>,
     },
     /// Delete a group or a resource that is offline
     Delete {
         /// The group, or the resource as GROUP/RESOURCE
+        #[arg(value_name = "NAME")]
         what: String,
-        /// The resources of the group go with it
+        /// Delete the group's resources too
         #[arg(long)]
         with_resources: bool,
     },
-    /// Have a resource depend on another one of its group as well
+    /// Add a dependency on another resource of the same group
     Depend {
         /// The resource, as GROUP/RESOURCE
         resource: String,
-        /// The name of the other one
+        /// The resource that has to be online first
         provider: String,
-        /// It no longer depends on it
+        /// Remove the dependency instead
         #[arg(long)]
         remove: bool,
     },
-    /// Let nodes own a resource that has other possible owners
+    /// Add nodes to a resource's possible owners
     Own {
         /// The resource, as GROUP/RESOURCE
         resource: String,
         /// The nodes
         #[arg(required = true)]
         nodes: Vec<String>,
-        /// They no longer own it
+        /// Remove them from the possible owners instead
         #[arg(long)]
         remove: bool,
     },
-    /// Take a node out of the cluster's configuration
+    /// Evict a node from the cluster
     Evict {
         /// The node
         node: String,
@@ -196,16 +201,16 @@ pub(super) enum Action {
         /// The release
         to: Generation,
     },
-    /// Have the cluster behave like the release that all of its nodes run
+    /// Raise the functional level to the release that all nodes run
     UpdateFunctionalLevel,
-    /// Make something else the witness, and with it change the quorum model
+    /// Change the witness, and with it the quorum model
     Witness {
         /// What votes beside the nodes
         #[arg(value_enum)]
         kind: WitnessKind,
         /// ARRAY/LUN of a disk, the endpoint of a share or a cloud
         name: Option<String>,
-        /// The disk counts alone
+        /// Give only the disk a vote (No Majority: Disk Only)
         #[arg(long)]
         disk_only: bool,
     },
@@ -227,12 +232,12 @@ pub(super) enum Action {
     /// Create, change or delete a site, rack or chassis; `snapshot` lists them
     #[command(subcommand)]
     FaultDomain(FaultDomainAction),
-    /// Bring the computer object of a network name back in order, whatever has become of it
+    /// Repair the computer object of a network name
     Repair {
         /// The network name, as GROUP/RESOURCE
         resource: String,
     },
-    /// Treat a resource as failed
+    /// Simulate the failure of a resource
     Fail {
         /// The resource, as GROUP/RESOURCE
         resource: String,

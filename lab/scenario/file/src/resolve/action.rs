@@ -154,7 +154,7 @@ forms! {
             let option = start::option(keys, switch.as_ref(), cx.lab, decoder)?;
             Some(Action::Start { nodes, option })
         };
-        /// Stops the cluster service of nodes in order. Windows: Stop-ClusterNode.
+        /// Stops the cluster service of nodes gracefully. Windows: Stop-ClusterNode.
         "stop" {
             /// The nodes.
             required node: SelectorSpec,
@@ -305,7 +305,7 @@ forms! {
             optional node: SelectorSpec,
             /// The networks that have it.
             optional network: SelectorSpec,
-            /// The resource type that has it, by the product's name.
+            /// The resource type that has it, by its name in Windows Server.
             optional of_type as "type": At<Text>,
         } => {
             let group = group.map(|group| cx.group(&group, decoder).map(PropertyOwner::Group));

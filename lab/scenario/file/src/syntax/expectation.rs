@@ -149,7 +149,7 @@ words! {
         "up" => Self::Up, "It works.";
         "failed" => Self::Failed, "It has failed.";
         "unreachable" => Self::Unreachable, "It has a link and reaches nobody.";
-        "unavailable" => Self::Unavailable, "Its node is no member at the moment.";
+        "unavailable" => Self::Unavailable, "Its node is not a member at the moment.";
     }
     later {}
 }

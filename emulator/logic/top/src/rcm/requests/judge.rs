@@ -266,7 +266,7 @@ impl Rcm {
         if kind != Some(ResourceKind::PhysicalDisk) {
             return refuse(
                 code::INVALID_REQUEST,
-                "is no disk; only disks have maintenance mode",
+                "is not a disk; only disks have maintenance mode",
             );
         }
         match self.state_of(resource) {

@@ -38,7 +38,7 @@ impl Rcm {
                 return Err(Refusal(code::OBJECT_ALREADY_EXISTS, reason));
             }
             (false, false) => {
-                let reason = format!("{label} is no possible owner of resource {name}");
+                let reason = format!("{label} is not a possible owner of resource {name}");
                 return Err(Refusal(code::NODE_NOT_FOUND, reason));
             }
             (false, true) if node == turn.me() && self.runs(resource) => {

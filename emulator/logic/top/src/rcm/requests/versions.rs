@@ -58,7 +58,7 @@ impl Rcm {
             return Err(Refusal(code::UPGRADE_INCOMPATIBLE_VERSIONS, reason));
         }
         if settings.fix_quorum {
-            let reason = "the cluster has quorum by an administrator's word alone".to_owned();
+            let reason = "the cluster has only forced quorum".to_owned();
             return Err(Refusal(code::UPGRADE_FIX_QUORUM, reason));
         }
         let next = settings.nodes.values().map(|it| it.version).min();

@@ -141,7 +141,7 @@ impl Rcm {
         self.group_of(id)?;
         let refuse = |code, reason: String| Err(Refusal(code, reason));
         if self.volumes.disk(id).is_none() {
-            let reason = format!("resource {name} is no cluster shared volume");
+            let reason = format!("resource {name} is not a cluster shared volume");
             return refuse(code::INVALID_REQUEST, reason);
         }
         match io {

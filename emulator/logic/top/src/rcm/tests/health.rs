@@ -199,7 +199,10 @@ fn an_online_that_never_returns_is_judged_by_the_deadlock_timeout() {
             matches!(n, Notice::EntryPointTimedOut { resource, entry: EntryName::Online, waited }
                 if *resource == app && *waited == seconds(300))
         });
-        assert_eq!(told, usize::from(generation != Generation::V2003));
+        assert_eq!(
+            told,
+            usize::from(generation.has(base::Feature::DeadlockDetection))
+        );
     }
 }
 
