@@ -77,6 +77,17 @@ impl<T> Queue<T> {
         self.heap.push(Reverse(entry));
     }
 
+    /// Puts an entry in that keeps its order among others put in this way, even where ties are
+    /// shuffled: the messages of one connection.
+    pub(crate) fn push_in_order(&mut self, at: Timestamp, what: T) {
+        let tie = self.inserted;
+        let entry = Entry {
+            tie,
+            ..self.entry(at, what)
+        };
+        self.heap.push(Reverse(entry));
+    }
+
     /// Puts an entry in whose time is not before those put into the same lane earlier; if it is,
     /// or while ties are shuffled, it goes to the heap.
     pub(crate) fn push_lane(&mut self, lane: usize, at: Timestamp, what: T) {

@@ -259,8 +259,13 @@ impl<S: Service> World<S> {
             return;
         };
         let life = seat.machine.life;
-        let what = Box::new(what);
-        self.queue
-            .push(self.now + after, Happening::Node { node, life, what });
+        // A host reads its commands from one stream, so Terminate never overtakes Online.
+        let is_ordered = matches!(what, ForNode::Host { .. });
+        let (at, what) = (self.now + after, Box::new(what));
+        let happening = Happening::Node { node, life, what };
+        match is_ordered {
+            true => self.queue.push_in_order(at, happening),
+            false => self.queue.push(at, happening),
+        }
     }
 }
