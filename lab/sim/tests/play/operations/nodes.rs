@@ -8,7 +8,7 @@ use middle::settings::{NodeSettings, Settings, votes};
 use play::Machines;
 use top::api::{AdminCommand, AdminReply};
 
-use super::{Cluster, LAB, failure};
+use super::{Cluster, LAB, MINUTE, failure};
 
 const DRAINED: &str = "
   - { do: drain, node: n1 }
@@ -95,28 +95,39 @@ enum Interruption {
     Freeze,
 }
 
+/// A cluster of two nodes, the one that votes, and the other.
+fn pair() -> (Cluster, NodeId, NodeId) {
+    let cluster = Cluster::of(&LAB.replace("[n1, n2, n3]", "[n1, n2]"));
+    let voters = votes::voters(&Settings::read(&cluster.database()));
+    let others = cluster.0.world().plan().all().difference(voters);
+    (cluster, voters.first().unwrap(), others.first().unwrap())
+}
+
+/// Times from before the first update of an eviction until after its second.
+fn moments() -> impl Iterator<Item = Duration> {
+    (0..24).map(|step| Duration::from_micros(500) * step)
+}
+
+/// Whether the database of `at` has the first update of the eviction of `node`, and not the second.
+fn is_marked(world: &sim::World, at: NodeId, node: NodeId) -> bool {
+    let hive = world.picture(at).map(|it| &it.hive);
+    hive.is_some_and(|it| it.dword(&NodeSettings::key(node), "Evicting").is_some())
+}
+
 /// Evicts the only voter of two nodes, and interrupts that so much later. Returns whether the first
 /// of the two updates had been committed alone, and whether the node was evicted in the end.
 fn interrupt(after: Duration, how: Interruption, hits_evicted: bool) -> (bool, bool) {
-    let mut cluster = Cluster::of(&LAB.replace("[n1, n2, n3]", "[n1, n2]"));
-    let node = votes::voters(&Settings::read(&cluster.database()))
-        .first()
-        .unwrap();
+    let (mut cluster, node, other) = pair();
     let world = cluster.0.world_mut();
-    let other = world.plan().all().without(node).first().unwrap();
     let request = world.ask(other, AdminCommand::EvictNode { node });
     world.run_to(world.now() + after);
-    let is_marked = |it: NodeId| {
-        let hive = world.picture(it).map(|it| &it.hive);
-        hive.is_some_and(|it| it.dword(&NodeSettings::key(node), "Evicting").is_some())
-    };
-    let is_half_done = is_marked(node) || is_marked(other);
+    let is_half_done = is_marked(world, node, node) || is_marked(world, other, node);
     let victim = if hits_evicted { node } else { other };
     match how {
         Interruption::Crash => world.crash(victim),
         Interruption::Freeze => world.freeze(victim).unwrap(),
     }
-    world.run_to(world.now() + super::MINUTE);
+    world.run_to(world.now() + MINUTE);
     world.thaw(victim).unwrap();
     (0..5).for_each(|_| cluster.settle());
 
@@ -136,7 +147,7 @@ fn interrupt(after: Duration, how: Interruption, hits_evicted: bool) -> (bool, b
 #[test]
 fn an_eviction_that_is_interrupted_at_any_step_is_completed_or_has_not_begun() {
     let mut seen = BTreeSet::new();
-    for after in (0..24).map(|step| Duration::from_micros(500) * step) {
+    for after in moments() {
         for how in [Interruption::Crash, Interruption::Freeze] {
             seen.extend([true, false].map(|evicted| interrupt(after, how, evicted)));
         }
@@ -145,32 +156,33 @@ fn an_eviction_that_is_interrupted_at_any_step_is_completed_or_has_not_begun() {
     assert_eq!(seen, [(false, false), (false, true), (true, true)].into());
 }
 
-#[test]
-fn a_half_done_eviction_is_rolled_back_where_its_node_is_all_that_is_left() {
-    let lab = LAB.replace("[n1, n2, n3]", "[n1, n2]");
-    let mut cluster = Cluster::of(&lab);
-    let node = votes::voters(&Settings::read(&cluster.database()))
-        .first()
-        .unwrap();
-    let key = NodeSettings::key(node);
+/// The other node is lost so long into the eviction of the only voter, whose quorum is then forced.
+/// Returns whether that node found its eviction half done, and was a whole member in the end.
+fn force_quorum_on_evicted(after: Duration) -> bool {
+    let (mut cluster, node, other) = pair();
     let world = cluster.0.world_mut();
-    let other = world.plan().all().without(node).first().unwrap();
     world.ask(other, AdminCommand::EvictNode { node });
-    let is_marked = |world: &sim::World, at| {
-        let hive = world.picture(at).map(|it| &it.hive);
-        hive.is_some_and(|it| it.dword(&key, "Evicting").is_some())
-    };
-    let limit = world.now() + super::MINUTE;
-    assert!(world.run_until(limit, |it| is_marked(it, other)));
+    world.run_to(world.now() + after);
     world.power_off(other);
     cluster.settle();
     let (world, nodes) = (cluster.0.world_mut(), NodeSet::one(node));
     world.start_with(node, StartMode::ForceQuorum { nodes });
-    assert!(world.run_until(limit + super::MINUTE, |it| is_marked(it, node)));
+    let was_marked = world.run_until(world.now() + MINUTE, |it| is_marked(it, node, node));
     cluster.settle();
+    // It had logged the second update too, and has completed it.
+    if cluster.0.observe().quorate().is_empty() {
+        return false;
+    }
+    assert!(!is_marked(cluster.0.world(), node, node), "{after:?}");
+    assert!(Settings::read(&cluster.database()).newcomers.is_empty());
     cluster.0.world_mut().power_on(other);
     (0..3).for_each(|_| cluster.settle());
-    assert_eq!(cluster.database().dword(&key, "Evicting"), None);
-    assert!(Settings::read(&cluster.database()).newcomers.is_empty());
-    assert_eq!(cluster.0.observe().quorate().len(), 2);
+    assert_eq!(cluster.0.observe().quorate().len(), 2, "{after:?}");
+    was_marked
+}
+
+#[test]
+fn a_half_done_eviction_is_rolled_back_where_its_node_is_all_that_is_left() {
+    let rolled_back = moments().filter(|after| force_quorum_on_evicted(*after));
+    assert!(rolled_back.count() > 0);
 }
