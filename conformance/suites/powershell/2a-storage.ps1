@@ -1,14 +1,8 @@
 # Disks, witnesses and fault domains: each cmdlet is one operation that the cluster decides.
 . $PSScriptRoot/common.ps1
 $ErrorActionPreference = 'Stop'
+'Storage'
 
-# Earlier scripts have left disks there, and later ones want them free.
-function Clear-AvailableStorage {
-    Get-ClusterGroup 'Available Storage' | Get-ClusterResource | Stop-ClusterResource |
-        Remove-ClusterResource -Force
-}
-
-Clear-AvailableStorage
 it 'refuses the disk of a role as witness, and leaves it online' {
     $code = try { Set-ClusterQuorum -DiskWitness disk } catch { $_.Exception.Message }
     $disk = Get-ClusterResource disk
@@ -45,5 +39,5 @@ it 'keeps the id of a fault domain that is renamed, and writes it as XML' {
     $renamed.Id -eq $site.Id -and "$($renamed.ChildrenNames)" -eq 'n3' -and
     $xml.Topology.Site.Description -eq 'first floor' -and $xml.Topology.Site.Node.Name -eq 'n3'
 }
-Clear-AvailableStorage
+freeDisks
 done

@@ -106,7 +106,12 @@ internal sealed class Lab
         response.Snapshot is { } now ? new Snapshot(this, now) : Look();
 
     /// The cluster as its members report it now.
-    internal Snapshot Look() => new(this, Send(Request.Snapshot()).Snapshot);
+    internal Snapshot Look()
+    {
+        var response = Exchange(Request.Snapshot());
+        return new(this, response?.Snapshot
+            ?? throw NotRunning(response?.Refusal?.Reason ?? $"the lab '{Name}' does not answer"));
+    }
 
     /// The lab from outside, which needs no quorum.
     internal Status Status() => Send(Request.Show()).Status;
@@ -123,6 +128,13 @@ internal sealed class Lab
         || own == Name || own == Uid;
 
     internal static Lab Own => All().FirstOrDefault(it => it.IsOwn);
+
+    /// Makes the shell stand for a node of a lab.
+    internal static void Adopt(string lab, string node)
+    {
+        Environment.SetEnvironmentVariable(Variable, lab);
+        Environment.SetEnvironmentVariable("COMPUTERNAME", node);
+    }
 
     internal static bool IsHere(string name) =>
         name is null or "" or "." or "127.0.0.1" || Same(name, "localhost");

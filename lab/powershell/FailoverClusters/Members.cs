@@ -1,6 +1,7 @@
 // Nodes: paused, started, stopped, added and removed; and the cluster as a whole.
 using System.Collections.Generic;
 using System.Collections.Specialized;
+using System.IO;
 using System.Linq;
 using System.Management.Automation;
 
@@ -85,12 +86,7 @@ public class ResumeClusterNodeCommand : NodesCommand
         Each(Chosen(seen), node =>
         {
             if (!ShouldProcess(node.Name)) { return; }
-            if (Failback == ResumeClusterNodeFailbackType.Policy)
-            {
-                WarnNoEffect("Failback Policy", "drained groups return only with Immediate");
-            }
-            var back = Failback == ResumeClusterNodeFailbackType.Immediate;
-            WriteObject(seen.Lab.Change(Operation.ResumeNode(node.Name, back)).Node(node.Name));
+            WriteObject(seen.Lab.Change(node.Resume(Failback)).Node(node.Name));
         });
     }
 }
@@ -175,8 +171,16 @@ public class AddClusterNodeCommand : MembershipCommand
         var lab = Look().Lab;
         Each(Machines, name =>
         {
-            var server = Lab.Machine(name).Node?.Name ?? name.Split('.')[0];
-            WriteObject(Settle(lab, Operation.AddNodes([server]), Wait).Node(server));
+            var known = Lab.Machine(name).Node;
+            var server = known?.Name ?? name.Split('.')[0];
+            try { WriteObject(Settle(lab, Operation.AddNodes([server]), Wait).Node(server)); }
+            // Without a number it is the lab that does not know the name.
+            catch (ClusterCmdletException error) when (error.Code == 0 && known == null)
+            {
+                throw new ClusterCmdletException(
+                    $"'{name}' is neither an evicted node nor a spare server of the lab file.",
+                    "ClusterObjectNotFound", ErrorCategory.ObjectNotFound, 5042);
+            }
         });
     }
 }
@@ -231,7 +235,7 @@ public class ClearClusterNodeCommand : NodesCommand
         if (seen == null || seen.NodeOrNone(computer.Name) != null)
         {
             throw Absent.Because(
-                $"way to clear '{name}' before its eviction; use Remove-ClusterNode or Remove-Cluster");
+                $"way to clear '{name}' before its eviction; use Remove-ClusterNode");
         }
     });
 }
@@ -255,7 +259,10 @@ public class StartClusterCommand : ReportingCommand
     protected override void Run()
     {
         var lab = Lab.OfNodes(Name);
-        var stopped = lab.Status().Nodes.Where(it => it.Machine == MachineState.Stopped);
+        var stopped = lab.Status().Nodes.Where(it => it.Machine == MachineState.Stopped).ToList();
+        // An evicted node has no cluster database. A stopped cluster cannot be asked for its nodes.
+        bool HasDatabase(NodeStatus it) => File.Exists(lab.NodeFolder(it.Name) + "/CLUSDB");
+        if (lab.Status().Nodes.Any(HasDatabase)) { stopped = stopped.FindAll(HasDatabase); }
         if (Start(lab, [.. stopped.Select(it => it.Name)], null, Wait) is { } now)
         {
             WriteObject(now.Cluster);
