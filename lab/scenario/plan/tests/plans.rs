@@ -67,13 +67,14 @@ fn node(number: u8) -> NodeId {
 fn everything_is_numbered_in_the_order_of_the_file() {
     let plan = plan(FULL);
     assert_eq!(plan.names.node("n3"), Some(node(3)));
-    assert_eq!(plan.names.node("files"), None);
+    // It serves nothing in this lab, so it is a spare server.
+    assert_eq!(plan.names.node("files"), Some(node(4)));
     assert_eq!(plan.names.network("hb"), Some(NetworkId(1)));
     assert_eq!(plan.names.group("fs1"), Some(GroupId(1)));
     assert_eq!(plan.names.resource("fs1", "ip"), Some(ResourceId(4)));
     assert_eq!(plan.names.of_disk(DiskId(1)), "san/data");
-    assert_eq!(plan.members.len(), 3);
-    assert_eq!(plan.others.len(), 1);
+    assert_eq!((plan.all().len(), plan.servers().len()), (3, 4));
+    assert_eq!(plan.settings.nodes.len(), 3);
 }
 
 #[test]
