@@ -46,7 +46,7 @@ pub(super) fn events<W: Stage>(world: &W, node: Option<&str>) -> Response {
     Response::EventLog { events }
 }
 
-/// The cluster log of each node, in the format of Windows Server; with `minutes` only the last ones.
+/// The cluster log of each node, in the format of Windows Server; or only its last `minutes`.
 pub(super) fn cluster<W: Stage>(world: &W, wanted: Option<&str>, minutes: Option<u32>) -> Response {
     if let Some(name) = wanted.filter(|it| world.plan().names.node(it).is_none()) {
         return Response::refused(format!("there is no node `{name}`"));
