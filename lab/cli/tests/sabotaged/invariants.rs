@@ -50,8 +50,12 @@ const PAUSE: &str = "
   - run: 1s
 ";
 /// Starts a child that the resource host does not count among the program's processes.
-const ESCAPING: &str =
-    r#"sh -c 'LOOKSALIVE_PROGRAM=$LOOKSALIVE_PROGRAM.child sleep 999 & exec sleep 999'"#;
+const ESCAPING: &str = concat!(
+    "sh -c 'LOOKSALIVE_PROGRAM=$LOOKSALIVE_PROGRAM.child ",
+    r#"sh -c \"touch escaped; exec sleep 999\" & exec sleep 999'"#
+);
+/// A program that is stopped at once has not started its child yet, and leaves nothing behind.
+const ESCAPED: &str = "  - expect: { exec: test -e escaped, node: n3, within: 3m }\n";
 
 pub(crate) fn trials() -> Vec<Trial> {
     let tests: [(&str, fn()); 6] = [
@@ -59,7 +63,8 @@ pub(crate) fn trials() -> Vec<Trial> {
             finds("single-owner", &run("never-halts", &[PARTITION]));
         }),
         ("single-owner finds a process that outlives Offline", || {
-            let text = format!("{LAB}{MOVE}").replace("sleep 999", &format!("\"{ESCAPING}\""));
+            let text = format!("{LAB}{ESCAPED}{MOVE}");
+            let text = text.replace("sleep 999", &format!("\"{ESCAPING}\""));
             finds("single-owner", &play(On::Local, "honest", &text));
         }),
         ("one-primary finds a node that claims quorum alone", || {
