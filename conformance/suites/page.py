@@ -88,7 +88,7 @@ def breaks_undoes_and_shares(browser):
         check("n1 loses power" in page.run(SHOWN), "the page does not open where something breaks")
         picture(page, "desktop")
         click(page, "[data-key=next]")
-        check("missed" in page.run(SHOWN), f"the next sentence is {page.run(SHOWN)!r}")
+        check("detected as down" in page.run(SHOWN), f"the next sentence is {page.run(SHOWN)!r}")
         click(page, "[data-node=n2] .name")
         choose(page, "Cut its power")
         check("n2 loses power" in page.run(SHOWN), f"after the click: {page.run(SHOWN)!r}")

@@ -91,6 +91,8 @@ impl Logs {
         };
         let log = folder.log(&node);
         match lab::copy_log(&log, &mut std::io::stdout().lock()) {
+            // A machine that has run nothing has no log yet.
+            Err(_) if !log.exists() => Ok(Exit::Good),
             Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => {
                 Err(error).with_context(|| format!("cannot show {}", log.display()))
             }

@@ -127,7 +127,7 @@ fn a_converted_disk_is_shared_by_all_nodes_until_it_is_returned() {
   - { do: read-volume, node: n3, resource: Available Storage/Cluster Disk 2, value: hello }
 ";
     let why = failure(LAB, &format!("{shared}{returned}")).unwrap();
-    assert!(why.contains("no cluster shared volume"), "{why}");
+    assert!(why.contains("not a cluster shared volume"), "{why}");
 }
 
 #[test]
