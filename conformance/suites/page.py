@@ -100,7 +100,7 @@ def breaks_undoes_and_shares(browser):
         check(other.run(SHOWN) == page.run(SHOWN), "the address leads to another moment")
         check("differs" not in other.run("document.querySelector('#note').textContent"), "it warns")
         click(page, "[data-key=undo]")
-        check("missed" in page.run(SHOWN), f"after the undo: {page.run(SHOWN)!r}")
+        check("detected as down" in page.run(SHOWN), f"after the undo: {page.run(SHOWN)!r}")
         check(page.run("document.querySelectorAll('.pale').length") == 0, "the undone future stays")
         copied = page.run("show.film.copy")
         check(re.search(r"fault: \{ node: owner-of\(fs1\), do: power-off \}", copied), copied)
