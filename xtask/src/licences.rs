@@ -74,7 +74,7 @@ fn problem(rules: &Licences, package: &Package) -> Option<String> {
         return Some(format!("{who} names no licence"));
     };
     let Ok(expression) = Expression::parse_mode(text, ParseMode::LAX) else {
-        return Some(format!("{who}: {text} is no licence expression"));
+        return Some(format!("{who}: {text} is not an SPDX licence expression"));
     };
     let exceptions = rules.exceptions.iter().filter(|it| it.name == package.name);
     let allowed: Vec<&String> = rules
