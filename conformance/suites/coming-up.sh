@@ -68,7 +68,7 @@ beside() {
 
 for backend in $backends; do
     up=$(median_of lab_up lab_down)
-    printf '%-58s %6d ms\n' "up on $backend, three nodes and an array" "$up"
+    printf '%-58s %6.0f ms\n' "up on $backend, three nodes and an array" "$up"
 done
 if [ "$backends" = local ] || ! command -v docker >/dev/null; then
     exit 0
