@@ -3,14 +3,14 @@
 use std::collections::VecDeque;
 
 use base::{DiskFence, DiskId, Notice, Timestamp};
-use scsi::pr::{InAction, Keys, Out, Reservation};
+use scsi::pr::{InAction, Out};
 use scsi::{Command, Outcome, ReservationKey, ReservationType};
 use volume::RootReader;
 
 pub(super) use super::order::{Order, Purpose};
 use super::reserve::Renewal;
 use super::shared::Sharing;
-use super::{DiskFact, DiskReport, Output, Repair, Report, Request, Timing, is_own};
+use super::{DiskFact, DiskReport, Output, Repair, Report, Request, Timing};
 
 /// The type that the cluster disk driver uses; unsourced, though widely repeated.
 pub(super) const KIND: ReservationType = ReservationType::WriteExclusiveRegistrantsOnly;
@@ -58,7 +58,7 @@ pub(super) struct Disk {
     pub(super) phase: Phase,
     pub(super) healthy: bool,
     /// The holder that is being challenged.
-    challenged: Option<ReservationKey>,
+    pub(super) challenged: Option<ReservationKey>,
     /// The disk was held, the target forgot it, and it is being reserved again.
     pub(super) retaking: bool,
     /// PRGENERATION at the last look: foreign registrations change it. Unknown once the unit may
@@ -307,6 +307,12 @@ impl Disk {
             if flight.purpose.is_claim() && self.phase == Phase::Held && self.defend_at <= now {
                 return self.lose_arbitration(false);
             }
+            // The unit attention may report that the reservation is gone, so this is not retried.
+            if let Purpose::Shared(purpose) = flight.purpose
+                && purpose.updates_boot_sector()
+            {
+                return self.shared_done(now, purpose, &outcome);
+            }
             flight.attentions += 1;
             self.orders.push(flight.order.clone());
             self.flight = Some(flight);
@@ -343,121 +349,6 @@ impl Disk {
         self.drop_hold();
         self.say(Notice::DiskReleased { disk: self.id });
         self.report(Report::Released);
-    }
-
-    fn arbitrated(&mut self, now: Timestamp, purpose: Purpose, end: &Outcome) {
-        let Some(data) = end.good() else {
-            if purpose == Purpose::Register && end.is_invalid_operation() {
-                self.say(Notice::DiskWithoutReservations { disk: self.id });
-            }
-            self.lose_arbitration(!matches!(end, Outcome::ReservationConflict));
-            return;
-        };
-        match purpose {
-            Purpose::Register => self.send(Purpose::ReadHolder, read(InAction::ReadReservation)),
-            Purpose::ReadHolder | Purpose::ContestHolder => match Reservation::parse(data) {
-                Ok(found) => self.found(now, purpose, &found),
-                Err(_) => self.lose_arbitration(true),
-            },
-            Purpose::Reserve | Purpose::Preempt => {
-                self.send(Purpose::Verify, read(InAction::ReadReservation));
-            }
-            Purpose::ContestKeys => match Keys::parse(data) {
-                Ok(keys) if keys.keys.contains(&self.key) => {
-                    self.send(Purpose::ContestHolder, read(InAction::ReadReservation));
-                }
-                // The holder has taken our registration out: it lives and defends.
-                Ok(_) => self.lose_arbitration(false),
-                Err(_) => self.lose_arbitration(true),
-            },
-            Purpose::ClaimKeys => match Keys::parse(data) {
-                Ok(keys) => self.claim(now, &keys),
-                Err(_) => self.lose_arbitration(true),
-            },
-            Purpose::ClaimScrub => self.send(Purpose::ClaimKeys, read(InAction::ReadKeys)),
-            _ => match Reservation::parse(data) {
-                Ok(found) if found.holder() == Some(self.key) => {
-                    self.send(Purpose::ClaimKeys, read(InAction::ReadKeys));
-                }
-                _ => self.lose_arbitration(false),
-            },
-        }
-    }
-
-    /// The reservation is ours. It counts once nobody else is registered: a challenger whose wait
-    /// is under way would otherwise preempt before the next look.
-    fn claim(&mut self, now: Timestamp, keys: &Keys) {
-        if !keys.keys.contains(&self.key) {
-            // Cleared between the two looks: what the first one saw is gone.
-            return self.lose_arbitration(false);
-        }
-        match keys.keys.iter().find(|key| self.is_foreign(**key)) {
-            Some(foreign) => {
-                let preempt = Out::preempt(self.key, Some(*foreign), KIND);
-                self.send(Purpose::ClaimScrub, Command::PersistentReserveOut(preempt));
-            }
-            None => self.hold(now, keys.generation),
-        }
-    }
-
-    /// A look at who holds the disk, during arbitration.
-    fn found(&mut self, now: Timestamp, purpose: Purpose, found: &Reservation) {
-        match found.holder() {
-            Some(holder) if holder == self.key => {
-                self.send(Purpose::ClaimKeys, read(InAction::ReadKeys));
-            }
-            // All registrants hold it: somebody else's kind of reservation.
-            None if found.held.is_some() => self.lose_arbitration(false),
-            None => {
-                let reserve = Out::reserve(self.key, KIND);
-                self.send(Purpose::Reserve, Command::PersistentReserveOut(reserve));
-            }
-            // Another challenger may have won meanwhile. That one lives, so it is challenged anew.
-            Some(holder)
-                if (purpose == Purpose::ContestHolder && self.challenged == Some(holder))
-                    || is_own(holder, self.key) =>
-            {
-                let preempt = Out::preempt(self.key, Some(holder), KIND);
-                self.send(Purpose::Preempt, Command::PersistentReserveOut(preempt));
-            }
-            // Somebody was faster.
-            Some(_) if self.retaking => self.lose(),
-            Some(holder) => {
-                self.challenged = Some(holder);
-                self.phase = Phase::Challenging {
-                    until: now + self.timing.challenge_wait,
-                };
-                self.words
-                    .push(Output::Notice(Notice::DiskChallenged { disk: self.id }));
-            }
-        }
-    }
-
-    pub(super) fn hold(&mut self, now: Timestamp, generation: u32) {
-        if self.phase != Phase::Held {
-            self.words
-                .push(Output::Notice(Notice::DiskHeld { disk: self.id }));
-        }
-        self.phase = Phase::Held;
-        self.retaking = false;
-        self.generation = Some(generation);
-        self.defend_at = now + self.timing.interval;
-        self.healthy = true;
-        self.doubted = None;
-        self.renewal = Renewal::first(now);
-        self.report(Report::Held);
-    }
-
-    pub(super) fn lose_arbitration(&mut self, unreachable: bool) {
-        let held = self.phase == Phase::Held || self.retaking;
-        self.drop_hold();
-        self.words.push(Output::Notice(Notice::DiskArbitrationLost {
-            disk: self.id,
-        }));
-        if held {
-            self.report(Report::Lost);
-        }
-        self.report(Report::ArbitrationLost { unreachable });
     }
 
     pub(super) fn drop_hold(&mut self) {

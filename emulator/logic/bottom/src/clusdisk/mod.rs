@@ -12,6 +12,7 @@
 //! done here: deciding who should own a disk (rcm), what the blocks of a volume
 //! mean (package `volume`), target and bus resets where a unit refuses its own.
 
+mod arbitrate;
 mod defend;
 mod disk;
 mod messages;

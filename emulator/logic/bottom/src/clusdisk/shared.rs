@@ -7,7 +7,7 @@
 //! nothing from then on. Which reservation the product takes for such a disk is unsourced.
 
 use base::{DiskFence, NodeSet, Timestamp};
-use scsi::pr::{InAction, Keys, Out};
+use scsi::pr::{InAction, Keys, Out, Reservation};
 use scsi::{Command, Outcome, ReservationKey};
 use volume::{Root, SharedFile, mark_in_use};
 
@@ -44,8 +44,17 @@ pub(super) enum Shared {
     Boot(u64),
     /// Marking the volume as in use.
     Mark,
+    /// Checking that the reservation is still this node's, before the volume is marked clean.
+    Verify,
     /// Marking it as left cleanly.
     Unmark,
+}
+
+impl Shared {
+    /// Whether the command is part of a boot sector update, which only the holder may make.
+    pub(super) fn updates_boot_sector(self) -> bool {
+        matches!(self, Self::Boot(_) | Self::Mark | Self::Unmark)
+    }
 }
 
 impl Disk {
@@ -116,6 +125,7 @@ impl Disk {
                 self.forget_volume();
                 self.unreadable();
             }
+            (Shared::Verify, data) => self.unmark_if_held(data),
             (Shared::Unmark, _) => self.unreserve(),
         }
     }
@@ -173,15 +183,24 @@ impl Disk {
         self.write_boot(Shared::Mark, lba, boot);
     }
 
-    /// Marks the volume as left cleanly, if this node has marked it as in use.
+    /// Starts to mark the volume as left cleanly, if this node has marked it as in use.
     pub(super) fn leave_cleanly(&mut self) -> bool {
+        let marked = self.sharing.as_ref().is_some_and(|it| it.boot.is_some());
+        if marked {
+            let purpose = Purpose::Shared(Shared::Verify);
+            self.send(purpose, read(InAction::ReadReservation));
+        }
+        marked
+    }
+
+    /// A target that lost its reservations accepts anybody's write, and another node may have
+    /// mounted the volume since. The volume then stays marked, and its next owner checks it.
+    fn unmark_if_held(&mut self, reservation: Option<&[u8]>) {
+        let holder = reservation.and_then(|data| Reservation::parse(data).ok()?.holder());
         let boot = self.sharing.as_mut().and_then(|it| it.boot.take());
-        match boot {
-            Some(Boot { lba, clean }) => {
-                self.write_boot(Shared::Unmark, lba, clean);
-                true
-            }
-            None => false,
+        match boot.filter(|_| holder == Some(self.key)) {
+            Some(Boot { lba, clean }) => self.write_boot(Shared::Unmark, lba, clean),
+            None => self.unreserve(),
         }
     }
 

@@ -110,11 +110,38 @@ fn the_owner_marks_the_volume_and_leaves_it_cleanly() {
     super::answer_from(&mut bench, &laid_out_shared(), 512);
     assert_eq!(bench.reports().len(), 2, "once is enough");
     bench.ask(Request::Release);
+    bench.answer(reservation(1, Some(own())));
     let Command::Write { data, .. } = bench.answer(good()) else {
         panic!("the mark goes first");
     };
     assert!(!is_in_use(&data));
     assert_eq!(out_action(&bench.answer(good())), Some(OutAction::Release));
+}
+
+#[test]
+fn an_owner_whose_reservation_was_cleared_leaves_the_volume_marked() {
+    let mut bench = releasing_a_marked_volume();
+    bench.answer(reservation(2, None));
+    assert_eq!(out_action(&bench.answer(good())), Some(OutAction::Release));
+}
+
+#[test]
+fn the_clean_mark_is_not_written_again_after_the_array_lost_power() {
+    let mut bench = releasing_a_marked_volume();
+    bench.answer(reservation(1, Some(own())));
+    let refused = bench.answer(super::power_on());
+    assert!(matches!(refused, Command::Write { .. }));
+    assert_eq!(out_action(&bench.answer(good())), Some(OutAction::Release));
+}
+
+fn releasing_a_marked_volume() -> Bench {
+    let mut bench = Bench::new();
+    bench.ask(members());
+    bench.hold();
+    bench.ask(Request::Check);
+    written(&mut bench);
+    bench.ask(Request::Release);
+    bench
 }
 
 /// Answers a check until the boot sector is written, and returns what was written.

@@ -1,0 +1,122 @@
+//! Arbitration for a disk by persistent reservation: register, challenge the holder, reserve.
+
+use base::{Notice, Timestamp};
+use scsi::pr::{InAction, Keys, Out, Reservation};
+use scsi::{Command, Outcome};
+
+use super::disk::{Disk, KIND, Phase, Purpose, read};
+use super::reserve::Renewal;
+use super::{Report, is_own};
+
+impl Disk {
+    pub(super) fn arbitrated(&mut self, now: Timestamp, purpose: Purpose, end: &Outcome) {
+        let Some(data) = end.good() else {
+            if purpose == Purpose::Register && end.is_invalid_operation() {
+                self.say(Notice::DiskWithoutReservations { disk: self.id });
+            }
+            self.lose_arbitration(!matches!(end, Outcome::ReservationConflict));
+            return;
+        };
+        match purpose {
+            Purpose::Register => self.send(Purpose::ReadHolder, read(InAction::ReadReservation)),
+            Purpose::ReadHolder | Purpose::ContestHolder => match Reservation::parse(data) {
+                Ok(found) => self.found(now, purpose, &found),
+                Err(_) => self.lose_arbitration(true),
+            },
+            Purpose::Reserve | Purpose::Preempt => {
+                self.send(Purpose::Verify, read(InAction::ReadReservation));
+            }
+            Purpose::ContestKeys => match Keys::parse(data) {
+                Ok(keys) if keys.keys.contains(&self.key) => {
+                    self.send(Purpose::ContestHolder, read(InAction::ReadReservation));
+                }
+                // The holder has taken our registration out: it lives and defends.
+                Ok(_) => self.lose_arbitration(false),
+                Err(_) => self.lose_arbitration(true),
+            },
+            Purpose::ClaimKeys => match Keys::parse(data) {
+                Ok(keys) => self.claim(now, &keys),
+                Err(_) => self.lose_arbitration(true),
+            },
+            Purpose::ClaimScrub => self.send(Purpose::ClaimKeys, read(InAction::ReadKeys)),
+            _ => match Reservation::parse(data) {
+                Ok(found) if found.holder() == Some(self.key) => {
+                    self.send(Purpose::ClaimKeys, read(InAction::ReadKeys));
+                }
+                _ => self.lose_arbitration(false),
+            },
+        }
+    }
+
+    /// The reservation is ours. It counts once nobody else is registered: a challenger whose wait
+    /// is under way would otherwise preempt before the next look.
+    fn claim(&mut self, now: Timestamp, keys: &Keys) {
+        if !keys.keys.contains(&self.key) {
+            // Cleared between the two looks: what the first one saw is gone.
+            return self.lose_arbitration(false);
+        }
+        match keys.keys.iter().find(|key| self.is_foreign(**key)) {
+            Some(foreign) => {
+                let preempt = Out::preempt(self.key, Some(*foreign), KIND);
+                self.send(Purpose::ClaimScrub, Command::PersistentReserveOut(preempt));
+            }
+            None => self.hold(now, keys.generation),
+        }
+    }
+
+    /// A look at who holds the disk, during arbitration.
+    fn found(&mut self, now: Timestamp, purpose: Purpose, found: &Reservation) {
+        match found.holder() {
+            Some(holder) if holder == self.key => {
+                self.send(Purpose::ClaimKeys, read(InAction::ReadKeys));
+            }
+            // All registrants hold it: somebody else's kind of reservation.
+            None if found.held.is_some() => self.lose_arbitration(false),
+            None => {
+                let reserve = Out::reserve(self.key, KIND);
+                self.send(Purpose::Reserve, Command::PersistentReserveOut(reserve));
+            }
+            // Another challenger may have won meanwhile. That one lives, so it is challenged anew.
+            Some(holder)
+                if (purpose == Purpose::ContestHolder && self.challenged == Some(holder))
+                    || is_own(holder, self.key) =>
+            {
+                let preempt = Out::preempt(self.key, Some(holder), KIND);
+                self.send(Purpose::Preempt, Command::PersistentReserveOut(preempt));
+            }
+            // Somebody was faster.
+            Some(_) if self.retaking => self.lose(),
+            Some(holder) => {
+                self.challenged = Some(holder);
+                self.phase = Phase::Challenging {
+                    until: now + self.timing.challenge_wait,
+                };
+                self.say(Notice::DiskChallenged { disk: self.id });
+            }
+        }
+    }
+
+    pub(super) fn hold(&mut self, now: Timestamp, generation: u32) {
+        if self.phase != Phase::Held {
+            self.say(Notice::DiskHeld { disk: self.id });
+        }
+        self.phase = Phase::Held;
+        self.retaking = false;
+        self.generation = Some(generation);
+        self.defend_at = now + self.timing.interval;
+        self.healthy = true;
+        self.doubted = None;
+        self.renewal = Renewal::first(now);
+        self.report(Report::Held);
+    }
+
+    pub(super) fn lose_arbitration(&mut self, unreachable: bool) {
+        let held = self.phase == Phase::Held || self.retaking;
+        self.drop_hold();
+        self.say(Notice::DiskArbitrationLost { disk: self.id });
+        if held {
+            self.report(Report::Lost);
+        }
+        self.report(Report::ArbitrationLost { unreachable });
+    }
+}
