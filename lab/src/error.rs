@@ -32,6 +32,9 @@ pub enum LabError {
     /// Machines cannot have adapters of their own here.
     #[error("`expose: tun` is not available here: {0}")]
     NoAdapters(String),
+    /// Disks cannot be mounted here.
+    #[error("`mount` is not available here: {0}")]
+    NoMounts(String),
     /// No container engine answers.
     #[error(
         "no container engine answers, neither Docker nor Podman ({0}); \

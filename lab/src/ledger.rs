@@ -5,7 +5,7 @@
 
 use std::fs::File;
 use std::io::{self, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
@@ -36,15 +36,26 @@ pub(crate) enum Deed {
         /// Their names.
         names: Vec<String>,
     },
+    /// Whatever is mounted for one disk on one node.
+    Mount {
+        /// Where its file system is mounted.
+        directory: PathBuf,
+        /// Where its FUSE file is mounted, on which the loop device rests.
+        loop_file: PathBuf,
+    },
+}
+
+/// What the lab of a ledger may have made, oldest first.
+pub(crate) fn entries(path: &Path) -> Vec<Deed> {
+    let text = std::fs::read_to_string(path).unwrap_or_default();
+    let entries = text.lines().filter_map(|it| serde_json::from_str(it).ok());
+    entries.collect()
 }
 
 /// Whether the lab of a ledger may have made containers.
 pub(crate) fn has_containers(path: &Path) -> bool {
-    let text = std::fs::read_to_string(path).unwrap_or_default();
-    let deeds = text.lines().filter_map(|it| serde_json::from_str(it).ok());
-    deeds
-        .into_iter()
-        .any(|it| matches!(it, Deed::Containers { .. }))
+    let is_containers = |it: &Deed| matches!(it, Deed::Containers { .. });
+    entries(path).iter().any(is_containers)
 }
 
 /// The ledger of one lab.

@@ -14,18 +14,19 @@ use crate::{LabError, LabFolder, Uid, docker, ledger};
 /// doing it once.
 ///
 /// # Errors
-/// When it has containers and their engine is not there; its folder stays then.
+/// When it has containers and their engine is not there, or a disk cannot be unmounted; its folder
+/// stays then.
 pub fn remove(folder: &LabFolder) -> Result<(), LabError> {
     if ledger::has_containers(&folder.ledger()) {
         docker::remove(folder.uid())?;
     }
-    remove_here(folder);
+    family::kill(family::LAB, folder.uid().as_str());
+    crate::mounts::remove_all(folder)?;
+    remove_folder(folder);
     Ok(())
 }
 
-/// Ends every process of a lab and removes its folder.
-fn remove_here(folder: &LabFolder) {
-    family::kill(family::LAB, folder.uid().as_str());
+fn remove_folder(folder: &LabFolder) {
     for _again in 0..REMOVALS_MAX {
         // The keeper may still write down what it sees of the end.
         match fs::remove_dir_all(folder.path()) {

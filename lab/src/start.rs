@@ -39,6 +39,8 @@ pub struct NodeStart {
     pub namespace: Option<PathBuf>,
     /// Where the machine's server service listens; absent: it has none.
     pub server_service: Option<PathBuf>,
+    /// Where the lab's mount service listens; absent: no disk is mounted.
+    pub mount_service: Option<PathBuf>,
     /// Our own program.
     pub program: PathBuf,
     /// Mark of the node's processes.
@@ -99,10 +101,13 @@ impl NodeStart {
         for (name, command) in &member.machine.services {
             rhs.extend(["--service".into(), format!("{name}={command}").into()]);
         }
+        let can_mount = self.mount_service.is_some();
+        let file_systems = crate::mounts::disks(plan).filter(|_| can_mount);
         Ok(Options {
             config: NodeConfig {
                 me: member.id,
                 interfaces: adapters.map(|(network, _)| *network).collect(),
+                file_systems: file_systems.map(|it| it.id).collect(),
                 generation: self.release.unwrap_or(member.version),
                 start: self.start,
                 trace_polls: self.trace_polls,
@@ -113,6 +118,7 @@ impl NodeStart {
             fabric: self.fabric,
             control: self.control,
             disks: disks(plan, &self.portals, self.chap.as_ref()),
+            mount_service: self.mount_service,
             rhs,
             outside: self.outside,
             trace_frames: self.trace_frames,

@@ -275,6 +275,7 @@ fn resource(name: &str, kind: ResourceKind, depends: &[&str]) -> Resource {
         kind,
         depends: depends.iter().map(|it| vec![(*it).to_owned()]).collect(),
         properties: Vec::new(),
+        mount: None,
         memory_bytes: None,
         policy: ResourcePolicy::default(),
         checkpoints: Checkpoints::default(),

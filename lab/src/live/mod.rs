@@ -214,6 +214,9 @@ impl Live {
         let socket = folder.part_socket("outside")?;
         outside::listen(&socket, clock, sender.clone())
             .map_err(LabError::path("listen at", &socket))?;
+        let events = sender.clone();
+        let log = move |text| drop(events.send(Input::MountEvent(text)));
+        crate::mounts::start(&plan, options.backend, &folder, &mut ledger, log)?;
         let mut machines = machines(&options, &plan, &sender)?;
         let wanted = wanted(&plan, &folder, options.has_own_networks());
         let mut made = machines.make(&folder, &wanted, &mut ledger)?;

@@ -150,6 +150,8 @@ impl Seat {
             (&self.control).into(),
             "--server-service".into(),
             folder.server_service(self.state.id)?.into(),
+            "--mount-service".into(),
+            folder.part_socket(crate::mounts::SOCKET)?.into(),
             "--epoch".into(),
             with.clock.epoch_nanos().to_string().into(),
             "--speed".into(),

@@ -322,6 +322,7 @@ impl Live {
             Input::Power(MachineId::Other(station), on) => self.other_has_power(station, on),
             Input::NicEnded { station, life } => self.nic_ended(station, life),
             Input::Looked { name, look } => self.looked(&name, look),
+            Input::MountEvent(text) => self.note(&text),
             Input::TargetReady { place, life } => self.target_ready(place, life),
             Input::TargetEnded { place, life } => self.target_ended(place, life),
         }

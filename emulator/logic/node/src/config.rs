@@ -1,6 +1,6 @@
 //! What a node knows before it reads its database.
 
-use base::{Defaults, Generation, NetworkId, NodeId, StartMode};
+use base::{Defaults, DiskId, Generation, NetworkId, NodeId, StartMode};
 
 /// What a node knows from its own machine; everything cluster-wide comes from the hive.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -9,6 +9,8 @@ pub struct NodeConfig {
     pub me: NodeId,
     /// Cluster networks that this machine has an interface on, all links up.
     pub interfaces: Vec<NetworkId>,
+    /// Clustered disks from which this machine mounts a file system while it has them online.
+    pub file_systems: Vec<DiskId>,
     /// The release that this node runs. Whether the cluster behaves like it is for its functional
     /// level to say, which is in the hive.
     pub generation: Generation,

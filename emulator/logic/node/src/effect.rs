@@ -1,6 +1,7 @@
 //! What a node wants done outside, and what the shell promises for each.
 
 use base::{DiskId, HaltReason, HostId, IoId, NetworkId, NodeSet, Notice, RequestId};
+use bottom::clusdisk::FileSystemRequest;
 use bottom::share::ShareRequest;
 use bottom::txlog::DiskRequest;
 use top::api::AdminReply;
@@ -33,6 +34,11 @@ pub enum Effect {
         io: IoId,
         disk: DiskId,
         command: scsi::Command,
+    },
+    /// Work on the file system of a disk in [`crate::NodeConfig::file_systems`], in order per disk.
+    FileSystem {
+        disk: DiskId,
+        request: FileSystemRequest,
     },
     /// Work on the witness share: exactly one `Event::Share` per `io`.
     Share { io: IoId, request: ShareRequest },

@@ -1,6 +1,6 @@
 //! What reaches a node from outside.
 
-use base::{HostId, IoId, NetworkId, NodeId, RequestId};
+use base::{DiskId, HostId, IoId, NetworkId, NodeId, RequestId};
 use bottom::share::ShareOutcome;
 use bottom::txlog::DiskOutcome;
 use top::api::AdminCommand;
@@ -21,6 +21,8 @@ pub enum Event {
     Disk { io: IoId, outcome: DiskOutcome },
     /// A SCSI command ended.
     Scsi { io: IoId, outcome: scsi::Outcome },
+    /// A request for the file system of a clustered disk ended.
+    FileSystem { disk: DiskId, io: IoId, ok: bool },
     /// An operation on the witness share ended.
     Share { io: IoId, outcome: ShareOutcome },
     /// An interface of this machine changed its link.

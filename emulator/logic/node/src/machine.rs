@@ -96,7 +96,9 @@ impl Node {
             netft: Slot::new(Netft::default()),
             security: Slot::new(Security::new(entropy)),
             host: Slot::new(Host::default()),
-            clusdisk: Slot::new(Clusdisk::new(me, incarnation)),
+            clusdisk: Slot::new(
+                Clusdisk::new(me, incarnation).with_file_systems(&config.file_systems),
+            ),
             partmgr: Slot::new(Partmgr::default()),
             csvfs: Slot::new(Csvfs::default()),
             share: Slot::new(Share::new(config.defaults.share_arbitration_delay)),

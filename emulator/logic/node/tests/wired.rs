@@ -82,6 +82,7 @@ impl Pair {
         let files = BTreeMap::from([(FileName::Hive, image(&hive, PaxosTag::default()))]);
         let machine = |number: u8| {
             let config = NodeConfig {
+                file_systems: Vec::new(),
                 me: id(number),
                 interfaces: vec![LAN],
                 start: base::StartMode::Normal,
@@ -188,6 +189,7 @@ impl Pair {
             Effect::Halt(_) => machine.alive = false,
             Effect::Scsi { .. }
             | Effect::ScsiReset { .. }
+            | Effect::FileSystem { .. }
             | Effect::Share { .. }
             | Effect::Reply { .. } => {}
         }

@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 use std::io::{Error, ErrorKind, Read, Result as IoResult, Seek, SeekFrom, Write};
 
 use crate::shared::{SHARED_FILE, SHARED_FILE_BYTES};
-use crate::table::{self, COPY_BYTES, COPY_OFFSET, KIND_COPY, KIND_FAT, Partition};
+use crate::table::{self, COPY_BYTES, COPY_OFFSET, KIND_COPY, KIND_FAT, KIND_LINUX, Partition};
 
 /// Where the first partition begins, in bytes, on all but the smallest disks.
 const START: u64 = 1 << 20;
+/// Where a Linux partition begins, in bytes.
+const LINUX_START: u64 = 16 << 20;
 
 /// The disk that is laid out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,6 +34,8 @@ pub enum Reserve {
     SharedFile,
     /// For a disk that may become either.
     Both,
+    /// As `Both`, but the volume is small and the rest of the disk is a blank Linux partition.
+    Linux,
 }
 
 /// Bytes that are not zero, at an offset of the disk; whole blocks.
@@ -64,8 +68,9 @@ pub enum FormatError {
 pub fn format(disk: Disk, label: &str, reserve: Reserve) -> Result<Vec<Piece>, FormatError> {
     let bytes = disk.blocks.saturating_mul(u64::from(disk.block_bytes));
     let too_small = |why: String| FormatError::TooSmall { bytes, why };
-    let partitions = partitions(disk, reserve).ok_or_else(|| too_small("no partition".into()))?;
-    let volume = partitions[partitions.len() - 1];
+    let partitions = partitions(disk, reserve).unwrap_or_default();
+    let volume = partitions.iter().find(|it| it.kind == KIND_FAT);
+    let volume = volume.ok_or_else(|| too_small("no partition".into()))?;
     let mut window = Window {
         start: u64::from(volume.lba),
         block_bytes: u64::from(disk.block_bytes),
@@ -79,7 +84,7 @@ pub fn format(disk: Disk, label: &str, reserve: Reserve) -> Result<Vec<Piece>, F
         .volume_id(disk.signature)
         .volume_label(padded(label));
     fatfs::format_volume(&mut window, options).map_err(|error| too_small(error.to_string()))?;
-    if matches!(reserve, Reserve::SharedFile | Reserve::Both) {
+    if !matches!(reserve, Reserve::Nothing | Reserve::Copy) {
         keep_file(&mut window).map_err(|error| too_small(error.to_string()))?;
     }
     let table = table::write(disk.signature, &partitions, disk.block_bytes);
@@ -100,27 +105,33 @@ fn keep_file(window: &mut Window) -> IoResult<()> {
     file.flush()
 }
 
-/// The partitions of a disk, the volume last.
+/// The partitions of a disk; nothing if one does not fit.
 fn partitions(disk: Disk, reserve: Reserve) -> Option<Vec<Partition>> {
     let block = |bytes: u64| bytes / u64::from(disk.block_bytes);
-    let start = match reserve {
-        Reserve::Copy | Reserve::Both => block(COPY_OFFSET + COPY_BYTES),
-        Reserve::Nothing | Reserve::SharedFile => block(START).min(disk.blocks / 8),
+    let partition = |kind: u8, start: u64, end: u64| {
+        let blocks = end.checked_sub(start)?.min(u64::from(u32::MAX));
+        Some(Partition {
+            kind,
+            lba: u32::try_from(start).ok().filter(|lba| *lba > 0)?,
+            blocks: u32::try_from(blocks).ok()?,
+        })
     };
-    let blocks = disk.blocks.checked_sub(start)?.min(u64::from(u32::MAX));
-    let volume = Partition {
-        kind: KIND_FAT,
-        lba: u32::try_from(start).ok().filter(|lba| *lba > 0)?,
-        blocks: u32::try_from(blocks).ok()?,
-    };
-    let copy = Partition {
-        kind: KIND_COPY,
-        lba: u32::try_from(block(COPY_OFFSET)).ok()?,
-        blocks: u32::try_from(block(COPY_BYTES)).ok()?,
-    };
+    let (copy_end, linux, end) = (
+        block(COPY_OFFSET + COPY_BYTES),
+        block(LINUX_START),
+        disk.blocks,
+    );
+    let copy = partition(KIND_COPY, block(COPY_OFFSET), copy_end)?;
     Some(match reserve {
-        Reserve::Copy | Reserve::Both => vec![copy, volume],
-        Reserve::Nothing | Reserve::SharedFile => vec![volume],
+        Reserve::Nothing | Reserve::SharedFile => {
+            vec![partition(KIND_FAT, block(START).min(end / 8), end)?]
+        }
+        Reserve::Copy | Reserve::Both => vec![copy, partition(KIND_FAT, copy_end, end)?],
+        Reserve::Linux => vec![
+            copy,
+            partition(KIND_FAT, copy_end, linux)?,
+            partition(KIND_LINUX, linux, end)?,
+        ],
     })
 }
 

@@ -20,7 +20,7 @@ pub use flags::{corruption, is_corrupt, is_in_use, mark_corrupt, mark_in_use};
 pub use format::{Disk, FormatError, Piece, Reserve, format};
 pub use root::{Damage, Entry, Root, RootReader, Step};
 pub use shared::{PAGE_BYTES, SHARED_FILE, SHARED_PAGES, SharedFile};
-pub use table::{COPY_BYTES, COPY_OFFSET, Partition, Table, partition};
+pub use table::{COPY_BYTES, COPY_OFFSET, KIND_LINUX, Partition, Table, partition};
 
 /// Little-endian number of up to four bytes at `at`; zero where there are none.
 fn number(bytes: &[u8], at: usize, len: usize) -> u32 {

@@ -15,6 +15,9 @@ const KINDS_FAT: [u8; 6] = [0x01, 0x04, 0x06, 0x0b, 0x0c, 0x0e];
 /// The type that new volumes get: FAT32 by blocks.
 pub(crate) const KIND_FAT: u8 = 0x0c;
 
+/// Type of a partition with a Linux file system.
+pub const KIND_LINUX: u8 = 0x83;
+
 /// Partitions of a classic table.
 const SLOTS: usize = 4;
 const SLOTS_OFFSET: usize = 446;

@@ -24,6 +24,7 @@ use crate::disks::Disks;
 use crate::fabric::{Port, ToFabric};
 use crate::hosts::{Hosts, Starter};
 use crate::incarnation;
+use crate::mounts::Mounts;
 use crate::options::{Options, ServerOptions};
 use crate::server::ServerService;
 use crate::telemetry::{Saying, Sent, Voice};
@@ -103,6 +104,7 @@ struct Driver {
     fabric: Port,
     database: Database,
     disks: Disks,
+    mounts: Mounts,
     hosts: Hosts,
     /// Serves as long as the node runs.
     _server: Option<ServerService>,
@@ -139,6 +141,13 @@ impl Driver {
         };
         let clock = Clock::since(options.epoch_nanos).at_speed(options.speed);
         let disks = Disks::open(me, clock, options.disks, inbox.clone());
+        let mounts = Mounts::new(
+            me,
+            clock,
+            options.mount_service,
+            disks.ways(),
+            inbox.clone(),
+        );
         let own_files = options.folder.join(OWN_FILES);
         let start = |server: &ServerOptions| ServerService::start(server, own_files, disks.ways());
         let server = options.server.as_ref().map(start).transpose()?;
@@ -153,6 +162,7 @@ impl Driver {
             fabric,
             database: Database::open(&options.folder, inbox.clone()),
             disks,
+            mounts,
             _server: server,
             hosts: Hosts::new(starter, inbox),
             voice: Voice::new(),
@@ -210,6 +220,7 @@ impl Driver {
                 let _gone = answer.send(Answer::Reports(self.voice.count()));
             }
             Input::FabricGone => {
+                self.mounts.abort_all();
                 family::kill(family::NODE, &self.mark);
                 return Err(io::Error::new(
                     io::ErrorKind::BrokenPipe,
@@ -268,6 +279,7 @@ impl Driver {
             Effect::Disk { io, request } => self.database.submit(io, request),
             Effect::Scsi { io, disk, command } => self.disks.submit(io, disk, Some(command)),
             Effect::ScsiReset { io, disk } => self.disks.submit(io, disk, None),
+            Effect::FileSystem { disk, request } => self.mounts.submit(disk, request),
             Effect::Share { io, request } => self.fabric.send(ToFabric::Share { io, request }),
             Effect::Host { host, command } => self.hosts.command(host, command),
             Effect::Reply { request, reply } => self.reply(request, reply),
@@ -323,7 +335,9 @@ impl Driver {
     }
 
     /// The process ends, and with it everything that it has started.
-    async fn end(self) {
+    async fn end(mut self) {
+        // Programs that wait for I/O cannot be killed.
+        self.mounts.abort_all();
         self.fabric.finish().await;
         drop(self.hosts);
         family::kill(family::NODE, &self.mark);
@@ -339,6 +353,7 @@ fn log(effect: &Effect) {
         Effect::Host { host, command } => tracing::debug!(%host, ?command, "resource host"),
         Effect::Scsi { disk, command, .. } => tracing::trace!(%disk, ?command, "SCSI"),
         Effect::ScsiReset { disk, .. } => tracing::debug!(%disk, "LUN reset"),
+        Effect::FileSystem { disk, request } => tracing::debug!(%disk, ?request, "file system"),
         Effect::Share { request, .. } => tracing::trace!(?request, "witness share"),
         Effect::Disk { io, .. } => tracing::trace!(?io, "database"),
         Effect::Send { .. } | Effect::Reply { .. } => {}

@@ -17,6 +17,7 @@ mod driver;
 pub mod fabric;
 mod hosts;
 mod incarnation;
+pub mod mounts;
 mod options;
 mod server;
 pub mod stream;

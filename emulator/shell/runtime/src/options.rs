@@ -23,6 +23,8 @@ pub struct Options {
     pub control: PathBuf,
     /// Where each clustered disk is.
     pub disks: BTreeMap<DiskId, DiskPath>,
+    /// The lab's socket for mounting disks.
+    pub mount_service: Option<PathBuf>,
     /// The command that starts a resource host; its numbers are appended.
     pub rhs: Vec<OsString>,
     /// Where resource hosts and their programs start; absent: where this process runs. With it,

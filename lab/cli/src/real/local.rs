@@ -142,7 +142,7 @@ impl Factory for Subjects {
             };
             let live = Live::build(plan, text, options);
             let live = live.map_err(|why| match why {
-                LabError::NotHere { .. } | LabError::NoAdapters(_) => {
+                LabError::NotHere { .. } | LabError::NoAdapters(_) | LabError::NoMounts(_) => {
                     Refusal::NotApplicable(why.to_string())
                 }
                 _ => Refusal::Broken(why.to_string()),

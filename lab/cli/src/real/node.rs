@@ -49,6 +49,9 @@ pub(crate) struct Node {
     /// Socket for the machine's server service, which offers shares to clients
     #[arg(long, value_name = "PATH")]
     server_service: Option<PathBuf>,
+    /// Socket of the lab's service that mounts disks
+    #[arg(long, value_name = "PATH")]
+    mount_service: Option<PathBuf>,
     /// Mark of its processes
     #[arg(long, hide = true, default_value = "")]
     mark: String,
@@ -153,6 +156,7 @@ impl Node {
             adapters: absolute(self.adapters)?,
             namespace: absolute(self.namespace)?,
             server_service: absolute(self.server_service)?,
+            mount_service: self.mount_service,
             program: std::env::current_exe().context("cannot find the looksalive executable")?,
             mark: self.mark,
             epoch_nanos: self.epoch,

@@ -90,6 +90,7 @@ impl Given {
                 .map(|it| lab::chap::read(it.as_ref()).expect("a secret")),
             outside: self.word("outside").map(PathBuf::from),
             server_service: self.word("server-service").map(PathBuf::from),
+            mount_service: self.word("mount-service").map(PathBuf::from),
             adapters: None,
             namespace: None,
             program: REAL.into(),

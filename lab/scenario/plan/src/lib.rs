@@ -29,7 +29,7 @@ pub use error::PlanError;
 pub use files::WrittenShare;
 pub use names::Names;
 pub use programs::Programs;
-pub use storage::{Array, Disk, ShareHost, WitnessShare};
+pub use storage::{Array, Disk, Mount, ShareHost, WitnessShare};
 
 /// The tag that setup gives a database: above that of a blank disk, so that it counts.
 const SETUP_TAG: PaxosTag = PaxosTag {

@@ -37,6 +37,15 @@ pub struct Disk {
     pub block_bytes: u32,
     /// Logical blocks per physical block, as a power of two.
     pub physical_exponent: u8,
+    /// How its owner mounts it, on the backends that run programs.
+    pub mount: Option<Mount>,
+}
+
+/// The file system of a disk.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Mount {
+    /// Where programs of the owner find it.
+    pub path: String,
 }
 
 impl Disk {
@@ -106,11 +115,19 @@ pub(crate) fn disks(lab: &Lab, names: &Names) -> Vec<Disk> {
                     blocks: (unit.size_bytes / u64::from(block_bytes)).max(1),
                     block_bytes,
                     physical_exponent: if unit.block == BlockSize::B512e { 3 } else { 0 },
+                    mount: mount(lab, &reference),
                 });
             }
         }
     }
     disks
+}
+
+fn mount(lab: &Lab, lun: &model::LunRef) -> Option<Mount> {
+    let kind = model::ResourceKind::PhysicalDisk { lun: lun.clone() };
+    let mut resources = lab.cluster.groups.iter().flat_map(|it| &it.resources);
+    let path = resources.find(|it| it.kind == kind)?.mount.clone()?;
+    Some(Mount { path })
 }
 
 /// The container in which a cloud witness has its blob (reference section 4.1).

@@ -20,6 +20,7 @@ pub fn volume_of(plan: &Plan, disk: &plan::Disk) -> Vec<volume::Piece> {
     let label = name.map_or("", |name| name.lun.as_str());
     // An administrator can make any disk a shared volume later, and a large one the witness.
     let reserve = match disk.can_be_witness() {
+        _ if disk.mount.is_some() => volume::Reserve::Linux,
         true => volume::Reserve::Both,
         false => volume::Reserve::SharedFile,
     };

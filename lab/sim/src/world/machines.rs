@@ -86,6 +86,7 @@ impl<S: Service> Machines for World<S> {
         seat.incarnation.0 += 1;
         let entropy = seat.draw_entropy();
         let config = NodeConfig {
+            file_systems: Vec::new(),
             me: node,
             interfaces: seat.networks.clone(),
             generation: seat.machine.version,

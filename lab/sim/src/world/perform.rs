@@ -29,6 +29,8 @@ impl<S: Service> World<S> {
             }
             Effect::Scsi { io, disk, command } => self.send_scsi(node, io, disk, Some(command)),
             Effect::ScsiReset { io, disk } => self.send_scsi(node, io, disk, None),
+            // Simulated machines are configured without file systems.
+            Effect::FileSystem { .. } => {}
             Effect::Share { io, request } => self.send_share(node, io, request),
             Effect::Host { host, command } => {
                 let what = ForNode::Host { host, command };

@@ -81,7 +81,7 @@ types! {
     PhysicalDisk "Physical Disk" {
         help: "needs `lun`",
         runner: Runner::Disk,
-        keys: &["lun"],
+        keys: &["lun", "mount"],
         properties: &[
             P::unmodelled("Signature").until(V2003),
             P::dword("SkipChkdsk", 0, 1, 0).until(V2003).ignored(),

@@ -7,6 +7,7 @@ use scsi::pr::{InAction, Out};
 use scsi::{Command, Outcome, ReservationKey, ReservationType};
 use volume::RootReader;
 
+use super::file_system::FileSystem;
 pub(super) use super::order::{Order, Purpose};
 use super::reserve::Renewal;
 use super::shared::Sharing;
@@ -81,6 +82,8 @@ pub(super) struct Disk {
     pub(super) mounting: Option<Repair>,
     /// What is so because the disk carries a cluster shared volume.
     pub(super) sharing: Option<Sharing>,
+    /// What the machine mounts from the disk, if anything.
+    pub(super) file_system: Option<FileSystem>,
     pub(super) flight: Option<Flight>,
     /// A command of the disk's work that has ended while a look at the reservation was due: it goes
     /// on after the look, however slow the disk is.
@@ -90,7 +93,7 @@ pub(super) struct Disk {
     /// counts on one answer each.
     pub(super) dropped: Vec<Request>,
     orders: Vec<Order>,
-    words: Vec<Output>,
+    pub(super) words: Vec<Output>,
 }
 
 impl Disk {
@@ -113,6 +116,7 @@ impl Disk {
             reader: None,
             mounting: None,
             sharing: None,
+            file_system: None,
             flight: None,
             deferred: None,
             waiting: VecDeque::new(),
@@ -167,6 +171,9 @@ impl Disk {
     pub(super) fn request(&mut self, request: Request) {
         if let Request::Share { with } = request {
             self.share(with);
+            return;
+        }
+        if self.file_system_delays(&request) {
             return;
         }
         if request == Request::Release {
@@ -352,6 +359,7 @@ impl Disk {
     }
 
     pub(super) fn drop_hold(&mut self) {
+        self.abort_file_system();
         self.phase = Phase::Idle;
         self.retaking = false;
         self.healthy = false;
@@ -363,6 +371,12 @@ impl Disk {
     }
 
     pub(super) fn report(&mut self, report: Report) {
+        if !self.file_system_replaces(&report) {
+            self.pass_on(report);
+        }
+    }
+
+    pub(super) fn pass_on(&mut self, report: Report) {
         let given_back = report == Report::Released;
         self.words.push(Output::Report(DiskReport {
             disk: self.id,

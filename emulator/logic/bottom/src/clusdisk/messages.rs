@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use base::{DiskFence, DiskId, IoId, NodeSet, Notice};
+use base::{DiskFence, DiskId, IoId, NodeSet, Notice, Timestamp};
 use volume::{SharedFile, Table};
 
 /// What is known of a disk that this node holds or fights for.
@@ -105,6 +105,22 @@ impl DiskReport {
     }
 }
 
+/// What the machine is to do with the file system of a disk. Requests with an id are answered by
+/// one [`Input::FileSystemDone`] each, unless `Abort` follows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FileSystemRequest {
+    /// Mount it. Its I/O waits for the first `Renew`.
+    Mount(IoId),
+    /// List its root directory, and fail if any I/O has failed since the mount.
+    Check(IoId),
+    /// Write out what is cached and unmount it.
+    Unmount(IoId),
+    /// Its I/O may go to the disk until then; later I/O waits for the next `Renew` or `Abort`.
+    Renew { until: Timestamp },
+    /// Fail all its I/O from now on, and unmount it if that was not done yet.
+    Abort,
+}
+
 /// What the cluster disk driver hears.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
@@ -112,6 +128,8 @@ pub enum Input {
     Request { disk: DiskId, request: Request },
     /// From the shell: a SCSI command or a reset ended.
     Done { io: IoId, outcome: scsi::Outcome },
+    /// From the shell: a [`FileSystemRequest`] ended.
+    FileSystemDone { disk: DiskId, io: IoId, ok: bool },
     /// From the router: timing settings of the hive.
     Configure {
         interval: Duration,
@@ -132,6 +150,11 @@ pub enum Output {
     },
     /// To the shell: reset the unit (2003).
     Reset { io: IoId, disk: DiskId },
+    /// To the shell, for disks that it mounts.
+    FileSystem {
+        disk: DiskId,
+        request: FileSystemRequest,
+    },
     /// To whoever asked, after the fact is written.
     Report(DiskReport),
     /// To the facts.

@@ -15,6 +15,7 @@
 mod arbitrate;
 mod defend;
 mod disk;
+mod file_system;
 mod messages;
 mod mount;
 mod order;
@@ -30,7 +31,9 @@ use std::time::Duration;
 use base::{DiskFence, DiskId, Incarnation, IoId, Manager, NodeId, Outbox, Timestamp};
 use scsi::ReservationKey;
 
-pub use messages::{DiskFact, DiskReport, Input, Output, Repair, Report, Request};
+pub use messages::{
+    DiskFact, DiskReport, FileSystemRequest, Input, Output, Repair, Report, Request,
+};
 
 use crate::Context;
 use disk::{Disk, Order};
@@ -80,6 +83,17 @@ impl Clusdisk {
         }
     }
 
+    /// The same driver on a machine that mounts a file system from each of these disks.
+    #[must_use]
+    pub fn with_file_systems(mut self, disks: &[DiskId]) -> Self {
+        for &id in disks {
+            let mut disk = Disk::new(id, self.key, self.timing);
+            disk.file_system = Some(Default::default());
+            self.disks.insert(id, disk);
+        }
+        self
+    }
+
     /// Disks whose reservation this node believes to hold.
     pub fn held(&self) -> impl Iterator<Item = DiskId> + '_ {
         self.disks
@@ -93,6 +107,7 @@ impl Clusdisk {
         let Some(disk) = self.disks.get_mut(&id) else {
             return;
         };
+        disk.renew_lease();
         let fact = disk.fact();
         let (orders, words) = disk.take();
         if fact != before {
@@ -172,6 +187,9 @@ impl Manager for Clusdisk {
             }
             Input::Request { disk, request } => {
                 self.with_disk(disk, out, |disk| disk.request(request));
+            }
+            Input::FileSystemDone { disk, io, ok } => {
+                self.with_disk(disk, out, |disk| disk.file_system_done(io, ok));
             }
             Input::Done { io, outcome } => {
                 if let Some(id) = self.flights.remove(&io) {

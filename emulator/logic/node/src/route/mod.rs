@@ -145,6 +145,10 @@ impl Node {
                     clusdisk::Input::Done { io, outcome }
                 );
             }
+            Event::FileSystem { disk, io, ok } => {
+                let input = clusdisk::Input::FileSystemDone { disk, io, ok };
+                bottom!(self, clusdisk, handle, input);
+            }
             Event::Share { io, outcome } => {
                 bottom!(self, share, handle, share::Input::Done { io, outcome });
             }

@@ -18,6 +18,7 @@
 //! | security Publish | facts |
 //! | clusdisk Scsi | shell |
 //! | clusdisk Reset | shell |
+//! | clusdisk FileSystem | shell |
 //! | clusdisk Publish | facts |
 //! | clusdisk Notice | event log |
 //! | clusdisk Report | partmgr, csvfs, rcm; of the witness also quorum and database |
@@ -207,6 +208,9 @@ impl Node {
             }
             clusdisk::Output::Reset { io, disk } => {
                 self.effects.push(Effect::ScsiReset { io, disk });
+            }
+            clusdisk::Output::FileSystem { disk, request } => {
+                self.effects.push(Effect::FileSystem { disk, request });
             }
             clusdisk::Output::Publish { disk, fact } => {
                 self.bottom.disks.insert(disk, fact);

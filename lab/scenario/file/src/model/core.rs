@@ -66,6 +66,7 @@ impl Lab {
             kind: ResourceKind::PhysicalDisk { lun },
             depends: Vec::new(),
             properties: Vec::new(),
+            mount: None,
             memory_bytes: None,
             policy: ResourcePolicy::default(),
             checkpoints: Checkpoints::default(),

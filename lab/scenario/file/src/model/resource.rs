@@ -21,6 +21,8 @@ pub struct Resource {
     pub depends: Vec<DependencyItem>,
     /// Private properties by their documented names, as text, in file order.
     pub properties: Vec<(String, String)>,
+    /// For a disk: the absolute path at which its owner mounts it.
+    pub mount: Option<String>,
     /// Bytes of memory that it needs on its node.
     pub memory_bytes: Option<u64>,
     /// What happens when it fails, and how it is watched.

@@ -68,6 +68,8 @@ pub enum LunFormat {
     Ntfs,
     /// A cluster shared volume.
     Csvfs,
+    /// A disk that its owner mounts.
+    Ext4,
 }
 
 /// When an array loses what only its cache has.

@@ -66,6 +66,8 @@ pub(crate) fn later(entry: &Entry<GroupSpec>, lab: &Lab, decoder: &mut Decoder<'
 pub(crate) struct Users {
     luns: BTreeMap<String, String>,
     names: BTreeMap<String, String>,
+    /// Mount points, each with its resource.
+    pub(super) mounts: Vec<(String, String)>,
 }
 
 impl Users {
@@ -82,7 +84,12 @@ impl Users {
         if let Some(name) = &spec.name {
             names.insert(name.value.0.to_lowercase(), "the cluster".to_owned());
         }
-        Self { luns, names }
+        let mounts = Vec::new();
+        Self {
+            luns,
+            names,
+            mounts,
+        }
     }
 
     /// Takes a logical unit for a resource; reports it when it is taken.

@@ -19,6 +19,7 @@ mod length;
 mod links;
 mod machine_kinds;
 mod machines;
+mod mount;
 mod names;
 mod only_in;
 mod operations;

@@ -47,6 +47,7 @@ pub(crate) fn resources(
         resources.extend(resource(entry, &place, users, decoder));
     }
     super::publish::apply(&entries, &mut resources, lab, decoder);
+    super::mount::check_shares(&entries, decoder);
     check_alternatives(&entries, lab, decoder);
     check_dependencies(&entries, decoder);
     resources
@@ -75,6 +76,9 @@ pub(super) fn check_made_later(resource: &Resource, span: Span, decoder: &mut De
     if resource.memory_bytes.is_some() {
         refuse("`memory` is not supported yet for what a step creates");
     }
+    if resource.mount.is_some() {
+        refuse("`mount` is not supported yet for what a step creates");
+    }
     if resource.property("EnableNetBIOS").is_some() {
         refuse(
             "EnableNetBIOS and `publish` are not supported yet for what a step creates: \
@@ -94,11 +98,13 @@ fn resource(
     super::properties::check(entry, place.lab, decoder);
     let policy = policy(&entry.value, place.lab, decoder);
     let kind = place.kind(entry, users, decoder)?;
+    let mount = super::mount::path(&entry.value, &kind, place, users, decoder);
     let depends = entry.value.depends.as_ref();
     Some(Resource {
         name: entry.name.clone(),
         position: decoder.position(entry.span),
         kind,
+        mount,
         depends: depends.map(|one| one.value.0.clone()).unwrap_or_default(),
         properties: properties(&entry.value, place.lab, decoder),
         memory_bytes: entry.value.memory.as_ref().map(|size| size.value.0),

@@ -21,6 +21,9 @@ record! {
         optional depends: At<Dependency>,
         /// For physical-disk and cluster-shared-volume: the logical unit as `array/lun`.
         optional lun: At<LunName>,
+        /// For physical-disk: the directory at which the owner's programs find the disk's ext4 file
+        /// system, on `local` and `docker`.
+        optional mount: At<Text>,
         /// For ip-address and ipv6-address: the address. Windows: Address.
         optional address: At<IpAddr>,
         /// For ip-address: the network; left out: found by the subnet. Needed for ipv6-address.
@@ -100,6 +103,7 @@ impl ResourceSpec {
         }
         let others = [
             ("lun", span(self.lun.as_ref())),
+            ("mount", span(self.mount.as_ref())),
             ("address", span(self.address.as_ref())),
             ("network", span(self.network.as_ref())),
             ("publish", self.publish.as_ref().map(|it| it.span)),

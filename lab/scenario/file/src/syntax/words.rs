@@ -274,10 +274,11 @@ words! {
 }
 
 words! {
-    /// What a disk is formatted with. The lab keeps a simple file system whatever the word.
+    /// What a disk is formatted with. A FAT volume stands in for ntfs and csvfs.
     LunFormat {
         "ntfs" => Self::Ntfs, "A disk of one group, the default.";
         "csvfs" => Self::Csvfs, "A cluster shared volume; for resources of that type alone.";
+        "ext4" => Self::Ext4, "For a physical-disk with `mount`, where it is the default.";
     }
     later { "refs" }
 }

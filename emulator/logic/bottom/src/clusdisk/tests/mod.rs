@@ -1,5 +1,6 @@
 //! Free disks are taken, live owners defend, dead owners lose.
 
+mod file_system;
 mod reserve;
 mod shared;
 mod work;
@@ -12,7 +13,7 @@ use base::{DiskId, Incarnation, IoId, Manager, NodeId, Notice, Now, Outbox, Rng,
 use scsi::pr::{InAction, OutAction};
 use scsi::{Command, Outcome, Sense, asc};
 
-use super::{Clusdisk, Input, Output, Report, Request, key_of};
+use super::{Clusdisk, FileSystemRequest, Input, Output, Report, Request, key_of};
 use crate::{Context, Facts};
 
 const DISK: DiskId = DiskId(1);
@@ -29,6 +30,7 @@ struct Bench {
     reports: Vec<Report>,
     /// What was said of the volume.
     notices: Vec<Notice>,
+    for_file_system: Vec<FileSystemRequest>,
 }
 
 impl Bench {
@@ -41,6 +43,7 @@ impl Bench {
             reset: None,
             reports: Vec::new(),
             notices: Vec::new(),
+            for_file_system: Vec::new(),
         }
     }
 
@@ -65,6 +68,7 @@ impl Bench {
             match output {
                 Output::Scsi { io, command, .. } => self.flight = Some((io, command)),
                 Output::Reset { io, .. } => self.reset = Some(io),
+                Output::FileSystem { request, .. } => self.for_file_system.push(request),
                 Output::Report(report) => self.reports.push(report.report),
                 Output::Notice(notice @ Notice::VolumeFailed { .. }) => self.notices.push(notice),
                 Output::Publish { .. } | Output::Notice(_) => {}

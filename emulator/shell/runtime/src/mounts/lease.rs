@@ -1,0 +1,71 @@
+//! The lease on which a mounted file system does its I/O.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use base::DiskId;
+use scsi::{Command, Outcome};
+use shares::Execute;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
+
+use crate::disks::Ways;
+
+/// The pause before a command is repeated whose path was lost.
+const RETRY_AFTER: Duration = Duration::from_millis(100);
+
+/// Until when commands may be sent; `None` once it is revoked, which is final.
+#[derive(Clone, Debug)]
+pub(super) struct Lease(Arc<watch::Sender<Option<Instant>>>);
+
+impl Lease {
+    /// One that has to be renewed before anything is sent.
+    pub(super) fn expired() -> Self {
+        Self(Arc::new(watch::Sender::new(Some(Instant::now()))))
+    }
+
+    pub(super) fn renew(&self, until: Instant) {
+        self.0.send_modify(|lease| *lease = lease.map(|_| until));
+    }
+
+    /// All commands fail from now on, also those that wait for an answer.
+    pub(super) fn revoke(&self) {
+        self.0.send_replace(None);
+    }
+
+    /// Sends commands to a disk through the node's session while the lease is valid.
+    pub(super) fn guard(&self, ways: Ways, disk: DiskId) -> Execute {
+        let lease = self.clone();
+        Arc::new(move |command| {
+            let (lease, ways) = (lease.clone(), ways.clone());
+            Box::pin(async move {
+                tokio::select! {
+                    biased;
+                    () = lease.wait_for(|it| it.is_none()) => Outcome::ReservationConflict,
+                    outcome = lease.execute(&ways, disk, command) => outcome,
+                }
+            })
+        })
+    }
+
+    /// A lost path is no error yet: the cluster decides whether the disk is lost.
+    async fn execute(&self, ways: &Ways, disk: DiskId, command: Command) -> Outcome {
+        loop {
+            self.wait_for(|it| it.is_some_and(|until| Instant::now() < until))
+                .await;
+            match ways.execute(disk, Some(command.clone())).await {
+                Outcome::PathLost => sleep(RETRY_AFTER).await,
+                Outcome::ReservationConflict => {
+                    self.revoke();
+                    return Outcome::ReservationConflict;
+                }
+                outcome => return outcome,
+            }
+        }
+    }
+
+    async fn wait_for(&self, condition: impl FnMut(&Option<Instant>) -> bool) {
+        // It fails only without a sender, and `self` is one.
+        let _met = self.0.subscribe().wait_for(condition).await.is_ok();
+    }
+}

@@ -1,0 +1,189 @@
+//! File systems on clustered disks, which the node's programs use.
+//!
+//! ```text
+//! program -> ext4 -> loop device -> FUSE file -> this process -> its iSCSI session -> target
+//! ```
+//!
+//! The kernel's cache is above this process. So whatever ends the process loses what was not
+//! synced, and whatever takes its reservation fails the file system's I/O.
+
+mod lease;
+mod partition;
+pub mod protocol;
+
+use std::collections::BTreeMap;
+use std::io;
+use std::net::Shutdown;
+use std::os::unix::net::UnixStream;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{Receiver, Sender, channel};
+use std::thread;
+
+use base::{DiskId, IoId, NodeId};
+use bottom::clusdisk::FileSystemRequest;
+use fuser::{Config, Session, SessionACL};
+use node::Event;
+use rhs::frames;
+use shares::{Execute, Lun};
+use tokio::runtime::Handle;
+use tokio::sync::mpsc;
+
+use crate::clock::Clock;
+use crate::disks::Ways;
+use crate::driver::Input;
+use lease::Lease;
+use partition::Partition;
+use protocol::{Request, receive_descriptor};
+
+/// The node's mounted disks.
+#[derive(Debug)]
+pub(crate) struct Mounts {
+    node: NodeId,
+    clock: Clock,
+    /// The socket of the lab's mount service.
+    service: Option<PathBuf>,
+    ways: Ways,
+    inbox: mpsc::Sender<Input>,
+    mounted: BTreeMap<DiskId, Mount>,
+}
+
+/// One mount. Dropping it fails its I/O and has the lab unmount it.
+#[derive(Debug)]
+struct Mount {
+    lease: Lease,
+    /// To its worker. The node has at most a check and an unmount outstanding.
+    requests: Sender<(IoId, Request)>,
+    service: Option<Arc<UnixStream>>,
+}
+
+impl Drop for Mount {
+    fn drop(&mut self) {
+        self.lease.revoke();
+        if let Some(service) = &self.service {
+            let _closed = service.shutdown(Shutdown::Both);
+        }
+    }
+}
+
+impl Mounts {
+    pub(crate) fn new(
+        node: NodeId,
+        clock: Clock,
+        service: Option<PathBuf>,
+        ways: Ways,
+        inbox: mpsc::Sender<Input>,
+    ) -> Self {
+        Self {
+            node,
+            clock,
+            service,
+            ways,
+            inbox,
+            mounted: BTreeMap::new(),
+        }
+    }
+
+    /// Begins a request; the answer goes to the inbox.
+    pub(crate) fn submit(&mut self, disk: DiskId, request: FileSystemRequest) {
+        match request {
+            FileSystemRequest::Mount(io) => {
+                self.mounted.insert(disk, self.start(disk));
+                self.send(disk, io, Request::Mount { owner: None });
+            }
+            FileSystemRequest::Check(io) => self.send(disk, io, Request::Check),
+            FileSystemRequest::Unmount(io) => self.send(disk, io, Request::Unmount),
+            FileSystemRequest::Renew { until } => {
+                if let Some(mount) = self.mounted.get(&disk) {
+                    mount.lease.renew(self.clock.instant(until));
+                }
+            }
+            FileSystemRequest::Abort => drop(self.mounted.remove(&disk)),
+        }
+    }
+
+    /// Fails the I/O of all file systems.
+    pub(crate) fn abort_all(&mut self) {
+        self.mounted.clear();
+    }
+
+    fn send(&self, disk: DiskId, io: IoId, request: Request) {
+        if let Some(mount) = self.mounted.get(&disk) {
+            // The worker lives as long as the mount.
+            let _sent = mount.requests.send((io, request));
+        }
+    }
+
+    fn start(&self, disk: DiskId) -> Mount {
+        let lease = Lease::expired();
+        let service = self
+            .service
+            .as_ref()
+            .and_then(|it| UnixStream::connect(it).ok());
+        let service = service.map(Arc::new);
+        let worker = Worker {
+            node: self.node,
+            disk,
+            service: service.clone(),
+            execute: lease.guard(self.ways.clone(), disk),
+            runtime: Handle::current(),
+            failed: Arc::default(),
+        };
+        let (requests, queue) = channel();
+        let inbox = self.inbox.clone();
+        thread::spawn(move || worker.run(&queue, &inbox));
+        Mount {
+            lease,
+            requests,
+            service,
+        }
+    }
+}
+
+/// Carries out the requests for one mount, which block.
+struct Worker {
+    node: NodeId,
+    disk: DiskId,
+    service: Option<Arc<UnixStream>>,
+    execute: Execute,
+    runtime: Handle,
+    /// Some I/O of the file system has failed.
+    failed: Arc<AtomicBool>,
+}
+
+impl Worker {
+    fn run(self, queue: &Receiver<(IoId, Request)>, inbox: &mpsc::Sender<Input>) {
+        let disk = self.disk;
+        for (io, request) in queue {
+            let ok = self.perform(&request).unwrap_or_else(|error| {
+                tracing::error!("the file system of disk {disk} cannot be used: {error}");
+                false
+            });
+            let _ended = inbox.blocking_send(Input::Event(Event::FileSystem { disk, io, ok }));
+        }
+    }
+
+    fn perform(&self, request: &Request) -> io::Result<bool> {
+        let missing = || io::Error::other("the lab's mount service does not answer");
+        let mut service = self.service.as_deref().ok_or_else(missing)?;
+        if let Request::Mount { .. } = request {
+            self.serve_partition(service)?;
+        }
+        frames::write(&mut service, request)?;
+        let ok = frames::read(&mut service)? == Some(true);
+        Ok(ok && !self.failed.load(Ordering::Relaxed))
+    }
+
+    /// Serves the FUSE file on a thread of its own, until the kernel has closed it.
+    fn serve_partition(&self, mut service: &UnixStream) -> io::Result<()> {
+        let lun = self.runtime.block_on(Lun::over(Arc::clone(&self.execute)));
+        let partition = Partition::find(lun.map_err(io::Error::other)?, Arc::clone(&self.failed))?;
+        let (node, disk) = (self.node, self.disk);
+        frames::write(&mut service, &Request::Attach { node, disk })?;
+        let connection = receive_descriptor(service)?;
+        let session = Session::from_fd(partition, connection, SessionACL::All, Config::default())?;
+        thread::spawn(move || session.run());
+        Ok(())
+    }
+}

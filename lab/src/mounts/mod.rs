@@ -1,0 +1,101 @@
+//! The mount service: mounts the file systems of clustered disks for the nodes that own them.
+//!
+//! Each node has a directory for each disk in the lab's folder, which its machine sees at the
+//! disk's `mount`. The node serves the blocks ([`runtime::mounts`]); this side has the privileges.
+
+mod service;
+mod system;
+
+use std::fs::{self, File};
+use std::io;
+use std::path::PathBuf;
+
+use plan::Plan;
+
+use crate::ledger::{self, Deed, Ledger};
+use crate::{Backend, LabError, LabFolder};
+pub use system::missing;
+
+/// The name of the service's socket.
+pub(crate) const SOCKET: &str = "mounts";
+
+/// The disks that their owners mount.
+pub fn disks(plan: &Plan) -> impl Iterator<Item = &plan::Disk> {
+    plan.disks.iter().filter(|it| it.mount.is_some())
+}
+
+/// The paths of one disk on one node, on this computer.
+#[derive(Clone, Debug)]
+pub(crate) struct MountPoint {
+    /// Where the file system is mounted.
+    pub(crate) directory: PathBuf,
+    /// Where the FUSE file is mounted.
+    loop_file: PathBuf,
+}
+
+impl MountPoint {
+    pub(crate) fn of(folder: &LabFolder, node: &str, disk: &plan::Disk) -> Self {
+        let of_node = folder.path().join("mounts").join(node);
+        Self {
+            directory: of_node.join(format!("disk-{}", disk.id.0)),
+            loop_file: of_node.join(format!("disk-{}.img", disk.id.0)),
+        }
+    }
+
+    fn create(&self, ledger: &mut Ledger) -> Result<(), LabError> {
+        let Self {
+            directory,
+            loop_file,
+        } = self.clone();
+        let entry = Deed::Mount {
+            directory,
+            loop_file,
+        };
+        let create = || -> io::Result<()> {
+            fs::create_dir_all(&self.directory)?;
+            File::create(&self.loop_file)?;
+            system::prepare(&self.directory)
+        };
+        let created = ledger.enter(&entry, create);
+        created.map_err(LabError::path("make the mount point", &self.directory))
+    }
+}
+
+/// Makes the mount points of a lab and starts its service, which tells `log` what it does. This
+/// comes before the machines, which bind the mount points.
+pub(crate) fn start(
+    plan: &Plan,
+    backend: Backend,
+    folder: &LabFolder,
+    ledger: &mut Ledger,
+    log: impl Fn(String) + Send + Sync + 'static,
+) -> Result<(), LabError> {
+    if disks(plan).next().is_none() {
+        return Ok(());
+    }
+    missing(backend).map_err(LabError::NoMounts)?;
+    for member in &plan.members {
+        for disk in disks(plan) {
+            MountPoint::of(folder, &member.machine.name, disk).create(ledger)?;
+        }
+    }
+    let socket = folder.part_socket(SOCKET)?;
+    service::listen(&socket, plan, folder, log).map_err(LabError::path("listen at", &socket))
+}
+
+/// Unmounts all that the ledger of a lab names. Its nodes have to be gone, so that no I/O waits
+/// for one. Loop devices go with their file systems.
+pub(crate) fn remove_all(folder: &LabFolder) -> Result<(), LabError> {
+    for entry in ledger::entries(&folder.ledger()) {
+        if let Deed::Mount {
+            directory,
+            loop_file,
+        } = entry
+        {
+            for path in [directory, loop_file] {
+                system::detach_all(&path).map_err(LabError::path("unmount", &path))?;
+            }
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,275 @@
+//! The system calls and programs behind a mount.
+//!
+//! Root mounts the kernel's ext4 on a loop device. Other users run `fuse2fs`, which has no journal
+//! and so needs `e2fsck` first.
+
+use std::fs::{self, File, Permissions};
+use std::io;
+use std::os::fd::{AsRawFd, OwnedFd};
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
+use std::os::unix::net::UnixStream;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+use runtime::mounts::protocol::receive_descriptor;
+use rustix::io::Errno;
+use rustix::mount::{
+    MountFlags, MountPropagationFlags, UnmountFlags, mount, mount_change, unmount,
+};
+
+use super::MountPoint;
+use crate::Backend;
+
+const FUSE: &str = "/dev/fuse";
+const LOOP_CONTROL: &str = "/dev/loop-control";
+/// How long `fuse2fs` may take to mount, and to write out its cache at the end.
+const FUSE2FS_TIMEOUT: Duration = Duration::from_secs(30);
+
+fn is_root() -> bool {
+    rustix::process::geteuid().is_root()
+}
+
+/// What this user lacks to mount disks on a backend, and how to get it.
+///
+/// # Errors
+/// The first thing that is missing.
+pub fn missing(backend: Backend) -> Result<(), String> {
+    device(FUSE, "fuse")?;
+    installed("mkfs.ext4", "e2fsprogs")?;
+    if is_root() {
+        device(LOOP_CONTROL, "loop")?;
+        return installed("mount", "mount");
+    }
+    if backend == Backend::Docker {
+        return Err("only root can mount a disk into containers; use sudo, or `local`".to_owned());
+    }
+    installed("fusermount3", "fuse3").and_then(|()| installed("fuse2fs", "fuse2fs"))
+}
+
+fn device(path: &str, module: &str) -> Result<(), String> {
+    let opened = File::options().read(true).write(true).open(path);
+    opened.map(drop).map_err(|error| match error.kind() {
+        io::ErrorKind::NotFound => format!("there is no {path}; run: sudo modprobe {module}"),
+        _ => format!("cannot open {path}: {error}; run the lab as root"),
+    })
+}
+
+fn installed(program: &str, package: &str) -> Result<(), String> {
+    let missing = || format!("there is no {program}; run: sudo apt-get install {package}");
+    find(program).map(drop).ok_or_else(missing)
+}
+
+/// An ordinary user's PATH often lacks the `sbin` directories.
+fn find(program: &str) -> Option<PathBuf> {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let folders = std::env::split_paths(&path).chain(["/usr/sbin".into(), "/sbin".into()]);
+    folders.map(|it| it.join(program)).find(|it| it.is_file())
+}
+
+fn command(program: &str) -> Command {
+    let mut command = Command::new(find(program).unwrap_or_else(|| program.into()));
+    command.stdin(Stdio::null()).stdout(Stdio::null());
+    command
+}
+
+/// A command that ends with its lab.
+fn of_lab(program: &str, lab: &str) -> Command {
+    let mut command = command(program);
+    command.env(rhs::family::LAB, lab);
+    command
+}
+
+/// Runs a command; an exit code above `code_max` is an error, with what it printed.
+fn run(command: &mut Command, code_max: i32) -> io::Result<()> {
+    let output = command.output()?;
+    if output.status.code().is_some_and(|it| it <= code_max) {
+        return Ok(());
+    }
+    let printed = String::from_utf8_lossy(&output.stderr);
+    let printed = printed.split_whitespace().collect::<Vec<_>>().join(" ");
+    let program = command.get_program().display();
+    Err(io::Error::other(format!(
+        "{program} ended with {}: {printed}",
+        output.status
+    )))
+}
+
+/// Makes a mount point read-only while nothing is mounted on it, so that a program on another node
+/// cannot write beside the disk unnoticed. As root it also passes mounts on to the machine.
+pub(super) fn prepare(directory: &Path) -> io::Result<()> {
+    if !is_root() {
+        return fs::set_permissions(directory, Permissions::from_mode(0o555));
+    }
+    mount(
+        "looksalive",
+        directory,
+        "tmpfs",
+        MountFlags::RDONLY,
+        c"size=4k,mode=755",
+    )?;
+    Ok(mount_change(directory, MountPropagationFlags::SHARED)?)
+}
+
+/// Mounts a new FUSE connection over a regular file, and returns the connection.
+pub(super) fn attach(file: &Path) -> io::Result<OwnedFd> {
+    if !is_root() {
+        let (ours, theirs) = UnixStream::pair()?;
+        let mut fusermount = command("fusermount3");
+        fusermount
+            .env("_FUSE_COMMFD", "0")
+            .stdin(OwnedFd::from(theirs));
+        run(
+            fusermount.args(["-o", "fsname=looksalive", "--"]).arg(file),
+            0,
+        )?;
+        drop(fusermount);
+        return receive_descriptor(&ours);
+    }
+    let connection = File::options().read(true).write(true).open(FUSE)?;
+    let options = format!(
+        "fd={},rootmode=100000,user_id=0,group_id=0",
+        connection.as_raw_fd()
+    );
+    let options = std::ffi::CString::new(options)?;
+    let flags = MountFlags::NOSUID | MountFlags::NODEV | MountFlags::NOATIME;
+    mount("looksalive", file, "fuse", flags, options.as_c_str())?;
+    Ok(connection.into())
+}
+
+/// Unmounts the topmost file system at a path, even if it is in use; false if there is none.
+fn detach(path: &Path) -> io::Result<bool> {
+    match unmount(path, UnmountFlags::DETACH | UnmountFlags::NOFOLLOW) {
+        Ok(()) => Ok(true),
+        Err(Errno::INVAL | Errno::NOENT) => Ok(false),
+        Err(Errno::PERM) if !is_root() => {
+            Ok(run(command("fusermount3").args(["-uz", "--"]).arg(path), 0).is_ok())
+        }
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Unmounts everything at a path.
+pub(super) fn detach_all(path: &Path) -> io::Result<()> {
+    while detach(path)? {}
+    Ok(())
+}
+
+/// Creates an ext4 file system. Inode tables and journal are not zeroed, which would take long.
+pub(super) fn format(file: &Path, owner: Option<(u32, u32)>, lab: &str) -> io::Result<()> {
+    let mut extended = "nodiscard,lazy_itable_init=1,lazy_journal_init=1".to_owned();
+    extended.extend(owner.map(|(user, group)| format!(",root_owner={user}:{group}")));
+    let options = [
+        "-q",
+        "-F",
+        "-b",
+        "4096",
+        "-e",
+        "remount-ro",
+        "-E",
+        &extended,
+    ];
+    run(of_lab("mkfs.ext4", lab).args(options).arg(file), 0)
+}
+
+/// A mounted file system. Dropping it detaches it without waiting for its I/O.
+#[derive(Debug)]
+pub(super) struct Mounted {
+    directory: PathBuf,
+    is_attached: bool,
+    fuse2fs: Option<Child>,
+}
+
+impl Mounted {
+    pub(super) fn new(point: &MountPoint, lab: &str) -> io::Result<Self> {
+        let mut mounted = Self {
+            directory: point.directory.clone(),
+            is_attached: false,
+            fuse2fs: None,
+        };
+        if is_root() {
+            let options = ["-n", "-t", "ext4", "-o", "loop,nosuid,nodev,noinit_itable"];
+            run(
+                of_lab("mount", lab)
+                    .args(options)
+                    .args([&point.loop_file, &point.directory]),
+                0,
+            )?;
+            mounted.is_attached = true;
+        } else {
+            mounted.start_fuse2fs(&point.loop_file, lab)?;
+        }
+        // It stays open below the file system. Tools such as `df` must not find it, because they
+        // would hang while its node is frozen.
+        detach(&point.loop_file)?;
+        Ok(mounted)
+    }
+
+    fn start_fuse2fs(&mut self, file: &Path, lab: &str) -> io::Result<()> {
+        // Exit code 1: errors were corrected.
+        run(of_lab("e2fsck", lab).arg("-fy").arg(file), 1)?;
+        let device = |path: &Path| fs::metadata(path).map(|it| it.dev()).ok();
+        let below = device(&self.directory);
+        // fusermount3 mounts only on a directory that the user may write to.
+        fs::set_permissions(&self.directory, Permissions::from_mode(0o755))?;
+        let mut command = of_lab("fuse2fs", lab);
+        command
+            .args([file, &self.directory])
+            .args(["-f", "-o", "fakeroot"]);
+        let child = self.fuse2fs.insert(command.stderr(Stdio::null()).spawn()?);
+        poll(|| device(&self.directory) != below || has_ended(child));
+        self.is_attached = device(&self.directory) != below;
+        let failed = || io::Error::other("fuse2fs did not mount it");
+        self.is_attached.then_some(()).ok_or_else(failed)
+    }
+
+    /// Empties a new file system, as databases want their directory, and lets anybody write there
+    /// unless it has an owner.
+    pub(super) fn initialize(&self, has_owner: bool) -> io::Result<()> {
+        fs::remove_dir(self.directory.join("lost+found"))?;
+        if !has_owner {
+            fs::set_permissions(&self.directory, Permissions::from_mode(0o1777))?;
+        }
+        File::open(&self.directory)?.sync_all()
+    }
+
+    /// Writes out what is cached, and unmounts. Files that are still open do not prevent that.
+    pub(super) fn unmount(mut self) -> io::Result<()> {
+        let root = File::open(&self.directory)?;
+        rustix::fs::syncfs(&root)?;
+        // This is what makes fuse2fs write out its cache.
+        root.sync_all()?;
+        drop(root);
+        self.is_attached = false;
+        detach(&self.directory)?;
+        if let Some(child) = &mut self.fuse2fs {
+            poll(|| has_ended(child));
+        }
+        Ok(())
+    }
+}
+
+impl Drop for Mounted {
+    fn drop(&mut self) {
+        if self.is_attached {
+            let _left_to_the_ledger = detach(&self.directory);
+        }
+        if let Some(mut child) = self.fuse2fs.take() {
+            let _ended = child.kill().and_then(|()| child.wait());
+            let _gone = prepare(&self.directory);
+        }
+    }
+}
+
+fn has_ended(child: &mut Child) -> bool {
+    !matches!(child.try_wait(), Ok(None))
+}
+
+/// Waits for a condition, at most [`FUSE2FS_TIMEOUT`].
+fn poll(mut is_met: impl FnMut() -> bool) {
+    let until = Instant::now() + FUSE2FS_TIMEOUT;
+    while !is_met() && Instant::now() < until {
+        sleep(Duration::from_millis(5));
+    }
+}
