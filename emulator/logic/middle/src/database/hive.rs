@@ -111,6 +111,13 @@ impl Hive {
         Arc::make_mut(values).insert(name.to_owned(), value);
     }
 
+    /// Removes a value, if it is there; its key stays.
+    pub fn unset(&mut self, key: &str, name: &str) {
+        if let Some(values) = self.keys.get_mut(key) {
+            Arc::make_mut(values).remove(name);
+        }
+    }
+
     /// Makes a key without values.
     pub fn create(&mut self, key: &str) {
         self.keys.entry(key.to_owned()).or_default();
@@ -122,11 +129,7 @@ impl Hive {
             HiveChange::Create { key } => self.create(key),
             HiveChange::Set { key, .. } if self.is_deleted(key) => {}
             HiveChange::Set { key, name, value } => self.set(key, name, value.clone()),
-            HiveChange::Unset { key, name } => {
-                if let Some(values) = self.keys.get_mut(key) {
-                    Arc::make_mut(values).remove(name);
-                }
-            }
+            HiveChange::Unset { key, name } => self.unset(key, name),
             HiveChange::DeleteKey { key } => {
                 let below = format!("{key}\\");
                 self.keys

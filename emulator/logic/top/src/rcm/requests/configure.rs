@@ -69,7 +69,7 @@ impl Rcm {
         }
         let mut draft = Draft::new(turn);
         for name in ["Disk", "Share", "Cloud"] {
-            draft.unset("Quorum".to_owned(), name);
+            draft.hive.unset("Quorum", name);
         }
         if let Some((name, number)) = witness.value(endpoint) {
             draft.hive.set("Quorum", name, Value::Dword(number));

@@ -147,9 +147,15 @@ impl Rcm {
         if self.group_of(resource).ok() != Some(to) {
             draft.reassign_disk(resource, to, online);
         }
-        draft.unset(private_key(&Object::Resource { resource }), SHARED);
-        draft.unset(ResourceSettings::key(resource), REDIRECTED);
-        draft.unset(ResourceSettings::key(resource), MAINTENANCE);
+        draft
+            .hive
+            .unset(&private_key(&Object::Resource { resource }), SHARED);
+        draft
+            .hive
+            .unset(&ResourceSettings::key(resource), REDIRECTED);
+        draft
+            .hive
+            .unset(&ResourceSettings::key(resource), MAINTENANCE);
     }
 
     /// A new resource takes its disk over from one that is offline in Available Storage.

@@ -60,7 +60,7 @@ impl Draft {
             let mut other = GroupSettings::read(&self.hive, *id, &rcm.defaults);
             if other.after.iter().any(|it| it.group == group) {
                 other.after.retain(|it| it.group != group);
-                self.unset(GroupSettings::key(*id), "StartAfter");
+                self.hive.unset(&GroupSettings::key(*id), "StartAfter");
                 other.write(&mut self.hive, *id);
             }
         }
@@ -98,7 +98,7 @@ impl Draft {
             .hive
             .dword(&GroupSettings::key(group), "PersistentState");
         match Some(online.into()) == starts {
-            true => self.unset(key, "PersistentState"),
+            true => self.hive.unset(&key, "PersistentState"),
             false => self
                 .hive
                 .set(&key, "PersistentState", Value::Dword(online.into())),
@@ -126,11 +126,6 @@ impl Draft {
     pub(super) fn free_resource_name(&self, group: GroupId, name: &str) -> String {
         let name_of = |id| self.hive.text(&format!("Resources\\{id}"), "Name");
         free_name(name, self.members(group).iter().filter_map(name_of))
-    }
-
-    pub(super) fn unset(&mut self, key: String, name: &str) {
-        let name = name.to_owned();
-        self.hive.apply(&HiveChange::Unset { key, name });
     }
 
     fn members(&self, group: GroupId) -> &[String] {

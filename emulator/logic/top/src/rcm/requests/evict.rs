@@ -111,25 +111,21 @@ impl Rcm {
     }
 
     fn forget_owner(&self, hive: &mut Hive, node: NodeId) {
-        let (gone, keys) = (node.to_string(), hive.keys().clone());
-        for (key, values) in keys {
-            for (name, value) in (*values).clone() {
+        let (gone, drained) = (node.to_string(), drained_from(node));
+        for (key, values) in hive.keys().clone() {
+            for (name, value) in values.iter() {
                 let list = matches!(name.as_str(), "PossibleOwners" | "PreferredOwners");
                 match value {
-                    Value::Texts(mut owners) if list && owners.contains(&gone) => {
-                        owners.retain(|owner| *owner != gone);
-                        hive.set(&key, &name, Value::Texts(owners));
+                    Value::Texts(owners) if list && owners.contains(&gone) => {
+                        let others = owners.iter().filter(|it| **it != gone).cloned();
+                        hive.set(&key, name, Value::Texts(others.collect()));
                     }
                     Value::Dword(owner)
-                        if name == "DefaultOwner" && owner == u32::from(node.number()) =>
+                        if name == "DefaultOwner" && *owner == u32::from(node.number()) =>
                     {
-                        let key = key.clone();
-                        hive.apply(&HiveChange::Unset { key, name });
+                        hive.unset(&key, name);
                     }
-                    _ if name == drained_from(node) => {
-                        let key = key.clone();
-                        hive.apply(&HiveChange::Unset { key, name });
-                    }
+                    _ if *name == drained => hive.unset(&key, name),
                     _ => {}
                 }
             }
