@@ -1,5 +1,7 @@
 //! Lets the program carry the simulator's module, which its pages have inside them then.
 //! `cargo xtask site` makes it; `LOOKSALIVE_MODULE` is where it lies.
+//!
+//! Also lets it find its libraries in the images of users; see `lab/src/docker/inject.rs`.
 
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");
@@ -7,5 +9,12 @@ fn main() {
     println!("cargo::rustc-check-cfg=cfg(has_module)");
     if std::env::var_os("LOOKSALIVE_MODULE").is_some() {
         println!("cargo::rustc-cfg=has_module");
+    }
+    let is_linux = std::env::var("CARGO_CFG_TARGET_OS").is_ok_and(|it| it == "linux");
+    let features = std::env::var("CARGO_CFG_TARGET_FEATURE").unwrap_or_default();
+    let is_musl = std::env::var("CARGO_CFG_TARGET_ENV").is_ok_and(|it| it == "musl");
+    if is_linux && !is_musl && !features.contains("crt-static") {
+        // DT_RPATH, unlike DT_RUNPATH, comes before an image's LD_LIBRARY_PATH.
+        println!("cargo::rustc-link-arg-bins=-Wl,--disable-new-dtags,-rpath,/.looksalive");
     }
 }

@@ -32,6 +32,9 @@ pub enum LabError {
     /// Machines cannot have adapters of their own here.
     #[error("`expose: tun` is not available here: {0}")]
     NoAdapters(String),
+    /// This computer lacks something that the lab needs; the text says what to do.
+    #[error("{0}")]
+    Missing(String),
     /// No container engine answers.
     #[error(
         "no container engine answers, neither Docker nor Podman ({0}); \

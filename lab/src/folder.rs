@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use base::NodeId;
+use rhs::launch::Launch;
 
 use crate::{LabError, Uid};
 
@@ -99,6 +100,32 @@ impl LabFolder {
     #[must_use]
     pub fn node(&self, name: &str) -> PathBuf {
         self.path.join("nodes").join(name)
+    }
+
+    /// A command as a process of a machine, a member or not: in its network and its directory, with
+    /// its binds, environment and user. [`Launch::command`] starts it, on every backend.
+    ///
+    /// # Errors
+    /// When the lab has not made such a machine.
+    pub fn launch(&self, machine: &str, words: Vec<String>) -> Result<Launch, LabError> {
+        let file = self.launch_file(machine);
+        let launch = Launch::read(&file).map_err(LabError::path("read", &file))?;
+        Ok(Launch { words, ..launch })
+    }
+
+    /// The file that says how commands start on a machine.
+    pub(crate) fn launch_file(&self, machine: &str) -> PathBuf {
+        self.path.join("machines").join(format!("{machine}.json"))
+    }
+
+    /// The directory with our program for the images of users.
+    pub(crate) fn injected(&self) -> PathBuf {
+        self.path.join("injected")
+    }
+
+    /// The value of [`rhs::family::NODE`] for the processes of a machine.
+    pub(crate) fn mark(&self, machine: &str) -> String {
+        format!("{}/{machine}", self.uid)
     }
 
     /// Where the network namespace of a machine is found, if it has one of its own.

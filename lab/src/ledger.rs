@@ -5,7 +5,7 @@
 
 use std::fs::File;
 use std::io::{self, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
@@ -26,6 +26,11 @@ pub(crate) enum Deed {
         /// What it is.
         what: String,
     },
+    /// The cgroup of the lab, which its first command creates.
+    Cgroup {
+        /// Its directory.
+        path: PathBuf,
+    },
     /// An image of the container engine, which stays for later labs.
     Image {
         /// Its name.
@@ -45,6 +50,16 @@ pub(crate) fn has_containers(path: &Path) -> bool {
     deeds
         .into_iter()
         .any(|it| matches!(it, Deed::Containers { .. }))
+}
+
+/// The cgroup that the lab of a ledger may have created.
+pub(crate) fn cgroup(path: &Path) -> Option<PathBuf> {
+    let text = std::fs::read_to_string(path).ok()?;
+    text.lines()
+        .find_map(|line| match serde_json::from_str(line) {
+            Ok(Deed::Cgroup { path }) => Some(path),
+            _ => None,
+        })
 }
 
 /// The ledger of one lab.

@@ -6,7 +6,9 @@
 //! behind can be taken away. Deliberately not done here: deciding anything that a node decides, and
 //! judging expectations.
 
+mod binds;
 mod capacity;
+mod cgroup;
 pub mod chap;
 pub mod client;
 mod daemon;
@@ -15,6 +17,7 @@ mod error;
 mod folder;
 mod gate;
 mod hash;
+mod holder;
 mod ledger;
 mod live;
 mod local;
@@ -23,10 +26,14 @@ mod mending;
 mod nic_start;
 pub mod parity;
 mod part_logs;
+mod ports;
+mod programs;
 mod regroup;
 mod remove;
+pub mod requirements;
 mod start;
 mod uid;
+mod wanted;
 
 pub use capacity::Capacity;
 pub use daemon::{Recorder, serve};

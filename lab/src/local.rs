@@ -3,29 +3,85 @@
 //! A process of a lab is killed when the thread that keeps the lab ends, so no lab outlives its
 //! keeper, not even a frozen one.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::Read;
 use std::net::SocketAddr;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
-use rhs::family;
-use rustix::process::{Pid, Signal, kill_process, kill_process_group};
+use rhs::launch::Launch;
+use rhs::launch::mounts::View;
+use rustix::process::Signal;
 
-use crate::ledger::Ledger;
-use crate::machine::{Machine, Machines, Part, Reach, Wanted};
-use crate::{LabError, LabFolder};
+use crate::holder::Holder;
+use crate::ledger::{Deed, Ledger};
+use crate::machine::{Machine, Machines, Part, Reach};
+use crate::ports::Published;
+use crate::programs::Programs;
+use crate::wanted::Wanted;
+use crate::{LabError, LabFolder, cgroup};
 
 /// Machines that are processes.
 #[derive(Debug)]
 pub(crate) struct Local {
-    program: PathBuf,
+    /// Our own program.
+    pub(crate) program: PathBuf,
+    /// Machines have virtual NICs.
+    pub(crate) has_adapters: bool,
+    /// Machines have directories of their own (`lab: 2`).
+    pub(crate) has_own_directories: bool,
 }
 
 impl Local {
-    pub(crate) fn new(program: PathBuf) -> Self {
-        Self { program }
+    fn machine(
+        &self,
+        lab: &LabFolder,
+        wanted: &Wanted,
+        cgroup: Option<&Path>,
+    ) -> Result<Box<dyn Machine>, LabError> {
+        let holder = self.holder(lab, wanted)?;
+        let launch = Launch {
+            network: self.has_adapters.then(|| lab.namespace(&wanted.name)),
+            holder: holder.as_ref().map(Holder::process),
+            cgroup: cgroup.map(|it| it.join(format!("machine-{}", wanted.name))),
+            ..wanted.launch.clone()
+        };
+        wanted.install(lab, &launch)?;
+        let ports = wanted.software.ports.iter();
+        // Without a network of its own, a program listens on this computer already.
+        let ports = ports.filter(|it| self.has_adapters || it.host.port() != it.machine);
+        let ports = ports.map(|it| Published::of_network(*it, launch.network.clone()));
+        Ok(Box::new(Processes {
+            name: wanted.name.clone(),
+            program: self.program.clone(),
+            _ports: ports.collect::<Result<_, _>>()?,
+            programs: Programs {
+                mark: lab.mark(&wanted.name),
+                cgroup: launch.cgroup,
+                part: None,
+            },
+            _holder: holder,
+        }))
+    }
+
+    /// A machine without binds or NICs has no namespaces, so that it needs no privileges.
+    fn holder(&self, lab: &LabFolder, wanted: &Wanted) -> Result<Option<Holder>, LabError> {
+        if wanted.station().is_none() || (wanted.binds.is_empty() && !self.has_adapters) {
+            return Ok(None);
+        }
+        let view = View {
+            binds: wanted.binds.clone(),
+            host_name: self.has_adapters.then(|| wanted.name.clone()),
+            has_own_run: self.has_own_directories,
+            staging: lab.path().join("staging"),
+        };
+        fs::create_dir_all(&view.staging).map_err(LabError::path("create", &view.staging))?;
+        let holder = Holder::start(&self.program, Some(lab.uid()), &view);
+        let what = format!("machine {}", wanted.name);
+        holder
+            .map(Some)
+            .map_err(|why| LabError::process(&what, why))
     }
 }
 
@@ -38,17 +94,18 @@ impl Machines for Local {
         &mut self,
         folder: &LabFolder,
         wanted: &[Wanted],
-        _ledger: &mut Ledger,
+        ledger: &mut Ledger,
     ) -> Result<Vec<Box<dyn Machine>>, LabError> {
-        let machine = |wanted: &Wanted| -> Box<dyn Machine> {
-            Box::new(Processes {
-                name: wanted.name.clone(),
-                program: self.program.clone(),
-                child: None,
-                mark: format!("{}/{}", folder.uid(), wanted.name),
-            })
-        };
-        Ok(wanted.iter().map(machine).collect())
+        if self.has_adapters {
+            nic::is_possible().map_err(LabError::NoAdapters)?;
+        }
+        let cgroup = cgroup::of_lab(folder.uid()).ok();
+        if let Some(path) = cgroup.clone() {
+            let entered = ledger.enter(&Deed::Cgroup { path }, || Ok(()));
+            entered.map_err(LabError::system("cannot write the ledger"))?;
+        }
+        let machine = |it| self.machine(folder, it, cgroup.as_deref());
+        wanted.iter().map(machine).collect()
     }
 
     fn listen(&self, _array: usize) -> SocketAddr {
@@ -92,19 +149,9 @@ pub(crate) fn command(program: &Path, part: &Part) -> Result<Command, LabError> 
 struct Processes {
     name: String,
     program: PathBuf,
-    child: Option<Child>,
-    /// By which all its processes are found.
-    mark: String,
-}
-
-impl Processes {
-    fn signal_group(&self, signal: Signal) {
-        if let Some(pid) = self.child.as_ref().and_then(pid_of) {
-            // A process that has just begun has no group of its own yet; its family is signalled
-            // as well.
-            let _none = kill_process_group(pid, signal);
-        }
-    }
+    programs: Programs,
+    _ports: Vec<Published>,
+    _holder: Option<Holder>,
 }
 
 impl Machine for Processes {
@@ -119,45 +166,34 @@ impl Machine for Processes {
         let child = command.stdout(Stdio::piped()).spawn();
         let mut child = child.map_err(|why| LabError::process(&self.name, why))?;
         let said = child.stdout.take();
-        self.child = Some(child);
+        self.programs.part = Some(child);
         let said = said.ok_or_else(|| LabError::process(&self.name, "it has no output"))?;
         Ok(Box::new(said))
     }
 
     fn stop(&mut self) {
-        if let Some(pid) = self.child.as_ref().and_then(pid_of) {
-            // One that has just ended has stopped.
-            let _ended = kill_process(pid, Signal::TERM);
-        }
+        self.programs.signal_part(Signal::TERM);
     }
 
     fn kill(&mut self) {
-        // Most of them end with their parent, and become children of this process.
-        let family = family::members(family::NODE, &self.mark);
-        self.signal_group(Signal::KILL);
-        if let Some(mut child) = self.child.take() {
-            let _ended = child.kill();
-            let _reaped = child.wait();
-        }
-        family::kill(family::NODE, &self.mark);
-        family::bury(&family);
+        self.programs.kill();
     }
 
     fn set_frozen(&mut self, frozen: bool) -> Result<(), LabError> {
-        let signal = if frozen { Signal::STOP } else { Signal::CONT };
-        self.signal_group(signal);
-        family::signal(family::NODE, &self.mark, signal);
+        match frozen {
+            true => self.programs.pause(),
+            false => self.programs.resume(),
+        }
         Ok(())
     }
 
     fn hang(&mut self) -> Option<Result<(), LabError>> {
-        let pid = self.child.as_ref().and_then(pid_of)?;
-        let stopped = kill_process(pid, Signal::STOP);
-        Some(stopped.map_err(|why| LabError::process(&self.name, why)))
+        self.programs.signal_part(Signal::STOP);
+        self.process().map(|_| Ok(()))
     }
 
     fn process(&self) -> Option<u32> {
-        self.child.as_ref().map(Child::id)
+        self.programs.part.as_ref().map(Child::id)
     }
 }
 
@@ -165,8 +201,4 @@ impl Drop for Processes {
     fn drop(&mut self) {
         self.kill();
     }
-}
-
-fn pid_of(child: &Child) -> Option<Pid> {
-    Pid::from_raw(i32::try_from(child.id()).ok()?)
 }

@@ -15,6 +15,7 @@ use std::sync::Arc;
 use base::NodeId;
 
 use crate::ledger::Ledger;
+use crate::wanted::Wanted;
 use crate::{LabError, LabFolder};
 
 /// Which machine.
@@ -46,18 +47,6 @@ impl Debug for Power {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Power")
     }
-}
-
-/// A machine that a lab wants to have.
-#[derive(Clone, Debug)]
-pub(crate) struct Wanted {
-    pub(crate) id: MachineId,
-    /// Its name; an array's begins with `array-`.
-    pub(crate) name: String,
-    /// The folder of its own that it keeps things in.
-    pub(crate) folder: PathBuf,
-    /// How many processors it may use; absent: all. Processes of this computer have no such limit.
-    pub(crate) processors: Option<u32>,
 }
 
 /// What a machine runs.

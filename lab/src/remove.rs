@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use rhs::family;
 
 use crate::client::is_kept;
-use crate::{LabError, LabFolder, Uid, docker, ledger};
+use crate::{LabError, LabFolder, Uid, cgroup, docker, ledger};
 
 /// Removes every container of a lab, ends its processes and removes its folder. Doing it twice is
 /// doing it once.
@@ -26,6 +26,9 @@ pub fn remove(folder: &LabFolder) -> Result<(), LabError> {
 /// Ends every process of a lab and removes its folder.
 fn remove_here(folder: &LabFolder) {
     family::kill(family::LAB, folder.uid().as_str());
+    if let Some(path) = ledger::cgroup(&folder.ledger()) {
+        cgroup::remove(folder.uid(), &path);
+    }
     for _again in 0..REMOVALS_MAX {
         // The keeper may still write down what it sees of the end.
         match fs::remove_dir_all(folder.path()) {

@@ -118,6 +118,7 @@ impl Shape {
             memory_bytes: None,
             processors: None,
             services: Vec::new(),
+            software: file::model::Software::default(),
             votes: 1,
             labels: Vec::new(),
         }

@@ -8,16 +8,18 @@ use std::io::{self, BufRead, BufReader, Write};
 use std::net::SocketAddr;
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
-use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
 use std::thread;
 
 use rhs::family;
-use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
+use rhs::launch::remote;
+use rustix::process::{Pid, Signal, WaitOptions, wait};
 
 use super::relay;
 use super::words::{self, Hello, Order};
 use crate::local;
+use crate::programs::Programs;
 
 /// What a machine is started with.
 #[derive(Clone, Debug)]
@@ -30,6 +32,8 @@ pub struct MachineOptions {
     pub offers: Vec<(PathBuf, SocketAddr)>,
     /// Sockets of others that are ports of this machine.
     pub reaches: Vec<(SocketAddr, PathBuf)>,
+    /// The socket at which it accepts commands.
+    pub commands: Option<PathBuf>,
     /// Arguments of our own program for what runs beside the part from the beginning and says a
     /// line when it is ready; the machine ends with it. Empty: nothing does.
     pub beside: Vec<String>,
@@ -47,7 +51,11 @@ pub fn run_machine(options: MachineOptions) -> io::Result<()> {
     for (port, socket) in &options.reaches {
         relay::reach(*port, socket.clone())?;
     }
-    run_beside(&options.beside)?;
+    let beside = run_beside(&options.beside)?;
+    options
+        .commands
+        .as_deref()
+        .map_or(Ok(()), accept_commands)?;
     let lab = UnixStream::connect(&options.lab)?;
     let hello = Hello {
         machine: options.name.clone(),
@@ -56,8 +64,12 @@ pub fn run_machine(options: MachineOptions) -> io::Result<()> {
     words::say(&lab, &hello)?;
     let mut agent = Agent {
         options,
-        part: None,
-        mark: std::env::var(family::NODE).ok(),
+        beside,
+        programs: Programs {
+            mark: std::env::var(family::NODE).map_err(io::Error::other)?,
+            cgroup: None,
+            part: None,
+        },
     };
     let mut answers = lab.try_clone()?;
     for line in BufReader::new(lab).lines() {
@@ -74,10 +86,21 @@ pub fn run_machine(options: MachineOptions) -> io::Result<()> {
     Ok(())
 }
 
+fn accept_commands(socket: &Path) -> io::Result<()> {
+    let (listener, program) = (relay::listen(socket)?, std::env::current_exe()?);
+    thread::spawn(move || {
+        for stream in listener.incoming().filter_map(control::accepted) {
+            let program = program.clone();
+            thread::spawn(move || remote::serve(stream, &program));
+        }
+    });
+    Ok(())
+}
+
 /// Starts what runs beside the part, and waits until it is ready.
-fn run_beside(arguments: &[String]) -> io::Result<()> {
+fn run_beside(arguments: &[String]) -> io::Result<Option<Pid>> {
     if arguments.is_empty() {
-        return Ok(());
+        return Ok(None);
     }
     let program = std::env::current_exe()?;
     let mut command = local::bound_to_this(&program);
@@ -86,7 +109,7 @@ fn run_beside(arguments: &[String]) -> io::Result<()> {
         .stdin(Stdio::null())
         .stdout(Stdio::piped());
     // Without the mark of the node's processes, because it outlives the service.
-    let mut child = command.env_remove(family::NODE).spawn()?;
+    let mut child = command.env(family::NODE, "").spawn()?;
     let said = child.stdout.take();
     let mut said = BufReader::new(said.ok_or_else(|| io::Error::other("it has no output"))?);
     let mut ready = String::new();
@@ -98,14 +121,14 @@ fn run_beside(arguments: &[String]) -> io::Result<()> {
         // Nothing is left on a machine whose first process ends.
         std::process::exit(1);
     });
-    Ok(())
+    Ok(Some(Pid::from_child(&child)))
 }
 
 struct Agent {
     options: MachineOptions,
-    part: Option<Child>,
-    /// Mark of all processes of the machine.
-    mark: Option<String>,
+    /// The process that runs beside the part.
+    beside: Option<Pid>,
+    programs: Programs,
 }
 
 impl Agent {
@@ -121,7 +144,15 @@ impl Agent {
                     tracing::error!("{} cannot be started: {error}", self.options.name);
                 }
             }
-            Order::Stop => self.stop(),
+            Order::Stop => self.programs.signal_part(Signal::TERM),
+            Order::Pause => {
+                self.programs.pause();
+                family::signal(&self.beside, Signal::STOP);
+            }
+            Order::Resume => {
+                family::signal(&self.beside, Signal::CONT);
+                self.programs.resume();
+            }
             Order::Kill => self.kill(),
             // Whoever takes orders has seen to it.
             Order::Die => {}
@@ -150,29 +181,14 @@ impl Agent {
             .stdin(Stdio::null())
             .stdout(OwnedFd::from(voice))
             .stderr(errors);
-        self.part = Some(command.spawn()?);
+        self.programs.part = Some(command.spawn()?);
         Ok(())
     }
 
-    fn stop(&self) {
-        let pid = self.part.as_ref().map(Child::id);
-        let pid = pid.and_then(|it| Pid::from_raw(i32::try_from(it).ok()?));
-        if let Some(pid) = pid {
-            // One that has just ended has stopped.
-            let _ended = kill_process(pid, Signal::TERM);
-        }
-    }
-
     fn kill(&mut self) {
-        if let Some(mut part) = self.part.take() {
-            let _ended = part.kill();
-            let _reaped = part.wait();
-        }
-        if let Some(mark) = &self.mark {
-            family::kill(family::NODE, mark);
-        }
+        self.programs.kill();
         // What had lost its parent has become a child of this process.
-        while let Ok(Some(_)) = waitpid(None, WaitOptions::NOHANG) {}
+        while let Ok(Some(_)) = wait(WaitOptions::NOHANG) {}
     }
 
     fn die(mut self) {

@@ -32,6 +32,7 @@ pub(crate) struct Container {
     engine: Engine,
     line: Arc<Line>,
     jobs: Sender<Job>,
+    /// The engine has frozen it.
     frozen: bool,
 }
 
@@ -150,11 +151,20 @@ impl Machine for Container {
 
     fn set_frozen(&mut self, frozen: bool) -> Result<(), LabError> {
         if frozen {
-            self.engine.pause(&self.name)?;
+            // The freezer would wait for ever for a program that waits for the frozen part.
+            let is_stopped = self.frozen || self.line.obeyed(&Order::Pause, KILL_MAX);
+            // Even so one may still wait for its disk. It stops when it wakes, by the signal.
+            match self.engine.pause(&self.name) {
+                Err(why) if is_stopped => tracing::warn!("{why}"),
+                paused => self.frozen = paused.map(|()| true)?,
+            }
         } else {
-            self.engine.unpause(&self.name)?;
+            if self.frozen {
+                self.engine.unpause(&self.name)?;
+            }
+            self.frozen = false;
+            self.line.obeyed(&Order::Resume, KILL_MAX);
         }
-        self.frozen = frozen;
         Ok(())
     }
 

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bollard::errors::Error;
-use bollard::models::{ContainerCreateBody, ImageSummary};
+use bollard::models::{ContainerCreateBody, ImageConfig, ImageSummary};
 use bollard::query_parameters::{
     CreateContainerOptionsBuilder, CreateImageOptionsBuilder, KillContainerOptionsBuilder,
     ListContainersOptionsBuilder, ListImagesOptionsBuilder, RemoveContainerOptionsBuilder,
@@ -122,12 +122,11 @@ impl Engine {
         })
     }
 
-    pub(crate) fn has_image(&self, name: &str) -> Result<bool, LabError> {
-        let found = self.docker.inspect_image(name);
-        match self.run("look for an image", CALL_MAX, gone_is_none(found)) {
-            Ok(found) => Ok(found.is_some()),
-            Err(error) => Err(error),
-        }
+    /// The settings of an image, if the engine has it.
+    pub(crate) fn image(&self, name: &str) -> Result<Option<ImageConfig>, LabError> {
+        let found = gone_is_none(self.docker.inspect_image(name));
+        let found = self.run(&format!("look for image {name}"), CALL_MAX, found)?;
+        Ok(found.map(|it| it.config.unwrap_or_default()))
     }
 
     /// Makes an image of an archive.
@@ -310,9 +309,10 @@ fn labelled(label: &str) -> HashMap<String, Vec<String>> {
 }
 
 /// An error without the client's own words around it.
-fn reason(error: Error) -> String {
+pub(super) fn reason(error: Error) -> String {
     match error {
         Error::DockerResponseServerError { message, .. } => message.trim().to_owned(),
+        Error::DockerStreamError { error } => error,
         other => {
             let mut text = other.to_string();
             let mut cause = std::error::Error::source(&other);

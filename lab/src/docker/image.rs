@@ -1,4 +1,4 @@
-//! The image of all machines: the running program with the libraries that it was linked with.
+//! The image of machines without one of their own: the running program with the libraries that it was linked with.
 //!
 //! Nothing is pulled from anywhere. The image is named after a hash of what is in it, so that it is
 //! made once for every build of the program.
@@ -74,14 +74,25 @@ impl Image {
 
 /// The libraries that a program is linked with, its loader included; none for a static one. The
 /// loader tells them as it does for `ldd`; what a static program says has no paths in it.
-fn libraries(program: &Path) -> io::Result<Vec<PathBuf>> {
+pub(super) fn libraries(program: &Path) -> io::Result<Vec<PathBuf>> {
+    Ok(trace(program)?.lines().filter_map(library).collect())
+}
+
+/// The loader as the program names it: the only library that is not searched for.
+pub(super) fn loader(program: &Path) -> io::Result<Option<PathBuf>> {
+    let trace = trace(program)?;
+    let first = trace.lines().filter_map(|it| it.split_whitespace().next());
+    let mut paths = first.map(Path::new).filter(|it| it.is_absolute());
+    Ok(paths.next().map(Path::to_owned))
+}
+
+fn trace(program: &Path) -> io::Result<String> {
     let told = Command::new(program)
         .env("LD_TRACE_LOADED_OBJECTS", "1")
         .stdin(Stdio::null())
         .stderr(Stdio::null())
         .output()?;
-    let told = String::from_utf8_lossy(&told.stdout);
-    Ok(told.lines().filter_map(library).collect())
+    Ok(String::from_utf8_lossy(&told.stdout).into_owned())
 }
 
 /// The path in a line like `libc.so.6 => /lib/libc.so.6 (0x00007f)` or `/lib/ld.so (0x00007f)`.

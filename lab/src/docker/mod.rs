@@ -1,49 +1,48 @@
 //! Backend `docker`: machines are containers of Docker or Podman.
 //!
-//! Nothing is pulled: the image is the running program with its libraries. Containers have no
-//! network of the engine's; they reach the lab over sockets in its folder, which is below the same
-//! path inside. Programs that resources run are this computer's own, which containers see but
-//! cannot change. Every container has NET_ADMIN and no other privilege, and is labelled with the
-//! lab's unique id, so that what a killed lab leaves behind is found.
+//! A machine's image is the user's, into which our program is injected, or else the running program
+//! with its libraries; then the programs that resources run are this computer's own, read-only.
+//! Containers have no network of the engine's; they reach the lab over sockets in its folder, which
+//! is below the same path inside. Every container is labelled with the lab's unique id, so that
+//! what a killed lab leaves behind is found.
 
 mod agent;
 mod container;
 mod engine;
-mod exec;
 mod image;
+mod inject;
 mod line;
-mod relay;
+mod pull;
+pub(crate) mod relay;
 mod saved;
+mod spec;
 mod sweep;
 mod words;
 
-use std::collections::{BTreeMap, HashMap};
-use std::fs::{self, File};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::thread;
 use std::time::Instant;
 
-use bollard::models::{
-    ContainerCreateBody, DeviceMapping, HostConfig, Mount, MountType, ResourcesUlimits,
-};
-use rhs::family;
-use rustix::process::{Resource, getrlimit};
+use bollard::models::{ContainerCreateBody, ImageConfig};
+use plan::Plan;
 
 use crate::ledger::{Deed, Ledger};
-use crate::live::nics;
-use crate::machine::{Machine, MachineId, Machines, Power, Reach, Wanted};
-use crate::{LabError, LabFolder};
+use crate::machine::{Machine, Machines, Power, Reach};
+use crate::ports::Published;
+use crate::wanted::Wanted;
+use crate::{LabError, LabFolder, every_machine};
 pub use agent::{MachineOptions, run_machine};
 use container::Container;
 use engine::{Engine, Nature};
-pub(crate) use exec::execute_silently;
-pub use exec::{Executed, execute};
 use image::Image;
 pub use image::PROGRAM;
 use line::{Line, Lines};
 pub use saved::{SavedImage, image_name, saved_image};
+use spec::Spec;
 pub(crate) use sweep::{collect, remove};
 
 /// Label with the lab's unique id.
@@ -55,16 +54,6 @@ const MACHINE_LABEL: &str = "looksalive.machine";
 /// Label of images: the hash of what is in them.
 const IMAGE_LABEL: &str = "looksalive.image";
 
-/// Where programs and their libraries are on this computer. Inside, they are there to be read.
-const PROGRAMS: [&str; 7] = [
-    "/usr",
-    "/bin",
-    "/sbin",
-    "/lib",
-    "/lib32",
-    "/lib64",
-    "/etc/alternatives",
-];
 /// What virtual adapters are made of.
 const TUN: &str = "/dev/net/tun";
 /// The port of the first array's target, on its machine and on those of all nodes.
@@ -93,6 +82,27 @@ pub fn processors() -> u32 {
     })
 }
 
+/// The images of a lab that the engine lacks and would pull; none without an engine.
+#[must_use]
+pub fn missing_images(plan: &Plan) -> BTreeSet<&str> {
+    let names = every_machine(plan).filter_map(|it| it.software.image.as_deref());
+    let mut names: BTreeSet<&str> = names.collect();
+    let engine = names.first().and_then(|_| Engine::connect().ok());
+    names.retain(|name| engine.iter().any(|it| matches!(it.image(name), Ok(None))));
+    names
+}
+
+/// Whether an engine answers whose containers have this user as their root.
+pub(crate) fn is_rootless() -> bool {
+    let nature = Engine::connect().and_then(|engine| engine.nature());
+    nature.is_ok_and(|it| it.is_rootless)
+}
+
+/// Whether containers without an image of the user's have this path from this computer.
+pub(crate) fn is_shared(path: &Path) -> bool {
+    spec::PROGRAMS.iter().any(|it| path.starts_with(it))
+}
+
 /// What a lab wants of its containers.
 #[derive(Debug)]
 pub(crate) struct Wishes {
@@ -117,6 +127,7 @@ pub(crate) struct Docker {
     sockets: PathBuf,
     /// Ports of this computer at which arrays are reached.
     portals: BTreeMap<usize, SocketAddr>,
+    ports: Vec<Published>,
 }
 
 impl Docker {
@@ -131,6 +142,7 @@ impl Docker {
             power,
             sockets: PathBuf::new(),
             portals: BTreeMap::new(),
+            ports: Vec::new(),
         })
     }
 
@@ -139,7 +151,7 @@ impl Docker {
         let because = LabError::path("read", &self.wishes.program);
         let image = Image::of(&self.wishes.program).map_err(&because)?;
         let name = image.name();
-        if self.engine.has_image(&name)? {
+        if self.engine.image(&name)?.is_some() {
             return Ok(name);
         }
         let began = Instant::now();
@@ -189,92 +201,54 @@ impl Docker {
         Ok(())
     }
 
-    fn body(
+    /// The settings of the users' images by name; what is missing is pulled.
+    fn user_images<'a>(
         &self,
         lab: &LabFolder,
-        wanted: &Wanted,
-        image: &str,
-        nature: &Nature,
-    ) -> Result<ContainerCreateBody, LabError> {
-        let command = self.command(lab, wanted)?;
-        let mut environment = vec![
-            format!("{}={}", family::LAB, lab.uid()),
-            "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin".to_owned(),
-        ];
-        if let MachineId::Node(_) = wanted.id {
-            let mark = format!("{}={}/{}", family::NODE, lab.uid(), wanted.name);
-            environment.push(mark);
+        wanted: &'a [Wanted],
+    ) -> Result<BTreeMap<&'a str, ImageConfig>, LabError> {
+        let names = wanted.iter().filter_map(|it| it.software.image.as_deref());
+        let names: BTreeSet<&str> = names.collect();
+        if !names.is_empty() {
+            let prepared = inject::prepare(&self.wishes.program, &lab.injected());
+            prepared.map_err(LabError::path("copy", &self.wishes.program))?;
         }
-        let directory = self.wishes.lab_directory.as_ref();
-        environment.extend(directory.map(|it| format!("{}={}", base::LAB_DIRECTORY, it.display())));
-        Ok(ContainerCreateBody {
-            hostname: Some(wanted.name.clone()),
-            user: Some(user(nature)),
-            env: Some(environment),
-            entrypoint: Some(vec![image::PROGRAM.to_owned()]),
-            cmd: Some(command),
-            image: Some(image.to_owned()),
-            working_dir: Some("/".to_owned()),
-            labels: Some(labels(lab, wanted)),
-            network_disabled: Some(true),
-            host_config: Some(self.host_config(lab, wanted, nature)),
-            ..ContainerCreateBody::default()
-        })
+        let find = |name| Ok((name, pull::find(&self.engine, name, self.wishes.progress)?));
+        names.into_iter().map(find).collect()
     }
 
-    /// What runs first in a container.
-    fn command(&self, lab: &LabFolder, wanted: &Wanted) -> Result<Vec<String>, LabError> {
-        let path = |path: PathBuf| path.display().to_string();
-        let socket = |array: usize| path(portal_socket(&lab.sockets(), array));
-        let mut words = vec!["machine".to_owned(), wanted.name.clone()];
-        words.extend(["--lab".to_owned(), path(lab.sockets().join(MACHINES))]);
-        match wanted.id {
-            MachineId::Node(_) => (0..self.wishes.arrays).for_each(|array| {
-                let reach = format!("{}={}", portal(array), socket(array));
-                words.extend(["--reach".to_owned(), reach]);
-            }),
-            MachineId::Array(array) => {
-                let offer = format!("{}={}", socket(array), portal(array));
-                words.extend(["--offer".to_owned(), offer]);
+    /// Creates what the containers mount and publishes their ports; what they are created with.
+    fn prepare(
+        &mut self,
+        lab: &LabFolder,
+        wanted: &[Wanted],
+        ledger: &mut Ledger,
+    ) -> Result<Vec<(String, ContainerCreateBody)>, LabError> {
+        let nature = self.engine.nature()?;
+        self.check_adapters(&user(&nature))?;
+        let configs = self.user_images(lab, wanted)?;
+        let needs_ours = wanted.iter().any(|it| it.software.image.is_none());
+        let ours = needs_ours.then(|| self.image(ledger)).transpose()?;
+        let mut bodies = Vec::new();
+        for wanted in wanted {
+            let image = wanted.software.image.as_deref();
+            let spec = Spec {
+                lab,
+                wanted,
+                wishes: &self.wishes,
+                nature: &nature,
+                image: image.or(ours.as_deref()).unwrap_or_default(),
+                config: image.and_then(|it| configs.get(it)),
+            };
+            wanted.install(lab, &spec.launch()?)?;
+            create_log(&lab.log(&wanted.name))?;
+            for (place, port) in wanted.software.ports.iter().enumerate() {
+                let published = Published::of_container(*port, spec.port_socket(place)?);
+                self.ports.push(published?);
             }
-            MachineId::Other(_) => {}
+            bodies.push((container_name(lab, &wanted.name), spec.body()?));
         }
-        let station = match wanted.id {
-            MachineId::Node(node) => Some(node.index()),
-            MachineId::Other(station) => Some(station),
-            MachineId::Array(_) => None,
-        };
-        if let Some(station) = station.filter(|_| self.wishes.adapters) {
-            words.push("--".to_owned());
-            let agent = nics::agent_arguments(lab, &wanted.name, station)?;
-            words.extend(agent.iter().map(|it| it.to_string_lossy().into_owned()));
-        }
-        Ok(words)
-    }
-
-    fn host_config(&self, lab: &LabFolder, wanted: &Wanted, nature: &Nature) -> HostConfig {
-        let config = HostConfig {
-            nano_cpus: self
-                .processors(wanted, nature)
-                .map(|it| i64::from(it) * NANO),
-            // What a remapped container writes would belong to nobody here.
-            userns_mode: nature.is_remapped.then(|| "host".to_owned()),
-            ..host_config(lab, wanted, self.wishes.lab_directory.as_deref())
-        };
-        if !self.wishes.adapters {
-            return config;
-        }
-        // The product's machines answer for an address on its own adapter only; and every machine
-        // has an echo service, which is at a port that is root's otherwise.
-        let sysctls = [
-            ("net.ipv4.conf.all.arp_ignore", "1"),
-            ("net.ipv4.ip_unprivileged_port_start", "0"),
-        ];
-        let sysctls = sysctls.map(|(name, value)| (name.to_owned(), value.to_owned()));
-        HostConfig {
-            sysctls: Some(HashMap::from(sysctls)),
-            ..config
-        }
+        Ok(bodies)
     }
 
     /// Whether containers can have adapters.
@@ -292,19 +266,6 @@ impl Docker {
             return Err(LabError::NoAdapters(why.to_owned()));
         }
         Ok(())
-    }
-
-    /// How many processors a machine gets; Docker refuses more than there are.
-    fn processors(&self, wanted: &Wanted, nature: &Nature) -> Option<u32> {
-        let (wants, name) = (wanted.processors?, &wanted.name);
-        match nature.processors {
-            Some(most) if wants > most => {
-                let text = format!("{name} asks for {wants} CPUs and gets the {most} that exist");
-                (self.wishes.progress)(&text);
-                Some(most)
-            }
-            _ => Some(wants),
-        }
     }
 }
 
@@ -334,20 +295,12 @@ impl Machines for Docker {
         ledger: &mut Ledger,
     ) -> Result<Vec<Box<dyn Machine>>, LabError> {
         self.sockets = folder.sockets();
-        let image = self.image(ledger)?;
-        let nature = self.engine.nature()?;
-        self.check_adapters(&user(&nature))?;
+        let bodies = self.prepare(folder, wanted, ledger)?;
         let line = |it: &Wanted| (it.name.clone(), (it.id, Arc::new(Line::default())));
         let lines: Lines = wanted.iter().map(line).collect();
         let socket = folder.part_socket(MACHINES)?;
         line::listen(&socket, lines.clone(), self.power.clone())
             .map_err(LabError::path("listen at", &socket))?;
-        let mut bodies = Vec::new();
-        for machine in wanted {
-            make_places(folder, machine)?;
-            let body = self.body(folder, machine, &image, &nature)?;
-            bodies.push((container_name(folder, &machine.name), body));
-        }
         self.start_all(bodies, ledger)?;
         let machine = |wanted: &Wanted| -> Option<Box<dyn Machine>> {
             let (_, line) = lines.get(&wanted.name)?;
@@ -396,88 +349,7 @@ fn container_name(lab: &LabFolder, machine: &str) -> String {
     format!("looksalive-{}-{machine}", lab.uid())
 }
 
-fn labels(lab: &LabFolder, wanted: &Wanted) -> HashMap<String, String> {
-    let root = lab.path().parent().unwrap_or(Path::new("/"));
-    HashMap::from([
-        (LAB_LABEL.to_owned(), lab.uid().to_string()),
-        (ROOT_LABEL.to_owned(), root.display().to_string()),
-        (MACHINE_LABEL.to_owned(), wanted.name.clone()),
-    ])
-}
-
-/// What is mounted has to be there before.
-fn make_places(lab: &LabFolder, wanted: &Wanted) -> Result<(), LabError> {
-    let folder = &wanted.folder;
-    fs::create_dir_all(folder).map_err(LabError::path("make", folder))?;
-    let log = lab.log(&wanted.name);
-    let made = File::options().create(true).append(true).open(&log);
-    made.map_err(LabError::path("write to", &log))?;
-    Ok(())
-}
-
-/// The engine counts processors in billionths.
-const NANO: i64 = 1_000_000_000;
-
-fn host_config(lab: &LabFolder, wanted: &Wanted, lab_directory: Option<&Path>) -> HostConfig {
-    let own = [lab.sockets(), wanted.folder.clone(), lab.log(&wanted.name)];
-    let mut mounts: Vec<Mount> = own.iter().map(|path| mount(path, false)).collect();
-    mounts.push(mount(&lab.lab_file(), true));
-    let programs = PROGRAMS.iter().map(Path::new).filter(|it| it.is_dir());
-    mounts.extend(programs.map(|path| mount(path, true)));
-    let chap = Some(lab.chap_file()).filter(|it| it.exists());
-    mounts.extend(chap.map(|path| mount(&path, true)));
-    // An engine mounts nothing twice, and nothing over the root.
-    let is_new =
-        |path: &&Path| path.parent().is_some() && !PROGRAMS.iter().any(|it| path.starts_with(it));
-    mounts.extend(lab_directory.filter(is_new).map(|path| mount(path, true)));
-    let tun = DeviceMapping {
-        path_on_host: Some(TUN.to_owned()),
-        path_in_container: Some(TUN.to_owned()),
-        cgroup_permissions: Some("rw".to_owned()),
-    };
-    HostConfig {
-        network_mode: Some("none".to_owned()),
-        mounts: Some(mounts),
-        cap_drop: Some(vec!["ALL".to_owned()]),
-        cap_add: Some(vec!["NET_ADMIN".to_owned()]),
-        devices: Path::new(TUN).exists().then(|| vec![tun]),
-        privileged: Some(false),
-        security_opt: Some(vec![
-            "no-new-privileges".to_owned(),
-            "label=disable".to_owned(),
-        ]),
-        ulimits: Some(limits()),
-        ..HostConfig::default()
-    }
-}
-
-/// The limits of this process: an engine may have more in mind than it can give. Nor can Podman
-/// give more processes than the system has numbers for.
-fn limits() -> Vec<ResourcesUlimits> {
-    let numbers = fs::read_to_string("/proc/sys/kernel/pid_max");
-    let numbers = numbers.ok().and_then(|it| it.trim().parse().ok());
-    let limit = |(name, which, most): (&str, Resource, i64)| {
-        let limit = getrlimit(which);
-        let count = |it: u64| i64::try_from(it).map_or(most, |it| it.min(most));
-        let hard = limit.maximum.map(count);
-        Some(ResourcesUlimits {
-            name: Some(name.to_owned()),
-            soft: limit.current.map(count).or(hard),
-            hard: Some(hard?),
-        })
-    };
-    let processes = ("nproc", Resource::Nproc, numbers.unwrap_or(i64::MAX));
-    let files = ("nofile", Resource::Nofile, i64::MAX);
-    [files, processes].into_iter().filter_map(limit).collect()
-}
-
-fn mount(path: &Path, read_only: bool) -> Mount {
-    let path = path.display().to_string();
-    Mount {
-        target: Some(path.clone()),
-        source: Some(path),
-        typ: Some(MountType::BIND),
-        read_only: Some(read_only),
-        ..Mount::default()
-    }
+fn create_log(log: &Path) -> Result<(), LabError> {
+    let created = File::options().create(true).append(true).open(log);
+    created.map(drop).map_err(LabError::path("write to", log))
 }

@@ -15,15 +15,15 @@ use std::thread;
 /// # Errors
 /// When the socket cannot be made.
 pub(crate) fn offer(socket: &Path, port: SocketAddr) -> io::Result<()> {
-    match std::fs::remove_file(socket) {
-        // Left by an earlier life of this machine.
-        Ok(()) => {}
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-        Err(error) => return Err(error),
-    }
-    let listener = UnixListener::bind(socket)?;
+    let listener = listen(socket)?;
     let accept = move || listener.accept().map(|(stream, _)| stream);
     carry("offer", accept, move || TcpStream::connect(port))
+}
+
+/// Listens at a socket, in place of one that the machine had before it lost its power.
+pub(super) fn listen(socket: &Path) -> io::Result<UnixListener> {
+    let _absent = std::fs::remove_file(socket);
+    UnixListener::bind(socket)
 }
 
 /// Offers what listens at `socket` as a port, from now on; returns the port's address.
@@ -39,7 +39,7 @@ pub(crate) fn reach(port: SocketAddr, socket: PathBuf) -> io::Result<SocketAddr>
 }
 
 /// Both kinds of connections.
-trait Stream: Read + Write + Send + Sized + 'static {
+pub(crate) trait Stream: Read + Write + Send + Sized + 'static {
     fn another(&self) -> io::Result<Self>;
     fn end(&self, how: Shutdown) -> io::Result<()>;
     /// What is written leaves at once.
@@ -92,7 +92,7 @@ fn carry<A: Stream, B: Stream>(
 }
 
 /// Carries both ways; each ends by itself.
-fn join<A: Stream, B: Stream>(near: &A, far: &B) -> io::Result<()> {
+pub(crate) fn join<A: Stream, B: Stream>(near: &A, far: &B) -> io::Result<()> {
     near.hurry()?;
     far.hurry()?;
     one_way(near.another()?, far.another()?);

@@ -35,6 +35,10 @@ pub(crate) enum Order {
     Stop,
     /// Kill the part, and everything that it has started.
     Kill,
+    /// Stop the part and all programs where they are.
+    Pause,
+    /// Let them continue.
+    Resume,
     /// End at once with everything on the machine.
     Die,
 }

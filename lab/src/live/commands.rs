@@ -1,16 +1,13 @@
 //! Commands of the shell on the machines of nodes, for expectations.
 
-use std::process::{Child, Command, Stdio};
-use std::sync::mpsc;
+use std::process::{Child, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use base::NodeId;
-use rhs::family;
 
 use super::Live;
 use crate::LabError;
-use crate::docker::execute_silently;
 
 /// How long a command may take.
 const COMMAND_MAX: Duration = Duration::from_secs(10);
@@ -53,44 +50,14 @@ impl Live {
         let Some(seat) = self.seat(node) else {
             return Ok(None);
         };
-        let folder = self.folder.node(&seat.name);
-        let (done, ended) = mpsc::channel();
-        let words = ["sh", "-c", command].map(str::to_owned);
-        if let Some(container) = seat.container().map(str::to_owned) {
-            thread::spawn(move || {
-                let code = execute_silently(&container, &folder, &words);
-                let _late = done.send(code);
-            });
-            let code = ended.recv_timeout(COMMAND_MAX).ok().transpose()?;
-            return Ok(code
-                .and_then(|it| it.code)
-                .and_then(|it| i32::try_from(it).ok()));
-        }
-        let namespace = self.folder.namespace(&seat.name);
-        let mut process = Command::new(&words[0]);
-        process
-            .args(&words[1..])
-            .current_dir(folder)
-            // A process of the node, so that it freezes and ends with its machine.
-            .env(family::LAB, self.folder.uid().as_str())
-            .env(family::NODE, format!("{}/{}", self.folder.uid(), seat.name))
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null());
-        if let Some(directory) = &self.plan.programs.lab_directory {
-            process.env(base::LAB_DIRECTORY, directory);
-        }
-        // Only a thread of its own may go into another network.
-        let started = thread::spawn(move || {
-            if namespace.exists() {
-                rhs::enter(&namespace)?;
-            }
-            process.spawn()
-        });
-        let started = started.join();
-        let child = started.map_err(|_| LabError::process("a command", "its thread ended"))?;
-        let child = child.map_err(LabError::system("cannot run a command"))?;
-        Ok(wait(child))
+        let words = ["sh", "-c", command].map(str::to_owned).to_vec();
+        let launch = self.folder.launch(&seat.name, words)?;
+        let mut process = launch.command(&self.options.program);
+        process.stdin(Stdio::null()).stdout(Stdio::null());
+        let child = process.stderr(Stdio::null()).spawn();
+        Ok(wait(
+            child.map_err(LabError::system("cannot run a command"))?,
+        ))
     }
 }
 

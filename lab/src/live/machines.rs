@@ -225,7 +225,6 @@ impl Live {
             portals: portals.collect(),
             clock: self.clock,
             names: &self.plan.names.nodes,
-            lab_directory: self.plan.programs.lab_directory.as_deref(),
             environment: &self.options.environment,
             trace_polls: self.options.trace_polls,
             trace_frames: self.options.record_frames,

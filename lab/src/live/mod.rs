@@ -59,9 +59,10 @@ use crate::docker::{self, Docker};
 use crate::gate::{self, Gate};
 use crate::ledger::{Deed, Ledger};
 use crate::local::Local;
-use crate::machine::{Machine, MachineId, Machines, Power, Wanted};
+use crate::machine::{Machine, Machines, Power};
 use crate::part_logs::Cutter;
-use crate::{LabError, LabFolder, every_machine};
+use crate::wanted::Wanted;
+use crate::{LabError, LabFolder, every_machine, requirements};
 
 pub(crate) use targets::iqn;
 use time::Later;
@@ -132,7 +133,7 @@ pub struct Live {
     put_aside: VecDeque<Input>,
     sender: Sender<Input>,
     seats: Vec<Seat>,
-    /// Containers that are no members, in the order of their stations.
+    /// Machines that are not members, in the order of their stations.
     others: Vec<Box<dyn Machine>>,
     nics: Vec<Nic>,
     watchers: Vec<Watcher>,
@@ -183,6 +184,10 @@ impl Live {
             let backend = options.backend.label();
             return Err(LabError::NotHere { backend, what });
         }
+        let missing = requirements::missing(&plan, options.backend, &options.program);
+        if !missing.is_empty() {
+            return Err(LabError::Missing(missing.join("\n")));
+        }
         let folder = LabFolder::new(&options.root)?;
         let gate = Gate::of(&folder);
         make_folder(&folder, &gate)?;
@@ -215,7 +220,7 @@ impl Live {
         outside::listen(&socket, clock, sender.clone())
             .map_err(LabError::path("listen at", &socket))?;
         let mut machines = machines(&options, &plan, &sender)?;
-        let wanted = wanted(&plan, &folder, options.has_own_networks());
+        let wanted = Wanted::all(&plan, &folder, &options);
         let mut made = machines.make(&folder, &wanted, &mut ledger)?;
         let mut arrays = made.split_off(plan.members.len().min(made.len()));
         let others = arrays.split_off(plan.arrays.len().min(arrays.len()));
@@ -371,7 +376,11 @@ fn machines(
 ) -> Result<Box<dyn Machines>, LabError> {
     let program = options.program.clone();
     if options.backend == Backend::Local {
-        return Ok(Box::new(Local::new(program)));
+        return Ok(Box::new(Local {
+            program,
+            has_adapters: options.expose_tun,
+            has_own_directories: plan.programs.start_at_node,
+        }));
     }
     let inbox = inbox.clone();
     let power = Power::new(move |machine, on| {
@@ -385,34 +394,6 @@ fn machines(
         progress: options.progress,
     };
     Ok(Box::new(Docker::new(wishes, power)?))
-}
-
-/// The machines of a lab: its nodes in the order of their numbers, then its arrays, then, if they
-/// are anything beside their networks, all others.
-fn wanted(plan: &Plan, folder: &LabFolder, with_others: bool) -> Vec<Wanted> {
-    let node = |member: &plan::Member| Wanted {
-        id: MachineId::Node(member.id),
-        name: member.machine.name.clone(),
-        folder: folder.node(&member.machine.name),
-        processors: member.machine.processors,
-    };
-    let array = |(place, array): (usize, &plan::Array)| Wanted {
-        id: MachineId::Array(place),
-        name: format!("array-{}", array.name),
-        folder: folder.array(&array.name),
-        processors: None,
-    };
-    let arrays = plan.arrays.iter().enumerate().map(array);
-    let other = |(station, machine): (usize, &plan::Machine)| Wanted {
-        id: MachineId::Other(station),
-        name: machine.name.clone(),
-        folder: folder.node(&machine.name),
-        processors: machine.processors,
-    };
-    let others = (plan.members.len()..).zip(&plan.others).map(other);
-    let others = others.filter(|_| with_others);
-    let members = plan.members.iter().map(node);
-    members.chain(arrays).chain(others).collect()
 }
 
 fn networks(plan: &Plan, seed: u64) -> Networks {

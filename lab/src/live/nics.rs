@@ -226,17 +226,11 @@ impl Live {
                 .into_iter()
                 .try_for_each(|it| self.find_network(it).map(drop));
         }
-        nic::is_possible().map_err(LabError::NoAdapters)?;
         let names = every_machine(&self.plan).map(|it| it.name.clone());
         let nics = (0..)
             .zip(names)
             .map(|(at, name)| Nic::new(&name, at, &self.folder));
         self.nics = nics.collect::<Result<_, _>>()?;
-        for nic in &self.nics {
-            // Where commands on a machine begin, a member or not.
-            let folder = self.folder.node(&nic.name);
-            fs::create_dir_all(&folder).map_err(LabError::path("make", &folder))?;
-        }
         let started = (0..self.nics.len()).map(|station| self.begin_nic(station));
         let started: Vec<Readiness> = started.collect::<Result<_, _>>()?;
         for (nic, readiness) in self.nics.iter().zip(&started) {

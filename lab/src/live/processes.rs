@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use base::{ResourceId, Timestamp};
-use rhs::family;
+use rhs::family::{self, Processes};
 use rustix::process::{Pid, Signal, WaitOptions, getpgid, getpgrp, kill_process, waitpid};
 use top::restype::Runner;
 
@@ -38,8 +38,11 @@ impl Live {
     /// scan that finds them to the last, so it is never too long.
     pub(super) fn scan_programs(&mut self) {
         let at = self.clock.mono();
-        let processes = family::members(family::LAB, self.folder.uid().as_str());
-        let programs = processes.into_iter().filter_map(|it| self.program_of(it));
+        let all = Processes::read();
+        let processes = all.programs(family::LAB, self.folder.uid().as_str());
+        let programs = processes
+            .into_iter()
+            .filter_map(|it| self.program_of(&all, it));
         let is_stray = |(node, resource): &Instance| !self.outside.runs(*resource).contains(*node);
         let found: BTreeSet<Instance> = programs.filter(is_stray).collect();
         let (before, history) = (&self.checks.strays, &mut self.checks.history);
@@ -52,15 +55,15 @@ impl Live {
         self.checks.strays = Strays { found, at };
     }
 
-    fn program_of(&self, process: Pid) -> Option<Instance> {
-        let resource = family::resource_of(process).filter(|it| self.is_program(*it))?;
-        let mark = family::value(process, family::NODE)?;
+    fn program_of(&self, all: &Processes, process: Pid) -> Option<Instance> {
+        let resource = all.resource_of(process).filter(|it| self.is_program(*it))?;
+        let mark = all.mark(process, family::NODE)?;
         let seat = self.seats.iter().find(|it| it.mark == mark)?;
         family::lives(process).then_some((seat.state.id, resource))
     }
 
     /// Kills the processes that have survived the lab, and names them. Those are the programs that
-    /// dropped the lab's marks from their environment: this process adopts them as orphans.
+    /// lost their marks and their supervisor: this process adopts them as orphans.
     pub(super) fn kill_survivors(&self) -> Vec<String> {
         let mut names = Vec::new();
         for _ in 0..GENERATIONS_MAX {

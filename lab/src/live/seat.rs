@@ -12,7 +12,7 @@ use bottom::txlog::FileName;
 use node::Picture;
 use plan::Member;
 use play::{Due, MachineState};
-use rhs::{family, frames};
+use rhs::{family, frames, launch};
 use runtime::Clock;
 use runtime::control::{self, DiskCondition, Request};
 
@@ -57,8 +57,6 @@ pub(super) struct Start<'a> {
     pub(super) clock: Clock,
     /// Names of the members, by number.
     pub(super) names: &'a [String],
-    /// The directory of the lab file, if programs need it.
-    pub(super) lab_directory: Option<&'a Path>,
     pub(super) environment: &'a [(&'static str, String)],
     pub(super) trace_polls: bool,
     pub(super) trace_frames: bool,
@@ -80,7 +78,7 @@ impl Seat {
             picture: None,
             conditions: Vec::new(),
             control: folder.part_socket(&format!("node-{}", member.id))?,
-            mark: format!("{}/{name}", folder.uid()),
+            mark: folder.mark(&name),
             faults: None,
             heard: None,
             name,
@@ -112,9 +110,8 @@ impl Seat {
             ],
             log: with.folder.log(&self.name),
         };
-        let directory = with.lab_directory.map(|it| it.display().to_string());
-        part.environment
-            .extend(directory.map(|it| (base::LAB_DIRECTORY, it)));
+        let file = with.folder.launch_file(&self.name).display().to_string();
+        part.environment.push((launch::MACHINE, file));
         part.environment.extend_from_slice(with.environment);
         let said = self.machine.start(&part)?;
         let heard = self.heard.insert(Heard::new(self.control.clone())).clone();

@@ -2,9 +2,14 @@
 //!
 //! A process that dies at once cannot end its children, and a process group ends where a program
 //! starts a session of its own. The mark stays readable for everyone of the same user, so what is
-//! left of a lab, a node or a program is found whoever started it.
+//! left of a lab, a node or a program is found whoever started it. A process without the variable,
+//! such as a server that overwrites its environment, has the mark of its nearest ancestor. The
+//! supervisor of every command (see [`crate::launch`]) makes sure that there is one.
 
+use std::collections::BTreeMap;
+use std::ffi::CStr;
 use std::fs;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use base::ResourceId;
 use rustix::process::{
@@ -20,13 +25,110 @@ pub const HOST: &str = "LOOKSALIVE_HOST";
 /// Environment variable that marks one run of a program.
 pub const PROGRAM: &str = "LOOKSALIVE_PROGRAM";
 
-/// Processes whose environment has `variable` set to `value`, but for this one; those that have
-/// ended and wait for their parent are not among them.
+/// The process name of a command's supervisor.
+pub(crate) const SUPERVISOR: &CStr = c"lab-supervisor";
+/// The process name of the proxy that stands for a command.
+pub(crate) const PROXY: &CStr = c"lab-command";
+
+/// The other processes of this computer that have not ended, as they were at one time.
+#[derive(Debug)]
+pub struct Processes(BTreeMap<i32, Process>);
+
+#[derive(Debug)]
+struct Process {
+    pid: Pid,
+    parent: i32,
+    name: Vec<u8>,
+    environment: Vec<u8>,
+}
+
+impl Processes {
+    /// Reads them from `/proc`.
+    #[must_use]
+    pub fn read() -> Self {
+        let all = processes().chain([getpid()]).filter_map(Process::read);
+        Self(all.map(|it| (it.pid.as_raw_pid(), it)).collect())
+    }
+
+    /// The members of a family, parents before their children.
+    #[must_use]
+    pub fn members(&self, variable: &str, value: &str) -> Vec<Pid> {
+        let others = self
+            .0
+            .values()
+            .map(|it| it.pid)
+            .filter(|it| *it != getpid());
+        let is_member = |it: &Pid| self.mark(*it, variable) == Some(value);
+        let mut members: Vec<Pid> = others.filter(is_member).collect();
+        members.sort_by_key(|it| self.lineage(*it).count());
+        members
+    }
+
+    /// As [`Self::members`], without supervisors and proxies.
+    #[must_use]
+    pub fn programs(&self, variable: &str, value: &str) -> Vec<Pid> {
+        let mut members = self.members(variable, value);
+        members.retain(|it| !self.is_named(*it, SUPERVISOR) && !self.is_named(*it, PROXY));
+        members
+    }
+
+    /// The mark of a process, or else of its nearest ancestor that has one.
+    #[must_use]
+    pub fn mark(&self, pid: Pid, variable: &str) -> Option<&str> {
+        self.lineage(pid)
+            .find_map(|it| find(&it.environment, variable))
+    }
+
+    /// The resource whose program a process belongs to.
+    #[must_use]
+    pub fn resource_of(&self, pid: Pid) -> Option<ResourceId> {
+        let number = self.mark(pid, PROGRAM)?.split('/').nth(1)?.parse();
+        number.ok().map(ResourceId)
+    }
+
+    /// A process and its ancestors. The bound is for numbers that were reused during the scan.
+    fn lineage(&self, pid: Pid) -> impl Iterator<Item = &Process> {
+        let first = self.0.get(&pid.as_raw_pid());
+        std::iter::successors(first, |it| self.0.get(&it.parent)).take(self.0.len())
+    }
+
+    fn is_named(&self, pid: Pid, name: &CStr) -> bool {
+        let process = self.0.get(&pid.as_raw_pid());
+        process.is_some_and(|it| it.name == name.to_bytes())
+    }
+
+    /// Whether somebody in this process has started it and waits for its exit code.
+    #[must_use]
+    pub fn is_awaited(&self, pid: Pid) -> bool {
+        let parent = self.0.get(&pid.as_raw_pid()).map(|it| it.parent);
+        self.is_named(pid, PROXY) && parent == Some(getpid().as_raw_pid())
+    }
+}
+
+impl Process {
+    /// From proc_pid_stat(5); nothing for one that has ended with all its threads.
+    fn read(pid: Pid) -> Option<Self> {
+        let stat = fs::read(format!("/proc/{}/stat", pid.as_raw_pid())).ok()?;
+        let stat = String::from_utf8_lossy(&stat);
+        let (name, rest) = stat.split_once('(')?.1.rsplit_once(") ")?;
+        let fields: Vec<&str> = rest.split(' ').collect();
+        let (state, parent, threads) = (*fields.first()?, fields.get(1)?, *fields.get(17)?);
+        if matches!(state, "Z" | "X") && matches!(threads, "0" | "1") {
+            return None;
+        }
+        Some(Self {
+            pid,
+            parent: parent.parse().ok()?,
+            name: name.into(),
+            environment: environment(pid).unwrap_or_default(),
+        })
+    }
+}
+
+/// The members of a family but for this process, parents before their children.
 #[must_use]
 pub fn members(variable: &str, value: &str) -> Vec<Pid> {
-    let mark = format!("{variable}={value}").into_bytes();
-    let marked = |pid: &Pid| environment(*pid).is_some_and(|it| has(&it, &mark));
-    processes().filter(marked).collect()
+    Processes::read().members(variable, value)
 }
 
 /// Every value of `variable` among the processes of this user, each once.
@@ -41,17 +143,14 @@ pub fn values(variable: &str) -> Vec<String> {
 /// The value of `variable` in the environment of a process.
 #[must_use]
 pub fn value(pid: Pid, variable: &str) -> Option<String> {
-    let (environment, prefix) = (environment(pid)?, format!("{variable}="));
-    let mut entries = environment.split(|byte| *byte == 0);
-    let found = entries.find_map(|entry| entry.strip_prefix(prefix.as_bytes()))?;
-    String::from_utf8(found.to_vec()).ok()
+    find(&environment(pid)?, variable).map(str::to_owned)
 }
 
-/// The resource whose program a process belongs to.
-#[must_use]
-pub fn resource_of(pid: Pid) -> Option<ResourceId> {
-    let number = value(pid, PROGRAM)?.split('/').nth(1)?.parse();
-    number.ok().map(ResourceId)
+/// A value of [`PROGRAM`] for one command that is not a resource's program.
+pub(crate) fn command_mark() -> String {
+    static COMMANDS: AtomicU64 = AtomicU64::new(0);
+    let number = COMMANDS.fetch_add(1, Ordering::Relaxed);
+    format!("{}/command/{number}", std::process::id())
 }
 
 /// The value of [`PROGRAM`] for one run of a resource's program in this resource host.
@@ -79,46 +178,57 @@ pub fn lives(pid: Pid) -> bool {
     !is_ending(pid.as_raw_nonzero().get().unsigned_abs())
 }
 
-/// Sends a signal to every member; how many there were.
-pub fn signal(variable: &str, value: &str, signal: Signal) -> usize {
-    let members = members(variable, value);
-    for pid in &members {
+/// Sends a signal to each of these, in this order.
+pub fn signal<'a>(processes: impl IntoIterator<Item = &'a Pid>, signal: Signal) {
+    for pid in processes {
         // One that has ended meanwhile needs no signal.
         let _gone = kill_process(*pid, signal);
     }
-    members.len()
 }
 
 /// Kills every member, and those that they start while this goes on; those that are this
 /// process's own children, by birth or because their parents have ended, are waited for.
 pub fn kill(variable: &str, value: &str) {
-    let mut killed = Vec::new();
+    // Supervisors go last: without them, children that are started meanwhile would not be found.
+    kill_all(
+        |all| match all.programs(variable, value) {
+            programs if programs.is_empty() => all.members(variable, value),
+            programs => programs,
+        },
+        |all| all.members(variable, value),
+    );
+}
+
+/// As [`kill`], without supervisors and proxies.
+pub(crate) fn kill_programs(variable: &str, value: &str) {
+    let programs = |all: &Processes| all.programs(variable, value);
+    kill_all(programs, programs);
+}
+
+/// Kills those that are `next` until there are none, and waits for those that were ever `ours`.
+fn kill_all(next: impl Fn(&Processes) -> Vec<Pid>, ours: impl Fn(&Processes) -> Vec<Pid>) {
+    let mut seen = Vec::new();
     for _round in 0..ROUNDS_MAX {
-        let members = members(variable, value);
-        for pid in &members {
-            // One that has ended meanwhile needs no signal.
-            let _gone = kill_process(*pid, Signal::KILL);
+        let all = Processes::read();
+        let doomed = next(&all);
+        if doomed.is_empty() {
+            break;
         }
-        killed.extend(&members);
-        killed.retain(|pid| !is_over(*pid));
-        if members.is_empty() && killed.is_empty() {
-            return;
-        }
+        signal(&doomed, Signal::KILL);
+        let is_new = |it: &Pid| !seen.contains(it) && !all.is_awaited(*it);
+        let new: Vec<Pid> = ours(&all).into_iter().filter(is_new).collect();
+        seen.extend(new);
         std::thread::sleep(std::time::Duration::from_millis(2));
     }
+    bury(&seen);
 }
 
 /// Waits for members that [`members`] has shown and that have ended since, for example with their
 /// parent: nobody else does where this process has adopted them.
 pub fn bury(members: &[Pid]) {
     for pid in members {
-        let _over = is_over(*pid);
+        let _not_a_child = waitpid(Some(*pid), WaitOptions::NOHANG);
     }
-}
-
-/// Whether a process has ended or is somebody else's child.
-fn is_over(pid: Pid) -> bool {
-    !matches!(waitpid(Some(pid), WaitOptions::NOHANG), Ok(None))
 }
 
 /// Whether a process has ended, or was killed and is about to.
@@ -161,8 +271,9 @@ fn environment(pid: Pid) -> Option<Vec<u8>> {
     fs::read(format!("/proc/{}/environ", pid.as_raw_nonzero())).ok()
 }
 
-fn has(environment: &[u8], mark: &[u8]) -> bool {
-    environment.split(|byte| *byte == 0).any(|it| it == mark)
+fn find<'a>(environment: &'a [u8], variable: &str) -> Option<&'a str> {
+    let value = |entry: &'a [u8]| entry.strip_prefix(variable.as_bytes())?.strip_prefix(b"=");
+    std::str::from_utf8(environment.split(|byte| *byte == 0).find_map(value)?).ok()
 }
 
 #[cfg(test)]
@@ -172,10 +283,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_family_is_found_and_ended_with_its_grandchildren() {
+    fn a_family_is_found_and_ended_with_its_grandchildren_even_those_without_the_mark() {
         let mark = format!("test-{}", getpid().as_raw_nonzero());
         let mut child = Command::new("sh")
-            .args(["-c", "sleep 60 & sleep 60; true"])
+            .args(["-c", "env -i sleep 60 & sleep 60; true"])
             .env(PROGRAM, &mark)
             .stdin(Stdio::null())
             .spawn()

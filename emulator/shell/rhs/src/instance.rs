@@ -1,6 +1,7 @@
 //! One resource in a host: its entry points, carried out one after the other on its own thread, so
 //! that one that does not return holds up nobody else.
 
+mod health;
 mod talking;
 
 use std::borrow::Cow;
@@ -36,6 +37,8 @@ pub(crate) enum Work {
     Call(CallId, EntryPoint),
     /// The program of so many starts has ended.
     Ended(u64),
+    /// The next health check of a pending Online is due.
+    Probe(u64),
     /// The plug-in of so many starts has said something.
     Heard(u64, Heard),
     /// What it stands for stops working until it is started again.
@@ -65,6 +68,8 @@ pub(crate) struct Instance {
     offered: Published,
     spec: ResourceSpec,
     program: Option<Program>,
+    /// The Online call of its script, which may have left daemons.
+    started_by_script: Option<Program>,
     plug_in: Option<PlugIn>,
     online: bool,
     broken: bool,
@@ -77,6 +82,10 @@ pub(crate) struct Instance {
     given_up: bool,
     runs: u64,
     checks: u64,
+    /// How many Online calls were pending.
+    probes: u64,
+    /// The one of them that still is.
+    awaited: Option<u64>,
 }
 
 impl Instance {
@@ -100,6 +109,7 @@ impl Instance {
             offered,
             spec,
             program: None,
+            started_by_script: None,
             plug_in: None,
             online: false,
             broken: false,
@@ -109,6 +119,8 @@ impl Instance {
             given_up: false,
             runs: 0,
             checks: 0,
+            probes: 0,
+            awaited: None,
         })
     }
 
@@ -128,6 +140,7 @@ impl Instance {
                     self.let_go();
                 }
                 Work::Ended(_) => {}
+                Work::Probe(probe) => self.probe(probe),
                 Work::Heard(run, heard) if run == self.runs => self.heard(heard),
                 Work::Heard(..) => {}
                 Work::Break => self.fail(),
@@ -213,7 +226,7 @@ impl Instance {
             self.terminate();
             return EntryResult::Failure { code };
         }
-        EntryResult::Success
+        self.await_health()
     }
 
     fn start(&mut self) -> Result<(), u32> {
@@ -264,6 +277,8 @@ impl Instance {
             command_line,
             argument,
             folder,
+            user: self.value(Hosted::USER),
+            environment: self.value(Hosted::ENVIRONMENT),
             namespace: options.namespace.as_deref(),
             registry: options.registry.as_deref(),
             server_service: options.server_service.as_deref(),
@@ -309,13 +324,17 @@ impl Instance {
         let closing = Arc::clone(&self.closing);
         let is_late = || entry != "Close" && closing.load(Ordering::Relaxed);
         let started = Program::start(&self.program_start(Some(entry)), || {});
-        let ended = match started {
-            Ok(program) => program.exit_code(is_late),
+        let program = match started {
+            Ok(program) => program,
             Err(error) => {
                 let code = self.complain(&error);
                 return EntryResult::Failure { code };
             }
         };
+        let ended = program.exit_code(is_late);
+        if entry == "Online" {
+            self.started_by_script = Some(program);
+        }
         self.given_up = is_late();
         of_check(
             (ended == Some(0))
@@ -359,7 +378,13 @@ impl Instance {
     }
 
     fn terminate(&mut self) {
-        if let Some(program) = self.program.take() {
+        self.awaited = None;
+        for program in self
+            .program
+            .take()
+            .into_iter()
+            .chain(self.started_by_script.take())
+        {
             program.kill();
         }
         if std::mem::take(&mut self.online) {
@@ -402,6 +427,7 @@ impl Instance {
         if self.run_script(entry) != EntryResult::Success {
             return Err(code::RESOURCE_FAILED);
         }
+        self.run_check(thorough)?;
         let checks = &self.spec.checks;
         self.offered.look(match thorough {
             true => &checks.is_alive,

@@ -13,6 +13,7 @@ pub mod family;
 pub mod frames;
 mod host;
 mod instance;
+pub mod launch;
 mod namespace;
 pub mod outside;
 mod plug_in;

@@ -1,8 +1,8 @@
 //! A program that a generic application runs: a child process that does not outlive its host.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::fs;
 use std::io;
 use std::os::fd::AsFd;
 use std::os::unix::process::CommandExt;
@@ -18,6 +18,7 @@ use rustix::process::{
 };
 
 use crate::family;
+use crate::launch::{self, Launch};
 use crate::registry::REGISTRY;
 use crate::server::SERVER_SERVICE;
 
@@ -35,6 +36,10 @@ pub(crate) struct Start<'a> {
     pub(crate) argument: Option<&'a str>,
     /// Where it works; empty: where its host does.
     pub(crate) folder: &'a str,
+    /// Who runs it; empty: the user of its machine.
+    pub(crate) user: &'a str,
+    /// More environment variables as a JSON object, or empty.
+    pub(crate) environment: &'a str,
     /// The machine's network namespace, if it is not that of its host.
     pub(crate) namespace: Option<&'a Path>,
     /// The machine's registry.
@@ -47,52 +52,50 @@ pub(crate) struct Start<'a> {
 
 impl Start<'_> {
     fn command(&self) -> io::Result<Command> {
+        let ours = std::env::current_exe()?;
+        let launch = self.launch()?;
+        launch.check(&ours)?;
+        let mut command = launch.command(&ours);
+        command
+            .env(LOOKSALIVE, &ours)
+            .env(family::PROGRAM, &self.mark);
+        command.envs(self.registry.map(|it| (REGISTRY, it)));
+        command.envs(self.server_service.map(|it| (SERVER_SERVICE, it)));
+        Ok(command)
+    }
+
+    /// What its machine gives every program, with the resource's own settings.
+    fn launch(&self) -> io::Result<Launch> {
+        let machine = std::env::var_os(launch::MACHINE).map(|it| Launch::read(it.as_ref()));
+        let machine = machine.transpose()?.unwrap_or_default();
+        let own_user = Some(self.user).filter(|it| !it.is_empty());
+        let mut launch = Launch {
+            words: self.words()?,
+            directory: std::env::current_dir()?
+                .join(self.folder)
+                .components()
+                .collect(),
+            user: own_user.map(str::to_owned).or(machine.user),
+            owner: std::process::id(),
+            network: self.namespace.map(Path::to_owned),
+            container: None,
+            ..machine
+        };
+        if !self.environment.is_empty() {
+            let own: BTreeMap<String, String> = serde_json::from_str(self.environment)?;
+            launch.environment.extend(own);
+        }
+        Ok(launch)
+    }
+
+    fn words(&self) -> io::Result<Vec<String>> {
         let words = shlex::split(&self.command_line).filter(|words| !words.is_empty());
         let mut words = words.ok_or_else(|| {
             let why = format!("`{}` is not a command line", self.command_line);
             io::Error::new(io::ErrorKind::InvalidInput, why)
         })?;
-        if let Some(program) = words.first_mut() {
-            self.anchor(program);
-        }
-        find(words.first().map_or("", String::as_str))?;
-        let ours = std::env::current_exe()?;
-        let mut command = Command::new(&ours);
-        command
-            .env(LOOKSALIVE, &ours)
-            .args(["rhs", "--execute", &std::process::id().to_string()]);
-        if let Some(namespace) = self.namespace {
-            command.arg("--namespace").arg(namespace);
-        }
-        if let Some(registry) = self.registry {
-            command.env(REGISTRY, registry);
-        }
-        if let Some(service) = self.server_service {
-            command.env(SERVER_SERVICE, service);
-        }
-        command
-            .arg("--")
-            .args(&words)
-            .args(self.argument)
-            .env(family::PROGRAM, &self.mark);
-        if !self.folder.is_empty() {
-            command.current_dir(self.folder);
-        }
-        Ok(command)
-    }
-
-    /// Makes a relative path to a program absolute: from where the program starts, or else from
-    /// the directory of the lab file.
-    fn anchor(&self, program: &mut String) {
-        let lab = std::env::var_os(base::LAB_DIRECTORY);
-        let Some(lab) = lab.filter(|_| program.contains('/')) else {
-            return;
-        };
-        let paths = [Path::new(self.folder), Path::new(&lab)].map(|it| it.join(&*program));
-        let found = paths.into_iter().find(|it| it.is_file());
-        if let Some(path) = found.and_then(|it| std::path::absolute(it).ok()) {
-            *program = path.display().to_string();
-        }
+        words.extend(self.argument.map(str::to_owned));
+        Ok(words)
     }
 }
 
@@ -106,8 +109,6 @@ pub(crate) struct Program {
 
 impl Program {
     /// Starts a program; `ended` is called when it ends, for whatever reason.
-    ///
-    /// Must be called on a thread that outlives the program: it is killed when the thread ends.
     pub(crate) fn start(
         start: &Start<'_>,
         ended: impl FnOnce() + Send + 'static,
@@ -190,8 +191,9 @@ impl Program {
 
     /// Ends it and everything that it has started.
     pub(crate) fn kill(&self) {
-        self.signal(Signal::KILL);
         family::kill(family::PROGRAM, &self.mark);
+        // One that was started this moment may not show its mark yet.
+        self.signal(Signal::KILL);
         self.wait(Duration::from_secs(10));
     }
 
@@ -206,22 +208,6 @@ impl Program {
 
 fn lock(child: &Mutex<Child>) -> MutexGuard<'_, Child> {
     child.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// Whether there is such a program; the system says so only after the start.
-fn find(program: &str) -> io::Result<()> {
-    let is_there = |path: &Path| fs::metadata(path).is_ok_and(|it| it.is_file());
-    let found = if program.contains('/') {
-        is_there(Path::new(program))
-    } else {
-        let folders = std::env::var_os("PATH").unwrap_or_default();
-        std::env::split_paths(&folders).any(|folder| is_there(&folder.join(program)))
-    };
-    if found {
-        return Ok(());
-    }
-    let why = format!("there is no program `{program}`");
-    Err(io::Error::new(io::ErrorKind::NotFound, why))
 }
 
 /// Becomes a program that ends with the resource host `host`, in a network namespace. Returns only

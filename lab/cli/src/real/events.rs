@@ -1,8 +1,7 @@
 //! `looksalive events`, `logs` and `exec`: what happened in a lab, and commands on its nodes.
 
 use std::io::Write;
-use std::os::unix::process::ExitStatusExt;
-use std::process::Command;
+use std::os::unix::process::CommandExt;
 
 use admin::{Event, Request, Response};
 use anyhow::Context;
@@ -107,31 +106,13 @@ impl Exec {
             Ok(found) => found,
             Err(exit) => return Ok(exit),
         };
-        if local::status(&folder)?.backend == lab::Backend::Docker.label() {
-            let ended = lab::docker::execute(&folder, &node, &self.command)?;
-            let code = ended.code.and_then(|code| u8::try_from(code).ok());
-            return Ok(Exit::Of(code.unwrap_or(1)));
+        let ours = std::env::current_exe().context("cannot find the looksalive executable")?;
+        let launch = folder.launch(&node, self.command)?;
+        if launch.container.is_none() {
+            launch.check(&ours)?;
         }
-        let Some((program, arguments)) = self.command.split_first() else {
-            return Ok(Exit::Usage);
-        };
-        let namespace = folder.namespace(&node);
-        if namespace.exists() {
-            rhs::enter(&namespace)?;
-        }
-        // A process of the node, so that it freezes and ends with its machine.
-        let status = Command::new(program)
-            .args(arguments)
-            .current_dir(folder.node(&node))
-            .env(rhs::family::LAB, folder.uid().as_str())
-            .env(rhs::family::NODE, format!("{}/{node}", folder.uid()))
-            .status()
-            .with_context(|| format!("cannot run {program}"))?;
-        // As shells say that a signal has ended it.
-        let code = status.code().or(status.signal().map(|it| 128 + it));
-        Ok(Exit::Of(
-            code.and_then(|it| it.try_into().ok()).unwrap_or(1),
-        ))
+        // In place of this process, so that whatever ends it also ends the command.
+        Err(launch.command(&ours).exec()).context("cannot run the command")
     }
 }
 

@@ -24,6 +24,9 @@ pub(crate) struct Machine {
     /// A socket of others that is a port of this machine
     #[arg(long = "reach", value_name = "ADDRESS:PORT=PATH", value_parser = reach)]
     reaches: Vec<(SocketAddr, PathBuf)>,
+    /// The socket at which it accepts commands
+    #[arg(long, value_name = "PATH")]
+    commands: Option<PathBuf>,
     /// Arguments of our own program for what runs beside the machine's part
     #[arg(last = true)]
     beside: Vec<String>,
@@ -48,6 +51,7 @@ impl Machine {
             lab: self.lab,
             offers: self.offers,
             reaches: self.reaches,
+            commands: self.commands,
             beside: self.beside,
         };
         run_machine(options).context("the machine cannot run")?;

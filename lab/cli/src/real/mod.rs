@@ -26,6 +26,7 @@ mod rhs;
 mod shares;
 mod show;
 mod subject;
+mod supervise;
 mod target;
 mod up;
 
@@ -71,6 +72,7 @@ pub(crate) enum Command {
     Nic(nic::Nic),
     Rhs(rhs::Rhs),
     Machine(machine::Machine),
+    Supervise(supervise::Supervise),
 }
 
 impl Command {
@@ -103,6 +105,7 @@ impl Command {
             Self::Nic(command) => command.run(),
             Self::Rhs(command) => command.run(),
             Self::Machine(command) => command.run(),
+            Self::Supervise(command) => Ok(command.run()),
         }
     }
 

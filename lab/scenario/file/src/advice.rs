@@ -2,8 +2,10 @@
 //!
 //! They are not diagnostics: the file is right as it is, and they change no verdict or exit code.
 
+use base::restype::Hosted;
+
 use crate::Checked;
-use crate::model::{BackendKind, Lab};
+use crate::model::{BackendKind, Lab, Software};
 use crate::resolve::version::SCHEMA_VERSION;
 
 impl Checked {
@@ -46,14 +48,38 @@ impl Checked {
             (is_live && has_mtu).then(|| "`mtu`".to_owned()),
             (is_live && has_source).then(|| "`directory.time.source`".to_owned()),
         ];
+        let keys = joined(keys.into_iter().chain(ignored_software(lab, backend)), ", ")?;
         let (file, backend) = (self.source.name(), backend.label());
-        let keys = joined(keys, ", ")?;
         Some(format!("{file}: backend `{backend}` ignores {keys}"))
     }
 }
 
+/// The keys for the user's own software that the lab has and the backend does not act on.
+fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 8] {
+    let (no_containers, no_programs) =
+        (backend != BackendKind::Docker, backend == BackendKind::Sim);
+    let node = |has: fn(&Software) -> bool| lab.nodes.iter().any(|it| has(&it.software));
+    let resource = |property| lab.values_of(property).next().is_some();
+    let has_env = node(|it| !it.environment.is_empty()) || resource(Hosted::ENVIRONMENT);
+    let has_user = node(|it| it.user.is_some()) || resource(Hosted::USER);
+    let keys = [
+        ("image", no_containers && node(|it| it.image.is_some())),
+        (
+            "cap-add",
+            no_containers && node(|it| !it.capabilities.is_empty()),
+        ),
+        ("binds", no_programs && node(|it| !it.binds.is_empty())),
+        ("ports", no_programs && node(|it| !it.ports.is_empty())),
+        ("env", no_programs && has_env),
+        ("user", no_programs && has_user),
+        ("looks-alive", no_programs && resource(Hosted::LOOKS_ALIVE)),
+        ("is-alive", no_programs && resource(Hosted::IS_ALIVE)),
+    ];
+    keys.map(|(key, is_ignored)| is_ignored.then(|| format!("`{key}`")))
+}
+
 /// The texts that are there as one; nothing if there is none.
-fn joined(texts: [Option<String>; 3], between: &str) -> Option<String> {
+fn joined(texts: impl IntoIterator<Item = Option<String>>, between: &str) -> Option<String> {
     let texts: Vec<String> = texts.into_iter().flatten().collect();
     (!texts.is_empty()).then(|| texts.join(between))
 }

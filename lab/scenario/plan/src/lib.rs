@@ -58,6 +58,8 @@ pub struct Machine {
     pub name_servers: Vec<usize>,
     /// Services that it knows: command lines by name.
     pub services: BTreeMap<String, String>,
+    /// What its programs run in.
+    pub software: file::model::Software,
 }
 
 impl Machine {

@@ -1,8 +1,10 @@
 //! Where the programs of resources start and are found, on the backends that run them.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use base::LAB_DIRECTORY;
+use base::restype::Hosted;
 use file::model::{Lab, WorkingDirectory};
 
 /// Where programs start and are found.
@@ -13,16 +15,23 @@ pub struct Programs {
     /// The directory of the lab file, if the lab refers to something in it. Containers see no more
     /// of this computer than they need.
     pub lab_directory: Option<PathBuf>,
+    /// Where the relative sources of binds start: the directory of the lab file, if it has one.
+    pub file_directory: Option<PathBuf>,
+    /// The users that resources run their programs as.
+    pub users: BTreeSet<String>,
 }
 
 impl Programs {
     pub(crate) fn of(lab: &Lab) -> Self {
         let start_at_node = lab.backend.working_directory == WorkingDirectory::Node;
         let has_relative = start_at_node && lab.command_lines().into_iter().any(is_relative);
-        let is_needed = has_relative || lab.text.contains(LAB_DIRECTORY);
+        let has_image = lab.nodes.iter().any(|it| it.software.image.is_some());
+        let is_needed = has_relative || has_image || lab.text.contains(LAB_DIRECTORY);
         Self {
             start_at_node,
             lab_directory: lab.file_directory.clone().filter(|_| is_needed),
+            file_directory: lab.file_directory.clone(),
+            users: lab.values_of(Hosted::USER).map(str::to_owned).collect(),
         }
     }
 }

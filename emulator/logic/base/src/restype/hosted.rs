@@ -19,6 +19,17 @@ impl Hosted {
     /// The name under which a plug-in's command line is stored: with the resource if its type is
     /// Plug-in, with the type if that is a registered one.
     pub const PROGRAM: &'static str = "Program";
+    /// Who runs a generic resource's program. This property and the next four are ours, not those
+    /// of Windows Server; they are empty unless a lab file sets them.
+    pub const USER: &'static str = "ProgramUser";
+    /// Its environment variables, as a JSON object.
+    pub const ENVIRONMENT: &'static str = "ProgramEnvironment";
+    /// The command line of LooksAlive.
+    pub const LOOKS_ALIVE: &'static str = "LooksAliveCommand";
+    /// The command line of IsAlive.
+    pub const IS_ALIVE: &'static str = "IsAliveCommand";
+    /// How long these two may run, in milliseconds.
+    pub const CHECK_TIMEOUT: &'static str = "CheckTimeout";
 
     /// A resource with the defaults of its type. A type that is not built in is a registered one.
     #[must_use]

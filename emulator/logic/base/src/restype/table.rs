@@ -47,6 +47,22 @@ const WITH_DATABASE: &[P] = &[
     P::text("BackupPath").starts().applied(),
 ];
 
+const GENERIC_KEYS: &[&str] = &["memory", "user", "env", "check-timeout"];
+
+/// The properties of a generic type, and ours for running and checking its program.
+macro_rules! generic {
+    ($($property:expr),+ $(,)?) => {
+        &[
+            $($property,)+
+            P::text(Hosted::USER).unlisted().starts(),
+            P::text(Hosted::ENVIRONMENT).unlisted().starts(),
+            P::text(Hosted::LOOKS_ALIVE).unlisted().starts().optional_key("looks-alive"),
+            P::text(Hosted::IS_ALIVE).unlisted().starts().optional_key("is-alive"),
+            P::text(Hosted::CHECK_TIMEOUT).unlisted().starts(),
+        ]
+    };
+}
+
 macro_rules! types {
     ($($kind:ident $name:literal { $($field:ident: $value:expr,)* })+) => {
         /// A resource type.
@@ -216,10 +232,10 @@ types! {
     GenericApplication "Generic Application" {
         help: "needs `command`",
         runner: Runner::Program { command: "CommandLine", directory: "CurrentDirectory" },
-        keys: &["memory"],
+        keys: GENERIC_KEYS,
         looks_alive: &[Check::Process],
         group_type: Some((107, 70)),
-        properties: &[
+        properties: generic![
             P::text("CommandLine").starts().key("command"),
             P::text("CurrentDirectory").starts().optional_key("directory"),
             P::dword("InteractWithDesktop", 0, 1, 0).ignored(),
@@ -242,11 +258,11 @@ types! {
     GenericService "Generic Service" {
         help: "needs `service`",
         runner: Runner::Service { name: "ServiceName", arguments: "StartupParameters" },
-        keys: &["memory"],
+        keys: GENERIC_KEYS,
         looks_alive: &[Check::ServiceRunning],
         group_type: Some((108, 80)),
         online_ms: (150, 400),
-        properties: &[
+        properties: generic![
             P::text("ServiceName").starts().key("service"),
             P::text("StartupParameters").starts().applied(),
             P::dword("UseNetworkName", 0, 1, 0).ignored(),
@@ -255,10 +271,10 @@ types! {
     GenericScript "Generic Script" {
         help: "needs `script`",
         runner: Runner::Script { command: "ScriptFilepath" },
-        keys: &["memory"],
+        keys: GENERIC_KEYS,
         looks_alive: &[Check::OwnAnswer],
         group_type: Some((109, 90)),
-        properties: &[P::text("ScriptFilepath").starts().key("script")],
+        properties: generic![P::text("ScriptFilepath").starts().key("script")],
     }
     DhcpService "DHCP Service" {
         help: "needs `path` and a disk",

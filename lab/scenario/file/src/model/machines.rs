@@ -188,6 +188,8 @@ pub struct Node {
     pub processors: Option<u32>,
     /// Services that it knows: command lines by name.
     pub services: Vec<(String, String)>,
+    /// What its programs run in.
+    pub software: super::Software,
     /// Configured vote, 0 or 1 (`NodeWeight`).
     pub votes: u8,
     /// Free words for the reader.

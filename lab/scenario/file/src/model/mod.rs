@@ -16,6 +16,7 @@ mod report;
 mod resource;
 mod scenario;
 mod selector;
+mod software;
 mod storage;
 mod workload;
 
@@ -51,6 +52,7 @@ pub use scenario::{
     StepKind, UpDown, Ways,
 };
 pub use selector::{NicSelector, Selector};
+pub use software::{Bind, Port, Software};
 pub use storage::{
     Array, BlockSize, CacheLoss, Endpoint, EndpointHost, EndpointKind, Lun, LunFormat, LunRef,
     Portal, ReservationSupport,

@@ -1,5 +1,7 @@
 //! The programs that a lab's resources run on the backends with real processes.
 
+use base::restype::Hosted;
+
 use super::{Action, Lab, Resource, ResourceKind, Step, StepKind};
 
 /// Where programs start unless their resource has an absolute `directory`.
@@ -18,14 +20,27 @@ impl Lab {
     pub fn command_lines(&self) -> Vec<&str> {
         let services = self.nodes.iter().flat_map(|node| &node.services);
         let services = services.map(|(_, command)| command.as_str());
-        let resources = self.resources_with(&self.scenario).into_iter();
-        let programs = resources.filter_map(|resource| match &resource.kind {
-            ResourceKind::Hosted(hosted) => hosted.command_line(),
-            _ => None,
-        });
+        let programs = self.hosted().filter_map(Hosted::command_line);
+        let checks = [Hosted::LOOKS_ALIVE, Hosted::IS_ALIVE];
+        let checks = checks.into_iter().flat_map(|it| self.values_of(it));
         let types = self.cluster.resource_types.iter();
         let plug_ins = types.filter_map(|it| it.program.as_deref());
-        services.chain(programs).chain(plug_ins).collect()
+        let all = services.chain(programs).chain(checks).chain(plug_ins);
+        all.collect()
+    }
+
+    /// The values that resources have for a private property of [`Hosted`], where it is set.
+    pub fn values_of<'a>(&'a self, property: &'a str) -> impl Iterator<Item = &'a str> {
+        let values = self.hosted().map(|it| it.value(property));
+        values.filter(|it| !it.is_empty())
+    }
+
+    fn hosted(&self) -> impl Iterator<Item = &Hosted> {
+        let resources = self.resources_with(&self.scenario).into_iter();
+        resources.filter_map(|resource| match &resource.kind {
+            ResourceKind::Hosted(hosted) => Some(hosted),
+            _ => None,
+        })
     }
 
     /// The resources of the cluster, and those that these steps create.

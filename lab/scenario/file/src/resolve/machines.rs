@@ -6,7 +6,7 @@ use base::Generation;
 
 use super::addresses::{AddressBook, check_inside};
 use super::impairment::impairment;
-use super::{Scope, machine_kinds, name_list, services};
+use super::{Scope, machine_kinds, name_list, services, software};
 use crate::diagnostic::Diagnostic;
 use crate::model::{Adapter, Network, NetworkRole, Node, Site, Subnet};
 use crate::rule::Rule;
@@ -140,6 +140,7 @@ pub(crate) fn nodes(
         .map(|entry| places.node(entry, book, decoder))
         .collect();
     machine_kinds::check_order(file, &nodes, decoder);
+    software::check_ports(&nodes, decoder);
     nodes
 }
 
@@ -224,6 +225,7 @@ impl Places<'_> {
                 .map(|size| size.value.0),
             processors: processors(&layers, decoder),
             services: services::own(self.file, &layers, kind, decoder),
+            software: software::of_machine(&layers, decoder),
             votes: votes.map_or(1, |votes| check_votes(votes, decoder)),
             labels: labels(&layers),
         };

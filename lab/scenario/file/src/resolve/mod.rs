@@ -35,6 +35,7 @@ pub(crate) mod running;
 mod scenario;
 mod selector;
 mod services;
+mod software;
 mod start;
 mod storage;
 mod structure;

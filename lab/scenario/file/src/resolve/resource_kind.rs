@@ -106,7 +106,8 @@ impl Place<'_> {
         entry: &Entry<ResourceSpec>,
         decoder: &mut Decoder<'_>,
     ) -> Option<ResourceKind> {
-        let mut hosted = self.with_keys(Hosted::new(type_name), entry, decoder)?;
+        let hosted = self.with_keys(Hosted::new(type_name), entry, decoder)?;
+        let mut hosted = super::software::of_resource(hosted, &entry.value, decoder);
         let descriptor = hosted.kind().descriptor();
         for pair in entry.value.properties.iter().flat_map(|it| &it.entries) {
             let value = &pair.value.value.0;

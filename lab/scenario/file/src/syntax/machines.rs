@@ -10,8 +10,9 @@ use super::macros::{record, words};
 use super::number::Natural;
 use super::plain::{AnyScalar, Name, RackName};
 use super::quantity::ByteSize;
+use super::software::{Capability, ImageName, UserName};
 use super::{At, ImpairmentSpec, OneOrMany, Pairs, SelectorSpec, ServicesSpec};
-use crate::model::{HealthProbe, NetworkRole, NodeKind, Subnet};
+use crate::model::{Bind, HealthProbe, NetworkRole, NodeKind, Port, Subnet};
 
 record! {
     /// A fault domain.
@@ -100,6 +101,21 @@ record! {
         /// Services that it knows: command lines by name, which programs run on real backends; or a
         /// list of those that come with its kind, and no others. Replaces those of the profile.
         optional services: ServicesSpec,
+        /// The image of its container on backend `docker`, which is pulled if it is missing; left
+        /// out: the programs of this computer.
+        optional image: At<ImageName>,
+        /// Files and directories of this computer that it sees, as `SOURCE:TARGET[:ro]`. A relative
+        /// source starts at the lab file. Added to those of the profile.
+        optional binds: OneOrMany<At<Bind>>,
+        /// Environment variables of its programs. Added to those of the profile.
+        optional env: Pairs<At<AnyScalar>>,
+        /// Who runs its programs, as `USER[:GROUP]`; default the user of its image or of the lab.
+        optional user: At<UserName>,
+        /// TCP ports that are published on this computer, as `[ADDRESS:]HOST-PORT:PORT`; the
+        /// address is loopback by default.
+        optional ports: OneOrMany<At<Port>>,
+        /// More capabilities for its container, on backend `docker`. Added to those of the profile.
+        optional cap_add: OneOrMany<At<Capability>>,
         /// Machines that run before this one starts with the lab.
         optional needs: OneOrMany<NeedSpec>,
         /// When others that need it may start, for a member.
@@ -112,7 +128,7 @@ record! {
         optional labels: Pairs<At<AnyScalar>>,
     }
     later {
-        "probes", "image",
+        "probes",
         "+labels", "+services",
     }
 }

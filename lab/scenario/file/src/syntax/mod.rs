@@ -26,6 +26,7 @@ mod scenario;
 pub(crate) mod schemas;
 mod selector;
 mod services;
+mod software;
 mod storage;
 mod subject;
 mod words;

@@ -7,6 +7,7 @@ use super::macros::record;
 use super::number::Natural;
 use super::plain::{AnyScalar, Dependency, LunName, Name, ObjectName, Text};
 use super::quantity::{ByteSize, Retry};
+use super::software::UserName;
 use super::words::{MonitorWord, PublishWord};
 use super::{At, OneOrMany, Pairs, ResourceType, TypeName};
 use crate::model::OnFailure;
@@ -58,6 +59,21 @@ record! {
         optional script: At<Text>,
         /// For plug-in: the command line of a program that speaks the plug-in protocol.
         optional program: At<Text>,
+        /// For generic applications, services and scripts: who runs the program and its checks, as
+        /// `USER[:GROUP]`; default the `user` of the node.
+        optional user: At<UserName>,
+        /// For generic applications, services and scripts: environment variables, added to those of
+        /// the node.
+        optional env: Pairs<At<AnyScalar>>,
+        /// For generic applications, services and scripts: the command line of the quick health
+        /// check; exit code 0 is healthy.
+        optional looks_alive: At<Text>,
+        /// For generic applications, services and scripts: the command line of the thorough health
+        /// check; default that of `looks-alive`. Online is pending until it first succeeds.
+        optional is_alive: At<Text>,
+        /// How long the command of `looks-alive` or `is-alive` may run before it is killed and has
+        /// failed; default 10s.
+        optional check_timeout: At<Duration>,
         /// For programs, services and scripts: the memory that it needs on its node; Online fails
         /// where there is not so much left (error 1450). Backend `sim` only.
         optional memory: At<ByteSize>,
@@ -88,6 +104,8 @@ impl ResourceSpec {
             ("service", &self.service),
             ("script", &self.script),
             ("program", &self.program),
+            ("looks-alive", &self.looks_alive),
+            ("is-alive", &self.is_alive),
         ];
         keys.into_iter()
             .filter_map(|(key, it)| Some((key, it.as_ref()?)))
@@ -110,6 +128,14 @@ impl ResourceSpec {
                 span(self.continuously_available.as_ref()),
             ),
             ("memory", span(self.memory.as_ref())),
+            ("user", span(self.user.as_ref())),
+            (
+                "env",
+                self.env
+                    .iter()
+                    .find_map(|it| Some(it.entries.first()?.span)),
+            ),
+            ("check-timeout", span(self.check_timeout.as_ref())),
         ];
         let others = others.into_iter().filter_map(|(key, it)| Some((key, it?)));
         others.chain(self.texts().map(|(key, it)| (key, it.span)))

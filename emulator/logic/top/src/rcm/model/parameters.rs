@@ -142,7 +142,9 @@ fn values(parameters: &ResourceParameters) -> Vec<(&'static str, Value)> {
 
 fn hosted_values(hosted: &Hosted) -> Vec<(&'static str, Value)> {
     let declared = hosted.kind().descriptor().properties.iter();
-    let values = declared.filter(|it| it.starts).map(|property| {
+    let stored =
+        declared.filter(|it| it.starts && (it.listed || !hosted.value(it.name).is_empty()));
+    let values = stored.map(|property| {
         let text = hosted.value(property.name);
         let number = text.parse().ok().filter(|_| property.form != Form::Text);
         let value = number.map_or_else(|| Value::Text(text.to_owned()), Value::Dword);

@@ -1,0 +1,94 @@
+//! Health checks that are commands: `looks-alive` and `is-alive` of generic resources.
+
+use std::thread;
+use std::time::{Duration, Instant};
+
+use base::code;
+use top::rcm::EntryResult;
+use top::restype::Hosted;
+
+use super::{Instance, Work};
+use crate::family;
+use crate::program::{Program, Start};
+
+/// How long a command may run unless its resource has `check-timeout`.
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// The pause between two checks while Online is pending.
+const PROBE_EVERY: Duration = Duration::from_millis(200);
+
+impl Instance {
+    /// The result of an Online that has started everything. A program may need a while before it
+    /// serves, so Online is pending until its check first succeeds. Resource control applies the
+    /// pending timeout.
+    pub(super) fn await_health(&mut self) -> EntryResult {
+        if self.check_command(true).is_empty() {
+            return EntryResult::Success;
+        }
+        self.probes += 1;
+        self.awaited = Some(self.probes);
+        let _closed = self.to_myself.send(Work::Probe(self.probes));
+        EntryResult::Pending
+    }
+
+    /// Checks a resource whose Online is pending.
+    pub(super) fn probe(&mut self, probe: u64) {
+        if self.awaited != Some(probe) {
+            return;
+        }
+        if self.broken || !self.program.as_ref().is_none_or(Program::runs) {
+            eprintln!("{} ended before it was healthy", self.spec.name);
+            self.terminate();
+            let code = code::RESOURCE_FAILED;
+            self.shared
+                .finished(self.resource, EntryResult::Failure { code });
+        } else if self.run_check(true).is_ok() {
+            self.awaited = None;
+            self.shared.finished(self.resource, EntryResult::Success);
+        } else {
+            let to_myself = self.to_myself.clone();
+            thread::spawn(move || {
+                thread::sleep(PROBE_EVERY);
+                let _closed = to_myself.send(Work::Probe(probe));
+            });
+        }
+    }
+
+    /// Runs the command of IsAlive or of LooksAlive, if there is one.
+    pub(super) fn run_check(&self, thorough: bool) -> Result<(), u32> {
+        let command = self.check_command(thorough);
+        if command.is_empty() {
+            return Ok(());
+        }
+        let why = match self.exit_code_of(command) {
+            Ok(0) => return Ok(()),
+            Ok(code) => format!("exited with {code}"),
+            Err(why) => why,
+        };
+        eprintln!("{}: health check `{command}` {why}", self.spec.name);
+        Err(code::RESOURCE_FAILED)
+    }
+
+    /// A failed LooksAlive only leads to IsAlive, which therefore must not check less.
+    fn check_command(&self, thorough: bool) -> &str {
+        match self.value(Hosted::IS_ALIVE) {
+            command if thorough && !command.is_empty() => command,
+            _ => self.value(Hosted::LOOKS_ALIVE),
+        }
+    }
+
+    fn exit_code_of(&self, command: &str) -> Result<i32, String> {
+        let millis = self.value(Hosted::CHECK_TIMEOUT).parse();
+        let timeout = millis.map_or(TIMEOUT, Duration::from_millis);
+        let start = Start {
+            command_line: command.into(),
+            // A check is not an instance of the resource.
+            mark: family::command_mark(),
+            ..self.program_start(None)
+        };
+        let check = Program::start(&start, || {});
+        let check = check.map_err(|error| format!("cannot be started: {error}"))?;
+        let began = Instant::now();
+        let code = check.exit_code(|| began.elapsed() >= timeout);
+        code.ok_or_else(|| format!("did not finish within {timeout:?}"))
+    }
+}

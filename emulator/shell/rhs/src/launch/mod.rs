@@ -1,0 +1,146 @@
+//! The one way to start a command as a process of a machine: in its network and its mounts, with
+//! its environment and user, and reached by its power-off and pause.
+//!
+//! A [`Launch`] is carried out by `looksalive supervise`, which behaves like the command itself: it
+//! has its standard streams and its exit code, and passes signals on. Killing it kills everything
+//! that the command has started. What the command leaves running when it ends stays a process of
+//! the machine.
+
+mod enter;
+pub mod mounts;
+pub mod remote;
+mod supervisor;
+mod user;
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::{env, fs};
+
+use serde::{Deserialize, Serialize};
+
+use crate::family;
+
+pub use user::User;
+
+/// Environment variable with the path of the machine's [`Launch`] file.
+pub const MACHINE: &str = "LOOKSALIVE_MACHINE";
+/// Environment variable that hands a [`Launch`] to its supervisor. It is not an argument, so that
+/// `pgrep -f` and `pkill -f` find only the command itself.
+const LAUNCH: &str = "LOOKSALIVE_LAUNCH";
+/// The exit code of a command that could not be started, as in shells.
+const NOT_STARTED: u8 = 127;
+
+/// A command and where it runs. A lab stores one without a command for each of its machines.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Launch {
+    /// The program and its arguments. A relative path to the program starts at `directory`, or else
+    /// at the lab file.
+    pub words: Vec<String>,
+    /// The working directory, as the machine sees it.
+    pub directory: PathBuf,
+    /// Added to the environment of the command.
+    pub environment: BTreeMap<String, String>,
+    /// Added to the environment of the command and of its supervisor; see [`family`].
+    pub marks: BTreeMap<String, String>,
+    /// Who runs it, as `USER[:GROUP]`; absent: the caller.
+    pub user: Option<String>,
+    /// Paths that `user` can reach even if a directory above them is closed to others.
+    pub reachable: Vec<PathBuf>,
+    /// The process with whose end everything ends that the command has started.
+    pub owner: u32,
+    /// The machine's network namespace; absent: that of the caller.
+    pub network: Option<PathBuf>,
+    /// The process that holds the machine's mounts and host name; absent: those of the caller.
+    pub holder: Option<u32>,
+    /// The machine's cgroup, which is created when it is first needed.
+    pub cgroup: Option<PathBuf>,
+    /// The socket of the container that starts the command; absent: it starts here.
+    pub container: Option<PathBuf>,
+    /// Everything is prepared, but the command is not started.
+    pub is_dry_run: bool,
+}
+
+impl Launch {
+    /// Reads the file of a machine.
+    ///
+    /// # Errors
+    /// When it is missing or damaged.
+    pub fn read(path: &Path) -> io::Result<Self> {
+        Ok(serde_json::from_slice(&fs::read(path)?)?)
+    }
+
+    /// Writes the file of a machine.
+    ///
+    /// # Errors
+    /// When it cannot be written, or a path is not UTF-8.
+    pub fn write(&self, path: &Path) -> io::Result<()> {
+        fs::write(path, serde_json::to_vec(self)?)
+    }
+
+    /// The process that carries it out; `ours` is the program `looksalive`. A command that cannot
+    /// be started says why on standard error and exits with 127. Variables belong into
+    /// `environment`: those of the returned command do not reach a container.
+    #[must_use]
+    pub fn command(&self, ours: &Path) -> Command {
+        let mut command = Command::new(ours);
+        // Only a path that is not UTF-8 fails, and the supervisor reports an empty request.
+        let request = serde_json::to_string(self).unwrap_or_default();
+        command.arg("supervise").env(LAUNCH, request);
+        command.env(family::PROGRAM, family::command_mark());
+        command.envs(&self.marks);
+        command
+    }
+
+    /// Whether the command can be started; once it is, only its exit code would tell.
+    ///
+    /// # Errors
+    /// Why not: its program, directory or user is missing, or the machine has no power.
+    pub fn check(&self, ours: &Path) -> io::Result<()> {
+        if self.holder.is_none() && self.user.is_none() && self.container.is_none() {
+            return enter::find_program(self).map(drop);
+        }
+        let mut dry = self.clone();
+        dry.is_dry_run = true;
+        let output = dry.command(ours).stdin(Stdio::null()).output()?;
+        if output.status.success() {
+            return Ok(());
+        }
+        let why = String::from_utf8_lossy(&output.stderr);
+        Err(io::Error::other(why.trim_end()))
+    }
+}
+
+/// Carries out the [`Launch`] that this process was started with; returns the exit code. The
+/// process must have one thread.
+#[must_use]
+pub fn supervise() -> u8 {
+    let run = || {
+        let launch: Launch = serde_json::from_str(&env::var(LAUNCH).unwrap_or_default())?;
+        match &launch.container {
+            Some(socket) => remote::request(socket, &launch),
+            None => supervisor::run(&launch),
+        }
+    };
+    run().unwrap_or_else(|error| {
+        eprintln!("cannot start the command: {error}");
+        NOT_STARTED
+    })
+}
+
+/// Puts what was tried in front of an error.
+fn context<E: Into<io::Error>>(what: impl std::fmt::Display) -> impl FnOnce(E) -> io::Error {
+    move |error| {
+        let error = error.into();
+        io::Error::new(error.kind(), format!("{what}: {error}"))
+    }
+}
+
+/// The exit code of a process as shells give it: 128 and the number of a signal that ended it.
+#[must_use]
+pub fn exit_code(status: std::process::ExitStatus) -> u8 {
+    use std::os::unix::process::ExitStatusExt;
+    let code = status.code().or(status.signal().map(|it| 128 + it));
+    code.and_then(|it| it.try_into().ok()).unwrap_or(1)
+}

@@ -1,0 +1,299 @@
+//! The mounts and the host name of a machine that is not a container.
+//!
+//! A *holder* process creates them in namespaces of its own and keeps these as long as the lab
+//! exists; commands enter them. Mounts of this computer propagate into the machine, never out of
+//! it, and nothing is created in a directory of this computer.
+
+use std::fs::{self, File};
+use std::io::{self, BufRead};
+use std::os::fd::{AsRawFd, OwnedFd};
+use std::os::unix::fs::{MetadataExt, chown, symlink};
+use std::path::{Path, PathBuf};
+
+use rustix::fs::{Mode, OFlags, StatVfsMountFlags, statvfs};
+use rustix::mount::{
+    MountFlags, MountPropagationFlags as Propagation, UnmountFlags, mount, mount_bind_recursive,
+    mount_change, mount_move, mount_remount, unmount,
+};
+use rustix::process::{getegid, geteuid, pivot_root, umask};
+use rustix::thread::{UnshareFlags, unshare_unsafe};
+use serde::{Deserialize, Serialize};
+
+use super::{User, context};
+
+/// The umask for directories that lead to a mount.
+const OPEN_TO_READ: Mode = Mode::WGRP.union(Mode::WOTH);
+
+/// A file or directory of this computer that a machine sees. What is mounted on or below the source
+/// later shows at the target too (`rslave`), if the source is on a shared mount.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Bind {
+    /// On this computer; absolute. It has to exist before the machine is made.
+    pub source: PathBuf,
+    /// On the machine; absolute. It need not exist.
+    pub target: PathBuf,
+    /// The machine cannot change it. Mounts below it keep their own mode.
+    pub read_only: bool,
+}
+
+/// What a holder creates.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct View {
+    /// The machine's binds; one comes after those above it.
+    pub binds: Vec<Bind>,
+    /// Its host name; absent: that of this computer.
+    pub host_name: Option<String>,
+    /// Whether it has a `/run` of its own.
+    pub has_own_run: bool,
+    /// An empty directory in which copies of others are put together.
+    pub staging: PathBuf,
+}
+
+/// Reads a [`View`] as a line of JSON, creates it, prints an empty line, and returns when standard
+/// input ends. The process must have one thread.
+///
+/// # Errors
+/// When this user may not create namespaces, or a bind fails.
+pub fn hold() -> io::Result<()> {
+    let mut lines = io::stdin().lock().lines();
+    let view: View = serde_json::from_str(&lines.next().transpose()?.unwrap_or_default())?;
+    leave().map_err(context("cannot create a mount namespace"))?;
+    if let Some(name) = &view.host_name {
+        rustix::system::sethostname(name.as_bytes())?;
+    }
+    let mut builder = Builder {
+        staging: &view.staging,
+        shadows: Vec::new(),
+    };
+    builder.build(&view)?;
+    io::Write::write_all(&mut io::stdout(), b"\n")?;
+    lines.try_for_each(|line| line.map(drop))
+}
+
+/// Lets a user reach these paths, in a mount namespace of this process alone: a directory
+/// above them that is closed to that user is replaced by an open one that has nothing else.
+pub(super) fn make_reachable(paths: &[PathBuf], user: &User) -> io::Result<()> {
+    let is_closed = |it: &&Path| fs::metadata(it).is_ok_and(|it| !user.may_search(&it));
+    let closed_above = |path: &Path| {
+        let closed = path.ancestors().skip(1).filter(is_closed);
+        closed.last().map(Path::to_owned)
+    };
+    let is_needed = paths.iter().any(|it| closed_above(it).is_some());
+    // Where that is not allowed the command may still do without them.
+    if !is_needed || unshare(UnshareFlags::NEWNS).is_err() {
+        return Ok(());
+    }
+    mount_change("/", Propagation::DOWNSTREAM | Propagation::REC)?;
+    let mask = umask(OPEN_TO_READ);
+    let opened = paths
+        .iter()
+        .filter_map(|it| Some((it, Source::open(it).ok()?)));
+    let mut opened: Vec<_> = opened.collect();
+    opened.sort_by_key(|it| it.0);
+    for (path, source) in opened {
+        if let Some(closed) = closed_above(path) {
+            mount_tmpfs(&closed)?;
+        }
+        if !path.exists() {
+            create_like(&source.path(), path)?;
+            mount_bind_recursive(source.path(), path)?;
+        }
+    }
+    umask(mask);
+    Ok(())
+}
+
+/// Moves this process into namespaces of its own; without privileges through a user namespace, in
+/// which it keeps its ids.
+fn leave() -> io::Result<()> {
+    let (own, uid, gid) = (
+        UnshareFlags::NEWNS | UnshareFlags::NEWUTS,
+        geteuid(),
+        getegid(),
+    );
+    if unshare(own).is_err() {
+        unshare(own | UnshareFlags::NEWUSER)?;
+        fs::write("/proc/self/setgroups", "deny")?;
+        fs::write("/proc/self/uid_map", format!("{0} {0} 1", uid.as_raw()))?;
+        fs::write("/proc/self/gid_map", format!("{0} {0} 1", gid.as_raw()))?;
+    }
+    umask(OPEN_TO_READ);
+    Ok(mount_change(
+        "/",
+        Propagation::DOWNSTREAM | Propagation::REC,
+    )?)
+}
+
+#[expect(unsafe_code, reason = "with other flags it takes open files away")]
+fn unshare(namespaces: UnshareFlags) -> io::Result<()> {
+    // SAFETY: callers leave only namespaces behind; memory and open files stay as they are.
+    Ok(unsafe { unshare_unsafe(namespaces) }?)
+}
+
+struct Builder<'a> {
+    staging: &'a Path,
+    /// The devices of the file systems that belong to the machine alone.
+    shadows: Vec<u64>,
+}
+
+impl Builder<'_> {
+    fn build(&mut self, view: &View) -> io::Result<()> {
+        let root = Path::new("/");
+        // First, because files that were opened below the old root cannot be bound afterwards.
+        let is_new = |it: &Bind| !it.target.exists() && nearest_directory(&it.target) == root;
+        if view.binds.iter().any(is_new) {
+            self.shadow(root, |_| false)?;
+        }
+        let sources = view.binds.iter().map(|it| Source::open(&it.source));
+        let sources = sources.collect::<io::Result<Vec<_>>>()?;
+        if view.has_own_run && Path::new("/run").is_dir() {
+            self.shadow(Path::new("/run"), is_for_services)?;
+        }
+        for (bind, source) in view.binds.iter().zip(sources) {
+            let (from, to) = (bind.source.display(), bind.target.display());
+            let bound = self.bind(&source.path(), bind);
+            bound.map_err(context(format!("cannot bind {from} to {to}")))?;
+        }
+        Ok(())
+    }
+
+    fn bind(&mut self, source: &Path, bind: &Bind) -> io::Result<()> {
+        let target = &bind.target;
+        if !target.exists() {
+            let parent = nearest_directory(target);
+            if !self.shadows.contains(&fs::metadata(&parent)?.dev()) {
+                self.shadow(&parent, |_| false)?;
+            }
+            let _no_dangling_link = fs::remove_file(target);
+            create_like(source, target)?;
+        }
+        mount_bind_recursive(source, target)?;
+        if bind.read_only {
+            mount_remount(
+                target,
+                MountFlags::BIND | MountFlags::RDONLY | locked(target)?,
+                "",
+            )?;
+        }
+        Ok(())
+    }
+
+    /// Covers a directory with a tmpfs that has the same entries, so that more can be added. Those
+    /// that `is_emptied` selects become empty directories of the machine's own.
+    fn shadow(&mut self, directory: &Path, is_emptied: fn(&Path) -> bool) -> io::Result<()> {
+        let copied = self.copy(directory, is_emptied).and_then(|()| {
+            if directory.parent().is_some() {
+                return Ok(mount_move(self.staging, directory)?);
+            }
+            std::env::set_current_dir(self.staging)?;
+            pivot_root(".", ".")?;
+            unmount(".", UnmountFlags::DETACH)?;
+            std::env::set_current_dir("/")
+        });
+        copied.map_err(context(format!("cannot shadow {}", directory.display())))
+    }
+
+    fn copy(&mut self, directory: &Path, is_emptied: fn(&Path) -> bool) -> io::Result<()> {
+        let staging = self.staging;
+        mount_tmpfs(staging)?;
+        // Otherwise the copy of the entry that it is below would contain it.
+        mount_change(staging, Propagation::UNBINDABLE)?;
+        self.shadows.push(fs::metadata(staging)?.dev());
+        for entry in fs::read_dir(directory)? {
+            let entry = entry?;
+            let (old, new) = (entry.path(), staging.join(entry.file_name()));
+            match copy_entry(&old, &new, is_emptied(&old)) {
+                // It was removed meanwhile, or this user could not use it anyway.
+                Err(_) if fs::metadata(&old).is_err() => {}
+                copied => copied?,
+            }
+        }
+        copy_rights(directory, staging)?;
+        Ok(mount_change(staging, Propagation::PRIVATE)?)
+    }
+}
+
+fn copy_entry(old: &Path, new: &Path, is_emptied: bool) -> io::Result<()> {
+    if old.is_symlink() {
+        return symlink(fs::read_link(old)?, new);
+    }
+    create_like(old, new)?;
+    match is_emptied {
+        true => copy_rights(old, new),
+        false => Ok(mount_bind_recursive(old, new)?),
+    }
+}
+
+/// Whether services keep their sockets and locks in this entry of `/run`: it is a directory that
+/// belongs to one of them, such as `postgresql`, or to everybody, such as `lock`.
+fn is_for_services(path: &Path) -> bool {
+    let id = |path| fs::symlink_metadata(path).ok().map(|it| it.uid());
+    let is_of_system = id(path) == id(Path::new("/run")) || path.ends_with("user");
+    // In a user namespace all other owners look the same, but their directories are often shared
+    // with a group.
+    let is_shared = |it: fs::Metadata| it.is_dir() && (!is_of_system || it.mode() & 0o022 != 0);
+    fs::symlink_metadata(path).is_ok_and(is_shared)
+}
+
+/// The nearest directory above a path that exists, without symbolic links.
+fn nearest_directory(path: &Path) -> PathBuf {
+    let found = path
+        .ancestors()
+        .skip(1)
+        .find_map(|it| it.canonicalize().ok());
+    found.unwrap_or_else(|| "/".into())
+}
+
+/// Creates an empty directory or file, on which `model` can be mounted.
+fn create_like(model: &Path, path: &Path) -> io::Result<()> {
+    if model.is_dir() {
+        return fs::create_dir_all(path);
+    }
+    path.parent().map_or(Ok(()), fs::create_dir_all)?;
+    File::create(path).map(drop)
+}
+
+fn copy_rights(from: &Path, to: &Path) -> io::Result<()> {
+    let rights = fs::metadata(from)?;
+    // A user namespace has no other owners.
+    let _unmapped = chown(to, Some(rights.uid()), Some(rights.gid()));
+    fs::set_permissions(to, rights.permissions())
+}
+
+fn mount_tmpfs(at: &Path) -> io::Result<()> {
+    Ok(mount(
+        "looksalive",
+        at,
+        "tmpfs",
+        MountFlags::NOSUID,
+        c"mode=755",
+    )?)
+}
+
+/// The flags of a mount that a remount has to repeat; a user namespace may not drop them.
+fn locked(path: &Path) -> io::Result<MountFlags> {
+    let has = statvfs(path)?.f_flag;
+    let flags = [
+        (StatVfsMountFlags::NOSUID, MountFlags::NOSUID),
+        (StatVfsMountFlags::NODEV, MountFlags::NODEV),
+        (StatVfsMountFlags::NOEXEC, MountFlags::NOEXEC),
+    ];
+    let kept = flags.into_iter().filter(|it| has.contains(it.0));
+    Ok(kept.map(|it| it.1).collect())
+}
+
+/// A file or directory that can be bound even after something has covered its path.
+struct Source(OwnedFd);
+
+impl Source {
+    fn open(path: &Path) -> io::Result<Self> {
+        let opened = rustix::fs::open(path, OFlags::PATH | OFlags::CLOEXEC, Mode::empty());
+        opened
+            .map(Self)
+            .map_err(context(format!("cannot open {}", path.display())))
+    }
+
+    fn path(&self) -> PathBuf {
+        format!("/proc/self/fd/{}", self.0.as_raw_fd()).into()
+    }
+}

@@ -1,0 +1,118 @@
+//! Commands in containers. The container's first process starts them, which is much faster than
+//! the engine's `exec` and lets the caller kill them.
+//!
+//! The caller sends one byte with its three standard streams, then the [`Launch`] as a line of
+//! JSON. The container answers one byte when it has the request, and one with the exit code.
+//! Closing the connection kills the command.
+
+use std::io::{self, BufRead, BufReader, IoSlice, IoSliceMut, Read, Write};
+use std::mem::MaybeUninit;
+use std::net::Shutdown;
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
+use std::os::unix::process::CommandExt;
+use std::path::Path;
+use std::process::Child;
+use std::thread;
+use std::time::Duration;
+
+use rustix::net::{
+    RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, SendAncillaryBuffer,
+    SendAncillaryMessage, SendFlags, recvmsg, sendmsg,
+};
+use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
+use rustix::stdio::{stderr, stdin, stdout};
+
+use super::supervisor::KILLED;
+use super::{Launch, exit_code};
+
+/// How long a container may take to accept a command.
+const ACCEPT_MAX: Duration = Duration::from_secs(10);
+/// The longest request in bytes; the kernel allows no longer environment variable.
+const REQUEST_MAX: u64 = 128 << 10;
+
+/// Has the container behind a socket run a command; returns its exit code.
+pub(super) fn request(socket: &Path, launch: &Launch) -> io::Result<u8> {
+    let no_power = |_| io::Error::other("the machine has no power");
+    let mut stream = UnixStream::connect(socket).map_err(no_power)?;
+    send_streams(&stream)?;
+    stream.write_all(format!("{}\n", serde_json::to_string(launch)?).as_bytes())?;
+    let mut answer = [0];
+    stream.set_read_timeout(Some(ACCEPT_MAX))?;
+    let paused = |_| io::Error::other("the machine does not answer; is it paused?");
+    stream.read_exact(&mut answer).map_err(paused)?;
+    stream.set_read_timeout(None)?;
+    // Without an answer the machine has lost its power.
+    Ok(stream
+        .read_exact(&mut answer)
+        .map_or(KILLED, |()| answer[0]))
+}
+
+/// Runs the command of one connection in this container; `ours` is the program `looksalive`.
+///
+/// # Errors
+/// When the request is malformed, or its caller has gone.
+pub fn serve(mut stream: UnixStream, ours: &Path) -> io::Result<()> {
+    let [input, output, errors] = receive_streams(&stream)?;
+    let mut line = String::new();
+    BufReader::new((&stream).take(REQUEST_MAX)).read_line(&mut line)?;
+    let launch = Launch {
+        container: None,
+        owner: std::process::id(),
+        ..serde_json::from_str(&line)?
+    };
+    // Fails if the caller gave up while the machine was paused.
+    stream.write_all(&[0])?;
+    let mut command = launch.command(ours);
+    command.stdin(input).stdout(output).stderr(errors);
+    let child = command.process_group(0).spawn()?;
+    drop(command);
+    let code = wait(child, &stream);
+    stream.write_all(&[code])
+}
+
+/// Waits for a command, and kills it when its caller goes.
+fn wait(mut child: Child, mut caller: &UnixStream) -> u8 {
+    let (pid, stream) = (Pid::from_child(&child), caller);
+    thread::scope(|scope| {
+        scope.spawn(move || {
+            let _closed = caller.read(&mut [0]);
+            let _ended = kill_process(pid, Signal::KILL);
+        });
+        // Without reaping, so that the number stays its own until the other thread has ended.
+        let _status = waitid(
+            WaitId::Pid(pid),
+            WaitIdOptions::EXITED | WaitIdOptions::NOWAIT,
+        );
+        let _closed = stream.shutdown(Shutdown::Read);
+    });
+    child.wait().map_or(KILLED, exit_code)
+}
+
+fn send_streams(stream: &UnixStream) -> io::Result<()> {
+    let streams = [stdin(), stdout(), stderr()];
+    let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(3))];
+    let mut control = SendAncillaryBuffer::new(&mut space);
+    control.push(SendAncillaryMessage::ScmRights(&streams));
+    sendmsg(
+        stream,
+        &[IoSlice::new(&[0])],
+        &mut control,
+        SendFlags::NOSIGNAL,
+    )?;
+    Ok(())
+}
+
+fn receive_streams(stream: &UnixStream) -> io::Result<[OwnedFd; 3]> {
+    let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(3))];
+    let mut control = RecvAncillaryBuffer::new(&mut space);
+    let mut byte = [0];
+    let bytes = &mut [IoSliceMut::new(&mut byte)];
+    recvmsg(stream, bytes, &mut control, RecvFlags::CMSG_CLOEXEC)?;
+    let streams: Vec<OwnedFd> = match control.drain().next() {
+        Some(RecvAncillaryMessage::ScmRights(streams)) => streams.collect(),
+        _ => Vec::new(),
+    };
+    let malformed = |_| io::Error::other("the request has no standard streams");
+    streams.try_into().map_err(malformed)
+}

@@ -1,0 +1,185 @@
+//! The two processes above a command.
+//!
+//! The *supervisor* is the command's parent and a subreaper: a daemon that leaves its session and
+//! overwrites its environment is still its descendant, and so is found. It stays as long as any
+//! descendant does. The *proxy* is the process that the caller started. It ends with the command,
+//! so that the caller gets the exit code without waiting for daemons.
+
+use std::fs::File;
+use std::io::{self, Read, Write};
+use std::os::fd::AsFd;
+use std::os::unix::net::UnixStream;
+use std::os::unix::process::ExitStatusExt;
+use std::process::{ExitStatus, exit};
+
+use nix::sys::signal::{SigSet, Signal as Blocked};
+use nix::sys::signalfd::{SfdFlags, SignalFd};
+use nix::unistd::ForkResult;
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::process::{
+    Pid, PidfdFlags, Signal, WaitOptions, getpid, kill_process, pidfd_open, wait, waitpid,
+};
+use rustix::{stdio, thread};
+
+use super::{Launch, NOT_STARTED, enter, exit_code};
+use crate::family;
+
+/// The exit code of a command that was killed.
+pub(super) const KILLED: u8 = 128 + 9;
+/// How often the owner is polled where the kernel cannot report its end.
+const POLL_EVERY: Timespec = Timespec {
+    tv_sec: 0,
+    tv_nsec: 100_000_000,
+};
+/// The signals that are passed on to the command, and the one that reports a child's end.
+const HANDLED: [Blocked; 7] = [
+    Blocked::SIGTERM,
+    Blocked::SIGINT,
+    Blocked::SIGHUP,
+    Blocked::SIGQUIT,
+    Blocked::SIGUSR1,
+    Blocked::SIGUSR2,
+    Blocked::SIGCHLD,
+];
+
+/// Runs a command; returns its exit code in the proxy.
+pub(super) fn run(launch: &Launch) -> io::Result<u8> {
+    let handled = SigSet::from_iter(HANDLED);
+    handled.thread_block()?;
+    // A signalfd reports the signals of whichever process reads it.
+    let signals = SignalFd::with_flags(&handled, SfdFlags::SFD_CLOEXEC | SfdFlags::SFD_NONBLOCK)?;
+    let (near, far) = UnixStream::pair()?;
+    thread::set_name(family::PROXY)?;
+    if let Some(supervisor) = fork()? {
+        drop(far);
+        return proxy(supervisor, &near, &signals);
+    }
+    drop(near);
+    thread::set_name(family::SUPERVISOR)?;
+    family::adopt();
+    let parent = getpid();
+    let Some(command) = fork()? else {
+        handled.thread_unblock()?;
+        if let Err(error) = enter::execute(launch, parent) {
+            eprintln!("{error}");
+            exit(NOT_STARTED.into());
+        }
+        exit(0);
+    };
+    let supervisor = Supervisor {
+        running: Some((command, far)),
+        signals,
+    };
+    supervisor.run(launch.owner)?;
+    exit(0)
+}
+
+/// The child's number in the parent, nothing in the child.
+#[expect(unsafe_code, reason = "a subreaper has to be a process of its own")]
+fn fork() -> io::Result<Option<Pid>> {
+    // SAFETY: `supervise` is called in a process with one thread, and starts no other.
+    Ok(match unsafe { nix::unistd::fork() }? {
+        ForkResult::Parent { child } => Pid::from_raw(child.as_raw()),
+        ForkResult::Child => None,
+    })
+}
+
+fn proxy(supervisor: Pid, mut line: &UnixStream, signals: &SignalFd) -> io::Result<u8> {
+    close_streams()?;
+    while !wait_for(&[line.as_fd(), signals.as_fd()], None)[0] {
+        pass_on(signals, Some(supervisor));
+    }
+    let mut report = [KILLED, 0];
+    // Without a report the supervisor was killed, and the command with it.
+    let _killed = line.read_exact(&mut report);
+    let [code, supervisor_stays] = report;
+    if supervisor_stays == 0 {
+        let _reaped = waitpid(Some(supervisor), WaitOptions::empty());
+    }
+    Ok(code)
+}
+
+struct Supervisor {
+    /// The command and the line to the proxy, until the command has ended.
+    running: Option<(Pid, UnixStream)>,
+    signals: SignalFd,
+}
+
+impl Supervisor {
+    /// Returns when it has no descendants any more.
+    fn run(mut self, owner: u32) -> io::Result<()> {
+        close_streams()?;
+        let pid = i32::try_from(owner).ok().and_then(Pid::from_raw);
+        let owner_fd = pid.and_then(|it| pidfd_open(it, PidfdFlags::empty()).ok());
+        let timeout = owner_fd.is_none().then_some(&POLL_EVERY);
+        while self.reap() {
+            let mut watched = vec![self.signals.as_fd()];
+            watched.extend(owner_fd.as_ref().map(AsFd::as_fd));
+            watched.extend(self.running.as_ref().map(|it| it.1.as_fd()));
+            let has_ended = wait_for(&watched, timeout)[1..].contains(&true);
+            if has_ended || (owner_fd.is_none() && family::is_ending(owner)) {
+                self.kill();
+                break;
+            }
+            pass_on(&self.signals, self.running.as_ref().map(|it| it.0));
+        }
+        Ok(())
+    }
+
+    /// Reaps the children that have ended and reports the command's end; whether any are left.
+    fn reap(&mut self) -> bool {
+        let mut code = None;
+        let any_left = loop {
+            match wait(WaitOptions::NOHANG) {
+                Ok(Some((pid, status))) if self.running.as_ref().is_some_and(|it| it.0 == pid) => {
+                    code = Some(exit_code(ExitStatus::from_raw(status.as_raw())));
+                }
+                Ok(Some(_)) => {}
+                Ok(None) => break true,
+                Err(_) => break false,
+            }
+        };
+        if let Some(code) = code
+            && let Some((_, mut line)) = self.running.take()
+        {
+            let _proxy_gone = line.write_all(&[code, any_left.into()]);
+        }
+        any_left
+    }
+
+    fn kill(&self) {
+        if let Some((command, _)) = &self.running {
+            let _ended = kill_process(*command, Signal::KILL);
+        }
+        if let Ok(mark) = std::env::var(family::PROGRAM) {
+            family::kill_programs(family::PROGRAM, &mark);
+        }
+    }
+}
+
+/// Waits until one of these can be read or is closed; which ones.
+fn wait_for(watched: &[std::os::fd::BorrowedFd<'_>], timeout: Option<&Timespec>) -> Vec<bool> {
+    let polled = watched.iter().map(|it| PollFd::new(it, PollFlags::IN));
+    let mut polled: Vec<_> = polled.collect();
+    let _interrupted = poll(&mut polled, timeout);
+    polled.iter().map(|it| !it.revents().is_empty()).collect()
+}
+
+/// Passes on the signals that processes have sent. Those of a terminal reach the command directly.
+fn pass_on(signals: &SignalFd, to: Option<Pid>) {
+    while let Ok(Some(info)) = signals.read_signal() {
+        let number = i32::try_from(info.ssi_signo).ok();
+        let signal = number.and_then(Signal::from_named_raw);
+        if let Some((to, signal)) = to.zip(signal).filter(|_| info.ssi_code <= 0) {
+            let _ended = kill_process(to, signal);
+        }
+    }
+}
+
+/// Whoever reads the command's output must see its end when the command closes it.
+fn close_streams() -> io::Result<()> {
+    let null = File::options().read(true).write(true).open("/dev/null")?;
+    stdio::dup2_stdin(&null)?;
+    stdio::dup2_stdout(&null)?;
+    Ok(stdio::dup2_stderr(&null)?)
+}

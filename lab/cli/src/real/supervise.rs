@@ -1,0 +1,25 @@
+//! `looksalive supervise`: runs a command as a process of a machine, or holds a machine's mounts.
+
+use clap::Args;
+use rhs::launch;
+
+use crate::exit::Exit;
+
+/// Internal: runs a command on a machine of a lab
+#[derive(Debug, Args)]
+#[command(hide = true)]
+pub(crate) struct Supervise {
+    /// Hold the mounts of a machine instead
+    #[arg(long)]
+    hold: bool,
+}
+
+impl Supervise {
+    pub(crate) fn run(self) -> Exit {
+        if !self.hold {
+            return Exit::Of(launch::supervise());
+        }
+        let held = launch::mounts::hold().inspect_err(|error| eprintln!("{error}"));
+        held.map_or(Exit::NotBuilt, |()| Exit::Good)
+    }
+}

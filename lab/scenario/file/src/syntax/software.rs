@@ -1,0 +1,172 @@
+//! The single values that describe the user's own software: images, binds, ports, users and
+//! capabilities.
+
+use std::borrow::Cow;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::num::NonZeroU16;
+use std::path::{Component, Path};
+
+use serde_json::{Value as Json, json};
+
+use super::decode::{Plain, Problem, Scalar};
+use super::macros::text_form;
+use crate::model::{Bind, Port};
+use crate::nearest::nearest;
+use crate::rule::Rule;
+
+/// The name of a container image.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct ImageName(pub(crate) String);
+
+text_form!(
+    ImageName,
+    "ImageName",
+    "an image as `[REGISTRY/]NAME[:TAG]`",
+    r"^[A-Za-z0-9][A-Za-z0-9_.:/@-]*$",
+    |text| {
+        let fits = |it: char| it.is_ascii_alphanumeric() || "_.:/@-".contains(it);
+        let starts_well = text.starts_with(|it: char| it.is_ascii_alphanumeric());
+        if starts_well && text.chars().all(fits) && !text.contains("..") {
+            return Ok(Self(text.to_owned()));
+        }
+        Err(invalid(text, "image", "write it as in `postgres:17`"))
+    }
+);
+
+text_form!(
+    Bind,
+    "Bind",
+    "a bind as `SOURCE:TARGET[:ro]`",
+    r"^[^:]+:/[^:]+(:(ro|rw))?$",
+    bind
+);
+
+fn bind(text: &str) -> Result<Bind, Problem> {
+    let problem = |hint| invalid(text, "bind", hint);
+    let (source, target, read_only) = match text.split(':').collect::<Vec<_>>()[..] {
+        [source, target] | [source, target, "rw"] if !source.is_empty() => (source, target, false),
+        [source, target, "ro"] if !source.is_empty() => (source, target, true),
+        _ => return Err(problem("write `SOURCE:TARGET` or `SOURCE:TARGET:ro`")),
+    };
+    let target = Path::new(target);
+    let goes_up = target.components().any(|it| it == Component::ParentDir);
+    if !target.is_absolute() || target.parent().is_none() || goes_up {
+        let hint = "the target is an absolute path below `/`, without `..`";
+        return Err(problem(hint));
+    }
+    Ok(Bind {
+        source: source.into(),
+        target: target.components().collect(),
+        read_only,
+    })
+}
+
+text_form!(
+    Port,
+    "Port",
+    "a published port as `[ADDRESS:]HOST-PORT:PORT`",
+    r"^(.+:)?[0-9]+:[0-9]+(/tcp)?$",
+    port
+);
+
+fn port(text: &str) -> Result<Port, Problem> {
+    if text.ends_with("/udp") || text.ends_with("/sctp") {
+        let message = "only TCP ports can be published";
+        return Err(Problem::new(Rule::NotSupported, message));
+    }
+    let number = |it: &str| it.parse().ok().map(NonZeroU16::get);
+    let read = || {
+        let (host, machine) = text.strip_suffix("/tcp").unwrap_or(text).rsplit_once(':')?;
+        let host = match number(host) {
+            Some(port) => SocketAddr::from((Ipv4Addr::LOCALHOST, port)),
+            None => host.parse().ok().filter(|it: &SocketAddr| it.port() != 0)?,
+        };
+        let machine = number(machine)?;
+        Some(Port { host, machine })
+    };
+    let hint = "write `15432:5432`, or `0.0.0.0:15432:5432` to listen beyond loopback";
+    read().ok_or_else(|| invalid(text, "port mapping", hint))
+}
+
+/// `USER[:GROUP]`, each by name or number.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct UserName(pub(crate) String);
+
+impl Plain for UserName {
+    fn what() -> String {
+        "a user as `USER[:GROUP]`".to_owned()
+    }
+    fn schema_id() -> Cow<'static, str> {
+        "UserName".into()
+    }
+    fn schema() -> Json {
+        json!({ "type": ["string", "integer"], "pattern": r"^[^:\s]+(:[^:\s]+)?$", "minimum": 0 })
+    }
+    fn read(scalar: &Scalar<'_>) -> Result<Self, Problem> {
+        let text = scalar.text;
+        let is_name = |it: &str| !it.is_empty() && !it.contains(char::is_whitespace);
+        if text.split(':').count() <= 2 && text.split(':').all(is_name) {
+            return Ok(Self(text.to_owned()));
+        }
+        Err(invalid(text, "user", "write `postgres` or `999:999`"))
+    }
+}
+
+/// A capability of Linux, in capitals and without `CAP_`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Capability(pub(crate) String);
+
+/// The names in capabilities(7), and the engines' name for all of them.
+const CAPABILITIES: &str = "ALL AUDIT_CONTROL AUDIT_READ AUDIT_WRITE BLOCK_SUSPEND BPF \
+    CHECKPOINT_RESTORE CHOWN DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID IPC_LOCK IPC_OWNER KILL \
+    LEASE LINUX_IMMUTABLE MAC_ADMIN MAC_OVERRIDE MKNOD NET_ADMIN NET_BIND_SERVICE NET_BROADCAST \
+    NET_RAW PERFMON SETFCAP SETGID SETPCAP SETUID SYSLOG SYS_ADMIN SYS_BOOT SYS_CHROOT SYS_MODULE \
+    SYS_NICE SYS_PACCT SYS_PTRACE SYS_RAWIO SYS_RESOURCE SYS_TIME SYS_TTY_CONFIG WAKE_ALARM";
+
+text_form!(
+    Capability,
+    "Capability",
+    "a capability such as `SYS_PTRACE`",
+    r"^[A-Za-z_]+$",
+    |text| {
+        let name = text.to_ascii_uppercase();
+        let name = name.strip_prefix("CAP_").unwrap_or(&name);
+        if CAPABILITIES.split(' ').any(|it| it == name) {
+            return Ok(Self(name.to_owned()));
+        }
+        let hint = match nearest(name, CAPABILITIES.split(' ')) {
+            Some(near) => format!("did you mean `{near}`?"),
+            None => "`man capabilities` lists them".to_owned(),
+        };
+        Err(invalid(text, "capability", &hint))
+    }
+);
+
+fn invalid(text: &str, what: &str, hint: &str) -> Problem {
+    Problem::new(Rule::BadValue, format!("`{text}` is not a valid {what}")).hint(hint)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_bind_has_a_source_an_absolute_target_and_perhaps_a_mode() {
+        let read = bind("conf:/etc/app/:ro").ok().unwrap();
+        assert_eq!(read.target.as_os_str(), "/etc/app");
+        assert!(read.read_only && !bind("conf:/a").ok().unwrap().read_only);
+        for text in ["conf", ":/a", "a:b", "a:/", "a:/b/../c", "a:/b:z"] {
+            assert!(bind(text).is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_port_is_published_on_loopback_unless_it_has_an_address() {
+        let host = |text| port(text).ok().map(|it| it.host.to_string());
+        assert_eq!(host("80:8080/tcp").as_deref(), Some("127.0.0.1:80"));
+        assert_eq!(host("[::1]:80:8080").as_deref(), Some("[::1]:80"));
+        for text in ["80", "0:80", "80:0", "80:70000", "53:53/udp", "1-2:1-2"] {
+            assert_eq!(host(text), None, "{text}");
+        }
+    }
+}

@@ -1,0 +1,34 @@
+//! The files and directories of this computer that a machine sees, on every backend.
+
+use std::path::{Path, PathBuf};
+
+use plan::{Machine, Plan};
+
+pub(crate) use rhs::launch::mounts::Bind;
+
+/// The binds of a machine, a member or not, in the order in which they are mounted. Their sources
+/// have to exist before the machines are made. The lab file's binds override the lab's own.
+pub(crate) fn of(plan: &Plan, machine: &Machine) -> Vec<Bind> {
+    let mut binds: Vec<Bind> = of_lab_file(plan, machine).collect();
+    binds.sort_by(|one, other| one.target.cmp(&other.target));
+    binds.dedup_by(|later, first| later.target == first.target);
+    binds
+}
+
+/// Those under the machine's `binds`, with absolute sources.
+pub(crate) fn of_lab_file(plan: &Plan, machine: &Machine) -> impl Iterator<Item = Bind> {
+    machine.software.binds.iter().map(|it| Bind {
+        source: absolute(&it.source, plan.programs.file_directory.as_deref()),
+        target: it.target.clone(),
+        read_only: it.read_only,
+    })
+}
+
+fn absolute(source: &Path, file_directory: Option<&Path>) -> PathBuf {
+    let below_home = source.strip_prefix("~").ok().zip(std::env::home_dir());
+    let path = match below_home {
+        Some((rest, home)) => home.join(rest),
+        None => file_directory.unwrap_or(Path::new(".")).join(source),
+    };
+    path.canonicalize().unwrap_or(path)
+}

@@ -1,0 +1,98 @@
+//! The cgroups (version 2) of a lab on `local`, where this user may create some.
+//!
+//! Supervisors keep track of a machine's processes everywhere. A cgroup also does when the
+//! supervisors themselves were killed, as by `pkill -9`, so that `gc` still finds every daemon.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use rhs::family;
+use rustix::fs::{Access, access};
+use rustix::process::{Pid, Signal, getpid};
+
+use crate::Uid;
+
+/// Environment variable: with the value `off`, labs create no cgroups.
+const SWITCH: &str = "LOOKSALIVE_CGROUPS";
+/// How long killed processes may take to leave their cgroup.
+const KILL_MAX: Duration = Duration::from_secs(2);
+
+/// Where the cgroup of a lab would be: below that of this process.
+///
+/// # Errors
+/// Why it cannot have one.
+pub(crate) fn of_lab(lab: &Uid) -> Result<PathBuf, String> {
+    Ok(own()?.join(name(lab)))
+}
+
+/// The cgroup of this process, if it may create others below it.
+///
+/// # Errors
+/// Why not.
+pub(crate) fn own() -> Result<PathBuf, String> {
+    if std::env::var_os(SWITCH).is_some_and(|it| it == "off") {
+        return Err(format!("{SWITCH} is off"));
+    }
+    let own = find_own().ok_or("no cgroup2 file system is mounted")?;
+    let may_write = |path: &Path| access(path, Access::WRITE_OK);
+    let allowed = may_write(&own).and_then(|()| may_write(&own.join("cgroup.procs")));
+    allowed.map_err(|why| format!("{}: {why}", own.display()))?;
+    Ok(own)
+}
+
+/// The other processes in a cgroup and in those below it.
+pub(crate) fn processes(cgroup: &Path) -> Vec<Pid> {
+    let listed = fs::read_to_string(cgroup.join("cgroup.procs")).unwrap_or_default();
+    let own = listed
+        .lines()
+        .filter_map(|it| Pid::from_raw(it.parse().ok()?));
+    let below = children(cgroup).flat_map(|it| processes(&it));
+    own.chain(below).filter(|it| *it != getpid()).collect()
+}
+
+/// Kills these processes and waits for their end.
+pub(crate) fn kill(cgroup: &Path) {
+    let until = Instant::now() + KILL_MAX;
+    loop {
+        let left = processes(cgroup);
+        family::signal(&left, Signal::KILL);
+        if left.is_empty() || Instant::now() >= until {
+            return;
+        }
+        std::thread::sleep(Duration::from_millis(2));
+    }
+}
+
+/// Kills what is in the cgroup of a lab, and removes it.
+pub(crate) fn remove(lab: &Uid, cgroup: &Path) {
+    if cgroup.ends_with(name(lab)) {
+        kill(cgroup);
+        remove_empty(cgroup);
+    }
+}
+
+fn remove_empty(cgroup: &Path) {
+    children(cgroup).for_each(|it| remove_empty(&it));
+    let _never_created = fs::remove_dir(cgroup);
+}
+
+fn children(cgroup: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    let entries = fs::read_dir(cgroup).into_iter().flatten().flatten();
+    let is_cgroup = |it: &fs::DirEntry| it.file_type().is_ok_and(|it| it.is_dir());
+    entries.filter(is_cgroup).map(|it| it.path())
+}
+
+fn name(lab: &Uid) -> String {
+    format!("looksalive-{lab}")
+}
+
+fn find_own() -> Option<PathBuf> {
+    let memberships = fs::read_to_string("/proc/self/cgroup").ok()?;
+    let path = memberships.lines().find_map(|it| it.strip_prefix("0::/"))?;
+    let roots = ["/sys/fs/cgroup", "/sys/fs/cgroup/unified"].map(Path::new);
+    let root = roots
+        .iter()
+        .find(|it| it.join("cgroup.controllers").exists())?;
+    Some(root.join(path))
+}

@@ -1,0 +1,50 @@
+//! Our program for the images of users, whatever C library they have and even without one.
+//!
+//! A directory with the program, its loader and its libraries is mounted into the container. The
+//! copy of the program names that loader, and every build searches that directory for libraries
+//! first (see the program's `build.rs`). So nothing in the environment changes, and the program
+//! finds itself as usual.
+
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::{fs, io};
+
+use super::image::{libraries, loader};
+
+/// Where the directory is in a container.
+pub(super) const DIRECTORY: &str = "/.looksalive";
+/// The program there.
+pub(super) const PROGRAM: &str = "/.looksalive/looksalive";
+/// The loader there. It has to fit where the program names its own.
+const LOADER: &str = "/.looksalive/ld.so";
+
+/// Fills a new directory.
+pub(super) fn prepare(program: &Path, directory: &Path) -> io::Result<()> {
+    let here = |inside: &Path| directory.join(inside.file_name().unwrap_or_default());
+    let open = |path: &Path| fs::set_permissions(path, fs::Permissions::from_mode(0o755));
+    fs::create_dir(directory)?;
+    let mut bytes = fs::read(program)?;
+    for library in libraries(program)? {
+        fs::copy(&library, here(&library))?;
+    }
+    if let Some(loader) = loader(program)? {
+        fs::copy(&loader, here(LOADER.as_ref()))?;
+        rename_loader(&mut bytes, loader.as_os_str().as_bytes())?;
+    }
+    fs::write(here(PROGRAM.as_ref()), bytes)?;
+    open(&here(PROGRAM.as_ref()))?;
+    open(directory)
+}
+
+/// The loader's path is the first text in an ELF program, right after its headers.
+fn rename_loader(program: &mut [u8], old: &[u8]) -> io::Result<()> {
+    let start = program.windows(old.len()).position(|it| it == old);
+    let place = start.and_then(|it| program.get_mut(it..it + old.len()));
+    let place = place.filter(|it| it.len() >= LOADER.len());
+    let place =
+        place.ok_or_else(|| io::Error::other("the path of its loader cannot be changed"))?;
+    place.fill(0);
+    place[..LOADER.len()].copy_from_slice(LOADER.as_bytes());
+    Ok(())
+}

@@ -1,0 +1,336 @@
+//! What the container of one machine is created with.
+
+use std::collections::HashMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use bollard::models::{
+    ContainerCreateBody, DeviceMapping, HealthConfig, HostConfig, ImageConfig, Mount,
+    MountBindOptions, MountBindOptionsPropagationEnum as Propagation, MountType, ResourcesUlimits,
+};
+use rhs::family;
+use rhs::launch::Launch;
+use rustix::process::{Resource, getrlimit};
+
+use super::engine::Nature;
+use super::{
+    LAB_LABEL, MACHINE_LABEL, MACHINES, ROOT, ROOT_LABEL, TUN, Wishes, image, inject, portal,
+    portal_socket, user,
+};
+use crate::binds::Bind;
+use crate::live::nics;
+use crate::machine::MachineId;
+use crate::wanted::Wanted;
+use crate::{LabError, LabFolder, ports};
+
+/// Where programs and their libraries are on this computer. Containers without an image of the
+/// user's see them, read-only.
+pub(super) const PROGRAMS: [&str; 7] = [
+    "/usr",
+    "/bin",
+    "/sbin",
+    "/lib",
+    "/lib32",
+    "/lib64",
+    "/etc/alternatives",
+];
+/// The users of this computer, for such containers if their programs run as one of them.
+const USERS: [&str; 2] = ["/etc/passwd", "/etc/group"];
+/// Where the directory of the lab file is in a user's image; its own path might hide something.
+const LAB_DIRECTORY: &str = "/.looksalive-lab";
+/// Variables of an image that would load its libraries into our program. Its programs get them.
+const PRELOADS: [&str; 2] = ["LD_PRELOAD", "LD_AUDIT"];
+/// The engine counts processors in billionths.
+const NANO: i64 = 1_000_000_000;
+
+/// One container.
+pub(super) struct Spec<'a> {
+    pub(super) lab: &'a LabFolder,
+    pub(super) wanted: &'a Wanted,
+    pub(super) wishes: &'a Wishes,
+    pub(super) nature: &'a Nature,
+    /// The name of its image.
+    pub(super) image: &'a str,
+    /// The settings of that image, if it is the user's.
+    pub(super) config: Option<&'a ImageConfig>,
+}
+
+impl Spec<'_> {
+    pub(super) fn body(&self) -> Result<ContainerCreateBody, LabError> {
+        let program = self.config.map_or(image::PROGRAM, |_| inject::PROGRAM);
+        Ok(ContainerCreateBody {
+            hostname: Some(self.wanted.name.clone()),
+            user: Some(user(self.nature)),
+            env: Some(self.environment()),
+            entrypoint: Some(vec![program.to_owned()]),
+            cmd: Some(self.command()?),
+            image: Some(self.image.to_owned()),
+            working_dir: Some("/".to_owned()),
+            labels: Some(self.labels()),
+            network_disabled: Some(true),
+            // The image's own check is for its own entry point, which does not run.
+            healthcheck: self.config.map(|_| HealthConfig {
+                test: Some(vec!["NONE".to_owned()]),
+                ..HealthConfig::default()
+            }),
+            host_config: Some(self.host_config()),
+            ..ContainerCreateBody::default()
+        })
+    }
+
+    /// How commands start in it.
+    pub(super) fn launch(&self) -> Result<Launch, LabError> {
+        let mut launch = self.wanted.launch.clone();
+        launch.container = self.socket("exec")?;
+        launch.reachable.clear();
+        let Some(config) = self.config else {
+            return Ok(launch);
+        };
+        let may_switch = user(self.nature) == ROOT;
+        let of_image = config
+            .user
+            .clone()
+            .filter(|it| may_switch && !it.is_empty());
+        launch.user = launch.user.or(of_image);
+        if let Some(directory) = launch.environment.get_mut(base::LAB_DIRECTORY) {
+            LAB_DIRECTORY.clone_into(directory);
+        }
+        for (name, value) in self.preloads() {
+            launch
+                .environment
+                .entry(name.to_owned())
+                .or_insert(value.to_owned());
+        }
+        Ok(launch)
+    }
+
+    /// The socket at which it offers the so many'th of its published ports.
+    pub(super) fn port_socket(&self, place: usize) -> Result<PathBuf, LabError> {
+        Ok(self.socket(&format!("port{place}"))?.unwrap_or_default())
+    }
+
+    fn socket(&self, what: &str) -> Result<Option<PathBuf>, LabError> {
+        let socket = |station| self.lab.part_socket(&format!("{what}-{station}"));
+        self.wanted.station().map(socket).transpose()
+    }
+
+    fn preloads(&self) -> impl Iterator<Item = (&str, &str)> {
+        let variables = self.config.iter().flat_map(|it| it.env.iter().flatten());
+        let variables = variables.filter_map(|it| it.split_once('='));
+        variables.filter(|it| PRELOADS.contains(&it.0))
+    }
+
+    fn environment(&self) -> Vec<String> {
+        let mut environment = vec![
+            format!("{}={}", family::LAB, self.lab.uid()),
+            format!("{}={}", family::NODE, self.lab.mark(&self.wanted.name)),
+        ];
+        environment.extend(self.preloads().map(|(name, _)| format!("{name}=")));
+        let path = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+        environment.extend(self.config.is_none().then(|| path.to_owned()));
+        environment
+    }
+
+    /// The arguments of its first process.
+    fn command(&self) -> Result<Vec<String>, LabError> {
+        let (lab, wanted) = (self.lab, self.wanted);
+        let path = |path: PathBuf| path.display().to_string();
+        let socket = |array: usize| path(portal_socket(&lab.sockets(), array));
+        let mut words = vec!["machine".to_owned(), wanted.name.clone()];
+        let mut add = |flag: &str, value| words.extend([flag.to_owned(), value]);
+        add("--lab", path(lab.sockets().join(MACHINES)));
+        match wanted.id {
+            MachineId::Node(_) => (0..self.wishes.arrays)
+                .for_each(|array| add("--reach", format!("{}={}", portal(array), socket(array)))),
+            MachineId::Array(array) => {
+                add("--offer", format!("{}={}", socket(array), portal(array)))
+            }
+            MachineId::Other(_) => {}
+        }
+        for (place, port) in wanted.software.ports.iter().enumerate() {
+            let socket = path(self.port_socket(place)?);
+            add("--offer", format!("{socket}={}", ports::inside(*port)));
+        }
+        if let Some(socket) = self.socket("exec")? {
+            add("--commands", path(socket));
+        }
+        if let Some(station) = wanted.station().filter(|_| self.wishes.adapters) {
+            words.push("--".to_owned());
+            let agent = nics::agent_arguments(lab, &wanted.name, station)?;
+            words.extend(agent.iter().map(|it| it.to_string_lossy().into_owned()));
+        }
+        Ok(words)
+    }
+
+    fn labels(&self) -> HashMap<String, String> {
+        let root = self.lab.path().parent().unwrap_or(Path::new("/"));
+        HashMap::from([
+            (LAB_LABEL.to_owned(), self.lab.uid().to_string()),
+            (ROOT_LABEL.to_owned(), root.display().to_string()),
+            (MACHINE_LABEL.to_owned(), self.wanted.name.clone()),
+        ])
+    }
+
+    fn host_config(&self) -> HostConfig {
+        // The user's software gets what it has in any other container: it changes users and owners.
+        let is_confined = self.config.is_none() && !self.wanted.has_users;
+        let mut options = vec!["label=disable".to_owned()];
+        options.extend(is_confined.then(|| "no-new-privileges".to_owned()));
+        let added = self.wanted.software.capabilities.iter().cloned();
+        HostConfig {
+            network_mode: Some("none".to_owned()),
+            mounts: Some(self.mounts()),
+            cap_drop: is_confined.then(|| vec!["ALL".to_owned()]),
+            cap_add: Some(["NET_ADMIN".to_owned()].into_iter().chain(added).collect()),
+            devices: Path::new(TUN).exists().then(|| vec![tun()]),
+            privileged: Some(false),
+            security_opt: Some(options),
+            ulimits: Some(limits()),
+            nano_cpus: self.processors().map(|it| i64::from(it) * NANO),
+            // What a remapped container writes would belong to nobody here.
+            userns_mode: self.nature.is_remapped.then(|| "host".to_owned()),
+            sysctls: self.wishes.adapters.then(sysctls),
+            ..HostConfig::default()
+        }
+    }
+
+    /// An engine refuses two mounts on one target; the machine's binds override ours.
+    fn mounts(&self) -> Vec<Mount> {
+        let (lab, wanted) = (self.lab, self.wanted);
+        let written = [lab.sockets(), wanted.folder.clone(), lab.log(&wanted.name)];
+        let read = [
+            lab.lab_file(),
+            lab.launch_file(&wanted.name),
+            lab.chap_file(),
+        ];
+        let mut own: Vec<Bind> = written.iter().map(|it| bind(it, it, false)).collect();
+        own.extend(
+            read.iter()
+                .filter(|it| it.exists())
+                .map(|it| bind(it, it, true)),
+        );
+        own.extend(self.programs());
+        own.retain(|own| wanted.binds.iter().all(|it| it.target != own.target));
+        let table = fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();
+        let binds = wanted.binds.iter();
+        let binds = binds.map(|it| mount(it, propagates(&table, &it.source)));
+        own.iter().map(|it| mount(it, false)).chain(binds).collect()
+    }
+
+    /// The programs that its image lacks, and the files beside the lab file.
+    fn programs(&self) -> Vec<Bind> {
+        let beside = self.wishes.lab_directory.as_deref();
+        if self.config.is_some() {
+            let ours = bind(&self.lab.injected(), inject::DIRECTORY, true);
+            let beside = beside.map(|it| bind(it, LAB_DIRECTORY, true));
+            return beside.into_iter().chain([ours]).collect();
+        }
+        let users = USERS.iter().filter(|_| self.wanted.has_users);
+        let shared = PROGRAMS.iter().chain(users).map(Path::new);
+        // An engine mounts nothing over the root.
+        let beside = beside.filter(|it| it.parent().is_some() && !super::is_shared(it));
+        let paths = shared.filter(|it| it.exists()).chain(beside);
+        paths.map(|it| bind(it, it, true)).collect()
+    }
+
+    /// How many processors it gets; Docker refuses more than there are.
+    fn processors(&self) -> Option<u32> {
+        let (wants, name) = (self.wanted.processors?, &self.wanted.name);
+        match self.nature.processors {
+            Some(most) if wants > most => {
+                let text = format!("{name} asks for {wants} CPUs and gets the {most} that exist");
+                (self.wishes.progress)(&text);
+                Some(most)
+            }
+            _ => Some(wants),
+        }
+    }
+}
+
+fn tun() -> DeviceMapping {
+    DeviceMapping {
+        path_on_host: Some(TUN.to_owned()),
+        path_in_container: Some(TUN.to_owned()),
+        cgroup_permissions: Some("rw".to_owned()),
+    }
+}
+
+/// Windows answers ARP for an address on its own adapter only; and every machine has an echo
+/// service, which is at a port that is root's otherwise.
+fn sysctls() -> HashMap<String, String> {
+    let sysctls = [
+        ("net.ipv4.conf.all.arp_ignore", "1"),
+        ("net.ipv4.ip_unprivileged_port_start", "0"),
+    ];
+    HashMap::from(sysctls.map(|(name, value)| (name.to_owned(), value.to_owned())))
+}
+
+/// The limits of this process: an engine may have more in mind than it can give. Nor can Podman
+/// give more processes than the system has numbers for.
+fn limits() -> Vec<ResourcesUlimits> {
+    let numbers = fs::read_to_string("/proc/sys/kernel/pid_max");
+    let numbers = numbers.ok().and_then(|it| it.trim().parse().ok());
+    let limit = |(name, which, most): (&str, Resource, i64)| {
+        let limit = getrlimit(which);
+        let count = |it: u64| i64::try_from(it).map_or(most, |it| it.min(most));
+        let hard = limit.maximum.map(count);
+        Some(ResourcesUlimits {
+            name: Some(name.to_owned()),
+            soft: limit.current.map(count).or(hard),
+            hard: Some(hard?),
+        })
+    };
+    let processes = ("nproc", Resource::Nproc, numbers.unwrap_or(i64::MAX));
+    let files = ("nofile", Resource::Nofile, i64::MAX);
+    [files, processes].into_iter().filter_map(limit).collect()
+}
+
+fn bind(source: &Path, target: impl AsRef<Path>, read_only: bool) -> Bind {
+    Bind {
+        source: source.to_owned(),
+        target: target.as_ref().to_owned(),
+        read_only,
+    }
+}
+
+fn mount(bind: &Bind, is_slave: bool) -> Mount {
+    Mount {
+        target: Some(bind.target.display().to_string()),
+        source: Some(bind.source.display().to_string()),
+        typ: Some(MountType::BIND),
+        read_only: Some(bind.read_only),
+        bind_options: is_slave.then(|| MountBindOptions {
+            propagation: Some(Propagation::RSLAVE),
+            ..MountBindOptions::default()
+        }),
+        ..Mount::default()
+    }
+}
+
+/// Whether a path is on a shared or slave mount, by the table of proc_pid_mountinfo(5). Engines
+/// refuse `rslave` for any other, from which nothing could propagate anyway.
+fn propagates(table: &str, path: &Path) -> bool {
+    let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+    let above = table.lines().filter_map(|line| {
+        let point = line.split(' ').nth(4)?.replace("\\040", " ");
+        path.starts_with(&point).then_some((point.len(), line))
+    });
+    let line = above.max_by_key(|it| it.0).map_or("", |it| it.1);
+    let mut tags = line.split(' ').skip(6).take_while(|it| *it != "-");
+    tags.any(|it| it.starts_with("shared:") || it.starts_with("master:"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_nearest_mount_above_a_path_decides_whether_mounts_propagate() {
+        let table = "1 0 8:1 / / rw - ext4 sda rw
+2 1 8:1 /a /lab\\040one rw shared:4 - ext4 sda rw
+3 2 0:9 / /lab\\040one/private rw - tmpfs none rw";
+        assert!(propagates(table, Path::new("/lab one/disk")));
+        assert!(!propagates(table, Path::new("/lab one/private/disk")));
+        assert!(!propagates(table, Path::new("/lab")));
+    }
+}

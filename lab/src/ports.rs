@@ -1,0 +1,80 @@
+//! TCP ports of machines that are published on this computer.
+
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
+use std::os::unix::net::UnixStream;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::thread;
+
+use file::model::Port;
+use rustix::net::{Shutdown, shutdown};
+
+use crate::LabError;
+use crate::docker::relay;
+
+/// A port at which this computer listens, until this is dropped.
+#[derive(Debug)]
+pub(crate) struct Published(Arc<TcpListener>);
+
+impl Published {
+    /// Leads to the socket at which a container offers the port.
+    pub(crate) fn of_container(port: Port, socket: PathBuf) -> Result<Self, LabError> {
+        Self::new(port, move |near| {
+            relay::join(near, &UnixStream::connect(&socket)?)
+        })
+    }
+
+    /// Leads to the port in a network namespace, or in that of this computer.
+    pub(crate) fn of_network(port: Port, network: Option<PathBuf>) -> Result<Self, LabError> {
+        Self::new(port, move |near| {
+            relay::join(near, &connect(port, network.as_deref())?)
+        })
+    }
+
+    fn new(
+        port: Port,
+        carry: impl Fn(&TcpStream) -> io::Result<()> + Send + 'static,
+    ) -> Result<Self, LabError> {
+        let listener = Arc::new(listen(port).map_err(LabError::Missing)?);
+        let shared = Arc::clone(&listener);
+        thread::spawn(move || {
+            let accepted = shared
+                .incoming()
+                .take_while(|_| Arc::strong_count(&shared) > 1);
+            for near in accepted.filter_map(control::accepted) {
+                // Nobody listens on the machine: the connection ends at once.
+                let _refused = carry(&near);
+            }
+        });
+        Ok(Self(listener))
+    }
+}
+
+impl Drop for Published {
+    fn drop(&mut self) {
+        // Frees the port and wakes the thread that accepts.
+        let _closed = shutdown(&*self.0, Shutdown::Read);
+    }
+}
+
+/// Listens at the port of this computer.
+///
+/// # Errors
+/// A message for the user.
+pub(crate) fn listen(port: Port) -> Result<TcpListener, String> {
+    let host = port.host;
+    let because = |why| format!("cannot publish a port at {host}: {why}; change `ports`");
+    TcpListener::bind(host).map_err(because)
+}
+
+/// Where the port is on its machine.
+pub(crate) fn inside(port: Port) -> SocketAddr {
+    SocketAddr::from((Ipv4Addr::LOCALHOST, port.machine))
+}
+
+/// The machine has another namespace after every power-on, so the thread enters it each time.
+fn connect(port: Port, network: Option<&Path>) -> io::Result<TcpStream> {
+    network.map_or(Ok(()), rhs::enter)?;
+    TcpStream::connect(inside(port))
+}

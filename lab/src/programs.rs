@@ -1,0 +1,105 @@
+//! Pausing and killing all processes of one machine, in an order that cannot deadlock.
+//!
+//! The cluster service serves the machine's mounted disks, so a program may wait for it in an
+//! uninterruptible sleep. The service is therefore the last to stop, and the first to continue or
+//! to be killed.
+
+use std::fs;
+use std::path::PathBuf;
+use std::process::Child;
+use std::time::{Duration, Instant};
+
+use rhs::family::{self, Processes};
+use rustix::process::{Pid, Signal};
+
+use crate::cgroup;
+
+/// How long a pause waits for programs to stop. One that waits for a disk stops when it wakes.
+const STOP_MAX: Duration = Duration::from_secs(1);
+
+/// The processes of a machine.
+#[derive(Debug)]
+pub(crate) struct Programs {
+    /// Their value of [`family::NODE`].
+    pub(crate) mark: String,
+    /// The cgroup of the machine's commands.
+    pub(crate) cgroup: Option<PathBuf>,
+    /// The machine's part: its cluster service, or its target.
+    pub(crate) part: Option<Child>,
+}
+
+impl Programs {
+    /// Sends a signal to the part alone.
+    pub(crate) fn signal_part(&self, signal: Signal) {
+        family::signal(&self.part_pid(), signal);
+    }
+
+    /// Kills everything, without a chance to write anything.
+    pub(crate) fn kill(&mut self) {
+        // Most of them end with their parent, and become children of this process.
+        let all = Processes::read();
+        let programs = self.others(&all);
+        let mut orphans = all.members(family::NODE, &self.mark);
+        orphans.retain(|it| !all.is_awaited(*it));
+        self.signal_part(Signal::KILL);
+        family::signal(&programs, Signal::KILL);
+        if let Some(mut part) = self.part.take() {
+            let _reaped = part.wait();
+        }
+        family::kill(family::NODE, &self.mark);
+        self.cgroup.as_deref().map(cgroup::kill);
+        family::bury(&orphans);
+        family::bury(&programs);
+    }
+
+    /// Stops everything where it is. Supervisors go on, so that they notice the end of the lab.
+    pub(crate) fn pause(&self) {
+        let until = Instant::now() + STOP_MAX;
+        loop {
+            let mut running = self.others(&Processes::read());
+            running.retain(|it| !is_stopped(*it));
+            family::signal(&running, Signal::STOP);
+            if running.is_empty() || Instant::now() >= until {
+                break;
+            }
+            std::thread::sleep(Duration::from_millis(2));
+        }
+        self.signal_part(Signal::STOP);
+    }
+
+    /// Children continue before their parents: `su` stops itself when it sees its child stopped.
+    pub(crate) fn resume(&self) {
+        let programs = self.others(&Processes::read());
+        self.signal_part(Signal::CONT);
+        family::signal(programs.iter().rev(), Signal::CONT);
+    }
+
+    fn part_pid(&self) -> Option<Pid> {
+        self.part.as_ref().map(Pid::from_child)
+    }
+
+    /// All but the part and supervisors, parents before their children.
+    fn others(&self, all: &Processes) -> Vec<Pid> {
+        let mut others = all.programs(family::NODE, &self.mark);
+        let mut unmarked = self
+            .cgroup
+            .as_deref()
+            .map(cgroup::processes)
+            .unwrap_or_default();
+        unmarked.retain(|it| !others.contains(it));
+        others.extend(unmarked);
+        others.retain(|it| Some(*it) != self.part_pid());
+        others
+    }
+}
+
+/// Whether no thread of a process runs or waits for anything but SIGCONT.
+fn is_stopped(process: Pid) -> bool {
+    let threads = fs::read_dir(format!("/proc/{}/task", process.as_raw_pid()));
+    threads.into_iter().flatten().flatten().all(|thread| {
+        let stat = fs::read(thread.path().join("stat")).unwrap_or_default();
+        let stat = String::from_utf8_lossy(&stat);
+        let state = stat.rsplit_once(") ").map(|it| it.1);
+        state.is_none_or(|it| it.starts_with(['T', 't', 'Z', 'X']))
+    })
+}

@@ -1,0 +1,104 @@
+//! What the user's own software in a lab needs of this computer, checked before anything starts.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use plan::{Machine, Plan};
+use rhs::launch::User;
+use rhs::launch::mounts::View;
+
+use crate::holder::Holder;
+use crate::{Backend, binds, cgroup, docker, every_machine, ports};
+
+/// What this computer lacks for a lab, each with what to do about it. `ours` is `looksalive`.
+#[must_use]
+pub fn missing(plan: &Plan, backend: Backend, ours: &Path) -> Vec<String> {
+    let mut missing = BTreeSet::new();
+    for machine in every_machine(plan) {
+        missing.extend(of_binds(plan, machine, backend));
+        missing.extend(users(plan, machine).filter_map(|it| of_user(it, machine, backend).err()));
+        let ports = machine.software.ports.iter();
+        missing.extend(ports.filter_map(|it| ports::listen(*it).err()));
+    }
+    let has_binds = every_machine(plan).any(|it| !it.software.binds.is_empty());
+    if has_binds && backend == Backend::Local {
+        let fix = "run the lab as root or on backend `docker`";
+        missing.extend(
+            mount_namespaces(ours)
+                .err()
+                .map(|why| format!("`binds`: {why}; {fix}")),
+        );
+    }
+    missing.into_iter().collect()
+}
+
+/// Whether machines on `local` can have mounts of their own. `ours` is `looksalive`.
+///
+/// # Errors
+/// Why not.
+pub fn mount_namespaces(ours: &Path) -> Result<(), String> {
+    Holder::start(ours, None, &View::default()).map(drop)
+}
+
+/// Whether labs on `local` get cgroups.
+///
+/// # Errors
+/// Why not.
+pub fn cgroups() -> Result<(), String> {
+    cgroup::own().map(drop)
+}
+
+/// Whether programs can run as other users.
+///
+/// # Errors
+/// Why not.
+pub fn other_users(backend: Backend) -> Result<(), String> {
+    let is_root = rustix::process::geteuid().is_root();
+    match backend {
+        _ if is_root => Ok(()),
+        Backend::Local => Err("only root can run programs as another user".to_owned()),
+        Backend::Docker if docker::is_rootless() => Ok(()),
+        Backend::Docker => {
+            Err("containers change users only for root or on a rootless engine".into())
+        }
+    }
+}
+
+fn of_binds(plan: &Plan, machine: &Machine, backend: Backend) -> impl Iterator<Item = String> {
+    let has_own_programs = backend == Backend::Local || machine.software.image.is_some();
+    binds::of_lab_file(plan, machine).filter_map(move |bind| {
+        let (source, target) = (bind.source.display(), bind.target.display());
+        if let Err(why) = bind.source.metadata() {
+            return Some(format!("cannot bind {source} to {target}: {why}"));
+        }
+        let is_refused = !has_own_programs && docker::is_shared(&bind.target);
+        (is_refused && !bind.target.exists()).then(|| {
+            format!(
+                "cannot bind {source} to {target}: without `image`, that directory is this \
+                 computer's and read-only; choose another target, such as one below /opt"
+            )
+        })
+    })
+}
+
+fn users<'a>(plan: &'a Plan, machine: &'a Machine) -> impl Iterator<Item = &'a String> {
+    let is_member = plan
+        .members
+        .iter()
+        .any(|it| it.machine.name == machine.name);
+    let of_resources = plan.programs.users.iter().filter(move |_| is_member);
+    machine.software.user.iter().chain(of_resources)
+}
+
+fn of_user(name: &str, machine: &Machine, backend: Backend) -> Result<(), String> {
+    let software = &machine.software;
+    let covers_users = |it: &file::model::Bind| Path::new("/etc/passwd").starts_with(&it.target);
+    let has_image = backend == Backend::Docker && software.image.is_some();
+    if !has_image && !software.binds.iter().any(covers_users) {
+        let user = User::find(name).map_err(|why| format!("`user`: {why} on this computer"))?;
+        if user.is_caller() {
+            return Ok(());
+        }
+    }
+    other_users(backend).map_err(|why| format!("`user: {name}`: {why}; run the lab with sudo"))
+}

@@ -1,0 +1,136 @@
+//! The machines that a lab needs, as every backend gets them described.
+
+use std::collections::BTreeMap;
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
+use std::path::PathBuf;
+
+use file::model::Software;
+use plan::Plan;
+use rhs::family;
+use rhs::launch::Launch;
+
+use crate::binds::{self, Bind};
+use crate::machine::MachineId;
+use crate::{Backend, LabError, LabFolder, LiveOptions};
+
+/// A machine that a lab wants to have.
+#[derive(Clone, Debug)]
+pub(crate) struct Wanted {
+    pub(crate) id: MachineId,
+    /// Its name; an array's begins with `array-`.
+    pub(crate) name: String,
+    /// The folder of its own that it keeps things in.
+    pub(crate) folder: PathBuf,
+    /// How many processors it may use; absent: all. Processes of this computer have no such limit.
+    pub(crate) processors: Option<u32>,
+    /// What the lab file says of its programs.
+    pub(crate) software: Software,
+    /// What it sees of this computer.
+    pub(crate) binds: Vec<Bind>,
+    /// The lab file names a user for it, or for a resource that it may run.
+    pub(crate) has_users: bool,
+    /// How commands start on it, before its backend has added its own settings. Arrays run none.
+    pub(crate) launch: Launch,
+}
+
+impl Wanted {
+    /// The members in the order of their numbers, then the arrays, then all other machines. These
+    /// become containers only if there is a use for that.
+    pub(crate) fn all(plan: &Plan, folder: &LabFolder, options: &LiveOptions) -> Vec<Self> {
+        let of = |id, machine| Self::of(id, machine, plan, folder, options);
+        let members = plan.members.iter();
+        let members = members.map(|it| of(MachineId::Node(it.id), &it.machine));
+        let arrays = plan.arrays.iter().enumerate();
+        let arrays = arrays.map(|(place, array)| Self::array(place, &array.name, folder));
+        let has_software = plan
+            .others
+            .iter()
+            .any(|it| it.software != Software::default());
+        let with_others = options.backend == Backend::Local || options.expose_tun || has_software;
+        let others = (plan.members.len()..)
+            .zip(&plan.others)
+            .filter(|_| with_others);
+        let others = others.map(|(station, it)| of(MachineId::Other(station), it));
+        members.chain(arrays).chain(others).collect()
+    }
+
+    /// Its place among the machines that are not arrays.
+    pub(crate) fn station(&self) -> Option<usize> {
+        match self.id {
+            MachineId::Node(node) => Some(node.index()),
+            MachineId::Other(station) => Some(station),
+            MachineId::Array(_) => None,
+        }
+    }
+
+    /// Creates its folder and stores how commands start on it.
+    pub(crate) fn install(&self, lab: &LabFolder, launch: &Launch) -> Result<(), LabError> {
+        let folder = &self.folder;
+        fs::create_dir_all(folder).map_err(LabError::path("create", folder))?;
+        if self.has_users || launch.user.is_some() {
+            // Other users of this computer still cannot get past the lab's folder.
+            let opened = fs::set_permissions(folder, Permissions::from_mode(0o1777));
+            opened.map_err(LabError::path("change the mode of", folder))?;
+        }
+        let file = lab.launch_file(&self.name);
+        let created = file.parent().map_or(Ok(()), fs::create_dir_all);
+        let written = created.and_then(|()| launch.write(&file));
+        written.map_err(LabError::path("write to", &file))
+    }
+
+    fn of(
+        id: MachineId,
+        machine: &plan::Machine,
+        plan: &Plan,
+        folder: &LabFolder,
+        options: &LiveOptions,
+    ) -> Self {
+        let runs_resources = matches!(id, MachineId::Node(_));
+        let software = machine.software.clone();
+        Self {
+            id,
+            name: machine.name.clone(),
+            folder: folder.node(&machine.name),
+            processors: machine.processors,
+            binds: binds::of(plan, machine),
+            has_users: software.user.is_some()
+                || (runs_resources && !plan.programs.users.is_empty()),
+            launch: launch(machine, plan, folder, options),
+            software,
+        }
+    }
+
+    fn array(place: usize, name: &str, folder: &LabFolder) -> Self {
+        Self {
+            id: MachineId::Array(place),
+            name: format!("array-{name}"),
+            folder: folder.array(name),
+            processors: None,
+            software: Software::default(),
+            binds: Vec::new(),
+            has_users: false,
+            launch: Launch::default(),
+        }
+    }
+}
+
+fn launch(machine: &plan::Machine, plan: &Plan, lab: &LabFolder, options: &LiveOptions) -> Launch {
+    let (directory, beside) = (lab.node(&machine.name), &plan.programs.lab_directory);
+    let mut environment = machine.software.environment.clone();
+    let path = |it: &PathBuf| (base::LAB_DIRECTORY.to_owned(), it.display().to_string());
+    environment.extend(beside.as_ref().map(path));
+    let own = [directory.clone(), options.program.clone()];
+    Launch {
+        reachable: own.into_iter().chain(beside.clone()).collect(),
+        directory,
+        environment,
+        marks: BTreeMap::from([
+            (family::LAB.to_owned(), lab.uid().to_string()),
+            (family::NODE.to_owned(), lab.mark(&machine.name)),
+        ]),
+        user: machine.software.user.clone(),
+        owner: std::process::id(),
+        ..Launch::default()
+    }
+}
