@@ -26,6 +26,11 @@ pub(crate) enum Deed {
         /// What it is.
         what: String,
     },
+    /// The cgroup of the lab, which its first command creates.
+    Cgroup {
+        /// Its directory.
+        path: PathBuf,
+    },
     /// An image of the container engine, which stays for later labs.
     Image {
         /// Its name.
@@ -56,6 +61,16 @@ pub(crate) fn entries(path: &Path) -> Vec<Deed> {
 pub(crate) fn has_containers(path: &Path) -> bool {
     let is_containers = |it: &Deed| matches!(it, Deed::Containers { .. });
     entries(path).iter().any(is_containers)
+}
+
+/// The cgroup that the lab of a ledger may have created.
+pub(crate) fn cgroup(path: &Path) -> Option<PathBuf> {
+    let text = std::fs::read_to_string(path).ok()?;
+    text.lines()
+        .find_map(|line| match serde_json::from_str(line) {
+            Ok(Deed::Cgroup { path }) => Some(path),
+            _ => None,
+        })
 }
 
 /// The ledger of one lab.

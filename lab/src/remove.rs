@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use rhs::family;
 
 use crate::client::is_kept;
-use crate::{LabError, LabFolder, Uid, docker, ledger};
+use crate::{LabError, LabFolder, Uid, cgroup, docker, ledger};
 
 /// Removes every container of a lab, ends its processes and removes its folder. Doing it twice is
 /// doing it once.
@@ -21,6 +21,9 @@ pub fn remove(folder: &LabFolder) -> Result<(), LabError> {
         docker::remove(folder.uid())?;
     }
     family::kill(family::LAB, folder.uid().as_str());
+    if let Some(path) = ledger::cgroup(&folder.ledger()) {
+        cgroup::remove(folder.uid(), &path);
+    }
     crate::mounts::remove_all(folder)?;
     remove_folder(folder);
     Ok(())
