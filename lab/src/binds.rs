@@ -6,10 +6,13 @@ use plan::{Machine, Plan};
 
 pub(crate) use rhs::launch::mounts::Bind;
 
+use crate::{LabFolder, mounts};
+
 /// The binds of a machine, a member or not, in the order in which they are mounted. Their sources
 /// have to exist before the machines are made. The lab file's binds override the lab's own.
-pub(crate) fn of(plan: &Plan, machine: &Machine) -> Vec<Bind> {
-    let mut binds: Vec<Bind> = of_lab_file(plan, machine).collect();
+pub(crate) fn of(plan: &Plan, machine: &Machine, lab: &LabFolder) -> Vec<Bind> {
+    let mut binds = mounts::binds(plan, lab, &machine.name);
+    binds.extend(of_lab_file(plan, machine));
     binds.sort_by(|one, other| one.target.cmp(&other.target));
     binds.dedup_by(|later, first| later.target == first.target);
     binds

@@ -65,12 +65,10 @@ pub(crate) fn has_containers(path: &Path) -> bool {
 
 /// The cgroup that the lab of a ledger may have created.
 pub(crate) fn cgroup(path: &Path) -> Option<PathBuf> {
-    let text = std::fs::read_to_string(path).ok()?;
-    text.lines()
-        .find_map(|line| match serde_json::from_str(line) {
-            Ok(Deed::Cgroup { path }) => Some(path),
-            _ => None,
-        })
+    entries(path).into_iter().find_map(|entry| match entry {
+        Deed::Cgroup { path } => Some(path),
+        _ => None,
+    })
 }
 
 /// The ledger of one lab.

@@ -23,7 +23,7 @@ mod live;
 mod local;
 mod machine;
 mod mending;
-pub mod mounts;
+mod mounts;
 mod nic_start;
 pub mod parity;
 mod part_logs;

@@ -12,6 +12,7 @@ use std::process::{Child, Command, Stdio};
 
 use rhs::launch::Launch;
 use rhs::launch::mounts::View;
+use rhs::launch::overlay::Overlays;
 use rustix::process::Signal;
 
 use crate::holder::Holder;
@@ -31,6 +32,8 @@ pub(crate) struct Local {
     pub(crate) has_adapters: bool,
     /// Machines have directories of their own (`lab: 2`).
     pub(crate) has_own_directories: bool,
+    /// What machines write elsewhere is their own too.
+    pub(crate) has_overlays: bool,
 }
 
 impl Local {
@@ -70,12 +73,18 @@ impl Local {
         if wanted.station().is_none() || (wanted.binds.is_empty() && !self.has_adapters) {
             return Ok(None);
         }
+        let changes = lab.path().join("changes");
         let view = View {
             binds: wanted.binds.clone(),
             host_name: self.has_adapters.then(|| wanted.name.clone()),
             has_own_run: self.has_own_directories,
+            overlays: self.has_overlays.then(|| Overlays {
+                changes: changes.clone(),
+                kept: lab.path().to_owned(),
+            }),
             staging: lab.path().join("staging"),
         };
+        fs::create_dir_all(&changes).map_err(LabError::path("create", &changes))?;
         fs::create_dir_all(&view.staging).map_err(LabError::path("create", &view.staging))?;
         let holder = Holder::start(&self.program, Some(lab.uid()), &view);
         let what = format!("machine {}", wanted.name);
@@ -118,6 +127,12 @@ impl Machines for Local {
             from_here: listens,
         })
     }
+}
+
+/// Whether machines get overlays: where the lab is about an application's data, and as root. A user
+/// namespace may not overlay a directory that has mounts below it.
+pub(crate) fn has_overlays(plan: &plan::Plan) -> bool {
+    crate::mounts::disks(plan).next().is_some() && rustix::process::geteuid().is_root()
 }
 
 /// A command of our own program that is killed when the calling thread ends. It leads a process

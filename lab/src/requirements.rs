@@ -8,7 +8,7 @@ use rhs::launch::User;
 use rhs::launch::mounts::View;
 
 use crate::holder::Holder;
-use crate::{Backend, binds, cgroup, docker, every_machine, ports};
+use crate::{Backend, binds, cgroup, docker, every_machine, mounts, ports};
 
 /// What this computer lacks for a lab, each with what to do about it. `ours` is `looksalive`.
 #[must_use]
@@ -29,7 +29,47 @@ pub fn missing(plan: &Plan, backend: Backend, ours: &Path) -> Vec<String> {
                 .map(|why| format!("`binds`: {why}; {fix}")),
         );
     }
+    missing.extend(
+        of_disks(plan, backend, ours)
+            .err()
+            .map(|why| format!("`mount`: {why}")),
+    );
     missing.into_iter().collect()
+}
+
+/// Whether machines can mount clustered disks. `ours` is `looksalive`.
+///
+/// # Errors
+/// Why not, and what to do.
+pub fn mounted_disks(backend: Backend, ours: &Path) -> Result<(), String> {
+    mounts::missing(backend)?;
+    match backend {
+        Backend::Local => {
+            mount_namespaces(ours).map_err(|why| format!("{why}; run the lab as root"))
+        }
+        Backend::Docker => Ok(()),
+    }
+}
+
+fn of_disks(plan: &Plan, backend: Backend, ours: &Path) -> Result<(), String> {
+    let lacks_image = plan
+        .members
+        .iter()
+        .any(|it| it.machine.software.image.is_none());
+    let mut paths = plan
+        .disks
+        .iter()
+        .filter_map(|it| it.mount.as_ref().map(|it| Path::new(&it.path)));
+    let is_refused =
+        |it: &&Path| backend == Backend::Docker && lacks_image && docker::is_shared(it);
+    match paths.clone().find(is_refused) {
+        Some(path) => Err(format!(
+            "without `image`, {} is this computer's and read-only; choose a directory below /srv",
+            path.display()
+        )),
+        None if paths.next().is_some() => mounted_disks(backend, ours),
+        None => Ok(()),
+    }
 }
 
 /// Whether machines on `local` can have mounts of their own. `ours` is `looksalive`.

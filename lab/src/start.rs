@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use node::NodeConfig;
 use plan::Plan;
-use runtime::{DiskPath, Options, ServerOptions};
+use runtime::{DiskPath, MountOptions, Options, ServerOptions};
 use scsi::Lun;
 use scsi::iscsi::chap::Credentials;
 
@@ -118,7 +118,14 @@ impl NodeStart {
             fabric: self.fabric,
             control: self.control,
             disks: disks(plan, &self.portals, self.chap.as_ref()),
-            mount_service: self.mount_service,
+            mounts: MountOptions {
+                service: self.mount_service,
+                users: plan
+                    .disks
+                    .iter()
+                    .filter_map(|it| mount_user(it, &member.machine))
+                    .collect(),
+            },
             rhs,
             outside: self.outside,
             trace_frames: self.trace_frames,
@@ -128,6 +135,12 @@ impl NodeStart {
             speed: self.speed,
         })
     }
+}
+
+/// The user of the programs that work on a mounted disk, if the lab file names one.
+fn mount_user(disk: &plan::Disk, machine: &plan::Machine) -> Option<(base::DiskId, String)> {
+    let user = disk.mount.as_ref()?.user.as_ref();
+    Some((disk.id, user.or(machine.software.user.as_ref())?.clone()))
 }
 
 fn disks(

@@ -93,7 +93,7 @@ impl Wanted {
             name: machine.name.clone(),
             folder: folder.node(&machine.name),
             processors: machine.processors,
-            binds: binds::of(plan, machine),
+            binds: binds::of(plan, machine, folder),
             has_users: software.user.is_some()
                 || (runs_resources && !plan.programs.users.is_empty()),
             launch: launch(machine, plan, folder, options),

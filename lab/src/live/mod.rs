@@ -221,7 +221,7 @@ impl Live {
             .map_err(LabError::path("listen at", &socket))?;
         let events = sender.clone();
         let log = move |text| drop(events.send(Input::MountEvent(text)));
-        crate::mounts::start(&plan, options.backend, &folder, &mut ledger, log)?;
+        crate::mounts::start(&plan, &folder, &mut ledger, log)?;
         let mut machines = machines(&options, &plan, &sender)?;
         let wanted = Wanted::all(&plan, &folder, &options);
         let mut made = machines.make(&folder, &wanted, &mut ledger)?;
@@ -383,6 +383,7 @@ fn machines(
             program,
             has_adapters: options.expose_tun,
             has_own_directories: plan.programs.start_at_node,
+            has_overlays: crate::local::has_overlays(plan),
         }));
     }
     let inbox = inbox.clone();

@@ -12,29 +12,47 @@ use std::path::PathBuf;
 
 use plan::Plan;
 
+use crate::binds::Bind;
 use crate::ledger::{self, Deed, Ledger};
-use crate::{Backend, LabError, LabFolder};
-pub use system::missing;
+use crate::{LabError, LabFolder};
+pub(crate) use system::missing;
 
 /// The name of the service's socket.
 pub(crate) const SOCKET: &str = "mounts";
 
 /// The disks that their owners mount.
-pub fn disks(plan: &Plan) -> impl Iterator<Item = &plan::Disk> {
+pub(crate) fn disks(plan: &Plan) -> impl Iterator<Item = &plan::Disk> {
     plan.disks.iter().filter(|it| it.mount.is_some())
+}
+
+/// Where a machine sees the disks while it owns them; nowhere if it is not a member.
+pub(crate) fn binds(plan: &Plan, folder: &LabFolder, machine: &str) -> Vec<Bind> {
+    let is_member = plan.members.iter().any(|it| it.machine.name == machine);
+    let bind = |disk: &plan::Disk| {
+        Some(Bind {
+            target: disk.mount.as_ref()?.path.clone().into(),
+            source: MountPoint::of(folder, machine, disk).directory,
+            read_only: false,
+        })
+    };
+    plan.disks
+        .iter()
+        .filter(|_| is_member)
+        .filter_map(bind)
+        .collect()
 }
 
 /// The paths of one disk on one node, on this computer.
 #[derive(Clone, Debug)]
-pub(crate) struct MountPoint {
+struct MountPoint {
     /// Where the file system is mounted.
-    pub(crate) directory: PathBuf,
+    directory: PathBuf,
     /// Where the FUSE file is mounted.
     loop_file: PathBuf,
 }
 
 impl MountPoint {
-    pub(crate) fn of(folder: &LabFolder, node: &str, disk: &plan::Disk) -> Self {
+    fn of(folder: &LabFolder, node: &str, disk: &plan::Disk) -> Self {
         let of_node = folder.path().join("mounts").join(node);
         Self {
             directory: of_node.join(format!("disk-{}", disk.id.0)),
@@ -65,7 +83,6 @@ impl MountPoint {
 /// comes before the machines, which bind the mount points.
 pub(crate) fn start(
     plan: &Plan,
-    backend: Backend,
     folder: &LabFolder,
     ledger: &mut Ledger,
     log: impl Fn(String) + Send + Sync + 'static,
@@ -73,7 +90,6 @@ pub(crate) fn start(
     if disks(plan).next().is_none() {
         return Ok(());
     }
-    missing(backend).map_err(LabError::NoMounts)?;
     for member in &plan.members {
         for disk in disks(plan) {
             MountPoint::of(folder, &member.machine.name, disk).create(ledger)?;

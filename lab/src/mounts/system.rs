@@ -35,7 +35,7 @@ fn is_root() -> bool {
 ///
 /// # Errors
 /// The first thing that is missing.
-pub fn missing(backend: Backend) -> Result<(), String> {
+pub(crate) fn missing(backend: Backend) -> Result<(), String> {
     device(FUSE, "fuse")?;
     installed("mkfs.ext4", "e2fsprogs")?;
     if is_root() {
@@ -45,7 +45,26 @@ pub fn missing(backend: Backend) -> Result<(), String> {
     if backend == Backend::Docker {
         return Err("only root can mount a disk into containers; use sudo, or `local`".to_owned());
     }
-    installed("fusermount3", "fuse3").and_then(|()| installed("fuse2fs", "fuse2fs"))
+    installed("fusermount3", "fuse3")?;
+    installed("fuse2fs", "fuse2fs")?;
+    propagates(&crate::root())
+}
+
+/// Whether mounts below a folder reach the machines' mount namespaces. Only root can arrange that;
+/// systemd does it for all file systems.
+fn propagates(folder: &Path) -> Result<(), String> {
+    let real = folder.ancestors().find_map(|it| it.canonicalize().ok());
+    let table = rhs::launch::mount_table::read().map_err(|it| it.to_string())?;
+    let above = table
+        .iter()
+        .filter(|it| real.as_ref().is_some_and(|real| real.starts_with(&it.path)));
+    match above.max_by_key(|it| it.path.components().count()) {
+        Some(mount) if !mount.is_shared => Err(format!(
+            "mounts below {0} do not propagate; run the lab as root, or: sudo mount --make-shared {0}",
+            mount.path.display()
+        )),
+        _ => Ok(()),
+    }
 }
 
 fn device(path: &str, module: &str) -> Result<(), String> {

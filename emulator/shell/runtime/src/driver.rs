@@ -141,13 +141,7 @@ impl Driver {
         };
         let clock = Clock::since(options.epoch_nanos).at_speed(options.speed);
         let disks = Disks::open(me, clock, options.disks, inbox.clone());
-        let mounts = Mounts::new(
-            me,
-            clock,
-            options.mount_service,
-            disks.ways(),
-            inbox.clone(),
-        );
+        let mounts = Mounts::new(me, clock, options.mounts, disks.ways(), inbox.clone());
         let own_files = options.folder.join(OWN_FILES);
         let start = |server: &ServerOptions| ServerService::start(server, own_files, disks.ways());
         let server = options.server.as_ref().map(start).transpose()?;

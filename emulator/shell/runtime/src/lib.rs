@@ -26,4 +26,4 @@ pub mod telemetry;
 pub use between::Between;
 pub use clock::Clock;
 pub use driver::{run, run_behind};
-pub use options::{DiskPath, INITIATOR_NAME, Options, ServerOptions, initiator_port};
+pub use options::{DiskPath, INITIATOR_NAME, MountOptions, Options, ServerOptions, initiator_port};

@@ -23,8 +23,8 @@ pub struct Options {
     pub control: PathBuf,
     /// Where each clustered disk is.
     pub disks: BTreeMap<DiskId, DiskPath>,
-    /// The lab's socket for mounting disks.
-    pub mount_service: Option<PathBuf>,
+    /// How the disks of `config.file_systems` are mounted.
+    pub mounts: MountOptions,
     /// The command that starts a resource host; its numbers are appended.
     pub rhs: Vec<OsString>,
     /// Where resource hosts and their programs start; absent: where this process runs. With it,
@@ -42,6 +42,15 @@ pub struct Options {
     pub epoch_nanos: u64,
     /// How many times faster than the world around it runs.
     pub speed: u32,
+}
+
+/// How a node mounts disks.
+#[derive(Clone, Debug, Default)]
+pub struct MountOptions {
+    /// The socket of the lab's mount service.
+    pub service: Option<PathBuf>,
+    /// Who owns the root directory of a new file system, as `USER[:GROUP]` of this machine.
+    pub users: BTreeMap<DiskId, String>,
 }
 
 /// The server service of a machine.

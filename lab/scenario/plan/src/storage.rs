@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use base::restype::Hosted;
 use base::{DiskId, NetworkId};
 use file::model::{self, BlockSize, EndpointHost, EndpointKind, Lab, ReservationSupport};
 
@@ -46,6 +47,8 @@ pub struct Disk {
 pub struct Mount {
     /// Where programs of the owner find it.
     pub path: String,
+    /// Who owns its root directory when it is new: the first `user` of a resource in its group.
+    pub user: Option<String>,
 }
 
 impl Disk {
@@ -125,9 +128,20 @@ pub(crate) fn disks(lab: &Lab, names: &Names) -> Vec<Disk> {
 
 fn mount(lab: &Lab, lun: &model::LunRef) -> Option<Mount> {
     let kind = model::ResourceKind::PhysicalDisk { lun: lun.clone() };
-    let mut resources = lab.cluster.groups.iter().flat_map(|it| &it.resources);
-    let path = resources.find(|it| it.kind == kind)?.mount.clone()?;
-    Some(Mount { path })
+    lab.cluster.groups.iter().find_map(|group| {
+        let disk = group.resources.iter().find(|it| it.kind == kind)?;
+        Some(Mount {
+            path: disk.mount.clone()?,
+            user: group.resources.iter().find_map(user),
+        })
+    })
+}
+
+fn user(resource: &model::Resource) -> Option<String> {
+    let model::ResourceKind::Hosted(hosted) = &resource.kind else {
+        return None;
+    };
+    Some(hosted.value(Hosted::USER).to_owned()).filter(|it| !it.is_empty())
 }
 
 /// The container in which a cloud witness has its blob (reference section 4.1).

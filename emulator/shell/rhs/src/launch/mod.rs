@@ -7,7 +7,9 @@
 //! the machine.
 
 mod enter;
+pub mod mount_table;
 pub mod mounts;
+pub mod overlay;
 pub mod remote;
 mod supervisor;
 mod user;

@@ -19,6 +19,7 @@ use rustix::process::{getegid, geteuid, pivot_root, umask};
 use rustix::thread::{UnshareFlags, unshare_unsafe};
 use serde::{Deserialize, Serialize};
 
+use super::overlay::Overlays;
 use super::{User, context};
 
 /// The umask for directories that lead to a mount.
@@ -45,6 +46,8 @@ pub struct View {
     pub host_name: Option<String>,
     /// Whether it has a `/run` of its own.
     pub has_own_run: bool,
+    /// With these, what it writes outside its binds is its own.
+    pub overlays: Option<Overlays>,
     /// An empty directory in which copies of others are put together.
     pub staging: PathBuf,
 }
@@ -141,13 +144,17 @@ impl Builder<'_> {
         let root = Path::new("/");
         // First, because files that were opened below the old root cannot be bound afterwards.
         let is_new = |it: &Bind| !it.target.exists() && nearest_directory(&it.target) == root;
-        if view.binds.iter().any(is_new) {
+        if view.binds.iter().any(is_new) || view.overlays.is_some() {
             self.shadow(root, |_| false)?;
         }
         let sources = view.binds.iter().map(|it| Source::open(&it.source));
         let sources = sources.collect::<io::Result<Vec<_>>>()?;
         if view.has_own_run && Path::new("/run").is_dir() {
             self.shadow(Path::new("/run"), is_for_services)?;
+        }
+        let covered = view.overlays.as_ref().map(Overlays::create).transpose()?;
+        for directory in covered.iter().flatten() {
+            self.shadows.push(fs::metadata(directory)?.dev());
         }
         for (bind, source) in view.binds.iter().zip(sources) {
             let (from, to) = (bind.source.display(), bind.target.display());
@@ -253,14 +260,14 @@ fn create_like(model: &Path, path: &Path) -> io::Result<()> {
     File::create(path).map(drop)
 }
 
-fn copy_rights(from: &Path, to: &Path) -> io::Result<()> {
+pub(super) fn copy_rights(from: &Path, to: &Path) -> io::Result<()> {
     let rights = fs::metadata(from)?;
     // A user namespace has no other owners.
     let _unmapped = chown(to, Some(rights.uid()), Some(rights.gid()));
     fs::set_permissions(to, rights.permissions())
 }
 
-fn mount_tmpfs(at: &Path) -> io::Result<()> {
+pub(super) fn mount_tmpfs(at: &Path) -> io::Result<()> {
     Ok(mount(
         "looksalive",
         at,
@@ -283,17 +290,17 @@ fn locked(path: &Path) -> io::Result<MountFlags> {
 }
 
 /// A file or directory that can be bound even after something has covered its path.
-struct Source(OwnedFd);
+pub(super) struct Source(OwnedFd);
 
 impl Source {
-    fn open(path: &Path) -> io::Result<Self> {
+    pub(super) fn open(path: &Path) -> io::Result<Self> {
         let opened = rustix::fs::open(path, OFlags::PATH | OFlags::CLOEXEC, Mode::empty());
         opened
             .map(Self)
             .map_err(context(format!("cannot open {}", path.display())))
     }
 
-    fn path(&self) -> PathBuf {
+    pub(super) fn path(&self) -> PathBuf {
         format!("/proc/self/fd/{}", self.0.as_raw_fd()).into()
     }
 }

@@ -29,6 +29,12 @@ impl User {
         Self::among(text, &read("/etc/passwd"), &read("/etc/group")).map_err(io::Error::other)
     }
 
+    /// Its user id and the id of its primary group.
+    #[must_use]
+    pub fn ids(&self) -> (u32, u32) {
+        (self.uid, self.gid)
+    }
+
     /// Whether this process runs as it already.
     #[must_use]
     pub fn is_caller(&self) -> bool {

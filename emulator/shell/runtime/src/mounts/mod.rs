@@ -15,7 +15,6 @@ use std::collections::BTreeMap;
 use std::io;
 use std::net::Shutdown;
 use std::os::unix::net::UnixStream;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -26,6 +25,7 @@ use bottom::clusdisk::FileSystemRequest;
 use fuser::{Config, Session, SessionACL};
 use node::Event;
 use rhs::frames;
+use rhs::launch::User;
 use shares::{Execute, Lun};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
@@ -33,6 +33,7 @@ use tokio::sync::mpsc;
 use crate::clock::Clock;
 use crate::disks::Ways;
 use crate::driver::Input;
+use crate::options::MountOptions;
 use lease::Lease;
 use partition::Partition;
 use protocol::{Request, receive_descriptor};
@@ -42,8 +43,7 @@ use protocol::{Request, receive_descriptor};
 pub(crate) struct Mounts {
     node: NodeId,
     clock: Clock,
-    /// The socket of the lab's mount service.
-    service: Option<PathBuf>,
+    options: MountOptions,
     ways: Ways,
     inbox: mpsc::Sender<Input>,
     mounted: BTreeMap<DiskId, Mount>,
@@ -71,14 +71,14 @@ impl Mounts {
     pub(crate) fn new(
         node: NodeId,
         clock: Clock,
-        service: Option<PathBuf>,
+        options: MountOptions,
         ways: Ways,
         inbox: mpsc::Sender<Input>,
     ) -> Self {
         Self {
             node,
             clock,
-            service,
+            options,
             ways,
             inbox,
             mounted: BTreeMap::new(),
@@ -90,7 +90,8 @@ impl Mounts {
         match request {
             FileSystemRequest::Mount(io) => {
                 self.mounted.insert(disk, self.start(disk));
-                self.send(disk, io, Request::Mount { owner: None });
+                let owner = self.owner(disk);
+                self.send(disk, io, Request::Mount { owner });
             }
             FileSystemRequest::Check(io) => self.send(disk, io, Request::Check),
             FileSystemRequest::Unmount(io) => self.send(disk, io, Request::Unmount),
@@ -108,6 +109,12 @@ impl Mounts {
         self.mounted.clear();
     }
 
+    /// A user that the machine lacks is reported when its resource starts.
+    fn owner(&self, disk: DiskId) -> Option<(u32, u32)> {
+        let user = User::find(self.options.users.get(&disk)?);
+        user.ok().map(|it| it.ids())
+    }
+
     fn send(&self, disk: DiskId, io: IoId, request: Request) {
         if let Some(mount) = self.mounted.get(&disk) {
             // The worker lives as long as the mount.
@@ -117,10 +124,8 @@ impl Mounts {
 
     fn start(&self, disk: DiskId) -> Mount {
         let lease = Lease::expired();
-        let service = self
-            .service
-            .as_ref()
-            .and_then(|it| UnixStream::connect(it).ok());
+        let socket = self.options.service.as_ref();
+        let service = socket.and_then(|it| UnixStream::connect(it).ok());
         let service = service.map(Arc::new);
         let worker = Worker {
             node: self.node,

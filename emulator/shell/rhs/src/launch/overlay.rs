@@ -1,0 +1,86 @@
+//! Files of a machine's own: copy-on-write overlays over this computer's directories.
+//!
+//! Without them all machines on `local` would share a directory such as `/var/lib/db`, and data
+//! that an application keeps beside its clustered disk would seem to survive a failover.
+
+use std::ffi::CString;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use rustix::mount::{MountFlags, mount, mount_bind_recursive};
+use serde::{Deserialize, Serialize};
+
+use super::mounts::{Source, copy_rights, mount_tmpfs};
+use super::{context, mount_table};
+
+/// Directories of the kernel, and one with sockets, which do not work through an overlay.
+const SHARED: [&str; 4] = ["/dev", "/proc", "/run", "/sys"];
+
+/// Where the overlays of a machine are.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Overlays {
+    /// An empty directory, which a tmpfs for the machine's changes will cover.
+    pub changes: PathBuf,
+    /// A directory that stays this computer's: that of the lab.
+    pub kept: PathBuf,
+}
+
+impl Overlays {
+    /// Covers every directory of the root, and returns them. File systems that are mounted further
+    /// down stay as they are.
+    pub(super) fn create(&self) -> io::Result<Vec<PathBuf>> {
+        mount_tmpfs(&self.changes)?;
+        let changes = Source::open(&self.changes)?;
+        let directories = fs::read_dir("/")?.flatten().map(|it| it.path());
+        let is_covered = |it: &PathBuf| {
+            it.is_dir() && !it.is_symlink() && !SHARED.iter().any(|shared| it == Path::new(shared))
+        };
+        let covered: Vec<PathBuf> = directories.filter(is_covered).collect();
+        let kept = self.kept_below(&covered)?;
+        for (number, directory) in covered.iter().enumerate() {
+            let done = cover(directory, &changes.path().join(number.to_string()));
+            done.map_err(context(format!("cannot overlay {}", directory.display())))?;
+        }
+        for (path, source) in kept {
+            // It may have been unmounted or removed meanwhile.
+            if let Err(error) = mount_bind_recursive(source.path(), &path)
+                && self.kept.starts_with(&path)
+            {
+                return Err(context(format!("cannot keep {}", path.display()))(error));
+            }
+        }
+        Ok(covered)
+    }
+
+    /// The lab's folder and the topmost mounts inside the covered directories.
+    fn kept_below(&self, covered: &[PathBuf]) -> io::Result<Vec<(PathBuf, Source)>> {
+        let mounts = mount_table::read()?.into_iter().map(|it| it.path);
+        let is_inside = |it: &PathBuf| covered.iter().any(|top| it.starts_with(top) && it != top);
+        let mut paths: Vec<PathBuf> = mounts.filter(is_inside).collect();
+        paths.push(self.kept.canonicalize()?);
+        paths.sort();
+        paths.dedup_by(|later, first| later.starts_with(first));
+        let open = |path: PathBuf| Source::open(&path).ok().map(|source| (path, source));
+        Ok(paths.into_iter().filter_map(open).collect())
+    }
+}
+
+fn cover(directory: &Path, changes: &Path) -> io::Result<()> {
+    let (upper, work) = (changes.join("upper"), changes.join("work"));
+    fs::create_dir_all(&upper)?;
+    fs::create_dir(&work)?;
+    copy_rights(directory, &upper)?;
+    // By descriptor, because options cannot hold every path.
+    let lower = Source::open(directory)?;
+    let [lower_path, upper, work] = [lower.path(), upper, work].map(|it| it.display().to_string());
+    let options = CString::new(format!(
+        "lowerdir={lower_path},upperdir={upper},workdir={work}"
+    ))?;
+    Ok(mount(
+        "looksalive",
+        directory,
+        "overlay",
+        MountFlags::empty(),
+        options.as_c_str(),
+    )?)
+}
