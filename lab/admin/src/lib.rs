@@ -24,7 +24,9 @@ mod value;
 
 pub use operation::{FaultDomain, FaultDomainKind, Kind, Operation, StartOption, Target, Witness};
 pub use request::Request;
-pub use response::{Event, LoggedEvent, ObjectEntry, Refusal, Response};
+pub use response::{
+    Event, ExpectationResult, LoggedEvent, ObjectEntry, Outcome, Refusal, Response,
+};
 pub use snapshot::Snapshot;
 pub use states::{
     AccessPoint, EventLevel, GroupState, InterfaceState, MachineState, NetworkState, NodeState,

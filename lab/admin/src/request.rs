@@ -28,6 +28,11 @@ api! {
             /// A YAML mapping, as under `fault:` in a lab file.
             fault: String,
         },
+        /// Checks expectations, and waits as long as they say. Answered by `verdict`.
+        Expect {
+            /// A YAML mapping or a list of them, as under `expect:` in a lab file.
+            expectation: String,
+        },
         /// Ends all faults, then clears quarantine and restarts what has failed.
         Heal,
         /// Ends the faults of one node's machine.

@@ -33,8 +33,41 @@ api! {
         EventLog { events: Vec<LoggedEvent> },
         /// The text of the cluster log, by node.
         ClusterLog { logs: BTreeMap<String, String> },
+        /// The result of `expect`.
+        Verdict {
+            /// The worst of the expectations; `failed` if there are violations.
+            verdict: Outcome,
+            /// In the order in which they were given.
+            expectations: Vec<ExpectationResult>,
+            /// The invariants that were violated since the lab started.
+            violations: Vec<String>,
+        },
         /// Frames for the page of this version; their format is not part of the API.
         Recording { recording: serde_json::Value },
+    }
+
+    /// How a check ended.
+    #[derive(Copy, Eq)]
+    #[serde(rename_all = "kebab-case")]
+    pub enum Outcome {
+        /// It held.
+        Passed,
+        /// It did not hold.
+        Failed,
+        /// It could not be checked.
+        Inconclusive,
+    }
+
+    /// An expectation that was checked.
+    pub struct ExpectationResult {
+        /// The expectation in one line.
+        pub text: String,
+        /// How it ended.
+        pub verdict: Outcome,
+        /// What was found instead; absent if it passed.
+        pub detail: Option<String>,
+        /// Milliseconds until it was decided.
+        pub took_ms: f64,
     }
 
     /// Why a request was not carried out.

@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 use file::Checked;
 use file::model::{Lab, Level};
 
+use crate::variables::Variables;
+
 /// What every lab file's name ends in.
 pub(crate) const ENDING: &str = ".lab.yaml";
 
@@ -54,17 +56,19 @@ const FILES: [(&str, &str); 30] = files![
 ///
 /// # Errors
 /// There is none of them, or the file cannot be read.
-pub(crate) fn read(path: &Path) -> io::Result<Checked> {
+pub(crate) fn read(path: &Path, variables: &Variables) -> io::Result<Checked> {
+    let overrides = &variables.overrides();
     if let Some(file) = file_of(path) {
-        return file::check_path(&file);
+        return file::check_path_with(&file, overrides);
     }
     if let Some(name) = find(path) {
-        return Ok(file::check_among(name, &FILES));
+        return Ok(file::check_among_with(name, &FILES, overrides));
     }
-    match (lesson(path), file::check_path(path)) {
-        (Some(it), _) => Ok(file::check(
+    match (lesson(path), file::check_path_with(path, overrides)) {
+        (Some(it), _) => Ok(file::check_with(
             &format!("{}{ENDING}", it.name),
             it.text.as_bytes(),
+            overrides,
         )),
         (None, Err(error)) if error.kind() == io::ErrorKind::NotFound => {
             Err(io::Error::new(error.kind(), NOT_FOUND))

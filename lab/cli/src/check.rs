@@ -12,6 +12,7 @@ use crate::backend::Backend;
 use crate::exit::Exit;
 use crate::format::{Format, Judged};
 use crate::github::{self, Finding, Level};
+use crate::variables::Variables;
 use crate::{built_in, output, real};
 
 /// Version of the JSON that the command prints.
@@ -23,6 +24,8 @@ pub(crate) struct Check {
     /// Lab files
     #[arg(required = true, value_name = "FILE")]
     files: Vec<PathBuf>,
+    #[command(flatten)]
+    variables: Variables,
     /// Also warn of what this computer lacks for the backend; overrides the lab file
     #[arg(long, value_enum)]
     backend: Option<Backend>,
@@ -37,7 +40,7 @@ impl Check {
         let mut exit = Exit::Good;
         let mut documents = Vec::new();
         for path in &self.files {
-            let outcome = built_in::read(path).map(|it| self.on_backend(it));
+            let outcome = built_in::read(path, &self.variables).map(|it| self.on_backend(it));
             if !outcome.as_ref().is_ok_and(Checked::is_good) {
                 exit = Exit::Usage;
             }
@@ -111,12 +114,22 @@ fn annotate(path: &Path, outcome: Result<&Checked, &std::io::Error>) -> anyhow::
 
 /// Reads a lab file for a command that runs it; what is wrong with it goes to standard error.
 pub(crate) fn load(path: &Path) -> Option<Lab> {
-    read(path)?.lab
+    load_with(path, &Variables::default())
 }
 
-/// As [`load`], with warnings about the backend that the flag, the file or the default selects.
-pub(crate) fn load_for(path: &Path, flag: Option<Backend>, default: Backend) -> Option<Lab> {
-    let checked = read(path)?;
+/// As [`load`], with the values of `--var`.
+pub(crate) fn load_with(path: &Path, variables: &Variables) -> Option<Lab> {
+    read(path, variables)?.lab
+}
+
+/// As [`load_with`], with warnings about the backend that the flag, file or default selects.
+pub(crate) fn load_for(
+    path: &Path,
+    variables: &Variables,
+    flag: Option<Backend>,
+    default: Backend,
+) -> Option<Lab> {
+    let checked = read(path, variables)?;
     warn(&advice(&checked, flag, default));
     checked.lab
 }
@@ -137,8 +150,8 @@ fn warn(advice: &[String]) {
     }
 }
 
-fn read(path: &Path) -> Option<Checked> {
-    match built_in::read(path) {
+fn read(path: &Path, variables: &Variables) -> Option<Checked> {
+    match built_in::read(path, variables) {
         Ok(checked) => {
             output::error_text(&file::render::render(&checked, output::colour_on_error()));
             Some(checked)

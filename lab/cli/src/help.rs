@@ -11,8 +11,8 @@ const TASKS: [(&str, &[&str]); 6] = [
     (
         "Work with a running lab",
         &[
-            "up", "ps", "inspect", "cluster", "pwsh", "fault", "heal", "events", "logs", "exec",
-            "shares", "nic", "down",
+            "up", "ps", "inspect", "cluster", "pwsh", "fault", "heal", "expect", "events", "logs",
+            "exec", "shares", "nic", "down",
         ],
     ),
     ("Test a real cluster or array", &["conformance", "import"]),

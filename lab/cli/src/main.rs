@@ -31,6 +31,7 @@ mod shrink;
 #[cfg_attr(not(feature = "real"), expect(dead_code, reason = "`merge` uses it"))]
 mod swarm;
 mod units;
+mod variables;
 
 #[cfg(not(feature = "real"))]
 use std::ffi::OsString;

@@ -9,6 +9,7 @@ use clap::Args;
 
 use crate::built_in::ENDING;
 use crate::exit::Exit;
+use crate::variables::Variables;
 use crate::{check, output};
 
 /// Create a commented lab file to start from
@@ -19,11 +20,13 @@ pub(crate) struct New {
     /// The lab to copy: a file, or a built-in lab (`looksalive run` lists them)
     #[arg(long, value_name = "LAB", default_value = "two-node-disk-witness")]
     from: PathBuf,
+    #[command(flatten)]
+    variables: Variables,
 }
 
 impl New {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let Some(model) = check::load(&self.from) else {
+        let Some(model) = check::load_with(&self.from, &self.variables) else {
             return Ok(Exit::Usage);
         };
         let name = self.name.strip_suffix(ENDING).unwrap_or(&self.name);

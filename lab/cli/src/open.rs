@@ -21,19 +21,23 @@ use page::html::{self, Contents};
 use crate::backend::Backend;
 use crate::exit::Exit;
 use crate::run::lesson;
+use crate::variables::{self, Variables};
 use crate::{built_in, check, output, real};
 use http::{Request, Response};
 pub(crate) use live::Watched;
 
 /// Show a lab or lesson in the browser, to watch, break and rewind it
 #[derive(Debug, Args)]
+#[command(mut_arg("assignments", variables::needs_file))]
 pub(crate) struct Open {
     /// A lab file, a running or built-in lab, or the number or name of a lesson; without one, the
     /// list of lessons
     #[arg(value_name = "LAB")]
     file: Option<PathBuf>,
+    #[command(flatten)]
+    variables: Variables,
     /// Show a running lab, by name or id; optional if only one is running
-    #[arg(long, conflicts_with = "ask")]
+    #[arg(long, conflicts_with_all = ["ask", "assignments"])]
     live: bool,
     /// Ask the questions of the lab before their steps are shown
     #[arg(long, requires = "file")]
@@ -51,7 +55,8 @@ impl Open {
         let name = self.file.as_ref().map(|it| it.display().to_string());
         let is_file = self.file.as_ref().is_some_and(|it| it.is_file());
         let is_up = |name: &String| real::live::names().contains(name);
-        match self.live || (!is_file && !self.ask && name.as_ref().is_some_and(is_up)) {
+        let simulates = is_file || self.ask || !self.variables.overrides().is_empty();
+        match self.live || (!simulates && name.as_ref().is_some_and(is_up)) {
             true => self.watch(name.as_deref()),
             false => self.simulate(),
         }
@@ -70,7 +75,9 @@ impl Open {
     fn simulate(&self) -> anyhow::Result<Exit> {
         let mut labs = course::cards();
         if let Some(path) = &self.file {
-            let Some(lab) = check::load_for(path, Some(Backend::Sim), Backend::Sim) else {
+            let Some(lab) =
+                check::load_for(path, &self.variables, Some(Backend::Sim), Backend::Sim)
+            else {
                 return Ok(Exit::Usage);
             };
             if self.ask && !lesson::asks(&lab) {

@@ -22,6 +22,7 @@ use stepper::Stepper;
 use tape::Tape;
 
 use crate::exit::Exit;
+use crate::variables::{self, Variables};
 use crate::{check, output, run, units};
 
 /// Virtual time of a swarm seed where the command line names none, as in `swarm`.
@@ -30,9 +31,12 @@ const SWARM_LENGTH: Duration = Duration::from_secs(3_600);
 /// Replay a scenario or swarm seed with breakpoints and single steps
 #[derive(Debug, Args)]
 #[command(after_help = stepper::HELP)]
+#[command(mut_arg("assignments", variables::needs_file))]
 pub(crate) struct Replay {
     /// The lab file; without one, or with `--for`, the seed is one of `swarm`
     file: Option<PathBuf>,
+    #[command(flatten)]
+    variables: Variables,
     /// The seed
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
@@ -57,7 +61,7 @@ impl Replay {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let lab = match &self.file {
             None => None,
-            Some(path) => match check::load(path) {
+            Some(path) => match check::load_with(path, &self.variables) {
                 Some(lab) => Some(lab),
                 None => return Ok(Exit::Usage),
             },

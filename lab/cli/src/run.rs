@@ -28,6 +28,7 @@ use sim::Options;
 use crate::backend::{Backend, Expose};
 use crate::exit::Exit;
 use crate::format::{Format, Judged};
+use crate::variables::{self, Variables};
 use crate::{check, output, real};
 
 /// Seed of a run where neither the command line nor the lab file names one.
@@ -37,9 +38,12 @@ const SILENCE: Duration = Duration::from_millis(500);
 
 /// Run a lab's scenario and report the verdict
 #[derive(Debug, Args)]
+#[command(mut_arg("assignments", variables::needs_file))]
 pub(crate) struct Run {
     /// The lab file, or the name of a built-in lab; without one, the built-in labs are listed
     file: Option<PathBuf>,
+    #[command(flatten)]
+    variables: Variables,
     /// Where the lab runs; overrides the lab file
     #[arg(long, value_enum)]
     backend: Option<Backend>,
@@ -73,7 +77,7 @@ impl Run {
         let Some(file) = &self.file else {
             return listed::print(Judged::or_usual(self.format).printed());
         };
-        let Some(lab) = check::load_for(file, self.backend, Backend::Sim) else {
+        let Some(lab) = check::load_for(file, &self.variables, self.backend, Backend::Sim) else {
             return Ok(Exit::Usage);
         };
         let folder = self.report.as_deref();

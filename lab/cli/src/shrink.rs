@@ -11,6 +11,7 @@ use sim::swarm::{Shrunk, SwarmPlan, plan, shrink};
 
 use crate::exit::Exit;
 use crate::format::Format;
+use crate::variables::{self, Variables};
 use crate::{check, output, units};
 
 /// Version of the JSON that the command prints.
@@ -18,9 +19,12 @@ const FORMAT_VERSION: u32 = 1;
 
 /// Reduce a failing swarm seed to the faults that matter
 #[derive(Debug, Args)]
+#[command(mut_arg("assignments", variables::needs_file))]
 pub(crate) struct Shrink {
     /// The lab that `swarm` was given; without one the seed generates its own
     file: Option<PathBuf>,
+    #[command(flatten)]
+    variables: Variables,
     /// The seed that fails
     #[arg(long, value_name = "N")]
     seed: u64,
@@ -36,7 +40,7 @@ impl Shrink {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let lab = match &self.file {
             None => None,
-            Some(path) => match check::load(path) {
+            Some(path) => match check::load_with(path, &self.variables) {
                 Some(lab) => Some(lab),
                 None => return Ok(Exit::Usage),
             },
@@ -107,20 +111,29 @@ impl Shrink {
 
     fn replay(&self, shrunk: &Shrunk) -> String {
         let acts: Vec<String> = shrunk.acts.iter().map(ToString::to_string).collect();
-        let command = command(self.file.as_ref(), self.seed, self.length);
+        let command = command(self.file.as_ref(), &self.variables, self.seed, self.length);
         format!("{command} --only={}", acts.join(","))
     }
 }
 
 /// The command that plays a seed of the swarm again.
-pub(crate) fn command(file: Option<&PathBuf>, seed: u64, length: Duration) -> String {
-    let quoted = |file: &PathBuf| {
-        let name = file.display().to_string();
-        // Only a zero byte cannot be quoted, and no file has one in its name.
-        let word = shlex::try_quote(&name).map(Cow::into_owned);
-        word.unwrap_or(name) + " "
+pub(crate) fn command(
+    file: Option<&PathBuf>,
+    variables: &Variables,
+    seed: u64,
+    length: Duration,
+) -> String {
+    let quoted = |word: String| {
+        // Only a zero byte cannot be quoted, and no argument has one.
+        let quoted = shlex::try_quote(&word).map(Cow::into_owned);
+        quoted.unwrap_or(word) + " "
     };
-    let file = file.map(quoted);
-    let (file, length) = (file.unwrap_or_default(), file::span_words(length));
+    let name = file.map(|it| it.display().to_string());
+    let file: String = name
+        .into_iter()
+        .chain(variables.arguments())
+        .map(quoted)
+        .collect();
+    let length = file::span_words(length);
     format!("looksalive replay {file}--seed {seed} --for {length}")
 }

@@ -19,6 +19,7 @@ use crate::exit::Exit;
 use crate::format::Format;
 use crate::results::{Journal, Work};
 use crate::shard::{self, Shard};
+use crate::variables::{self, Variables};
 use crate::{check, output, shrink, units};
 use progress::Progress;
 pub(crate) use tally::Tally;
@@ -49,9 +50,12 @@ pub(crate) struct Swarm {
 
 /// What is attacked, and for how long.
 #[derive(Debug, Args)]
+#[command(mut_arg("assignments", variables::needs_file))]
 pub(crate) struct Attack {
     /// The lab to test; without one every seed generates its own
     pub(crate) file: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) variables: Variables,
     /// How many seeds
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
     pub(crate) seeds: u64,
@@ -68,6 +72,7 @@ impl Attack {
     pub(crate) fn words(&self, file: Option<&Path>) -> Vec<String> {
         let mut words = vec!["swarm".to_owned()];
         words.extend(file.map(|it| it.display().to_string()));
+        words.extend(self.variables.arguments());
         let (seeds, first) = (self.seeds.to_string(), self.first_seed.to_string());
         let length = file::span_words(self.length);
         words.extend(
@@ -78,7 +83,7 @@ impl Attack {
 
     /// The command that plays one seed again.
     fn replay(&self, seed: u64) -> String {
-        shrink::command(self.file.as_ref(), seed, self.length)
+        shrink::command(self.file.as_ref(), &self.variables, seed, self.length)
     }
 
     /// A failure with the command that plays it again.
@@ -118,7 +123,7 @@ impl Swarm {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let lab = match &self.attack.file {
             None => None,
-            Some(path) => match check::load(path) {
+            Some(path) => match check::load_with(path, &self.attack.variables) {
                 Some(lab) => Some(lab),
                 None => return Ok(Exit::Usage),
             },

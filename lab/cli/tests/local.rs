@@ -11,6 +11,8 @@ mod bench;
 mod broken;
 #[path = "local/clean.rs"]
 mod clean;
+#[path = "local/commands.rs"]
+mod commands;
 #[path = "local/completed.rs"]
 mod completed;
 #[path = "local/killed.rs"]

@@ -4,7 +4,7 @@ const PHASES = ["detection", "regroup", "quorum", "placement", "arbitration", "o
 const SIGNS = { passed: "✓", failed: "✕", inconclusive: "?", "not-applicable": "–" };
 
 const table = (head, rows) => el("div", { class: "scroll" }, el("table", {},
-  el("tr", {}, head.map((it) => el("th", { scope: "col", class: /, s$|^Outages$/.test(it) && "number" }, it))), rows));
+  el("tr", {}, head.map((it) => el("th", { scope: "col", class: /, s$|^(Outages|Acknowledged|Lost|Indeterminate)$/.test(it) && "number" }, it))), rows));
 const number = (millis) =>
   el("td", { class: "number" }, millis === undefined ? "never" : (millis / 1000).toFixed(3));
 const verdict = (word) =>
@@ -44,6 +44,15 @@ function drawReport(film) {
     el("td", {}, it.name), el("td", {}, `${it.from} → ${it.target} (${it.kind})`),
     el("td", { class: "number" }, it.outages.length),
     el("td", { class: "number" }, longestOf(it))));
+  const written = (report.workloads ?? []).filter((it) => it.writes);
+  const count = (it) => el("td", { class: "number" }, it ?? "unknown");
+  const writes = written.map(({ name, writes: it }) => el("tr", {},
+    el("td", {}, name, it.inconclusive && el("p", {}, it.inconclusive)),
+    count(it.acknowledged), count(it.lost), count(it.indeterminate)));
+  const lost = written.flatMap(({ name, writes: all }) => all.lost_writes.map((it) => el("tr", {},
+    el("td", {}, name), el("td", {}, it.count > 1 ? `${it.first}–${it.last}` : it.first),
+    number(it.acknowledged_from), number(it.acknowledged_until),
+    el("td", {}, it.next_fault ? `${it.next_fault.text} (${it.next_fault.place})` : "none"))));
   const broken = report.violations.map((it) => el("p", { class: "bad" },
     `✕ Invariant ${it.invariant} broken at ${seconds(it.at_us / 1000, 3)}: `,
     `${it.what} (${it.clause})`));
@@ -65,6 +74,10 @@ function drawReport(film) {
       table(["Group", "From, to", "Begun, s", "Took, s", "Phases"], failovers)] : []),
     ...(clients.length ? [el("h2", {}, "Clients"),
       table(["Client", "Looks at", "Outages", "Longest, s"], clients)] : []),
+    ...(writes.length ? [el("h2", {}, "Writes"),
+      table(["Client", "Acknowledged", "Lost", "Indeterminate"], writes)] : []),
+    ...(lost.length ? [el("h2", {}, "Lost writes"),
+      table(["Client", "Numbers", "Acknowledged from, s", "Until, s", "Next fault"], lost)] : []),
     ...(exempted.length ? [el("h2", {}, "Exempted overlaps"),
       table(["Invariant", "What", "Reason", "Begun, s", "Took, s"], exempted)] : []),
     ...(unchecked.length ? [el("h2", {}, "Not checked"),

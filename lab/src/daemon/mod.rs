@@ -7,6 +7,7 @@ mod goal;
 mod logs;
 mod pending;
 mod socket;
+mod startup;
 mod status;
 mod watch;
 
@@ -16,7 +17,7 @@ use std::time::Duration;
 use admin::{Operation, Request, Response, Status};
 use base::Timestamp;
 use file::model::{Action, Lab};
-use play::{Session, Stage};
+use play::{Expecting, Session, Stage};
 
 use crate::Live;
 use crate::capacity::Capacity;
@@ -25,9 +26,10 @@ use crate::regroup::{REGROUP_MAX, holds_up};
 use goal::Goal;
 use pending::{Failure, Pending};
 pub(crate) use socket::{Call, listen};
+pub use startup::{NotStarted, Startup};
 use watch::Watch;
 
-/// How often a starting lab is checked for quorum.
+/// How often a starting lab is checked.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Longest wait for a state, in seconds.
 const WAIT_MAX: u32 = 86_400;
@@ -43,27 +45,20 @@ pub trait Recorder {
 
 /// Serves a lab until it is taken down.
 ///
-/// `ready` is called once: with the status when the lab has quorum, or with an error when it has
-/// none after `timeout` and is taken down. The error names what this machine lacks, if known.
+/// `ready` is called once: with the status when the lab has started, or with the reason why it has
+/// not in time and is taken down.
 pub fn serve(
     lab: Lab,
     live: Live,
     seed: u64,
-    timeout: Duration,
+    startup: Startup,
     recorder: Box<dyn Recorder>,
-    ready: impl FnOnce(Result<Status, Option<String>>),
+    ready: impl FnOnce(Result<Status, NotStarted>),
 ) {
-    let capacity = Capacity::watch(live.folder().path());
     let mut daemon = Daemon::new(Session::on(lab, live, seed), recorder);
-    let until = daemon.now() + timeout;
-    while daemon.session.observe().quorate().is_empty() {
-        let now = daemon.now();
-        let over = now >= until || capacity.room().is_some();
-        if over || daemon.turn(until.min(now + POLL_INTERVAL)) {
-            return ready(Err(capacity.lacks()));
-        }
+    if let Err(why) = daemon.start(startup) {
+        return ready(Err(why));
     }
-    tracing::info!("the lab has quorum");
     ready(Ok(status::of(&daemon.session)));
     while !daemon.turn(Timestamp::NEVER) {}
 }
@@ -78,6 +73,7 @@ struct Daemon {
     /// The recovery that follows `heal`.
     mending: Option<Mending>,
     watches: Vec<Watch>,
+    expecting: Vec<(Expecting, Sender<Response>)>,
 }
 
 impl Daemon {
@@ -90,11 +86,46 @@ impl Daemon {
             pending: Vec::new(),
             mending: None,
             watches: Vec::new(),
+            expecting: Vec::new(),
         }
     }
 
     fn now(&self) -> Timestamp {
         self.session.world().now()
+    }
+
+    fn start(&mut self, Startup { quorum, roles }: Startup) -> Result<(), NotStarted> {
+        let capacity = Capacity::watch(self.session.world().folder().path());
+        let roles = roles.map(|it| it.saturating_mul(self.session.world().speed()));
+        let until = self.now() + roles.unwrap_or(quorum);
+        let is_quorate = |it: &Session<Live>| !it.observe().quorate().is_empty();
+        if !self.wait(until, &capacity, is_quorate) {
+            return Err(NotStarted::NoQuorum(capacity.lacks()));
+        }
+        tracing::info!("the lab has quorum");
+        if roles.is_some() && !self.wait(until, &capacity, startup::is_ready) {
+            let mut lines = startup::not_ready(&self.session);
+            lines.extend(capacity.lacks());
+            return Err(NotStarted::NotReady(lines));
+        }
+        Ok(())
+    }
+
+    /// Serves clients until something holds; false if it does not in time, or the disk is full.
+    fn wait(
+        &mut self,
+        until: Timestamp,
+        capacity: &Capacity,
+        holds: impl Fn(&Session<Live>) -> bool,
+    ) -> bool {
+        while !holds(&self.session) {
+            let now = self.now();
+            let is_over = now >= until || capacity.room().is_some();
+            if is_over || self.turn(until.min(now + POLL_INTERVAL)) {
+                return false;
+            }
+        }
+        true
     }
 
     /// Runs until something changes and answers all clients; true once the lab is to go down.
@@ -121,6 +152,7 @@ impl Daemon {
         let mending = self.mending.iter().map(Mending::next);
         let held = self.held.iter().map(|(_, since)| *since + REGROUP_MAX);
         let all = pending.chain(watches).chain(mending).chain(held);
+        let all = all.chain(self.expecting.iter().filter_map(|(it, _)| it.deadline()));
         all.fold(limit, Timestamp::min)
     }
 
@@ -157,6 +189,10 @@ impl Daemon {
             Request::Snapshot => self.watches.push(Watch::now(self.now(), client.clone())),
             Request::Cluster { operation, wait } => self.operate(operation, *wait, client)?,
             Request::Step { step } => self.step(step, client)?,
+            Request::Expect { expectation } => {
+                let expecting = Expecting::begin(&self.session, expectation)?;
+                self.expecting.push((expecting, client.clone()));
+            }
             Request::Events { follow } => {
                 self.followers
                     .push(logs::Follower::new(*follow, client.clone()));
@@ -187,6 +223,7 @@ impl Daemon {
             Request::Snapshot
             | Request::Cluster { .. }
             | Request::Step { .. }
+            | Request::Expect { .. }
             | Request::Events { .. }
             | Request::Down => unreachable!("answered later"),
         })
@@ -253,6 +290,10 @@ impl Daemon {
             }
         }
         self.watches.retain_mut(|watch| !watch.serve(session));
+        self.expecting.retain_mut(|(expecting, client)| {
+            let verdict = expecting.poll(session);
+            verdict.map(|it| respond(client, it)).is_none()
+        });
         self.followers.retain_mut(|it| it.catch_up(session.world()));
     }
 }

@@ -1,110 +1,227 @@
-//! Commands of the shell on the machines of nodes, for expectations.
+//! Shell commands on the machines of a lab, for `exec` steps and `command` workloads.
+//!
+//! Each runs in a [runner](crate::runner) on its machine, and its result arrives as an input, so
+//! the lab never waits for it.
 
-use std::process::{Child, Command, Stdio};
-use std::sync::mpsc;
+use std::collections::BTreeMap;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::process::{Child, Stdio};
+use std::sync::mpsc::{self, Sender};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use base::NodeId;
-use rhs::family;
+use base::Timestamp;
+use play::shell::{Command, CommandId, End, Finished, Shell};
+use runtime::Clock;
+use surroundings::net::Station;
 
 use super::Live;
-use crate::LabError;
-use crate::docker::execute_silently;
+use super::input::Input;
+use super::time::Later;
+use crate::runner::Reply;
 
-/// How long a command may take.
-const COMMAND_MAX: Duration = Duration::from_secs(10);
-/// How old an answer may be: expectations look at every change.
-const ANSWER_AGE_MAX: Duration = Duration::from_secs(1);
-/// How often a command is looked at that has not ended.
-const LOOK_EVERY: Duration = Duration::from_millis(5);
+/// How long after the timeout a runner's answer is waited for, in real time. One on a paused
+/// machine kills its command only when the machine resumes.
+const ANSWER_GRACE: Duration = Duration::from_secs(5);
 
-/// A command on a node, and how it ended last.
+/// The commands of a lab.
+#[derive(Debug, Default)]
+pub(super) struct Commands {
+    /// How many were started; a runner has the number of its first.
+    started: u64,
+    runners: BTreeMap<u64, Runner>,
+    results: BTreeMap<CommandId, (Timestamp, Finished)>,
+}
+
+/// The lab's end of a runner. Dropping it closes the runner's input, which kills its command.
 #[derive(Debug)]
-pub(super) struct Ran {
-    node: NodeId,
-    command: String,
-    at: Instant,
-    code: Option<i32>,
+struct Runner {
+    machine: Station,
+    input: Sender<Command>,
+    /// What it runs; `None` while it is idle.
+    command: Option<CommandId>,
+}
+
+/// What a runner has answered, or how it ended.
+#[derive(Debug)]
+pub(crate) struct Answer {
+    runner: u64,
+    at: Timestamp,
+    reply: Reply,
+}
+
+impl Commands {
+    /// Ends all runners.
+    pub(super) fn end(&mut self) {
+        self.runners.clear();
+    }
+
+    fn remove(&mut self, id: CommandId) -> bool {
+        let before = self.runners.len();
+        self.runners.retain(|_, it| it.command != Some(id));
+        self.runners.len() < before
+    }
+}
+
+impl Shell for Live {
+    fn start(&mut self, machine: Station, command: Command) -> CommandId {
+        self.commands.started += 1;
+        let id = CommandId(self.commands.started);
+        let mut runners = self.commands.runners.iter();
+        let idle = runners.find(|(_, it)| it.machine == machine && it.command.is_none());
+        let idle = idle.map(|(number, _)| *number);
+        let number = idle.unwrap_or_else(|| self.add_runner(id.0, machine));
+        let overdue = command.timeout.saturating_add(ANSWER_GRACE);
+        let later = Later::CommandOverdue(id, command.timeout);
+        self.do_later(overdue.saturating_mul(self.speed()), later);
+        if let Some(runner) = self.commands.runners.get_mut(&number) {
+            runner.command = Some(id);
+            // A runner that has ended reports that as the result.
+            let _ended = runner.input.send(command);
+        }
+        id
+    }
+
+    fn result(&mut self, id: CommandId) -> Option<(Timestamp, Finished)> {
+        self.commands.results.remove(&id)
+    }
+
+    fn cancel(&mut self, id: CommandId) {
+        self.commands.remove(id);
+        self.commands.results.remove(&id);
+    }
 }
 
 impl Live {
-    /// The exit code of a command; nothing where it did not end in time or could not run.
-    pub(super) fn exit_code(&mut self, node: NodeId, command: &str) -> Option<i32> {
-        self.ran.retain(|it| it.at.elapsed() < ANSWER_AGE_MAX);
-        let same = |it: &&Ran| it.node == node && it.command == command;
-        if let Some(known) = self.ran.iter().find(same) {
-            return known.code;
+    pub(super) fn runner_answered(&mut self, Answer { runner, at, reply }: Answer) {
+        let Some(mut known) = self.commands.runners.remove(&runner) else {
+            return;
+        };
+        if let Some(id) = known.command.take() {
+            let is_its_timer = |it: &Later| matches!(it, Later::CommandOverdue(of, _) if *of == id);
+            self.later.retain(|(_, it)| !is_its_timer(it));
+            self.commands.results.insert(id, (at, reply.finished));
+            self.changes += 1;
         }
-        let code = self.run_on(node, command).unwrap_or_else(|error| {
-            self.complain(&error);
-            None
-        });
-        self.ran.push(Ran {
-            node,
-            command: command.to_owned(),
-            at: Instant::now(),
-            code,
-        });
-        code
+        // A workload saves the start of a runner for each write. On a member, a fault could kill
+        // an idle one just before its next command.
+        let is_member = usize::from(known.machine.0) < self.seats.len();
+        if !reply.is_last && !is_member {
+            self.commands.runners.insert(runner, known);
+        }
     }
 
-    fn run_on(&self, node: NodeId, command: &str) -> Result<Option<i32>, LabError> {
-        let Some(seat) = self.seat(node) else {
-            return Ok(None);
+    pub(super) fn command_overdue(&mut self, id: CommandId, timeout: Duration) {
+        if self.commands.remove(id) {
+            let result = (self.clock.mono(), Finished::silent(End::TimedOut(timeout)));
+            self.commands.results.insert(id, result);
+            self.changes += 1;
+        }
+    }
+
+    /// Starts a runner under this number. If that fails, the failure arrives as its answer.
+    fn add_runner(&mut self, number: u64, machine: Station) -> u64 {
+        let (input, commands) = mpsc::channel();
+        let answers = Answers {
+            runner: number,
+            clock: self.clock,
+            inbox: self.sender.clone(),
         };
-        let folder = self.folder.node(&seat.name);
-        let (done, ended) = mpsc::channel();
-        let words = ["sh", "-c", command].map(str::to_owned);
-        if let Some(container) = seat.container().map(str::to_owned) {
-            thread::spawn(move || {
-                let code = execute_silently(&container, &folder, &words);
-                let _late = done.send(code);
-            });
-            let code = ended.recv_timeout(COMMAND_MAX).ok().transpose()?;
-            return Ok(code
-                .and_then(|it| it.code)
-                .and_then(|it| i32::try_from(it).ok()));
+        match self.runner_command(machine) {
+            Ok(runner) => drop(thread::spawn(move || answers.relay(runner, commands))),
+            Err(why) => answers.end(End::NotStarted(why)),
         }
-        let namespace = self.folder.namespace(&seat.name);
-        let mut process = Command::new(&words[0]);
-        process
-            .args(&words[1..])
-            .current_dir(folder)
-            // A process of the node, so that it freezes and ends with its machine.
-            .env(family::LAB, self.folder.uid().as_str())
-            .env(family::NODE, format!("{}/{}", self.folder.uid(), seat.name))
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null());
-        if let Some(directory) = &self.plan.programs.lab_directory {
-            process.env(base::LAB_DIRECTORY, directory);
+        let command = None;
+        let runner = Runner {
+            machine,
+            input,
+            command,
+        };
+        self.commands.runners.insert(number, runner);
+        number
+    }
+
+    /// What starts a runner as a process of a machine.
+    fn runner_command(&self, machine: Station) -> Result<std::process::Command, String> {
+        let place = usize::from(machine.0);
+        match self.seats.get(place).map(|it| &it.state) {
+            Some(state) if !state.powered => return Err("the machine has no power".to_owned()),
+            Some(state) if !state.is_awake() => return Err("the machine is paused".to_owned()),
+            _ => {}
         }
-        // Only a thread of its own may go into another network.
-        let started = thread::spawn(move || {
-            if namespace.exists() {
-                rhs::enter(&namespace)?;
-            }
-            process.spawn()
-        });
-        let started = started.join();
-        let child = started.map_err(|_| LabError::process("a command", "its thread ended"))?;
-        let child = child.map_err(LabError::system("cannot run a command"))?;
-        Ok(wait(child))
+        let name = self.plan.machine_name(place).unwrap_or_default();
+        self.on_machine(name)
+    }
+
+    fn on_machine(&self, name: &str) -> Result<std::process::Command, String> {
+        let mut command = std::process::Command::new(&self.options.program);
+        let folder = self.folder.node(name);
+        std::fs::create_dir_all(&folder).map_err(|why| why.to_string())?;
+        command.args(["rhs", "--execute", &std::process::id().to_string()]);
+        if self.folder.namespace(name).exists() {
+            command.arg("--namespace").arg(self.folder.namespace(name));
+        }
+        command.arg("--").arg(&self.options.program).arg("runner");
+        let uid = self.folder.uid();
+        command.current_dir(folder);
+        command.env(rhs::family::LAB, uid.as_str());
+        command.env(rhs::family::NODE, format!("{uid}/{name}"));
+        Ok(command)
     }
 }
 
-/// Waits for a command, which ends in time or by force.
-fn wait(mut child: Child) -> Option<i32> {
-    let until = Instant::now() + COMMAND_MAX;
-    while Instant::now() < until {
-        match child.try_wait() {
-            Ok(Some(status)) => return status.code(),
-            Ok(None) => thread::sleep(LOOK_EVERY),
-            Err(_) => break,
-        }
+/// Passes the answers of a runner on to the lab.
+struct Answers {
+    runner: u64,
+    clock: Clock,
+    inbox: Sender<Input>,
+}
+
+impl Answers {
+    /// Starts the runner, and lasts as long as it does.
+    fn relay(&self, mut runner: std::process::Command, commands: mpsc::Receiver<Command>) {
+        let streams = runner.stdin(Stdio::piped()).stdout(Stdio::piped());
+        let mut child = match streams.stderr(Stdio::piped()).spawn() {
+            Ok(child) => child,
+            Err(why) => return self.end(End::NotStarted(why.to_string())),
+        };
+        write_commands(&mut child, commands);
+        let lines = child.stdout.take().map(|it| BufReader::new(it).lines());
+        let lines = lines.into_iter().flatten().map_while(Result::ok);
+        let replies = lines.filter_map(|it| serde_json::from_str(&it).ok());
+        replies.for_each(|reply| self.send(reply));
+        self.end(failure(&mut child));
+        let _reaped = child.wait();
     }
-    let _ended = child.kill();
-    let _reaped = child.wait();
-    None
+
+    fn end(&self, end: End) {
+        let (finished, is_last) = (Finished::silent(end), true);
+        self.send(Reply { finished, is_last });
+    }
+
+    fn send(&self, reply: Reply) {
+        let (runner, at) = (self.runner, self.clock.mono());
+        let answer = Box::new(Answer { runner, at, reply });
+        let _closing = self.inbox.send(Input::Runner(answer));
+    }
+}
+
+fn write_commands(runner: &mut Child, commands: mpsc::Receiver<Command>) {
+    if let Some(mut input) = runner.stdin.take() {
+        let line = |it| format!("{}\n", serde_json::json!(it));
+        let mut lines = commands.into_iter().map(line);
+        thread::spawn(move || lines.try_for_each(|it| input.write_all(it.as_bytes())));
+    }
+}
+
+/// Why a runner has ended; one that is killed prints nothing.
+fn failure(runner: &mut Child) -> End {
+    let mut errors = String::new();
+    if let Some(mut stream) = runner.stderr.take() {
+        let _unreadable = stream.read_to_string(&mut errors);
+    }
+    match errors.trim() {
+        "" => End::Interrupted,
+        why => End::NotStarted(why.to_owned()),
+    }
 }

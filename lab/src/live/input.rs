@@ -59,6 +59,8 @@ pub(crate) enum Input {
     NicEnded { station: usize, life: u32 },
     /// A background client has looked.
     Looked { name: String, look: Look },
+    /// A runner of commands has answered or ended.
+    Runner(Box<super::commands::Answer>),
     /// A life of a target process listens.
     TargetReady { place: usize, life: u32 },
     /// A life of a target process has ended.

@@ -164,8 +164,7 @@ pub struct Live {
     _lock: fs::File,
     /// Counts everything that could be seen.
     changes: u64,
-    /// Commands of expectations.
-    ran: Vec<commands::Ran>,
+    commands: commands::Commands,
     /// Somebody gives orders from outside.
     is_kept: bool,
     /// Entered while the lab exists, on the thread that drives it.
@@ -258,7 +257,7 @@ impl Live {
             until_gone: None,
             _lock: lock,
             changes: 0,
-            ran: Vec::new(),
+            commands: commands::Commands::default(),
             is_kept: false,
             _span: span,
         };
@@ -331,6 +330,7 @@ impl Live {
     fn take_down(&mut self) -> Result<(), LabError> {
         self.targets.clear();
         self.watchers.clear();
+        self.commands.end();
         self.others.clear();
         self.nics.clear();
         crate::remove(&self.folder)

@@ -16,6 +16,7 @@ use node::Picture;
 use plan::Plan;
 use play::checkers::{Change, Overlap, Violation, is_active};
 use play::log::{Log, What, WorldEvent};
+use play::shell::Shell;
 use play::workload::{Client, Look};
 use play::{Asked, Breakable, MachineState, Machines, Stage, Stop, Unable, words};
 use rhs::registry::Registry;
@@ -249,8 +250,8 @@ impl Stage for Live {
         Ok(())
     }
 
-    fn run_command(&mut self, node: NodeId, command: &str) -> Option<i32> {
-        self.exit_code(node, command)
+    fn shell(&mut self) -> Option<&mut dyn Shell> {
+        Some(self)
     }
 
     fn can_set_up(&self) -> Result<(), Unable> {
@@ -322,6 +323,7 @@ impl Live {
             Input::Power(MachineId::Other(station), on) => self.other_has_power(station, on),
             Input::NicEnded { station, life } => self.nic_ended(station, life),
             Input::Looked { name, look } => self.looked(&name, look),
+            Input::Runner(answer) => self.runner_answered(*answer),
             Input::TargetReady { place, life } => self.target_ready(place, life),
             Input::TargetEnded { place, life } => self.target_ended(place, life),
         }

@@ -43,6 +43,8 @@ pub(super) enum Later {
         reply: AdminReply,
         until: Timestamp,
     },
+    /// The runner of a command with this timeout has not answered.
+    CommandOverdue(play::shell::CommandId, Duration),
     /// What a node did not answer is asked of another one.
     AskAgain(RequestId),
     /// A network name's host reports what it did in the directory.
@@ -116,6 +118,7 @@ impl Live {
                     reply,
                     until,
                 } => self.replied(request, reply, until),
+                Later::CommandOverdue(id, timeout) => self.command_overdue(id, timeout),
                 Later::AskAgain(request) => self.ask_again(request),
                 Later::Due(node, what) => {
                     let done = self.is_due(node, what);

@@ -71,7 +71,7 @@ impl<'l> Line<'l> {
             ("open", "file", _) => [live::names(), built_in::names()].concat(),
             (_, "file" | "files", _) | ("new", "from", _) => built_in::names(),
             (_, "lesson", _) => course::labs().map(|it| it.name).collect(),
-            (_, "lab", _) | ("fault", "words", []) => live::names(),
+            (_, "lab", _) | ("fault" | "expect", "words", []) => live::names(),
             ("logs" | "exec", "words", []) => [live::names(), things(&["node"])].concat(),
             ("logs" | "exec", "words", [lab]) => self::things(Some(lab), &["node"]),
             ("move", "to", [what]) if what.contains('/') => things(&["group"]),

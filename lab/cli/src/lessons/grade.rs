@@ -15,10 +15,12 @@ use super::csv;
 use super::hand_in::{self, Given, HandIn};
 use crate::exit::Exit;
 use crate::format::Format;
+use crate::variables::Variables;
 use crate::{check, output, run};
 
 /// Grade the answers of a class, and print one sheet
 #[derive(Debug, Args)]
+#[command(mut_arg("assignments", |it| it.requires("files")))]
 pub(super) struct Grade {
     /// Files that students saved from the page, or CSV with the columns name, lesson, question and
     /// given
@@ -27,6 +29,8 @@ pub(super) struct Grade {
     /// A lesson file of your own that the answers refer to; may be repeated
     #[arg(long = "lab", value_name = "FILE")]
     files: Vec<PathBuf>,
+    #[command(flatten)]
+    variables: Variables,
     /// `text` is CSV, for a spreadsheet
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
@@ -46,7 +50,8 @@ struct Row {
 
 impl Grade {
     pub(super) fn run(self) -> anyhow::Result<Exit> {
-        let own: Option<Vec<Lab>> = self.files.iter().map(|it| check::load(it)).collect();
+        let load = |it: &PathBuf| check::load_with(it, &self.variables);
+        let own: Option<Vec<Lab>> = self.files.iter().map(load).collect();
         let Some(own) = own else {
             return Ok(Exit::Usage);
         };

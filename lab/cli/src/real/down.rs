@@ -10,12 +10,15 @@ use crate::exit::Exit;
 use crate::format::Format;
 use crate::output;
 use crate::real::{local, subject};
+use crate::variables::Variables;
 
 /// Stop a lab and remove everything that it created
 #[derive(Debug, Args)]
 pub(crate) struct Down {
     /// Name, id or file of the lab; optional if only one lab is running
     lab: Option<String>,
+    #[command(flatten)]
+    variables: Variables,
 }
 
 /// Remove what killed labs have left behind
@@ -32,13 +35,12 @@ pub(crate) struct Gc {
 impl Down {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         // The file may have been edited or lost; only its lab's name counts.
-        let named = self
-            .lab
-            .as_deref()
-            .map(|word| match crate::built_in::read(word.as_ref()) {
+        let named = self.lab.as_deref().map(|word| {
+            match crate::built_in::read(word.as_ref(), &self.variables) {
                 Ok(checked) => checked.lab.map_or(word.to_owned(), |lab| lab.name),
                 Err(_) => word.to_owned(),
-            });
+            }
+        });
         let folder = match local::find(named.as_deref()) {
             Ok(folder) => folder,
             Err(exit) => return Ok(exit),

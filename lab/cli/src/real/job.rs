@@ -11,6 +11,7 @@ use clap::{Args, Subcommand};
 use crate::exit::Exit;
 use crate::real::{conformance, merge};
 use crate::swarm::Attack;
+use crate::variables::Variables;
 use crate::{check, output, shard};
 use manifest::{LabFile, Pods};
 
@@ -88,7 +89,7 @@ impl Job {
                 }
                 let lab = match &attack.file {
                     None => None,
-                    Some(path) => match lab(path)? {
+                    Some(path) => match lab(path, &attack.variables)? {
                         Some(lab) => Some(lab),
                         None => return Ok(Exit::Usage),
                     },
@@ -160,8 +161,8 @@ impl Manifest {
 
 /// A lab as the pods see it: below the same path if that is one from here on, so that commands
 /// which replay its seeds are right here too.
-fn lab(path: &Path) -> anyhow::Result<Option<LabFile>> {
-    let Some(lab) = check::load(path) else {
+fn lab(path: &Path, variables: &Variables) -> anyhow::Result<Option<LabFile>> {
+    let Some(lab) = check::load_with(path, variables) else {
         return Ok(None);
     };
     if lab.text.len() > LAB_MAX {

@@ -11,6 +11,7 @@ mod directory;
 mod doctor;
 mod down;
 mod events;
+mod expect;
 mod fault;
 mod image;
 mod job;
@@ -23,6 +24,7 @@ mod node;
 mod parity;
 mod pwsh;
 mod rhs;
+mod runner;
 mod shares;
 mod show;
 mod subject;
@@ -61,6 +63,7 @@ pub(crate) enum Command {
     Pwsh(pwsh::Pwsh),
     Fault(fault::Fault),
     Heal(fault::Heal),
+    Expect(expect::Expect),
     Down(down::Down),
     Gc(down::Gc),
     Doctor(doctor::Doctor),
@@ -70,6 +73,7 @@ pub(crate) enum Command {
     Node(node::Node),
     Nic(nic::Nic),
     Rhs(rhs::Rhs),
+    Runner(runner::Runner),
     Machine(machine::Machine),
 }
 
@@ -93,6 +97,8 @@ impl Command {
             Self::Pwsh(command) => command.run(),
             Self::Fault(command) => command.run(),
             Self::Heal(command) => command.run(),
+            Self::Expect(command) => command.run(),
+            Self::Runner(command) => command.run(),
             Self::Down(command) => command.run(),
             Self::Gc(command) => command.run(),
             Self::Doctor(command) => command.run(),

@@ -15,6 +15,7 @@ use crate::backend::Backend;
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::real::local;
+use crate::variables::Variables;
 use crate::{check, output, run};
 
 /// Compare the order of events in the simulator and in real runs
@@ -23,6 +24,8 @@ pub(crate) struct Parity {
     /// The lab files
     #[arg(required = true)]
     files: Vec<PathBuf>,
+    #[command(flatten)]
+    variables: Variables,
     /// What to compare the simulator with; may be given several times
     #[arg(long, value_enum, default_values_t = [Real::Local])]
     backend: Vec<Real>,
@@ -63,7 +66,7 @@ impl Parity {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let mut all = Vec::new();
         for file in &self.files {
-            let Some(lab) = check::load(file) else {
+            let Some(lab) = check::load_with(file, &self.variables) else {
                 return Ok(Exit::Usage);
             };
             all.extend(self.compare(&lab)?);

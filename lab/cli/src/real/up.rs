@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use admin::Response;
 use anyhow::{Context, bail};
 use clap::Args;
+use lab::{NotStarted, Startup};
 use rustix::process::{Pid, Signal, kill_process, setsid};
 
 use crate::backend::Backend;
@@ -17,7 +18,8 @@ use crate::backend::Expose;
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::real::{local, show};
-use crate::{built_in, check, output};
+use crate::variables::Variables;
+use crate::{built_in, check, output, units};
 
 /// How long a lab may take to become quorate before `up` gives up and takes it down.
 const QUORATE_MAX: Duration = Duration::from_secs(120);
@@ -27,6 +29,15 @@ const QUORATE_MAX: Duration = Duration::from_secs(120);
 pub(crate) struct Up {
     /// The lab file, or the name of a built-in lab
     file: PathBuf,
+    #[command(flatten)]
+    variables: Variables,
+    /// Also wait until all nodes are up and the groups that start with the cluster are online
+    #[arg(long)]
+    wait: bool,
+    /// Take the lab down and fail if it is not ready after this time
+    #[arg(long, alias = "wait-timeout", value_name = "TIME", requires = "wait")]
+    #[arg(default_value = "2m", value_parser = units::duration)]
+    timeout: Duration,
     /// Where the lab runs; overrides the lab file
     #[arg(long, value_enum)]
     backend: Option<Backend>,
@@ -52,8 +63,8 @@ impl Up {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         // Whoever has started the keeper has said what is wrong with the file.
         let lab = match self.keep {
-            true => built_in::read(&self.file)?.lab,
-            false => check::load_for(&self.file, self.backend, Backend::Local),
+            true => built_in::read(&self.file, &self.variables)?.lab,
+            false => check::load_for(&self.file, &self.variables, self.backend, Backend::Local),
         };
         let Some(lab) = lab else {
             return Ok(Exit::Usage);
@@ -99,6 +110,10 @@ impl Up {
         command.arg("up").arg(&self.file).arg("--keep");
         command.args(["--backend", machines.label()]);
         command.args(["--speed", &self.speed.to_string()]);
+        command.args(self.variables.arguments());
+        if self.wait {
+            command.args(["--wait", "--timeout", &file::span_words(self.timeout)]);
+        }
         if let Some(seed) = self.seed {
             command.args(["--seed", &seed.to_string()]);
         }
@@ -129,25 +144,33 @@ impl Up {
         };
         speak_into(&local.folder().log("lab"))?;
         let recorder = Box::new(super::live::Recorder::default());
-        lab::serve(lab, local, seed, QUORATE_MAX, recorder, |it| {
-            report(&started(it))
+        let startup = Startup {
+            quorum: QUORATE_MAX,
+            roles: self.wait.then_some(self.timeout),
+        };
+        lab::serve(lab, local, seed, startup, recorder, |it| {
+            report(&started(it, startup.roles.unwrap_or(QUORATE_MAX)));
         });
         Ok(Exit::Good)
     }
 }
 
-fn started(outcome: Result<admin::Status, Option<String>>) -> Response {
+fn started(outcome: Result<admin::Status, NotStarted>, timeout: Duration) -> Response {
+    let timeout = timeout.as_secs_f64();
     match outcome {
         Ok(status) => Response::Status {
             status: Box::new(status),
         },
-        Err(Some(lacks)) => Response::refused(format!(
+        Err(NotStarted::NoQuorum(Some(lacks))) => Response::refused(format!(
             "the lab did not become quorate and was taken down: {lacks}"
         )),
-        Err(None) => Response::refused(format!(
-            "the lab did not become quorate within {} s and was taken down; \
-             `run` shows its timeline",
-            QUORATE_MAX.as_secs()
+        Err(NotStarted::NotReady(lines)) => Response::refused(format!(
+            "the lab was not ready within {timeout} s (--timeout) and was taken down:\n{}",
+            lines.join("\n")
+        )),
+        Err(NotStarted::NoQuorum(None)) => Response::refused(format!(
+            "the lab did not become quorate within {timeout} s and was taken down; \
+             `run` shows its timeline"
         )),
     }
 }

@@ -60,8 +60,9 @@ fn text(run: &RunReport) -> String {
     let exempted = run.exempted_overlaps.iter();
     let exempted: String = exempted.map(|it| format!("exempted: {it}\n")).collect();
     format!(
-        "{}{exempted}{passed} of {} passed\n",
+        "{}{}{exempted}{passed} of {} passed\n",
         lines.concat(),
+        super::text::writes(run),
         cases.len()
     )
 }

@@ -1,9 +1,10 @@
-//! The cases of a run, as formats for tests have them: one for each step, one for the invariants
-//! that were checked, a skipped one for each that was not, and one for a verdict that no step has.
+//! The cases of a run, as formats for tests have them: one for each step and `command` workload,
+//! one for the invariants that were checked, a skipped one for each that was not, and one for a
+//! verdict that no step has.
 
 use std::time::Duration;
 
-use play::report::{RunReport, Step, Verdict};
+use play::report::{RunReport, Step, Verdict, WorkloadSeen};
 
 /// What passed or did not.
 #[derive(Debug)]
@@ -26,6 +27,7 @@ pub(super) fn cases(run: &RunReport) -> Vec<Case> {
     });
     let verdict = run.why.clone();
     let verdict = verdict.map(|why| of_run("verdict".to_owned(), run.verdict, Some(why)));
+    let steps = steps.chain(run.workloads.iter().filter_map(of_workload));
     let cases = steps.chain([invariants(run)]).chain(unchecked);
     cases.chain(verdict).collect()
 }
@@ -38,6 +40,19 @@ fn of_step(step: &Step) -> Case {
         detail: step.detail.clone(),
         took: Duration::from_secs_f64(seconds),
     }
+}
+
+fn of_workload(seen: &WorkloadSeen) -> Option<Case> {
+    let writes = seen.writes.as_ref()?;
+    let verdict = match &writes.inconclusive {
+        _ if !writes.lost_writes.is_empty() => Verdict::Failed,
+        Some(_) => Verdict::Inconclusive,
+        None => Verdict::Passed,
+    };
+    let mut lines = seen.write_lines();
+    lines.extend(writes.inconclusive.clone());
+    let name = format!("workload {}", seen.name);
+    Some(of_run(name, verdict, Some(lines.join("\n"))))
 }
 
 /// Its detail has the violations, then the exempted overlaps, one in each line.

@@ -32,10 +32,11 @@ pub(super) fn render(run: &RunReport, colour: bool) -> String {
     text.push('\n');
     let open = run.steps.iter().filter(|it| it.verdict != Verdict::Passed);
     for step in open {
-        let why = step.detail.as_deref().unwrap_or_default();
+        let why = super::text::indented(step.detail.as_deref().unwrap_or_default());
         let label = step.verdict.label();
         let _ = writeln!(text, "{label}: {}, {}: {why}", step.place(), step.text);
     }
+    text.push_str(&super::text::writes(run));
     for broken in &run.violations {
         let _ = writeln!(text, "broken: {}: {}", broken.invariant, broken.what);
     }

@@ -34,7 +34,7 @@ pub(super) fn render(run: &RunReport) -> String {
         let lines = run.workloads.iter().map(workload);
         lines.for_each(|line| text.push_str(&line));
     }
-    let caveats = caveats(run, usize::MAX);
+    let caveats = writes(run) + &caveats(run, usize::MAX);
     if !caveats.is_empty() {
         let _ = write!(text, "\n{caveats}");
     }
@@ -66,8 +66,23 @@ pub(super) fn caveats(run: &RunReport, overlaps_max: usize) -> String {
     let exempted = shown.chain(more).map(|it| format!("exempted: {it}\n"));
     let unchecked = run.unchecked_lines().into_iter();
     let unchecked = unchecked.map(|it| format!("not checked: {it}\n"));
-    let why = run.why.iter().map(|it| format!("inconclusive: {it}\n"));
+    let workloads = run.workloads.iter().filter_map(WorkloadSeen::inconclusive);
+    let others = workloads.filter(|it| Some(it) != run.why.as_ref());
+    let why = run.why.clone().into_iter().chain(others);
+    let why = why.map(|it| format!("inconclusive: {}\n", indented(&it)));
     exempted.chain(unchecked).chain(why).collect()
+}
+
+/// A text with its further lines indented.
+pub(super) fn indented(text: &str) -> String {
+    text.replace('\n', "\n  ")
+}
+
+/// What became of the writes of all `command` workloads.
+pub(super) fn writes(run: &RunReport) -> String {
+    let seen = run.workloads.iter().filter(|it| it.writes.is_some());
+    seen.map(|it| format!("workload {}: {}\n", it.name, it.write_lines().join("\n  ")))
+        .collect()
 }
 
 /// The part of the verdict line that counts what was skipped; empty if nothing was.
@@ -113,7 +128,7 @@ fn line(step: &Step) -> String {
         step.place(),
         step.text
     );
-    if let Some(detail) = &step.detail {
+    for detail in step.detail.iter().flat_map(|it| it.lines()) {
         let _ = writeln!(text, "  {:<14} {detail}", "");
     }
     if let Some(answer) = super::lesson::line(step) {

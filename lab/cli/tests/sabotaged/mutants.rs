@@ -86,6 +86,8 @@ const COMMANDS: &[Mutant] = &[
     ("exec: 'true', node: n2", "true", "false"),
     ("exec: 'exit 3', node: n2, exit: 3", "exit: 3", "exit: 0"),
     ("exec: 'pwd | grep -qw n2', node: n2", "node: n2", "node: n3"),
+    ("exec: 'pwd | grep -qw cli', node: cli", "node: cli", "node: n3"),
+    ("exec: 'sleep 1', node: n2, timeout: 1m", "1m", "10ms"),
 ];
 
 /// Limits that hold in [`LAB`], and values that do not.
@@ -107,12 +109,26 @@ const SHARE_CHECKS: [(&str, &str); 2] = [
     ),
 ];
 
+/// A `command` workload that appends to a file, and a step that leaves the file alone.
+const COMMAND_LAB: &str = include_str!("command.lab.yaml");
+
+/// A rule that holds in [`COMMAND_LAB`], a part of the lab, and what breaks the rule in its place.
+const COMMAND_CHECKS: [Mutant; 2] = [
+    (
+        "no-lost-ack",
+        "command: cat rows",
+        "command: sed -i 1d rows",
+    ),
+    ("pause", "at-most: 10m", "at-most: 100ms"),
+];
+
 pub(crate) fn trials() -> Vec<Trial> {
-    let tests: [(&str, fn()); 8] = [
+    let tests: [(&str, fn()); 9] = [
         ("all hold unmutated on sim", || all_hold(On::Sim)),
         ("all hold unmutated on local", || all_hold(On::Local)),
         ("each fails the run on sim", each_fails_on_sim),
         ("each fails on local", each_fails_on_local),
+        ("each check of a command fails", each_command_check_fails),
         ("each check of a share fails on sim", each_share_check_fails),
         (
             "local refuses clients of shares",
@@ -212,6 +228,19 @@ fn each_share_check_fails() {
     assert_eq!(play(On::Sim, "honest", &impatient).verdict, Verdict::Failed);
 }
 
+/// The simulator cannot run commands, and must not pass them either.
+fn each_command_check_fails() {
+    let run = play(On::Local, "honest", COMMAND_LAB);
+    assert_eq!(run.verdict, Verdict::Passed, "{}", findings(&run));
+    let mutate = |text: String, it: &Mutant| text.replace(it.1, it.2);
+    let text = COMMAND_CHECKS.iter().fold(COMMAND_LAB.to_owned(), mutate);
+    let run = play(On::Local, "honest", &text);
+    fails_by("no-lost-ack", &run);
+    assert_eq!(verdicts(&run)[0].1, Verdict::Failed);
+    let run = play(On::Sim, "honest", &COMMAND_LAB.replace("lab: 2", "lab: 1"));
+    assert_eq!(run.verdict, Verdict::Inconclusive);
+}
+
 /// Their checks cannot pass there unchecked. Once they can be played, they need mutants there.
 fn local_refuses_share_clients() {
     let plan = plan::Plan::new(&read(SHARE_LAB)).unwrap();
@@ -244,11 +273,14 @@ fn every_keyword_is_mutated() {
         checks,
         [SHARE_CHECKS[0].0, SHARE_CHECKS[1].0, "linearizable"]
     );
-    let workloads = [LAB, SHARE_LAB].map(|it| read(it).workloads).concat();
+    let workloads = [LAB, SHARE_LAB, COMMAND_LAB]
+        .map(|it| read(it).workloads)
+        .concat();
     for kind in words("WorkloadKind") {
         let is_mutated = |name: &str| {
             let own = format!("workload: {name},");
-            SHARE_LAB.contains(&own) || EXPECTATIONS.iter().any(|it| it.0.starts_with(&own))
+            [SHARE_LAB, COMMAND_LAB].iter().any(|it| it.contains(&own))
+                || EXPECTATIONS.iter().any(|it| it.0.starts_with(&own))
         };
         let mut of_kind = workloads.iter().filter(|it| it.kind.label() == kind);
         assert!(
@@ -308,7 +340,8 @@ fn fields(expectation: &Expectation) -> Vec<(&'static str, String)> {
         Claim::Neighbour { address, at, holder } => named!("neighbour": address, at, holder),
         Claim::Workload { name, pause_max } => named!("workload": name, pause_max),
         Claim::Event { id, node } => named!("event": id, node),
-        Claim::Exec { command, nodes, exit } => named!("exec": command, nodes, exit),
+        Claim::Exec { command, nodes, exit, timeout } =>
+            named!("exec": command, nodes, exit, timeout),
         Claim::Log { text, node } => named!("log": text, node),
     };
     [named!("timing": within, always, held_for), claim].concat()

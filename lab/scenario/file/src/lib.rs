@@ -37,6 +37,7 @@ pub use rule::Rule;
 pub use source::{Source, Span};
 pub use subject::{ClusterKind, Hooks, May, RealCluster, real_cluster};
 pub use syntax::span_words;
+pub use variables::Overrides;
 pub use yaml::{DEPTH_MAX, VALUES_MAX};
 
 use include::Home;
@@ -92,22 +93,38 @@ impl Checked {
 /// include others.
 #[must_use]
 pub fn check(name: &str, bytes: &[u8]) -> Checked {
-    check_read(name, Home::Nowhere, bytes)
+    check_with(name, bytes, &Overrides::new())
+}
+
+/// As [`check`], with other values for variables. [`Lab::text`] has those values as its defaults.
+#[must_use]
+pub fn check_with(name: &str, bytes: &[u8], overrides: &Overrides) -> Checked {
+    check_read(name, Home::Nowhere, bytes, overrides)
 }
 
 /// As [`check`] with the file of this name among files of a program, which may include one another.
 /// A name that is not among them stands for an empty file.
 #[must_use]
 pub fn check_among(name: &str, files: &[(&str, &str)]) -> Checked {
+    check_among_with(name, files, &Overrides::new())
+}
+
+/// As [`check_among`], with other values for variables.
+#[must_use]
+pub fn check_among_with(name: &str, files: &[(&str, &str)], overrides: &Overrides) -> Checked {
     let file = files.iter().find(|(known, _)| *known == name);
     let text = file.map_or("", |(_, text)| text);
-    check_read(name, Home::Among(files), text.as_bytes())
+    check_read(name, Home::Among(files), text.as_bytes(), overrides)
 }
 
 /// As [`check`] with the bytes of the file at a path, which messages call by another name.
 #[must_use]
 pub fn check_at(name: &str, path: &Path, bytes: &[u8]) -> Checked {
-    let mut checked = check_read(name, Home::Disk(path), bytes);
+    check_on_disk(name, path, bytes, &Overrides::new())
+}
+
+fn check_on_disk(name: &str, path: &Path, bytes: &[u8], overrides: &Overrides) -> Checked {
+    let mut checked = check_read(name, Home::Disk(path), bytes, overrides);
     if let Some(lab) = &mut checked.lab {
         let path = std::path::absolute(path).ok();
         lab.file_directory = path.and_then(|it| Some(it.parent()?.to_owned()));
@@ -115,7 +132,7 @@ pub fn check_at(name: &str, path: &Path, bytes: &[u8]) -> Checked {
     checked
 }
 
-fn check_read(name: &str, home: Home<'_>, bytes: &[u8]) -> Checked {
+fn check_read(name: &str, home: Home<'_>, bytes: &[u8], overrides: &Overrides) -> Checked {
     let (mut source, root) = parse(name, bytes);
     let mut sink = diagnostic::Sink::default();
     let whole = match root {
@@ -125,8 +142,13 @@ fn check_read(name: &str, home: Home<'_>, bytes: &[u8]) -> Checked {
             None
         }
     };
-    if let Some(root) = whole {
-        return check_tree(source, &root);
+    if let Some(mut root) = whole {
+        variables::override_defaults(&mut root, overrides, &mut sink);
+        if !sink.has_errors() {
+            let mut checked = check_tree(source, &root, !overrides.is_empty());
+            variables::blame_overrides(&mut root, overrides, &mut checked.diagnostics);
+            return checked;
+        }
     }
     let (diagnostics, omitted) = sink.finish();
     Checked {
@@ -153,11 +175,19 @@ fn parse(name: &str, bytes: &[u8]) -> (Source, Result<yaml::Node, Diagnostic>) {
 /// # Errors
 /// When the file cannot be read at all. Whatever is wrong with what was read is a diagnostic.
 pub fn check_path(path: &Path) -> io::Result<Checked> {
-    let bytes = read::bytes(path)?;
-    Ok(check_at(&path.display().to_string(), path, &bytes))
+    check_path_with(path, &Overrides::new())
 }
 
-fn check_tree(source: Source, whole: &yaml::Node) -> Checked {
+/// As [`check_path`], with other values for variables.
+///
+/// # Errors
+/// As [`check_path`].
+pub fn check_path_with(path: &Path, overrides: &Overrides) -> io::Result<Checked> {
+    let (name, bytes) = (path.display().to_string(), read::bytes(path)?);
+    Ok(check_on_disk(&name, path, &bytes, overrides))
+}
+
+fn check_tree(source: Source, whole: &yaml::Node, is_changed: bool) -> Checked {
     let mut decoder = Decoder::new(&source);
     decoder.has_available_storage = whole.names_group(AVAILABLE_STORAGE);
     let root = variables::fill(whole, &mut decoder);
@@ -169,7 +199,7 @@ fn check_tree(source: Source, whole: &yaml::Node) -> Checked {
         old_defaults = resolve::version::old_defaults(&file, &lab);
         lab.included = source.included();
         lab.text = match lab.included.as_slice() {
-            [] => source.text().to_owned(),
+            [] if !is_changed => source.text().to_owned(),
             _ => write::yaml(whole),
         };
         lab

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, Sink};
 use crate::nearest::nearest;
 use crate::rule::Rule;
 use crate::source::Span;
@@ -13,6 +13,59 @@ use crate::yaml::{Node, VALUES_MAX, Value};
 
 /// Longest value of a variable in bytes.
 const VALUE_BYTES_MAX: usize = 256;
+
+/// Values that override the defaults of a lab file's variables, by name.
+pub type Overrides = BTreeMap<String, String>;
+
+/// Replaces the defaults of variables in the tree, so that whoever reads the lab's text again gets
+/// the same values. The values are then validated like defaults.
+pub(crate) fn override_defaults(root: &mut Node, overrides: &Overrides, sink: &mut Sink) {
+    for (name, value) in overrides {
+        let variable = entry(root, "vars").and_then(|it| entry(it, name));
+        let Some(variable) = variable else {
+            sink.report(undeclared(root, name));
+            continue;
+        };
+        if let Some(default) = entry(variable, "default") {
+            let (text, quoted) = (value.clone(), true);
+            default.value = Value::Scalar { text, quoted };
+        }
+    }
+}
+
+/// Says of errors at an overridden default that its value is not the one in the file.
+pub(crate) fn blame_overrides(root: &mut Node, overrides: &Overrides, found: &mut [Diagnostic]) {
+    for name in overrides.keys() {
+        let mut path = ["vars", name, "default"].into_iter();
+        let span = path.try_fold(&mut *root, entry).map(|it| it.span);
+        for problem in found.iter_mut().filter(|it| Some(it.span) == span) {
+            problem.hint = Some(format!("the value comes from `--var {name}=…`"));
+        }
+    }
+}
+
+fn entry<'n>(map: &'n mut Node, name: &str) -> Option<&'n mut Node> {
+    let Value::Map(entries) = &mut map.value else {
+        return None;
+    };
+    let found = entries.iter_mut().find(|(key, _)| key.text == name);
+    found.map(|(_, node)| node)
+}
+
+fn undeclared(root: &mut Node, name: &str) -> Diagnostic {
+    let section = entry(root, "vars");
+    let span = section.as_ref().map(|it| it.span).unwrap_or_default();
+    let names: Vec<&str> = match section.map(|it| &it.value) {
+        Some(Value::Map(entries)) => entries.iter().map(|(key, _)| key.text.as_str()).collect(),
+        _ => Vec::new(),
+    };
+    let hint = match names.as_slice() {
+        [] => "declare it under `vars:` with a `default`".to_owned(),
+        names => format!("its variables are {}", names.join(", ")),
+    };
+    let message = format!("`--var` sets `{name}`, but this lab has no such variable");
+    Diagnostic::error(Rule::UnknownVariable, span, message).hint(hint)
+}
 
 /// Fills the variables in everywhere but in their own section.
 pub(crate) fn fill(root: &Node, decoder: &mut Decoder<'_>) -> Node {

@@ -4,10 +4,10 @@
 //! becomes text under its path of keys, so `{path: {portal: 0}, do: drop}` is `path.portal` and
 //! `do`; what the words mean is for whoever they are sent to.
 
-use crate::model::{Action, Fault, Lab, Selector, StartOption, Witness};
+use crate::model::{Action, Expectation, Fault, Lab, Selector, StartOption, Witness};
 use crate::resolve::running::{self, Resolved};
 use crate::source::Source;
-use crate::syntax::{Decode, Decoder, LabFile};
+use crate::syntax::{Decode, Decoder, ExpectationSpec, LabFile, OneOrMany};
 use crate::yaml::{Node, Value};
 use crate::{Diagnostic, Severity, parse, render, resolve, variables};
 
@@ -93,6 +93,21 @@ impl Context {
         self.read("the step", text, |lab, spec, it| {
             lab.action(known, spec, it)
         })
+    }
+
+    /// Reads an expectation, or a list of them.
+    ///
+    /// # Errors
+    /// One of them is not a valid expectation of this lab, or has `always`.
+    pub fn expectations(&self, known: &Known, text: &str) -> Result<Vec<Expectation>, String> {
+        let resolve = |lab: &Resolved, list: &OneOrMany<ExpectationSpec>, it: &mut Decoder<'_>| {
+            let all = list.items.iter();
+            Some(
+                all.filter_map(|one| lab.expectation(known, one, it))
+                    .collect(),
+            )
+        };
+        self.read("the expectation", text, resolve)
     }
 
     /// Reads a selector of nodes.

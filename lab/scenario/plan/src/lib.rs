@@ -162,6 +162,14 @@ pub struct Router {
 }
 
 impl Plan {
+    /// The name of a machine by its place: members first, then the others.
+    #[must_use]
+    pub fn machine_name(&self, place: usize) -> Option<&str> {
+        let members = self.members.iter().map(|it| &it.machine);
+        let machine = members.chain(&self.others).nth(place);
+        machine.map(|it| it.name.as_str())
+    }
+
     /// Plans the cluster of a lab.
     ///
     /// # Errors

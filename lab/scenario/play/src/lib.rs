@@ -17,6 +17,7 @@ pub mod observation;
 mod player;
 pub mod report;
 pub mod session;
+pub mod shell;
 pub mod snapshot;
 pub mod stage;
 pub mod story;
@@ -28,8 +29,8 @@ pub use machine_state::MachineState;
 pub use machines::{Due, Machines};
 pub use node::Picture;
 pub use player::{
-    Act, Acts, Answered, Asking, Attempt, Nobody, Pupil, ahead, picture, play_in, play_lesson,
-    play_watched, play_with,
+    Act, Acts, Answered, Asking, Attempt, Expecting, Nobody, Pupil, ahead, picture, play_in,
+    play_lesson, play_watched, play_with, status_messages,
 };
 pub use session::Session;
 pub use stage::{Asked, Stage, Stop, Unable};

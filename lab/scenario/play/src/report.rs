@@ -2,6 +2,8 @@
 //!
 //! Times are milliseconds of virtual time with three decimals.
 
+pub mod writes;
+
 use base::{Generation, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -209,7 +211,7 @@ pub struct WorkloadSeen {
     pub name: String,
     /// The machine that it ran on.
     pub from: String,
-    /// How it looked: `ping` or `connect`.
+    /// Its kind, as in the lab file.
     pub kind: &'static str,
     /// What it looked at.
     pub target: String,
@@ -219,6 +221,32 @@ pub struct WorkloadSeen {
     pub longest_outage_s: f64,
     /// All of them.
     pub outages: Vec<Outage>,
+    /// What became of its writes, for the kind `command`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub writes: Option<writes::Writes>,
+}
+
+impl WorkloadSeen {
+    /// Why its writes prove nothing, if so.
+    #[must_use]
+    pub fn inconclusive(&self) -> Option<String> {
+        let why = self.writes.as_ref()?.inconclusive.as_ref()?;
+        Some(format!("workload {}: {why}", self.name))
+    }
+
+    /// Its writes and its longest outage in one line, then a line for each range of lost writes;
+    /// empty unless its kind is `command`.
+    #[must_use]
+    pub fn write_lines(&self) -> Vec<String> {
+        let Some(writes) = &self.writes else {
+            return Vec::new();
+        };
+        let mut first = writes.to_string();
+        if self.answered {
+            first += &format!(", longest outage {:.3} s", self.longest_outage_s);
+        }
+        [vec![first], writes.lost_lines()].concat()
+    }
 }
 
 /// A rule that did not hold.

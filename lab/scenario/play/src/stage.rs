@@ -26,6 +26,7 @@ use top::restype::CheckpointKey;
 
 use crate::checkers::{Overlap, Violation};
 use crate::log::Log;
+use crate::shell::Shell;
 use crate::workload::{Client, Look};
 
 /// A fault that a backend has no way to make.
@@ -232,9 +233,8 @@ pub trait Stage {
         Err(Unable { backend, what })
     }
 
-    /// Runs a command of the shell on a node's machine: its exit code, and nothing where it did not
-    /// end in time or cannot run. An answer may be a second old.
-    fn run_command(&mut self, _node: NodeId, _command: &str) -> Option<i32> {
+    /// What runs commands on machines, if [`Self::can_run_commands`].
+    fn shell(&mut self) -> Option<&mut dyn Shell> {
         None
     }
 

@@ -6,6 +6,7 @@
 
 mod by_name;
 mod calls;
+mod command;
 mod files;
 mod history;
 mod resolver;
@@ -15,6 +16,8 @@ use std::time::Duration;
 use base::{NetworkId, NodeId, ResourceId, Timestamp};
 use by_name::Connector;
 use calls::Caller;
+use command::CommandClient;
+pub(crate) use command::Disruption;
 use file::model::{Verify, Workload, WorkloadKind};
 use files::Writer;
 use plan::Plan;
@@ -23,6 +26,7 @@ use surroundings::net::Station;
 use surroundings::outside::Thing;
 use top::rcm::ResourceParameters;
 
+use crate::report::writes::Writes;
 use crate::report::{Broken, Millis, Outage, Unchecked, WorkloadSeen};
 use crate::stage::Stage;
 
@@ -146,6 +150,9 @@ enum Worker {
     Connecting(Box<Connector>),
     Writing(Box<Writer>),
     Calling(Box<Caller>),
+    Commands(Box<CommandClient>),
+    /// The backend cannot run its commands.
+    Unable,
 }
 
 /// What a client has seen.
@@ -159,6 +166,8 @@ pub(crate) struct Record {
     silent_since: Option<Timestamp>,
     outages: Vec<(Timestamp, Duration)>,
     last: Timestamp,
+    /// What became of the writes of a `command` workload, once the run is over.
+    writes: Option<Writes>,
 }
 
 impl Record {
@@ -183,6 +192,11 @@ impl Record {
             WorkloadKind::ManagementCalls => {
                 Worker::Calling(Box::new(Caller::new(workload, station, plan)))
             }
+            WorkloadKind::Command => {
+                let client =
+                    CommandClient::new(station, workload.commands.clone()?, workload.every);
+                Worker::Commands(Box::new(client))
+            }
         };
         Some(Self::new(workload.clone(), worker))
     }
@@ -195,6 +209,7 @@ impl Record {
             silent_since: None,
             outages: Vec::new(),
             last: Timestamp::ZERO,
+            writes: None,
         }
     }
 
@@ -204,21 +219,66 @@ impl Record {
 
     /// The client does what is due, and sees what comes of it.
     pub(crate) fn work(&mut self, stage: &mut impl Stage) {
+        let now = stage.now();
         let looks = match &mut self.worker {
             Worker::Looking(client) => stage.look(client),
             Worker::Connecting(client) => client.work(stage),
             Worker::Writing(writer) => writer.work(stage),
             Worker::Calling(caller) => caller.work(stage),
+            Worker::Commands(client) => match stage.shell() {
+                Some(shell) => client.work(now, shell),
+                None => return self.worker = Worker::Unable,
+            },
+            Worker::Unable => return,
         };
         looks.into_iter().for_each(|look| self.see(look));
         // An outage goes on between two attempts, however long one of them takes.
         self.last = self.last.max(stage.now());
     }
 
+    /// The scenario is over: a `command` workload goes on to its final read.
+    pub(crate) fn finish(&mut self, stage: &mut impl Stage) {
+        let now = stage.now();
+        if let (Worker::Commands(client), Some(shell)) = (&mut self.worker, stage.shell()) {
+            client.finish(now, shell);
+            self.work(stage);
+        }
+    }
+
+    pub(crate) fn runs_commands(&self) -> bool {
+        matches!(self.worker, Worker::Commands(_))
+    }
+
+    /// Whether a `command` write that began at this time or later was acknowledged.
+    pub(crate) fn has_written_since(&self, since: Timestamp) -> bool {
+        matches!(&self.worker, Worker::Commands(client) if client.has_written_since(since))
+    }
+
+    /// Whether the run may end, after [`Self::finish`].
+    pub(crate) fn is_done(&self) -> bool {
+        !matches!(&self.worker, Worker::Commands(client) if !client.is_done())
+    }
+
+    /// Compares the writes of a `command` workload with its final read.
+    pub(crate) fn assess(&mut self, disruptions: &[Disruption], stage: &impl Stage) {
+        self.writes = match &self.worker {
+            Worker::Commands(client) => Some(client.assess(disruptions)),
+            Worker::Unable => Some(Writes {
+                inconclusive: Some(format!(
+                    "backend `{}` cannot run commands; use `--backend local` or `docker`",
+                    stage.backend()
+                )),
+                ..Writes::default()
+            }),
+            _ => None,
+        };
+    }
+
     /// When the client has something to do even if nothing changes.
     pub(crate) fn next(&self) -> Option<Timestamp> {
         match &self.worker {
-            Worker::Looking(_) => None,
+            Worker::Looking(_) | Worker::Unable => None,
+            Worker::Commands(client) => client.next(),
             Worker::Connecting(client) => Some(client.next),
             Worker::Writing(writer) => Some(writer.next),
             Worker::Calling(caller) => Some(caller.next),
@@ -228,7 +288,14 @@ impl Record {
     /// What had to be true of the answers and was not.
     pub(crate) fn broken(&self) -> Vec<Broken> {
         match &self.worker {
-            Worker::Looking(_) | Worker::Connecting(_) => Vec::new(),
+            Worker::Looking(_) | Worker::Connecting(_) | Worker::Unable => Vec::new(),
+            Worker::Commands(_) => {
+                let mut findings = Findings::new(Verify::NoLostAck, &self.workload);
+                if let Some(loss) = self.writes.as_ref().and_then(Writes::loss) {
+                    findings.add(self.last, loss);
+                }
+                findings.broken().into_iter().collect()
+            }
             Worker::Writing(writer) => writer.findings().filter_map(Findings::broken).collect(),
             Worker::Calling(caller) => caller.findings().broken().into_iter().collect(),
         }
@@ -238,10 +305,14 @@ impl Record {
     /// data in that last outage was never read.
     pub(crate) fn unchecked(&self) -> impl Iterator<Item = Unchecked> {
         let is_silent = !self.answered || self.silent_since.is_some();
-        let rules = self.workload.verify.iter().filter(move |_| is_silent);
-        rules.map(|rule| Unchecked {
+        let (is_unchecked, why) = match &self.writes {
+            Some(writes) => (writes.inconclusive.is_some(), "is inconclusive"),
+            None => (is_silent, "had no answer at the end"),
+        };
+        let rules = self.workload.verify.iter().filter(move |_| is_unchecked);
+        rules.map(move |rule| Unchecked {
             invariant: rule.label(),
-            why: format!("workload {} had no answer at the end", self.name()),
+            why: format!("workload {} {why}", self.name()),
         })
     }
 
@@ -262,8 +333,12 @@ impl Record {
     pub(crate) fn longest(&self) -> Option<Duration> {
         let over = self.outages.iter().map(|(_, took)| *took);
         let now = self.silent_since.map(|since| self.last.since(since));
+        let wait = match &self.worker {
+            Worker::Commands(client) => Some(client.longest_wait(self.last)),
+            _ => None,
+        };
         self.answered
-            .then(|| over.chain(now).max().unwrap_or_default())
+            .then(|| over.chain(now).chain(wait).max().unwrap_or_default())
     }
 
     pub(crate) fn seen(&self) -> WorkloadSeen {
@@ -278,14 +353,17 @@ impl Record {
             .silent_since
             .map(|since| (since, self.last.since(since)));
         let outages = self.outages.iter().copied().chain(going_on);
-        let target = target.as_ref();
+        let target = match (target, &self.workload.commands) {
+            (Some((group, resource)), _) => format!("{group}/{resource}"),
+            (None, Some(commands)) => commands.write.split_whitespace().take(1).collect(),
+            (None, None) => "the cluster".to_owned(),
+        };
         WorkloadSeen {
             name: name.clone(),
             from: from.clone(),
             kind: kind.label(),
-            target: target.map_or("the cluster".to_owned(), |(group, it)| {
-                format!("{group}/{it}")
-            }),
+            target,
+            writes: self.writes.clone(),
             answered: self.answered,
             longest_outage_s: Millis::from(self.longest().unwrap_or_default()).seconds(),
             outages: outages
@@ -316,6 +394,7 @@ mod tests {
             every: Duration::from_millis(100),
             mix: (9, 1),
             verify: Vec::new(),
+            commands: None,
         };
         let client = Client {
             workload: workload.clone(),

@@ -17,6 +17,7 @@ use crate::backend::Backend;
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::real::local;
+use crate::variables::Variables;
 use crate::{check, output};
 
 /// The aim: so much beyond the prediction at most, in milliseconds or as a part of it.
@@ -33,6 +34,8 @@ fn at_least_one(text: &str) -> Result<u64, String> {
 pub(crate) struct Failover {
     /// The lab file; every failover in its scenario is measured
     file: PathBuf,
+    #[command(flatten)]
+    variables: Variables,
     /// Where to measure
     #[arg(long, value_enum, default_value_t = Backend::Local)]
     backend: Backend,
@@ -74,7 +77,7 @@ struct Spread {
 
 impl Failover {
     pub(super) fn run(&self, format: Format) -> anyhow::Result<Exit> {
-        let Some(lab) = check::load(&self.file) else {
+        let Some(lab) = check::load_with(&self.file, &self.variables) else {
             return Ok(Exit::Usage);
         };
         let predicted = self.measure(&lab, Backend::Sim)?;

@@ -1,5 +1,7 @@
 //! What an administrator does.
 
+use std::time::Duration;
+
 pub use admin::StartOption;
 use base::Generation;
 
@@ -194,6 +196,15 @@ pub enum Action {
     },
     /// Undoes every fault still in force.
     Heal,
+    /// Runs a shell command, which must exit with 0.
+    Exec {
+        /// The machines that it runs on.
+        nodes: Selector,
+        /// The command.
+        command: String,
+        /// It is killed after this much real time; absent: the default.
+        timeout: Option<Duration>,
+    },
     /// Sets a property by its documented name.
     SetProperty {
         /// What has it.

@@ -8,6 +8,9 @@ use base::{GroupState, InterfaceState, NetworkState, NodeStanding, NodeState, Re
 use super::{LunRef, NicSelector, Selector};
 use crate::position::Position;
 
+/// The timeout of an `exec` step that has none.
+pub const EXEC_TIMEOUT: Duration = Duration::from_secs(10);
+
 /// Something that must be true.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Expectation {
@@ -146,6 +149,8 @@ pub enum Claim {
         nodes: Selector,
         /// The exit code.
         exit: i32,
+        /// It is killed after this much real time; absent: the default.
+        timeout: Option<Duration>,
     },
     /// A line of the cluster log contains a text.
     Log {

@@ -21,8 +21,8 @@ mod workload;
 
 pub use action::{Action, MoveHow, PropertyOwner, StartOption};
 pub use claim::{
-    Bounds, Claim, ClusterState, Expectation, GroupClaim, NodeChange, NodeClaim, Timing,
-    VolumeWord, WitnessState,
+    Bounds, Claim, ClusterState, EXEC_TIMEOUT, Expectation, GroupClaim, NodeChange, NodeClaim,
+    Timing, VolumeWord, WitnessState,
 };
 pub use cluster::{
     AccessPoint, Cluster, ColdStart, DiskArbitration, Failback, FailoverPolicy, Group, Heartbeat,
@@ -55,7 +55,7 @@ pub use storage::{
     Array, BlockSize, CacheLoss, Endpoint, EndpointHost, EndpointKind, Lun, LunFormat, LunRef,
     Portal, ReservationSupport,
 };
-pub use workload::{Verify, Workload, WorkloadKind};
+pub use workload::{Verify, WRITE_NUMBER, Workload, WorkloadCommands, WorkloadKind};
 
 use std::path::PathBuf;
 

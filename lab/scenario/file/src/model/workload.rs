@@ -2,7 +2,11 @@
 
 use std::time::Duration;
 
+use super::{Action, Claim, Lab, Selector, Step, StepKind};
 use crate::position::Position;
+
+/// What stands for the number of a write in [`WorkloadCommands::write`].
+pub const WRITE_NUMBER: &str = "{n}";
 
 /// A client that uses the cluster all the time.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -15,7 +19,7 @@ pub struct Workload {
     pub from: String,
     /// What it does.
     pub kind: WorkloadKind,
-    /// The resource that it uses, its group and its name; none for management calls.
+    /// The resource that it uses, its group and its name; none for management calls and commands.
     pub target: Option<(String, String)>,
     /// Time between two looks or calls, and how long an answer to a look may take.
     pub every: Duration,
@@ -23,6 +27,57 @@ pub struct Workload {
     pub mix: (u32, u32),
     /// What has to be true of the answers.
     pub verify: Vec<Verify>,
+    /// What a workload of kind `command` runs.
+    pub commands: Option<WorkloadCommands>,
+}
+
+/// The shell commands of a workload of kind `command`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct WorkloadCommands {
+    /// Stores [`WRITE_NUMBER`]; exit code 0 acknowledges it.
+    pub write: String,
+    /// Prints the stored numbers, one on each line. Present exactly if `no-lost-ack` is verified.
+    pub read: Option<String>,
+    /// Each command is killed after this much real time.
+    pub timeout: Duration,
+    /// How long the last write and the final read are retried after the scenario.
+    pub settle: Duration,
+}
+
+impl Lab {
+    /// Whether real programs run on a machine outside the cluster: in a `command` workload or an
+    /// `exec` step.
+    #[must_use]
+    pub fn has_real_clients(&self) -> bool {
+        let steps = crate::resolve::flatten(&self.scenario).into_iter();
+        let mut machines = steps.flat_map(exec_machines);
+        self.workloads.iter().any(|it| it.commands.is_some())
+            || machines.any(|it| self.names_outsider(it))
+    }
+
+    /// A pattern that matches members means only those.
+    fn names_outsider(&self, machines: &Selector) -> bool {
+        if let Selector::List(parts) = machines {
+            return parts.iter().any(|it| self.names_outsider(it));
+        }
+        let names = machines.fixed_nodes(self).unwrap_or_default();
+        !names.is_empty() && names.iter().all(|it| !self.cluster.members.contains(it))
+    }
+}
+
+/// The machines that a step itself runs commands on.
+fn exec_machines(step: &Step) -> Vec<&Selector> {
+    let expectations = match &step.kind {
+        StepKind::Do(Action::Exec { nodes, .. }) => return vec![nodes],
+        StepKind::Expect(all) => all.as_slice(),
+        StepKind::When { condition, .. } => std::slice::from_ref(&**condition),
+        _ => &[],
+    };
+    let machines = expectations.iter().filter_map(|it| match &it.claim {
+        Claim::Exec { nodes, .. } => Some(nodes),
+        _ => None,
+    });
+    machines.collect()
 }
 
 /// What a client does.
@@ -38,6 +93,8 @@ pub enum WorkloadKind {
     SmbIo,
     /// Reads and sets a property of the cluster.
     ManagementCalls,
+    /// Runs a real client program for each write.
+    Command,
 }
 
 impl WorkloadKind {
@@ -50,6 +107,7 @@ impl WorkloadKind {
             Self::ConnectByName => "connect-by-name",
             Self::SmbIo => "smb-io",
             Self::ManagementCalls => "management-calls",
+            Self::Command => "command",
         }
     }
 }
@@ -78,10 +136,11 @@ impl Verify {
 
     /// The clients whose answers it is about.
     #[must_use]
-    pub fn of_kind(self) -> WorkloadKind {
+    pub fn kinds(self) -> &'static [WorkloadKind] {
         match self {
-            Self::NoLostAck | Self::NoStaleRead => WorkloadKind::SmbIo,
-            Self::Linearizable => WorkloadKind::ManagementCalls,
+            Self::NoLostAck => &[WorkloadKind::SmbIo, WorkloadKind::Command],
+            Self::NoStaleRead => &[WorkloadKind::SmbIo],
+            Self::Linearizable => &[WorkloadKind::ManagementCalls],
         }
     }
 }

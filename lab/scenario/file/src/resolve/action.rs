@@ -1,12 +1,14 @@
 //! What an administrator does in a step: each word of `do` with its keys, and what it comes to.
 
+use std::time::Duration;
+
 use admin::FaultDomainKind;
 use base::Generation;
 
 use super::cluster::since;
 use super::scenario::resource;
 use super::selector::{Domain, Selecting};
-use super::{operations, start, structure};
+use super::{commands, operations, start, structure};
 use crate::diagnostic::Diagnostic;
 use crate::model::{Action, MoveHow, PropertyOwner};
 use crate::rule::Rule;
@@ -290,6 +292,19 @@ forms! {
         } => Some(operations::delete_fault_domain(fault_domain));
         /// Undoes every fault still in force.
         "heal" {} => Some(Action::Heal);
+        /// Runs a shell command, which must exit with 0. Backends `local` and `docker`.
+        "exec" {
+            /// The machines that it runs on.
+            required node: SelectorSpec,
+            /// The command; it starts in the machine's directory.
+            required command: At<Text>,
+            /// It is killed after this time; default 10 s.
+            optional timeout: At<Duration>,
+        } => Some(Action::Exec {
+            nodes: cx.check(&node, Domain::Nodes, decoder),
+            command: command.value.0,
+            timeout: commands::timeout(timeout.as_ref(), decoder),
+        });
         /// Sets a property of a group, a resource, a resource type, nodes, networks or else of the
         /// cluster.
         "set" {

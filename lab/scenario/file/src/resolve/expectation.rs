@@ -1,10 +1,12 @@
 //! Expectations: what they can be about, what they say of it, and when.
 
 use std::net::IpAddr;
+use std::time::Duration;
 
 use base::{Generation, GroupState, InterfaceState, NetworkState, ResourceState};
 
 use super::cluster::since;
+use super::commands;
 use super::scenario::{one_line, resource};
 use super::selector::{Domain, Selecting};
 use crate::diagnostic::Diagnostic;
@@ -285,13 +287,14 @@ forms! {
         });
         /// A command. Backends `local` and `docker`.
         "" {
-            /// A command of the shell, which ends within 10 s in the folder of the machine's
-            /// database.
+            /// A shell command; it starts in the machine's directory.
             required exec: At<Text>,
             /// The machines that it runs on.
             required node: SelectorSpec,
             /// The exit code; default 0.
             optional exit: At<Natural>,
+            /// It is killed after this time; default 10 s, or the rest of `within` if that is more.
+            optional timeout: At<Duration>,
         } => {
             let (code, span) = exit.map_or((0, exec.span), |exit| (exit.value.0, exit.span));
             if code > 255 {
@@ -302,6 +305,7 @@ forms! {
                 command: exec.value.0,
                 nodes: cx.check(&node, Domain::Nodes, decoder),
                 exit: i32::try_from(code).unwrap_or(i32::MAX),
+                timeout: commands::timeout(timeout.as_ref(), decoder),
             })
         };
     }

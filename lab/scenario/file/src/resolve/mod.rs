@@ -9,6 +9,7 @@ mod addresses;
 mod ask;
 mod backends;
 mod cluster;
+mod commands;
 mod controllers;
 mod directory;
 mod expectation;

@@ -1,10 +1,14 @@
 //! Faults, steps and operations that stand in no file, but refer to a lab that was resolved.
 
 use super::selector::Domain;
-use super::{Known, Scope, Selecting, action, cluster, fault, start};
-use crate::model::{Action, Fault, Lab, Selector, StartOption, Witness};
+use super::{Known, Scope, Selecting, action, cluster, expectation, fault, start};
+use crate::diagnostic::Diagnostic;
+use crate::model::{Action, Expectation, Fault, Lab, Selector, StartOption, Witness};
+use crate::rule::Rule;
 use crate::source::Span;
-use crate::syntax::{At, Decoder, FaultSpec, LabFile, SelectorSpec, StepSpec, Text};
+use crate::syntax::{
+    At, Decoder, ExpectationSpec, FaultSpec, LabFile, SelectorSpec, StepSpec, Text,
+};
 
 /// A resolved lab with the names that it declares.
 #[derive(Debug)]
@@ -40,6 +44,20 @@ impl Resolved {
             ..LabFile::default()
         });
         action::action(spec, &self.selecting(&scope), decoder)
+    }
+
+    pub(crate) fn expectation(
+        &self,
+        known: &Known,
+        spec: &ExpectationSpec,
+        decoder: &mut Decoder<'_>,
+    ) -> Option<Expectation> {
+        if let Some(always) = spec.always.as_ref().filter(|it| it.value) {
+            let message = "`always` lasts until the end of a scenario, and there is none here";
+            let problem = Diagnostic::error(Rule::BadTiming, always.span, message);
+            decoder.sink.report(problem.hint("use `for` with a time"));
+        }
+        expectation::resolve(spec, &self.selecting(&self.scope_with(known)), decoder)
     }
 
     pub(crate) fn nodes(

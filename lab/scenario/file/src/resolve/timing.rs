@@ -9,8 +9,8 @@ use base::NodeState;
 use super::flatten;
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    Action, Claim, Expectation, Fault, FaultKind, Lab, NodeChange, NodeClaim, NodeFault,
-    ResourceKind, Selector, Step, StepKind, Witness,
+    Action, Claim, EXEC_TIMEOUT, Expectation, Fault, FaultKind, Lab, NodeChange, NodeClaim,
+    NodeFault, ResourceKind, Selector, Step, StepKind, Witness,
 };
 use crate::rule::Rule;
 use crate::span_words;
@@ -204,7 +204,12 @@ impl Walk<'_, '_> {
 fn longest(expectation: &Expectation) -> Duration {
     let timing = expectation.timing;
     let within = timing.within.unwrap_or_default();
-    within.saturating_add(timing.held_for.unwrap_or_default())
+    let command = match expectation.claim {
+        Claim::Exec { timeout, .. } => timeout.unwrap_or(EXEC_TIMEOUT),
+        _ => Duration::ZERO,
+    };
+    let held_for = timing.held_for.unwrap_or_default();
+    within.saturating_add(held_for).saturating_add(command)
 }
 
 /// Whether only missed heartbeats reveal the fault.

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use super::Scope;
 use super::scenario::resource;
 use super::selector::Selecting;
+use super::{Scope, commands};
 use crate::diagnostic::Diagnostic;
 use crate::model::{Lab, ResourceKind, Workload, WorkloadKind};
 use crate::rule::Rule;
@@ -34,6 +34,7 @@ pub(crate) fn workloads(
             decoder.sink.error(Rule::DuplicateName, spec.span, message);
             continue;
         }
+        commands::check_own_data(&workload, &workloads, spec.span, decoder);
         workloads.push(workload);
     }
     workloads
@@ -50,7 +51,9 @@ fn workload(
     check_verify(spec, kind, decoder);
     let every = every(spec, decoder);
     let mix = mix(spec, kind, decoder);
+    let commands = commands::of_workload(spec, kind, decoder);
     Some(Workload {
+        commands,
         name: spec.name.as_ref()?.value.0.clone(),
         position: decoder.position(spec.span),
         from: machine?,
@@ -76,7 +79,12 @@ fn target(
     decoder: &mut Decoder<'_>,
 ) -> Option<Option<(String, String)>> {
     let target = match (&spec.target, kind) {
-        (None, WorkloadKind::ManagementCalls) => return Some(None),
+        (None, WorkloadKind::ManagementCalls | WorkloadKind::Command) => return Some(None),
+        (Some(target), WorkloadKind::Command) => {
+            let message = "`target` has no effect here: `write` and `read` name their server";
+            decoder.sink.error(Rule::NoEffect, target.span, message);
+            return None;
+        }
         (Some(target), WorkloadKind::ManagementCalls) => {
             let message = "management calls are for the cluster, and not for a resource of it";
             decoder.sink.error(Rule::NoEffect, target.span, message);
@@ -196,9 +204,10 @@ fn mix(spec: &WorkloadSpec, kind: WorkloadKind, decoder: &mut Decoder<'_>) -> (u
 
 fn check_verify(spec: &WorkloadSpec, kind: WorkloadKind, decoder: &mut Decoder<'_>) {
     for word in spec.verify.iter().flat_map(|list| &list.items) {
-        let of_kind = word.value.of_kind();
-        if of_kind != kind {
-            let (word, own) = (word.value.label(), of_kind.label());
+        let kinds = word.value.kinds();
+        if !kinds.contains(&kind) {
+            let kinds: Vec<&str> = kinds.iter().map(|it| it.label()).collect();
+            let (word, own) = (word.value.label(), kinds.join(" and "));
             let message = format!("`{word}` is about the answers to {own}");
             let span = spec.verify.as_ref().map_or(spec.span, |it| it.span);
             decoder.sink.error(Rule::NoEffect, span, message);

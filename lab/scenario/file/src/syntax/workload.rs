@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::decode::Problem;
 use super::macros::{record, text_form, words};
 use super::number::Natural;
-use super::plain::{Name, ResourceName};
+use super::plain::{Name, ResourceName, Text};
 use super::{At, OneOrMany};
 use crate::model::{Verify, WorkloadKind};
 use crate::rule::Rule;
@@ -23,13 +23,22 @@ record! {
         /// smb-io: the share, as `group/resource` or `//NAME/share`. For connect-by-name: the
         /// network name, as `group/resource`.
         optional target: At<TargetWord>,
-        /// Time between two looks or calls; default 100 ms. For ping and connect an answer may take
-        /// as long.
+        /// Time between two probes, calls or writes; default 100 ms. For ping and connect an answer
+        /// may take as long.
         optional every: At<Duration>,
         /// The same as a frequency, such as 50/s.
         optional rate: At<Rate>,
         /// For management-calls: how often it reads and writes in comparison; default 9 to 1.
         optional mix: MixSpec,
+        /// For command: a shell command that stores the number `{n}`. Exit code 0 acknowledges it.
+        optional write: At<Text>,
+        /// For command: a shell command that prints all stored numbers, one on each line.
+        optional read: At<Text>,
+        /// For command: a write or read is killed after this time; default 5 s.
+        optional timeout: At<Duration>,
+        /// For command: how long the last write and the final read are retried after the scenario;
+        /// default 30 s.
+        optional settle: At<Duration>,
         /// What has to be true of the answers; default nothing.
         optional verify: OneOrMany<At<Verify>>,
     }
@@ -58,6 +67,8 @@ words! {
         "smb-io" => Self::SmbIo, "Writes to a share and reads from it. Backend `sim`.";
         "management-calls" => Self::ManagementCalls,
             "Reads and sets a property of the cluster, as management tools do.";
+        "command" => Self::Command,
+            "Runs a real client program for each write. Backends `local` and `docker`.";
     }
     later {}
 }
@@ -65,7 +76,8 @@ words! {
 words! {
     /// What has to be true of the answers to a client.
     Verify {
-        "no-lost-ack" => Self::NoLostAck, "For smb-io: what was acknowledged stays written.";
+        "no-lost-ack" => Self::NoLostAck,
+            "For smb-io and command: what was acknowledged stays written.";
         "no-stale-read" => Self::NoStaleRead,
             "For smb-io: what is read is no older than what was acknowledged before.";
         "linearizable" => Self::Linearizable,

@@ -51,6 +51,10 @@ pub(super) fn action_words(action: &Action) -> String {
         | Action::Depend { .. }
         | Action::Own { .. } => structure_words(action),
         Action::Heal => "heal".to_owned(),
+        Action::Exec { nodes, command, .. } => {
+            let command: Vec<&str> = command.split_whitespace().collect();
+            format!("exec, node: {nodes}, command: {}", command.join(" "))
+        }
         Action::SetProperty {
             property, value, ..
         } => format!("set, property: {property}, value: {value}"),
@@ -64,6 +68,22 @@ pub(super) fn action_words(action: &Action) -> String {
             format!("write-registry, node: {nodes}, property: {key}, value: {value}")
         }
     }
+}
+
+/// Whether an action stops or moves what clients use.
+pub(super) fn is_disruptive(action: &Action) -> bool {
+    matches!(
+        action,
+        Action::MoveGroup { .. }
+            | Action::OfflineGroup(_)
+            | Action::OfflineResource { .. }
+            | Action::FailResource { .. }
+            | Action::Drain(_)
+            | Action::FailBack { .. }
+            | Action::Stop(_)
+            | Action::Evict(_)
+            | Action::Upgrade { .. }
+    )
 }
 
 fn operation_words(operation: &Operation) -> String {

@@ -67,11 +67,8 @@ pub(super) fn judge<W: Stage>(
         // The player knows its clients.
         Claim::Workload { name, .. } => Err(format!("nobody has looked for {name}")),
         Claim::Log { text, node } => judge.log(text, node.as_ref()),
-        Claim::Exec {
-            command,
-            nodes,
-            exit,
-        } => judge.exec(command, nodes, *exit),
+        // The player runs commands in the background.
+        Claim::Exec { .. } => Err("its command was not run".to_owned()),
     }
 }
 
@@ -125,22 +122,6 @@ impl<W: Stage> Judge<'_, W> {
             [] => "there is no active member".to_owned(),
             releases => format!("the members run {}", releases.join(" and ")),
         })
-    }
-
-    fn exec(&mut self, command: &str, nodes: &Selector, exit: i32) -> Found {
-        for node in self.session.judged_nodes(nodes).map_err(text)? {
-            let world = self.session.world_mut();
-            world.can_run_commands().map_err(|why| why.to_string())?;
-            let ended = world.run_command(node, command);
-            if ended != Some(exit) {
-                let name = world.plan().names.of_node(node);
-                return Err(match ended {
-                    Some(code) => format!("on {name} it ended with {code}"),
-                    None => format!("on {name} it did not end by itself in time"),
-                });
-            }
-        }
-        Ok(())
     }
 
     fn groups(&mut self, claim: &GroupClaim) -> Found {

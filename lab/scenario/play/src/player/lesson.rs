@@ -167,6 +167,8 @@ impl<W: Stage> Player<'_, W> {
 
     /// Judges what was said to a question by what is true now.
     ///
+    /// `holds` is the result of a question that asks whether something holds.
+    ///
     /// # Errors
     /// The right answer cannot be known now.
     pub(super) fn answered(
@@ -174,12 +176,12 @@ impl<W: Stage> Player<'_, W> {
         step: &Step,
         question: &Question,
         (given, is_done): (Option<String>, bool),
+        holds: bool,
     ) -> Result<Answered, Unfit> {
         let (answer, right) = match &question.answer {
             Answer::Words(words) => (words.clone(), given.as_deref().map(|it| same(it, words))),
             Answer::Deed(_) => (orders(step), given.is_some().then_some(is_done)),
-            Answer::Holds(claim) => {
-                let holds = self.judge(claim).is_ok();
+            Answer::Holds(_) => {
                 let said = given.as_deref().map(|it| truth(it) == Some(holds));
                 ((if holds { "yes" } else { "no" }).to_owned(), said)
             }

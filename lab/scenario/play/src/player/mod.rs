@@ -8,6 +8,8 @@ mod acts;
 mod addresses;
 mod answers;
 mod claim;
+mod exec;
+mod expecting;
 mod failover;
 mod lesson;
 mod limits;
@@ -15,11 +17,12 @@ mod objects;
 mod status;
 mod summary;
 mod task;
+mod watch;
 
 use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{Claim, Expectation, Lab};
+use file::model::{Claim, Lab};
 use file::position::Position;
 
 use crate::observation::Observation;
@@ -30,13 +33,17 @@ use crate::workload::Record;
 
 use acts::Hands;
 pub use acts::{Act, Acts};
+pub use expecting::Expecting;
 pub use lesson::{Answered, Asking, Attempt, Nobody, Pupil, ahead, picture};
+pub use status::messages as status_messages;
 use summary::is_wanted;
-use task::Task;
-pub(crate) use task::Watch;
+use task::{Check, Task};
+use watch::Facts;
 
 /// How long a lab without a scenario is watched.
 const WITHOUT_SCENARIO: Duration = Duration::from_secs(300);
+/// How often the clients are asked whether they are done, after the scenario.
+const CLOSING_POLL: Duration = Duration::from_millis(250);
 
 /// Plays the scenario of a session's lab; `progress` hears of each step as it begins.
 #[must_use]
@@ -102,6 +109,7 @@ fn play_all<W: Stage>(
         session,
         rows: Vec::new(),
         always: Vec::new(),
+        disruptions: Vec::new(),
         clients: Vec::new(),
         seen: None,
         taken_over: false,
@@ -119,7 +127,9 @@ fn play_all<W: Stage>(
 struct Player<'p, W: Stage> {
     session: Session<W>,
     rows: Vec<Step>,
-    always: Vec<Watch>,
+    always: Vec<Check>,
+    /// The rows of faults and disruptive actions, with the times at which they began.
+    disruptions: Vec<(usize, Timestamp)>,
     clients: Vec<Record>,
     /// What could be seen after so many changes.
     seen: Option<(u64, Observation)>,
@@ -137,7 +147,7 @@ impl<W: Stage> Player<'_, W> {
             while self.run_to_change(until) == Stop::Changed && self.goes_on() {
                 self.hear_clients();
             }
-            return;
+            return self.close();
         }
         let mut task = Task::serial(&lab.scenario);
         let mut hands = Hands::new(acts);
@@ -212,8 +222,12 @@ impl<W: Stage> Player<'_, W> {
         (self.progress)(&row);
         let said = format!("{}: {text}", step.label());
         self.session.world_mut().note_step(&said);
+        let place = self.rows.len();
         self.rows.push(row);
-        self.rows.len() - 1
+        if step == StepWord::Fault {
+            self.note_disruption(place);
+        }
+        place
     }
 
     fn row(&self, position: Position, name: Option<&String>, step: StepWord, text: &str) -> Step {
@@ -250,48 +264,33 @@ impl<W: Stage> Player<'_, W> {
         }
     }
 
-    /// Whether a claim holds now, and what was found instead.
-    fn judge(&mut self, claim: &Claim) -> Result<(), String> {
-        if let Claim::Workload { name, pause_max } = claim {
-            return self.judge_client(name, *pause_max);
+    fn facts(&mut self) -> Facts<'_, W> {
+        Facts {
+            session: &mut self.session,
+            clients: &self.clients,
+            seen: &mut self.seen,
         }
-        let changes = self.session.world().changes();
-        let seen = match self.seen.take() {
-            Some((at, seen)) if at == changes => seen,
-            _ => self.session.observe(),
-        };
-        let verdict = claim::judge(claim, &seen, &mut self.session);
-        self.seen = Some((changes, seen));
-        verdict
     }
 
     /// Whether the backend has what a claim is about.
     fn can_judge(&self, claim: &Claim) -> Result<(), Unable> {
-        match claim {
-            Claim::Exec { .. } => self.session.world().can_run_commands(),
-            _ => Ok(()),
+        let workloads = &self.session.lab().workloads;
+        let runs_commands = match claim {
+            Claim::Exec { .. } => true,
+            Claim::Workload { name, .. } => workloads
+                .iter()
+                .any(|it| it.name == *name && it.commands.is_some()),
+            _ => false,
+        };
+        match runs_commands {
+            true => self.session.world().can_run_commands(),
+            false => Ok(()),
         }
     }
 
-    fn judge_client(&self, name: &str, pause_max: Duration) -> Result<(), String> {
-        let named = |it: &&Record| it.name() == name;
-        let record = self.clients.iter().find(named);
-        match record.and_then(Record::longest) {
-            None => Err(format!("{name} has had no answer at all")),
-            Some(pause) if pause > pause_max => {
-                let (pause, max) = (pause.as_secs_f64(), pause_max.as_secs_f64());
-                Err(format!(
-                    "{name} was without an answer for {pause:.3} s, not {max:.3} s"
-                ))
-            }
-            Some(_) => Ok(()),
-        }
-    }
-
-    fn expect(&mut self, expectation: &Expectation, name: Option<&String>) -> Watch {
-        let position = expectation.position;
-        let row = self.begin(position, name, StepWord::Expect, &expectation.text);
-        Watch::new(expectation.clone(), row, self.now())
+    /// Remembers that the step of a row, which begins now, may cost clients their writes.
+    fn note_disruption(&mut self, row: usize) {
+        self.disruptions.push((row, self.now()));
     }
 
     fn watch_always(&mut self) {
@@ -302,13 +301,25 @@ impl<W: Stage> Player<'_, W> {
     }
 
     fn always_deadline(&self) -> Option<Timestamp> {
-        self.always.iter().filter_map(Watch::deadline).min()
+        self.always.iter().filter_map(Check::deadline).min()
     }
 
-    /// The scenario is over: what always held, held.
+    /// The scenario is over: what always held, held. Commands that still run are waited for, and
+    /// so are the final reads of workloads.
     fn close(&mut self) {
-        for watch in std::mem::take(&mut self.always) {
-            watch.close(self);
+        let mut checks = std::mem::take(&mut self.always);
+        for record in &mut self.clients {
+            record.finish(self.session.world_mut());
+        }
+        loop {
+            checks.retain_mut(|check| !check.close(self));
+            let is_over = checks.is_empty() && self.clients.iter().all(Record::is_done);
+            if is_over || !self.goes_on() {
+                return;
+            }
+            // A client may be done without any change in the lab.
+            self.run_to_change(self.now() + CLOSING_POLL);
+            self.hear_clients();
         }
     }
 }

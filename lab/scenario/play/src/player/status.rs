@@ -14,7 +14,8 @@ use top::rcm::ResourceParameters;
 use crate::log::{Entry, What};
 
 /// The messages about a resource, oldest first and each once.
-pub(super) fn messages(entries: &[Entry], plan: &Plan, resource: ResourceId) -> Vec<String> {
+#[must_use]
+pub fn messages(entries: &[Entry], plan: &Plan, resource: ResourceId) -> Vec<String> {
     let about = About::new(plan, resource);
     let logged = entries.iter().rev().filter(|it| !it.is_routine());
     let notices = logged.filter_map(|entry| match &entry.what {

@@ -6,12 +6,14 @@ use file::model::{Invariant, Lab, Skipped};
 use super::{Player, failover, limits};
 use crate::checkers::{Overlap, Violation};
 use crate::log::Entry;
+use crate::report::writes::StepRef;
 use crate::report::{
-    Broken, Exempted, Failover, FailureKind, RunReport, Step, StepWord, Unchecked, VERSION, Verdict,
+    Broken, Exempted, Failover, FailureKind, RunReport, Step, StepWord, Unchecked, VERSION,
+    Verdict, WorkloadSeen,
 };
 use crate::stage::Stage;
 use crate::story::Story;
-use crate::workload::Record;
+use crate::workload::{Disruption, Record};
 use crate::{cluster_log, database_text, words};
 
 /// Whether a checker runs when these rules are in force; checkers without a rule of their own
@@ -38,11 +40,15 @@ impl<W: Stage> Player<'_, W> {
     pub(super) fn report(&mut self, lab: &Lab, seed: u64) -> RunReport {
         self.session.world_mut().finish_checks();
         // Taking the lab down takes time, and ends the processes that limits are about.
+        let disruptions = self.disruptions();
+        for record in &mut self.clients {
+            record.assess(&disruptions, self.session.world());
+        }
         let mut report = self.report_so_far(lab, seed);
         self.session.world_mut().end_lab();
         let violations = self.session.world().violations().iter().map(broken);
         report.violations.splice(0..0, violations);
-        (report.verdict, report.why) = self.verdict(lab);
+        (report.verdict, report.why) = self.verdict(lab, &report.workloads);
         report.failure = match report.verdict {
             _ if !report.violations.is_empty() => Some(FailureKind::Safety),
             Verdict::Failed => Some(FailureKind::Expectation),
@@ -56,9 +62,9 @@ impl<W: Stage> Player<'_, W> {
     }
 
     /// The verdict of the steps, with the reason if none of them has it.
-    fn verdict(&self, lab: &Lab) -> (Verdict, Option<String>) {
+    fn verdict(&self, lab: &Lab, workloads: &[WorkloadSeen]) -> (Verdict, Option<String>) {
         let any = |verdict| self.rows.iter().any(|it| it.verdict == verdict);
-        match self.doubt(lab) {
+        match self.doubt(lab, workloads) {
             _ if any(Verdict::Failed) => (Verdict::Failed, None),
             _ if any(Verdict::Inconclusive) => (Verdict::Inconclusive, None),
             None => (Verdict::Passed, None),
@@ -67,7 +73,10 @@ impl<W: Stage> Player<'_, W> {
     }
 
     /// Why a run in which nothing failed has not shown what the lab is about.
-    fn doubt(&self, lab: &Lab) -> Option<String> {
+    fn doubt(&self, lab: &Lab, workloads: &[WorkloadSeen]) -> Option<String> {
+        if let Some(why) = workloads.iter().find_map(WorkloadSeen::inconclusive) {
+            return Some(why);
+        }
         let skipped = self.rows.iter().find(|it| it.is_skipped_unexpectedly());
         if let Some(step) = skipped.filter(|_| lab.skipped == Skipped::Inconclusive) {
             let place = step.place();
@@ -88,6 +97,23 @@ impl<W: Stage> Player<'_, W> {
     fn expectations(&self, verdict: Verdict) -> usize {
         let counts = |it: &&Step| it.step == StepWord::Expect && it.verdict == verdict;
         self.rows.iter().filter(counts).count()
+    }
+
+    /// The faults and disruptive actions that were carried out.
+    fn disruptions(&self) -> Vec<Disruption> {
+        let disruption = |(row, at): &(usize, Timestamp)| {
+            // A drawn fault that found nothing to break has passed, and says so.
+            let is_done = |it: &&Step| it.verdict == Verdict::Passed && it.detail.is_none();
+            let row = self.rows.get(*row).filter(is_done)?;
+            let step = StepRef {
+                at: row.at,
+                place: row.place(),
+                text: format!("{}: {}", row.step.label(), row.text),
+            };
+            let (at, is_fault) = (*at, row.step == StepWord::Fault);
+            Some(Disruption { at, is_fault, step })
+        };
+        self.disruptions.iter().filter_map(disruption).collect()
     }
 
     fn unchecked(&self, lab: &Lab, failovers: &[Failover]) -> Vec<Unchecked> {

@@ -1,20 +1,20 @@
 //! Steps as small machines: each is polled after every change and at its deadline.
 
 use std::collections::VecDeque;
-use std::time::Duration;
 
 use base::Timestamp;
-use file::model::{Claim, Expectation, Question, RandomFaults, Step, StepKind};
+use file::model::{Action, Answer, Expectation, Question, RandomFaults, Step, StepKind, Timing};
 
 use super::Player;
-use super::action::action_words;
+use super::action::{action_words, is_disruptive};
 use super::answers::Answers;
+use super::claim::Found;
+use super::exec::Run;
+use super::watch::Watch;
 use crate::report::{StepWord, Verdict};
 use crate::session::{Drawing, Unfit};
 use crate::stage::Stage;
-
-/// How often the command of an expectation is run: its result may change unseen by the lab.
-const COMMAND_EVERY: Duration = Duration::from_secs(1);
+use crate::workload::Record;
 
 /// A step under way.
 pub(super) enum Task<'s> {
@@ -29,7 +29,9 @@ pub(super) enum Task<'s> {
     /// The cluster has been asked for something.
     Answers(Answers<'s>),
     /// Expectations are judged side by side.
-    Watches(Vec<Watch>),
+    Watches(Vec<Check>),
+    /// The command of `do: exec` runs.
+    Command { run: Run, row: usize },
     /// Faults are drawn.
     Drawing {
         step: &'s Step,
@@ -37,7 +39,10 @@ pub(super) enum Task<'s> {
         drawing: Box<Drawing>,
     },
     /// A condition is waited for; the steps follow if it comes true.
-    Guarded { watch: Watch, steps: &'s [Step] },
+    Guarded {
+        check: Box<Check>,
+        steps: &'s [Step],
+    },
     /// A question was put; the steps judge its answer.
     Asked(Asked<'s>),
     /// Over.
@@ -106,11 +111,17 @@ impl<'s> Task<'s> {
                     }
                     *self = Self::Done;
                 }
-                Self::Guarded { watch, steps } => {
-                    if !watch.poll(player) {
+                Self::Command { run, row } => {
+                    if !run.poll_action(player, *row) {
                         return false;
                     }
-                    *self = Self::guarded(player.has_passed(watch.row), steps);
+                    *self = Self::Done;
+                }
+                Self::Guarded { check, steps } => {
+                    if !check.poll(player) {
+                        return false;
+                    }
+                    *self = Self::guarded(player.has_passed(check.row), steps);
                 }
                 Self::Asked(asked) => {
                     if !asked.poll(player) {
@@ -134,15 +145,18 @@ impl<'s> Task<'s> {
     /// When it has to be polled even if nothing changes.
     pub(super) fn deadline(&self) -> Option<Timestamp> {
         match self {
-            Self::Waiting(_) | Self::Done => None,
+            Self::Waiting(_) | Self::Command { .. } | Self::Done => None,
             Self::Serial { left } => left.front().and_then(Task::deadline),
             Self::Parallel(tasks) => tasks.iter().filter_map(Task::deadline).min(),
             Self::Until { at, .. } => Some(*at),
             Self::Drawing { drawing, .. } => Some(drawing.deadline()),
-            Self::Guarded { watch, .. } => watch.deadline(),
-            Self::Asked(asked) => asked.inner.deadline(),
+            Self::Guarded { check, .. } => check.deadline(),
+            Self::Asked(asked) => asked
+                .inner
+                .deadline()
+                .or_else(|| asked.answer.as_ref()?.deadline()),
             Self::Answers(answers) => Some(answers.deadline()),
-            Self::Watches(watches) => watches.iter().filter_map(Watch::deadline).min(),
+            Self::Watches(watches) => watches.iter().filter_map(Check::deadline).min(),
         }
     }
 }
@@ -164,10 +178,11 @@ pub(super) fn begin<'s, W: Stage>(step: &'s Step, player: &mut Player<'_, W>) ->
             }
         }
         StepKind::When { condition, steps } => {
-            let row = player.begin(condition.position, name, StepWord::When, &condition.text);
-            let mut watch = Watch::new((**condition).clone(), row, player.now());
-            watch.is_condition = true;
-            Task::Guarded { watch, steps }
+            let check = Check::begin(condition, name, StepWord::When, player);
+            check.map_or(Task::Done, |check| Task::Guarded {
+                check: Box::new(check),
+                steps,
+            })
         }
         StepKind::Ask { question, steps } => Task::Asked(Asked::put(step, question, steps, player)),
         StepKind::Random(random) => Task::Drawing {
@@ -190,12 +205,25 @@ pub(super) fn begin<'s, W: Stage>(step: &'s Step, player: &mut Player<'_, W>) ->
             }
             Task::Done
         }
-        StepKind::Do(action) => {
-            let text = action_words(action);
-            let row = player.begin(step.position, name, StepWord::Do, &text);
-            Task::Answers(Answers::to(action, row, player.now()))
-        }
+        StepKind::Do(action) => act(step, action, player),
         StepKind::Expect(expectations) => Task::Watches(watches(expectations, name, player)),
+    }
+}
+
+fn act<'s, W: Stage>(step: &Step, action: &'s Action, player: &mut Player<'_, W>) -> Task<'s> {
+    let (name, text) = (step.name.as_ref(), action_words(action));
+    let row = player.begin(step.position, name, StepWord::Do, &text);
+    if is_disruptive(action) {
+        player.note_disruption(row);
+    }
+    match action {
+        Action::Exec {
+            nodes,
+            command,
+            timeout,
+        } => Run::of_action(player, row, (nodes, command, *timeout))
+            .map_or(Task::Done, |run| Task::Command { run, row }),
+        _ => Task::Answers(Answers::to(action, row, player.now())),
     }
 }
 
@@ -229,16 +257,13 @@ fn watches<W: Stage>(
     expectations: &[Expectation],
     name: Option<&String>,
     player: &mut Player<'_, W>,
-) -> Vec<Watch> {
+) -> Vec<Check> {
     let mut waiting = Vec::new();
     for expectation in expectations {
-        let watch = player.expect(expectation, name);
-        if let Err(why) = player.can_judge(&expectation.claim) {
-            player.decide(watch.row, Verdict::NotApplicable, Some(why.to_string()));
-        } else if expectation.timing.always {
-            player.always.push(watch);
-        } else {
-            waiting.push(watch);
+        let check = Check::begin(expectation, name, StepWord::Expect, player);
+        match expectation.timing.always {
+            true => player.always.extend(check),
+            false => waiting.extend(check),
         }
     }
     waiting
@@ -253,6 +278,8 @@ pub(super) struct Asked<'s> {
     given: (Option<String>, bool),
     /// What the answer is judged by.
     inner: Box<Task<'s>>,
+    /// Checks an answer that is an expectation, once the steps are over.
+    answer: Option<Box<Watch>>,
 }
 
 impl<'s> Asked<'s> {
@@ -272,7 +299,26 @@ impl<'s> Asked<'s> {
             row,
             given,
             inner,
+            answer: None,
         }
+    }
+
+    /// Whether the answer is an expectation that holds; `None` while its command runs.
+    fn holds<W: Stage>(&mut self, player: &mut Player<'_, W>) -> Option<bool> {
+        let claim = match &self.question.answer {
+            Answer::Holds(claim) if player.can_judge(claim).is_ok() => claim,
+            _ => return Some(false),
+        };
+        let watch = self.answer.get_or_insert_with(|| {
+            let now = Expectation {
+                position: self.question.position,
+                text: String::new(),
+                timing: Timing::default(),
+                claim: claim.clone(),
+            };
+            Box::new(Watch::new(now, player.now()))
+        });
+        watch.poll(&mut player.facts()).map(|it| it.is_ok())
     }
 
     /// Once the steps are over the answer is known. A wrong one is no failure of the lab.
@@ -280,7 +326,11 @@ impl<'s> Asked<'s> {
         if !self.inner.poll(player) {
             return false;
         }
-        match player.answered(self.step, self.question, std::mem::take(&mut self.given)) {
+        let Some(holds) = self.holds(player) else {
+            return false;
+        };
+        let given = std::mem::take(&mut self.given);
+        match player.answered(self.step, self.question, given, holds) {
             Err(why) => player.decide(self.row, Verdict::Inconclusive, Some(why.to_string())),
             Ok(answered) => {
                 player.decide(self.row, Verdict::Passed, None);
@@ -320,7 +370,7 @@ fn draw<W: Stage>(
 
 /// What cannot be done at the moment proves nothing; what a backend cannot do at all does not
 /// apply to it.
-fn verdict_of(why: &Unfit) -> Verdict {
+pub(super) fn verdict_of(why: &Unfit) -> Verdict {
     match why {
         Unfit::Unable(_) => Verdict::NotApplicable,
         Unfit::PicksNothing(_)
@@ -334,98 +384,76 @@ fn verdict_of(why: &Unfit) -> Verdict {
     }
 }
 
-/// An expectation that is being judged.
+/// An expectation or condition with its row of the report.
 #[derive(Debug)]
-pub(crate) struct Watch {
-    expectation: Expectation,
+pub(super) struct Check {
+    pub(super) watch: Watch,
     row: usize,
-    began: Timestamp,
-    holds_since: Option<Timestamp>,
-    polled: Timestamp,
     /// Steps wait for it: nothing was proved if it does not hold.
     is_condition: bool,
 }
 
-impl Watch {
-    pub(super) fn new(expectation: Expectation, row: usize, now: Timestamp) -> Self {
-        Self {
-            expectation,
-            row,
-            began: now,
-            holds_since: None,
-            polled: now,
-            is_condition: false,
+impl Check {
+    /// `None` if the backend cannot check it.
+    fn begin<W: Stage>(
+        expectation: &Expectation,
+        name: Option<&String>,
+        word: StepWord,
+        player: &mut Player<'_, W>,
+    ) -> Option<Self> {
+        let row = player.begin(expectation.position, name, word, &expectation.text);
+        let is_condition = word == StepWord::When;
+        if let Err(why) = player.can_judge(&expectation.claim) {
+            let verdict = match is_condition {
+                true => Verdict::Inconclusive,
+                false => Verdict::NotApplicable,
+            };
+            player.decide(row, verdict, Some(why.to_string()));
+            return None;
         }
-    }
-
-    /// By when it must begin to hold.
-    fn first_by(&self) -> Timestamp {
-        self.began + self.expectation.timing.within.unwrap_or_default()
-    }
-
-    /// When it has held long enough.
-    fn held_at(&self) -> Option<Timestamp> {
-        let held_for = self.expectation.timing.held_for.unwrap_or_default();
-        self.holds_since.map(|since| since + held_for)
+        Some(Self {
+            watch: Watch::new(expectation.clone(), player.now()),
+            row,
+            is_condition,
+        })
     }
 
     pub(super) fn deadline(&self) -> Option<Timestamp> {
-        let decided = match self.held_at() {
-            Some(_) if self.expectation.timing.always => None,
-            Some(at) => Some(at),
-            None => Some(self.first_by()),
-        };
-        let is_command = matches!(self.expectation.claim, Claim::Exec { .. });
-        let again = is_command.then(|| self.polled + COMMAND_EVERY);
-        decided.into_iter().chain(again).min()
+        self.watch.deadline()
     }
 
-    /// Judges it now; whether its verdict is known.
+    /// Checks it now; whether its verdict is known.
     pub(super) fn poll<W: Stage>(&mut self, player: &mut Player<'_, W>) -> bool {
-        let now = player.now();
-        let found = player.judge(&self.expectation.claim);
-        self.polled = player.now();
-        let always = self.expectation.timing.always;
-        match (found, self.holds_since) {
-            // Even a look that comes late: one that came in time and found nothing has failed it.
-            (Ok(()), None) => self.holds_since = Some(now),
-            (Ok(()), Some(_)) => {}
-            (Err(found), Some(_)) if always => return self.fail(player, found),
-            (Err(found), _) => {
-                self.holds_since = None;
-                if now >= self.first_by() {
-                    return self.fail(player, found);
-                }
-            }
-        }
-        match self.held_at() {
-            Some(at) if !always && now >= at => {
-                player.decide(self.row, Verdict::Passed, None);
-                true
-            }
-            _ => false,
-        }
+        let found = self.watch.poll(&mut player.facts());
+        found.map(|it| self.decide(player, it)).is_some()
     }
 
-    /// The scenario is over.
-    pub(super) fn close<W: Stage>(self, player: &mut Player<'_, W>) {
-        let (verdict, detail) = match self.holds_since {
-            Some(_) => (Verdict::Passed, None),
-            None => (
-                Verdict::Inconclusive,
-                Some("the scenario ended before it had to hold".to_owned()),
-            ),
-        };
-        player.decide(self.row, verdict, detail);
-    }
-
-    fn fail<W: Stage>(&self, player: &mut Player<'_, W>, found: String) -> bool {
-        if self.is_condition {
-            let why = format!("the step is left out: {found}");
-            player.decide(self.row, Verdict::Inconclusive, Some(why));
-        } else {
-            player.decide(self.row, Verdict::Failed, Some(found));
+    /// The scenario is over. Decides it, unless its command or its workload still runs; whether
+    /// it did.
+    pub(super) fn close<W: Stage>(&mut self, player: &mut Player<'_, W>) -> bool {
+        let is_client_done = self.watch.client(&player.clients).map(Record::is_done);
+        let may_change = self.watch.is_running() || is_client_done.is_some();
+        let last = may_change.then(|| self.watch.collect(&mut player.facts()));
+        match last.flatten() {
+            Some(found) => self.decide(player, found),
+            None if self.watch.is_running() || is_client_done == Some(false) => return false,
+            None if self.watch.holds() => self.decide(player, Ok(())),
+            None => {
+                let why = "the scenario ended before it had to hold".to_owned();
+                player.decide(self.row, Verdict::Inconclusive, Some(why));
+            }
         }
         true
+    }
+
+    fn decide<W: Stage>(&self, player: &mut Player<'_, W>, found: Found) {
+        match found {
+            Ok(()) => player.decide(self.row, Verdict::Passed, None),
+            Err(found) if self.is_condition => {
+                let why = format!("the step is left out: {found}");
+                player.decide(self.row, Verdict::Inconclusive, Some(why));
+            }
+            Err(found) => player.decide(self.row, Verdict::Failed, Some(found)),
+        }
     }
 }

@@ -18,6 +18,10 @@ impl<W: Stage> Session<W> {
         let mut commands = Vec::new();
         match action {
             Action::Heal => self.heal(),
+            Action::Exec { .. } => {
+                let why = "`do: exec` is a step of scenarios; use `looksalive exec` here";
+                return Err(Unfit::Unplanned(why.to_owned()));
+            }
             Action::WriteRegistry { nodes, key, value } => self.write_key(nodes, key, value)?,
             Action::CreateGroup(group) => commands.push(self.defined_group(group)?),
             Action::CreateResource { group, resource } => {

@@ -5,13 +5,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use base::RequestId;
-use file::model::Action;
+use base::{RequestId, Timestamp};
+use file::model::{Action, EXEC_TIMEOUT};
 use middle::database::Value;
 use surroundings::{Fault, MachineFault};
 use top::api::{AdminCommand, AdminReply, Entry, Object};
 
 use super::{Session, Unfit};
+use crate::shell::{Command, End};
 use crate::stage::Stage;
 
 /// How long an administrator waits for an answer.
@@ -184,7 +185,20 @@ impl<W: Stage> Session<W> {
     pub fn run_command(&mut self, node: &str, command: &str) -> Result<Option<i32>, Unfit> {
         let node = self.node(node)?;
         self.world.can_run_commands()?;
-        Ok(self.world.run_command(node, command))
+        let command = Command {
+            line: command.to_owned(),
+            timeout: EXEC_TIMEOUT,
+            output_max: 0,
+        };
+        let id = self.world.shell().map(|it| it.start(node.into(), command));
+        while let Some((shell, id)) = self.world.shell().zip(id) {
+            match shell.result(id).map(|(_, it)| it.end) {
+                Some(End::Exited(code)) => return Ok(Some(code)),
+                Some(_) => break,
+                None => self.run_to_change(Timestamp::NEVER),
+            };
+        }
+        Ok(None)
     }
 
     /// A node's replica of the cluster database as it shows it now: keys with their values. Nothing

@@ -2,7 +2,7 @@
 
 use admin::{Kind, Operation, Target};
 use base::{DiskId, GroupId, NodeId, NodeSet, ResourceId};
-use file::model::{Action, Fault};
+use file::model::{Action, Expectation, Fault};
 use file::words::Context;
 use top::api::Object;
 
@@ -24,6 +24,11 @@ impl<W: Stage> Session<W> {
     /// What is wrong with it, ready to print.
     pub fn parse_fault(&self, text: &str) -> Result<Fault, String> {
         self.context()?.fault(&self.known(), text)
+    }
+
+    /// Reads an expectation or a list of them, which may name whatever the cluster has now.
+    pub(crate) fn parse_expectations(&self, text: &str) -> Result<Vec<Expectation>, String> {
+        self.context()?.expectations(&self.known(), text)
     }
 
     fn context(&self) -> Result<&Context, String> {

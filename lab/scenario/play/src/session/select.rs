@@ -75,6 +75,41 @@ impl<W: Stage> Session<W> {
         Ok(stations)
     }
 
+    /// The machines that `do: exec` runs on. A pattern that matches members means only those.
+    pub(crate) fn command_machines(&mut self, selector: &Selector) -> Result<Vec<Station>, Unfit> {
+        self.members_or_others(selector, Drawn::Anew)
+    }
+
+    /// The same for an expectation, which draws nothing.
+    pub(crate) fn judged_command_machines(
+        &mut self,
+        selector: &Selector,
+    ) -> Result<Vec<Station>, Unfit> {
+        self.members_or_others(selector, Drawn::Before)
+    }
+
+    fn members_or_others(
+        &mut self,
+        selector: &Selector,
+        how: Drawn,
+    ) -> Result<Vec<Station>, Unfit> {
+        if let Selector::List(parts) = selector {
+            let mut all = Vec::new();
+            for part in parts {
+                all.extend(self.members_or_others(part, how)?);
+            }
+            all.sort_by_key(|it| it.0);
+            all.dedup();
+            return Ok(all);
+        }
+        let members = self.pick(selector, how);
+        match (members, self.other_stations(selector)) {
+            (Ok(members), _) => Ok(members.iter().map(Station::from).collect()),
+            (Err(why), others) if others.is_empty() => Err(why),
+            (Err(_), others) => Ok(others),
+        }
+    }
+
     /// Machines outside the cluster that a selector picks, as stations.
     pub(super) fn other_stations(&self, selector: &Selector) -> Vec<Station> {
         let plan = self.world.plan();

@@ -1,0 +1,109 @@
+//! Shell commands: those of `exec` steps and of `command` workloads.
+
+use std::time::Duration;
+
+use crate::diagnostic::Diagnostic;
+use crate::model::{WRITE_NUMBER, Workload, WorkloadCommands, WorkloadKind};
+use crate::rule::Rule;
+use crate::source::Span;
+use crate::syntax::{At, Decoder, WorkloadSpec};
+
+/// The default timeout of a workload's commands.
+const TIMEOUT: Duration = Duration::from_secs(5);
+/// The default of `settle`.
+const SETTLE: Duration = Duration::from_secs(30);
+
+/// The timeout of a command, if it has one.
+pub(super) fn timeout(given: Option<&At<Duration>>, decoder: &mut Decoder<'_>) -> Option<Duration> {
+    let given = given?;
+    if given.value.is_zero() {
+        let message = "with a timeout of zero no command can finish";
+        decoder.sink.error(Rule::BadNumber, given.span, message);
+    }
+    Some(given.value)
+}
+
+/// The commands of a workload; `None` for the other kinds.
+pub(super) fn of_workload(
+    spec: &WorkloadSpec,
+    kind: WorkloadKind,
+    decoder: &mut Decoder<'_>,
+) -> Option<WorkloadCommands> {
+    if kind != WorkloadKind::Command {
+        refuse_keys(spec, decoder);
+        return None;
+    }
+    check_read(spec, decoder);
+    Some(WorkloadCommands {
+        write: write(spec, decoder)?,
+        read: spec.read.as_ref().map(|it| it.value.0.clone()),
+        timeout: timeout(spec.timeout.as_ref(), decoder).unwrap_or(TIMEOUT),
+        settle: spec.settle.as_ref().map_or(SETTLE, |it| it.value),
+    })
+}
+
+/// Refuses a workload that reads the same data as an earlier one: both count from 1, so each would
+/// hide the other's lost writes.
+pub(super) fn check_own_data(
+    workload: &Workload,
+    earlier: &[Workload],
+    span: Span,
+    decoder: &mut Decoder<'_>,
+) {
+    let read = |it: &Workload| it.commands.as_ref()?.read.clone();
+    let Some(own) = read(workload) else { return };
+    if let Some(other) = earlier.iter().find(|it| read(it).as_ref() == Some(&own)) {
+        let message = format!("workload `{}` has the same `read`", other.name);
+        let hint = "both write the same numbers; give each its own table, key or file";
+        let problem = Diagnostic::error(Rule::BadValue, span, message);
+        decoder.sink.report(problem.hint(hint));
+    }
+}
+
+fn write(spec: &WorkloadSpec, decoder: &mut Decoder<'_>) -> Option<String> {
+    let Some(write) = &spec.write else {
+        if !spec.broken {
+            let message = "missing here: `write`";
+            decoder.sink.error(Rule::MissingKey, spec.span, message);
+        }
+        return None;
+    };
+    if spec.read.is_some() && !write.value.0.contains(WRITE_NUMBER) {
+        let message = format!("`write` does not contain `{WRITE_NUMBER}`");
+        let hint = format!("`{WRITE_NUMBER}` stands for the number that `read` must print");
+        let problem = Diagnostic::error(Rule::BadValue, write.span, message);
+        decoder.sink.report(problem.hint(hint));
+    }
+    Some(write.value.0.clone())
+}
+
+/// `read` and `verify` need each other.
+fn check_read(spec: &WorkloadSpec, decoder: &mut Decoder<'_>) {
+    let verify = spec.verify.as_ref().filter(|it| !it.items.is_empty());
+    let problem = match (&spec.read, verify) {
+        _ if spec.broken => return,
+        (Some(read), None) => {
+            Diagnostic::error(Rule::NoEffect, read.span, "nothing checks what this reads")
+                .hint("add `verify: no-lost-ack`")
+        }
+        (None, Some(verify)) => {
+            Diagnostic::error(Rule::MissingKey, verify.span, "`verify` needs `read`")
+                .hint("`read` is a command that prints the stored numbers, one on each line")
+        }
+        _ => return,
+    };
+    decoder.sink.report(problem);
+}
+
+fn refuse_keys(spec: &WorkloadSpec, decoder: &mut Decoder<'_>) {
+    let keys = [
+        ("write", spec.write.as_ref().map(|it| it.span)),
+        ("read", spec.read.as_ref().map(|it| it.span)),
+        ("timeout", spec.timeout.as_ref().map(|it| it.span)),
+        ("settle", spec.settle.as_ref().map(|it| it.span)),
+    ];
+    for (key, span) in keys.into_iter().filter_map(|(key, it)| Some((key, it?))) {
+        let message = format!("`{key}` goes with `kind: command`");
+        decoder.sink.error(Rule::NoEffect, span, message);
+    }
+}

@@ -1,0 +1,199 @@
+//! The commands of `do: exec` and `expect: { exec }`.
+
+use std::time::Duration;
+
+use base::Timestamp;
+use file::model::{EXEC_TIMEOUT, Selector};
+use surroundings::net::Station;
+
+use super::Player;
+use super::claim::Found;
+use super::task::verdict_of;
+use crate::report::Verdict;
+use crate::session::Session;
+use crate::shell::{Command, CommandId, End, MESSAGE_BYTES, Shell};
+use crate::stage::Stage;
+
+/// How often the command of an expectation is run: its result may change unseen by the lab.
+const REPEAT_EVERY: Duration = Duration::from_secs(1);
+
+/// One run of a command, on all its machines at once.
+#[derive(Debug)]
+pub(super) struct Run {
+    started: Timestamp,
+    exit: i32,
+    /// The commands that have not finished, with the names of their machines.
+    running: Vec<(String, CommandId)>,
+    failures: Vec<String>,
+}
+
+impl Run {
+    fn start(
+        world: &mut impl Stage,
+        machines: Result<Vec<Station>, String>,
+        (line, exit): (&str, i32),
+        timeout: Duration,
+    ) -> Self {
+        let command = Command {
+            line: line.to_owned(),
+            timeout,
+            output_max: MESSAGE_BYTES,
+        };
+        let failures = machines.as_ref().err().into_iter().cloned().collect();
+        let started = world.now();
+        let start = |machine: Station| {
+            let name = world.plan().machine_name(machine.0.into())?.to_owned();
+            Some((name, world.shell()?.start(machine, command.clone())))
+        };
+        Self {
+            started,
+            exit,
+            running: machines.into_iter().flatten().filter_map(start).collect(),
+            failures,
+        }
+    }
+
+    /// The result, once the command has finished everywhere.
+    fn poll(&mut self, shell: &mut dyn Shell) -> Option<Found> {
+        self.running.retain(|(machine, id)| {
+            let Some((_, finished)) = shell.result(*id) else {
+                return true;
+            };
+            if finished.end != End::Exited(self.exit) {
+                let how = finished.describe(self.exit);
+                self.failures.push(format!("on {machine} it {how}"));
+            }
+            false
+        });
+        self.running.is_empty().then(|| match self.failures[..] {
+            [] => Ok(()),
+            _ => Err(self.failures.join("\n")),
+        })
+    }
+
+    /// Carries out `do: exec`; `None` if its row is decided already.
+    pub(super) fn of_action<W: Stage>(
+        player: &mut Player<'_, W>,
+        row: usize,
+        (nodes, line, timeout): (&Selector, &str, Option<Duration>),
+    ) -> Option<Self> {
+        let session = &mut player.session;
+        let able = session.world().can_run_commands().map_err(Into::into);
+        match able.and_then(|()| session.command_machines(nodes)) {
+            Ok(machines) => {
+                let (world, timeout) = (session.world_mut(), timeout.unwrap_or(EXEC_TIMEOUT));
+                Some(Self::start(world, Ok(machines), (line, 0), timeout))
+            }
+            Err(why) => {
+                player.decide(row, verdict_of(&why), Some(why.to_string()));
+                None
+            }
+        }
+    }
+
+    /// Decides the row of `do: exec` once the command has finished; whether it has.
+    pub(super) fn poll_action<W: Stage>(&mut self, player: &mut Player<'_, W>, row: usize) -> bool {
+        let shell = player.session.world_mut().shell();
+        match shell.and_then(|it| self.poll(it)) {
+            None => return false,
+            Some(Ok(())) => player.decide(row, Verdict::Passed, None),
+            Some(Err(why)) => player.decide(row, Verdict::Failed, Some(why)),
+        }
+        true
+    }
+}
+
+/// The command of an expectation, run again and again.
+///
+/// Without a `timeout`, a run may take all of `within`. It may be slow, or it may hang on a server
+/// that is gone, so after [`EXEC_TIMEOUT`] short runs are tried beside it.
+#[derive(Debug)]
+pub(super) struct Probe {
+    line: String,
+    nodes: Selector,
+    exit: i32,
+    timeout: Option<Duration>,
+    /// At most two, oldest first.
+    runs: Vec<Run>,
+    last_start: Option<Timestamp>,
+}
+
+/// How an expectation stands, as far as that decides when its command runs.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Schedule {
+    /// It does not hold yet, and must by this time.
+    pub(super) waits_until: Option<Timestamp>,
+    /// A result at this time decides it.
+    pub(super) decided_at: Option<Timestamp>,
+    pub(super) within: Duration,
+}
+
+impl Probe {
+    pub(super) fn new(line: &str, nodes: &Selector, exit: i32, timeout: Option<Duration>) -> Self {
+        Self {
+            line: line.to_owned(),
+            nodes: nodes.clone(),
+            exit,
+            timeout,
+            runs: Vec::new(),
+            last_start: None,
+        }
+    }
+
+    pub(super) fn is_running(&self) -> bool {
+        !self.runs.is_empty()
+    }
+
+    /// The result of a run that has finished. A success cancels the other run.
+    pub(super) fn result(&mut self, shell: &mut dyn Shell) -> Option<Found> {
+        let mut results = Vec::new();
+        self.runs
+            .retain_mut(|run| run.poll(shell).map(|it| results.push(it)).is_none());
+        if !results.iter().any(Result::is_ok) {
+            return results.pop();
+        }
+        let others = self.runs.drain(..).flat_map(|it| it.running);
+        others.for_each(|(_, id)| shell.cancel(id));
+        Some(Ok(()))
+    }
+
+    /// When it has to be polled even if nothing changes.
+    pub(super) fn deadline(&self, schedule: Schedule) -> Option<Timestamp> {
+        let unstarted = self.runs.iter().find(|it| it.running.is_empty());
+        unstarted.map(|it| it.started).or(self.next_start(schedule))
+    }
+
+    fn next_start(&self, schedule: Schedule) -> Option<Timestamp> {
+        let Some(last) = self.last_start else {
+            return Some(Timestamp::ZERO);
+        };
+        let again = last + REPEAT_EVERY;
+        match self.runs.as_slice() {
+            [] => Some(schedule.decided_at.map_or(again, |at| at.min(again))),
+            [slow] if self.timeout.is_none() => {
+                let beside = again.max(slow.started + EXEC_TIMEOUT);
+                (beside < schedule.waits_until?).then_some(beside)
+            }
+            _ => None,
+        }
+    }
+
+    pub(super) fn start_if_due<W: Stage>(&mut self, session: &mut Session<W>, schedule: Schedule) {
+        let now = session.world().now();
+        if self.next_start(schedule).is_none_or(|at| at > now) {
+            return;
+        }
+        let allowed = match schedule.waits_until {
+            _ if self.is_running() => Duration::ZERO,
+            Some(until) => Duration::from_secs(until.since(now).as_secs() + 1).min(schedule.within),
+            None => schedule.within,
+        };
+        let timeout = self.timeout.unwrap_or(allowed.max(EXEC_TIMEOUT));
+        let machines = session.judged_command_machines(&self.nodes);
+        let machines = machines.map_err(|why| why.to_string());
+        let command = (self.line.as_str(), self.exit);
+        let run = Run::start(session.world_mut(), machines, command, timeout);
+        self.runs.push(run);
+        self.last_start = Some(now);
+    }
+}

@@ -1,0 +1,91 @@
+//! Expectations against a running lab, outside any scenario: `looksalive expect`.
+
+use admin::{ExpectationResult, Outcome, Response};
+use base::Timestamp;
+use file::model::{Claim, Expectation};
+
+use super::summary::is_wanted;
+use super::watch::{Facts, Watch};
+use crate::report::Millis;
+use crate::session::Session;
+use crate::stage::Stage;
+
+/// Expectations that are checked side by side.
+#[derive(Debug)]
+pub struct Expecting {
+    began: Timestamp,
+    /// Each with its watch until it is decided.
+    all: Vec<(ExpectationResult, Option<Watch>)>,
+}
+
+impl Expecting {
+    /// Begins to check an expectation, or a list of them, written as in a lab file.
+    ///
+    /// # Errors
+    /// What is wrong with the text, ready to print.
+    pub fn begin<W: Stage>(session: &Session<W>, text: &str) -> Result<Self, String> {
+        let began = session.world().now();
+        let all = session.parse_expectations(text)?.into_iter();
+        let all = all.map(|it| begin(it, began)).collect();
+        Ok(Self { began, all })
+    }
+
+    /// When it has to be polled even if nothing changes.
+    #[must_use]
+    pub fn deadline(&self) -> Option<Timestamp> {
+        let watches = self.all.iter().filter_map(|(_, watch)| watch.as_ref());
+        watches.filter_map(Watch::deadline).min()
+    }
+
+    /// Checks those that are still open; returns the verdict once all are decided.
+    pub fn poll<W: Stage>(&mut self, session: &mut Session<W>) -> Option<Response> {
+        let took = Millis::from(session.world().now().since(self.began));
+        let (clients, seen) = (&[], &mut None);
+        let mut facts = Facts {
+            session,
+            clients,
+            seen,
+        };
+        for (result, watch) in &mut self.all {
+            if let Some(found) = watch.as_mut().and_then(|it| it.poll(&mut facts)) {
+                result.verdict = found.as_ref().map_or(Outcome::Failed, |()| Outcome::Passed);
+                (result.detail, result.took_ms, *watch) = (found.err(), took.0, None);
+            }
+        }
+        let is_over = self.all.iter().all(|(_, watch)| watch.is_none());
+        is_over.then(|| self.verdict(session))
+    }
+
+    /// As in a run, a violated invariant fails it whatever the expectations say.
+    fn verdict<W: Stage>(&self, session: &Session<W>) -> Response {
+        let rules = &session.lab().invariants.rules;
+        let violations = session.world().violations().iter();
+        let violations = violations.filter(|it| is_wanted(it.checker, rules));
+        let violations: Vec<String> = violations
+            .map(|it| format!("{}: {}", it.checker, it.what))
+            .collect();
+        let expectations: Vec<_> = self.all.iter().map(|(it, _)| it.clone()).collect();
+        let any = |verdict| expectations.iter().any(|it| it.verdict == verdict);
+        let verdict = match () {
+            () if any(Outcome::Failed) || !violations.is_empty() => Outcome::Failed,
+            () if any(Outcome::Inconclusive) || expectations.is_empty() => Outcome::Inconclusive,
+            () => Outcome::Passed,
+        };
+        Response::Verdict {
+            verdict,
+            expectations,
+            violations,
+        }
+    }
+}
+
+fn begin(expectation: Expectation, now: Timestamp) -> (ExpectationResult, Option<Watch>) {
+    let is_workload = matches!(expectation.claim, Claim::Workload { .. });
+    let result = ExpectationResult {
+        text: expectation.text.clone(),
+        verdict: Outcome::Inconclusive,
+        detail: is_workload.then(|| "`looksalive run` runs workloads; `up` does not".to_owned()),
+        took_ms: 0.0,
+    };
+    (result, (!is_workload).then(|| Watch::new(expectation, now)))
+}

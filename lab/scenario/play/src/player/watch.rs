@@ -1,0 +1,166 @@
+//! An expectation while it is checked: in a scenario, or against a running lab.
+
+use std::time::Duration;
+
+use base::Timestamp;
+use file::model::{Claim, Expectation};
+
+use super::claim::{self, Found};
+use super::exec::{Probe, Schedule};
+use crate::observation::Observation;
+use crate::session::Session;
+use crate::stage::Stage;
+use crate::workload::Record;
+
+/// What claims are checked against.
+pub(super) struct Facts<'a, W: Stage> {
+    pub(super) session: &'a mut Session<W>,
+    pub(super) clients: &'a [Record],
+    /// The observation after so many changes, which all expectations share.
+    pub(super) seen: &'a mut Option<(u64, Observation)>,
+}
+
+impl<W: Stage> Facts<'_, W> {
+    /// Whether a claim holds now, and what was found instead.
+    fn check(&mut self, claim: &Claim) -> Found {
+        if let Claim::Workload { name, pause_max } = claim {
+            return self.check_client(name, *pause_max);
+        }
+        let changes = self.session.world().changes();
+        let seen = match self.seen.take() {
+            Some((at, seen)) if at == changes => seen,
+            _ => self.session.observe(),
+        };
+        let found = claim::judge(claim, &seen, self.session);
+        *self.seen = Some((changes, seen));
+        found
+    }
+
+    fn check_client(&self, name: &str, pause_max: Duration) -> Found {
+        let record = self.clients.iter().find(|it| it.name() == name);
+        match record.and_then(Record::longest) {
+            None => Err(format!("{name} has had no answer at all")),
+            Some(pause) if pause > pause_max => {
+                let (pause, max) = (pause.as_secs_f64(), pause_max.as_secs_f64());
+                Err(format!(
+                    "{name} was without an answer for {pause:.3} s, not {max:.3} s"
+                ))
+            }
+            Some(_) => Ok(()),
+        }
+    }
+}
+
+/// An expectation that is being checked.
+#[derive(Debug)]
+pub(super) struct Watch {
+    expectation: Expectation,
+    began: Timestamp,
+    holds_since: Option<Timestamp>,
+    /// The command of an `exec`.
+    probe: Option<Probe>,
+    /// It holds so far, but its workload may be in an outage that has not ended.
+    awaits_write: bool,
+}
+
+impl Watch {
+    pub(super) fn new(expectation: Expectation, now: Timestamp) -> Self {
+        let probe = match &expectation.claim {
+            Claim::Exec {
+                command,
+                nodes,
+                exit,
+                timeout,
+            } => Some(Probe::new(command, nodes, *exit, *timeout)),
+            _ => None,
+        };
+        Self {
+            expectation,
+            began: now,
+            holds_since: None,
+            probe,
+            awaits_write: false,
+        }
+    }
+
+    pub(super) fn holds(&self) -> bool {
+        self.holds_since.is_some()
+    }
+
+    /// Whether its command is running.
+    pub(super) fn is_running(&self) -> bool {
+        self.probe.as_ref().is_some_and(Probe::is_running)
+    }
+
+    /// The `command` workload that it is about.
+    pub(super) fn client<'r>(&self, clients: &'r [Record]) -> Option<&'r Record> {
+        let Claim::Workload { name, .. } = &self.expectation.claim else {
+            return None;
+        };
+        let mut all = clients.iter();
+        all.find(|it| it.name() == name && it.runs_commands())
+    }
+
+    /// When it has to be polled even if nothing changes.
+    pub(super) fn deadline(&self) -> Option<Timestamp> {
+        match &self.probe {
+            Some(probe) => probe.deadline(self.schedule()),
+            None => self.decided_at().filter(|_| !self.awaits_write),
+        }
+    }
+
+    /// Checks it now; returns its result once that is known.
+    pub(super) fn poll<W: Stage>(&mut self, facts: &mut Facts<'_, W>) -> Option<Found> {
+        let result = self.collect(facts);
+        let schedule = self.schedule();
+        if let (None, Some(probe)) = (&result, &mut self.probe) {
+            probe.start_if_due(facts.session, schedule);
+        }
+        result
+    }
+
+    /// As [`Self::poll`], but starts no command.
+    pub(super) fn collect<W: Stage>(&mut self, facts: &mut Facts<'_, W>) -> Option<Found> {
+        let now = facts.session.world().now();
+        let found = match &mut self.probe {
+            Some(probe) => probe.result(facts.session.world_mut().shell()?)?,
+            None => facts.check(&self.expectation.claim),
+        };
+        let is_new = found.is_ok() && !self.holds();
+        let client = self.client(facts.clients).filter(|_| is_new);
+        self.awaits_write = client.is_some_and(|it| !it.has_written_since(self.began));
+        if self.awaits_write {
+            return None;
+        }
+        if found.is_ok() {
+            // Even if the poll is late: one that came in time and found nothing has failed it.
+            self.holds_since.get_or_insert(now);
+            return self.decided_at().filter(|at| now >= *at).map(|_| found);
+        }
+        let is_broken = self.holds_since.take().is_some() && self.expectation.timing.always;
+        (is_broken || (now >= self.first_by() && !self.is_running())).then_some(found)
+    }
+
+    /// By when it must begin to hold.
+    fn first_by(&self) -> Timestamp {
+        self.began + self.expectation.timing.within.unwrap_or_default()
+    }
+
+    /// When it is decided if things stay as they are.
+    fn decided_at(&self) -> Option<Timestamp> {
+        let timing = self.expectation.timing;
+        match self.holds_since {
+            Some(_) if timing.always => None,
+            Some(since) => Some(since + timing.held_for.unwrap_or_default()),
+            None => Some(self.first_by()),
+        }
+    }
+
+    fn schedule(&self) -> Schedule {
+        Schedule {
+            waits_until: (!self.holds()).then(|| self.first_by()),
+            decided_at: self.decided_at(),
+            within: self.expectation.timing.within.unwrap_or_default(),
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! Shell commands on the machines of a lab. They run in the background while time passes.
+
+use std::time::Duration;
+
+use base::Timestamp;
+use serde::{Deserialize, Serialize};
+use surroundings::net::Station;
+
+/// Bytes of a command's output that are kept for messages.
+pub const MESSAGE_BYTES: usize = 4_096;
+/// Lines of each stream that a message shows.
+const MESSAGE_LINES: usize = 20;
+
+/// Runs commands on machines.
+pub trait Shell {
+    /// Starts a command and returns at once. It always finishes, at the latest soon after its
+    /// timeout, and the backend reports that as a change.
+    fn start(&mut self, machine: Station, command: Command) -> CommandId;
+
+    /// Takes the result of a command with the time at which it finished, if it has.
+    fn result(&mut self, id: CommandId) -> Option<(Timestamp, Finished)>;
+
+    /// Kills a command whose result is no longer needed.
+    fn cancel(&mut self, id: CommandId);
+}
+
+/// Identifies a command that was started.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct CommandId(pub u64);
+
+/// A command line for `sh -c`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Command {
+    /// The command line.
+    pub line: String,
+    /// It is killed with all its descendants after this much real time.
+    pub timeout: Duration,
+    /// Only the last so many bytes of its standard output are kept.
+    pub output_max: usize,
+}
+
+/// How a command ended.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum End {
+    /// With this exit code.
+    Exited(i32),
+    /// By this signal.
+    Signalled(i32),
+    /// It was killed at this timeout.
+    TimedOut(Duration),
+    /// It could not be started, for this reason.
+    NotStarted(String),
+    /// The processes of its machine were killed, or the machine is gone.
+    Interrupted,
+}
+
+/// The result of a command.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Finished {
+    /// How it ended.
+    pub end: End,
+    /// The end of its standard output.
+    pub stdout: String,
+    /// The end of its standard error.
+    pub stderr: String,
+    /// The standard output was too long, or a background process still had it open.
+    pub is_cut_off: bool,
+}
+
+impl Finished {
+    /// A result without output.
+    #[must_use]
+    pub fn silent(end: End) -> Self {
+        Self {
+            end,
+            stdout: String::new(),
+            stderr: String::new(),
+            is_cut_off: false,
+        }
+    }
+
+    pub(crate) fn is_success(&self) -> bool {
+        self.end == End::Exited(0)
+    }
+
+    /// How it ended and what it printed last, to follow a subject such as "it".
+    pub(crate) fn describe(&self, expected: i32) -> String {
+        let end = match &self.end {
+            End::Exited(code) => format!("ended with {code}, not with exit code {expected}"),
+            End::Signalled(signal) => format!("was killed by signal {signal}"),
+            End::TimedOut(after) => {
+                format!("was killed at its timeout of {}", file::span_words(*after))
+            }
+            End::NotStarted(why) => format!("could not be started: {why}"),
+            End::Interrupted => "ended with the other processes of its machine".to_owned(),
+        };
+        end + &self.output()
+    }
+
+    /// The last lines of both streams, each after a line break.
+    pub(crate) fn output(&self) -> String {
+        last_lines("stdout", &self.stdout) + &last_lines("stderr", &self.stderr)
+    }
+}
+
+fn last_lines(stream: &str, text: &str) -> String {
+    let lines = text.lines().rev().filter(|it| !it.trim().is_empty());
+    let mut lines: Vec<&str> = lines.take(MESSAGE_LINES).collect();
+    lines.reverse();
+    let line = |it: &&str| format!("\n{stream}: {}", printable(it, MESSAGE_BYTES));
+    lines.iter().map(line).collect()
+}
+
+/// At most so many characters of a line, without those that would control a terminal.
+pub(crate) fn printable(line: &str, characters_max: usize) -> String {
+    let shown = |it: char| if it.is_control() { ' ' } else { it };
+    let characters = line.trim_end().chars().take(characters_max);
+    characters.map(shown).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_shows_its_code_and_the_last_lines_without_control_characters() {
+        let finished = Finished {
+            stdout: (1..=30).map(|n| format!("{n}\r\n")).collect(),
+            stderr: "\u{1b}[31mno\n\n".to_owned(),
+            ..Finished::silent(End::Exited(3))
+        };
+        let text = finished.describe(0);
+        assert!(text.starts_with("ended with 3, not with exit code 0\nstdout: 11\n"));
+        assert!(text.ends_with("stdout: 30\nstderr:  [31mno"), "{text}");
+    }
+}

@@ -1,0 +1,122 @@
+//! What the writes and the final read of a `command` workload prove.
+
+use base::Timestamp;
+
+use super::numbers::Numbers;
+use super::{CommandClient, Write};
+use crate::report::writes::{LostWrites, StepRef, Writes};
+
+/// A step that may cost writes: a fault, or an action that stops or moves something.
+#[derive(Clone, Debug)]
+pub(crate) struct Disruption {
+    pub(crate) at: Timestamp,
+    pub(crate) is_fault: bool,
+    pub(crate) step: StepRef,
+}
+
+impl CommandClient {
+    /// The result; `disruptions` are in the order of their times.
+    pub(in crate::workload) fn assess(&self, disruptions: &[Disruption]) -> Writes {
+        let stored = self.stored.as_ref().ok();
+        let lost_writes = stored.map_or_else(Vec::new, |it| self.lost(it, disruptions));
+        let acknowledged = self.acknowledged().count();
+        let applied = |stored: &Numbers| {
+            let open = self.writes.iter().filter(|it| it.acknowledged.is_none());
+            open.filter(|it| stored.all.contains(&it.number) && !self.is_stale(it.number))
+                .count()
+        };
+        let duplicated = |it: &Numbers| it.repeated.iter().filter(|n| self.has_tried(**n)).count();
+        Writes {
+            acknowledged,
+            lost: stored.map(|_| lost_writes.iter().map(|it| it.count).sum()),
+            indeterminate: self.writes.len() - acknowledged,
+            indeterminate_applied: stored.map(applied),
+            duplicated: stored.map(duplicated),
+            inconclusive: self.doubt(disruptions).filter(|_| lost_writes.is_empty()),
+            lost_writes,
+        }
+    }
+
+    fn acknowledged(&self) -> impl Iterator<Item = (&Write, Timestamp)> {
+        let writes = self.writes.iter();
+        writes.filter_map(|it| Some((it, it.acknowledged.as_ref()?.0)))
+    }
+
+    /// Ranges of consecutive numbers; a disruption begins a new one.
+    fn lost(&self, stored: &Numbers, disruptions: &[Disruption]) -> Vec<LostWrites> {
+        let before = |write: &Write| disruptions.partition_point(|it| it.at < write.started);
+        let lost = self.acknowledged();
+        let lost: Vec<_> = lost
+            .filter(|(it, _)| !stored.all.contains(&it.number))
+            .collect();
+        let ranges = lost.chunk_by(|(one, _), (next, _)| {
+            one.number + 1 == next.number && before(one) == before(next)
+        });
+        let range = |range: &[(&Write, Timestamp)]| {
+            let ((first, from), (last, until)) = (range.first()?, range.last()?);
+            let (earlier, later) = disruptions.split_at(before(first));
+            Some(LostWrites {
+                first: first.number,
+                last: last.number,
+                count: range.len(),
+                acknowledged_from: (*from).into(),
+                acknowledged_until: (*until).into(),
+                output: first.acknowledged.as_ref()?.1.clone(),
+                previous_fault: earlier.last().map(|it| it.step.clone()),
+                next_fault: later.first().map(|it| it.step.clone()),
+            })
+        };
+        ranges.filter_map(range).collect()
+    }
+
+    /// Why the absence of lost writes proves nothing.
+    fn doubt(&self, disruptions: &[Disruption]) -> Option<String> {
+        let last_write = self.write_error.as_ref();
+        let last_write = last_write.map_or(String::new(), |it| format!("; the last write {it}"));
+        if self.slowest.is_none() {
+            return Some(format!("no write was acknowledged{last_write}"));
+        }
+        self.commands.read.as_ref()?;
+        let settle = file::span_words(self.commands.settle);
+        let stored = match &self.stored {
+            Ok(stored) => stored,
+            Err(why) => {
+                return Some(format!(
+                    "no final read succeeded within {settle} (`settle`); the last one {why}"
+                ));
+            }
+        };
+        if !self.has_recovered {
+            return Some(format!(
+                "no write was acknowledged within {settle} (`settle`) after the scenario{last_write}"
+            ));
+        }
+        self.foreign(stored).or_else(|| self.untested(disruptions))
+    }
+
+    /// Numbers from another source could just as well have replaced lost ones.
+    fn foreign(&self, stored: &Numbers) -> Option<String> {
+        let mut numbers = stored.all.iter();
+        let foreign = numbers.find(|it| !self.has_tried(**it) && !self.is_stale(**it))?;
+        Some(format!(
+            "the final read printed {foreign}, which was neither written nor there at the start; \
+             the workload needs a table, key or file of its own"
+        ))
+    }
+
+    /// Only a write that is acknowledged before a fault can be lost by it.
+    fn untested(&self, disruptions: &[Disruption]) -> Option<String> {
+        let last_fault = disruptions.iter().rfind(|it| it.is_fault);
+        let last = last_fault.or(disruptions.last())?;
+        let mut own = self
+            .acknowledged()
+            .filter(|(it, _)| !self.is_stale(it.number));
+        own.all(|(_, at)| at > last.at).then(|| {
+            format!(
+                "no write was acknowledged before {}, so none could be lost; let the workload \
+                 `run` first",
+                last.step
+            )
+        })
+    }
+}

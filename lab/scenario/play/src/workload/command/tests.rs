@@ -1,0 +1,271 @@
+//! The workload against a made-up server, in virtual time.
+
+use std::collections::BTreeMap;
+
+use super::*;
+use crate::report::writes::{StepRef, Writes};
+use crate::shell::End;
+
+/// Each command takes this long, unless the server is slow.
+const LATENCY: Duration = Duration::from_millis(10);
+const EVERY: Duration = Duration::from_millis(100);
+
+/// A list of numbers. A command has its effect when it ends.
+#[derive(Default)]
+struct Server {
+    now: Timestamp,
+    numbers: Vec<u64>,
+    is_down: bool,
+    is_read_only: bool,
+    latency: Duration,
+    /// Replaces the result of reads.
+    read: Option<Finished>,
+    running: BTreeMap<CommandId, (Timestamp, String)>,
+    started: u64,
+}
+
+impl Shell for Server {
+    fn start(&mut self, _: Station, command: Command) -> CommandId {
+        self.started += 1;
+        let is_read = command.line == "read";
+        let ends = self.now + if is_read { LATENCY } else { self.latency };
+        let id = CommandId(self.started);
+        self.running.insert(id, (ends, command.line));
+        id
+    }
+
+    fn result(&mut self, id: CommandId) -> Option<(Timestamp, Finished)> {
+        self.running.get(&id).filter(|(at, _)| *at <= self.now)?;
+        let (at, line) = self.running.remove(&id)?;
+        Some((at, self.answer(&line)))
+    }
+
+    fn cancel(&mut self, id: CommandId) {
+        self.running.remove(&id);
+    }
+}
+
+impl Server {
+    fn answer(&mut self, line: &str) -> Finished {
+        match line.strip_prefix("add ") {
+            _ if self.is_down => printed(2, "", "connection refused"),
+            Some(_) if self.is_read_only => printed(1, "", "read-only"),
+            Some(number) => {
+                self.numbers.push(number.parse().unwrap());
+                printed(0, "OK\n", "")
+            }
+            None => self.read.clone().unwrap_or_else(|| {
+                let lines: String = self.numbers.iter().map(|it| format!("{it}\n")).collect();
+                printed(0, &lines, "")
+            }),
+        }
+    }
+}
+
+fn printed(code: i32, stdout: &str, stderr: &str) -> Finished {
+    Finished {
+        stdout: stdout.to_owned(),
+        stderr: stderr.to_owned(),
+        ..Finished::silent(End::Exited(code))
+    }
+}
+
+struct Test {
+    client: CommandClient,
+    server: Server,
+    faults: Vec<Disruption>,
+}
+
+impl Test {
+    fn new() -> Self {
+        let commands = WorkloadCommands {
+            write: "add {n}".to_owned(),
+            read: Some("read".to_owned()),
+            timeout: Duration::from_secs(5),
+            settle: Duration::from_secs(3),
+        };
+        Self {
+            client: CommandClient::new(Station(3), commands, EVERY),
+            server: Server {
+                latency: LATENCY,
+                ..Server::default()
+            },
+            faults: Vec::new(),
+        }
+    }
+
+    fn run(&mut self, millis: u64) -> &mut Self {
+        for _ in 0..millis {
+            self.client.work(self.server.now, &mut self.server);
+            self.server.now = self.server.now + Duration::from_millis(1);
+        }
+        self
+    }
+
+    fn with(&mut self, change: impl FnOnce(&mut Server)) -> &mut Self {
+        change(&mut self.server);
+        self
+    }
+
+    fn fault(&mut self, change: impl FnOnce(&mut Server)) -> &mut Self {
+        let at = self.server.now;
+        let step = StepRef {
+            at: at.into(),
+            place: format!("line {}", self.faults.len() + 1),
+            text: "fault".to_owned(),
+        };
+        let is_fault = true;
+        self.faults.push(Disruption { at, is_fault, step });
+        self.with(change)
+    }
+
+    fn finish(&mut self) -> &mut Self {
+        self.client.finish(self.server.now, &mut self.server);
+        self
+    }
+
+    fn result(&mut self) -> Writes {
+        assert!(self.run(10_000).client.is_done());
+        self.client.assess(&self.faults)
+    }
+
+    fn doubt(&mut self) -> String {
+        self.finish().result().inconclusive.unwrap()
+    }
+}
+
+#[test]
+fn an_outage_costs_indeterminate_writes_but_no_acknowledged_ones() {
+    let mut test = Test::new();
+    test.run(1_000).fault(|it| it.is_down = true).run(500);
+    // The scenario ends before the server is back.
+    let writes = test
+        .finish()
+        .run(500)
+        .with(|it| it.is_down = false)
+        .result();
+    let counts = (writes.acknowledged, writes.lost, writes.indeterminate);
+    assert_eq!((counts, writes.inconclusive), ((11, Some(0), 10), None));
+}
+
+#[test]
+fn lost_writes_are_named_with_the_fault_that_followed_them() {
+    let mut test = Test::new();
+    test.run(1_000).fault(|it| it.numbers.truncate(7));
+    test.run(500)
+        .fault(|it| it.numbers.retain(|n| ![11, 15].contains(n)));
+    let writes = test.finish().result();
+    assert_eq!(
+        writes.loss().unwrap(),
+        "5 of 16 acknowledged writes were lost: 8-10, 11, 15"
+    );
+    assert_eq!(
+        writes.lost_lines()[..2],
+        [
+            "lost 8-10: acknowledged at 0.720 s to 0.920 s, before `fault` (line 1, at 1.000 s); \
+             write 8 printed `OK`",
+            "lost 11: acknowledged at 1.020 s, before `fault` (line 2, at 1.500 s); write 11 \
+             printed `OK`"
+        ]
+    );
+}
+
+#[test]
+fn the_final_read_waits_for_a_write_in_flight() {
+    let mut test = Test::new();
+    test.run(1_000)
+        .with(|it| it.latency = Duration::from_secs(2));
+    let writes = test.run(500).finish().result();
+    assert_eq!((writes.lost, writes.inconclusive), (Some(0), None));
+    assert_eq!(test.client.longest_wait(test.server.now).as_secs(), 2);
+}
+
+#[test]
+fn numbers_of_an_earlier_run_hide_no_loss() {
+    let mut test = Test::new();
+    test.with(|it| it.numbers.extend(1..=100)).run(1_000);
+    let writes = test.fault(|it| it.numbers.truncate(100)).finish().result();
+    assert!(writes.loss().unwrap().ends_with(": 101-110"), "{writes:?}");
+}
+
+#[test]
+fn writes_that_an_earlier_run_has_made_too_prove_nothing() {
+    let mut test = Test::new();
+    test.with(|it| it.numbers.extend(1..=100));
+    test.with(|it| it.read = Some(printed(1, "", "")))
+        .run(1_000);
+    test.fault(|it| (it.read, it.numbers) = (None, (1..=100).collect()));
+    assert!(test.run(1_000).doubt().contains("acknowledged before"));
+}
+
+#[test]
+fn numbers_from_elsewhere_are_inconclusive_and_duplicates_are_counted() {
+    let foreign = Test::new()
+        .run(1_000)
+        .with(|it| it.numbers.push(77))
+        .doubt();
+    assert!(foreign.contains("printed 77"), "{foreign}");
+    let mut test = Test::new();
+    test.run(1_000).with(|it| it.numbers.extend([0, 3, 3]));
+    let writes = test.finish().result();
+    assert_eq!((writes.duplicated, writes.inconclusive), (Some(1), None));
+}
+
+#[test]
+fn writes_only_before_or_only_after_the_fault_are_inconclusive() {
+    let mut before = Test::new();
+    before.run(1_000).fault(|it| it.is_read_only = true);
+    let doubt = before.doubt();
+    assert!(doubt.contains("after the scenario") && doubt.ends_with("read-only"));
+    let mut after = Test::new();
+    after.with(|it| it.is_down = true).run(1_000);
+    after.fault(|it| it.is_down = false).run(1_000);
+    assert!(after.doubt().contains("acknowledged before `fault`"));
+}
+
+#[test]
+fn a_loss_is_found_even_if_writes_do_not_come_back() {
+    let mut test = Test::new();
+    test.run(1_000)
+        .fault(|it| (it.is_read_only, it.numbers) = (true, Vec::new()));
+    let writes = test.finish().result();
+    assert_eq!((writes.lost, writes.inconclusive), (Some(10), None));
+}
+
+#[test]
+fn without_an_acknowledged_write_the_last_error_is_shown() {
+    let doubt = Test::new().with(|it| it.is_down = true).run(1_000).doubt();
+    assert!(doubt.starts_with("no write was acknowledged; the last write ended with 2"));
+    assert!(doubt.ends_with("stderr: connection refused"));
+}
+
+#[test]
+fn a_read_that_cannot_be_trusted_is_retried_and_then_inconclusive() {
+    let cut_off = Finished {
+        is_cut_off: true,
+        ..printed(0, "9\n10\n", "")
+    };
+    for (read, why) in [
+        (printed(1, "1\n", ""), "ended with 1"),
+        (printed(0, "1\n(1 row)\n", ""), "`(1 row)`"),
+        (printed(0, "\n", "no route"), "only errors"),
+        (Finished::silent(End::TimedOut(EVERY)), "timeout of 100ms"),
+        (cut_off, "cut off"),
+    ] {
+        let mut test = Test::new();
+        test.run(1_000).with(|it| it.read = Some(read.clone()));
+        let writes = test.finish().result();
+        assert_eq!(writes.lost, None);
+        assert!(writes.inconclusive.unwrap().contains(why), "{why}");
+        let mut test = Test::new();
+        test.run(1_000).with(|it| it.read = Some(read)).finish();
+        let writes = test.run(2_000).with(|it| it.read = None).result();
+        assert_eq!((writes.lost, writes.inconclusive), (Some(0), None));
+    }
+}
+
+#[test]
+fn blank_lines_padding_and_carriage_returns_are_ignored() {
+    let read = printed(0, "\r\n  1\r\n\n2 \n-1\n3", "a warning");
+    assert_eq!(Numbers::printed_by(&read).unwrap().all, [1, 2, 3].into());
+}

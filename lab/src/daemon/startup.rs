@@ -1,0 +1,109 @@
+//! What `up --wait` waits for.
+
+use std::time::Duration;
+
+use base::{GroupId, GroupState, NodeState, ResourceId, ResourceState};
+use file::model::{ColdStart, Priority};
+use play::observation::Observation;
+use play::{Session, Stage};
+
+use crate::Live;
+
+/// Lines of a node's log that a failure shows.
+const LOG_LINES: usize = 10;
+
+/// How long a starting lab is waited for.
+#[derive(Clone, Copy, Debug)]
+pub struct Startup {
+    /// Until it has quorum, by the lab's clock.
+    pub quorum: Duration,
+    /// Until all members are up and the roles are online, in real time since the lab started;
+    /// `None`: those are not waited for.
+    pub roles: Option<Duration>,
+}
+
+/// Why a lab was taken down at its start.
+#[derive(Clone, Debug)]
+pub enum NotStarted {
+    /// It had no quorum; with what this computer lacks, if that is known.
+    NoQuorum(Option<String>),
+    /// These nodes and roles were not ready; a line each, and their details.
+    NotReady(Vec<String>),
+}
+
+/// Whether all members are up, and the groups that start with the cluster are online.
+pub(super) fn is_ready(session: &Session<Live>) -> bool {
+    let seen = session.observe();
+    late_nodes(session, &seen).is_empty() && late_groups(session, &seen).is_empty()
+}
+
+/// What is not ready, and what the nodes have logged about it.
+pub(super) fn not_ready(session: &Session<Live>) -> Vec<String> {
+    let seen = session.observe();
+    let nodes = late_nodes(session, &seen).into_iter();
+    let nodes = nodes.map(|name| format!("node {name} is not up"));
+    let groups = late_groups(session, &seen).into_iter();
+    let groups = groups.flat_map(|it| describe(session.world(), &seen, it));
+    nodes.chain(groups).collect()
+}
+
+fn late_nodes(session: &Session<Live>, seen: &Observation) -> Vec<String> {
+    let members = session.world().plan().members.iter();
+    let late = members.filter(|it| {
+        let seen = seen.nodes.get(&it.id);
+        it.spare.is_none() && !seen.is_some_and(|it| it.quorate && it.state == NodeState::Up)
+    });
+    late.map(|it| it.machine.name.clone()).collect()
+}
+
+fn late_groups(session: &Session<Live>, seen: &Observation) -> Vec<GroupId> {
+    let names = &session.world().plan().names;
+    let starting = session.lab().cluster.groups.iter().filter(|it| {
+        it.start && it.priority != Priority::NoAutoStart && it.cold_start != ColdStart::DoNotStart
+    });
+    let groups = starting.filter_map(|it| names.group(&it.name));
+    let is_late = |id: &GroupId| {
+        let seen = seen.groups.get(id);
+        !seen.is_some_and(|it| it.resources == 0 || it.state == Some(GroupState::Online))
+    };
+    groups.chain([play::CORE_GROUP]).filter(is_late).collect()
+}
+
+fn describe(lab: &Live, seen: &Observation, group: GroupId) -> Vec<String> {
+    let names = &lab.plan().names;
+    let state = seen.groups.get(&group).and_then(|it| it.state);
+    let state = state.map_or("not online".to_owned(), |it| it.to_string());
+    let owner = seen.owner(group).map(|it| names.of_node(it));
+    let on = owner.as_ref().map(|it| format!(" on {it}"));
+    let (name, on) = (names.of_group(group), on.unwrap_or_default());
+    let mut lines = vec![format!("group {name} is {state}{on}")];
+    let resources = lab.plan().model.of_group(group);
+    lines.extend(resources.filter_map(|(id, it)| resource(lab, seen, id, &it.name)));
+    lines.extend(owner.iter().flat_map(|it| log_tail(lab, it)));
+    lines
+}
+
+/// `None` for one that is online.
+fn resource(lab: &Live, seen: &Observation, id: ResourceId, name: &str) -> Option<String> {
+    let state = seen.resources.get(&id)?.state()?;
+    let status = play::status_messages(lab.log().entries(), lab.plan(), id);
+    let status: String = status.iter().map(|it| format!("; {it}")).collect();
+    (state != ResourceState::Online).then(|| format!("  {name} is {}{status}", state.label()))
+}
+
+/// The log has the output of the node's programs, and is deleted with the lab.
+fn log_tail(lab: &Live, node: &str) -> Vec<String> {
+    let mut log = Vec::new();
+    let _absent = crate::copy_log(&lab.folder().log(node), &mut log);
+    let log = String::from_utf8_lossy(&log);
+    // The lab's own lines begin with a right-aligned time.
+    let output = log.lines().rev().filter(|it| !is_event(it)).take(LOG_LINES);
+    let mut lines: Vec<String> = output.map(|it| format!("  {node}: {it}")).collect();
+    lines.reverse();
+    lines
+}
+
+fn is_event(line: &str) -> bool {
+    let time = line.split_at_checked(12).map(|(time, _)| time.trim_start());
+    time.is_some_and(|it| it.parse::<f64>().is_ok())
+}
