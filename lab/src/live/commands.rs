@@ -1,83 +1,59 @@
 //! Shell commands on the machines of a lab, for `exec` steps and `command` workloads.
 //!
-//! Each runs in a [runner](crate::runner) on its machine, and its result arrives as an input, so
-//! the lab never waits for it.
+//! Each has a thread that enforces its timeout, and its result arrives as an input, so the lab
+//! never waits for it. Killing the process of a [`Launch`](rhs::launch::Launch) kills everything
+//! that the command has started.
+
+mod output;
 
 use std::collections::BTreeMap;
-use std::io::{BufRead, BufReader, Read, Write};
+use std::os::unix::process::CommandExt;
 use std::process::{Child, Stdio};
-use std::sync::mpsc::{self, Sender};
+use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread;
 use std::time::Duration;
 
 use base::Timestamp;
-use play::shell::{Command, CommandId, End, Finished, Shell};
+use play::shell::{Command, CommandId, End, Finished, MESSAGE_BYTES, Shell};
 use runtime::Clock;
+use rustix::process::{Pid, WaitId, WaitIdOptions, WaitOptions, waitid, waitpgid};
 use surroundings::net::Station;
 
 use super::Live;
 use super::input::Input;
-use super::time::Later;
-use crate::runner::Reply;
-
-/// How long after the timeout a runner's answer is waited for, in real time. One on a paused
-/// machine kills its command only when the machine resumes.
-const ANSWER_GRACE: Duration = Duration::from_secs(5);
+use output::Tail;
 
 /// The commands of a lab.
 #[derive(Debug, Default)]
 pub(super) struct Commands {
-    /// How many were started; a runner has the number of its first.
+    /// How many were started.
     started: u64,
-    runners: BTreeMap<u64, Runner>,
+    /// A message to one of these kills its command.
+    running: BTreeMap<CommandId, Sender<Stop>>,
     results: BTreeMap<CommandId, (Timestamp, Finished)>,
 }
 
-/// The lab's end of a runner. Dropping it closes the runner's input, which kills its command.
-#[derive(Debug)]
-struct Runner {
-    machine: Station,
-    input: Sender<Command>,
-    /// What it runs; `None` while it is idle.
-    command: Option<CommandId>,
-}
-
-/// What a runner has answered, or how it ended.
-#[derive(Debug)]
-pub(crate) struct Answer {
-    runner: u64,
-    at: Timestamp,
-    reply: Reply,
-}
-
-impl Commands {
-    /// Ends all runners.
-    pub(super) fn end(&mut self) {
-        self.runners.clear();
-    }
-
-    fn remove(&mut self, id: CommandId) -> bool {
-        let before = self.runners.len();
-        self.runners.retain(|_, it| it.command != Some(id));
-        self.runners.len() < before
-    }
+/// Why the wait for a command ends before its timeout.
+enum Stop {
+    Exited,
+    Cancelled,
 }
 
 impl Shell for Live {
     fn start(&mut self, machine: Station, command: Command) -> CommandId {
         self.commands.started += 1;
         let id = CommandId(self.commands.started);
-        let mut runners = self.commands.runners.iter();
-        let idle = runners.find(|(_, it)| it.machine == machine && it.command.is_none());
-        let idle = idle.map(|(number, _)| *number);
-        let number = idle.unwrap_or_else(|| self.add_runner(id.0, machine));
-        let overdue = command.timeout.saturating_add(ANSWER_GRACE);
-        let later = Later::CommandOverdue(id, command.timeout);
-        self.do_later(overdue.saturating_mul(self.speed()), later);
-        if let Some(runner) = self.commands.runners.get_mut(&number) {
-            runner.command = Some(id);
-            // A runner that has ended reports that as the result.
-            let _ended = runner.input.send(command);
+        let (stop, stopped) = mpsc::channel();
+        self.commands.running.insert(id, stop.clone());
+        let (clock, inbox) = (self.clock, self.sender.clone());
+        let report = move |at, finished| {
+            let _closing = inbox.send(Input::CommandEnded(id, at, Box::new(finished)));
+        };
+        match self.spawn(machine, &command.line) {
+            Err(why) => report(clock.mono(), Finished::silent(End::NotStarted(why))),
+            Ok(child) => {
+                thread::spawn(move || attend(child, &command, (stop, stopped), clock, report));
+            }
         }
         id
     }
@@ -87,62 +63,22 @@ impl Shell for Live {
     }
 
     fn cancel(&mut self, id: CommandId) {
-        self.commands.remove(id);
         self.commands.results.remove(&id);
+        if let Some(stop) = self.commands.running.remove(&id) {
+            let _ended = stop.send(Stop::Cancelled);
+        }
     }
 }
 
 impl Live {
-    pub(super) fn runner_answered(&mut self, Answer { runner, at, reply }: Answer) {
-        let Some(mut known) = self.commands.runners.remove(&runner) else {
-            return;
-        };
-        if let Some(id) = known.command.take() {
-            let is_its_timer = |it: &Later| matches!(it, Later::CommandOverdue(of, _) if *of == id);
-            self.later.retain(|(_, it)| !is_its_timer(it));
-            self.commands.results.insert(id, (at, reply.finished));
-            self.changes += 1;
-        }
-        // A workload saves the start of a runner for each write. On a member, a fault could kill
-        // an idle one just before its next command.
-        let is_member = usize::from(known.machine.0) < self.seats.len();
-        if !reply.is_last && !is_member {
-            self.commands.runners.insert(runner, known);
-        }
-    }
-
-    pub(super) fn command_overdue(&mut self, id: CommandId, timeout: Duration) {
-        if self.commands.remove(id) {
-            let result = (self.clock.mono(), Finished::silent(End::TimedOut(timeout)));
-            self.commands.results.insert(id, result);
+    pub(super) fn command_ended(&mut self, id: CommandId, at: Timestamp, finished: Finished) {
+        if self.commands.running.remove(&id).is_some() {
+            self.commands.results.insert(id, (at, finished));
             self.changes += 1;
         }
     }
 
-    /// Starts a runner under this number. If that fails, the failure arrives as its answer.
-    fn add_runner(&mut self, number: u64, machine: Station) -> u64 {
-        let (input, commands) = mpsc::channel();
-        let answers = Answers {
-            runner: number,
-            clock: self.clock,
-            inbox: self.sender.clone(),
-        };
-        match self.runner_command(machine) {
-            Ok(runner) => drop(thread::spawn(move || answers.relay(runner, commands))),
-            Err(why) => answers.end(End::NotStarted(why)),
-        }
-        let command = None;
-        let runner = Runner {
-            machine,
-            input,
-            command,
-        };
-        self.commands.runners.insert(number, runner);
-        number
-    }
-
-    /// What starts a runner as a process of a machine.
-    fn runner_command(&self, machine: Station) -> Result<std::process::Command, String> {
+    fn spawn(&self, machine: Station, line: &str) -> Result<Child, String> {
         let place = usize::from(machine.0);
         match self.seats.get(place).map(|it| &it.state) {
             Some(state) if !state.powered => return Err("the machine has no power".to_owned()),
@@ -150,78 +86,66 @@ impl Live {
             _ => {}
         }
         let name = self.plan.machine_name(place).unwrap_or_default();
-        self.on_machine(name)
-    }
-
-    fn on_machine(&self, name: &str) -> Result<std::process::Command, String> {
-        let mut command = std::process::Command::new(&self.options.program);
-        let folder = self.folder.node(name);
-        std::fs::create_dir_all(&folder).map_err(|why| why.to_string())?;
-        command.args(["rhs", "--execute", &std::process::id().to_string()]);
-        if self.folder.namespace(name).exists() {
-            command.arg("--namespace").arg(self.folder.namespace(name));
+        if !self.folder.launch_file(name).exists() {
+            return Err("the machine has no container; use `--expose tun`".to_owned());
         }
-        command.arg("--").arg(&self.options.program).arg("runner");
-        let uid = self.folder.uid();
-        command.current_dir(folder);
-        command.env(rhs::family::LAB, uid.as_str());
-        command.env(rhs::family::NODE, format!("{uid}/{name}"));
-        Ok(command)
+        let words = ["sh", "-c", line].map(str::to_owned).to_vec();
+        let launch = self.folder.launch(name, words);
+        let launch = launch.map_err(|why| why.to_string())?;
+        let mut process = launch.command(&self.options.program);
+        process.process_group(0).stdin(Stdio::null());
+        let child = process.stdout(Stdio::piped()).stderr(Stdio::piped());
+        child.spawn().map_err(|why| why.to_string())
     }
 }
 
-/// Passes the answers of a runner on to the lab.
-struct Answers {
-    runner: u64,
+/// Collects the output of a command, waits for it and reports its result.
+fn attend(
+    mut child: Child,
+    command: &Command,
+    channel: (Sender<Stop>, Receiver<Stop>),
     clock: Clock,
-    inbox: Sender<Input>,
+    report: impl FnOnce(Timestamp, Finished),
+) {
+    let group = Pid::from_child(&child);
+    let stdout = child
+        .stdout
+        .take()
+        .map(|it| Tail::of(it, command.output_max));
+    let stderr = child.stderr.take().map(|it| Tail::of(it, MESSAGE_BYTES));
+    let end = wait(child, command.timeout, channel);
+    let at = clock.mono();
+    let [(stdout, is_cut_off), (stderr, _)] =
+        [stdout, stderr].map(|it| it.map(Tail::text).unwrap_or_default());
+    let finished = Finished {
+        end,
+        stdout,
+        stderr,
+        is_cut_off,
+    };
+    report(at, finished);
+    // A supervisor that outlives the child is adopted by this process.
+    while waitpgid(group, WaitOptions::empty()).is_ok() {}
 }
 
-impl Answers {
-    /// Starts the runner, and lasts as long as it does.
-    fn relay(&self, mut runner: std::process::Command, commands: mpsc::Receiver<Command>) {
-        let streams = runner.stdin(Stdio::piped()).stdout(Stdio::piped());
-        let mut child = match streams.stderr(Stdio::piped()).spawn() {
-            Ok(child) => child,
-            Err(why) => return self.end(End::NotStarted(why.to_string())),
-        };
-        write_commands(&mut child, commands);
-        let lines = child.stdout.take().map(|it| BufReader::new(it).lines());
-        let lines = lines.into_iter().flatten().map_while(Result::ok);
-        let replies = lines.filter_map(|it| serde_json::from_str(&it).ok());
-        replies.for_each(|reply| self.send(reply));
-        self.end(failure(&mut child));
-        let _reaped = child.wait();
+fn wait(
+    mut child: Child,
+    timeout: Duration,
+    (stop, stopped): (Sender<Stop>, Receiver<Stop>),
+) -> End {
+    let pid = WaitId::Pid(Pid::from_child(&child));
+    thread::spawn(move || {
+        // Without reaping, so that the number stays the child's own until it is killed.
+        let _status = waitid(pid, WaitIdOptions::EXITED | WaitIdOptions::NOWAIT);
+        let _killed = stop.send(Stop::Exited);
+    });
+    let has_exited = matches!(stopped.recv_timeout(timeout), Ok(Stop::Exited));
+    if !has_exited {
+        let _ended = child.kill();
     }
-
-    fn end(&self, end: End) {
-        let (finished, is_last) = (Finished::silent(end), true);
-        self.send(Reply { finished, is_last });
-    }
-
-    fn send(&self, reply: Reply) {
-        let (runner, at) = (self.runner, self.clock.mono());
-        let answer = Box::new(Answer { runner, at, reply });
-        let _closing = self.inbox.send(Input::Runner(answer));
-    }
-}
-
-fn write_commands(runner: &mut Child, commands: mpsc::Receiver<Command>) {
-    if let Some(mut input) = runner.stdin.take() {
-        let line = |it| format!("{}\n", serde_json::json!(it));
-        let mut lines = commands.into_iter().map(line);
-        thread::spawn(move || lines.try_for_each(|it| input.write_all(it.as_bytes())));
-    }
-}
-
-/// Why a runner has ended; one that is killed prints nothing.
-fn failure(runner: &mut Child) -> End {
-    let mut errors = String::new();
-    if let Some(mut stream) = runner.stderr.take() {
-        let _unreadable = stream.read_to_string(&mut errors);
-    }
-    match errors.trim() {
-        "" => End::Interrupted,
-        why => End::NotStarted(why.to_owned()),
+    match child.wait().ok().and_then(|it| it.code()) {
+        _ if !has_exited => End::TimedOut(timeout),
+        Some(code) => End::Exited(code),
+        None => End::Interrupted,
     }
 }

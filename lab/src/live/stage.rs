@@ -323,7 +323,7 @@ impl Live {
             Input::Power(MachineId::Other(station), on) => self.other_has_power(station, on),
             Input::NicEnded { station, life } => self.nic_ended(station, life),
             Input::Looked { name, look } => self.looked(&name, look),
-            Input::Runner(answer) => self.runner_answered(*answer),
+            Input::CommandEnded(id, at, finished) => self.command_ended(id, at, *finished),
             Input::TargetReady { place, life } => self.target_ready(place, life),
             Input::TargetEnded { place, life } => self.target_ended(place, life),
         }

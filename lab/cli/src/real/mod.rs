@@ -24,10 +24,10 @@ mod node;
 mod parity;
 mod pwsh;
 mod rhs;
-mod runner;
 mod shares;
 mod show;
 mod subject;
+mod supervise;
 mod target;
 mod up;
 
@@ -73,8 +73,8 @@ pub(crate) enum Command {
     Node(node::Node),
     Nic(nic::Nic),
     Rhs(rhs::Rhs),
-    Runner(runner::Runner),
     Machine(machine::Machine),
+    Supervise(supervise::Supervise),
 }
 
 impl Command {
@@ -98,7 +98,6 @@ impl Command {
             Self::Fault(command) => command.run(),
             Self::Heal(command) => command.run(),
             Self::Expect(command) => command.run(),
-            Self::Runner(command) => command.run(),
             Self::Down(command) => command.run(),
             Self::Gc(command) => command.run(),
             Self::Doctor(command) => command.run(),
@@ -109,6 +108,7 @@ impl Command {
             Self::Nic(command) => command.run(),
             Self::Rhs(command) => command.run(),
             Self::Machine(command) => command.run(),
+            Self::Supervise(command) => Ok(command.run()),
         }
     }
 

@@ -25,10 +25,7 @@ fn outcome(bench: &Bench, arguments: &[&str]) -> (i32, String) {
 
 #[test]
 fn a_test_suite_waits_for_a_lab_and_checks_it() {
-    suite_on(&Bench::new("local"), "local");
-}
-
-pub(crate) fn suite_on(bench: &Bench, backend: &str) {
+    let (bench, backend) = (&Bench::new("local"), "local");
     fs::write(bench.file("suite.lab.yaml"), lab("")).unwrap();
     let up = ["up", "suite", "--wait", "--backend", backend];
     let status = bench.json(&[&up[..], &["--var", "program=sleep 654"]].concat());

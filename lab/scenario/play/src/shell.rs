@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use base::Timestamp;
-use serde::{Deserialize, Serialize};
 use surroundings::net::Station;
 
 /// Bytes of a command's output that are kept for messages.
@@ -29,7 +28,7 @@ pub trait Shell {
 pub struct CommandId(pub u64);
 
 /// A command line for `sh -c`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Command {
     /// The command line.
     pub line: String,
@@ -40,12 +39,10 @@ pub struct Command {
 }
 
 /// How a command ended.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum End {
-    /// With this exit code.
+    /// With this exit code; as in shells, 128 and its number if a signal ended it.
     Exited(i32),
-    /// By this signal.
-    Signalled(i32),
     /// It was killed at this timeout.
     TimedOut(Duration),
     /// It could not be started, for this reason.
@@ -55,7 +52,7 @@ pub enum End {
 }
 
 /// The result of a command.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finished {
     /// How it ended.
     pub end: End,
@@ -87,7 +84,6 @@ impl Finished {
     pub(crate) fn describe(&self, expected: i32) -> String {
         let end = match &self.end {
             End::Exited(code) => format!("ended with {code}, not with exit code {expected}"),
-            End::Signalled(signal) => format!("was killed by signal {signal}"),
             End::TimedOut(after) => {
                 format!("was killed at its timeout of {}", file::span_words(*after))
             }
