@@ -37,7 +37,7 @@ mod uid;
 mod wanted;
 
 pub use capacity::Capacity;
-pub use daemon::{Recorder, serve};
+pub use daemon::{NotStarted, Recorder, Startup, serve};
 pub use error::LabError;
 pub use folder::{LabFolder, root};
 pub use gate::take_all_down;

@@ -5,7 +5,7 @@ use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 
-use file::model::Software;
+use file::model::{NodeKind, Software};
 use plan::Plan;
 use rhs::family;
 use rhs::launch::Launch;
@@ -46,7 +46,7 @@ impl Wanted {
         let has_software = plan
             .others
             .iter()
-            .any(|it| it.software != Software::default());
+            .any(|it| it.software != Software::default() || it.kind == Some(NodeKind::Client));
         let with_others = options.backend == Backend::Local || options.expose_tun || has_software;
         let others = (plan.members.len()..)
             .zip(&plan.others)

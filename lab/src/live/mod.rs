@@ -165,8 +165,7 @@ pub struct Live {
     _lock: fs::File,
     /// Counts everything that could be seen.
     changes: u64,
-    /// Commands of expectations.
-    ran: Vec<commands::Ran>,
+    commands: commands::Commands,
     /// Somebody gives orders from outside.
     is_kept: bool,
     /// Entered while the lab exists, on the thread that drives it.
@@ -266,7 +265,7 @@ impl Live {
             until_gone: None,
             _lock: lock,
             changes: 0,
-            ran: Vec::new(),
+            commands: commands::Commands::default(),
             is_kept: false,
             _span: span,
         };
