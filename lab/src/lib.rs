@@ -7,6 +7,7 @@
 //! judging expectations.
 
 mod capacity;
+mod capture;
 pub mod chap;
 pub mod client;
 mod daemon;
@@ -29,6 +30,7 @@ mod start;
 mod uid;
 
 pub use capacity::Capacity;
+pub use capture::Capture;
 pub use daemon::{Recorder, serve};
 pub use error::LabError;
 pub use folder::{LabFolder, root};

@@ -1,28 +1,32 @@
 //! From a lab file to what the agent behind one machine's adapters is started with.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
 use base::{NetworkId, NodeId};
+use file::model::NetbiosMode;
+use nameservice::netbios::NodeType;
 use nic::router::{Routers, Segment};
-use nic::{Adapter, Options, adapter_name};
+use nic::{Adapter, Options, PORTAL_PORT, STORAGE_ADAPTER, STORAGE_NETWORK, adapter_name};
 use plan::{Machine, Plan};
 
 /// What an agent is started with, beside the lab file.
 #[derive(Clone, Debug)]
 pub struct NicStart {
-    /// The machine, a member of the cluster or not.
+    /// The machine, a member of the cluster or not; with a target, `array-NAME`.
     pub machine: String,
+    /// For an array: where its target listens.
+    pub target: Option<SocketAddr>,
     /// Make a network namespace, or take that of the process.
     pub own_namespace: bool,
     /// The fabric's socket.
     pub fabric: PathBuf,
     /// Where it listens for the machine's cluster service.
-    pub node: PathBuf,
+    pub node: Option<PathBuf>,
     /// Where it listens for the machine's resource hosts.
-    pub addresses: PathBuf,
+    pub addresses: Option<PathBuf>,
     /// Time between two probes for an address.
     pub probe_every: Duration,
 }
@@ -43,14 +47,72 @@ pub fn every_machine(plan: &Plan) -> impl Iterator<Item = &Machine> {
     members.chain(&plan.others)
 }
 
+/// The station of an array: arrays come after all machines.
+pub(crate) fn array_station(plan: &Plan, place: usize) -> usize {
+    plan.members.len() + plan.others.len() + place
+}
+
+/// Everything that has adapters, in the order of its stations: machines, then arrays. Members and
+/// arrays have an adapter on the storage network if an array has no `portals`.
+pub(crate) fn stations(plan: &Plan) -> Vec<Machine> {
+    let array = |array: &plan::Array| Machine {
+        name: format!("array-{}", array.name),
+        adapters: std::iter::zip(array.portals.clone(), array.addresses.clone()).collect(),
+        ..Machine::default()
+    };
+    let arrays = plan.arrays.iter().map(array);
+    let mut stations: Vec<Machine> = every_machine(plan).cloned().chain(arrays).collect();
+    let is_needed = plan.arrays.iter().any(|it| it.portals.is_empty());
+    let first = storage_subnet(plan).to_bits() + 1;
+    for ((station, machine), address) in stations.iter_mut().enumerate().zip(first..) {
+        let is_member = station < plan.members.len();
+        let is_array = station >= array_station(plan, 0);
+        if (is_member && is_needed) || (is_array && machine.adapters.is_empty()) {
+            machine.adapters.push((STORAGE_NETWORK, address.into()));
+        }
+    }
+    stations
+}
+
+/// Where nodes with virtual NICs first look for an array.
+pub(crate) fn portal(plan: &Plan, place: usize) -> Option<SocketAddr> {
+    let stations = stations(plan);
+    let (_, address) = stations.get(array_station(plan, place))?.adapters.first()?;
+    Some((*address, PORTAL_PORT).into())
+}
+
+/// Bits of the storage network's subnet.
+const STORAGE_PREFIX: u8 = 24;
+
+/// The first subnet of those for benchmarks (RFC 2544) that no network of the lab overlaps.
+fn storage_subnet(plan: &Plan) -> Ipv4Addr {
+    let candidate = |third| Ipv4Addr::new(198, 18, third, 0);
+    let overlaps = |ours: Ipv4Addr, (base, prefix): (Ipv4Addr, u8)| {
+        (ours.to_bits() ^ base.to_bits()).leading_zeros() >= prefix.min(STORAGE_PREFIX).into()
+    };
+    let subnets = || {
+        plan.settings
+            .networks
+            .keys()
+            .filter_map(|it| subnet(plan, *it))
+    };
+    let is_free = |ours: &Ipv4Addr| !subnets().any(|it| overlaps(*ours, it));
+    let free = (0..=u8::MAX).map(candidate).find(is_free);
+    free.unwrap_or(Ipv4Addr::new(192, 0, 0, 0))
+}
+
 impl NicStart {
     /// The options of the agent.
     ///
     /// # Errors
     /// When the lab has no such machine.
     pub fn options(self, plan: &Plan) -> Result<Options, UnknownMachine> {
-        let named = |it: &(u8, &Machine)| it.1.name == self.machine;
-        let Some((station, machine)) = (0..).zip(every_machine(plan)).find(named) else {
+        let stations = stations(plan);
+        let named = |(station, machine): &(u8, &Machine)| {
+            let is_array = usize::from(*station) >= array_station(plan, 0);
+            machine.name == self.machine && is_array == self.target.is_some()
+        };
+        let Some((station, machine)) = (0..=u8::MAX).zip(&stations).find(named) else {
             let names: Vec<&str> = every_machine(plan).map(|it| it.name.as_str()).collect();
             return Err(UnknownMachine {
                 name: self.machine,
@@ -63,7 +125,9 @@ impl NicStart {
             station,
             adapters: adapters.collect(),
             routes: routes(plan, machine),
-            members: members(plan),
+            members: members(plan, &stations),
+            netbios: node_type(plan),
+            target: self.target,
             own_namespace: self.own_namespace,
             fabric: self.fabric,
             node: self.node,
@@ -73,7 +137,32 @@ impl NicStart {
     }
 }
 
+/// Answers show only the type, not the address of the name server.
+fn node_type(plan: &Plan) -> Option<NodeType> {
+    match plan.directory.as_ref().map(|it| it.netbios) {
+        Some(NetbiosMode::None) => None,
+        Some(NetbiosMode::Broadcast) | None => Some(NodeType::Broadcast),
+        Some(NetbiosMode::PointToPoint) => Some(NodeType::PointToPoint(Ipv4Addr::UNSPECIFIED)),
+        Some(NetbiosMode::Hybrid) => Some(NodeType::Hybrid(Ipv4Addr::UNSPECIFIED)),
+    }
+}
+
+/// The name of the adapters on each network.
+pub(crate) fn adapter_names(plan: &Plan) -> BTreeMap<NetworkId, String> {
+    let networks = stations(plan).into_iter().flat_map(|it| it.adapters);
+    let name = |(network, address)| (network, adapter(plan, network, address).name);
+    networks.map(name).collect()
+}
+
 fn adapter(plan: &Plan, network: NetworkId, address: Ipv4Addr) -> Adapter {
+    if network == STORAGE_NETWORK {
+        return Adapter {
+            network,
+            name: STORAGE_ADAPTER.to_owned(),
+            address,
+            prefix: STORAGE_PREFIX,
+        };
+    }
     let settings = plan.settings.networks.get(&network);
     let prefix = subnet(plan, network).map(|(_, prefix)| prefix);
     Adapter {
@@ -133,7 +222,7 @@ pub(crate) fn routers(plan: &Plan) -> Routers {
     };
     let segments = plan.settings.networks.keys().filter_map(segment);
     let mut routers = Routers::among(segments.collect());
-    for (station, machine) in (0..).zip(every_machine(plan)) {
+    for (station, machine) in (0..=u8::MAX).zip(stations(plan)) {
         for (network, address) in &machine.adapters {
             routers.introduce(*network, *address, station);
         }
@@ -141,16 +230,16 @@ pub(crate) fn routers(plan: &Plan) -> Routers {
     routers
 }
 
-fn members(plan: &Plan) -> BTreeMap<NetworkId, BTreeMap<NodeId, Ipv4Addr>> {
+fn members(plan: &Plan, stations: &[Machine]) -> BTreeMap<NetworkId, BTreeMap<NodeId, Ipv4Addr>> {
     let mut members: BTreeMap<NetworkId, BTreeMap<NodeId, Ipv4Addr>> = BTreeMap::new();
-    for member in &plan.members {
-        for (network, address) in &member.machine.adapters {
+    for (member, machine) in plan.members.iter().zip(stations) {
+        for (network, address) in &machine.adapters {
             let on_network = members.entry(*network).or_default();
             on_network.insert(member.id, *address);
             for near in beyond(plan, *network) {
                 let beyond = members.entry(near).or_default();
                 // One that is on this network as well is reached there.
-                if !member.machine.adapters.iter().any(|(on, _)| *on == near) {
+                if !machine.adapters.iter().any(|(on, _)| *on == near) {
                     beyond.entry(member.id).or_insert(*address);
                 }
             }

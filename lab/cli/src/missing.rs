@@ -36,6 +36,7 @@ pub(crate) fn play(
     _: u64,
     backend: Backend,
     _: (Option<Expose>, bool),
+    _: Option<&mut Option<Vec<u8>>>,
 ) -> anyhow::Result<(RunReport, Option<Film>)> {
     let backend = backend.label();
     bail!("this build plays labs in the simulator, not on backend `{backend}`; {WHOLE}")

@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use clap::Args;
-use file::model::{Lab, ReportFormat, Seed};
+use file::model::{Keep, Lab, ReportFormat, Seed};
 use page::film::{Film, Recorder};
 use page::html::{self, Contents};
 use play::report::{RunReport, Step, Verdict};
@@ -99,6 +99,7 @@ impl Run {
         let mut wanted = folder::Wanted {
             report: lab.report.clone(),
             page: None,
+            capture: None,
             lab: (format!("{}.lab.yaml", lab.name), lab.text.clone()),
         };
         let seed = seed(&lab, self.seed);
@@ -111,7 +112,11 @@ impl Run {
                 (teach(lab, seed)?, film)
             }
             Backend::Sim => play_session(sim::open(lab, Options::new(seed))?, seed, filmed),
-            _ => real::play(lab, seed, backend, (self.expose, filmed))?,
+            _ => {
+                let is_kept = folder.is_some() && lab.report.keep_capture != Keep::Never;
+                let pcap = is_kept.then_some(&mut wanted.capture);
+                real::play(lab, seed, backend, (self.expose, filmed), pcap)?
+            }
         };
         wanted.page = film.as_ref().map(page_of).transpose()?;
         warn_of_skipped(&report);

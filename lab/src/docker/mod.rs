@@ -239,14 +239,13 @@ impl Docker {
             }
             MachineId::Other(_) => {}
         }
-        let station = match wanted.id {
-            MachineId::Node(node) => Some(node.index()),
-            MachineId::Other(station) => Some(station),
-            MachineId::Array(_) => None,
-        };
-        if let Some(station) = station.filter(|_| self.wishes.adapters) {
+        if self.wishes.adapters {
             words.push("--".to_owned());
-            let agent = nics::agent_arguments(lab, &wanted.name, station)?;
+            let agent = match wanted.id {
+                MachineId::Node(node) => nics::agent_arguments(lab, &wanted.name, node.index()),
+                MachineId::Other(station) => nics::agent_arguments(lab, &wanted.name, station),
+                MachineId::Array(array) => nics::array_arguments(lab, &wanted.name, portal(array)),
+            }?;
             words.extend(agent.iter().map(|it| it.to_string_lossy().into_owned()));
         }
         Ok(words)

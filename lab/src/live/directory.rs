@@ -19,12 +19,14 @@ use nameservice::netbios::Outgoing;
 use plan::Plan;
 use rhs::outside::FromLab;
 use surroundings::names::{HOST, Names, Services};
+use surroundings::net::Station;
 use surroundings::outside::Outside;
 use top::rcm::{NameReport, ResourceParameters};
 
-use super::Live;
+use super::fabric::Fabric;
 use super::input::ConnectionId;
 use super::time::Later;
+use super::{Live, resolver};
 use crate::{LabError, LabFolder, every_machine};
 
 /// Where the services listen.
@@ -41,6 +43,7 @@ const PASSWORD_BYTES: usize = 16;
 #[derive(Debug)]
 struct Running {
     inside: Inside,
+    fabric: Fabric,
     _server: Server,
 }
 
@@ -63,6 +66,10 @@ impl Services for Running {
 
     fn set_netbios_down(&mut self, is_down: bool) {
         self.inside.set_netbios_down(is_down);
+    }
+
+    fn set_machines_off(&mut self, stations: &[Station]) {
+        self.fabric.silence(stations.iter().copied().collect());
     }
 
     fn wins(&self) -> SocketAddrV4 {
@@ -89,6 +96,7 @@ fn start(
     plan: &Plan,
     folder: &LabFolder,
     place: Option<Place>,
+    fabric: Fabric,
     progress: fn(&str),
 ) -> Result<Names, LabError> {
     let Some(directory) = &plan.directory else {
@@ -96,7 +104,12 @@ fn start(
     };
     let at = place.as_ref().map_or(LISTEN, |place| place.address);
     let (server, base) = match place {
-        Some(place) => listen_there(directory, folder, place)?,
+        Some(place) => {
+            let (server, base) = listen_there(directory, folder, place)?;
+            let added = add_machines(server.inside(), plan, directory);
+            added.map_err(|why| failed(directory, &StartError::Name(why)))?;
+            (server, base)
+        }
         None => listen(directory, folder)?,
     };
     progress(&format!(
@@ -106,9 +119,22 @@ fn start(
     ));
     let running = Running {
         inside: server.inside().clone(),
+        fabric,
         _server: server,
     };
     Ok(Names::behind(plan, directory, Box::new(running)))
+}
+
+/// Gives the machines of the lab their DNS records, and the controller's services its name.
+fn add_machines(inside: &Inside, plan: &Plan, directory: &Directory) -> Result<(), String> {
+    inside.accounts(&mut |store, _| store.machine.clone_from(&directory.controllers));
+    // The service records point to this name.
+    let machines = every_machine(plan).filter(|it| !it.name.eq_ignore_ascii_case(HOST));
+    for machine in machines {
+        let host = format!("{}.{}", machine.name, directory.domain);
+        inside.add_host(&host, &resolver::addresses_of(plan, machine))?;
+    }
+    Ok(())
 }
 
 /// Sockets stay in the network that their thread was in when it made them.
@@ -220,9 +246,14 @@ impl Live {
             let what = "several domain controllers on machines with adapters of their own";
             return Err(LabError::NotHere { backend, what });
         }
-        let names = start(&self.plan, &self.folder, place, self.options.progress)?;
+        // Resolvers know no other port than 53.
+        let port_base = self.plan.directory.as_ref().and_then(|it| it.port_base);
+        let server = place.as_ref().filter(|_| port_base.unwrap_or(0) == 0);
+        self.resolver.server = server.map(|it| it.address);
+        let (fabric, progress) = (self.fabric.clone(), self.options.progress);
+        let names = start(&self.plan, &self.folder, place, fabric, progress)?;
         self.outside = Outside::with(names).beside(&self.plan);
-        Ok(())
+        self.configure_resolvers()
     }
 
     /// A network name has done something in the directory: its host reports that, and does it
@@ -237,6 +268,7 @@ impl Live {
         let Some(outcome) = self.outside.take_report(resource) else {
             return;
         };
+        self.follow_network_names();
         if let (Some(ResourceParameters::NetworkName { settings, .. }), Some(account)) =
             (serves, &outcome.report.account)
         {

@@ -13,10 +13,11 @@ use std::time::Duration;
 use std::{io, thread};
 
 use base::{NetworkId, NodeId, NodeSet};
+use nic::STORAGE_NETWORK;
 use nic::router::{Routed, Routers};
 use plan::Plan;
 use rhs::frames;
-use runtime::fabric::{FromFabric, ToFabric};
+use runtime::fabric::{Frame, FromFabric, ToFabric};
 use runtime::{Clock, stream};
 use surroundings::net::{Arrival, Load, Networks, Station, Stations, Way};
 use tokio::io::BufReader;
@@ -25,12 +26,14 @@ use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{Semaphore, mpsc};
 
 use super::input::Input;
-use crate::nic_start;
+use crate::{Capture, nic_start};
 
 /// Messages that wait for one node; more are lost.
 const QUEUE_MAX: usize = 1_024;
 /// Datagrams that a network holds back at a time; more are lost.
 const DELAYED_MAX: usize = 1 << 16;
+/// What is read from a machine at once, in bytes.
+const READ_BYTES: usize = 128 << 10;
 
 /// The running switch.
 #[derive(Clone, Debug)]
@@ -47,6 +50,11 @@ struct Switch {
     stations: BTreeMap<(NetworkId, [u8; 6]), Station>,
     routers: Routers,
     connections: u64,
+    /// Who is on the storage network.
+    storage: Stations,
+    /// Machines that have no power although their agents run.
+    silenced: Stations,
+    capture: Option<Capture>,
 }
 
 #[derive(Debug)]
@@ -70,6 +78,9 @@ impl Fabric {
             stations: BTreeMap::new(),
             routers: nic_start::routers(plan),
             connections: 0,
+            storage: attached(plan, STORAGE_NETWORK),
+            silenced: Stations::default(),
+            capture: None,
         };
         let fabric = Self {
             switch: Arc::new(Mutex::new(switch)),
@@ -105,9 +116,19 @@ impl Fabric {
         }
     }
 
-    /// Tells a node something.
-    pub(crate) fn tell(&self, node: NodeId, message: &FromFabric) {
-        self.lock().tell(node.into(), message);
+    /// Tells a node or an array something.
+    pub(crate) fn tell(&self, station: impl Into<Station>, message: &FromFabric) {
+        self.lock().tell(station.into(), message);
+    }
+
+    /// From now on every frame is recorded.
+    pub(crate) fn record(&self, capture: Capture) {
+        self.lock().capture = Some(capture);
+    }
+
+    /// From now on these machines neither send nor receive frames.
+    pub(crate) fn silence(&self, stations: Stations) {
+        self.lock().silenced = stations;
     }
 
     async fn serve(
@@ -133,7 +154,20 @@ impl Fabric {
     }
 }
 
+/// Who has an adapter on a network.
+pub(super) fn attached(plan: &Plan, network: NetworkId) -> Stations {
+    let stations = (0..STATIONS_MAX).zip(nic_start::stations(plan));
+    let attached = stations.filter(|(_, it)| it.adapters.iter().any(|(on, _)| *on == network));
+    attached.map(|(station, _)| Station(station)).collect()
+}
+
 impl Switch {
+    fn record(&self, network: NetworkId, frame: &[u8]) {
+        if let Some(capture) = &self.capture {
+            capture.record(network, frame);
+        }
+    }
+
     fn tell(&self, station: Station, message: &FromFabric) {
         self.put(station, &frames::encode(message).into());
     }
@@ -150,7 +184,10 @@ impl Switch {
 
     /// Where a frame goes: to the machine with its destination's address, or to everybody.
     fn receivers(&mut self, from: Station, network: NetworkId, frame: &[u8]) -> Stations {
-        let all = self.networks.attached(network);
+        let all = match network {
+            STORAGE_NETWORK => self.storage,
+            _ => self.networks.attached(network),
+        };
         let Some((to, rest)) = frame.split_first_chunk::<6>() else {
             return Stations::default();
         };
@@ -188,7 +225,7 @@ struct Carrier {
 impl Carrier {
     async fn carry(self, stream: UnixStream) {
         let (reader, writer) = stream.into_split();
-        let mut reader = BufReader::new(reader);
+        let mut reader = BufReader::with_capacity(READ_BYTES, reader);
         let station = match read(&mut reader).await {
             Some(ToFabric::Hello { node }) => Station::from(node),
             Some(ToFabric::Machine { station }) if station < STATIONS_MAX => Station(station),
@@ -206,7 +243,7 @@ impl Carrier {
                     let _closing = self.inbox.send(input);
                 }
                 (ToFabric::Ethernet { network, frame }, _) => {
-                    self.switch(station, network, frame);
+                    self.switch(station, network, frame.0);
                 }
                 // What goes to the virtual adapter has none to go to without an agent; a machine
                 // that is no member has no cluster service.
@@ -275,6 +312,10 @@ impl Carrier {
     fn switch(&self, from: Station, network: NetworkId, frame: Vec<u8>) {
         let load = self.load(&frame);
         let mut switch = self.fabric.lock();
+        if switch.silenced.contains(from) {
+            return;
+        }
+        switch.record(network, &frame);
         match switch.routers.look(network, from.0, &frame) {
             Routed::Stays => {}
             Routed::Lost => return,
@@ -292,13 +333,19 @@ impl Carrier {
             }
         }
         let to = switch.receivers(from, network, &frame);
-        let arrivals = switch.networks.switch(network, from, to, load);
+        let arrivals = if network == STORAGE_NETWORK {
+            let others = to.iter().filter(|it| *it != from);
+            others.map(|it| (it, Way::clean(Duration::ZERO))).collect()
+        } else {
+            switch.networks.switch(network, from, to, load)
+        };
         self.put_frame(&switch, network, frame, arrivals);
     }
 
     /// A router answers at once, on a segment that it reaches.
     fn answer(&self, switch: &Switch, to: Station, network: NetworkId, frame: Vec<u8>) {
         if switch.networks.is_linked(to, network) {
+            switch.record(network, &frame);
             let way = Way::clean(Duration::ZERO);
             self.put_frame(switch, network, frame, vec![(to, way)]);
         }
@@ -311,9 +358,15 @@ impl Carrier {
         frame: Vec<u8>,
         arrivals: Vec<(Station, Way)>,
     ) {
-        let message = |frame| frames::encode(&FromFabric::Ethernet { network, frame }).into();
+        let message = |frame| {
+            let frame = Frame(frame);
+            frames::encode(&FromFabric::Ethernet { network, frame }).into()
+        };
         let intact: Arc<[u8]> = message(frame.clone());
         for (to, way) in arrivals {
+            if switch.silenced.contains(to) {
+                continue;
+            }
             let (to, after) = (Stations::one(to), way.after);
             let message = match way.damage {
                 None => Arc::clone(&intact),
@@ -348,8 +401,8 @@ impl Carrier {
     }
 }
 
-/// Machines that a lab may have.
-const STATIONS_MAX: u8 = 128;
+/// Machines that a lab may have; with virtual NICs its arrays count too.
+pub(super) const STATIONS_MAX: u8 = 128;
 
 /// The member of the cluster that a machine is.
 fn node_of(station: Station) -> Option<NodeId> {

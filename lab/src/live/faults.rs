@@ -205,9 +205,18 @@ impl Live {
         let Some(seat) = self.seats.get(place) else {
             return;
         };
-        let ids = self.plan.disks.iter().map(|disk| disk.id);
-        let conditions = ids.filter_map(|disk| Some((disk, self.condition(seat.state.id, disk)?)));
-        let conditions: Vec<(DiskId, DiskCondition)> = conditions.collect();
+        let node = seat.state.id;
+        let of_disk = |disk: &plan::Disk| {
+            let both = [
+                self.condition(node, disk.id),
+                self.portal_in_use(node, disk),
+            ];
+            both.map(|it| Some((disk.id, it?)))
+        };
+        let conditions: Vec<_> = self.plan.disks.iter().flat_map(of_disk).flatten().collect();
+        if seat.state.runs {
+            self.end_lost_sessions(node, &seat.conditions, &conditions);
+        }
         let seat = &mut self.seats[place];
         if seat.state.runs && seat.conditions != conditions {
             seat.conditions.clone_from(&conditions);
@@ -244,9 +253,12 @@ impl Live {
             storage::Rule::UnitUnreachable(unit, from) => *unit == disk && from.contains(node),
             _ => false,
         };
-        if rules().any(cut) {
-            return false;
-        }
+        !rules().any(cut) && self.open_portal(node, array).is_some()
+    }
+
+    /// The first portal of an array that a node has a path to.
+    pub(super) fn open_portal(&self, node: NodeId, array: usize) -> Option<usize> {
+        let rules = || self.storage_rules.iter().map(|(_, rule)| rule);
         let dropped = |through: usize| {
             rules().any(|rule| match rule {
                 storage::Rule::PathDown {
@@ -267,11 +279,11 @@ impl Live {
             .get(array)
             .map_or(&[][..], |it| &it.portals);
         if portals.is_empty() {
-            return !dropped(0);
+            return (!dropped(0)).then_some(0);
         }
         let me = Station::from(node);
         let mut ways = portals.iter().enumerate();
-        ways.any(|(at, on)| !dropped(at) && self.networks.gets_to(me, *on))
+        ways.position(|(at, on)| !dropped(at) && self.networks.gets_to(me, *on))
     }
 
     /// Tells the targets which units are slow, and which have no room left.

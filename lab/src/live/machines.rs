@@ -217,12 +217,10 @@ impl Live {
     /// Starts a life of a node's cluster service.
     fn launch(&mut self, node: NodeId) -> Result<(), LabError> {
         let nic = self.sockets_of(node.index());
-        let portals = self.targets.iter();
-        let portals = portals.map(|it| format!("{}={}", it.name(), it.reach().from_nodes));
         let start = Start {
             folder: &self.folder,
             nic,
-            portals: portals.collect(),
+            portals: self.first_portals(),
             clock: self.clock,
             names: &self.plan.names.nodes,
             lab_directory: self.plan.programs.lab_directory.as_deref(),

@@ -19,8 +19,10 @@ mod jury;
 mod machines;
 pub(crate) mod nics;
 mod outside;
+mod portals;
 mod processes;
 mod reservations;
+pub(crate) mod resolver;
 mod seat;
 mod setup;
 mod stage;
@@ -46,7 +48,7 @@ use play::{Asked, Standing};
 use runtime::Clock;
 use seat::Seat;
 use setup::{begin, make_folder};
-use surroundings::net::{Networks, Segment, Station, Stations};
+use surroundings::net::{Networks, Segment};
 use surroundings::outside::Outside;
 use surroundings::script::Behaviour;
 use surroundings::share::Shares;
@@ -61,7 +63,7 @@ use crate::ledger::{Deed, Ledger};
 use crate::local::Local;
 use crate::machine::{Machine, MachineId, Machines, Power, Wanted};
 use crate::part_logs::Cutter;
-use crate::{LabError, LabFolder, every_machine};
+use crate::{LabError, LabFolder};
 
 pub(crate) use targets::iqn;
 use time::Later;
@@ -108,6 +110,8 @@ pub struct LiveOptions {
     pub root: PathBuf,
     /// Machines of backend `local` have network namespaces with adapters of their own.
     pub expose_tun: bool,
+    /// Records the frames of those adapters.
+    pub capture: Option<crate::Capture>,
     /// Added to the environment of nodes and targets.
     pub environment: Vec<(&'static str, String)>,
 }
@@ -142,6 +146,7 @@ pub struct Live {
     fabric: Fabric,
     shares: Shares,
     outside: Outside,
+    resolver: resolver::Resolver,
     connections: BTreeMap<ConnectionId, Connection>,
     scripts: Vec<(FaultId, ResourceId, Behaviour)>,
     storage_rules: Vec<(FaultId, storage::Rule)>,
@@ -204,6 +209,9 @@ impl Live {
     ) -> Result<Self, LabError> {
         let span = tracing::info_span!("lab", name = plan.lab, uid = %folder.uid()).entered();
         let (lock, mut ledger) = begin(&plan, text, &folder, gate)?;
+        if options.expose_tun {
+            resolver::create(&plan, &folder)?;
+        }
         let (sender, inbox) = mpsc::channel();
         let clock = Clock::start().at_speed(options.speed);
         let checks = Checks::new(plan.members.len(), stage::lateness(clock));
@@ -242,6 +250,7 @@ impl Live {
             networks,
             fabric,
             outside: Outside::default(),
+            resolver: resolver::Resolver::default(),
             connections: BTreeMap::new(),
             scripts: Vec::new(),
             storage_rules: Vec::new(),
@@ -270,6 +279,7 @@ impl Live {
         self.start_nics()?;
         self.start_directory()?;
         self.start_targets(arrays)?;
+        self.start_portals()?;
         self.start_all()
     }
 
@@ -416,13 +426,8 @@ fn wanted(plan: &Plan, folder: &LabFolder, with_others: bool) -> Vec<Wanted> {
 }
 
 fn networks(plan: &Plan, seed: u64) -> Networks {
-    let machines: Vec<_> = every_machine(plan).collect();
     let segment = |network| {
-        let attached = |(_, machine): &(u8, &&plan::Machine)| {
-            machine.adapters.iter().any(|(it, _)| *it == network)
-        };
-        let stations = (0_u8..).zip(&machines).filter(attached);
-        let attached: Stations = stations.map(|(station, _)| Station(station)).collect();
+        let attached = fabric::attached(plan, network);
         // What sockets and scheduling take is all the delay there is.
         let delay = std::time::Duration::ZERO;
         Segment { attached, delay }

@@ -9,6 +9,7 @@ use play::Machines;
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdout, Stdio};
 use std::sync::mpsc::{self, Receiver, Sender};
@@ -20,9 +21,11 @@ use rhs::family;
 use rustix::process::{Pid, Signal, kill_process_group};
 
 use super::Live;
+use super::fabric::STATIONS_MAX;
 use super::input::Input;
 use super::time::Later;
 use crate::ledger::Deed;
+use crate::nic_start::array_station;
 use crate::{LabError, LabFolder, every_machine, part_logs};
 
 /// How long an agent may take to make its adapters.
@@ -40,6 +43,8 @@ pub(super) struct Nic {
     life: u32,
     namespace: PathBuf,
     sockets: Sockets,
+    /// What its agent is started with.
+    arguments: Vec<OsString>,
 }
 
 /// What the agent of a machine is started with, in the network that it is to serve.
@@ -48,19 +53,41 @@ pub(crate) fn agent_arguments(
     name: &str,
     station: usize,
 ) -> Result<Vec<OsString>, LabError> {
-    let sockets = Sockets::of(folder, station)?;
-    Ok(vec![
+    let Sockets {
+        node, addresses, ..
+    } = Sockets::of(folder, station)?;
+    let sockets = [
+        "--node".into(),
+        node.into(),
+        "--addresses".into(),
+        addresses.into(),
+    ];
+    serve(folder, name, &sockets)
+}
+
+/// The same for the machine of an array whose target listens at `target`.
+pub(crate) fn array_arguments(
+    folder: &LabFolder,
+    name: &str,
+    target: SocketAddr,
+) -> Result<Vec<OsString>, LabError> {
+    serve(
+        folder,
+        name,
+        &["--target".into(), target.to_string().into()],
+    )
+}
+
+fn serve(folder: &LabFolder, name: &str, more: &[OsString]) -> Result<Vec<OsString>, LabError> {
+    let common = [
         "nic".into(),
         "serve".into(),
         folder.lab_file().into(),
         name.into(),
         "--fabric".into(),
         folder.part_socket("fabric")?.into(),
-        "--node".into(),
-        sockets.node.into(),
-        "--addresses".into(),
-        sockets.addresses.into(),
-    ])
+    ];
+    Ok([&common, more].concat())
 }
 
 /// Where an agent listens, and where its machine's network is found.
@@ -114,6 +141,7 @@ impl Nic {
             child: None,
             life: 0,
             sockets,
+            arguments: agent_arguments(folder, name, station)?,
         })
     }
 
@@ -128,7 +156,7 @@ impl Nic {
         let errors = errors.map_err(LabError::path("write to", &log))?;
         let mut command = crate::local::bound_to_this(program);
         command
-            .args(agent_arguments(folder, &self.name, self.station)?)
+            .args(&self.arguments)
             .arg("--own-namespace")
             .env(family::LAB, folder.uid().as_str())
             .stdin(Stdio::null())
@@ -219,6 +247,14 @@ impl Live {
         if !self.options.expose_tun {
             return Ok(());
         }
+        if array_station(&self.plan, self.plan.arrays.len()) > usize::from(STATIONS_MAX) {
+            let why = format!("a lab can have {STATIONS_MAX} machines and arrays with adapters");
+            return Err(LabError::NoAdapters(why));
+        }
+        if let Some(capture) = &self.options.capture {
+            capture.start(crate::nic_start::adapter_names(&self.plan));
+            self.fabric.record(capture.clone());
+        }
         if self.options.has_own_networks() {
             // Containers have theirs from the beginning.
             let others = self.seats.len()..every_machine(&self.plan).count();
@@ -237,9 +273,26 @@ impl Live {
             let folder = self.folder.node(&nic.name);
             fs::create_dir_all(&folder).map_err(LabError::path("make", &folder))?;
         }
-        let started = (0..self.nics.len()).map(|station| self.begin_nic(station));
+        self.start_agents(0)
+    }
+
+    /// Gives every array its adapters, once its target listens. Containers have theirs already.
+    pub(super) fn start_portals(&mut self) -> Result<(), LabError> {
+        let first = self.nics.len();
+        for (station, target) in (first..).zip(&self.targets).filter(|_| first > 0) {
+            let name = format!("array-{}", target.name());
+            let mut nic = Nic::new(&name, station, &self.folder)?;
+            nic.arguments = array_arguments(&self.folder, &name, target.reach().from_nodes)?;
+            self.nics.push(nic);
+        }
+        self.start_agents(first)
+    }
+
+    /// Starts the agents from a station on, and waits for them.
+    fn start_agents(&mut self, first: usize) -> Result<(), LabError> {
+        let started = (first..self.nics.len()).map(|station| self.begin_nic(station));
         let started: Vec<Readiness> = started.collect::<Result<_, _>>()?;
-        for (nic, readiness) in self.nics.iter().zip(&started) {
+        for (nic, readiness) in self.nics.iter().skip(first).zip(&started) {
             nic.wait(readiness, &self.folder)?;
         }
         Ok(())
@@ -323,6 +376,9 @@ impl Live {
     pub(super) fn power_nic_off(&mut self, station: usize) {
         if let Some(nic) = self.nics.get_mut(station) {
             nic.stop();
+        }
+        if let Some(member) = self.plan.members.get(station) {
+            self.end_sessions(member.id);
         }
     }
 

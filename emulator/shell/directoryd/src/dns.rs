@@ -1,11 +1,11 @@
 //! The domain name server between its handler, its zones on the disk and its clients.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use nameservice::GssAcceptor;
-use nameservice::dns::{self, Change, Domain, Fault, Ports, Transport, Zone, client};
+use nameservice::dns::{self, Change, Data, Domain, Fault, Ports, Transport, Zone, client};
 
 use crate::accounts::{self, Accounts};
 use crate::events::{Event, Listener};
@@ -91,6 +91,19 @@ impl Dns {
         let _told =
             client::register_addresses(&mut send, 1, &host, HOST_TTL_SECONDS, &addresses, None);
         Ok(())
+    }
+
+    /// Gives a host address and pointer records, as an administrator does.
+    pub(crate) fn add_host(&self, host: &str, addresses: &[IpAddr]) -> Result<(), String> {
+        let host = dns::name(host)?;
+        let mut server = lock(&self.server);
+        let mut changes = Vec::from_iter(server.replace_addresses(&host, addresses));
+        for address in addresses {
+            let pointer = Data::pointer(&host);
+            changes.extend(server.put(&dns::reverse(*address), HOST_TTL_SECONDS, pointer));
+        }
+        let written = self.journal.write(&lines(&changes));
+        written.map(drop).map_err(|error| error.to_string())
     }
 
     /// Lets the server answer; what that changes is on the disk by then.

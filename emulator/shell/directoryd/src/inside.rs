@@ -36,6 +36,14 @@ impl Inside {
         answers.messages.into_iter().next()
     }
 
+    /// Gives the host of this full name address and pointer records, whatever the zone allows.
+    ///
+    /// # Errors
+    /// When the name is not valid, or the records cannot be stored.
+    pub fn add_host(&self, host: &str, addresses: &[IpAddr]) -> Result<(), String> {
+        self.services.dns.add_host(host, addresses)
+    }
+
     /// Something goes wrong with the name server, or all is well again.
     pub fn set_dns_fault(&self, fault: Option<Fault>) {
         self.services.dns.set_fault(fault);

@@ -22,6 +22,7 @@ use crate::agent::{Machine, Tap, lock};
 use crate::arp::{self, Mac};
 use crate::links::Presence;
 use crate::ndp;
+use crate::netbios::Answering;
 
 /// Probes before an address is used (RFC 5227 section 1.1, PROBE_NUM).
 const PROBES: u32 = 3;
@@ -75,6 +76,7 @@ pub(crate) async fn serve(machine: Arc<Machine>, listener: UnixListener) {
         let mut hold = Hold {
             machine: Arc::clone(&machine),
             held: None,
+            names: Vec::new(),
         };
         tokio::spawn(async move {
             hold.serve(stream).await;
@@ -87,6 +89,7 @@ pub(crate) async fn serve(machine: Arc<Machine>, listener: UnixListener) {
 struct Hold {
     machine: Arc<Machine>,
     held: Option<(NetworkId, IpAddr)>,
+    names: Vec<Answering>,
 }
 
 impl Hold {
@@ -113,6 +116,9 @@ impl Hold {
         let (ResourceParameters::IpAddress { network, address }
         | ResourceParameters::Ipv6Address { network, address }) = parameters
         else {
+            self.names.clear();
+            let machine = &self.machine;
+            self.names = machine.responders.answer_for(parameters, &machine.options);
             return Ok(());
         };
         self.release().await;
@@ -191,6 +197,7 @@ impl Hold {
     }
 
     async fn release(&mut self) {
+        self.names.clear();
         let Some((network, address)) = self.held.take() else {
             return;
         };

@@ -5,11 +5,13 @@ use std::io;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use base::NetworkId;
+use base::{NetworkId, NodeId};
 use bottom::netft::tunnel::{TUNNEL_MTU, VirtualAdapter};
-use runtime::fabric::{FromFabric, ToFabric};
+use rhs::frames;
+use runtime::fabric::{Frame, FromFabric, ToFabric};
 use runtime::stream;
-use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
+use tokio::io::BufReader;
+use tokio::net::unix::OwnedReadHalf;
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::mpsc;
 
@@ -18,11 +20,19 @@ use crate::arp::{self, Mac};
 use crate::datagrams::Datagrams;
 use crate::device::{Device, FRAME_MAX};
 use crate::links::{Index, Links};
-use crate::{Adapter, Options, VIRTUAL_ADAPTER, addresses, echo, namespace, node_side};
+use crate::netbios::Responders;
+use crate::portal::Portals;
+use crate::{
+    Adapter, Options, STORAGE_NETWORK, VIRTUAL_ADAPTER, addresses, echo, namespace, node_side,
+};
 
 /// Frames that wait for the fabric, or packets for the cluster service; more are lost, as on a
 /// full network card.
 const QUEUE_MAX: usize = 1_024;
+/// What is read from the fabric at once, in bytes.
+const READ_BYTES: usize = 256 << 10;
+/// The MTU of the storage network: a disk request is one frame.
+const STORAGE_MTU: u16 = 65_000;
 
 /// An adapter that is open.
 pub(crate) struct Tap {
@@ -39,6 +49,9 @@ pub(crate) struct Machine {
     pub(crate) taps: BTreeMap<NetworkId, Tap>,
     pub(crate) claims: Claims,
     pub(crate) datagrams: Datagrams,
+    pub(crate) responders: Responders,
+    /// Of an array.
+    portals: Option<Portals>,
     tun: Device,
     tun_index: Index,
     fabric: mpsc::Sender<ToFabric>,
@@ -54,40 +67,58 @@ pub(crate) struct Machine {
 /// # Errors
 /// When the machine's adapters cannot be made, or the fabric cannot be reached.
 pub fn run(options: Options, ready: impl FnOnce()) -> io::Result<()> {
+    let portals = options.target.map(Portals::to);
     if options.own_namespace {
         namespace::leave().map_err(said("make a network namespace"))?;
     }
     let driver = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
-    driver.block_on(serve(options, ready))
+    driver.block_on(serve(options, portals, ready))
 }
 
-async fn serve(options: Options, ready: impl FnOnce()) -> io::Result<()> {
-    let (node, resources) = (listen(&options.node)?, listen(&options.addresses)?);
+async fn serve(options: Options, portals: Option<Portals>, ready: impl FnOnce()) -> io::Result<()> {
+    let node = options.node.as_deref().map(listen).transpose()?;
+    let resources = options.addresses.as_deref().map(listen).transpose()?;
     let stream = UnixStream::connect(&options.fabric).await;
-    let (reader, writer) = stream.map_err(said("reach the fabric"))?.into_split();
+    let (reader, mut writer) = stream.map_err(said("reach the fabric"))?.into_split();
     let (fabric, outgoing) = mpsc::channel(QUEUE_MAX);
-    let machine = Arc::new(Machine::open(options, fabric).await?);
+    let machine = Arc::new(Machine::open(options, portals, fabric).await?);
     let station = machine.options.station;
-    tokio::spawn(write(writer, ToFabric::Machine { station }, outgoing));
+    stream::write(&mut writer, &ToFabric::Machine { station }).await?;
+    // If this fails, the reader ends as well.
+    tokio::spawn(stream::write_each(writer, outgoing, |it| {
+        frames::encode(&it)
+    }));
     machine.start();
+    machine.open_portals().await.map_err(said("serve iSCSI"))?;
     echo::serve().await.map_err(said("serve echo"))?;
-    tokio::spawn(node_side::serve(Arc::clone(&machine), node));
-    tokio::spawn(addresses::serve(Arc::clone(&machine), resources));
+    if let Some((node, resources)) = node.zip(resources) {
+        tokio::spawn(node_side::serve(Arc::clone(&machine), node));
+        tokio::spawn(addresses::serve(Arc::clone(&machine), resources));
+    }
     ready();
     machine.hear(reader).await;
     Ok(())
 }
 
 impl Machine {
-    async fn open(options: Options, fabric: mpsc::Sender<ToFabric>) -> io::Result<Self> {
+    async fn open(
+        options: Options,
+        portals: Option<Portals>,
+        fabric: mpsc::Sender<ToFabric>,
+    ) -> io::Result<Self> {
         let links = Links::open()?;
         let loopback = links.find("lo").await?;
         links.switch_on(loopback, None, None).await?;
         answer_for_own_addresses_only();
-        let mut taps = BTreeMap::new();
+        let mut taps: BTreeMap<NetworkId, Tap> = BTreeMap::new();
         for adapter in &options.adapters {
+            if let Some(tap) = taps.get(&adapter.network) {
+                let address = adapter.address.into();
+                links.add(tap.index, address, adapter.prefix).await?;
+                continue;
+            }
             let tap = Tap::open(&links, adapter, options.station).await;
             let tap = tap.map_err(said(&format!("make the adapter `{}`", adapter.name)))?;
             let routes = options.routes.get(&adapter.network);
@@ -107,6 +138,8 @@ impl Machine {
             taps,
             claims: Claims::default(),
             datagrams,
+            responders: Responders::default(),
+            portals,
             tun,
             tun_index,
             fabric,
@@ -121,6 +154,23 @@ impl Machine {
             tokio::spawn(Arc::clone(self).carry_datagrams(network));
         }
         tokio::spawn(Arc::clone(self).carry_packets());
+    }
+
+    async fn open_portals(&self) -> io::Result<()> {
+        if let Some(portals) = &self.portals {
+            for adapter in &self.options.adapters {
+                portals.listen(adapter.address).await?;
+            }
+        }
+        Ok(())
+    }
+
+    fn disconnect(&self, node: NodeId) {
+        if let Some(portals) = &self.portals {
+            let networks = self.options.members.values();
+            let addresses = networks.filter_map(|members| members.get(&node));
+            addresses.for_each(|it| portals.disconnect(*it));
+        }
     }
 
     /// What the kernel sends on an adapter goes to the fabric.
@@ -150,10 +200,12 @@ impl Machine {
         }
     }
 
-    async fn hear(&self, mut fabric: OwnedReadHalf) {
+    async fn hear(&self, fabric: OwnedReadHalf) {
+        let mut fabric = BufReader::with_capacity(READ_BYTES, fabric);
         while let Ok(Some(message)) = stream::read(&mut fabric).await {
             match message {
-                FromFabric::Ethernet { network, frame } => self.receive_frame(network, &frame),
+                FromFabric::Ethernet { network, frame } => self.receive_frame(network, &frame.0),
+                FromFabric::Disconnect { node } => self.disconnect(node),
                 FromFabric::Link { network, up } => self.plug(network, up).await,
                 FromFabric::Share { .. } => self.tell_node(message),
                 // Said to machines without adapters of their own.
@@ -191,6 +243,7 @@ impl Machine {
 
     /// Sends a frame of an adapter. It is lost when the fabric does not keep up.
     pub(crate) fn send_frame(&self, network: NetworkId, frame: Vec<u8>) {
+        let frame = Frame(frame);
         let _lost = self.fabric.try_send(ToFabric::Ethernet { network, frame });
     }
 
@@ -236,7 +289,8 @@ impl Tap {
         let device = Device::tap(&adapter.name)?;
         let index = links.find(&adapter.name).await?;
         let mac = arp::mac_of(adapter.network.0, station);
-        links.switch_on(index, Some(mac), None).await?;
+        let mtu = (adapter.network == STORAGE_NETWORK).then_some(STORAGE_MTU);
+        links.switch_on(index, Some(mac), mtu).await?;
         links
             .add(index, adapter.address.into(), adapter.prefix)
             .await?;
@@ -266,21 +320,6 @@ fn listen(path: &std::path::Path) -> io::Result<UnixListener> {
     let _absent = std::fs::remove_file(path);
     let listener = UnixListener::bind(path);
     listener.map_err(said(&format!("listen at {}", path.display())))
-}
-
-async fn write(
-    mut writer: OwnedWriteHalf,
-    hello: ToFabric,
-    mut outgoing: mpsc::Receiver<ToFabric>,
-) {
-    let mut next = Some(hello);
-    while let Some(message) = next {
-        if stream::write(&mut writer, &message).await.is_err() {
-            // The reader ends as well.
-            return;
-        }
-        next = outgoing.recv().await;
-    }
 }
 
 /// Says with an error what was tried.

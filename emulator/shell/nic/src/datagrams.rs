@@ -12,7 +12,7 @@ use tokio::net::UdpSocket;
 
 use crate::agent::{lock, said};
 use crate::pieces::{self, Pieces};
-use crate::{Adapter, Options};
+use crate::{Adapter, Options, STORAGE_NETWORK};
 
 /// The port of the cluster service (HM-2; reference section 6.1).
 const PORT: u16 = 3_343;
@@ -40,7 +40,9 @@ impl Datagrams {
             let pieces = Mutex::default();
             Ok((adapter.network, Port { socket, pieces }))
         };
-        let ports: io::Result<_> = options.adapters.iter().map(open).collect();
+        let adapters = options.adapters.iter();
+        let adapters = adapters.filter(|it| it.network != STORAGE_NETWORK);
+        let ports: io::Result<_> = adapters.map(open).collect();
         Ok(Self {
             ports: ports.map_err(said("listen on UDP port 3343"))?,
             cut: AtomicU32::new(0),

@@ -20,28 +20,32 @@ mod echo;
 mod links;
 mod namespace;
 mod ndp;
+mod netbios;
 mod node_side;
 mod pieces;
+mod portal;
 pub mod router;
 pub mod watch;
 
 use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
 use base::{NetworkId, NodeId};
+use nameservice::netbios::NodeType;
 
 pub use agent::run;
 pub use echo::PORT as ECHO_PORT;
 pub use namespace::is_possible;
+pub use portal::PORT as PORTAL_PORT;
 
 /// What an agent is started with.
 #[derive(Clone, Debug)]
 pub struct Options {
     /// The machine's place among those of the lab, members of the cluster first.
     pub station: u8,
-    /// Its adapters.
+    /// Its adapters. A second entry for a network is a second address of the same adapter.
     pub adapters: Vec<Adapter>,
     /// Subnets that routers join with each network, where the machine has no adapter.
     pub routes: BTreeMap<NetworkId, Vec<(Ipv4Addr, u8)>>,
@@ -51,13 +55,18 @@ pub struct Options {
     pub own_namespace: bool,
     /// The fabric's socket.
     pub fabric: PathBuf,
-    /// Where to listen for the cluster service of this machine.
-    pub node: PathBuf,
+    /// Where to listen for the cluster service of this machine; an array has none.
+    pub node: Option<PathBuf>,
     /// Where to listen for its resource hosts.
-    pub addresses: PathBuf,
+    pub addresses: Option<PathBuf>,
     /// Time between two of the three probes for an address. RFC 5227 section 1.1 says one to two
     /// seconds; a lab's machines answer at once. What the product takes is not documented.
     pub probe_every: Duration,
+    /// The NetBIOS node type that network names answer with; absent: they do not answer.
+    pub netbios: Option<NodeType>,
+    /// For an array: where its target listens, in the network that the agent was started in. The
+    /// addresses of its adapters are then iSCSI portals.
+    pub target: Option<SocketAddr>,
 }
 
 /// One adapter.
@@ -90,6 +99,11 @@ pub fn adapter_name(network: NetworkId, name: &str) -> String {
 
 /// The kernel's name for the virtual adapter.
 pub const VIRTUAL_ADAPTER: &str = "netft";
+/// The network between the members and arrays that have no `portals`. It is not one of the lab's,
+/// so the cluster does not know it and no fault reaches it.
+pub const STORAGE_NETWORK: NetworkId = NetworkId(u8::MAX);
+/// The kernel's name for adapters on it; no network of a lab can have this name.
+pub const STORAGE_ADAPTER: &str = "iscsi.lab";
 /// Longest name of an adapter, without the end that C puts there.
 const NAME_MAX: usize = 15;
 

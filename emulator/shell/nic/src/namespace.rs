@@ -5,8 +5,8 @@ use std::io;
 
 use rustix::thread::{UnshareFlags, unshare_unsafe};
 
-/// Moves this process into a network namespace of its own, which ends with the last process in it.
-/// Must be called before the process has a second thread.
+/// Moves this thread, and those that it starts, into a new network namespace, which ends with the
+/// last thread in it.
 #[expect(
     unsafe_code,
     reason = "the system call can take memory away, with other flags"

@@ -40,6 +40,9 @@ pub enum DiskCondition {
     Silent,
     /// It answers every command with a hardware error.
     Broken,
+    /// Its array has several portals, and the one at this IPv4 address is to be used. A disk can
+    /// have another condition as well.
+    Through([u8; 4]),
 }
 
 /// An answer.
@@ -60,7 +63,7 @@ wire::codec!(enum Request {
     3 = EndHosts,
     4 = CountReports,
 });
-wire::codec!(enum DiskCondition { 0 = Unreachable, 1 = Silent, 2 = Broken });
+wire::codec!(enum DiskCondition { 0 = Unreachable, 1 = Silent, 2 = Broken, 3 = Through(address) });
 wire::codec!(enum Answer { 0 = Admin(reply), 1 = Done, 2 = Reports(count) });
 
 /// Asks a node and waits for its answer, at most so long.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::future::Future;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -10,8 +10,8 @@ use base::{DiskId, IoId, NodeId};
 use initiator::{Path, Patience, Settings};
 use node::Event;
 use scsi::iscsi::login::Identity;
-use scsi::{Command, Outcome, Sense, SenseKey, asc};
-use tokio::sync::mpsc;
+use scsi::{Command, Lun, Outcome, Sense, SenseKey, asc};
+use tokio::sync::{mpsc, watch};
 
 use crate::clock::Clock;
 use crate::control::DiskCondition;
@@ -44,6 +44,7 @@ impl Disks {
             disks,
             paths: BTreeMap::new(),
             conditions: BTreeMap::new(),
+            portals: BTreeMap::new(),
         };
         let ways = Ways(Arc::new(Mutex::new(known)));
         ways.known().connect();
@@ -59,7 +60,13 @@ impl Disks {
     /// left ends.
     pub(crate) fn set_conditions(&mut self, conditions: Vec<(DiskId, DiskCondition)>) {
         let mut known = self.ways.known();
-        known.conditions = conditions.into_iter().collect();
+        known.conditions.clear();
+        for (disk, condition) in conditions {
+            match condition {
+                DiskCondition::Through(address) => known.use_portal(disk, address.into()),
+                _ => drop(known.conditions.insert(disk, condition)),
+            }
+        }
         known.connect();
     }
 
@@ -86,6 +93,8 @@ struct Known {
     disks: BTreeMap<DiskId, DiskPath>,
     paths: BTreeMap<SocketAddr, Path>,
     conditions: BTreeMap<DiskId, DiskCondition>,
+    /// The portal in use, for disks of arrays that have several.
+    portals: BTreeMap<DiskId, watch::Sender<IpAddr>>,
 }
 
 impl Ways {
@@ -93,39 +102,76 @@ impl Ways {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Begins a command, or a reset of the unit where there is none; its outcome.
+    /// Begins a command, or a reset of the unit where there is none; its outcome. If the disk
+    /// changes portals meanwhile, the command is sent again through the new one, as MPIO does.
     pub(crate) fn execute(
         &self,
         disk: DiskId,
         command: Option<Command>,
     ) -> impl Future<Output = Outcome> + Send + 'static {
-        let (condition, path, clock) = {
-            let known = self.known();
-            let place = known.disks.get(&disk);
-            let path = place.and_then(|it| Some((known.paths.get(&it.portal)?.clone(), it.lun)));
-            (known.conditions.get(&disk).copied(), path, known.clock)
-        };
-        let deadline = clock.real(ANSWER_DEADLINE);
-        let no_path = clock.real(NO_PATH_AFTER);
+        let (ways, mut route) = (self.clone(), self.known().route(disk));
         async move {
-            match (condition, path) {
-                (Some(DiskCondition::Silent), _) => lost_after(deadline).await,
-                (Some(DiskCondition::Broken), Some(_)) => Outcome::CheckCondition(Sense::new(
-                    SenseKey::HardwareError,
-                    asc::INTERNAL_TARGET_FAILURE,
-                )),
-                (Some(DiskCondition::Unreachable), _) | (_, None) => lost_after(no_path).await,
-                (None, Some((path, lun))) => match command {
-                    Some(command) => path.execute_within(lun, command, deadline).await,
-                    None if path.reset(lun).await => Outcome::Good(Vec::new()),
-                    None => Outcome::PathLost,
-                },
+            while let Some(mut portal) = route.portal.take() {
+                tokio::select! {
+                    outcome = route.execute(command.clone()) => return outcome,
+                    Ok(()) = portal.changed() => route = ways.known().route(disk),
+                }
             }
+            route.execute(command).await
+        }
+    }
+}
+
+/// The way to a disk at one moment.
+struct Route {
+    condition: Option<DiskCondition>,
+    path: Option<(Path, Lun)>,
+    clock: Clock,
+    /// Hears of a change of portals, if the array has several.
+    portal: Option<watch::Receiver<IpAddr>>,
+}
+
+impl Route {
+    async fn execute(self, command: Option<Command>) -> Outcome {
+        let deadline = self.clock.real(ANSWER_DEADLINE);
+        match (self.condition, self.path) {
+            (Some(DiskCondition::Silent), _) => lost_after(deadline).await,
+            (Some(DiskCondition::Broken), Some(_)) => Outcome::CheckCondition(Sense::new(
+                SenseKey::HardwareError,
+                asc::INTERNAL_TARGET_FAILURE,
+            )),
+            (Some(DiskCondition::Unreachable), _) | (_, None) => {
+                lost_after(self.clock.real(NO_PATH_AFTER)).await
+            }
+            (None | Some(DiskCondition::Through(_)), Some((path, lun))) => match command {
+                Some(command) => path.execute_within(lun, command, deadline).await,
+                None if path.reset(lun).await => Outcome::Good(Vec::new()),
+                None => Outcome::PathLost,
+            },
         }
     }
 }
 
 impl Known {
+    fn route(&self, disk: DiskId) -> Route {
+        let place = self.disks.get(&disk);
+        Route {
+            condition: self.conditions.get(&disk).copied(),
+            path: place.and_then(|it| Some((self.paths.get(&it.portal)?.clone(), it.lun))),
+            clock: self.clock,
+            portal: self.portals.get(&disk).map(watch::Sender::subscribe),
+        }
+    }
+
+    fn use_portal(&mut self, disk: DiskId, address: IpAddr) {
+        if let Some(path) = self.disks.get_mut(&disk) {
+            path.portal.set_ip(address);
+        }
+        let portal = self.portals.entry(disk);
+        let portal = portal.or_insert_with(|| watch::Sender::new(address));
+        portal.send_if_modified(|it| std::mem::replace(it, address) != address);
+    }
+
     /// Paths to all targets that have a disk with a way to it, and to no others.
     fn connect(&mut self) {
         let conditions = &self.conditions;

@@ -20,6 +20,7 @@ use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
+use wire::{Codec, DecodeError, Reader, Sample, Source, Writer};
 
 use crate::driver::Input;
 use crate::stream;
@@ -62,8 +63,8 @@ pub enum ToFabric {
     Ethernet {
         /// On this network.
         network: NetworkId,
-        /// From destination to payload, without a checksum.
-        frame: Vec<u8>,
+        /// As the adapter sent it.
+        frame: Frame,
     },
 }
 
@@ -98,8 +99,36 @@ pub enum FromFabric {
         /// On this network.
         network: NetworkId,
         /// As it was sent.
-        frame: Vec<u8>,
+        frame: Frame,
     },
+    /// To the adapters of an array: a node has lost its power or its path, so its connections end.
+    Disconnect {
+        /// The node.
+        node: NodeId,
+    },
+}
+
+/// An Ethernet frame from destination to payload, without a checksum. It is copied in one piece; a
+/// `Vec<u8>` is encoded byte by byte.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Frame(pub Vec<u8>);
+
+impl Codec for Frame {
+    fn encode(&self, writer: &mut Writer) {
+        writer.count(self.0.len());
+        writer.put(&self.0);
+    }
+
+    fn decode(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        let len = reader.count()?;
+        Ok(Self(reader.take(len)?.to_vec()))
+    }
+}
+
+impl Sample for Frame {
+    fn sample(source: &mut Source<'_>) -> Self {
+        Self(Sample::sample(source))
+    }
 }
 
 wire::codec!(enum ToFabric {
@@ -117,6 +146,7 @@ wire::codec!(enum FromFabric {
     2 = Share { io, outcome },
     3 = Packet(packet),
     4 = Ethernet { network, frame },
+    5 = Disconnect { node },
 });
 
 /// Datagrams that wait for the fabric; more are lost, as on a full network card.
@@ -185,6 +215,6 @@ fn input(message: FromFabric) -> Option<Input> {
         FromFabric::Link { network, up } => Input::Event(Event::Interface { network, up }),
         FromFabric::Share { io, outcome } => Input::Event(Event::Share { io, outcome }),
         FromFabric::Packet(packet) => Input::Packet(packet),
-        FromFabric::Ethernet { .. } => return None,
+        FromFabric::Ethernet { .. } | FromFabric::Disconnect { .. } => return None,
     })
 }

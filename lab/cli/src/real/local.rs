@@ -5,9 +5,9 @@ use std::time::Duration;
 use admin::{Request, Response, Status};
 use anyhow::{Context, bail};
 use conformance::{Factory, Refusal, Staged, Subject};
-use file::model::{self, Lab};
+use file::model::Lab;
 use lab::client::{self, NotFound};
-use lab::{Backend, LabError, LabFolder, Live, LiveOptions};
+use lab::{Backend, Capture, LabError, LabFolder, Live, LiveOptions};
 use plan::Plan;
 use play::Session;
 
@@ -35,16 +35,17 @@ pub(crate) fn end() {
 
 /// Builds a lab that ends with this process.
 ///
-/// `expose` is what the command line says about adapters; it beats the lab file.
+/// `expose` is what the command line says about adapters.
 pub(crate) fn build(
     lab: &Lab,
     seed: u64,
     (backend, expose): (Backend, Option<Expose>),
     speed: u32,
+    capture: Option<Capture>,
 ) -> anyhow::Result<Live> {
-    let file = lab.backend.expose.map(|model::Expose::Tun| Expose::Tun);
     let options = LiveOptions {
-        expose_tun: expose.or(file) == Some(Expose::Tun),
+        expose_tun: expose == Some(Expose::Tun) || lab.needs_nics().is_some(),
+        capture,
         speed,
         ..options(seed, backend)?
     };
@@ -55,7 +56,7 @@ pub(crate) fn build(
 pub(crate) fn build_silently(lab: &Lab, seed: u64, backend: Backend) -> anyhow::Result<Live> {
     let options = LiveOptions {
         progress: |_| {},
-        expose_tun: lab.backend.expose == Some(model::Expose::Tun),
+        expose_tun: lab.needs_nics().is_some(),
         ..options(seed, backend)?
     };
     Ok(Live::build(Plan::new(lab)?, &lab.text, options)?)
@@ -72,6 +73,7 @@ fn options(seed: u64, backend: Backend) -> anyhow::Result<LiveOptions> {
         speed: 1,
         record_frames: false,
         expose_tun: false,
+        capture: None,
         environment: crate::logging::environment(),
     })
 }
@@ -137,7 +139,7 @@ impl Factory for Subjects {
         let build = move |lab: Lab, text: &str| {
             let plan = Plan::new(&lab).map_err(|why| Refusal::Broken(why.to_string()))?;
             let options = LiveOptions {
-                expose_tun: lab.backend.expose == Some(model::Expose::Tun),
+                expose_tun: lab.needs_nics().is_some(),
                 ..options.clone()
             };
             let live = Live::build(plan, text, options);

@@ -116,20 +116,27 @@ impl Command {
     }
 }
 
-/// Plays the scenario of a lab on processes or containers, and films it if that is wanted.
+/// Plays the scenario of a lab on processes or containers, and films it if that is wanted. Where
+/// `pcap` is given and the lab has virtual NICs, their frames are put there as a file.
 pub(crate) fn play(
     lab: Lab,
     seed: u64,
     backend: Backend,
     (expose, filmed): (Option<Expose>, bool),
+    pcap: Option<&mut Option<Vec<u8>>>,
 ) -> anyhow::Result<(RunReport, Option<Film>)> {
     let machines = backend
         .machines()
         .context("the simulator has no machines")?;
-    let live = local::build(&lab, seed, (machines, expose), 1)?;
-    Ok(run::play_session(
-        Session::on(lab, live, seed),
-        seed,
-        filmed,
-    ))
+    let capture = pcap.is_some().then(lab::Capture::default);
+    let live = local::build(&lab, seed, (machines, expose), 1, capture.clone())?;
+    let played = run::play_session(Session::on(lab, live, seed), seed, filmed);
+    if let Some((pcap, capture)) = pcap.zip(capture) {
+        *pcap = capture.file();
+        if let dropped @ 1.. = capture.dropped() {
+            let text = format!("the capture lacks {dropped} frames from the middle of the run");
+            crate::output::error(&text);
+        }
+    }
+    Ok(played)
 }

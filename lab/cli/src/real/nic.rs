@@ -2,7 +2,7 @@
 //! address.
 
 use std::io::Write;
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -42,11 +42,14 @@ struct Serve {
     #[arg(long, value_name = "PATH")]
     fabric: PathBuf,
     /// Socket to listen on for the machine's cluster service: its `--fabric`
-    #[arg(long, value_name = "PATH")]
-    node: PathBuf,
+    #[arg(long, value_name = "PATH", required_unless_present = "target")]
+    node: Option<PathBuf>,
     /// Socket to listen on for the machine's resource hosts: its `--adapters`
-    #[arg(long, value_name = "PATH")]
-    addresses: PathBuf,
+    #[arg(long, value_name = "PATH", required_unless_present = "target")]
+    addresses: Option<PathBuf>,
+    /// MACHINE is `array-NAME`: relay the iSCSI connections to its portals to this target
+    #[arg(long, value_name = "ADDRESS:PORT")]
+    target: Option<SocketAddr>,
     /// Make a network namespace for the machine, instead of taking the one of this process
     #[arg(long)]
     own_namespace: bool,
@@ -98,6 +101,7 @@ impl Serve {
         };
         let start = NicStart {
             machine: self.machine,
+            target: self.target,
             own_namespace: self.own_namespace,
             fabric: self.fabric,
             node: self.node,

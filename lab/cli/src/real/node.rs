@@ -43,7 +43,7 @@ pub(crate) struct Node {
     /// agent's other socket
     #[arg(long, value_name = "PATH")]
     adapters: Option<PathBuf>,
-    /// The machine's network namespace, in which programs run
+    /// The machine's network namespace, in which the node and its programs run
     #[arg(long, value_name = "PATH")]
     namespace: Option<PathBuf>,
     /// Socket for the machine's server service, which offers shares to clients
@@ -140,6 +140,10 @@ impl Node {
         let _node = tracing::info_span!("node", name = self.name).entered();
         let plan = Plan::new(&lab)?;
         let mode = mode(&self, &plan)?;
+        if let Some(namespace) = &self.namespace {
+            // Its iSCSI connections leave through the machine's adapters.
+            rhs::enter(namespace)?;
+        }
         // Resource hosts may start in another directory.
         let absolute = |path: Option<PathBuf>| path.map(std::path::absolute).transpose();
         let start = NodeStart {

@@ -117,16 +117,17 @@ impl Up {
         ctrlc::set_handler(local::end)?;
         let seed = crate::run::seed(&lab, self.seed);
         let machines = (machines, self.expose);
-        let local = match local::build(&lab, seed, machines, self.speed).and_then(|mut local| {
-            local.listen()?;
-            Ok(local)
-        }) {
-            Ok(local) => local,
-            Err(error) => {
-                report(&Response::refused(format!("{error:#}")));
-                return Ok(Exit::NotBuilt);
-            }
-        };
+        let local =
+            match local::build(&lab, seed, machines, self.speed, None).and_then(|mut local| {
+                local.listen()?;
+                Ok(local)
+            }) {
+                Ok(local) => local,
+                Err(error) => {
+                    report(&Response::refused(format!("{error:#}")));
+                    return Ok(Exit::NotBuilt);
+                }
+            };
         speak_into(&local.folder().log("lab"))?;
         let recorder = Box::new(super::live::Recorder::default());
         lab::serve(lab, local, seed, QUORATE_MAX, recorder, |it| {

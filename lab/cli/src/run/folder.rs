@@ -16,6 +16,7 @@ const EVENTS_FILE: &str = "events.ndjson";
 const TAP_FILE: &str = "report.tap";
 const LIBTEST_FILE: &str = "libtest.json";
 const PAGE_FILE: &str = "report.html";
+const CAPTURE_FILE: &str = "capture.pcapng";
 const BUNDLE_FILE: &str = "bundle.tar";
 
 /// What the lab file says of its report, and what only the run could tell.
@@ -23,6 +24,8 @@ pub(super) struct Wanted {
     pub(super) report: file::model::Report,
     /// The run as a web page, if one is wanted.
     pub(super) page: Option<String>,
+    /// The frames of the virtual NICs, if they were recorded.
+    pub(super) capture: Option<Vec<u8>>,
     /// The lab file's name in a bundle, and its text.
     pub(super) lab: (String, String),
 }
@@ -68,11 +71,17 @@ pub(super) fn write(folder: &Path, report: &RunReport, wanted: &Wanted) -> anyho
     }
     let formats = || wanted.report.formats.iter();
     files.extend(formats().filter_map(|it| formatted(*it, report, wanted.page.as_ref())));
-    for (name, text) in &files {
-        fs::write(folder.join(name), text)?;
+    let texts = files
+        .iter()
+        .map(|(name, it)| (name.as_str(), it.as_bytes()));
+    let capture = wanted.capture.as_deref();
+    let capture = capture.filter(|_| keeps(wanted.report.keep_capture));
+    let mut files: Vec<_> = texts.chain(capture.map(|it| (CAPTURE_FILE, it))).collect();
+    for (name, bytes) in &files {
+        fs::write(folder.join(name), bytes)?;
     }
     if formats().any(|it| *it == ReportFormat::Bundle) {
-        files.push(wanted.lab.clone());
+        files.push((&wanted.lab.0, wanted.lab.1.as_bytes()));
         bundle(&folder.join(BUNDLE_FILE), &files)?;
     }
     Ok(())
@@ -104,13 +113,13 @@ fn formatted(
 }
 
 /// The same run gives the same archive: its files have no owner and no time.
-fn bundle(path: &Path, files: &[(String, String)]) -> io::Result<()> {
+fn bundle(path: &Path, files: &[(&str, &[u8])]) -> io::Result<()> {
     let mut archive = tar::Builder::new(File::create(path)?);
-    for (name, text) in files {
+    for (name, bytes) in files {
         let mut header = tar::Header::new_gnu();
-        header.set_size(text.len() as u64);
+        header.set_size(bytes.len() as u64);
         header.set_mode(0o644);
-        archive.append_data(&mut header, name, text.as_bytes())?;
+        archive.append_data(&mut header, name, *bytes)?;
     }
     archive.into_inner()?.sync_all()
 }

@@ -169,6 +169,7 @@ fn options(nodes: &Nodes) -> LiveOptions {
         trace_polls: true,
         record_frames: true,
         root: nodes.root.clone(),
+        capture: None,
         expose_tun: false,
     }
 }

@@ -45,6 +45,7 @@ impl Checked {
             (backend == BackendKind::Local && has_cpu).then(|| "`cpu`".to_owned()),
             (is_live && has_mtu).then(|| "`mtu`".to_owned()),
             (is_live && has_source).then(|| "`directory.time.source`".to_owned()),
+            (!is_live && lab.report.asks_for_capture).then(|| "`report.keep.pcap`".to_owned()),
         ];
         let (file, backend) = (self.source.name(), backend.label());
         let keys = joined(keys, ", ")?;
@@ -53,7 +54,7 @@ impl Checked {
 }
 
 /// The texts that are there as one; nothing if there is none.
-fn joined(texts: [Option<String>; 3], between: &str) -> Option<String> {
+fn joined<const N: usize>(texts: [Option<String>; N], between: &str) -> Option<String> {
     let texts: Vec<String> = texts.into_iter().flatten().collect();
     (!texts.is_empty()).then(|| texts.join(between))
 }

@@ -1,5 +1,6 @@
 //! Arrays, disks and the share that votes.
 
+use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use base::{DiskId, NetworkId};
@@ -14,6 +15,8 @@ pub struct Array {
     pub name: String,
     /// The network of each of its portals; none at all: one path that crosses no network.
     pub portals: Vec<NetworkId>,
+    /// The address of each portal, in the same order.
+    pub addresses: Vec<Ipv4Addr>,
     /// Whether it offers persistent reservations.
     pub reservations: bool,
     /// Whether initiators must log in with the lab's CHAP secret.
@@ -81,6 +84,7 @@ pub(crate) fn arrays(lab: &Lab, names: &Names) -> Result<Vec<Array>, PlanError> 
         Ok(Array {
             name: array.name.clone(),
             portals: array.portals.iter().map(portal).collect::<Result<_, _>>()?,
+            addresses: array.portals.iter().map(|it| it.address).collect(),
             reservations: array.reservations == ReservationSupport::Scsi3,
             chap: array.chap,
             cache_loss: array.cache_loss,

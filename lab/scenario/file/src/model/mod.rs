@@ -10,6 +10,7 @@ mod cluster;
 pub mod core;
 mod directory;
 mod machines;
+mod nics;
 mod programs;
 mod random;
 mod report;

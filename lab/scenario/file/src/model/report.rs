@@ -163,6 +163,10 @@ pub struct Report {
     pub keep_trace: Keep,
     /// The cluster database of each node; absent: never.
     pub keep_database: Option<Keep>,
+    /// The frames of the virtual NICs, where the lab has them.
+    pub keep_capture: Keep,
+    /// The file itself asks for them, so the lab needs virtual NICs.
+    pub asks_for_capture: bool,
 }
 
 /// When something is written.

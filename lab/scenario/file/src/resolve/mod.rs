@@ -315,7 +315,10 @@ fn report(file: &LabFile) -> Report {
         .unwrap_or_default();
     let keep = file.report.as_ref().and_then(|it| it.keep.as_ref());
     let word = |word: Option<&At<Keep>>| word.map(|it| it.value).unwrap_or_default();
+    let capture = keep.and_then(|it| it.pcap.as_ref()).map(|it| it.value);
     Report {
+        keep_capture: capture.unwrap_or(version::defaults(file).capture),
+        asks_for_capture: capture.is_some_and(|it| it != Keep::Never),
         formats: items.iter().map(|format| format.value).collect(),
         keep_logs: word(keep.and_then(|it| it.logs.as_ref())),
         keep_trace: word(keep.and_then(|it| it.trace.as_ref())),

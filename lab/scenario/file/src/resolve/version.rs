@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 use base::Generation;
 
 use crate::diagnostic::Diagnostic;
-use crate::model::{Lab, Skipped, WorkingDirectory};
+use crate::model::{Keep, Lab, Skipped, WorkingDirectory};
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{Decoder, LabFile};
@@ -23,6 +23,7 @@ pub(super) struct Defaults {
     pub(super) skipped: Skipped,
     pub(super) working_directory: WorkingDirectory,
     pub(super) chap: bool,
+    pub(super) capture: Keep,
     /// Later generations get the `SameSubnetThreshold` of this one.
     threshold_until: Option<Generation>,
 }
@@ -31,6 +32,7 @@ const VERSION_1: Defaults = Defaults {
     skipped: Skipped::Pass,
     working_directory: WorkingDirectory::Inherit,
     chap: false,
+    capture: Keep::Never,
     threshold_until: Some(Generation::V2016),
 };
 
@@ -38,6 +40,7 @@ const VERSION_2: Defaults = Defaults {
     skipped: Skipped::Inconclusive,
     working_directory: WorkingDirectory::Node,
     chap: true,
+    capture: Keep::Always,
     threshold_until: None,
 };
 

@@ -116,6 +116,7 @@ impl Names {
         let wins_down = faults().any(|fault| fault == DirectoryFault::WinsDown);
         self.services.set_dns_fault(dns);
         self.services.set_netbios_down(wins_down);
+        self.services.set_machines_off(&self.machines_off());
     }
 
     /// How much later the name server answers.

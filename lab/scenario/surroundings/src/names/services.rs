@@ -13,6 +13,8 @@ use nameservice::dns::{self, Domain, Ports, Transport, Updates};
 use nameservice::netbios::{self, NetbiosName, Outgoing, Timing};
 use nameservice::{GssAcceptor, GssContext, GssStep};
 
+use crate::net::Station;
+
 /// The services of one domain.
 pub trait Services: fmt::Debug + Send {
     /// Carries a message to the name server and brings its answer, if there is one.
@@ -25,6 +27,8 @@ pub trait Services: fmt::Debug + Send {
     fn netbios(&mut self, now: Timestamp, from: SocketAddrV4, packet: &[u8]) -> Vec<Outgoing>;
     /// The NetBIOS name server answers nothing from now on, or does again.
     fn set_netbios_down(&mut self, is_down: bool);
+    /// These domain controllers have no power. Only services on real machines have to know.
+    fn set_machines_off(&mut self, _stations: &[Station]) {}
     /// Where the NetBIOS name server listens.
     fn wins(&self) -> SocketAddrV4;
     /// Lets somebody act on the accounts; what that has changed is kept when this returns. Does

@@ -1,0 +1,16 @@
+//! Which labs need virtual NICs on the backends that have real machines.
+
+use super::Lab;
+
+impl Lab {
+    /// What in the file needs virtual NICs, as the subject of a sentence; nothing if nothing does.
+    #[must_use]
+    pub fn needs_nics(&self) -> Option<&'static str> {
+        let reasons = [
+            (self.backend.expose.is_some(), "`expose: tun`"),
+            (self.report.asks_for_capture, "`report.keep.pcap`"),
+        ];
+        let mut reasons = reasons.into_iter();
+        reasons.find_map(|(applies, reason)| applies.then_some(reason))
+    }
+}

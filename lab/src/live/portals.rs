@@ -1,0 +1,66 @@
+//! iSCSI across virtual NICs: the adapters of arrays, and the portal that each node uses.
+
+use std::net::SocketAddr;
+
+use base::{DiskId, NodeId};
+use runtime::control::DiskCondition;
+use runtime::fabric::FromFabric;
+use surroundings::net::Station;
+
+use super::Live;
+use crate::nic_start::{self, array_station};
+
+impl Live {
+    /// Where a node that starts looks for each array: `ARRAY=ADDRESS:PORT`.
+    pub(super) fn first_portals(&self) -> Vec<String> {
+        let portal = |(place, target): (usize, &super::Target)| {
+            let on_adapters = nic_start::portal(&self.plan, place);
+            let portal: SocketAddr = on_adapters
+                .filter(|_| self.options.expose_tun)
+                .unwrap_or(target.reach().from_nodes);
+            format!("{}={portal}", target.name())
+        };
+        self.targets.iter().enumerate().map(portal).collect()
+    }
+
+    /// Which of several portals a node uses for a disk: the first that it has a path to.
+    pub(super) fn portal_in_use(&self, node: NodeId, disk: &plan::Disk) -> Option<DiskCondition> {
+        let addresses = &self.plan.arrays.get(disk.array)?.addresses;
+        if !self.options.expose_tun || addresses.len() < 2 {
+            return None;
+        }
+        let address = addresses.get(self.open_portal(node, disk.array)?)?;
+        Some(DiskCondition::Through(address.octets()))
+    }
+
+    /// Ends a node's sessions with the arrays on which it has just lost its last disk. Its logout
+    /// may not get through, and in the simulator the session ends at once.
+    pub(super) fn end_lost_sessions(
+        &self,
+        node: NodeId,
+        before: &[(DiskId, DiskCondition)],
+        now: &[(DiskId, DiskCondition)],
+    ) {
+        for place in 0..self.plan.arrays.len() {
+            let is_lost = |conditions: &[_]| {
+                let mut disks = self.plan.disks.iter().filter(|it| it.array == place);
+                disks.all(|it| conditions.contains(&(it.id, DiskCondition::Unreachable)))
+            };
+            if is_lost(now) && !is_lost(before) {
+                self.end_session(node, place);
+            }
+        }
+    }
+
+    /// Ends all sessions of a node that has lost its adapters.
+    pub(super) fn end_sessions(&self, node: NodeId) {
+        (0..self.plan.arrays.len()).for_each(|place| self.end_session(node, place));
+    }
+
+    fn end_session(&self, node: NodeId, place: usize) {
+        if let Ok(station) = u8::try_from(array_station(&self.plan, place)) {
+            let message = FromFabric::Disconnect { node };
+            self.fabric.tell(Station(station), &message);
+        }
+    }
+}

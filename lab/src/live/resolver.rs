@@ -1,0 +1,174 @@
+//! How machines with virtual NICs resolve names: their `hosts`, `resolv.conf`, `nsswitch.conf` and
+//! `krb5.conf`.
+//!
+//! Where the directory answers on a machine of the lab, names come from its DNS and `hosts` has only
+//! the machine itself. Otherwise `hosts` has every machine and network name. The files are bound
+//! into machines, so they are changed in place.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+use std::fs::{self, File, Permissions};
+use std::io::{self, Write as _};
+use std::net::IpAddr;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+
+use middle::settings::NetworkRole;
+use plan::{Machine, Plan};
+use top::rcm::ResourceParameters;
+
+use super::Live;
+use crate::{LabError, LabFolder, every_machine};
+
+const HOSTS: &str = "hosts";
+const RESOLVER: &str = "resolv.conf";
+const SWITCH: &str = "nsswitch.conf";
+const KERBEROS: &str = "krb5.conf";
+
+/// What the files of the machines say.
+#[derive(Debug, Default)]
+pub(super) struct Resolver {
+    /// The lab's name server, if machines can send packets to it.
+    pub(super) server: Option<IpAddr>,
+    /// Without one, the addresses that each network name has registered last.
+    names: BTreeMap<String, Vec<String>>,
+}
+
+fn etc(folder: &LabFolder, machine: &str) -> PathBuf {
+    folder.path().join("etc").join(machine)
+}
+
+/// Makes the files of all machines, which are filled once the directory runs.
+pub(super) fn create(plan: &Plan, folder: &LabFolder) -> Result<(), LabError> {
+    let has_realm = plan.directory.as_ref().is_some_and(|it| it.has_accounts);
+    let names = [HOSTS, RESOLVER, SWITCH].into_iter();
+    let names = names.chain(has_realm.then_some(KERBEROS));
+    for machine in every_machine(plan) {
+        let etc = etc(folder, &machine.name);
+        fs::create_dir_all(&etc).map_err(LabError::path("make", &etc))?;
+        for path in names.clone().map(|it| etc.join(it)) {
+            // Programs of every user resolve names.
+            let made = File::create(&path).and_then(|it| it.set_permissions(readable()));
+            made.map_err(LabError::path("write to", &path))?;
+        }
+    }
+    Ok(())
+}
+
+fn readable() -> Permissions {
+    Permissions::from_mode(0o644)
+}
+
+/// The addresses under which a machine is known: those for clients, or else all that it has.
+pub(super) fn addresses_of(plan: &Plan, machine: &Machine) -> Vec<IpAddr> {
+    let for_clients = |network| {
+        let settings = plan.settings.networks.get(network);
+        settings.is_some_and(|it| it.role == NetworkRole::ClusterAndClient)
+    };
+    let has_some = machine.adapters.iter().any(|(on, _)| for_clients(on));
+    let adapters = machine.adapters.iter();
+    let known = adapters.filter(|(on, _)| !has_some || for_clients(on));
+    known.map(|(_, address)| (*address).into()).collect()
+}
+
+impl Live {
+    /// Fills the files of all machines.
+    pub(super) fn configure_resolvers(&self) -> Result<(), LabError> {
+        if !self.options.expose_tun {
+            return Ok(());
+        }
+        let realm = fs::read_to_string(self.folder.directory().join(KERBEROS));
+        for machine in every_machine(&self.plan) {
+            self.write_etc(machine, RESOLVER, &self.resolver_configuration())?;
+            self.write_etc(machine, SWITCH, &self.switch())?;
+            if let Ok(realm) = &realm {
+                self.write_etc(machine, KERBEROS, realm)?;
+            }
+        }
+        self.write_hosts()
+    }
+
+    /// Brings `hosts` up to date with the network names, where it stands in for DNS.
+    pub(super) fn follow_network_names(&mut self) {
+        if !self.options.expose_tun || self.resolver.server.is_some() {
+            return;
+        }
+        let names = self.network_names();
+        if names != self.resolver.names {
+            self.resolver.names = names;
+            if let Err(error) = self.write_hosts() {
+                self.complain(&error);
+            }
+        }
+    }
+
+    fn network_names(&self) -> BTreeMap<String, Vec<String>> {
+        let resources = self.plan.model.resources.values();
+        let labels = resources.filter_map(|it| match &it.parameters {
+            ResourceParameters::NetworkName { name, .. } => Some(name.to_lowercase()),
+            _ => None,
+        });
+        let entry = |label: String| {
+            let registered = Some(self.outside.resolve(&label)).filter(|it| !it.is_empty());
+            let addresses = registered.or_else(|| self.resolver.names.get(&label).cloned())?;
+            Some((label, addresses))
+        };
+        labels.filter_map(entry).collect()
+    }
+
+    fn write_hosts(&self) -> Result<(), LabError> {
+        every_machine(&self.plan).try_for_each(|it| self.write_etc(it, HOSTS, &self.hosts_of(it)))
+    }
+
+    fn hosts_of(&self, own: &Machine) -> String {
+        let mut text = "127.0.0.1 localhost\n::1 localhost\n".to_owned();
+        let mut line = |address: &dyn std::fmt::Display, label: &str| {
+            let _infallible = match &self.plan.directory {
+                Some(it) => writeln!(text, "{address} {label}.{} {label}", it.domain),
+                None => writeln!(text, "{address} {label}"),
+            };
+        };
+        let is_listed = |it: &&Machine| it.name == own.name || self.resolver.server.is_none();
+        for machine in every_machine(&self.plan).filter(is_listed) {
+            let addresses = addresses_of(&self.plan, machine);
+            addresses.iter().for_each(|it| line(it, &machine.name));
+        }
+        for (label, addresses) in &self.resolver.names {
+            addresses.iter().for_each(|it| line(it, label));
+        }
+        text
+    }
+
+    fn resolver_configuration(&self) -> String {
+        match self.resolver.server.zip(self.plan.directory.as_ref()) {
+            Some((server, it)) => format!("search {}\nnameserver {server}\n", it.domain),
+            None => "# This lab has no name server; see /etc/hosts.\n".to_owned(),
+        }
+    }
+
+    /// This computer's `nsswitch.conf`, without the services that would ask its own resolver.
+    fn switch(&self) -> String {
+        let own = fs::read_to_string("/etc/nsswitch.conf").unwrap_or_default();
+        let others = own
+            .lines()
+            .filter(|it| !it.trim_start().starts_with("hosts"));
+        let lines: Vec<&str> = others.chain(["hosts: files dns", ""]).collect();
+        lines.join("\n")
+    }
+
+    fn write_etc(&self, machine: &Machine, name: &str, text: &str) -> Result<(), LabError> {
+        let path = etc(&self.folder, &machine.name).join(name);
+        match overwrite(&path, text) {
+            // A lab without a realm has no krb5.conf.
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            written => written.map_err(LabError::path("write to", &path)),
+        }
+    }
+}
+
+/// Replaces the text of a file so that a reader never finds it empty.
+fn overwrite(path: &Path, text: &str) -> io::Result<()> {
+    let mut file = File::options().write(true).open(path)?;
+    file.write_all(text.as_bytes())?;
+    file.set_len(text.len() as u64)
+}
