@@ -139,12 +139,9 @@ impl NicStart {
 
 /// Answers show only the type, not the address of the name server.
 fn node_type(plan: &Plan) -> Option<NodeType> {
-    match plan.directory.as_ref().map(|it| it.netbios) {
-        Some(NetbiosMode::None) => None,
-        Some(NetbiosMode::Broadcast) | None => Some(NodeType::Broadcast),
-        Some(NetbiosMode::PointToPoint) => Some(NodeType::PointToPoint(Ipv4Addr::UNSPECIFIED)),
-        Some(NetbiosMode::Hybrid) => Some(NodeType::Hybrid(Ipv4Addr::UNSPECIFIED)),
-    }
+    let mode = plan.directory.as_ref().map(|it| it.netbios);
+    let at = surroundings::names::node_type(mode.unwrap_or(NetbiosMode::Broadcast))?;
+    Some(at(Ipv4Addr::UNSPECIFIED))
 }
 
 /// The name of the adapters on each network.

@@ -1,15 +1,15 @@
 //! The directory of a live lab: the services of the lab's domain on sockets of this computer, and
 //! what network names do there.
 //!
-//! Names go through the handlers behind the sockets, not through the sockets (decision 0039), so
-//! that nothing of the lab ever waits for them; clients from outside use the sockets.
+//! Without virtual NICs names call the handlers behind the sockets (decision 0039). With them they
+//! send packets, as clients do; see `registration`.
 
-use std::net::{IpAddr, Ipv4Addr, SocketAddrV4};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::thread;
 
-use base::{NodeId, ResourceId, Timestamp, WallTime};
+use base::{NetworkId, NodeId, ResourceId, Timestamp, WallTime};
 use directory::Entropy;
 use directory::store::Store;
 use directoryd::{Inside, Options, Server, StartError, UserOption};
@@ -25,6 +25,7 @@ use top::rcm::{NameReport, ResourceParameters};
 
 use super::fabric::Fabric;
 use super::input::ConnectionId;
+use super::registration::Controller;
 use super::time::Later;
 use super::{Live, resolver};
 use crate::{LabError, LabFolder, every_machine};
@@ -40,11 +41,18 @@ const ADMINISTRATOR: &str = "Administrator";
 const PASSWORD_BYTES: usize = 16;
 
 /// The services of a directory that runs in this process.
-#[derive(Debug)]
-struct Running {
+#[derive(Clone, Debug)]
+pub(super) struct Running {
     inside: Inside,
     fabric: Fabric,
-    _server: Server,
+    server: Arc<Server>,
+}
+
+impl Running {
+    /// Where each service listens.
+    pub(super) fn addresses(&self) -> Vec<(&'static str, SocketAddr)> {
+        self.server.addresses().to_vec()
+    }
 }
 
 impl Services for Running {
@@ -82,30 +90,30 @@ impl Services for Running {
 }
 
 /// A machine of the lab that has adapters of its own.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Place {
+    station: Station,
+    /// The network of its first adapter.
+    network: NetworkId,
     /// Its address, at which the services listen.
     address: IpAddr,
     /// Its network namespace.
     namespace: PathBuf,
 }
 
-/// What the lab's names register with; sockets where the lab file describes a directory: in the
-/// network of the domain controller where that machine has one, on loopback otherwise.
+/// Starts the directory: in the network of the domain controller where that machine has one, on
+/// loopback otherwise.
 fn start(
-    plan: &Plan,
+    (plan, directory): (&Plan, &Directory),
     folder: &LabFolder,
-    place: Option<Place>,
+    place: Option<&Place>,
     fabric: Fabric,
     progress: fn(&str),
-) -> Result<Names, LabError> {
-    let Some(directory) = &plan.directory else {
-        return Ok(Names::of(plan));
-    };
-    let at = place.as_ref().map_or(LISTEN, |place| place.address);
+) -> Result<Running, LabError> {
+    let at = place.map_or(LISTEN, |place| place.address);
     let (server, base) = match place {
         Some(place) => {
-            let (server, base) = listen_there(directory, folder, place)?;
+            let (server, base) = listen_there(directory, folder, place.clone())?;
             let added = add_machines(server.inside(), plan, directory);
             added.map_err(|why| failed(directory, &StartError::Name(why)))?;
             (server, base)
@@ -117,12 +125,11 @@ fn start(
         directory.domain,
         folder.directory().display()
     ));
-    let running = Running {
+    Ok(Running {
         inside: server.inside().clone(),
         fabric,
-        _server: server,
-    };
-    Ok(Names::behind(plan, directory, Box::new(running)))
+        server: Arc::new(server),
+    })
 }
 
 /// Gives the machines of the lab their DNS records, and the controller's services its name.
@@ -217,7 +224,7 @@ fn options(directory: &Directory, folder: &LabFolder) -> Result<Options, LabErro
 }
 
 /// A password of the kinds of characters that a domain asks for.
-fn password() -> Result<String, LabError> {
+pub(super) fn password() -> Result<String, LabError> {
     let mut bytes = [0_u8; PASSWORD_BYTES];
     let other = |error: getrandom::Error| std::io::Error::other(error.to_string());
     getrandom::fill(&mut bytes)
@@ -228,19 +235,22 @@ fn password() -> Result<String, LabError> {
 
 impl Live {
     /// The domain controller's machine, if it has adapters.
-    fn controller(&self) -> Option<Place> {
+    fn place(&self) -> Option<Place> {
         let name = self.plan.directory.as_ref()?.controllers.first()?;
         let mut machines = every_machine(&self.plan).zip(0..);
         let (machine, station) = machines.find(|(machine, _)| machine.name == *name)?;
+        let (network, address) = *machine.adapters.first()?;
         Some(Place {
-            address: IpAddr::V4(machine.adapters.first()?.1),
+            station: Station(u8::try_from(station).ok()?),
+            network,
+            address: IpAddr::V4(address),
             namespace: self.sockets_of(station)?.namespace?,
         })
     }
 
     /// Starts the services of the directory, once machines have their adapters.
     pub(super) fn start_directory(&mut self) -> Result<(), LabError> {
-        let place = self.controller();
+        let place = self.place();
         if place.is_some() && self.plan.controllers.len() > 1 {
             let backend = self.machines.backend();
             let what = "several domain controllers on machines with adapters of their own";
@@ -251,7 +261,19 @@ impl Live {
         let server = place.as_ref().filter(|_| port_base.unwrap_or(0) == 0);
         self.resolver.server = server.map(|it| it.address);
         let (fabric, progress) = (self.fabric.clone(), self.options.progress);
-        let names = start(&self.plan, &self.folder, place, fabric, progress)?;
+        let names = match &self.plan.directory {
+            None => Names::of(&self.plan),
+            Some(directory) => {
+                let of = (&self.plan, directory);
+                let running = start(of, &self.folder, place.as_ref(), fabric, progress)?;
+                self.controller = place.map(|it| Controller {
+                    running: running.clone(),
+                    station: it.station,
+                    network: it.network,
+                });
+                Names::behind(&self.plan, directory, Box::new(running))
+            }
+        };
         self.outside = Outside::with(names).beside(&self.plan);
         self.configure_resolvers()
     }

@@ -3,6 +3,7 @@
 use play::{Breakable, Machines};
 use std::io::Write;
 use std::os::unix::net::UnixStream;
+use std::sync::Arc;
 use std::time::Duration;
 
 use base::{NodeId, ResourceId, Timestamp, code};
@@ -15,6 +16,7 @@ use top::rcm::ResourceParameters;
 use super::Live;
 use super::history::{Event, Instance};
 use super::input::ConnectionId;
+use super::registration::Holder;
 
 /// One connection of a resource host.
 #[derive(Debug)]
@@ -23,6 +25,8 @@ pub(super) struct Connection {
     who: Option<Who>,
     /// A fault has broken its resource, which has not been released or started since.
     is_broken: bool,
+    /// Jobs that work for it stop when this is gone.
+    exists: Arc<()>,
 }
 
 /// Whose connection it is.
@@ -73,11 +77,44 @@ impl Live {
                 stream,
                 who,
                 is_broken,
+                exists: Arc::default(),
             },
         );
     }
 
     pub(super) fn heard(&mut self, id: ConnectionId, message: ToLab, at: Timestamp) {
+        if !self.send_packets(id, Some(&message)) {
+            self.answer(id, message, at);
+        }
+    }
+
+    /// The resource behind a connection.
+    pub(super) fn holder_of_connection(&self, id: ConnectionId) -> Option<Holder> {
+        let connection = self.connections.get(&id)?;
+        let Some(Who::Resource {
+            node,
+            resource,
+            parameters,
+        }) = &connection.who
+        else {
+            return None;
+        };
+        Some(Holder {
+            node: *node,
+            resource: *resource,
+            serves: parameters.clone(),
+            host: Arc::downgrade(&connection.exists),
+        })
+    }
+
+    /// Answers the request of a connection with an error.
+    pub(super) fn refuse(&mut self, id: ConnectionId, code: u32) {
+        if let Some(connection) = self.connections.get_mut(&id) {
+            connection.say(&FromLab::Answer(code));
+        }
+    }
+
+    pub(super) fn answer(&mut self, id: ConnectionId, message: ToLab, at: Timestamp) {
         let Some(mut connection) = self.connections.remove(&id) else {
             return;
         };

@@ -41,6 +41,8 @@ pub(crate) enum Input {
     Connected(ConnectionId, UnixStream),
     /// A resource host says something.
     Outside(ConnectionId, ToLab, Timestamp),
+    /// A network name has finished its exchange with the directory.
+    Registered(Box<super::registration::Registered>),
     /// A resource host is gone.
     Gone(ConnectionId, Timestamp),
     /// An administrator's request was answered.

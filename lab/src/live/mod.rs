@@ -19,8 +19,10 @@ mod jury;
 mod machines;
 pub(crate) mod nics;
 mod outside;
+mod packets;
 mod portals;
 mod processes;
+mod registration;
 mod reservations;
 pub(crate) mod resolver;
 mod seat;
@@ -147,6 +149,7 @@ pub struct Live {
     shares: Shares,
     outside: Outside,
     resolver: resolver::Resolver,
+    controller: Option<registration::Controller>,
     connections: BTreeMap<ConnectionId, Connection>,
     scripts: Vec<(FaultId, ResourceId, Behaviour)>,
     storage_rules: Vec<(FaultId, storage::Rule)>,
@@ -251,6 +254,7 @@ impl Live {
             fabric,
             outside: Outside::default(),
             resolver: resolver::Resolver::default(),
+            controller: None,
             connections: BTreeMap::new(),
             scripts: Vec::new(),
             storage_rules: Vec::new(),

@@ -97,6 +97,11 @@ impl Seat {
         self.machine.container()
     }
 
+    /// The network namespace of its container.
+    pub(super) fn network(&self) -> Option<PathBuf> {
+        self.machine.network()
+    }
+
     /// The socket for administrators.
     pub(super) fn control(&self) -> &Path {
         &self.control

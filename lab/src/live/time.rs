@@ -129,7 +129,11 @@ impl Live {
                     resource,
                     report,
                 } => self.report_name(node, resource, report),
-                Later::Register(connection) => self.register_again(connection),
+                Later::Register(connection) => {
+                    if !self.send_packets(connection, None) {
+                        self.register_again(connection);
+                    }
+                }
             }
         }
     }

@@ -23,4 +23,5 @@ pub use control::FORMS;
 pub use events::{Event, Listener};
 pub use inside::Inside;
 pub use options::{KeyOption, Options, OptionsError, ServicePorts, UserOption};
-pub use server::{Server, StartError};
+pub use server::{Server, StartError, wall_time};
+pub use shares::Random;

@@ -242,8 +242,9 @@ async fn bind_tcp(service: &'static str, at: SocketAddr) -> Result<TcpListener, 
     socket.map_err(|error| StartError::Listen(service, at, error))
 }
 
-/// The machine's clock.
-pub(crate) fn wall_time() -> WallTime {
+/// The machine's clock, which the directory goes by.
+#[must_use]
+pub fn wall_time() -> WallTime {
     let since = SystemTime::now()
         .duration_since(UNIX_EPOCH)
         .unwrap_or_default();

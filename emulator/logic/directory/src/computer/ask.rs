@@ -93,51 +93,64 @@ pub enum Answer {
     Refused(u32),
 }
 
+/// What a request comes to in a directory, however that is reached. An error is the refusal.
+pub(super) trait Operations {
+    fn find(&mut self, guid: Guid) -> Result<Option<Found>, Refusal>;
+    fn find_account(&mut self, account: &str) -> Result<Option<Found>, Refusal>;
+    fn create(&mut self, new: NewObject) -> Result<Guid, Refusal>;
+    fn modify(&mut self, guid: Guid, changes: &[Change]) -> Result<(), Refusal>;
+    /// Resets a password, or with the old one changes it.
+    fn set_password(&mut self, guid: Guid, old: Option<&str>, new: &str) -> Result<(), Refusal>;
+    /// Gives an object another common name in its container.
+    fn rename(&mut self, guid: Guid, label: &str) -> Result<(), Refusal>;
+    fn delete(&mut self, guid: Guid) -> Result<(), Refusal>;
+    fn log_on(&mut self, account: &str, password: &str) -> Answer;
+}
+
 /// Lets a store answer. `asked_at` is the time of who asks, which a logon compares with the
 /// store's, `call.now`.
 pub fn execute(store: &mut Store, ask: &Ask, asked_at: WallTime, call: &mut Call<'_>) -> Answer {
-    match ask {
-        Ask::FindByGuid(guid) => Answer::Found(store.object(*guid).and_then(seen)),
-        Ask::FindByAccount(account) => Answer::Found(store.by_account(account).and_then(seen)),
-        Ask::Create { name, account } => match create(store, name, account, call) {
-            Ok(guid) => Answer::Created(guid),
-            Err(refusal) => refused(&refusal),
+    perform(
+        &mut Local {
+            store,
+            call,
+            asked_at,
         },
-        Ask::ResetPassword { guid, password } => answer(store.set_password(*guid, password, call)),
+        ask,
+    )
+}
+
+/// Carries out a request.
+pub(super) fn perform(directory: &mut dyn Operations, ask: &Ask) -> Answer {
+    let done = |result: Result<(), Refusal>| result.map(|()| Answer::Done);
+    let answer = match ask {
+        Ask::FindByGuid(guid) => directory.find(*guid).map(Answer::Found),
+        Ask::FindByAccount(account) => directory.find_account(account).map(Answer::Found),
+        Ask::Create { name, account } => directory
+            .create(computer(name, account))
+            .map(Answer::Created),
+        Ask::ResetPassword { guid, password } => {
+            done(directory.set_password(*guid, None, password))
+        }
         Ask::ChangePassword { guid, old, new } => {
-            answer(store.change_password(*guid, Some(old), new, call))
+            done(directory.set_password(*guid, Some(old), new))
         }
         Ask::Describe {
             guid,
             host,
             services,
             control,
-        } => answer(describe(store, *guid, host, services, *control, call)),
-        Ask::LogOn { account, password } => log_on(store, account, password, asked_at, call.now),
+        } => done(directory.modify(*guid, &description(host, services, *control))),
+        Ask::LogOn { account, password } => Ok(directory.log_on(account, password)),
         Ask::Rename {
             guid,
             label,
             account,
-        } => answer(rename(store, *guid, label, account, call)),
-        Ask::Disable(guid) => answer(disable(store, *guid, call)),
-        Ask::Delete(guid) => answer(store.delete(*guid, true, call)),
-    }
-}
-
-fn seen(object: &Object) -> Option<Found> {
-    let found = Found {
-        guid: object.guid,
-        control: object.control(),
-        account: object.account_name().unwrap_or_default().to_owned(),
+        } => done(rename(directory, *guid, label, account)),
+        Ask::Disable(guid) => done(disable(directory, *guid)),
+        Ask::Delete(guid) => done(directory.delete(*guid)),
     };
-    (!object.is_deleted()).then_some(found)
-}
-
-fn answer(result: Result<(), Refusal>) -> Answer {
-    match result {
-        Ok(()) => Answer::Done,
-        Err(refusal) => refused(&refusal),
-    }
+    answer.unwrap_or_else(|refusal| refused(&refusal))
 }
 
 fn refused(refusal: &Refusal) -> Answer {
@@ -150,78 +163,112 @@ fn refused(refusal: &Refusal) -> Answer {
     })
 }
 
-fn create(
-    store: &mut Store,
-    name: &Name,
-    account: &str,
-    call: &mut Call<'_>,
-) -> Result<Guid, Refusal> {
+fn computer(name: &Name, account: &str) -> NewObject {
     let attribute = |name: &str, value: &str| (name.to_owned(), vec![value.as_bytes().to_vec()]);
     let attributes = vec![
         attribute("objectClass", "computer"),
         attribute("sAMAccountName", account),
         attribute("userAccountControl", &control::WORKSTATION.to_string()),
     ];
-    store.create(
-        &NewObject {
-            name: name.clone(),
-            attributes,
-        },
-        call,
-    )
+    let name = name.clone();
+    NewObject { name, attributes }
 }
 
-fn describe(
-    store: &mut Store,
-    guid: Guid,
-    host: &str,
-    services: &[String],
-    control: Option<u32>,
-    call: &mut Call<'_>,
-) -> Result<(), Refusal> {
+fn description(host: &str, services: &[String], control: Option<u32>) -> Vec<Change> {
     let services: Vec<&str> = services.iter().map(String::as_str).collect();
     let mut changes = vec![
         Change::replace("dNSHostName", &[host]),
         Change::replace("servicePrincipalName", &services),
     ];
     changes.extend(control.map(|bits| Change::replace("userAccountControl", &[&bits.to_string()])));
-    store.modify(guid, &changes, call)
-}
-
-fn log_on(store: &Store, account: &str, password: &str, asked: WallTime, now: WallTime) -> Answer {
-    match store.authenticate(account, password, now) {
-        Ok(_) if asked.0.abs_diff(now.0) > store.policy.clock_skew_millis => {
-            Answer::Refused(status::TIME_SKEW)
-        }
-        Ok(_) => Answer::Done,
-        Err(LogonFailure::Disabled) => Answer::Refused(status::ACCOUNT_DISABLED),
-        Err(_) => Answer::Refused(status::LOGON_FAILURE),
-    }
+    changes
 }
 
 /// The logon name first: it is the one that may be taken. Where the object stands it keeps its name
 /// if the cluster has no right to change that, as on an object made by quota.
 fn rename(
-    store: &mut Store,
+    directory: &mut dyn Operations,
     guid: Guid,
     label: &str,
     account: &str,
-    call: &mut Call<'_>,
 ) -> Result<(), Refusal> {
-    let change = Change::replace("sAMAccountName", &[account]);
-    store.modify(guid, &[change], call)?;
-    let place = store.object(guid).and_then(|object| object.name.parent());
-    let renamed = place.map(|place| store.rename(guid, &place.child("CN", label), call));
-    match renamed {
-        Some(Err(refusal)) if refusal.result != ResultCode::InsufficientAccessRights => {
-            Err(refusal)
-        }
+    directory.modify(guid, &[Change::replace("sAMAccountName", &[account])])?;
+    match directory.rename(guid, label) {
+        Err(refusal) if refusal.result != ResultCode::InsufficientAccessRights => Err(refusal),
         _ => Ok(()),
     }
 }
 
-fn disable(store: &mut Store, guid: Guid, call: &mut Call<'_>) -> Result<(), Refusal> {
-    let bits = store.object(guid).map_or(0, Object::control) | control::DISABLED;
-    let off = Change::replace("userAccountControl", &[&bits.to_string()]);
-    store.modify(guid, &[off], call)
+fn disable(directory: &mut dyn Operations, guid: Guid) -> Result<(), Refusal> {
+    let bits = directory.find(guid)?.map_or(0, |it| it.control) | control::DISABLED;
+    directory.modify(
+        guid,
+        &[Change::replace("userAccountControl", &[&bits.to_string()])],
+    )
+}
+
+/// A store that is called directly.
+struct Local<'a, 'c> {
+    store: &'a mut Store,
+    call: &'a mut Call<'c>,
+    asked_at: WallTime,
+}
+
+impl Operations for Local<'_, '_> {
+    fn find(&mut self, guid: Guid) -> Result<Option<Found>, Refusal> {
+        Ok(self.store.object(guid).and_then(seen))
+    }
+
+    fn find_account(&mut self, account: &str) -> Result<Option<Found>, Refusal> {
+        Ok(self.store.by_account(account).and_then(seen))
+    }
+
+    fn create(&mut self, new: NewObject) -> Result<Guid, Refusal> {
+        self.store.create(&new, self.call)
+    }
+
+    fn modify(&mut self, guid: Guid, changes: &[Change]) -> Result<(), Refusal> {
+        self.store.modify(guid, changes, self.call)
+    }
+
+    fn set_password(&mut self, guid: Guid, old: Option<&str>, new: &str) -> Result<(), Refusal> {
+        match old {
+            None => self.store.set_password(guid, new, self.call),
+            Some(_) => self.store.change_password(guid, old, new, self.call),
+        }
+    }
+
+    fn rename(&mut self, guid: Guid, label: &str) -> Result<(), Refusal> {
+        match self.store.object(guid).and_then(|it| it.name.parent()) {
+            Some(place) => self
+                .store
+                .rename(guid, &place.child("CN", label), self.call),
+            None => Ok(()),
+        }
+    }
+
+    fn delete(&mut self, guid: Guid) -> Result<(), Refusal> {
+        self.store.delete(guid, true, self.call)
+    }
+
+    fn log_on(&mut self, account: &str, password: &str) -> Answer {
+        let (now, skew_max) = (self.call.now, self.store.policy.clock_skew_millis);
+        match self.store.authenticate(account, password, now) {
+            Ok(_) if self.asked_at.0.abs_diff(now.0) > skew_max => {
+                Answer::Refused(status::TIME_SKEW)
+            }
+            Ok(_) => Answer::Done,
+            Err(LogonFailure::Disabled) => Answer::Refused(status::ACCOUNT_DISABLED),
+            Err(_) => Answer::Refused(status::LOGON_FAILURE),
+        }
+    }
+}
+
+fn seen(object: &Object) -> Option<Found> {
+    let found = Found {
+        guid: object.guid,
+        control: object.control(),
+        account: object.account_name().unwrap_or_default().to_owned(),
+    };
+    (!object.is_deleted()).then_some(found)
 }

@@ -2,18 +2,21 @@
 //!
 //! Duty: say what to ask of the directory next ([`Ask`]), take its answer, and end with the object
 //! in order or with the documented event. It asks through data, so that the simulator lets it run
-//! against a [`crate::store::Store`] ([`execute`]) and a shell against a real directory. Serves
+//! against a [`crate::store::Store`] ([`execute`]) and a shell against a real directory
+//! ([`Remote`]). Serves
 //! reference sections 8 and 9. Deliberately not done here: DNS and NetBIOS registration, and
 //! finding a domain controller.
 
 mod ask;
 mod event;
+mod remote;
 #[cfg(test)]
 mod tests;
 
 pub use ask::{Answer, Ask, Found, execute};
 pub use base::code as status;
 pub use event::Event;
+pub use remote::{Remote, Wire};
 
 use crate::Entropy;
 use crate::store::object::control;

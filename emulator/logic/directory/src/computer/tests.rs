@@ -1,4 +1,6 @@
 use super::*;
+use crate::kerberos::{self, client::Account};
+use crate::ldap::Connection;
 use crate::store::{Call, Caller, Domain, Fault, Grant, NewObject, Rights, Store};
 use base::Rng;
 
@@ -53,11 +55,40 @@ impl Lab {
         let mut next = first;
         while let Next::Ask(ask) = next {
             let asked_at = WallTime(self.now.0 - self.behind);
+            let remote = self.remote_answer(caller, &ask, asked_at);
             let mut call = Call::new(caller, self.now, &mut self.rng);
             let answer = execute(&mut self.store, &ask, asked_at, &mut call);
+            match (remote, &answer) {
+                (None, _) | (Some(Answer::Created(_)), Answer::Created(_)) => {}
+                (Some(remote), _) => assert_eq!(remote, answer, "over the wire: {ask:?}"),
+            }
             next = computer.answered(answer, self.in_use, self.now, &mut self.rng);
         }
         (computer, next)
+    }
+
+    /// What a copy of the store answers over Kerberos and LDAP, if the caller can log on.
+    fn remote_answer(&self, caller: Caller, ask: &Ask, asked_at: WallTime) -> Option<Answer> {
+        let mut store = Store::replay(&self.store.snapshot()).unwrap();
+        store.policy = self.store.policy;
+        let Caller::Account(guid) = caller else {
+            return None;
+        };
+        let mut rng = Rng::new(12, 0);
+        if store.object(guid)?.secrets().is_none() {
+            let call = Call::new(Caller::System, self.now, &mut rng);
+            store.set_password(guid, "Secret.1234", &call).unwrap();
+        }
+        let account = Account::of(&mut store, guid, self.now)?;
+        let mut wire = Controller {
+            store,
+            now: self.now,
+            rng: Rng::new(13, 0),
+            connection: Connection::new(),
+            unread: Vec::new(),
+        };
+        let mut remote = Remote::new("corp.example", "dc1.corp.example");
+        Some(remote.execute(&mut wire, (&account, ask), (asked_at, self.now), &mut rng))
     }
 
     fn cno_online(&mut self) -> Next {
@@ -88,6 +119,36 @@ impl Lab {
     fn fail(&mut self, fault: Fault) {
         let mut call = Call::new(Caller::System, self.now, &mut self.rng);
         self.store.fail(&fault, &mut call).unwrap();
+    }
+}
+
+/// A domain controller whose LDAP answers arrive in small pieces.
+struct Controller {
+    store: Store,
+    now: WallTime,
+    rng: Rng,
+    connection: Connection,
+    unread: Vec<u8>,
+}
+
+impl Wire for Controller {
+    fn kerberos(&mut self, request: &[u8]) -> Option<Vec<u8>> {
+        let transport = kerberos::Transport::Stream;
+        kerberos::answer(&mut self.store, request, transport, self.now, &mut self.rng)
+    }
+
+    fn connect(&mut self) -> Option<()> {
+        self.connection = Connection::new();
+        Some(())
+    }
+
+    fn ldap(&mut self, bytes: &[u8]) -> Option<Vec<u8>> {
+        let output = self
+            .connection
+            .receive(&mut self.store, bytes, self.now, &mut self.rng);
+        self.unread.extend(output.bytes);
+        let length = self.unread.len().min(7);
+        (length > 0).then(|| self.unread.drain(..length).collect())
     }
 }
 

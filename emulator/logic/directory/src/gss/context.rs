@@ -13,9 +13,9 @@ use rasn_kerberos::ApRep;
 
 const HEADER: usize = 16;
 pub(super) const MIC: [u8; 2] = [4, 4];
-const WRAP: [u8; 2] = [5, 4];
-const BY_ACCEPTOR: u8 = 1;
-const SEALED: u8 = 2;
+pub(super) const WRAP: [u8; 2] = [5, 4];
+pub(super) const BY_ACCEPTOR: u8 = 1;
+pub(super) const SEALED: u8 = 2;
 
 /// A signature or a wrapped message that is not the peer's, or comes a second time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

@@ -1,11 +1,12 @@
 //! The initiator's end of a context: a host that has a ticket signs with it.
 //!
-//! What it can do is what secure updates of DNS need (RFC 3645): one token, then signatures.
+//! It sends one token, then signatures for secure updates of DNS (RFC 3645) or sealed messages for
+//! LDAP (RFC 4121 section 4.2.4).
 
-use super::{Flags, HEADER_OF_CHECKSUM, framed};
+use super::{BadToken, Flags, HEADER_OF_CHECKSUM, framed};
 use crate::Entropy;
 use crate::crypto::{Key, Usage};
-use crate::gss::context::{MIC, header};
+use crate::gss::context::{BY_ACCEPTOR, MIC, SEALED, WRAP, header};
 use crate::kerberos::client::Held;
 use crate::kerberos::messages::encode;
 use base::WallTime;
@@ -16,12 +17,32 @@ use rasn_kerberos::Checksum;
 pub struct Initiator {
     key: Key,
     next_sent: u64,
+    next_received: u64,
 }
 
 impl Initiator {
     /// Begins a context with the service of a ticket; the token is for it.
     pub fn begin(held: &Held, now: WallTime, entropy: &mut dyn Entropy) -> (Self, Vec<u8>) {
-        let wanted = Flags::INTEGRITY.to_le_bytes();
+        Self::begin_with(Flags::INTEGRITY, held, now, entropy)
+    }
+
+    /// The same for a context that seals.
+    pub fn begin_sealed(held: &Held, now: WallTime, entropy: &mut dyn Entropy) -> (Self, Vec<u8>) {
+        Self::begin_with(
+            Flags::INTEGRITY | Flags::CONFIDENTIALITY,
+            held,
+            now,
+            entropy,
+        )
+    }
+
+    fn begin_with(
+        flags: u32,
+        held: &Held,
+        now: WallTime,
+        entropy: &mut dyn Entropy,
+    ) -> (Self, Vec<u8>) {
+        let wanted = flags.to_le_bytes();
         // No channel bindings (RFC 4121 section 4.1.1).
         let checksum = [&HEADER_OF_CHECKSUM.to_le_bytes()[..], &[0; 16], &wanted].concat();
         let checksum = Checksum {
@@ -33,6 +54,7 @@ impl Initiator {
         let context = Self {
             key: held.session().clone(),
             next_sent: u64::from(sequence),
+            next_received: u64::from(sequence),
         };
         (context, framed([1, 0], &encode(&proof)))
     }
@@ -44,6 +66,30 @@ impl Initiator {
         let signed = [message, &header].concat();
         let sum = self.key.checksum(Usage::INITIATOR_SIGN, &signed);
         [&header[..], &sum].concat()
+    }
+
+    /// Encrypts a message for the acceptor.
+    pub fn seal(&mut self, message: &[u8], entropy: &mut dyn Entropy) -> Vec<u8> {
+        let header = header(WRAP, SEALED, [0; 4], self.next_sent);
+        self.next_sent = self.next_sent.wrapping_add(1);
+        let plain = [message, &header].concat();
+        let cipher = self.key.encrypt(Usage::INITIATOR_SEAL, &plain, entropy);
+        [&header[..], &cipher].concat()
+    }
+
+    /// Decrypts the acceptor's next message, which has neither filler nor rotation, as ours sends
+    /// them.
+    ///
+    /// # Errors
+    /// When the token is anything else.
+    pub fn unseal(&mut self, token: &[u8]) -> Result<Vec<u8>, BadToken> {
+        let header = header(WRAP, BY_ACCEPTOR | SEALED, [0; 4], self.next_received);
+        let cipher = token.strip_prefix(&header).ok_or(BadToken)?;
+        let plain = self.key.decrypt(Usage::ACCEPTOR_SEAL, cipher);
+        let plain = plain.map_err(|_| BadToken)?;
+        let message = plain.strip_suffix(&header).ok_or(BadToken)?;
+        self.next_received = self.next_received.wrapping_add(1);
+        Ok(message.to_vec())
     }
 }
 
@@ -66,7 +112,10 @@ mod tests {
             domain: "corp.example",
             password,
         };
-        host.ticket(["DNS", "dc1.corp.example"], &mut ask, now, &mut lab.rng)
+        let service = ["DNS", "dc1.corp.example"];
+        host.account()
+            .ticket(service, &mut ask, now, &mut lab.rng)
+            .ok()
     }
 
     #[test]

@@ -11,11 +11,12 @@ use super::messages::{
 use crate::Entropy;
 use crate::crypto::{EncryptionType, Key, Usage};
 use crate::der;
+use crate::store::{Guid, Store};
 use base::WallTime;
 use rasn::types::Integer;
 use rasn_kerberos::{
-    ApOptions, ApReq, AsRep, Checksum, KdcOptions, KdcRep, PaData, PaEncTsEnc, PrincipalName,
-    TgsRep, Ticket,
+    ApOptions, ApReq, AsRep, Checksum, KdcOptions, KdcRep, KrbError, PaData, PaEncTsEnc,
+    PrincipalName, TgsRep, Ticket,
 };
 
 /// The type of the keys that are used.
@@ -32,6 +33,24 @@ pub struct Host<'a> {
     pub domain: &'a str,
     /// The password of its account.
     pub password: &'a str,
+}
+
+/// An account of the domain with its long-term key, as a key table has it.
+#[derive(Clone, Debug)]
+pub struct Account {
+    /// Its logon name, `CLU1$`.
+    name: String,
+    realm: String,
+    key: Key,
+}
+
+/// Why there is no ticket.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NoTicket {
+    /// The KDC did not answer, or not with a message of Kerberos.
+    NoAnswer,
+    /// It answered with this error code (RFC 4120 section 7.5.9).
+    Refused(i32),
 }
 
 /// A ticket with the key that goes with it.
@@ -53,14 +72,47 @@ pub(crate) fn salt_of_computer(name: &str, domain: &str) -> String {
 pub type Ask<'a> = &'a mut dyn FnMut(&[u8], &mut dyn Entropy) -> Option<Vec<u8>>;
 
 impl Host<'_> {
-    /// A ticket for a service, by way of a first one; nothing when the KDC refuses either.
+    /// The computer's account.
+    #[must_use]
+    pub fn account(&self) -> Account {
+        let salt = salt_of_computer(self.name, self.domain);
+        Account {
+            name: format!("{}$", self.name),
+            realm: self.domain.to_uppercase(),
+            key: Key::from_password(KIND, self.password, salt.as_bytes()),
+        }
+    }
+}
+
+impl Account {
+    /// An account with the key that the directory has; nothing if it cannot log on.
+    pub fn of(store: &mut Store, account: Guid, now: WallTime) -> Option<Self> {
+        let object = store.object(account).filter(|it| !it.is_deleted())?;
+        store.usable(object, now).ok()?;
+        Some(Self {
+            name: object.account_name()?.to_owned(),
+            realm: store.domain().realm(),
+            key: store.key(account, KIND)?,
+        })
+    }
+
+    /// Its logon name.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// A ticket for a service, by way of a ticket-granting ticket.
+    ///
+    /// # Errors
+    /// When the KDC refuses either, or does not answer.
     pub fn ticket(
         &self,
         service: [&str; 2],
         ask: Ask<'_>,
         now: WallTime,
         entropy: &mut dyn Entropy,
-    ) -> Option<Held> {
+    ) -> Result<Held, NoTicket> {
         let first = self.log_on(ask, now, entropy)?;
         let body = encode(&self.body(service, None, now, entropy));
         let covered = first.session.checksum(Usage::TGS_CHECKSUM, &body);
@@ -70,31 +122,39 @@ impl Host<'_> {
         };
         let proof = first.present(Usage::TGS_AUTHENTICATOR, sum, 0, now, entropy);
         let padata = data(1, encode(&proof));
-        let answer = ask(&request(0x6c, &padata, &body), entropy)?;
-        let reply: TgsRep = rasn::der::decode(&answer).ok()?;
-        let session = session(&reply.0, &first.session, Usage::TGS_REPLY_SESSION, 26)?;
-        Some(Held {
+        let reply: TgsRep = reply(ask(&request(0x6c, &padata, &body), entropy))?;
+        let session = session(&reply.0, &first.session, Usage::TGS_REPLY_SESSION, 26);
+        let session = session.ok_or(NoTicket::NoAnswer)?;
+        Ok(Held {
             ticket: reply.0.ticket,
             session,
             ..first
         })
     }
 
-    fn log_on(&self, ask: Ask<'_>, now: WallTime, entropy: &mut dyn Entropy) -> Option<Held> {
-        let salt = salt_of_computer(self.name, self.domain);
-        let key = Key::from_password(KIND, self.password, salt.as_bytes());
+    /// A ticket-granting ticket.
+    ///
+    /// # Errors
+    /// When the KDC refuses it, or does not answer.
+    pub fn log_on(
+        &self,
+        ask: Ask<'_>,
+        now: WallTime,
+        entropy: &mut dyn Entropy,
+    ) -> Result<Held, NoTicket> {
         let stamp = PaEncTsEnc {
             patimestamp: time(now),
             pausec: Some(microseconds(now)),
         };
-        let sealed = seal(&stamp, &key, Usage::PREAUTH_TIMESTAMP, None, entropy);
-        let client = principal(1, &[&format!("{}$", self.name)]);
-        let realm = self.domain.to_uppercase();
+        let sealed = seal(&stamp, &self.key, Usage::PREAUTH_TIMESTAMP, None, entropy);
+        let client = principal(1, &[&self.name]);
+        let realm = self.realm.clone();
         let body = self.body(["krbtgt", &realm], Some(&client), now, entropy);
         let asked = request(0x6a, &data(2, encode(&sealed)), &encode(&body));
-        let reply: AsRep = rasn::der::decode(&ask(&asked, entropy)?).ok()?;
-        let session = session(&reply.0, &key, Usage::AS_REPLY, 25)?;
-        Some(Held {
+        let reply: AsRep = reply(ask(&asked, entropy))?;
+        let session = session(&reply.0, &self.key, Usage::AS_REPLY, 25);
+        let session = session.ok_or(NoTicket::NoAnswer)?;
+        Ok(Held {
             ticket: reply.0.ticket,
             session,
             client,
@@ -114,7 +174,7 @@ impl Host<'_> {
         RequestBody {
             options: KdcOptions(flags(0)),
             cname: client.cloned(),
-            realm: text(&self.domain.to_uppercase()),
+            realm: text(&self.realm),
             sname: Some(principal(2, &service)),
             from: None,
             till: time(WallTime(now.0.saturating_add(LIFE_MILLIS))),
@@ -162,6 +222,16 @@ impl Held {
             authenticator: seal(&authenticator, &self.session, usage, None, entropy),
         }
     }
+}
+
+/// The reply in an answer of the KDC.
+fn reply<T: rasn::Decode>(answer: Option<Vec<u8>>) -> Result<T, NoTicket> {
+    let answer = answer.filter(|it| der::is_shallow(it));
+    let answer = answer.ok_or(NoTicket::NoAnswer)?;
+    rasn::der::decode(&answer).map_err(|_| {
+        let error = rasn::der::decode::<KrbError>(&answer);
+        error.map_or(NoTicket::NoAnswer, |it| NoTicket::Refused(it.error_code))
+    })
 }
 
 fn data(kind: i32, value: Vec<u8>) -> Vec<PaData> {

@@ -116,7 +116,7 @@ pub(super) fn encode(id: u32, operation: ProtocolOp) -> Vec<u8> {
     encode_with(id, operation, None)
 }
 
-fn encode_with(id: u32, operation: ProtocolOp, control: Option<Control>) -> Vec<u8> {
+pub(super) fn encode_with(id: u32, operation: ProtocolOp, control: Option<Control>) -> Vec<u8> {
     let mut message = LdapMessage::new(id, operation);
     message.controls = control.map(|control| vec![control]);
     rasn::ber::encode(&message).expect("messages of our own hold nothing that BER cannot")

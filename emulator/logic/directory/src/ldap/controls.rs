@@ -9,7 +9,7 @@ const SHOW_DELETED: &str = "1.2.840.113556.1.4.417";
 const SHOW_RECYCLED: &str = "1.2.840.113556.1.4.2064";
 const EXTENDED_NAMES: &str = "1.2.840.113556.1.4.529";
 const PERMISSIVE: &str = "1.2.840.113556.1.4.1413";
-const TREE: &str = "1.2.840.113556.1.4.805";
+pub(super) const TREE: &str = "1.2.840.113556.1.4.805";
 const PAST_THE_END: &str = "1.2.840.113556.1.4.1948";
 const SEARCH_OPTIONS: &str = "1.2.840.113556.1.4.1340";
 /// The search option that makes one tree of all partitions (MS-ADTS 3.1.1.3.4.1.12).

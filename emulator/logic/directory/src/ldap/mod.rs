@@ -6,6 +6,7 @@
 
 mod answer;
 mod bind;
+pub(crate) mod client;
 mod connection;
 mod controls;
 mod entry;

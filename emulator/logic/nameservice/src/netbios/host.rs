@@ -79,7 +79,7 @@ struct Own {
 }
 
 /// A host's names.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Host {
     node_type: NodeType,
     port: u16,

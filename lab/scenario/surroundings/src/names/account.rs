@@ -8,7 +8,7 @@
 use base::{Feature, Generation, WallTime};
 use directory::Entropy;
 use directory::computer::{
-    Answer, Computer, Event, Kept, Next, PASSWORD_AGE, Role, Settings, execute, status,
+    Answer, Ask, Computer, Event, Kept, Next, PASSWORD_AGE, Role, Settings, status,
 };
 use directory::store::{Call, Caller, Guid, NewObject, Store};
 use file::model::Prestaged;
@@ -16,6 +16,7 @@ use top::restype::{NameAccount, NameEvent, NameSettings};
 
 use super::control::Deed;
 use super::record::Signer;
+use super::services::{ask_store, with_store};
 use super::{Clocks, Services, prestaged};
 
 /// The account of the cluster service of 2003.
@@ -26,7 +27,7 @@ const NORMAL_ACCOUNT: &str = "66048";
 const PASSWORD_CHANGED: u16 = 1636;
 
 /// The accounts as the cluster uses them.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Accounts {
     /// The cluster's name.
     pub(super) cluster: String,
@@ -48,16 +49,8 @@ pub(super) struct Lived {
     pub(super) failed: Option<Event>,
 }
 
-/// One life cycle under way: whose it is, and how the directory looks to whoever asks.
-struct Life<'a> {
-    caller: Caller,
-    clocks: Clocks,
-    /// Nobody answers.
-    is_silent: bool,
-    /// Another system answers to the name.
-    in_use: bool,
-    entropy: &'a mut dyn Entropy,
-}
+/// Who asks, or why nobody can, and the first step of a life cycle.
+type Begun = (Result<Caller, Event>, Next);
 
 impl Accounts {
     /// Who signs the registrations of the cluster's names, if it has a password.
@@ -116,38 +109,35 @@ impl Accounts {
         account: &NameAccount,
         at: &At,
     ) -> Lived {
-        let mut lived = None;
-        services.accounts(&mut |store, entropy| {
-            lived = Some(self.online_in(store, name, account, at, entropy));
+        self.set_up(services, at);
+        let lived = self.live(services, (name, account), at, |this, store, computer, _| {
+            let caller = this.asks_as(store, computer, at.clocks.directory);
+            Some((caller, computer.online()))
         });
-        lived.unwrap_or_else(|| Lived {
-            account: account.clone(),
-            failed: None,
-        })
+        lived.unwrap_or_else(|| Lived::unchanged(account))
     }
 
-    fn online_in(
+    /// Runs a life cycle of a name's object, if `begin` starts one.
+    fn live(
         &mut self,
-        store: &mut Store,
-        name: &str,
-        account: &NameAccount,
+        services: &mut dyn Services,
+        (name, account): (&str, &NameAccount),
         at: &At,
-        entropy: &mut dyn Entropy,
-    ) -> Lived {
-        if !at.is_silent {
-            self.set_up(store, at, entropy);
-        }
-        let kept = self.kept(name, account);
-        let mut computer = self.computer(store, name, kept);
-        let asked = self.asks_as(store, &computer, at.clocks.directory);
-        let first = computer.online();
-        let failed = match asked {
-            Ok(caller) => at.life(caller, entropy).play(store, &mut computer, first),
-            Err(event) => Some(event),
+        begin: impl FnOnce(&Self, &Store, &mut Computer, &mut dyn Entropy) -> Option<Begun>,
+    ) -> Option<Lived> {
+        let (begun, mut computer) = with_store(services, |store, entropy| {
+            let mut computer = self.computer(store, name, self.kept(name, account));
+            (begin(self, store, &mut computer, entropy), computer)
+        })?;
+        let failed = match begun? {
+            (Ok(caller), first) => at.play(services, &mut computer, first, |services, ask| {
+                services.ask(caller, ask, at.clocks)
+            }),
+            (Err(event), _) => Some(event),
         };
         self.remember(&computer);
-        let account = keep(store, computer.kept);
-        Lived { account, failed }
+        let account = with_store(services, |store, _| keep(store, computer.kept))?;
+        Some(Lived { account, failed })
     }
 
     /// What is known of the name's object: what the cluster database has, else what setup made.
@@ -163,51 +153,64 @@ impl Accounts {
         }
     }
 
-    /// Makes what there is before any name comes online: the CNO, or the service's account.
-    fn set_up(&mut self, store: &mut Store, at: &At, entropy: &mut dyn Entropy) {
-        if !self.generation.has(Feature::ClusterNameObject) {
-            if store.by_account(SERVICE_ACCOUNT).is_none() {
-                add_service_account(store, at.clocks.directory, entropy);
-            }
-            return;
-        }
-        if self.cluster_object.is_some() {
+    /// Makes what there is before any name comes online: the CNO, or the service's account. Setup
+    /// does not run on a node, so it calls the store on every backend.
+    pub(super) fn set_up(&mut self, services: &mut dyn Services, at: &At) {
+        if at.is_silent || self.cluster_object.is_some() {
             return;
         }
         let now = at.clocks.directory;
-        let staged = self.prestaged.iter().cloned();
-        let (own, others): (Vec<_>, Vec<_>) =
-            staged.partition(|it| it.name.eq_ignore_ascii_case(&self.cluster));
-        for own in &own {
-            prestaged::of_cluster(store, own, now, entropy);
-        }
-        let has_object = store.by_account(&format!("{}$", self.cluster)).is_some();
-        if has_object && own.is_empty() {
-            return;
-        }
-        let Some(administrator) = administrator(store) else {
+        let staged = with_store(services, |store, entropy| self.stage(store, now, entropy));
+        let Some((administrator, mut computer)) = staged.flatten() else {
             return;
         };
-        let mut computer = self.computer(store, &self.cluster, Kept::default());
-        let first = computer.online();
         // Setup runs on a computer whose clock is right.
-        let right = At {
-            clocks: Clocks {
-                node: at.clocks.directory,
-                ..at.clocks
-            },
-            ..*at
+        let clocks = Clocks {
+            node: now,
+            ..at.clocks
         };
-        let failed = right
-            .life(administrator, entropy)
-            .play(store, &mut computer, first);
+        let first = computer.online();
+        let failed = At { clocks, ..*at }.play(services, &mut computer, first, |services, ask| {
+            ask_store(services, administrator, ask, clocks)
+        });
         if let (None, Some(guid)) = (failed, computer.kept.guid) {
-            if !own.is_empty() {
-                prestaged::let_create(store, guid);
-            }
-            prestaged::of_others(store, guid, others.iter(), now, entropy);
+            with_store(services, |store, entropy| {
+                if self.prestaged.iter().any(|it| self.is_own(it)) {
+                    prestaged::let_create(store, guid);
+                }
+                let others = self.prestaged.iter().filter(|it| !self.is_own(it));
+                prestaged::of_others(store, guid, others, now, entropy);
+            });
             self.cluster_object = Some(computer.kept);
         }
+    }
+
+    fn is_own(&self, object: &Prestaged) -> bool {
+        object.name.eq_ignore_ascii_case(&self.cluster)
+    }
+
+    /// Makes what an administrator prepares; who then sets up the CNO, if one is to be set up.
+    fn stage(
+        &self,
+        store: &mut Store,
+        now: WallTime,
+        entropy: &mut dyn Entropy,
+    ) -> Option<(Caller, Computer)> {
+        if !self.generation.has(Feature::ClusterNameObject) {
+            if store.by_account(SERVICE_ACCOUNT).is_none() {
+                add_service_account(store, now, entropy);
+            }
+            return None;
+        }
+        match self.prestaged.iter().find(|it| self.is_own(it)) {
+            Some(own) => prestaged::of_cluster(store, own, now, entropy),
+            None if store.by_account(&format!("{}$", self.cluster)).is_some() => return None,
+            None => {}
+        }
+        Some((
+            administrator(store)?,
+            self.computer(store, &self.cluster, Kept::default()),
+        ))
     }
 
     /// Whose rights count for a name's object.
@@ -243,34 +246,27 @@ impl Accounts {
         at: &At,
         deed: Deed,
     ) -> Lived {
-        let mut lived = None;
-        services.accounts(&mut |store, entropy| {
-            let kept = self.kept(name, account);
-            let mut computer = self.computer(store, name, kept);
-            let by_administrator =
-                deed == Deed::Repair && computer.settings.role == Role::ClusterName;
-            let asked = match administrator(store).filter(|_| by_administrator) {
-                Some(administrator) => Ok(administrator),
-                None => self.asks_as(store, &computer, at.clocks.directory),
-            };
-            let first = match deed {
-                Deed::Repair => computer.repair(),
-                Deed::Reset => computer.reset_password(entropy),
-                Deed::Delete => computer.delete(false),
-                Deed::Disable => computer.delete(true),
-            };
-            let failed = match asked {
-                Ok(caller) => at.life(caller, entropy).play(store, &mut computer, first),
-                Err(event) => Some(event),
-            };
-            self.remember(&computer);
-            let account = keep(store, computer.kept);
-            lived = Some(Lived { account, failed });
-        });
-        lived.unwrap_or_else(|| Lived {
-            account: account.clone(),
-            failed: None,
-        })
+        let lived = self.live(
+            services,
+            (name, account),
+            at,
+            |this, store, computer, entropy| {
+                let by_administrator =
+                    deed == Deed::Repair && computer.settings.role == Role::ClusterName;
+                let caller = match administrator(store).filter(|_| by_administrator) {
+                    Some(administrator) => Ok(administrator),
+                    None => this.asks_as(store, computer, at.clocks.directory),
+                };
+                let first = match deed {
+                    Deed::Repair => computer.repair(),
+                    Deed::Reset => computer.reset_password(entropy),
+                    Deed::Delete => computer.delete(false),
+                    Deed::Disable => computer.delete(true),
+                };
+                Some((caller, first))
+            },
+        );
+        lived.unwrap_or_else(|| Lived::unchanged(account))
     }
 
     /// Renews the password of a name when it is old enough.
@@ -281,24 +277,23 @@ impl Accounts {
         account: &NameAccount,
         at: &At,
     ) -> Option<Lived> {
-        let mut lived = None;
-        services.accounts(&mut |store, entropy| {
-            let kept = self.kept(name, account);
-            let mut computer = self.computer(store, name, kept);
-            if computer.due().is_none_or(|due| due > at.clocks.node) {
-                return;
-            }
+        self.live(services, (name, account), at, |_, _, computer, entropy| {
+            computer.due().filter(|due| *due <= at.clocks.node)?;
             let caller = computer
                 .kept
                 .guid
                 .map_or(Caller::Anonymous, Caller::Account);
-            let first = computer.rotate(entropy);
-            let failed = at.life(caller, entropy).play(store, &mut computer, first);
-            self.remember(&computer);
-            let account = keep(store, computer.kept);
-            lived = Some(Lived { account, failed });
-        });
-        lived
+            Some((Ok(caller), computer.rotate(entropy)))
+        })
+    }
+}
+
+impl Lived {
+    fn unchanged(account: &NameAccount) -> Self {
+        Self {
+            account: account.clone(),
+            failed: None,
+        }
     }
 }
 
@@ -313,35 +308,28 @@ pub(super) struct At {
 }
 
 impl At {
-    fn life<'a>(&self, caller: Caller, entropy: &'a mut dyn Entropy) -> Life<'a> {
-        Life {
-            caller,
-            clocks: self.clocks,
-            is_silent: self.is_silent,
-            in_use: self.in_use,
-            entropy,
-        }
-    }
-}
-
-impl Life<'_> {
-    /// Asks the directory until the life cycle has come to its end.
-    fn play(&mut self, store: &mut Store, computer: &mut Computer, first: Next) -> Option<Event> {
-        let mut next = first;
+    /// Sends the requests of a life cycle until it has come to its end; why it has failed.
+    fn play(
+        &self,
+        services: &mut dyn Services,
+        computer: &mut Computer,
+        mut next: Next,
+        send: impl Fn(&mut dyn Services, &Ask) -> Answer,
+    ) -> Option<Event> {
         loop {
-            let ask = match next {
-                Next::Ask(ask) => ask,
+            let answer = match next {
+                Next::Ask(_) if self.is_silent => Answer::Refused(status::NO_SUCH_DOMAIN),
+                Next::Ask(ask) => send(services, &ask),
                 Next::Done => return None,
                 Next::Failed(event) => return Some(event),
             };
-            let now = self.clocks.directory;
-            let answer = if self.is_silent {
-                Answer::Refused(status::NO_SUCH_DOMAIN)
-            } else {
-                let mut call = Call::new(self.caller, now, self.entropy);
-                execute(store, &ask, self.clocks.node, &mut call)
-            };
-            next = computer.answered(answer, self.in_use, self.clocks.node, self.entropy);
+            let answered = with_store(services, |_, entropy| {
+                computer.answered(answer, self.in_use, self.clocks.node, entropy)
+            });
+            next = answered.unwrap_or(Next::Failed(Event::of_cluster_name(
+                status::NO_SUCH_DOMAIN,
+                true,
+            )));
         }
     }
 }

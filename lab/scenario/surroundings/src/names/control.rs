@@ -47,6 +47,9 @@ impl Names {
         let ResourceParameters::NetworkName { name, settings, .. } = parameters else {
             return Err(code::INVALID_FUNCTION);
         };
+        if let Some(finished) = self.finished.take() {
+            return finished;
+        }
         match code {
             GET_DNS_NAME => {
                 let whole = format!("{}.{}\0", name.to_lowercase(), self.domain);

@@ -10,6 +10,7 @@ mod control;
 mod controllers;
 mod fault;
 mod health;
+mod job;
 mod netbios;
 mod policy;
 mod prestaged;
@@ -24,11 +25,10 @@ use std::time::Duration;
 
 use base::{Feature, Generation, ResourceId, Timestamp, WallTime, code};
 use directory::store::AccountDamage;
-use file::model::{Directory, NetbiosMode};
+use file::model::Directory;
 use middle::database::Hive;
 use middle::settings::functional_level;
 use nameservice::dns::Updates;
-use nameservice::netbios::NodeType;
 use plan::Plan;
 use top::rcm::ResourceParameters;
 use top::restype::{NameEvent, NameReport, NameSettings};
@@ -36,8 +36,9 @@ use top::restype::{NameEvent, NameReport, NameSettings};
 pub use control::REPAIR_OBJECT;
 pub use controllers::Reach;
 pub use fault::{AccountFault, DirectoryFault};
-pub use policy::policy_of;
-pub use services::{HOST, Services};
+pub use job::{Done, Job, Task};
+pub use policy::{node_type, policy_of, updates_of};
+pub use services::{HOST, Services, with_store};
 
 use crate::FaultId;
 use crate::clock::{Clock, WALL_START};
@@ -135,6 +136,8 @@ pub struct Names {
     damage: Vec<(FaultId, AccountDamage)>,
     /// The lab has a directory that it may look at for days.
     is_declared: bool,
+    /// The result of a job, for the call that asks for it.
+    finished: Option<job::Finished>,
 }
 
 impl Default for Names {
@@ -160,6 +163,7 @@ impl Names {
             faults: Vec::new(),
             damage: Vec::new(),
             is_declared: false,
+            finished: None,
         }
     }
 
@@ -255,6 +259,9 @@ impl Names {
         else {
             return Outcome::default();
         };
+        if let Some(outcome) = self.take_outcome() {
+            return outcome;
+        }
         // It may have been made, or renamed, since the lab was planned.
         self.labels.insert(asker.resource, name.clone());
         let mut outcome = Outcome::default();
@@ -271,6 +278,9 @@ impl Names {
     /// What a name that is online does once a day: its records again, and a new password when the
     /// old one is due.
     pub(super) fn again(&mut self, asker: &Asker, parameters: &ResourceParameters) -> Outcome {
+        if let Some(outcome) = self.take_outcome() {
+            return outcome;
+        }
         let mut outcome = Outcome::default();
         if let ResourceParameters::NetworkName {
             name,
@@ -473,24 +483,4 @@ fn in_memory(directory: &Directory) -> Box<dyn Services> {
     let services = InMemory::new(domain, netbios, updates, WALL_START);
     services.accounts(&mut |store, _| store.policy = policy_of(directory));
     Box::new(services)
-}
-
-/// Who may register names with the name server of a lab.
-#[must_use]
-pub fn updates_of(directory: &Directory) -> Updates {
-    match directory.updates {
-        file::model::Updates::Any => Updates::Any,
-        file::model::Updates::Secure => Updates::Secure,
-        file::model::Updates::None => Updates::None,
-    }
-}
-
-/// How hosts make NetBIOS names known, if at all.
-fn node_type(mode: NetbiosMode) -> Option<fn(Ipv4Addr) -> NodeType> {
-    match mode {
-        NetbiosMode::None => None,
-        NetbiosMode::Broadcast => Some(|_| NodeType::Broadcast),
-        NetbiosMode::PointToPoint => Some(NodeType::PointToPoint),
-        NetbiosMode::Hybrid => Some(NodeType::Hybrid),
-    }
 }

@@ -45,7 +45,7 @@ pub(super) enum Registered {
 
 /// The hosts that have names, each at one address: names of several addresses are registered at the
 /// first that is online.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Netbios {
     node_type: fn(Ipv4Addr) -> NodeType,
     hosts: BTreeMap<Owner, (Host, Ipv4Addr)>,
@@ -136,6 +136,13 @@ impl Netbios {
         self.settle(&mut exchange);
     }
 
+    /// Takes over what a copy has made of one owner's names.
+    pub(super) fn adopt(&mut self, owner: Owner, mut copy: Self) {
+        self.hosts.remove(&owner);
+        self.hosts.extend(copy.hosts.remove_entry(&owner));
+        self.lives = copy.lives;
+    }
+
     /// A host is gone without a word.
     pub(super) fn forget(&mut self, owner: Owner) {
         self.hosts.remove(&owner);
@@ -215,6 +222,7 @@ impl Netbios {
                     self.deliver(exchange, sender, &packet.bytes, |it| it == *to.ip());
                 }
                 Destination::Network(..) => {
+                    exchange.services.broadcast(sender, &packet.bytes);
                     self.deliver(exchange, sender, &packet.bytes, |it| it != from);
                 }
             }

@@ -1,7 +1,11 @@
 //! From the lab file to the domain's policy.
 
+use std::net::Ipv4Addr;
+
 use directory::store::Policy;
-use file::model::Directory;
+use file::model::{Directory, NetbiosMode};
+use nameservice::dns::Updates;
+use nameservice::netbios::NodeType;
 
 /// What the domain of a lab allows, as the lab file describes it.
 #[must_use]
@@ -15,5 +19,26 @@ pub fn policy_of(directory: &Directory) -> Policy {
         clock_skew_millis: skew.unwrap_or(usual.clock_skew_millis),
         forest_level: directory.forest_level.forest_level(),
         ..usual
+    }
+}
+
+/// Who may register names with the name server of a lab.
+#[must_use]
+pub fn updates_of(directory: &Directory) -> Updates {
+    match directory.updates {
+        file::model::Updates::Any => Updates::Any,
+        file::model::Updates::Secure => Updates::Secure,
+        file::model::Updates::None => Updates::None,
+    }
+}
+
+/// How hosts make NetBIOS names known, if at all.
+#[must_use]
+pub fn node_type(mode: NetbiosMode) -> Option<fn(Ipv4Addr) -> NodeType> {
+    match mode {
+        NetbiosMode::None => None,
+        NetbiosMode::Broadcast => Some(|_| NodeType::Broadcast),
+        NetbiosMode::PointToPoint => Some(NodeType::PointToPoint),
+        NetbiosMode::Hybrid => Some(NodeType::Hybrid),
     }
 }

@@ -10,7 +10,6 @@ use std::net::IpAddr;
 use base::{WallTime, code};
 use directory::gss::Initiator;
 use directory::kerberos::client::Host;
-use directory::{Entropy, kerberos};
 use nameservice::GssContext;
 use nameservice::dns::client::{self, Signature};
 use nameservice::dns::{Name, Rtype, name};
@@ -202,21 +201,13 @@ impl Registration<'_> {
     /// Agrees on a key with the name server: a ticket for it, then its token.
     fn agree(&mut self) -> Option<Signature> {
         let signer = self.signer.take().filter(|_| !self.is_cut)?;
-        let (now, mut begun) = (self.now, None);
-        self.services.accounts(&mut |store, entropy| {
-            let server = store.domain().controller();
-            let mut ask = |asked: &[u8], entropy: &mut dyn Entropy| {
-                kerberos::answer(store, asked, kerberos::Transport::Stream, now, entropy)
-            };
-            let host = Host {
-                name: &signer.name,
-                domain: &signer.domain,
-                password: &signer.password,
-            };
-            let held = host.ticket(["DNS", &server], &mut ask, now, entropy);
-            begun = held.map(|held| Initiator::begin(&held, now, entropy));
-        });
-        let (context, token) = begun?;
+        let host = Host {
+            name: &signer.name,
+            domain: &signer.domain,
+            password: &signer.password,
+        };
+        let now = self.now;
+        let (context, token) = self.services.dns_context(host, now)?;
         let id = self.id.wrapping_add(2);
         let key = name(&format!("{id}.sig-{}.{}", signer.name, signer.domain)).ok()?;
         let mut send = |bytes: &[u8]| self.send(bytes);

@@ -6,13 +6,16 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddrV4};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use base::{Rng, Timestamp, WallTime};
-use directory::Entropy;
-use directory::gss::{Acceptor, Context, Step};
-use directory::store::{self, Store};
+use directory::computer::{Answer, Ask, execute, status};
+use directory::gss::{Acceptor, Context, Initiator, Step};
+use directory::kerberos::client::Host;
+use directory::store::{self, Call, Caller, Store};
+use directory::{Entropy, kerberos};
 use nameservice::dns::{self, Domain, Ports, Transport, Updates};
 use nameservice::netbios::{self, NetbiosName, Outgoing, Timing};
 use nameservice::{GssAcceptor, GssContext, GssStep};
 
+use super::Clocks;
 use crate::net::Station;
 
 /// The services of one domain.
@@ -34,6 +37,49 @@ pub trait Services: fmt::Debug + Send {
     /// Lets somebody act on the accounts; what that has changed is kept when this returns. Does
     /// nothing where the domain has no accounts.
     fn accounts(&self, act: &mut dyn FnMut(&mut Store, &mut dyn Entropy));
+    /// Carries out a request about a computer object with the rights of `caller`.
+    fn ask(&mut self, caller: Caller, ask: &Ask, clocks: Clocks) -> Answer {
+        ask_store(self, caller, ask, clocks)
+    }
+    /// Gets a computer a ticket for the name server; the context that it begins, and its token.
+    fn dns_context(&mut self, host: Host<'_>, now: WallTime) -> Option<(Initiator, Vec<u8>)> {
+        with_store(self, |store, entropy| {
+            let server = store.domain().controller();
+            let mut kdc = |asked: &[u8], entropy: &mut dyn Entropy| {
+                kerberos::answer(store, asked, kerberos::Transport::Stream, now, entropy)
+            };
+            let ticket = host
+                .account()
+                .ticket(["DNS", &server], &mut kdc, now, entropy);
+            Some(Initiator::begin(&ticket.ok()?, now, entropy))
+        })?
+    }
+    /// A host broadcasts a NetBIOS packet. Only services on real networks have to know.
+    fn broadcast(&mut self, _from: SocketAddrV4, _packet: &[u8]) {}
+}
+
+/// Acts on the accounts; nothing where the domain has none.
+pub fn with_store<T>(
+    services: &(impl Services + ?Sized),
+    act: impl FnOnce(&mut Store, &mut dyn Entropy) -> T,
+) -> Option<T> {
+    let (mut act, mut result) = (Some(act), None);
+    services.accounts(&mut |store, entropy| result = act.take().map(|it| it(store, entropy)));
+    result
+}
+
+/// Has the account store itself answer a request.
+pub(super) fn ask_store(
+    services: &(impl Services + ?Sized),
+    caller: Caller,
+    ask: &Ask,
+    clocks: Clocks,
+) -> Answer {
+    let answer = with_store(services, |store, entropy| {
+        let mut call = Call::new(caller, clocks.directory, entropy);
+        execute(store, ask, clocks.node, &mut call)
+    });
+    answer.unwrap_or(Answer::Refused(status::NO_SUCH_DOMAIN))
 }
 
 /// Where the domain controller of a simulated lab listens.

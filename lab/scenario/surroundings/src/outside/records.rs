@@ -7,10 +7,26 @@ use base::{NodeId, ResourceId};
 use top::rcm::ResourceParameters;
 
 use super::Outside;
-use crate::names::Clocks;
+use crate::names::{Clocks, Job, Services, Task};
 use crate::net::Networks;
 
 impl Outside {
+    /// A task of a name on a node as a job, which reaches the directory through `services`.
+    pub fn job(
+        &mut self,
+        (node, resource): (NodeId, ResourceId),
+        (name, task): (&ResourceParameters, Task),
+        (networks, clocks): (&Networks, Clocks),
+        services: Box<dyn Services>,
+    ) -> Job {
+        let name = match task {
+            Task::Online | Task::Offline => name.clone(),
+            Task::Again | Task::Control(..) => self.at_present(node, name).into_owned(),
+        };
+        let asker = self.asker(node, resource, &name, networks, clocks);
+        self.names.job(asker, (name, task), services)
+    }
+
     /// A name has come online.
     pub(super) fn follow_addresses(
         &mut self,

@@ -1,0 +1,170 @@
+//! What a network name does in the directory, as a job for another thread.
+//!
+//! Real packets take time, and a lab must not wait for them. A job runs the same code as the
+//! simulator on a copy of the state, with services that send packets. Its result is then handed to
+//! the call that would otherwise have done the work.
+
+use base::ResourceId;
+use directory::computer::Kept;
+use top::rcm::ResourceParameters;
+
+use super::netbios::Owner;
+use super::{Asker, DirectoryFault, Names, Outcome, Services};
+
+/// Numbers of DNS messages that are set aside for one job.
+const MESSAGE_IDS: u16 = 12;
+
+/// The output of a control code and what the host reports, or the error.
+pub(super) type Finished = Result<(Vec<u8>, Outcome), u32>;
+
+/// What a job does.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Task {
+    /// The name comes online.
+    Online,
+    /// It registers again, as it does once a day.
+    Again,
+    /// It goes offline in order.
+    Offline,
+    /// It carries out this control code with this input.
+    Control(u32, Vec<u8>),
+}
+
+/// A task of one name, ready to run.
+#[derive(Debug)]
+pub struct Job {
+    names: Names,
+    asker: Asker,
+    parameters: ResourceParameters,
+    task: Task,
+}
+
+/// A job that has run.
+#[derive(Debug)]
+pub struct Done {
+    names: Names,
+    resource: ResourceId,
+    /// The cluster's own object before the job.
+    cluster_object: Option<Kept>,
+    result: Finished,
+}
+
+impl Job {
+    /// Runs it to its end.
+    #[must_use]
+    pub fn run(mut self) -> Done {
+        let (names, asker, name) = (&mut self.names, &self.asker, &self.parameters);
+        let cluster_object = names.cluster_object().cloned();
+        let result = match &self.task {
+            Task::Online => Ok((Vec::new(), names.online(asker, name))),
+            Task::Again => Ok((Vec::new(), names.again(asker, name))),
+            Task::Offline => {
+                names.offline(asker, name);
+                Ok(Default::default())
+            }
+            Task::Control(code, input) => names.control(asker, name, *code, input),
+        };
+        Done {
+            names: self.names,
+            resource: self.asker.resource,
+            cluster_object,
+            result,
+        }
+    }
+}
+
+impl Names {
+    /// Whether NetBIOS packets for a name would get the answer that faults call for. The stranger
+    /// of `take-name` has no adapter to defend it with, and a server that is down costs no time.
+    #[must_use]
+    pub fn answers_netbios(&self, name: &str) -> bool {
+        let is_down = self
+            .faults
+            .iter()
+            .any(|it| it.1 == DirectoryFault::WinsDown);
+        !is_down && !self.netbios.as_ref().is_some_and(|it| it.is_taken(name))
+    }
+
+    /// A job that reaches the directory through `services`.
+    pub(crate) fn job(
+        &mut self,
+        asker: Asker,
+        (parameters, task): (ResourceParameters, Task),
+        services: Box<dyn Services>,
+    ) -> Job {
+        if let (Task::Online, ResourceParameters::NetworkName { name, settings, .. }) =
+            (&task, &parameters)
+        {
+            // Once for all names, not by several jobs at a time.
+            let at = self.at(&asker, name, settings);
+            if let Some(accounts) = self.accounts.as_mut().filter(|it| it.wants(settings)) {
+                accounts.set_up(self.services.as_mut(), &at);
+            }
+        }
+        let names = Self {
+            generation: self.generation,
+            accounts: self.accounts.clone(),
+            netbios: self.netbios.clone(),
+            labels: self.labels.clone(),
+            published: self.published.clone(),
+            seen: self.seen.clone(),
+            next_id: self.next_id,
+            faults: self.faults.clone(),
+            is_declared: self.is_declared,
+            ..Self::bare(&self.domain, services)
+        };
+        self.next_id = self.next_id.wrapping_add(MESSAGE_IDS);
+        Job {
+            names,
+            asker,
+            parameters,
+            task,
+        }
+    }
+
+    /// Takes over what a job has changed. Until [`Self::discard_result`], the next call for its
+    /// task returns its result.
+    pub fn finish(&mut self, done: Done) {
+        self.abandon(&done);
+        let Done {
+            mut names,
+            resource,
+            ..
+        } = done;
+        self.labels.extend(names.labels.remove_entry(&resource));
+        self.published.remove(&resource);
+        self.published
+            .extend(names.published.remove_entry(&resource));
+        if !names.seen.contains_key(&resource) {
+            self.seen.remove(&resource);
+        }
+        if let Some((netbios, copy)) = self.netbios.as_mut().zip(names.netbios) {
+            netbios.adopt(Owner::Resource(resource), copy);
+        }
+        self.finished = Some(done.result);
+    }
+
+    /// The host of a job is gone. A new password of the cluster's own object still counts.
+    pub fn abandon(&mut self, done: &Done) {
+        let now = done.names.cluster_object();
+        if let Some(accounts) = &mut self.accounts
+            && now != done.cluster_object.as_ref()
+        {
+            accounts.cluster_object = now.cloned();
+        }
+    }
+
+    /// The result of a job is of no more use.
+    pub fn discard_result(&mut self) {
+        self.finished = None;
+    }
+
+    /// The outcome of a job that has just finished.
+    pub(super) fn take_outcome(&mut self) -> Option<Outcome> {
+        Some(self.finished.take()?.ok()?.1)
+    }
+
+    fn cluster_object(&self) -> Option<&Kept> {
+        self.accounts.as_ref()?.cluster_object.as_ref()
+    }
+}

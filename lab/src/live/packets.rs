@@ -1,0 +1,235 @@
+//! The services of the directory as a node reaches them: by DNS, Kerberos, LDAP and NetBIOS packets
+//! from the network namespace of the calling thread (decision 0039).
+
+use std::io::{self, ErrorKind, Read, Write};
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, TcpStream, UdpSocket};
+use std::sync::Weak;
+use std::time::Duration;
+
+use base::{Timestamp, WallTime};
+use directory::Entropy;
+use directory::computer::{Answer, Ask, Remote, Wire};
+use directory::gss::Initiator;
+use directory::kerberos::client::{Account, Host};
+use directory::store::{Call, Caller, Store};
+use directoryd::{Random, wall_time};
+use nameservice::dns;
+use nameservice::netbios::{Destination, Outgoing, Timing};
+use surroundings::names::{Clocks, HOST, Services, with_store};
+
+use super::directory::{Running, password};
+
+/// How long a connection or an answer is waited for; unsourced.
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// The longest answer that is read, in bytes.
+const ANSWER_BYTES_MAX: usize = 64 << 10;
+/// How often a NetBIOS name server may ask a client to wait.
+const WAITS_MAX: usize = 3;
+/// The opcode of that request (RFC 1002 section 4.2.16).
+const WAIT: u8 = 7;
+
+/// What becomes of NetBIOS packets for the name server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Netbios {
+    /// They are sent, and the answer is waited for.
+    Answered,
+    /// They are only sent.
+    Sent,
+    /// Its handler takes them directly, because a fault decides the answer.
+    Handled,
+}
+
+/// The directory, seen from one node for one job.
+#[derive(Debug)]
+pub(super) struct Packets {
+    running: Running,
+    remote: Remote,
+    sockets: Sockets,
+    netbios: Netbios,
+}
+
+#[derive(Debug)]
+struct Sockets {
+    services: Vec<(&'static str, SocketAddr)>,
+    ldap: Option<TcpStream>,
+    /// Nothing more is sent once the resource host is gone, or a request has timed out.
+    host: Weak<()>,
+}
+
+impl Packets {
+    /// The directory of `domain` for a resource host that exists as long as `host` does.
+    pub(super) fn new(running: Running, domain: &str, netbios: Netbios, host: Weak<()>) -> Self {
+        Self {
+            remote: Remote::new(domain, &format!("{HOST}.{domain}")),
+            sockets: Sockets {
+                services: running.addresses(),
+                ldap: None,
+                host,
+            },
+            running,
+            netbios,
+        }
+    }
+
+    /// The credentials of a caller; none if its account cannot log on.
+    fn account(&self, caller: Caller) -> Option<Account> {
+        let Caller::Account(guid) = caller else {
+            return None;
+        };
+        with_store(&self.running, |store, entropy| {
+            let object = store.object(guid)?;
+            // The service account of 2003 gets its password when it first needs one.
+            if object.secrets().is_none() && !object.is("computer") {
+                let call = Call::new(Caller::System, wall_time(), entropy);
+                store.set_password(guid, &password().ok()?, &call).ok()?;
+            }
+            Account::of(store, guid, wall_time())
+        })?
+    }
+
+    fn ask_wins(&self, from: Ipv4Addr, packet: &[u8]) -> io::Result<Vec<u8>> {
+        // Port 137 is the agent's.
+        let socket = UdpSocket::bind((from, 0))?;
+        socket.connect(self.wins())?;
+        socket.send(packet)?;
+        let (mut answer, mut timeout) = (vec![0; ANSWER_BYTES_MAX], Timing::WINDOWS.unicast);
+        for _ in (0..=WAITS_MAX).filter(|_| self.netbios == Netbios::Answered) {
+            socket.set_read_timeout(Some(timeout))?;
+            let length = socket.recv(&mut answer)?;
+            if answer.get(2).is_none_or(|flags| flags >> 3 & 0xf != WAIT) {
+                answer.truncate(length);
+                return Ok(answer);
+            }
+            timeout = TIMEOUT;
+        }
+        Err(ErrorKind::TimedOut.into())
+    }
+}
+
+impl Services for Packets {
+    fn dns(&mut self, _now: WallTime, message: &[u8]) -> Option<Vec<u8>> {
+        self.sockets.exchange::<2>("dns", message)
+    }
+
+    fn netbios(&mut self, now: Timestamp, from: SocketAddrV4, packet: &[u8]) -> Vec<Outgoing> {
+        if self.netbios == Netbios::Handled {
+            return self.running.netbios(now, from, packet);
+        }
+        let to = Destination::Host(from);
+        let answer = self.ask_wins(*from.ip(), packet);
+        Vec::from_iter(answer.ok().map(|bytes| Outgoing { to, bytes }))
+    }
+
+    fn broadcast(&mut self, from: SocketAddrV4, packet: &[u8]) {
+        let _lost = UdpSocket::bind((*from.ip(), 0)).and_then(|socket| {
+            socket.set_broadcast(true)?;
+            socket.send_to(packet, (Ipv4Addr::BROADCAST, from.port()))
+        });
+    }
+
+    fn ask(&mut self, caller: Caller, ask: &Ask, clocks: Clocks) -> Answer {
+        let Some(account) = self.account(caller) else {
+            // A disabled or deleted CNO still has to find out what is wrong with it.
+            return self.running.ask(caller, ask, clocks);
+        };
+        // The KDC has this computer's clock, so a skew is shown by the node's time stamp.
+        let now = wall_time();
+        let stamp = now
+            .0
+            .saturating_add(clocks.node.0)
+            .saturating_sub(clocks.directory.0);
+        let times = (WallTime(stamp), now);
+        self.remote
+            .execute(&mut self.sockets, (&account, ask), times, &mut Random)
+    }
+
+    fn dns_context(&mut self, host: Host<'_>, _now: WallTime) -> Option<(Initiator, Vec<u8>)> {
+        let (server, now) = (format!("{HOST}.{}", host.domain), wall_time());
+        let mut kdc = |request: &[u8], _: &mut dyn Entropy| self.sockets.kerberos(request);
+        let ticket = host
+            .account()
+            .ticket(["DNS", &server], &mut kdc, now, &mut Random);
+        Some(Initiator::begin(&ticket.ok()?, now, &mut Random))
+    }
+
+    fn look_up(&self, question: &[u8]) -> Option<Vec<u8>> {
+        self.running.look_up(question)
+    }
+
+    fn set_dns_fault(&mut self, fault: Option<dns::Fault>) {
+        self.running.set_dns_fault(fault);
+    }
+
+    fn set_netbios_down(&mut self, is_down: bool) {
+        self.running.set_netbios_down(is_down);
+    }
+
+    fn wins(&self) -> SocketAddrV4 {
+        self.running.wins()
+    }
+
+    fn accounts(&self, act: &mut dyn FnMut(&mut Store, &mut dyn Entropy)) {
+        self.running.accounts(act);
+    }
+}
+
+impl Wire for Sockets {
+    fn kerberos(&mut self, request: &[u8]) -> Option<Vec<u8>> {
+        self.exchange::<4>("kerberos", request)
+    }
+
+    fn connect(&mut self) -> Option<()> {
+        self.ldap = self.attempt(|it| it.open("ldap"));
+        self.ldap.as_ref().map(drop)
+    }
+
+    fn ldap(&mut self, bytes: &[u8]) -> Option<Vec<u8>> {
+        let answer = self.attempt(|it| {
+            let mut stream = it.ldap.as_ref().ok_or(ErrorKind::NotConnected)?;
+            stream.write_all(bytes)?;
+            let mut answer = vec![0; ANSWER_BYTES_MAX];
+            let length = stream.read(&mut answer)?;
+            answer.truncate(length);
+            Ok(answer)
+        });
+        answer.filter(|it| !it.is_empty())
+    }
+}
+
+impl Sockets {
+    /// One request and its answer on a new connection, each after its length in `N` bytes.
+    fn exchange<const N: usize>(&mut self, service: &str, request: &[u8]) -> Option<Vec<u8>> {
+        self.attempt(|it| {
+            let mut stream = it.open(service)?;
+            let length = request.len().to_be_bytes();
+            stream.write_all(&[&length[length.len() - N..], request].concat())?;
+            let mut length = [0; N];
+            stream.read_exact(&mut length)?;
+            let length = length.iter().fold(0, |sum, it| sum << 8 | usize::from(*it));
+            let mut answer = vec![0; length.min(ANSWER_BYTES_MAX)];
+            stream.read_exact(&mut answer)?;
+            Ok(answer)
+        })
+    }
+
+    fn open(&self, service: &str) -> io::Result<TcpStream> {
+        let known = self.services.iter().find(|it| it.0 == service);
+        let stream = TcpStream::connect_timeout(&known.ok_or(ErrorKind::NotFound)?.1, TIMEOUT)?;
+        stream.set_nodelay(true)?;
+        stream.set_read_timeout(Some(TIMEOUT))?;
+        stream.set_write_timeout(Some(TIMEOUT))?;
+        Ok(stream)
+    }
+
+    fn attempt<T>(&mut self, request: impl FnOnce(&Self) -> io::Result<T>) -> Option<T> {
+        self.host.upgrade()?;
+        let result = request(self);
+        if let Err(error) = &result {
+            tracing::debug!("a request to the directory has failed: {error}");
+            if matches!(error.kind(), ErrorKind::TimedOut | ErrorKind::WouldBlock) {
+                self.host = Weak::new();
+            }
+        }
+        result.ok()
+    }
+}

@@ -1,0 +1,166 @@
+//! Network names of nodes with virtual NICs register from their own adapters.
+//!
+//! A request of a resource host becomes a job on a thread in the node's network namespace. The host
+//! waits for its answer and the lab goes on; when the job is done, the request is served as on any
+//! backend.
+
+use std::path::{Path, PathBuf};
+use std::sync::Weak;
+use std::thread;
+
+use base::{NetworkId, NodeId, ResourceId, code};
+use play::Breakable;
+use rhs::outside::ToLab;
+use surroundings::names::{Done, Job, Task};
+use surroundings::net::Station;
+use top::rcm::ResourceParameters;
+
+use super::Live;
+use super::directory::Running;
+use super::input::{ConnectionId, Input};
+use super::packets::{Netbios, Packets};
+
+/// A directory that answers on a machine of the lab.
+#[derive(Debug)]
+pub(super) struct Controller {
+    pub(super) running: Running,
+    pub(super) station: Station,
+    /// The network that it listens on.
+    pub(super) network: NetworkId,
+}
+
+/// The resource behind a connection.
+#[derive(Debug)]
+pub(super) struct Holder {
+    pub(super) node: NodeId,
+    pub(super) resource: ResourceId,
+    pub(super) serves: Option<ResourceParameters>,
+    /// Exists as long as the connection does.
+    pub(super) host: Weak<()>,
+}
+
+/// A job that is done, and the request that waits for it; none for the daily registration.
+#[derive(Debug)]
+pub(crate) struct Registered {
+    connection: ConnectionId,
+    request: Option<ToLab>,
+    /// Absent if the machine had lost its network.
+    done: Option<Done>,
+}
+
+impl Live {
+    /// Starts a job for a request, or without one for the daily registration. Returns whether the
+    /// request has to wait for it.
+    pub(super) fn send_packets(&mut self, id: ConnectionId, request: Option<&ToLab>) -> bool {
+        if self.controller.is_none() || request == Some(&ToLab::Works) {
+            return false;
+        }
+        let Some((job, network)) = self
+            .holder_of_connection(id)
+            .and_then(|it| self.job(&it, request))
+        else {
+            return false;
+        };
+        if request == Some(&ToLab::Release) {
+            // It waits for no answer, and has to be sent before the address goes.
+            if let Ok(Some(done)) = thread::spawn(move || run_in(&network, job)).join() {
+                self.outside.names_mut().finish(done);
+                self.outside.names_mut().discard_result();
+            }
+            return false;
+        }
+        let (inbox, request) = (self.sender.clone(), request.cloned());
+        thread::spawn(move || {
+            let done = run_in(&network, job);
+            let registered = Registered {
+                connection: id,
+                request,
+                done,
+            };
+            let _closing = inbox.send(Input::Registered(Box::new(registered)));
+        });
+        true
+    }
+
+    /// Serves the request that has waited for a job.
+    pub(super) fn registered(&mut self, registered: Registered) {
+        let Registered {
+            connection,
+            request,
+            done,
+        } = registered;
+        let Some(done) = done else {
+            return request.map_or((), |_| self.refuse(connection, code::NETWORK_NOT_AVAILABLE));
+        };
+        let holder = self.holder_of_connection(connection);
+        if holder.is_none_or(|it| request.is_none() && it.serves.is_none()) {
+            return self.outside.names_mut().abandon(&done);
+        }
+        self.outside.names_mut().finish(done);
+        match request {
+            Some(request) => self.answer(connection, request, self.clock.mono()),
+            None => self.register_again(connection),
+        }
+        self.outside.names_mut().discard_result();
+    }
+
+    fn job(&mut self, holder: &Holder, request: Option<&ToLab>) -> Option<(Job, PathBuf)> {
+        let serves = holder.serves.as_ref();
+        let (parameters, task) = match request {
+            None => (serves?, Task::Again),
+            Some(ToLab::Acquire(parameters)) => (parameters, Task::Online),
+            Some(ToLab::Release) => (serves?, Task::Offline),
+            Some(ToLab::Control {
+                code,
+                input,
+                parameters,
+            }) => (
+                serves.unwrap_or(parameters),
+                Task::Control(*code, input.clone()),
+            ),
+            Some(ToLab::Works | ToLab::Host { .. } | ToLab::Resource { .. }) => return None,
+        };
+        let ResourceParameters::NetworkName { name, .. } = parameters else {
+            return None;
+        };
+        let netbios = match task {
+            _ if !self.outside.names().answers_netbios(name) => Netbios::Handled,
+            Task::Offline => Netbios::Sent,
+            _ => Netbios::Answered,
+        };
+        let running = self.controller_for(holder.node)?.running.clone();
+        let domain = &self.plan.directory.as_ref()?.domain;
+        let services = Box::new(Packets::new(running, domain, netbios, holder.host.clone()));
+        let network = self.network_of(holder.node)?;
+        let (of, clocks) = ((holder.node, holder.resource), self.clocks());
+        let job = self
+            .outside
+            .job(of, (parameters, task), (&self.networks, clocks), services);
+        Some((job, network))
+    }
+
+    /// The controller, if packets of a node get to its address and back. Otherwise the model of the
+    /// networks decides at once, as in the simulator.
+    fn controller_for(&self, node: NodeId) -> Option<&Controller> {
+        let (controller, me) = (self.controller.as_ref()?, Station::from(node));
+        let networks = &self.networks;
+        let there = networks
+            .of(me)
+            .any(|it| networks.reaches(it, me, controller.station));
+        let back = networks.reaches(controller.network, controller.station, me);
+        (there && back).then_some(controller)
+    }
+
+    /// The network namespace of a member.
+    fn network_of(&self, node: NodeId) -> Option<PathBuf> {
+        let own = self.sockets_of(node.index())?.namespace;
+        own.or_else(|| self.seat(node)?.network())
+    }
+}
+
+/// Runs a job in a network namespace.
+fn run_in(network: &Path, job: Job) -> Option<Done> {
+    // Nothing may be sent from this computer's own network instead.
+    rhs::enter(network).ok()?;
+    Some(job.run())
+}
