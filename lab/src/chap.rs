@@ -6,7 +6,7 @@
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use plan::Plan;
 use scsi::iscsi::chap::Credentials;
@@ -20,18 +20,56 @@ const SECRET_CHARACTERS: usize = 16;
 /// 64 characters that need no quoting in a URL, in YAML or in a shell.
 const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._";
 const PREFIX: &str = "chap: ";
+/// The folder of external arrays, in a lab's folder.
+pub(crate) const EXTERNAL_FOLDER: &str = "external";
 
 /// Draws a secret and writes it to a new file, if an array requires CHAP.
 pub(crate) fn create(plan: &Plan, path: &Path) -> Result<(), LabError> {
     if !plan.arrays.iter().any(|array| array.chap) {
         return Ok(());
     }
-    let write = || {
-        let mut file = File::options();
-        let mut file = file.write(true).create_new(true).mode(0o600).open(path)?;
-        writeln!(file, "{PREFIX}{USER}:{}", secret()?)
-    };
-    write().map_err(LabError::path("write to", path))
+    let written = secret().and_then(|it| write(path, &format!("{PREFIX}{USER}:{it}\n")));
+    written.map_err(LabError::path("write to", path))
+}
+
+/// Writes a new file that only its owner can read.
+fn write(path: &Path, text: &str) -> io::Result<()> {
+    let mut file = File::options();
+    let mut file = file.write(true).create_new(true).mode(0o600).open(path)?;
+    file.write_all(text.as_bytes())
+}
+
+fn external_file(lab: &Path, array: &str) -> PathBuf {
+    lab.join(EXTERNAL_FOLDER).join(format!("{array}.chap"))
+}
+
+/// Stores the account at an external array in the folder of a lab.
+pub(crate) fn store_external(
+    lab: &Path,
+    array: &str,
+    account: &Credentials,
+) -> Result<(), LabError> {
+    let (path, text) = (
+        external_file(lab, array),
+        serde_json::json!([account.name, account.secret]),
+    );
+    write(&path, &text.to_string()).map_err(LabError::path("write to", &path))
+}
+
+/// The account at an external array, from the folder of a lab; none if the array needs none.
+///
+/// # Errors
+/// When its file cannot be read.
+pub fn read_external(lab: &Path, array: &str) -> Result<Option<Credentials>, LabError> {
+    let path = external_file(lab, array);
+    // The parser's error could quote the secret.
+    let parse =
+        |text: String| serde_json::from_str(&text).map_err(|_| io::ErrorKind::InvalidData.into());
+    match fs::read_to_string(&path).and_then(parse) {
+        Ok((name, secret)) => Ok(Some(Credentials { name, secret })),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(LabError::path("read", &path)(error)),
+    }
 }
 
 /// The user and the secret in a file with the line `chap: USER:SECRET`.

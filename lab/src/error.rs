@@ -32,6 +32,14 @@ pub enum LabError {
     /// Machines cannot have adapters of their own here.
     #[error("`expose: tun` is not available here: {0}")]
     NoAdapters(String),
+    /// An external array cannot or must not be used, or was not cleaned up.
+    #[error("external array `{array}`: {why}")]
+    External {
+        /// Its name in the lab.
+        array: String,
+        /// What is wrong.
+        why: String,
+    },
     /// No container engine answers.
     #[error(
         "no container engine answers, neither Docker nor Podman ({0}); \

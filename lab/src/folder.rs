@@ -83,6 +83,12 @@ impl LabFolder {
         self.path.join("chap.yaml")
     }
 
+    /// The CHAP accounts of external arrays, and the records of the LUNs that the lab uses there.
+    #[must_use]
+    pub fn external(&self) -> PathBuf {
+        self.path.join(crate::chap::EXTERNAL_FOLDER)
+    }
+
     /// The file that the lab's keeper has locked while it lives.
     #[must_use]
     pub fn lock(&self) -> PathBuf {

@@ -13,6 +13,7 @@ pub mod client;
 mod daemon;
 pub mod docker;
 mod error;
+mod external;
 mod folder;
 mod gate;
 mod hash;

@@ -154,4 +154,12 @@ pub(crate) trait Machines: Debug + Send {
     /// # Errors
     /// When the system gives no port for it.
     fn reach(&mut self, array: usize, listens: SocketAddr) -> Result<Reach, LabError>;
+
+    /// How an external target is reached that this computer finds at `portal`.
+    ///
+    /// # Errors
+    /// When the system gives no socket for it.
+    fn reach_external(&mut self, array: usize, portal: SocketAddr) -> Result<Reach, LabError> {
+        self.reach(array, portal)
+    }
 }

@@ -14,18 +14,19 @@ use crate::{LabError, LabFolder, Uid, docker, ledger};
 /// doing it once.
 ///
 /// # Errors
-/// When it has containers and their engine is not there; its folder stays then.
+/// When it has containers and their engine is not there; its folder stays then. Also when
+/// its keys cannot be removed from an external array.
 pub fn remove(folder: &LabFolder) -> Result<(), LabError> {
     if ledger::has_containers(&folder.ledger()) {
         docker::remove(folder.uid())?;
     }
-    remove_here(folder);
-    Ok(())
+    remove_here(folder)
 }
 
 /// Ends every process of a lab and removes its folder.
-fn remove_here(folder: &LabFolder) {
+fn remove_here(folder: &LabFolder) -> Result<(), LabError> {
     family::kill(family::LAB, folder.uid().as_str());
+    let released = crate::external::release(folder);
     for _again in 0..REMOVALS_MAX {
         // The keeper may still write down what it sees of the end.
         match fs::remove_dir_all(folder.path()) {
@@ -37,6 +38,7 @@ fn remove_here(folder: &LabFolder) {
         // Only when no other lab is in it.
         let _in_use = fs::remove_dir(root);
     }
+    released
 }
 
 /// How often a folder that is still written to is removed again.

@@ -29,8 +29,8 @@ pub struct NodeStart {
     pub control: PathBuf,
     /// Addresses of the targets, by array.
     pub portals: BTreeMap<String, SocketAddr>,
-    /// What it logs in with at arrays that require CHAP.
-    pub chap: Option<Credentials>,
+    /// What it logs in with, by array, at those that require CHAP.
+    pub chap: BTreeMap<String, Credentials>,
     /// The lab's socket for what resources serve.
     pub outside: Option<PathBuf>,
     /// The agent's socket for addresses, where the machine has adapters of its own.
@@ -112,7 +112,7 @@ impl NodeStart {
             folder: self.folder,
             fabric: self.fabric,
             control: self.control,
-            disks: disks(plan, &self.portals, self.chap.as_ref()),
+            disks: disks(plan, &self.portals, &self.chap),
             rhs,
             outside: self.outside,
             trace_frames: self.trace_frames,
@@ -127,14 +127,14 @@ impl NodeStart {
 fn disks(
     plan: &Plan,
     portals: &BTreeMap<String, SocketAddr>,
-    chap: Option<&Credentials>,
+    chap: &BTreeMap<String, Credentials>,
 ) -> BTreeMap<base::DiskId, DiskPath> {
     let path = |disk: &plan::Disk| {
         let array = plan.arrays.get(disk.array)?;
         let path = DiskPath {
             portal: *portals.get(&array.name)?,
-            target: iqn(&array.name),
-            credentials: chap.filter(|_| array.chap).cloned(),
+            target: iqn(array),
+            credentials: chap.get(&array.name).cloned(),
             lun: Lun(disk.lun),
         };
         Some((disk.id, path))

@@ -141,6 +141,7 @@ impl Shape {
         Array {
             name: "san".to_owned(),
             position: Position::default(),
+            external: None,
             portals: Vec::<Portal>::new(),
             reservations: ReservationSupport::Scsi3,
             chap: false,

@@ -100,6 +100,8 @@ pub(crate) struct Wishes {
     pub(crate) program: PathBuf,
     /// How many arrays there are.
     pub(crate) arrays: usize,
+    /// For each of them, whether its target is outside the lab.
+    pub(crate) external: Vec<bool>,
     /// Nodes have an adapter for each of their networks, and a virtual one.
     pub(crate) adapters: bool,
     /// The directory of the lab file, where machines have to see it.
@@ -233,6 +235,10 @@ impl Docker {
                 let reach = format!("{}={}", portal(array), socket(array));
                 words.extend(["--reach".to_owned(), reach]);
             }),
+            MachineId::Array(array) if self.wishes.external.get(array) == Some(&true) => {
+                let reach = format!("{}={}", portal(array), socket(array));
+                words.extend(["--reach".to_owned(), reach]);
+            }
             MachineId::Array(array) => {
                 let offer = format!("{}={}", socket(array), portal(array));
                 words.extend(["--offer".to_owned(), offer]);
@@ -376,6 +382,15 @@ impl Machines for Docker {
         self.portals.insert(array, from_here);
         Ok(Reach {
             from_nodes: listens,
+            from_here,
+        })
+    }
+
+    fn reach_external(&mut self, array: usize, from_here: SocketAddr) -> Result<Reach, LabError> {
+        let socket = portal_socket(&self.sockets, array);
+        relay::offer(&socket, from_here).map_err(LabError::path("listen at", &socket))?;
+        Ok(Reach {
+            from_nodes: portal(array),
             from_here,
         })
     }

@@ -169,6 +169,33 @@ impl Live {
         }
     }
 
+    /// Refuses a fault that needs the lab's own target, on an external array.
+    pub(super) fn refuse_on_external(&self, fault: Fault) -> Result<(), Unable> {
+        let place = match fault {
+            Fault::ArrayPower(place) => Some(place),
+            Fault::Storage(storage::Rule::Slow(disk, _) | storage::Rule::Full(disk))
+            | Fault::Preempt(_, disk)
+            | Fault::ClearReservations(disk)
+            | Fault::VolumeCorrupted(disk)
+            | Fault::RootCorrupted(disk)
+            | Fault::FirstFileCorrupted(_, disk) => self
+                .plan
+                .disks
+                .iter()
+                .find(|it| it.id == disk)
+                .map(|it| it.array),
+            _ => None,
+        };
+        let array = place.and_then(|it| self.plan.arrays.get(it));
+        match array.filter(|it| it.external.is_some()) {
+            Some(array) => Err(self.unable(&format!(
+                "inject this fault into external array `{}`",
+                array.name
+            ))),
+            None => Ok(()),
+        }
+    }
+
     fn intrude(&mut self, disk: DiskId, how: &str) -> Result<(), Unable> {
         let lun = self.targets.iter().find_map(|it| Some((it, it.lun(disk)?)));
         let Some((target, lun)) = lun else {

@@ -1,11 +1,11 @@
 //! Who holds the disks of an array, as its target knows it.
 //!
-//! The target is asked at its control socket. An initiator could not find out who holds a disk by
+//! The lab's own target is asked at its control socket. An initiator could not find out who holds a disk by
 //! RESERVE, as clusters of 2003 do.
 
 use std::collections::BTreeMap;
 use std::os::unix::net::UnixStream;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender};
 use std::thread;
 use std::time::Duration;
@@ -26,8 +26,7 @@ pub(super) const LOOK_MAX: Duration = Duration::from_millis(500);
 /// Reports changes of holders to the inbox: periodically, and for each sender that `asked` yields,
 /// which is then notified. Ends when `asked` is closed.
 pub(super) fn poll(
-    control: PathBuf,
-    disks: Vec<(DiskId, Lun)>,
+    mut holders: impl FnMut() -> Option<Vec<(DiskId, Option<NodeId>)>> + Send + 'static,
     asked: Receiver<Sender<()>>,
     inbox: Sender<Input>,
 ) {
@@ -38,7 +37,7 @@ pub(super) fn poll(
             if let Err(RecvTimeoutError::Disconnected) = asker {
                 return;
             }
-            for (disk, holder) in holders(&control, &disks).unwrap_or_default() {
+            for (disk, holder) in holders().unwrap_or_default() {
                 if known.insert(disk, holder) != Some(holder) {
                     let _closing = inbox.send(Input::Holder(disk, holder));
                 }
@@ -51,7 +50,10 @@ pub(super) fn poll(
 }
 
 /// The node that holds each disk; nothing when the target does not answer.
-fn holders(control: &Path, disks: &[(DiskId, Lun)]) -> Option<Vec<(DiskId, Option<NodeId>)>> {
+pub(super) fn at_control(
+    control: &Path,
+    disks: &[(DiskId, Lun)],
+) -> Option<Vec<(DiskId, Option<NodeId>)>> {
     let stream = UnixStream::connect(control).ok()?;
     let answer = request(stream, &[("show", "holders".to_owned())], LOOK_MAX).ok()?;
     let answer: Value = serde_json::from_str(&answer).ok()?;

@@ -65,7 +65,7 @@ use crate::ledger::{Deed, Ledger};
 use crate::local::Local;
 use crate::machine::{Machine, MachineId, Machines, Power, Wanted};
 use crate::part_logs::Cutter;
-use crate::{LabError, LabFolder};
+use crate::{LabError, LabFolder, external};
 
 pub(crate) use targets::iqn;
 use time::Later;
@@ -124,6 +124,9 @@ impl LiveOptions {
         self.expose_tun && self.backend == Backend::Docker
     }
 }
+
+/// The machine of an array, and its external target if it has one.
+type ArrayParts = (Box<dyn Machine>, Option<external::Array>);
 
 /// A lab on the wall clock.
 #[derive(Debug)]
@@ -212,6 +215,7 @@ impl Live {
     ) -> Result<Self, LabError> {
         let span = tracing::info_span!("lab", name = plan.lab, uid = %folder.uid()).entered();
         let (lock, mut ledger) = begin(&plan, text, &folder, gate)?;
+        let external = external::check(&plan, &folder, options.progress)?;
         if options.expose_tun {
             resolver::create(&plan, &folder)?;
         }
@@ -275,15 +279,20 @@ impl Live {
             is_kept: false,
             _span: span,
         };
-        lab.start_parts(arrays).map(|()| lab)
+        lab.start_parts(arrays.into_iter().zip(external).collect())
+            .map(|()| lab)
     }
 
     /// Starts what runs in the lab, with these machines for its arrays.
-    fn start_parts(&mut self, arrays: Vec<Box<dyn Machine>>) -> Result<(), LabError> {
+    fn start_parts(&mut self, arrays: Vec<ArrayParts>) -> Result<(), LabError> {
         self.start_nics()?;
         self.start_directory()?;
         self.start_targets(arrays)?;
         self.start_portals()?;
+        if self.plan.arrays.iter().any(|it| it.external.is_some()) {
+            // It needs the target's log of reservations.
+            self.checks.keep(&|name| name != "reservation");
+        }
         self.start_all()
     }
 
@@ -338,7 +347,7 @@ impl Live {
 
     /// The iSCSI name of a disk's target.
     pub(crate) fn target_name_of(&self, disk: &plan::Disk) -> Option<String> {
-        self.targets.get(disk.array).map(|it| iqn(it.name()))
+        self.plan.arrays.get(disk.array).map(iqn)
     }
 
     /// Ends everything but the nodes, and removes what the lab has made.
@@ -350,7 +359,7 @@ impl Live {
         crate::remove(&self.folder)
     }
 
-    fn start_targets(&mut self, machines: Vec<Box<dyn Machine>>) -> Result<(), LabError> {
+    fn start_targets(&mut self, machines: Vec<ArrayParts>) -> Result<(), LabError> {
         let lab = targets::Lab {
             plan: &self.plan,
             folder: &self.folder,
@@ -394,6 +403,7 @@ fn machines(
     let wishes = docker::Wishes {
         program,
         arrays: plan.arrays.len(),
+        external: plan.arrays.iter().map(|it| it.external.is_some()).collect(),
         adapters: options.expose_tun,
         lab_directory: plan.programs.lab_directory.clone(),
         progress: options.progress,

@@ -188,6 +188,7 @@ impl Stage for Live {
     }
 
     fn make(&mut self, id: FaultId, fault: Fault) -> Result<(), Unable> {
+        self.refuse_on_external(fault)?;
         self.break_it(id, fault)
     }
 

@@ -26,7 +26,7 @@ use super::input::Input;
 use super::time::Later;
 use crate::ledger::Deed;
 use crate::machine::{Machine, Machines, Part, Reach};
-use crate::{LabError, LabFolder, part_logs};
+use crate::{LabError, LabFolder, external, part_logs};
 
 /// How long a target may take to answer, and how long one that did not is left alone: whatever asks
 /// it is not at hand for anybody else meanwhile.
@@ -43,8 +43,6 @@ pub(crate) struct Target {
     name: String,
     machine: Box<dyn Machine>,
     control: PathBuf,
-    /// Where it listens on its machine.
-    listens: SocketAddr,
     reach: Reach,
     disks: Vec<(DiskId, Lun)>,
     /// Its cache is lost with its power.
@@ -59,8 +57,11 @@ pub(crate) struct Target {
 }
 
 /// The iSCSI name of an array.
-pub(crate) fn iqn(array: &str) -> String {
-    format!("iqn.2026-01.example.looksalive:{array}")
+pub(crate) fn iqn(array: &plan::Array) -> String {
+    match &array.external {
+        Some(external) => external.target.clone(),
+        None => format!("iqn.2026-01.example.looksalive:{}", array.name),
+    }
 }
 
 /// The lab that targets belong to.
@@ -106,14 +107,14 @@ impl Lab<'_> {
     }
 
     fn arguments(&self, place: usize, control: &Path, listen: SocketAddr) -> Vec<OsString> {
-        let name = self.array(place);
+        let (name, array) = (self.array(place), self.plan.arrays.get(place));
         let mut arguments: Vec<OsString> = vec![
             "target".into(),
             "--format".into(),
             "json".into(),
             "--log-reservations".into(),
             "--iqn".into(),
-            iqn(name).into(),
+            array.map(iqn).unwrap_or_default().into(),
             "--listen".into(),
             listen.to_string().into(),
             "--state".into(),
@@ -121,7 +122,6 @@ impl Lab<'_> {
             "--control".into(),
             control.into(),
         ];
-        let array = self.plan.arrays.get(place);
         let reservations = array.is_none_or(|it| it.reservations);
         for disk in self.plan.disks.iter().filter(|disk| disk.array == place) {
             arguments.extend(["--lun".into(), unit(disk, reservations).into()]);
@@ -134,11 +134,11 @@ impl Lab<'_> {
 }
 
 impl Target {
-    /// Starts the target of an array, and waits until it listens.
+    /// Starts the target of an array and waits until it listens, or formats an external one.
     pub(crate) fn start(
         lab: &Lab<'_>,
         place: usize,
-        mut machine: Box<dyn Machine>,
+        (mut machine, external): (Box<dyn Machine>, Option<external::Array>),
         machines: &mut dyn Machines,
     ) -> Result<Self, LabError> {
         let name = lab.array(place);
@@ -146,23 +146,33 @@ impl Target {
         let state = lab.folder.array(name);
         lay_out(lab.plan, place, &state).map_err(LabError::path("make disks in", &state))?;
         let control = lab.folder.part_socket(&format!("array-{place}"))?;
-        let listens = lab.run((place, 0), machine.as_mut(), &control, listens)?;
-        let listens = listens.recv_timeout(START_MAX).map_err(|_| {
-            machine.kill();
-            let what = format!("the target of array {name}");
-            LabError::process(&what, reason(&lab.log(place)))
-        })?;
-        let reach = machines.reach(place, listens)?;
         let here = lab.plan.disks.iter().filter(|disk| disk.array == place);
         let disks: Vec<(DiskId, Lun)> = here.map(|disk| (disk.id, Lun(disk.lun))).collect();
         let (looks, asked) = mpsc::channel();
-        holders::poll(control.clone(), disks.clone(), asked, lab.inbox.clone());
+        let reach = if let Some(array) = external {
+            array.format(lab.folder, |lun| disk_file(&state, lun))?;
+            holders::poll(array.holders(), asked, lab.inbox.clone());
+            machines.reach_external(place, array.portal())?
+        } else {
+            let listens = lab.run((place, 0), machine.as_mut(), &control, listens)?;
+            let listens = listens.recv_timeout(START_MAX).map_err(|_| {
+                machine.kill();
+                let what = format!("the target of array {name}");
+                LabError::process(&what, reason(&lab.log(place)))
+            })?;
+            let (control, disks) = (control.clone(), disks.clone());
+            holders::poll(
+                move || holders::at_control(&control, &disks),
+                asked,
+                lab.inbox.clone(),
+            );
+            machines.reach(place, listens)?
+        };
         let loss = lab.plan.arrays.get(place).and_then(|it| it.cache_loss);
         let target = Self {
             name: name.to_owned(),
             machine,
             control,
-            listens,
             reach,
             disks,
             loses_cache: loss == Some(CacheLoss::PowerOff),
@@ -188,7 +198,7 @@ impl Target {
     fn restart(&mut self, lab: &Lab<'_>, place: usize) -> Result<(), LabError> {
         let life = (place, self.life);
         let machine = self.machine.as_mut();
-        lab.run(life, machine, &self.control, self.listens)?;
+        lab.run(life, machine, &self.control, self.reach.from_nodes)?;
         Ok(())
     }
 

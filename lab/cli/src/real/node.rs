@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use base::{Generation, HaltReason, NodeSet, StartMode};
 use clap::{Args, ValueEnum};
 use lab::NodeStart;
 use plan::Plan;
+use scsi::iscsi::chap::Credentials;
 
 use crate::exit::Exit;
 use crate::{check, output};
@@ -131,6 +132,22 @@ fn mode(node: &Node, plan: &Plan) -> anyhow::Result<StartMode> {
     Ok(StartMode::ForceQuorum { nodes })
 }
 
+/// The CHAP account for each array that needs one. Those of external arrays are in the lab's folder,
+/// where the lab file is.
+fn accounts(node: &Node, plan: &Plan) -> anyhow::Result<BTreeMap<String, Credentials>> {
+    let own = node.chap_file.as_deref().map(lab::chap::read).transpose()?;
+    let folder = node.file.parent().unwrap_or(Path::new("."));
+    let mut accounts = BTreeMap::new();
+    for array in &plan.arrays {
+        let account = match array.external {
+            Some(_) => lab::chap::read_external(folder, &array.name)?,
+            None => own.clone().filter(|_| array.chap),
+        };
+        accounts.extend(account.map(|it| (array.name.clone(), it)));
+    }
+    Ok(accounts)
+}
+
 impl Node {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let Some(lab) = check::load(&self.file) else {
@@ -146,13 +163,14 @@ impl Node {
         }
         // Resource hosts may start in another directory.
         let absolute = |path: Option<PathBuf>| path.map(std::path::absolute).transpose();
+        let chap = accounts(&self, &plan)?;
         let start = NodeStart {
             name: self.name,
             folder: std::path::absolute(self.state)?,
             fabric: self.fabric,
             control: self.control,
             portals: self.portals.into_iter().collect::<BTreeMap<_, _>>(),
-            chap: self.chap_file.as_deref().map(lab::chap::read).transpose()?,
+            chap,
             outside: absolute(self.outside)?,
             adapters: absolute(self.adapters)?,
             namespace: absolute(self.namespace)?,

@@ -41,10 +41,12 @@ impl Checked {
         let has_cpu = lab.nodes.iter().any(|it| it.processors.is_some());
         let has_mtu = lab.networks.iter().any(|it| it.mtu.is_some());
         let has_source = lab.directory.as_ref().is_some_and(|it| it.time.is_some());
+        let has_external = lab.storage.iter().any(|it| it.external.is_some());
         let keys = [
             (backend == BackendKind::Local && has_cpu).then(|| "`cpu`".to_owned()),
             (is_live && has_mtu).then(|| "`mtu`".to_owned()),
             (is_live && has_source).then(|| "`directory.time.source`".to_owned()),
+            (!is_live && has_external).then(|| "`external`".to_owned()),
             (!is_live && lab.report.asks_for_capture).then(|| "`report.keep.pcap`".to_owned()),
         ];
         let (file, backend) = (self.source.name(), backend.label());

@@ -23,6 +23,9 @@ pub struct Array {
     pub chap: bool,
     /// When it loses what only its cache has; absent: as the backend has it.
     pub cache_loss: Option<model::CacheLoss>,
+    /// The target that stands in for the lab's own. The path of its secret is absolute if the lab
+    /// is in a file.
+    pub external: Option<model::External>,
 }
 
 /// A logical unit that every member sees.
@@ -88,15 +91,28 @@ pub(crate) fn arrays(lab: &Lab, names: &Names) -> Result<Vec<Array>, PlanError> 
             reservations: array.reservations == ReservationSupport::Scsi3,
             chap: array.chap,
             cache_loss: array.cache_loss,
+            external: array.external.clone().map(|it| located(it, lab)),
         })
     };
     lab.storage.iter().map(array).collect()
 }
 
+fn located(mut external: model::External, lab: &Lab) -> model::External {
+    if let Some((_, model::Secret::File(path))) = &mut external.chap
+        && let Some(directory) = &lab.file_directory
+    {
+        *path = directory.join(&path);
+    }
+    external
+}
+
 pub(crate) fn disks(lab: &Lab, names: &Names) -> Vec<Disk> {
     let mut disks = Vec::new();
     for (array, shelf) in lab.storage.iter().enumerate() {
-        for (lun, unit) in (0_u16..).zip(&shelf.luns) {
+        for (place, unit) in (0_u16..).zip(&shelf.luns) {
+            let numbers = shelf.external.as_ref().map(|it| &it.numbers);
+            let lun = numbers.and_then(|it| it.get(usize::from(place)).copied());
+            let lun = lun.unwrap_or(place);
             let reference = model::LunRef {
                 array: shelf.name.clone(),
                 lun: unit.name.clone(),

@@ -138,7 +138,8 @@ fn key_of(me: NodeId, incarnation: Incarnation) -> ReservationKey {
 }
 
 /// The node that a key belongs to, if it is one of a cluster's.
-fn node_of(key: ReservationKey) -> Option<NodeId> {
+#[must_use]
+pub fn node_of(key: ReservationKey) -> Option<NodeId> {
     let number = u8::try_from(key.value() >> 56).ok();
     let marked = key.value() & 0xffff_ffff == KEY_MARK;
     number.filter(|_| marked).and_then(NodeId::new)

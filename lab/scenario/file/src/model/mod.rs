@@ -53,8 +53,8 @@ pub use scenario::{
 };
 pub use selector::{NicSelector, Selector};
 pub use storage::{
-    Array, BlockSize, CacheLoss, Endpoint, EndpointHost, EndpointKind, Lun, LunFormat, LunRef,
-    Portal, ReservationSupport,
+    Array, BlockSize, CacheLoss, Endpoint, EndpointHost, EndpointKind, External, Lun, LunFormat,
+    LunRef, Overwrite, Portal, ReservationSupport, Secret,
 };
 pub use workload::{Verify, Workload, WorkloadKind};
 

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::net::Ipv4Addr;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::position::Position;
@@ -24,8 +25,44 @@ pub struct Array {
     /// When it loses writes that it has acknowledged and only its cache has; absent: as the backend
     /// has it.
     pub cache_loss: Option<CacheLoss>,
-    /// Its logical units, in file order; the number of a unit is its place in this list.
+    /// Its logical units, in file order; the number of a unit is its place in this list, unless
+    /// the array is external.
     pub luns: Vec<Lun>,
+    /// The target that stands in for the lab's own on the backends with a real one.
+    pub external: Option<External>,
+}
+
+/// An iSCSI target outside the lab.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct External {
+    /// `HOST:PORT`.
+    pub portal: String,
+    /// Its iSCSI name.
+    pub target: String,
+    /// The CHAP user, and where its secret is.
+    pub chap: Option<(String, Secret)>,
+    /// What the lab may destroy there.
+    pub overwrite: Vec<Overwrite>,
+    /// The LUN of each of the array's logical units, in file order.
+    pub numbers: Vec<u16>,
+}
+
+/// Where a secret is.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Secret {
+    /// In a file; a relative path starts at the lab file's directory.
+    File(PathBuf),
+    /// In an environment variable.
+    Variable(String),
+}
+
+/// What a lab may destroy on an external logical unit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Overwrite {
+    /// What is stored on it.
+    Data,
+    /// Its reservation and registered keys.
+    Keys,
 }
 
 /// One way into an array.

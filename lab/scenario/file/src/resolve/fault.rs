@@ -28,6 +28,7 @@ pub(crate) fn resolve(
 ) -> Option<Fault> {
     check_target(spec, decoder)?;
     let kind = kind(spec, cx, decoder)?;
+    super::external::check_fault(&kind, spec.span, cx.lab, decoder);
     if let (Some(time), Some(what)) = (&spec.r#for, stays(&kind)) {
         let message = format!("{what} does not heal by itself: leave `for` out");
         decoder.sink.error(Rule::BadFault, time.span, message);

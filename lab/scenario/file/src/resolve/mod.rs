@@ -12,6 +12,7 @@ mod cluster;
 mod controllers;
 mod directory;
 mod expectation;
+mod external;
 mod fault;
 mod group;
 mod impairment;

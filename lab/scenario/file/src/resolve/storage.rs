@@ -59,7 +59,8 @@ fn array(
         name: entry.name.clone(),
         position: decoder.position(entry.span),
         luns,
-        chap: spec.chap.as_ref().map_or(chap_by_default, |it| it.value),
+        external: super::external::resolve(spec, decoder),
+        chap: spec.external.is_none() && spec.chap.as_ref().map_or(chap_by_default, |it| it.value),
         cache_loss: cache_loss(spec, decoder),
         reservations: spec
             .reservations

@@ -61,7 +61,7 @@ pub(crate) use selector::{
     GroupsSpec, SelectorSpec, is_word as is_selector, parse as selector_word,
 };
 pub(crate) use services::{BuiltInService, ServicesSpec};
-pub(crate) use storage::{ArraySpec, EndpointSpec, EndpointWord};
+pub(crate) use storage::{ArraySpec, EndpointSpec, EndpointWord, ExternalChapSpec};
 pub(crate) use subject::SubjectFile;
 pub(crate) use words::{
     DirectoryWord, InvariantSet, ModelWord, MonitorWord, PublishWord, UpdatesWord,

@@ -9,10 +9,11 @@ use serde_json::json;
 
 use super::decode::{Decode, Decoder, to_schema};
 use super::macros::{record, words};
+use super::number::Natural;
 use super::plain::{Name, Text};
 use super::quantity::ByteSize;
-use super::{At, Named};
-use crate::model::{BlockSize, CacheLoss, LunFormat, ReservationSupport};
+use super::{At, Named, OneOrMany};
+use crate::model::{BlockSize, CacheLoss, LunFormat, Overwrite, ReservationSupport};
 use crate::yaml::{Node, Value};
 
 /// How an array is reached.
@@ -44,8 +45,48 @@ record! {
         optional chap: At<bool>,
         /// Its write cache.
         optional cache: CacheSpec,
+        /// An iSCSI target of your own that stands in for the lab's on `local` and `docker`.
+        optional external: ExternalSpec,
         /// Its logical units: a size, or more about them.
         required luns: Named<LunSpec>,
+    }
+    later {}
+}
+
+record! {
+    /// An iSCSI target outside the lab. The lab formats the logical units that the file lists.
+    ExternalSpec {
+        /// Where this computer reaches it: `HOST:PORT`.
+        required portal: At<Text>,
+        /// Its iSCSI name.
+        required target: At<Text>,
+        /// What initiators log in with.
+        optional chap: ExternalChapSpec,
+        /// What the lab may destroy on its logical units; left out: a unit that holds data or
+        /// reservation keys is refused.
+        optional overwrite: OneOrMany<At<Overwrite>>,
+    }
+    later {}
+}
+
+record! {
+    /// The CHAP account at an external target. The secret is never in the lab file.
+    ExternalChapSpec {
+        /// The user.
+        required user: At<Text>,
+        /// A file that holds the secret, by its path from the lab file.
+        optional secret_file: At<Text>,
+        /// An environment variable that holds the secret.
+        optional secret_env: At<Text>,
+    }
+    later {}
+}
+
+words! {
+    /// What a lab may destroy on an external logical unit.
+    Overwrite {
+        "data" => Self::Data, "Whatever is stored on it.";
+        "keys" => Self::Keys, "Its reservation and all keys, even those of a running cluster.";
     }
     later {}
 }
@@ -87,6 +128,8 @@ record! {
     LunMap {
         /// Its size.
         required size: At<ByteSize>,
+        /// Its LUN at an `external` target.
+        optional number: At<Natural>,
         /// Its sector sizes; default 512e.
         optional block: BlockWord,
         /// What it is formatted with.
@@ -119,6 +162,7 @@ impl JsonSchema for BlockWord {
 #[derive(Debug, Clone)]
 pub(crate) struct LunSpec {
     pub(crate) size: Option<At<ByteSize>>,
+    pub(crate) number: Option<At<Natural>>,
     pub(crate) block: Option<At<BlockSize>>,
     pub(crate) format: Option<At<LunFormat>>,
 }
@@ -128,6 +172,7 @@ impl Decode for LunSpec {
         if let Value::Scalar { .. } = node.value {
             return Some(Self {
                 size: At::decode(node, decoder),
+                number: None,
                 block: None,
                 format: None,
             });
@@ -135,6 +180,7 @@ impl Decode for LunSpec {
         let map = LunMap::decode(node, decoder)?;
         Some(Self {
             size: map.size,
+            number: map.number,
             block: map.block.map(|word| word.0),
             format: map.format,
         })

@@ -1,0 +1,229 @@
+//! External iSCSI arrays: checked before anything starts, formatted, watched, and left without the
+//! lab's reservation keys.
+//!
+//! Each LUN that a lab has claimed has a record in its folder, so that `gc` removes the keys of a
+//! lab that was killed.
+
+mod session;
+mod unit;
+
+use std::fs::{self, File};
+use std::net::{SocketAddr, ToSocketAddrs};
+use std::path::{Path, PathBuf};
+use std::{env, io};
+
+use base::{DiskFence, DiskId, NodeId};
+use bottom::clusdisk;
+use file::model::{External, Secret};
+use plan::Plan;
+use scsi::Lun;
+use scsi::iscsi::chap::Credentials;
+use serde::{Deserialize, Serialize};
+
+use crate::hash::hash;
+use crate::{LabError, LabFolder, chap};
+use session::{Login, Session};
+use unit::Unit;
+
+/// An external array whose LUNs the lab may use.
+#[derive(Clone, Debug)]
+pub(crate) struct Array {
+    name: String,
+    login: Login,
+    external: External,
+    disks: Vec<plan::Disk>,
+}
+
+/// The record of a LUN that a lab uses.
+#[derive(Debug, Serialize, Deserialize)]
+struct Claim {
+    array: String,
+    portal: SocketAddr,
+    target: String,
+    lun: u16,
+}
+
+/// Checks every LUN of a lab's external arrays, and writes nothing to any. Returns an entry for each
+/// array of the plan, which is empty for the lab's own.
+pub(crate) fn check(
+    plan: &Plan,
+    folder: &LabFolder,
+    progress: fn(&str),
+) -> Result<Vec<Option<Array>>, LabError> {
+    let checked = |(place, array): (usize, &plan::Array)| {
+        let Some(external) = &array.external else {
+            return Ok(None);
+        };
+        progress(&format!(
+            "checking the LUNs of external array {}",
+            array.name
+        ));
+        let found =
+            Array::check(plan, place, &array.name, external).map_err(failed(&array.name))?;
+        found.store_account(folder)?;
+        Ok(Some(found))
+    };
+    plan.arrays.iter().enumerate().map(checked).collect()
+}
+
+/// Removes the nodes' keys from the LUNs that a lab has claimed. Its nodes must have ended.
+pub(crate) fn release(folder: &LabFolder) -> Result<(), LabError> {
+    let entries = fs::read_dir(folder.external())
+        .into_iter()
+        .flatten()
+        .flatten();
+    let claims =
+        entries.filter_map(|it| serde_json::from_slice::<Claim>(&fs::read(it.path()).ok()?).ok());
+    let released: Vec<_> = claims.map(|it| it.release(folder)).collect();
+    released.into_iter().collect()
+}
+
+impl Array {
+    fn check(plan: &Plan, place: usize, name: &str, external: &External) -> Result<Self, String> {
+        if plan.defaults.disk_fence != DiskFence::PersistentReservation {
+            let why = "this generation fences disks by RESERVE and resets, and who holds those can \
+                       be seen only on the lab's own target";
+            return Err(why.to_owned());
+        }
+        let disks = plan.disks.iter().filter(|it| it.array == place);
+        let array = Self {
+            name: name.to_owned(),
+            login: login(external)?,
+            external: external.clone(),
+            disks: disks.cloned().collect(),
+        };
+        array.each_unit(|it| it.check())?;
+        Ok(array)
+    }
+
+    /// Where its target listens.
+    pub(crate) fn portal(&self) -> SocketAddr {
+        self.login.portal
+    }
+
+    /// Claims its LUNs and writes to each the image at `image_of` its number, which is then
+    /// removed.
+    pub(crate) fn format(
+        &self,
+        folder: &LabFolder,
+        image_of: impl Fn(u16) -> PathBuf,
+    ) -> Result<(), LabError> {
+        self.disks
+            .iter()
+            .try_for_each(|it| self.claim(folder, it.lun))?;
+        let written = self.each_unit(|unit| {
+            let path = image_of(unit.disk.lun);
+            let image = File::open(&path).and_then(|it| fs::remove_file(&path).map(|()| it));
+            unit.write_image(&image.map_err(|why| format!("{}: {why}", path.display()))?)
+        });
+        written.map_err(failed(&self.name))
+    }
+
+    /// A function that asks the target which node holds each disk; nothing when it does not answer.
+    pub(crate) fn holders(&self) -> impl FnMut() -> Option<Vec<(DiskId, Option<NodeId>)>> + use<> {
+        let (array, mut kept) = (self.clone(), None);
+        move || {
+            let mut session = kept.take().or_else(|| Session::open(&array.login).ok())?;
+            let holder = |disk: &plan::Disk| {
+                let key = session.holder(Lun(disk.lun)).ok()?;
+                Some((disk.id, key.and_then(clusdisk::node_of)))
+            };
+            let holders = array.disks.iter().map(holder).collect::<Option<_>>()?;
+            kept = Some(session);
+            Some(holders)
+        }
+    }
+
+    fn each_unit(&self, act: impl Fn(&mut Unit<'_>) -> Result<(), String>) -> Result<(), String> {
+        let mut session = Session::open(&self.login)?;
+        let overwrite = &self.external.overwrite;
+        let done = self.disks.iter().try_for_each(|disk| {
+            act(&mut Unit {
+                session: &mut session,
+                disk,
+                overwrite,
+            })
+        });
+        session.close();
+        done
+    }
+
+    fn store_account(&self, folder: &LabFolder) -> Result<(), LabError> {
+        let path = folder.external();
+        fs::create_dir_all(&path).map_err(LabError::path("make", &path))?;
+        let account = self.login.credentials.as_ref();
+        account.map_or(Ok(()), |it| {
+            chap::store_external(folder.path(), &self.name, it)
+        })
+    }
+
+    fn claim(&self, folder: &LabFolder, lun: u16) -> Result<(), LabError> {
+        let Login { portal, target, .. } = self.login.clone();
+        let name = format!("{}.json", hash(format!("{target}/{lun}").as_bytes()));
+        // The clean-up of an earlier lab must not take this one's keys for its own.
+        for other in LabFolder::all(folder.path().parent().unwrap_or(Path::new("."))) {
+            let _absent = fs::remove_file(other.external().join(&name));
+        }
+        let (array, path) = (self.name.clone(), folder.external().join(name));
+        let record = serde_json::to_vec(&Claim {
+            array,
+            portal,
+            target,
+            lun,
+        })
+        .map_err(io::Error::from);
+        let written = record.and_then(|it| fs::write(&path, it));
+        written.map_err(LabError::path("write to", &path))
+    }
+}
+
+impl Claim {
+    fn release(self, folder: &LabFolder) -> Result<(), LabError> {
+        let login = Login {
+            credentials: chap::read_external(folder.path(), &self.array)?,
+            portal: self.portal,
+            target: self.target,
+        };
+        let released = Session::open(&login).and_then(|mut session| {
+            let removed = session.remove_keys(Lun(self.lun), |it| clusdisk::node_of(it).is_some());
+            session.close();
+            removed
+        });
+        let left = |why| format!("the lab's keys may be left on LUN {}: {why}", self.lun);
+        released.map_err(left).map_err(failed(&self.array))
+    }
+}
+
+fn login(external: &External) -> Result<Login, String> {
+    let portal = &external.portal;
+    let found = portal
+        .to_socket_addrs()
+        .and_then(|mut it| it.next().ok_or(io::ErrorKind::NotFound.into()));
+    let account = |(name, place): &(String, Secret)| {
+        let name = name.clone();
+        secret(place).map(|secret| Credentials { name, secret })
+    };
+    Ok(Login {
+        portal: found.map_err(|why| format!("cannot resolve {portal}: {why}"))?,
+        target: external.target.clone(),
+        credentials: external.chap.as_ref().map(account).transpose()?,
+    })
+}
+
+fn secret(place: &Secret) -> Result<String, String> {
+    let text = match place {
+        Secret::File(path) => fs::read_to_string(path)
+            .map_err(|why| format!("cannot read the CHAP secret from {}: {why}", path.display())),
+        // The error of a value that is not UTF-8 would quote it.
+        Secret::Variable(name) => env::var(name)
+            .map_err(|_| format!("set the environment variable {name} to the CHAP secret")),
+    };
+    Ok(text?.trim_end_matches(['\r', '\n']).to_owned())
+}
+
+fn failed(array: &str) -> impl Fn(String) -> LabError {
+    move |why| LabError::External {
+        array: array.to_owned(),
+        why,
+    }
+}

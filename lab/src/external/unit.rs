@@ -1,0 +1,148 @@
+//! The contents of an external LUN: whether the lab may use it, and writing the lab's image to it.
+
+use std::fs::File;
+use std::os::unix::fs::FileExt;
+
+use file::model::Overwrite;
+use scsi::{Capacity, Command, Lun};
+
+use super::session::Session;
+
+/// What is read or written at once, in bytes; few targets have a lower limit.
+const CHUNK_BYTES: u32 = 256 << 10;
+
+/// A disk of the lab at its external target. Errors are sentences for the user.
+pub(super) struct Unit<'a> {
+    pub(super) session: &'a mut Session,
+    pub(super) disk: &'a plan::Disk,
+    pub(super) overwrite: &'a [Overwrite],
+}
+
+impl Unit<'_> {
+    /// Refuses a LUN that is not the one described, or holds what the lab may not destroy. Only
+    /// reads.
+    pub(super) fn check(&mut self) -> Result<(), String> {
+        let lun = self.disk.lun;
+        self.check_size()?;
+        let keys = self.session.keys(Lun(lun))?;
+        if !keys.is_empty() && !self.overwrite.contains(&Overwrite::Keys) {
+            let keys: Vec<String> = keys
+                .iter()
+                .map(|it| format!("{:#018x}", it.value()))
+                .collect();
+            return Err(format!(
+                "LUN {lun} has reservation keys ({}), so a cluster may be using it; to remove \
+                 them, add `keys` to `overwrite`",
+                keys.join(", ")
+            ));
+        }
+        if self.overwrite.contains(&Overwrite::Data) {
+            return Ok(());
+        }
+        self.first_data()?.map_or(Ok(()), |offset| {
+            Err(format!(
+                "LUN {lun} holds data at byte {offset}; to erase it, add `data` to `overwrite`"
+            ))
+        })
+    }
+
+    /// Makes the LUN equal to an image of its size.
+    pub(super) fn write_image(&mut self, image: &File) -> Result<(), String> {
+        let lun = Lun(self.disk.lun);
+        if self.overwrite.contains(&Overwrite::Keys) {
+            self.session.remove_keys(lun, |_| true)?;
+        }
+        for (lba, blocks) in self.chunks() {
+            let mut data = self.zeros(blocks);
+            let read = image.read_exact_at(&mut data, self.offset(lba));
+            read.map_err(|why| format!("cannot read the image of LUN {}: {why}", lun.0))?;
+            // Otherwise it was found empty. What is equal is not written, so a thin LUN stays thin.
+            let present = match self.overwrite.contains(&Overwrite::Data) {
+                true => self.read(lba, blocks)?,
+                false => self.zeros(blocks),
+            };
+            if data != present {
+                let write = Command::Write {
+                    lba,
+                    blocks,
+                    data,
+                    fua: false,
+                };
+                self.session.execute(lun, "write to", &write)?;
+            }
+        }
+        self.session
+            .execute(lun, "flush", &Command::SynchronizeCache)
+            .map(drop)
+    }
+
+    fn check_size(&mut self) -> Result<(), String> {
+        let plan::Disk {
+            lun,
+            blocks,
+            block_bytes,
+            ..
+        } = *self.disk;
+        let data = self
+            .session
+            .execute(Lun(lun), "read the size of", &Command::ReadCapacity16)?;
+        let found = Capacity::parse(&data).map_err(|why| why.to_string())?;
+        if found
+            == (Capacity {
+                blocks,
+                block_bytes,
+            })
+        {
+            return Ok(());
+        }
+        Err(format!(
+            "LUN {lun} has {} bytes in blocks of {}, and the lab file says {} in blocks of \
+             {block_bytes}; check its `number`, `size` and `block`",
+            found.blocks.saturating_mul(found.block_bytes.into()),
+            found.block_bytes,
+            self.offset(blocks),
+        ))
+    }
+
+    /// The offset of the first byte that is not zero.
+    fn first_data(&mut self) -> Result<Option<u64>, String> {
+        for (lba, blocks) in self.chunks() {
+            let data = self.read(lba, blocks)?;
+            if data != self.zeros(blocks) {
+                let within = data.iter().position(|it| *it != 0).unwrap_or(data.len());
+                return Ok(Some(self.offset(lba) + within as u64));
+            }
+        }
+        Ok(None)
+    }
+
+    fn read(&mut self, lba: u64, blocks: u32) -> Result<Vec<u8>, String> {
+        let block_bytes = self.disk.block_bytes;
+        let read = Command::Read {
+            lba,
+            blocks,
+            block_bytes,
+        };
+        self.session.execute(Lun(self.disk.lun), "read", &read)
+    }
+
+    /// The whole LUN in pieces: first block and number of blocks.
+    fn chunks(&self) -> impl Iterator<Item = (u64, u32)> + use<> {
+        let (all, most) = (self.disk.blocks, CHUNK_BYTES / self.disk.block_bytes);
+        let piece = move |lba| {
+            (
+                lba,
+                u32::try_from(all - lba).map_or(most, |it| it.min(most)),
+            )
+        };
+        (0..all).step_by(most as usize).map(piece)
+    }
+
+    fn zeros(&self, blocks: u32) -> Vec<u8> {
+        vec![0; (blocks * self.disk.block_bytes) as usize]
+    }
+
+    fn offset(&self, lba: u64) -> u64 {
+        lba * u64::from(self.disk.block_bytes)
+    }
+}
