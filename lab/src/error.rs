@@ -40,6 +40,9 @@ pub enum LabError {
         /// What is wrong.
         why: String,
     },
+    /// This computer lacks something that the lab needs; the text says what to do.
+    #[error("{0}")]
+    Missing(String),
     /// No container engine answers.
     #[error(
         "no container engine answers, neither Docker nor Podman ({0}); \

@@ -6,8 +6,10 @@
 //! behind can be taken away. Deliberately not done here: deciding anything that a node decides, and
 //! judging expectations.
 
+mod binds;
 mod capacity;
 mod capture;
+mod cgroup;
 pub mod chap;
 pub mod client;
 mod daemon;
@@ -17,6 +19,7 @@ mod external;
 mod folder;
 mod gate;
 mod hash;
+mod holder;
 mod ledger;
 mod live;
 mod local;
@@ -25,10 +28,14 @@ mod mending;
 mod nic_start;
 pub mod parity;
 mod part_logs;
+mod ports;
+mod programs;
 mod regroup;
 mod remove;
+pub mod requirements;
 mod start;
 mod uid;
+mod wanted;
 
 pub use capacity::Capacity;
 pub use capture::Capture;

@@ -66,6 +66,14 @@ pub(crate) fn check(
     plan.arrays.iter().enumerate().map(checked).collect()
 }
 
+/// Why CHAP secrets of external arrays cannot be read.
+pub(crate) fn missing_secrets(plan: &Plan) -> impl Iterator<Item = String> {
+    plan.arrays.iter().filter_map(|array| {
+        let (_, place) = array.external.as_ref()?.chap.as_ref()?;
+        Some(failed(&array.name)(secret(place).err()?).to_string())
+    })
+}
+
 /// Removes the nodes' keys from the LUNs that a lab has claimed. Its nodes must have ended.
 pub(crate) fn release(folder: &LabFolder) -> Result<(), LabError> {
     let entries = fs::read_dir(folder.external())

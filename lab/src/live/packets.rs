@@ -1,5 +1,5 @@
 //! The services of the directory as a node reaches them: by DNS, Kerberos, LDAP and NetBIOS packets
-//! from the network namespace of the calling thread (decision 0039).
+//! from the network namespace of the calling thread (decision 0076).
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, TcpStream, UdpSocket};

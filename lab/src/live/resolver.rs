@@ -17,7 +17,8 @@ use middle::settings::NetworkRole;
 use plan::{Machine, Plan};
 use top::rcm::ResourceParameters;
 
-use super::Live;
+use super::{Backend, Live};
+use crate::binds::Bind;
 use crate::{LabError, LabFolder, every_machine};
 
 const HOSTS: &str = "hosts";
@@ -39,9 +40,11 @@ fn etc(folder: &LabFolder, machine: &str) -> PathBuf {
 }
 
 /// Makes the files of all machines, which are filled once the directory runs.
-pub(super) fn create(plan: &Plan, folder: &LabFolder) -> Result<(), LabError> {
+pub(super) fn create(plan: &Plan, folder: &LabFolder, backend: Backend) -> Result<(), LabError> {
     let has_realm = plan.directory.as_ref().is_some_and(|it| it.has_accounts);
-    let names = [HOSTS, RESOLVER, SWITCH].into_iter();
+    let names = [HOSTS, RESOLVER].into_iter();
+    // An image has its own.
+    let names = names.chain((backend == Backend::Local).then_some(SWITCH));
     let names = names.chain(has_realm.then_some(KERBEROS));
     for machine in every_machine(plan) {
         let etc = etc(folder, &machine.name);
@@ -53,6 +56,18 @@ pub(super) fn create(plan: &Plan, folder: &LabFolder) -> Result<(), LabError> {
         }
     }
     Ok(())
+}
+
+/// The files that a machine has, as binds into its `/etc`.
+pub(crate) fn binds(folder: &LabFolder, machine: &str) -> impl Iterator<Item = Bind> {
+    let etc = etc(folder, machine);
+    let bind = move |name| Bind {
+        source: etc.join(name),
+        target: Path::new("/etc").join(name),
+        read_only: true,
+    };
+    let all = [HOSTS, RESOLVER, SWITCH, KERBEROS].into_iter().map(bind);
+    all.filter(|it| it.source.exists())
 }
 
 fn readable() -> Permissions {
@@ -159,7 +174,7 @@ impl Live {
     fn write_etc(&self, machine: &Machine, name: &str, text: &str) -> Result<(), LabError> {
         let path = etc(&self.folder, &machine.name).join(name);
         match overwrite(&path, text) {
-            // A lab without a realm has no krb5.conf.
+            // Not every lab has every file.
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
             written => written.map_err(LabError::path("write to", &path)),
         }

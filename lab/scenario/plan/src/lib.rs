@@ -58,6 +58,8 @@ pub struct Machine {
     pub name_servers: Vec<usize>,
     /// Services that it knows: command lines by name.
     pub services: BTreeMap<String, String>,
+    /// What its programs run in.
+    pub software: file::model::Software,
 }
 
 impl Machine {
@@ -145,6 +147,8 @@ pub struct Plan {
     pub clock_source: Option<(usize, Duration)>,
     /// Where programs start and are found.
     pub programs: Programs,
+    /// What in the lab file needs virtual NICs, if anything does.
+    pub needs_nics: Option<&'static str>,
     /// Names by number and numbers by name.
     pub names: Names,
     /// The tag of the cluster database that groups and resources were last taken over from; nothing
@@ -199,6 +203,7 @@ impl Plan {
             others: cluster::others(lab, &names)?,
             routers: cluster::routers(lab, &names)?,
             programs: Programs::of(lab),
+            needs_nics: lab.needs_nics(),
             has_narrow_lines: lab.has_narrow_lines(),
             arrays: storage::arrays(lab, &names)?,
             disks: storage::disks(lab, &names),

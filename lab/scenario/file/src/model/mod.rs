@@ -17,6 +17,7 @@ mod report;
 mod resource;
 mod scenario;
 mod selector;
+mod software;
 mod storage;
 mod workload;
 
@@ -52,6 +53,7 @@ pub use scenario::{
     StepKind, UpDown, Ways,
 };
 pub use selector::{NicSelector, Selector};
+pub use software::{Bind, Port, Software};
 pub use storage::{
     Array, BlockSize, CacheLoss, Endpoint, EndpointHost, EndpointKind, External, Lun, LunFormat,
     LunRef, Overwrite, Portal, ReservationSupport, Secret,
