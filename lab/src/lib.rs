@@ -8,12 +8,14 @@
 
 mod binds;
 mod capacity;
+mod capture;
 mod cgroup;
 pub mod chap;
 pub mod client;
 mod daemon;
 pub mod docker;
 mod error;
+mod external;
 mod folder;
 mod gate;
 mod hash;
@@ -37,6 +39,7 @@ mod uid;
 mod wanted;
 
 pub use capacity::Capacity;
+pub use capture::Capture;
 pub use daemon::{NotStarted, Recorder, Startup, serve};
 pub use error::LabError;
 pub use folder::{LabFolder, root};

@@ -132,7 +132,8 @@ impl Machines for Local {
 /// Whether machines get overlays: where the lab is about an application's data, and as root. A user
 /// namespace may not overlay a directory that has mounts below it.
 pub(crate) fn has_overlays(plan: &plan::Plan) -> bool {
-    crate::mounts::disks(plan).next().is_some() && rustix::process::geteuid().is_root()
+    let has_data = plan.programs.have_workload || crate::mounts::disks(plan).next().is_some();
+    has_data && rustix::process::geteuid().is_root()
 }
 
 /// A command of our own program that is killed when the calling thread ends. It leads a process

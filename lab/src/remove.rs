@@ -15,7 +15,7 @@ use crate::{LabError, LabFolder, Uid, cgroup, docker, ledger};
 ///
 /// # Errors
 /// When it has containers and their engine is not there, or a disk cannot be unmounted; its folder
-/// stays then.
+/// stays then. Also when its keys cannot be removed from an external array.
 pub fn remove(folder: &LabFolder) -> Result<(), LabError> {
     if ledger::has_containers(&folder.ledger()) {
         docker::remove(folder.uid())?;
@@ -25,8 +25,9 @@ pub fn remove(folder: &LabFolder) -> Result<(), LabError> {
         cgroup::remove(folder.uid(), &path);
     }
     crate::mounts::remove_all(folder)?;
+    let released = crate::external::release(folder);
     remove_folder(folder);
-    Ok(())
+    released
 }
 
 fn remove_folder(folder: &LabFolder) {

@@ -8,7 +8,7 @@ use rhs::launch::User;
 use rhs::launch::mounts::View;
 
 use crate::holder::Holder;
-use crate::{Backend, binds, cgroup, docker, every_machine, mounts, ports};
+use crate::{Backend, binds, cgroup, docker, every_machine, external, mounts, ports};
 
 /// What this computer lacks for a lab, each with what to do about it. `ours` is `looksalive`.
 #[must_use]
@@ -29,12 +29,26 @@ pub fn missing(plan: &Plan, backend: Backend, ours: &Path) -> Vec<String> {
                 .map(|why| format!("`binds`: {why}; {fix}")),
         );
     }
-    missing.extend(
-        of_disks(plan, backend, ours)
-            .err()
-            .map(|why| format!("`mount`: {why}")),
-    );
+    let for_disks = of_disks(plan, backend, ours).err();
+    missing.extend(for_disks.map(|why| format!("`mount` is not available here: {why}")));
+    missing.extend(plan.needs_nics.and_then(|it| of_nics(it, backend)));
+    missing.extend(external::missing_secrets(plan));
     missing.into_iter().collect()
+}
+
+/// Why there can be no virtual NICs for what needs them.
+fn of_nics(needed_by: &str, backend: Backend) -> Option<String> {
+    let possible = match backend {
+        Backend::Local => nic::is_possible(),
+        Backend::Docker => other_users(backend).map_err(|_| {
+            "an engine that runs as root gives capabilities to root's containers only; run the \
+             lab as root, or on a rootless engine"
+                .to_owned()
+        }),
+    };
+    let lacks =
+        |why| format!("{needed_by} is not available here: it needs virtual NICs, and {why}");
+    possible.err().map(lacks)
 }
 
 /// Whether machines can mount clustered disks. `ours` is `looksalive`.

@@ -1,5 +1,6 @@
 //! Arrays, disks and the share that votes.
 
+use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use base::restype::Hosted;
@@ -15,12 +16,17 @@ pub struct Array {
     pub name: String,
     /// The network of each of its portals; none at all: one path that crosses no network.
     pub portals: Vec<NetworkId>,
+    /// The address of each portal, in the same order.
+    pub addresses: Vec<Ipv4Addr>,
     /// Whether it offers persistent reservations.
     pub reservations: bool,
     /// Whether initiators must log in with the lab's CHAP secret.
     pub chap: bool,
     /// When it loses what only its cache has; absent: as the backend has it.
     pub cache_loss: Option<model::CacheLoss>,
+    /// The target that stands in for the lab's own. The path of its secret is absolute if the lab
+    /// is in a file.
+    pub external: Option<model::External>,
 }
 
 /// A logical unit that every member sees.
@@ -93,18 +99,32 @@ pub(crate) fn arrays(lab: &Lab, names: &Names) -> Result<Vec<Array>, PlanError> 
         Ok(Array {
             name: array.name.clone(),
             portals: array.portals.iter().map(portal).collect::<Result<_, _>>()?,
+            addresses: array.portals.iter().map(|it| it.address).collect(),
             reservations: array.reservations == ReservationSupport::Scsi3,
             chap: array.chap,
             cache_loss: array.cache_loss,
+            external: array.external.clone().map(|it| located(it, lab)),
         })
     };
     lab.storage.iter().map(array).collect()
 }
 
+fn located(mut external: model::External, lab: &Lab) -> model::External {
+    if let Some((_, model::Secret::File(path))) = &mut external.chap
+        && let Some(directory) = &lab.file_directory
+    {
+        *path = directory.join(&path);
+    }
+    external
+}
+
 pub(crate) fn disks(lab: &Lab, names: &Names) -> Vec<Disk> {
     let mut disks = Vec::new();
     for (array, shelf) in lab.storage.iter().enumerate() {
-        for (lun, unit) in (0_u16..).zip(&shelf.luns) {
+        for (place, unit) in (0_u16..).zip(&shelf.luns) {
+            let numbers = shelf.external.as_ref().map(|it| &it.numbers);
+            let lun = numbers.and_then(|it| it.get(usize::from(place)).copied());
+            let lun = lun.unwrap_or(place);
             let reference = model::LunRef {
                 array: shelf.name.clone(),
                 lun: unit.name.clone(),

@@ -10,6 +10,7 @@ mod cluster;
 pub mod core;
 mod directory;
 mod machines;
+mod nics;
 mod programs;
 mod random;
 mod report;
@@ -54,8 +55,8 @@ pub use scenario::{
 pub use selector::{NicSelector, Selector};
 pub use software::{Bind, Port, Software};
 pub use storage::{
-    Array, BlockSize, CacheLoss, Endpoint, EndpointHost, EndpointKind, Lun, LunFormat, LunRef,
-    Portal, ReservationSupport,
+    Array, BlockSize, CacheLoss, Endpoint, EndpointHost, EndpointKind, External, Lun, LunFormat,
+    LunRef, Overwrite, Portal, ReservationSupport, Secret,
 };
 pub use workload::{Verify, WRITE_NUMBER, Workload, WorkloadCommands, WorkloadKind};
 
