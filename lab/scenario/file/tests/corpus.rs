@@ -45,7 +45,8 @@ fn found(checked: &Checked) -> String {
 
 #[test]
 fn good_labs_are_good_without_a_word() {
-    let labs = [checked("topologies"), checked("fixtures/labs/good")].concat_len(11);
+    let mut labs = [checked("topologies"), checked("fixtures/labs/good")].concat_len(11);
+    labs.extend(checked("topologies/applications"));
     for (name, _, checked) in labs {
         assert_eq!(render::render(&checked, false), "", "{name}");
         assert!(checked.lab.is_some(), "{name}");

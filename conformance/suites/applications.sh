@@ -1,0 +1,54 @@
+#!/bin/sh
+# The shipped PostgreSQL and Redis labs lose no acknowledged write in ROUNDS (default 5) rounds of
+# four failovers, and their negative controls fail and name the lost writes.
+#
+# Usage: applications.sh LOOKSALIVE BACKEND
+set -eu
+program=$1
+backend=$2
+here=$(cd "$(dirname "$0")" && pwd)
+# shellcheck source=conformance/suites/common.sh
+. "$here/common.sh"
+# shellcheck source=conformance/suites/with-mounts.sh
+. "$here/with-mounts.sh"
+needs redis-server redis-server
+needs pg_isready postgresql
+[ -e /dev/net/tun ] || skip "/dev/net/tun is not there (modprobe tun)"
+
+image=looksalive-test-applications-$$
+if [ "$backend" = docker ]; then
+    # shellcheck source=conformance/suites/with-docker.sh
+    . "$here/with-docker.sh"
+    "$here/applications/build-image" "$image" >/dev/null
+    trap 'docker rmi "$image" >/dev/null; remove_labs' EXIT
+fi
+
+# play CODE LAB VARIABLE=VALUE: the lab has to exit with this code.
+# shellcheck disable=SC2317 # Called by `check`.
+play() {
+    code=0
+    "$program" run --backend "$backend" --var "image=$image" --var "$3" \
+        "$checkout/topologies/applications/$2.lab.yaml" >"$folder/run.log" 2>&1 || code=$?
+    cat "$folder/run.log"
+    [ "$code" = "$1" ]
+}
+
+# The line with the numbers of acknowledged and lost writes.
+summary() { grep -E '[0-9]+ acknowledged' "$folder/run.log" | tail -n 1; }
+
+for lab in postgres redis; do
+    check "$lab loses nothing" play 0 "$lab" "rounds=${ROUNDS:-5}"
+    summary
+done
+
+# control LAB VARIABLE=VALUE
+control() {
+    check "$1 with $2 fails" play 1 "$1" "$2"
+    check "it names the lost writes" grep -E 'no-lost-ack.* lost' "$folder/run.log"
+    summary
+}
+control postgres 'options=--synchronous_commit=off --wal_writer_delay=10s'
+control redis appendfsync=no
+control redis data=/tmp
+nothing_is_left
+finish "$failed"
