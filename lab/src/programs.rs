@@ -47,7 +47,9 @@ impl Programs {
             let _reaped = part.wait();
         }
         family::kill(family::NODE, &self.mark);
-        self.cgroup.as_deref().map(cgroup::kill);
+        if let Some(cgroup) = &self.cgroup {
+            cgroup::kill(cgroup);
+        }
         family::bury(&orphans);
         family::bury(&programs);
     }
@@ -69,9 +71,12 @@ impl Programs {
 
     /// Children continue before their parents: `su` stops itself when it sees its child stopped.
     pub(crate) fn resume(&self) {
-        let programs = self.others(&Processes::read());
+        let all = Processes::read();
+        let programs = self.others(&all);
         self.signal_part(Signal::CONT);
         family::signal(programs.iter().rev(), Signal::CONT);
+        // A supervisor that was only starting has been stopped too.
+        family::signal(&all.members(family::NODE, &self.mark), Signal::CONT);
     }
 
     fn part_pid(&self) -> Option<Pid> {

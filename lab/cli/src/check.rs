@@ -44,7 +44,11 @@ impl Check {
             let advice = outcome
                 .as_ref()
                 .map(|it| advice(it, self.backend, Backend::Sim));
-            let advice = advice.unwrap_or_default();
+            let mut advice = advice.unwrap_or_default();
+            let lab = outcome.as_ref().ok().and_then(|it| it.lab.as_ref());
+            let missing =
+                lab.map(|it| real::missing(it, Backend::of(it, self.backend, Backend::Sim)));
+            advice.extend(missing.into_iter().flatten());
             match format.printed() {
                 Format::Text => {
                     warn(&advice);

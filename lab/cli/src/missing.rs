@@ -31,6 +31,11 @@ pub(crate) fn processors() -> u32 {
     u32::try_from(own).unwrap_or(u32::MAX)
 }
 
+/// The simulator needs nothing of this computer.
+pub(crate) fn missing(_: &Lab, _: Backend) -> Vec<String> {
+    Vec::new()
+}
+
 pub(crate) fn play(
     _: Lab,
     _: u64,

@@ -8,10 +8,14 @@ mod bench;
 mod clean;
 #[path = "docker/engine.rs"]
 mod engine;
+#[path = "docker/images.rs"]
+mod images;
 #[path = "docker/machines.rs"]
 mod machines;
 #[path = "docker/others.rs"]
 mod others;
+#[path = "local/software.rs"]
+mod software;
 
 use libtest_mimic::{Arguments, Trial};
 
@@ -32,7 +36,23 @@ fn main() {
 
 type Test = (&'static str, fn());
 
-const TESTS: [Test; 11] = [
+const TESTS: [Test; 15] = [
+    (
+        "machines_get_what_the_file_says_with_an_image_and_without",
+        images::machines_get_what_the_file_says_with_an_image_and_without,
+    ),
+    (
+        "a_musl_image_keeps_its_files_environment_and_user",
+        images::a_musl_image_keeps_its_files_environment_and_user,
+    ),
+    (
+        "an_image_needs_no_shell_but_has_to_have_its_users",
+        images::an_image_needs_no_shell_but_has_to_have_its_users,
+    ),
+    (
+        "a_missing_image_is_named_by_check_and_pulled_with_progress",
+        images::a_missing_image_is_named_by_check_and_pulled_with_progress,
+    ),
     (
         "a_lab_of_containers_is_broken_and_healed_and_leaves_nothing",
         clean::a_lab_of_containers_is_broken_and_healed_and_leaves_nothing,

@@ -13,6 +13,8 @@ mod broken;
 mod clean;
 #[path = "local/completed.rs"]
 mod completed;
+#[path = "local/daemons.rs"]
+mod daemons;
 #[path = "local/killed.rs"]
 mod killed;
 #[path = "local/logged.rs"]
@@ -25,5 +27,8 @@ mod plug_ins;
 mod programs;
 #[path = "local/random.rs"]
 mod random;
+#[path = "local/software.rs"]
+#[expect(dead_code, reason = "shared with the tests that need root")]
+mod software;
 #[path = "local/versions.rs"]
 mod versions;

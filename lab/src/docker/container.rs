@@ -15,7 +15,7 @@ use crate::LabError;
 use crate::machine::{Machine, Part};
 
 /// How long a machine may take from power to the start of its part.
-const START_MAX: Duration = Duration::from_secs(60);
+pub(super) const START_MAX: Duration = Duration::from_secs(60);
 /// How soon an engine is asked again that did not start a machine.
 const START_AGAIN: Duration = Duration::from_secs(1);
 /// How long its own end may take; then the engine's word counts.

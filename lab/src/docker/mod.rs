@@ -31,7 +31,7 @@ use bollard::models::{ContainerCreateBody, ImageConfig};
 use plan::Plan;
 
 use crate::ledger::{Deed, Ledger};
-use crate::machine::{Machine, Machines, Power, Reach};
+use crate::machine::{Machine, MachineId, Machines, Power, Reach};
 use crate::ports::Published;
 use crate::wanted::Wanted;
 use crate::{LabError, LabFolder, every_machine};
@@ -110,6 +110,8 @@ pub(crate) struct Wishes {
     pub(crate) program: PathBuf,
     /// How many arrays there are.
     pub(crate) arrays: usize,
+    /// The users that resources run their programs as.
+    pub(crate) users: BTreeSet<String>,
     /// Nodes have an adapter for each of their networks, and a virtual one.
     pub(crate) adapters: bool,
     /// The directory of the lab file, where machines have to see it.
@@ -251,6 +253,44 @@ impl Docker {
         Ok(bodies)
     }
 
+    /// Only its container can say which users an image has. That of a resource has to exist on one
+    /// member at least: the others may not be its possible owners.
+    fn check_users(
+        &self,
+        lab: &LabFolder,
+        wanted: &[Wanted],
+        lines: &Lines,
+    ) -> Result<(), LabError> {
+        let has = |machine: &Wanted, user: &String| {
+            let (Some(image), Some((_, line))) =
+                (&machine.software.image, lines.get(&machine.name))
+            else {
+                return Ok(());
+            };
+            line.begun(container::START_MAX);
+            let mut launch = lab.launch(&machine.name, vec![inject::PROGRAM.to_owned()])?;
+            launch.user = Some(user.clone());
+            let because =
+                |why| LabError::Missing(format!("`user: {user}` in image {image}: {why}"));
+            launch.check(&self.wishes.program).map_err(because)
+        };
+        for machine in wanted {
+            machine
+                .software
+                .user
+                .iter()
+                .try_for_each(|it| has(machine, it))?;
+        }
+        self.wishes.users.iter().try_for_each(|user| {
+            let members = wanted
+                .iter()
+                .filter(|it| matches!(it.id, MachineId::Node(_)));
+            let mut answers = members.map(|it| has(it, user));
+            let first = answers.next().unwrap_or(Ok(()));
+            first.or_else(|why| answers.find(Result::is_ok).unwrap_or(Err(why)))
+        })
+    }
+
     /// Whether containers can have adapters.
     fn check_adapters(&self, user: &str) -> Result<(), LabError> {
         if !self.wishes.adapters {
@@ -302,6 +342,7 @@ impl Machines for Docker {
         line::listen(&socket, lines.clone(), self.power.clone())
             .map_err(LabError::path("listen at", &socket))?;
         self.start_all(bodies, ledger)?;
+        self.check_users(folder, wanted, &lines)?;
         let machine = |wanted: &Wanted| -> Option<Box<dyn Machine>> {
             let (_, line) = lines.get(&wanted.name)?;
             let name = container_name(folder, &wanted.name);

@@ -389,6 +389,7 @@ fn machines(
     let wishes = docker::Wishes {
         program,
         arrays: plan.arrays.len(),
+        users: plan.programs.users.clone(),
         adapters: options.expose_tun,
         lab_directory: plan.programs.lab_directory.clone(),
         progress: options.progress,

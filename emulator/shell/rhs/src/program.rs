@@ -22,8 +22,6 @@ use crate::launch::{self, Launch};
 use crate::registry::REGISTRY;
 use crate::server::SERVER_SERVICE;
 
-/// Environment variable in which programs find ours, to ask their machine's services.
-const LOOKSALIVE: &str = "LOOKSALIVE";
 /// How often a program that was asked to end is looked at.
 const LOOK_EVERY: Duration = Duration::from_millis(5);
 
@@ -56,9 +54,8 @@ impl Start<'_> {
         let launch = self.launch()?;
         launch.check(&ours)?;
         let mut command = launch.command(&ours);
-        command
-            .env(LOOKSALIVE, &ours)
-            .env(family::PROGRAM, &self.mark);
+        // In a group of its own, so that a script's `kill 0` does not hit the cluster service.
+        command.env(family::PROGRAM, &self.mark).process_group(0);
         command.envs(self.registry.map(|it| (REGISTRY, it)));
         command.envs(self.server_service.map(|it| (SERVER_SERVICE, it)));
         Ok(command)

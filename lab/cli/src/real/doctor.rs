@@ -1,4 +1,4 @@
-//! `looksalive doctor`: what each backend needs, what is missing, and what mends it.
+//! `looksalive doctor`: what each backend needs, what is missing, and how to fix it.
 
 use std::borrow::Cow;
 use std::fs::{self, OpenOptions};
@@ -6,6 +6,9 @@ use std::os::unix::net::UnixListener;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use file::model::Lab;
+use lab::requirements;
+use plan::Plan;
 use serde_json::{Value, json};
 
 use crate::backend::Backend;
@@ -39,6 +42,31 @@ struct Need {
 
 /// What only labs with `expose: tun` need.
 const ADAPTERS: &str = "root and TUN, for `expose: tun`";
+/// What only labs with `binds` need.
+const MOUNTS: &str = "mount namespaces, for `binds`";
+/// What only labs with `user` need.
+const USERS: &str = "root, for `user`";
+/// Without them, a daemon survives if the lab's own processes are all killed at once.
+const CGROUPS: &str = "cgroups, for `gc` of daemons";
+/// A backend works without these.
+const OPTIONAL: &[&str] = &[ADAPTERS, MOUNTS, USERS, CGROUPS];
+
+/// What this computer lacks for a lab on a backend, a line for each.
+pub(crate) fn missing(lab: &Lab, backend: Backend) -> Vec<String> {
+    let (Some(backend), Ok(plan)) = (backend.machines(), Plan::new(lab)) else {
+        return Vec::new();
+    };
+    let mut missing = requirements::missing(&plan, backend, &ours());
+    if backend == lab::Backend::Docker {
+        let images = lab::docker::missing_images(&plan).into_iter();
+        missing.extend(images.map(|it| format!("the engine has no image {it}; it will be pulled")));
+    }
+    missing
+}
+
+fn ours() -> PathBuf {
+    std::env::current_exe().unwrap_or_default()
+}
 
 impl Doctor {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
@@ -57,7 +85,7 @@ impl Doctor {
         // Containers are an offer; who wants them names them.
         // So are adapters: a lab asks for them.
         let named = |it: &Need| self.backend.is_some() || it.backend != Backend::Docker;
-        let wanted = |it: &Need| it.what != ADAPTERS && named(it);
+        let wanted = |it: &Need| !OPTIONAL.contains(&&*it.what) && named(it);
         let lacks = |it: &Need| it.missing.is_some() && wanted(it);
         Ok(if needs.iter().any(lacks) {
             Exit::NotBuilt
@@ -68,6 +96,32 @@ impl Doctor {
 }
 
 fn needs() -> Vec<Need> {
+    let mut needs = basic_needs();
+    needs.extend(software_needs());
+    needs.sort_by_key(|it| (it.backend != Backend::Sim, it.backend == Backend::Docker));
+    needs
+}
+
+/// What the user's own software may need.
+fn software_needs() -> [Need; 4] {
+    let need = |backend, what: &'static str, found: Result<(), String>, mend| Need {
+        backend,
+        what: what.into(),
+        missing: found.err(),
+        mend,
+    };
+    let (local, sudo) = (Backend::Local, "sudo looksalive");
+    let delegate = "systemd-run --user --scope --property Delegate=yes looksalive";
+    let users = requirements::other_users;
+    [
+        need(local, MOUNTS, requirements::mount_namespaces(&ours()), sudo),
+        need(local, USERS, users(lab::Backend::Local), sudo),
+        need(local, CGROUPS, requirements::cgroups(), delegate),
+        need(Backend::Docker, USERS, users(lab::Backend::Docker), sudo),
+    ]
+}
+
+fn basic_needs() -> Vec<Need> {
     let sim = Need {
         backend: Backend::Sim,
         what: "nothing".into(),

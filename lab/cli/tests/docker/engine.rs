@@ -20,9 +20,15 @@ pub(crate) fn missing() -> Option<String> {
 
 /// What the engine answers to a request; empty when that is not JSON.
 pub(crate) fn ask(method: &str, path: &str) -> Value {
+    send(method, path, &[])
+}
+
+/// As [`ask`], for a request with a body.
+pub(crate) fn send(method: &str, path: &str, body: &[u8]) -> Value {
     let mut stream = UnixStream::connect(socket()).unwrap();
-    let head = "HTTP/1.0\r\nHost: engine\r\nContent-Length: 0\r\n\r\n";
-    write!(stream, "{method} {path} {head}").unwrap();
+    let head = "HTTP/1.0\r\nHost: engine\r\nContent-Length:";
+    write!(stream, "{method} {path} {head} {}\r\n\r\n", body.len()).unwrap();
+    stream.write_all(body).unwrap();
     let mut answer = String::new();
     stream.read_to_string(&mut answer).unwrap();
     let body = answer.split_once("\r\n\r\n").map_or("", |(_, body)| body);

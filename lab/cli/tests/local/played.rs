@@ -50,7 +50,9 @@ fn a_process_that_survives_the_lab_breaks_no_leaks_and_is_killed() {
         record.display()
     );
     fs::write(bench.file("start.sh"), script).unwrap();
-    for (wrapper, broken) in [("env", None), ("'env -i'", Some("no-leaks"))] {
+    // Without a cgroup, a process escapes by claiming to belong elsewhere.
+    let escaping = "'env -i LOOKSALIVE_NODE=x LOOKSALIVE_HOST=x LOOKSALIVE_PROGRAM=x'";
+    for (wrapper, broken) in [("'env -i'", None), (escaping, Some("no-leaks"))] {
         let lab = format!(
             "lab: 2\nname: leak\nnetworks: {{ lan: {{ subnet: 10.6.0.0/24 }} }}
 nodes: {{ n1: {{ networks: [lan] }} }}
@@ -61,7 +63,7 @@ scenario: [{{ expect: {{ exec: 'grep -qx sleep /proc/$(cat {})/comm', node: n1, 
             record.display()
         );
         fs::write(bench.file("leak.lab.yaml"), lab).unwrap();
-        let output = bench.run(&[
+        let mut run = bench.command(&[
             "run",
             "leak.lab.yaml",
             "--backend",
@@ -69,6 +71,7 @@ scenario: [{{ expect: {{ exec: 'grep -qx sleep /proc/$(cat {})/comm', node: n1, 
             "--format",
             "json",
         ]);
+        let output = run.env("LOOKSALIVE_CGROUPS", "off").output().unwrap();
         let report: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
         assert_eq!(
             report["violations"][0]["invariant"].as_str(),

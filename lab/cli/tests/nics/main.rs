@@ -9,7 +9,10 @@ mod addresses;
 mod bench;
 mod leftovers;
 mod machine;
+mod mounts;
 mod routed;
+#[path = "../local/software.rs"]
+mod software;
 mod virtual_adapter;
 
 use std::process::ExitCode;
@@ -29,13 +32,14 @@ fn main() -> ExitCode {
         addresses::TESTS,
         routed::TESTS,
         leftovers::TESTS,
+        mounts::TESTS,
     ];
     let trials = tests.into_iter().flatten().map(|(name, test)| {
         let trial = Trial::test(*name, move || {
             test();
             Ok(())
         });
-        trial.with_ignored_flag(missing.is_some())
+        trial.with_ignored_flag(missing.is_some() || mounts::is_impossible(name))
     });
     let arguments = Arguments::from_args();
     libtest_mimic::run(&arguments, trials.collect()).exit_code()

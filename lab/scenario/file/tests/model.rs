@@ -273,3 +273,25 @@ fn selectors_pick_from_the_file_what_the_file_can_tell() {
         "only a run can tell"
     );
 }
+
+#[test]
+fn a_machine_merges_the_software_of_its_layers_and_backends_name_what_they_ignore() {
+    let text = "lab: 2
+name: own
+networks: { lan: { subnet: 10.0.0.0/24 } }
+defaults: { networks: [lan], image: a, binds: [a:/a, b:/b], env: { A: 1, B: 1 }, cap-add: BPF }
+nodes: { n1: { image: b, binds: 'c:/b:ro', env: { B: 2 }, cap-add: [cap_bpf, KILL] } }
+cluster: { name: C1, address: 10.0.0.100 }
+";
+    let checked = file::check("own", text.as_bytes());
+    let software = &checked.lab.as_ref().unwrap().nodes[0].software;
+    assert_eq!(software.image.as_deref(), Some("b"));
+    let sources: Vec<_> = software.binds.iter().map(|it| it.source.to_str()).collect();
+    assert_eq!(sources, [Some("a"), Some("c")]);
+    assert_eq!(Vec::from_iter(software.environment.values()), ["1", "2"]);
+    assert_eq!(software.capabilities, ["BPF", "KILL"]);
+    let advice = |backend| checked.advice(backend).concat();
+    assert_eq!(advice(file::model::BackendKind::Docker), "");
+    assert!(advice(file::model::BackendKind::Local).ends_with("ignores `image`, `cap-add`"));
+    assert!(advice(file::model::BackendKind::Sim).ends_with("`cap-add`, `binds`, `env`"));
+}

@@ -26,6 +26,8 @@ pub use user::User;
 
 /// Environment variable with the path of the machine's [`Launch`] file.
 pub const MACHINE: &str = "LOOKSALIVE_MACHINE";
+/// Environment variable in which programs find ours, to ask their machine's services.
+const LOOKSALIVE: &str = "LOOKSALIVE";
 /// Environment variable that hands a [`Launch`] to its supervisor. It is not an argument, so that
 /// `pgrep -f` and `pkill -f` find only the command itself.
 const LAUNCH: &str = "LOOKSALIVE_LAUNCH";
@@ -89,7 +91,7 @@ impl Launch {
         let request = serde_json::to_string(self).unwrap_or_default();
         command.arg("supervise").env(LAUNCH, request);
         command.env(family::PROGRAM, family::command_mark());
-        command.envs(&self.marks);
+        command.env(LOOKSALIVE, ours).envs(&self.marks);
         command
     }
 

@@ -147,7 +147,8 @@ impl Builder<'_> {
         let sources = view.binds.iter().map(|it| Source::open(&it.source));
         let sources = sources.collect::<io::Result<Vec<_>>>()?;
         if view.has_own_run && Path::new("/run").is_dir() {
-            self.shadow(Path::new("/run"), is_for_services)?;
+            let is_emptied = |it: &Path| is_for_services(it) && !view.staging.starts_with(it);
+            self.shadow(Path::new("/run"), is_emptied)?;
         }
         for (bind, source) in view.binds.iter().zip(sources) {
             let (from, to) = (bind.source.display(), bind.target.display());
@@ -180,7 +181,7 @@ impl Builder<'_> {
 
     /// Covers a directory with a tmpfs that has the same entries, so that more can be added. Those
     /// that `is_emptied` selects become empty directories of the machine's own.
-    fn shadow(&mut self, directory: &Path, is_emptied: fn(&Path) -> bool) -> io::Result<()> {
+    fn shadow(&mut self, directory: &Path, is_emptied: impl Fn(&Path) -> bool) -> io::Result<()> {
         let copied = self.copy(directory, is_emptied).and_then(|()| {
             if directory.parent().is_some() {
                 return Ok(mount_move(self.staging, directory)?);
@@ -193,7 +194,7 @@ impl Builder<'_> {
         copied.map_err(context(format!("cannot shadow {}", directory.display())))
     }
 
-    fn copy(&mut self, directory: &Path, is_emptied: fn(&Path) -> bool) -> io::Result<()> {
+    fn copy(&mut self, directory: &Path, is_emptied: impl Fn(&Path) -> bool) -> io::Result<()> {
         let staging = self.staging;
         mount_tmpfs(staging)?;
         // Otherwise the copy of the entry that it is below would contain it.

@@ -49,13 +49,13 @@ pub(super) fn run(launch: &Launch) -> io::Result<u8> {
     // A signalfd reports the signals of whichever process reads it.
     let signals = SignalFd::with_flags(&handled, SfdFlags::SFD_CLOEXEC | SfdFlags::SFD_NONBLOCK)?;
     let (near, far) = UnixStream::pair()?;
-    thread::set_name(family::PROXY)?;
+    // A pause and a kill spare both by their names, which they take only once their child exists.
     if let Some(supervisor) = fork()? {
+        thread::set_name(family::PROXY)?;
         drop(far);
         return proxy(supervisor, &near, &signals);
     }
     drop(near);
-    thread::set_name(family::SUPERVISOR)?;
     family::adopt();
     let parent = getpid();
     let Some(command) = fork()? else {
@@ -66,6 +66,7 @@ pub(super) fn run(launch: &Launch) -> io::Result<u8> {
         }
         exit(0);
     };
+    thread::set_name(family::SUPERVISOR)?;
     let supervisor = Supervisor {
         running: Some((command, far)),
         signals,
