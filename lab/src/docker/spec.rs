@@ -36,7 +36,8 @@ pub(super) const PROGRAMS: [&str; 7] = [
 ];
 /// The users of this computer, for such containers if their programs run as one of them.
 const USERS: [&str; 2] = ["/etc/passwd", "/etc/group"];
-/// Where the directory of the lab file is in a user's image; its own path might hide something.
+/// Where the directory of the lab file is for the user's own software. At its own path it might hide
+/// files of the image, or put a closed directory above that of the node.
 const LAB_DIRECTORY: &str = "/.looksalive-lab";
 /// Variables of an image that would load its libraries into our program. Its programs get them.
 const PRELOADS: [&str; 2] = ["LD_PRELOAD", "LD_AUDIT"];
@@ -83,6 +84,10 @@ impl Spec<'_> {
         let mut launch = self.wanted.launch.clone();
         launch.container = self.socket("exec")?;
         launch.reachable.clear();
+        let beside = launch.environment.get_mut(base::LAB_DIRECTORY);
+        if let Some(directory) = beside.filter(|_| !self.is_plain()) {
+            LAB_DIRECTORY.clone_into(directory);
+        }
         let Some(config) = self.config else {
             return Ok(launch);
         };
@@ -92,9 +97,6 @@ impl Spec<'_> {
             .clone()
             .filter(|it| may_switch && !it.is_empty());
         launch.user = launch.user.or(of_image);
-        if let Some(directory) = launch.environment.get_mut(base::LAB_DIRECTORY) {
-            LAB_DIRECTORY.clone_into(directory);
-        }
         for (name, value) in self.preloads() {
             launch
                 .environment
@@ -173,7 +175,7 @@ impl Spec<'_> {
 
     fn host_config(&self) -> HostConfig {
         // The user's software gets what it has in any other container: it changes users and owners.
-        let is_confined = self.config.is_none() && !self.wanted.has_users;
+        let is_confined = self.is_plain();
         let mut options = vec!["label=disable".to_owned()];
         options.extend(is_confined.then(|| "no-new-privileges".to_owned()));
         let added = self.wanted.software.capabilities.iter().cloned();
@@ -219,18 +221,28 @@ impl Spec<'_> {
 
     /// The programs that its image lacks, and the files beside the lab file.
     fn programs(&self) -> Vec<Bind> {
-        let beside = self.wishes.lab_directory.as_deref();
-        if self.config.is_some() {
-            let ours = bind(&self.lab.injected(), inject::DIRECTORY, true);
-            let beside = beside.map(|it| bind(it, LAB_DIRECTORY, true));
-            return beside.into_iter().chain([ours]).collect();
+        let mut binds = vec![bind(&self.lab.injected(), inject::DIRECTORY, true)];
+        if self.config.is_none() {
+            let users = USERS.iter().filter(|_| self.wanted.has_users);
+            let shared = PROGRAMS.iter().chain(users).map(Path::new);
+            binds = shared
+                .filter(|it| it.exists())
+                .map(|it| bind(it, it, true))
+                .collect();
         }
-        let users = USERS.iter().filter(|_| self.wanted.has_users);
-        let shared = PROGRAMS.iter().chain(users).map(Path::new);
-        // An engine mounts nothing over the root.
-        let beside = beside.filter(|it| it.parent().is_some() && !super::is_shared(it));
-        let paths = shared.filter(|it| it.exists()).chain(beside);
-        paths.map(|it| bind(it, it, true)).collect()
+        binds.extend(self.wishes.lab_directory.as_deref().and_then(|it| {
+            if !self.is_plain() {
+                return Some(bind(it, LAB_DIRECTORY, true));
+            }
+            // An engine mounts nothing over the root.
+            (it.parent().is_some() && !super::is_shared(it)).then(|| bind(it, it, true))
+        }));
+        binds
+    }
+
+    /// Whether it has neither an image of the user's nor other users.
+    fn is_plain(&self) -> bool {
+        self.config.is_none() && !self.wanted.has_users
     }
 
     /// How many processors it gets; Docker refuses more than there are.
