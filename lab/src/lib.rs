@@ -8,12 +8,14 @@
 
 mod binds;
 mod capacity;
+mod capture;
 mod cgroup;
 pub mod chap;
 pub mod client;
 mod daemon;
 pub mod docker;
 mod error;
+mod external;
 mod folder;
 mod gate;
 mod hash;
@@ -23,6 +25,7 @@ mod live;
 mod local;
 mod machine;
 mod mending;
+mod mounts;
 mod nic_start;
 pub mod parity;
 mod part_logs;
@@ -36,7 +39,8 @@ mod uid;
 mod wanted;
 
 pub use capacity::Capacity;
-pub use daemon::{Recorder, serve};
+pub use capture::Capture;
+pub use daemon::{NotStarted, Recorder, Startup, serve};
 pub use error::LabError;
 pub use folder::{LabFolder, root};
 pub use gate::take_all_down;

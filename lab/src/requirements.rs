@@ -8,7 +8,7 @@ use rhs::launch::User;
 use rhs::launch::mounts::View;
 
 use crate::holder::Holder;
-use crate::{Backend, binds, cgroup, docker, every_machine, ports};
+use crate::{Backend, binds, cgroup, docker, every_machine, external, mounts, ports};
 
 /// What this computer lacks for a lab, each with what to do about it. `ours` is `looksalive`.
 #[must_use]
@@ -29,7 +29,61 @@ pub fn missing(plan: &Plan, backend: Backend, ours: &Path) -> Vec<String> {
                 .map(|why| format!("`binds`: {why}; {fix}")),
         );
     }
+    let for_disks = of_disks(plan, backend, ours).err();
+    missing.extend(for_disks.map(|why| format!("`mount` is not available here: {why}")));
+    missing.extend(plan.needs_nics.and_then(|it| of_nics(it, backend)));
+    missing.extend(external::missing_secrets(plan));
     missing.into_iter().collect()
+}
+
+/// Why there can be no virtual NICs for what needs them.
+fn of_nics(needed_by: &str, backend: Backend) -> Option<String> {
+    let possible = match backend {
+        Backend::Local => nic::is_possible(),
+        Backend::Docker => other_users(backend).map_err(|_| {
+            "an engine that runs as root gives capabilities to root's containers only; run the \
+             lab as root, or on a rootless engine"
+                .to_owned()
+        }),
+    };
+    let lacks =
+        |why| format!("{needed_by} is not available here: it needs virtual NICs, and {why}");
+    possible.err().map(lacks)
+}
+
+/// Whether machines can mount clustered disks. `ours` is `looksalive`.
+///
+/// # Errors
+/// Why not, and what to do.
+pub fn mounted_disks(backend: Backend, ours: &Path) -> Result<(), String> {
+    mounts::missing(backend)?;
+    match backend {
+        Backend::Local => {
+            mount_namespaces(ours).map_err(|why| format!("{why}; run the lab as root"))
+        }
+        Backend::Docker => Ok(()),
+    }
+}
+
+fn of_disks(plan: &Plan, backend: Backend, ours: &Path) -> Result<(), String> {
+    let lacks_image = plan
+        .members
+        .iter()
+        .any(|it| it.machine.software.image.is_none());
+    let mut paths = plan
+        .disks
+        .iter()
+        .filter_map(|it| it.mount.as_ref().map(|it| Path::new(&it.path)));
+    let is_refused =
+        |it: &&Path| backend == Backend::Docker && lacks_image && docker::is_shared(it);
+    match paths.clone().find(is_refused) {
+        Some(path) => Err(format!(
+            "without `image`, {} is this computer's and read-only; choose a directory below /srv",
+            path.display()
+        )),
+        None if paths.next().is_some() => mounted_disks(backend, ours),
+        None => Ok(()),
+    }
 }
 
 /// Whether machines on `local` can have mounts of their own. `ours` is `looksalive`.

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use node::NodeConfig;
 use plan::Plan;
-use runtime::{DiskPath, Options, ServerOptions};
+use runtime::{DiskPath, MountOptions, Options, ServerOptions};
 use scsi::Lun;
 use scsi::iscsi::chap::Credentials;
 
@@ -29,8 +29,8 @@ pub struct NodeStart {
     pub control: PathBuf,
     /// Addresses of the targets, by array.
     pub portals: BTreeMap<String, SocketAddr>,
-    /// What it logs in with at arrays that require CHAP.
-    pub chap: Option<Credentials>,
+    /// What it logs in with, by array, at those that require CHAP.
+    pub chap: BTreeMap<String, Credentials>,
     /// The lab's socket for what resources serve.
     pub outside: Option<PathBuf>,
     /// The agent's socket for addresses, where the machine has adapters of its own.
@@ -39,6 +39,8 @@ pub struct NodeStart {
     pub namespace: Option<PathBuf>,
     /// Where the machine's server service listens; absent: it has none.
     pub server_service: Option<PathBuf>,
+    /// Where the lab's mount service listens; absent: no disk is mounted.
+    pub mount_service: Option<PathBuf>,
     /// Our own program.
     pub program: PathBuf,
     /// Mark of the node's processes.
@@ -99,10 +101,17 @@ impl NodeStart {
         for (name, command) in &member.machine.services {
             rhs.extend(["--service".into(), format!("{name}={command}").into()]);
         }
+        let can_mount = self.mount_service.is_some();
+        let file_systems = crate::mounts::disks(plan).filter(|_| can_mount);
+        let users = plan
+            .disks
+            .iter()
+            .filter_map(|it| mount_user(it, &member.machine));
         Ok(Options {
             config: NodeConfig {
                 me: member.id,
                 interfaces: adapters.map(|(network, _)| *network).collect(),
+                file_systems: file_systems.map(|it| it.id).collect(),
                 generation: self.release.unwrap_or(member.version),
                 start: self.start,
                 trace_polls: self.trace_polls,
@@ -112,7 +121,11 @@ impl NodeStart {
             folder: self.folder,
             fabric: self.fabric,
             control: self.control,
-            disks: disks(plan, &self.portals, self.chap.as_ref()),
+            disks: disks(plan, &self.portals, &self.chap),
+            mounts: MountOptions {
+                service: self.mount_service,
+                users: users.collect(),
+            },
             rhs,
             outside: self.outside,
             trace_frames: self.trace_frames,
@@ -124,17 +137,23 @@ impl NodeStart {
     }
 }
 
+/// The user of the programs that work on a mounted disk, if the lab file names one.
+fn mount_user(disk: &plan::Disk, machine: &plan::Machine) -> Option<(base::DiskId, String)> {
+    let user = disk.mount.as_ref()?.user.as_ref();
+    Some((disk.id, user.or(machine.software.user.as_ref())?.clone()))
+}
+
 fn disks(
     plan: &Plan,
     portals: &BTreeMap<String, SocketAddr>,
-    chap: Option<&Credentials>,
+    chap: &BTreeMap<String, Credentials>,
 ) -> BTreeMap<base::DiskId, DiskPath> {
     let path = |disk: &plan::Disk| {
         let array = plan.arrays.get(disk.array)?;
         let path = DiskPath {
             portal: *portals.get(&array.name)?,
-            target: iqn(&array.name),
-            credentials: chap.filter(|_| array.chap).cloned(),
+            target: iqn(array),
+            credentials: chap.get(&array.name).cloned(),
             lun: Lun(disk.lun),
         };
         Some((disk.id, path))

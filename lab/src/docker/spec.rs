@@ -141,13 +141,18 @@ impl Spec<'_> {
         let mut words = vec!["machine".to_owned(), wanted.name.clone()];
         let mut add = |flag: &str, value| words.extend([flag.to_owned(), value]);
         add("--lab", path(lab.sockets().join(MACHINES)));
+        let reach = |array| format!("{}={}", portal(array), socket(array));
         match wanted.id {
-            MachineId::Node(_) => (0..self.wishes.arrays)
-                .for_each(|array| add("--reach", format!("{}={}", portal(array), socket(array)))),
+            MachineId::Node(_) if !self.wishes.adapters => {
+                (0..self.wishes.arrays).for_each(|array| add("--reach", reach(array)));
+            }
+            MachineId::Array(array) if self.wishes.external.get(array) == Some(&true) => {
+                add("--reach", reach(array));
+            }
             MachineId::Array(array) => {
                 add("--offer", format!("{}={}", socket(array), portal(array)))
             }
-            MachineId::Other(_) => {}
+            MachineId::Node(_) | MachineId::Other(_) => {}
         }
         for (place, port) in wanted.software.ports.iter().enumerate() {
             let socket = path(self.port_socket(place)?);
@@ -156,9 +161,13 @@ impl Spec<'_> {
         if let Some(socket) = self.socket("exec")? {
             add("--commands", path(socket));
         }
-        if let Some(station) = wanted.station().filter(|_| self.wishes.adapters) {
+        if self.wishes.adapters {
             words.push("--".to_owned());
-            let agent = nics::agent_arguments(lab, &wanted.name, station)?;
+            let agent = match wanted.id {
+                MachineId::Node(node) => nics::agent_arguments(lab, &wanted.name, node.index()),
+                MachineId::Other(station) => nics::agent_arguments(lab, &wanted.name, station),
+                MachineId::Array(array) => nics::array_arguments(lab, &wanted.name, portal(array)),
+            }?;
             words.extend(agent.iter().map(|it| it.to_string_lossy().into_owned()));
         }
         Ok(words)
@@ -211,6 +220,9 @@ impl Spec<'_> {
                 .filter(|it| it.exists())
                 .map(|it| bind(it, it, true)),
         );
+        let external = lab.external();
+        let logs_in = matches!(wanted.id, MachineId::Node(_)) && external.exists();
+        own.extend(logs_in.then(|| bind(&external, &external, true)));
         own.extend(self.programs());
         own.retain(|own| wanted.binds.iter().all(|it| it.target != own.target));
         let table = fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();

@@ -4,6 +4,7 @@ use std::os::unix::net::UnixStream;
 
 use base::{DiskId, IoId, NodeId, RequestId, Timestamp};
 use bottom::share::ShareRequest;
+use play::shell::{CommandId, Finished};
 use play::workload::Look;
 use rhs::outside::ToLab;
 use runtime::telemetry::Said;
@@ -41,6 +42,8 @@ pub(crate) enum Input {
     Connected(ConnectionId, UnixStream),
     /// A resource host says something.
     Outside(ConnectionId, ToLab, Timestamp),
+    /// A network name has finished its exchange with the directory.
+    Registered(Box<super::registration::Registered>),
     /// A resource host is gone.
     Gone(ConnectionId, Timestamp),
     /// An administrator's request was answered.
@@ -59,6 +62,10 @@ pub(crate) enum Input {
     NicEnded { station: usize, life: u32 },
     /// A background client has looked.
     Looked { name: String, look: Look },
+    /// The mount service has something for the timeline.
+    MountEvent(String),
+    /// A shell command has ended, at this time.
+    CommandEnded(CommandId, Timestamp, Box<Finished>),
     /// A life of a target process listens.
     TargetReady { place: usize, life: u32 },
     /// A life of a target process has ended.

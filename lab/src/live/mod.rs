@@ -19,8 +19,12 @@ mod jury;
 mod machines;
 pub(crate) mod nics;
 mod outside;
+mod packets;
+mod portals;
 mod processes;
+mod registration;
 mod reservations;
+pub(crate) mod resolver;
 mod seat;
 mod setup;
 mod stage;
@@ -46,7 +50,7 @@ use play::{Asked, Standing};
 use runtime::Clock;
 use seat::Seat;
 use setup::{begin, make_folder};
-use surroundings::net::{Networks, Segment, Station, Stations};
+use surroundings::net::{Networks, Segment};
 use surroundings::outside::Outside;
 use surroundings::script::Behaviour;
 use surroundings::share::Shares;
@@ -62,7 +66,7 @@ use crate::local::Local;
 use crate::machine::{Machine, Machines, Power};
 use crate::part_logs::Cutter;
 use crate::wanted::Wanted;
-use crate::{LabError, LabFolder, every_machine, requirements};
+use crate::{LabError, LabFolder, external, requirements};
 
 pub(crate) use targets::iqn;
 use time::Later;
@@ -109,6 +113,8 @@ pub struct LiveOptions {
     pub root: PathBuf,
     /// Machines of backend `local` have network namespaces with adapters of their own.
     pub expose_tun: bool,
+    /// Records the frames of those adapters.
+    pub capture: Option<crate::Capture>,
     /// Added to the environment of nodes and targets.
     pub environment: Vec<(&'static str, String)>,
 }
@@ -119,6 +125,9 @@ impl LiveOptions {
         self.expose_tun && self.backend == Backend::Docker
     }
 }
+
+/// The machine of an array, and its external target if it has one.
+type ArrayParts = (Box<dyn Machine>, Option<external::Array>);
 
 /// A lab on the wall clock.
 #[derive(Debug)]
@@ -143,6 +152,8 @@ pub struct Live {
     fabric: Fabric,
     shares: Shares,
     outside: Outside,
+    resolver: resolver::Resolver,
+    controller: Option<registration::Controller>,
     connections: BTreeMap<ConnectionId, Connection>,
     scripts: Vec<(FaultId, ResourceId, Behaviour)>,
     storage_rules: Vec<(FaultId, storage::Rule)>,
@@ -165,8 +176,7 @@ pub struct Live {
     _lock: fs::File,
     /// Counts everything that could be seen.
     changes: u64,
-    /// Commands of expectations.
-    ran: Vec<commands::Ran>,
+    commands: commands::Commands,
     /// Somebody gives orders from outside.
     is_kept: bool,
     /// Entered while the lab exists, on the thread that drives it.
@@ -209,6 +219,10 @@ impl Live {
     ) -> Result<Self, LabError> {
         let span = tracing::info_span!("lab", name = plan.lab, uid = %folder.uid()).entered();
         let (lock, mut ledger) = begin(&plan, text, &folder, gate)?;
+        let external = external::check(&plan, &folder, options.progress)?;
+        if options.expose_tun {
+            resolver::create(&plan, &folder, options.backend)?;
+        }
         let (sender, inbox) = mpsc::channel();
         let clock = Clock::start().at_speed(options.speed);
         let checks = Checks::new(plan.members.len(), stage::lateness(clock));
@@ -219,6 +233,9 @@ impl Live {
         let socket = folder.part_socket("outside")?;
         outside::listen(&socket, clock, sender.clone())
             .map_err(LabError::path("listen at", &socket))?;
+        let events = sender.clone();
+        let log = move |text| drop(events.send(Input::MountEvent(text)));
+        crate::mounts::start(&plan, &folder, &mut ledger, log)?;
         let mut machines = machines(&options, &plan, &sender)?;
         let wanted = Wanted::all(&plan, &folder, &options);
         let mut made = machines.make(&folder, &wanted, &mut ledger)?;
@@ -247,6 +264,8 @@ impl Live {
             networks,
             fabric,
             outside: Outside::default(),
+            resolver: resolver::Resolver::default(),
+            controller: None,
             connections: BTreeMap::new(),
             scripts: Vec::new(),
             storage_rules: Vec::new(),
@@ -263,18 +282,24 @@ impl Live {
             until_gone: None,
             _lock: lock,
             changes: 0,
-            ran: Vec::new(),
+            commands: commands::Commands::default(),
             is_kept: false,
             _span: span,
         };
-        lab.start_parts(arrays).map(|()| lab)
+        lab.start_parts(arrays.into_iter().zip(external).collect())
+            .map(|()| lab)
     }
 
     /// Starts what runs in the lab, with these machines for its arrays.
-    fn start_parts(&mut self, arrays: Vec<Box<dyn Machine>>) -> Result<(), LabError> {
+    fn start_parts(&mut self, arrays: Vec<ArrayParts>) -> Result<(), LabError> {
         self.start_nics()?;
         self.start_directory()?;
         self.start_targets(arrays)?;
+        self.start_portals()?;
+        if self.plan.arrays.iter().any(|it| it.external.is_some()) {
+            // It needs the target's log of reservations.
+            self.checks.keep(&|name| name != "reservation");
+        }
         self.start_all()
     }
 
@@ -329,7 +354,7 @@ impl Live {
 
     /// The iSCSI name of a disk's target.
     pub(crate) fn target_name_of(&self, disk: &plan::Disk) -> Option<String> {
-        self.targets.get(disk.array).map(|it| iqn(it.name()))
+        self.plan.arrays.get(disk.array).map(iqn)
     }
 
     /// Ends everything but the nodes, and removes what the lab has made.
@@ -341,7 +366,7 @@ impl Live {
         crate::remove(&self.folder)
     }
 
-    fn start_targets(&mut self, machines: Vec<Box<dyn Machine>>) -> Result<(), LabError> {
+    fn start_targets(&mut self, machines: Vec<ArrayParts>) -> Result<(), LabError> {
         let lab = targets::Lab {
             plan: &self.plan,
             folder: &self.folder,
@@ -380,6 +405,7 @@ fn machines(
             program,
             has_adapters: options.expose_tun,
             has_own_directories: plan.programs.start_at_node,
+            has_overlays: crate::local::has_overlays(plan),
         }));
     }
     let inbox = inbox.clone();
@@ -390,6 +416,7 @@ fn machines(
         program,
         arrays: plan.arrays.len(),
         users: plan.programs.users.clone(),
+        external: plan.arrays.iter().map(|it| it.external.is_some()).collect(),
         adapters: options.expose_tun,
         lab_directory: plan.programs.lab_directory.clone(),
         progress: options.progress,
@@ -398,13 +425,8 @@ fn machines(
 }
 
 fn networks(plan: &Plan, seed: u64) -> Networks {
-    let machines: Vec<_> = every_machine(plan).collect();
     let segment = |network| {
-        let attached = |(_, machine): &(u8, &&plan::Machine)| {
-            machine.adapters.iter().any(|(it, _)| *it == network)
-        };
-        let stations = (0_u8..).zip(&machines).filter(attached);
-        let attached: Stations = stations.map(|(station, _)| Station(station)).collect();
+        let attached = fabric::attached(plan, network);
         // What sockets and scheduling take is all the delay there is.
         let delay = std::time::Duration::ZERO;
         Segment { attached, delay }

@@ -95,6 +95,11 @@ impl Seat {
         self.machine.container()
     }
 
+    /// The network namespace of its container.
+    pub(super) fn network(&self) -> Option<PathBuf> {
+        self.machine.network()
+    }
+
     /// The socket for administrators.
     pub(super) fn control(&self) -> &Path {
         &self.control
@@ -147,6 +152,8 @@ impl Seat {
             (&self.control).into(),
             "--server-service".into(),
             folder.server_service(self.state.id)?.into(),
+            "--mount-service".into(),
+            folder.part_socket(crate::mounts::SOCKET)?.into(),
             "--epoch".into(),
             with.clock.epoch_nanos().to_string().into(),
             "--speed".into(),

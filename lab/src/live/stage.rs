@@ -16,6 +16,7 @@ use node::Picture;
 use plan::Plan;
 use play::checkers::{Change, Overlap, Violation, is_active};
 use play::log::{Log, What, WorldEvent};
+use play::shell::Shell;
 use play::workload::{Client, Look};
 use play::{Asked, Breakable, MachineState, Machines, Stage, Stop, Unable, words};
 use rhs::registry::Registry;
@@ -188,6 +189,7 @@ impl Stage for Live {
     }
 
     fn make(&mut self, id: FaultId, fault: Fault) -> Result<(), Unable> {
+        self.refuse_on_external(fault)?;
         self.break_it(id, fault)
     }
 
@@ -249,8 +251,8 @@ impl Stage for Live {
         Ok(())
     }
 
-    fn run_command(&mut self, node: NodeId, command: &str) -> Option<i32> {
-        self.exit_code(node, command)
+    fn shell(&mut self) -> Option<&mut dyn Shell> {
+        Some(self)
     }
 
     fn can_set_up(&self) -> Result<(), Unable> {
@@ -303,6 +305,7 @@ impl Live {
             Input::Share { node, io, request } => self.share_asked(node, io, request),
             Input::Connected(id, stream) => self.connected(id, stream),
             Input::Outside(id, message, at) => self.heard(id, message, at),
+            Input::Registered(registered) => self.registered(*registered),
             Input::Gone(id, at) => self.gone(id, at),
             Input::Reserved { place, logged } => self.reserved(place, &logged),
             Input::Replied(request, reply) => self.heard_reply(request, reply),
@@ -322,6 +325,8 @@ impl Live {
             Input::Power(MachineId::Other(station), on) => self.other_has_power(station, on),
             Input::NicEnded { station, life } => self.nic_ended(station, life),
             Input::Looked { name, look } => self.looked(&name, look),
+            Input::MountEvent(text) => self.note(&text),
+            Input::CommandEnded(id, at, finished) => self.command_ended(id, at, *finished),
             Input::TargetReady { place, life } => self.target_ready(place, life),
             Input::TargetEnded { place, life } => self.target_ended(place, life),
         }

@@ -29,7 +29,7 @@ pub use error::PlanError;
 pub use files::WrittenShare;
 pub use names::Names;
 pub use programs::Programs;
-pub use storage::{Array, Disk, ShareHost, WitnessShare};
+pub use storage::{Array, Disk, Mount, ShareHost, WitnessShare};
 
 /// The tag that setup gives a database: above that of a blank disk, so that it counts.
 const SETUP_TAG: PaxosTag = PaxosTag {
@@ -147,6 +147,8 @@ pub struct Plan {
     pub clock_source: Option<(usize, Duration)>,
     /// Where programs start and are found.
     pub programs: Programs,
+    /// What in the lab file needs virtual NICs, if anything does.
+    pub needs_nics: Option<&'static str>,
     /// Names by number and numbers by name.
     pub names: Names,
     /// The tag of the cluster database that groups and resources were last taken over from; nothing
@@ -164,6 +166,14 @@ pub struct Router {
 }
 
 impl Plan {
+    /// The name of a machine by its place: members first, then the others.
+    #[must_use]
+    pub fn machine_name(&self, place: usize) -> Option<&str> {
+        let members = self.members.iter().map(|it| &it.machine);
+        let machine = members.chain(&self.others).nth(place);
+        machine.map(|it| it.name.as_str())
+    }
+
     /// Plans the cluster of a lab.
     ///
     /// # Errors
@@ -201,6 +211,7 @@ impl Plan {
             others: cluster::others(lab, &names)?,
             routers: cluster::routers(lab, &names)?,
             programs: Programs::of(lab),
+            needs_nics: lab.needs_nics(),
             has_narrow_lines: lab.has_narrow_lines(),
             arrays: storage::arrays(lab, &names)?,
             disks: storage::disks(lab, &names),

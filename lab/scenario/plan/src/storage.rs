@@ -1,7 +1,9 @@
 //! Arrays, disks and the share that votes.
 
+use std::net::Ipv4Addr;
 use std::time::Duration;
 
+use base::restype::Hosted;
 use base::{DiskId, NetworkId};
 use file::model::{self, BlockSize, EndpointHost, EndpointKind, Lab, ReservationSupport};
 
@@ -14,12 +16,17 @@ pub struct Array {
     pub name: String,
     /// The network of each of its portals; none at all: one path that crosses no network.
     pub portals: Vec<NetworkId>,
+    /// The address of each portal, in the same order.
+    pub addresses: Vec<Ipv4Addr>,
     /// Whether it offers persistent reservations.
     pub reservations: bool,
     /// Whether initiators must log in with the lab's CHAP secret.
     pub chap: bool,
     /// When it loses what only its cache has; absent: as the backend has it.
     pub cache_loss: Option<model::CacheLoss>,
+    /// The target that stands in for the lab's own. The path of its secret is absolute if the lab
+    /// is in a file.
+    pub external: Option<model::External>,
 }
 
 /// A logical unit that every member sees.
@@ -37,6 +44,17 @@ pub struct Disk {
     pub block_bytes: u32,
     /// Logical blocks per physical block, as a power of two.
     pub physical_exponent: u8,
+    /// How its owner mounts it, on the backends that run programs.
+    pub mount: Option<Mount>,
+}
+
+/// The file system of a disk.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Mount {
+    /// Where programs of the owner find it.
+    pub path: String,
+    /// Who owns its root directory when it is new: the first `user` of a resource in its group.
+    pub user: Option<String>,
 }
 
 impl Disk {
@@ -81,18 +99,32 @@ pub(crate) fn arrays(lab: &Lab, names: &Names) -> Result<Vec<Array>, PlanError> 
         Ok(Array {
             name: array.name.clone(),
             portals: array.portals.iter().map(portal).collect::<Result<_, _>>()?,
+            addresses: array.portals.iter().map(|it| it.address).collect(),
             reservations: array.reservations == ReservationSupport::Scsi3,
             chap: array.chap,
             cache_loss: array.cache_loss,
+            external: array.external.clone().map(|it| located(it, lab)),
         })
     };
     lab.storage.iter().map(array).collect()
 }
 
+fn located(mut external: model::External, lab: &Lab) -> model::External {
+    if let Some((_, model::Secret::File(path))) = &mut external.chap
+        && let Some(directory) = &lab.file_directory
+    {
+        *path = directory.join(&path);
+    }
+    external
+}
+
 pub(crate) fn disks(lab: &Lab, names: &Names) -> Vec<Disk> {
     let mut disks = Vec::new();
     for (array, shelf) in lab.storage.iter().enumerate() {
-        for (lun, unit) in (0_u16..).zip(&shelf.luns) {
+        for (place, unit) in (0_u16..).zip(&shelf.luns) {
+            let numbers = shelf.external.as_ref().map(|it| &it.numbers);
+            let lun = numbers.and_then(|it| it.get(usize::from(place)).copied());
+            let lun = lun.unwrap_or(place);
             let reference = model::LunRef {
                 array: shelf.name.clone(),
                 lun: unit.name.clone(),
@@ -106,11 +138,30 @@ pub(crate) fn disks(lab: &Lab, names: &Names) -> Vec<Disk> {
                     blocks: (unit.size_bytes / u64::from(block_bytes)).max(1),
                     block_bytes,
                     physical_exponent: if unit.block == BlockSize::B512e { 3 } else { 0 },
+                    mount: mount(lab, &reference),
                 });
             }
         }
     }
     disks
+}
+
+fn mount(lab: &Lab, lun: &model::LunRef) -> Option<Mount> {
+    let kind = model::ResourceKind::PhysicalDisk { lun: lun.clone() };
+    lab.cluster.groups.iter().find_map(|group| {
+        let disk = group.resources.iter().find(|it| it.kind == kind)?;
+        Some(Mount {
+            path: disk.mount.clone()?,
+            user: group.resources.iter().find_map(user),
+        })
+    })
+}
+
+fn user(resource: &model::Resource) -> Option<String> {
+    let model::ResourceKind::Hosted(hosted) = &resource.kind else {
+        return None;
+    };
+    Some(hosted.value(Hosted::USER).to_owned()).filter(|it| !it.is_empty())
 }
 
 /// The container in which a cloud witness has its blob (reference section 4.1).

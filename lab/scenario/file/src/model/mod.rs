@@ -10,6 +10,7 @@ mod cluster;
 pub mod core;
 mod directory;
 mod machines;
+mod nics;
 mod programs;
 mod random;
 mod report;
@@ -22,8 +23,8 @@ mod workload;
 
 pub use action::{Action, MoveHow, PropertyOwner, StartOption};
 pub use claim::{
-    Bounds, Claim, ClusterState, Expectation, GroupClaim, NodeChange, NodeClaim, Timing,
-    VolumeWord, WitnessState,
+    Bounds, Claim, ClusterState, EXEC_TIMEOUT, Expectation, GroupClaim, NodeChange, NodeClaim,
+    Timing, VolumeWord, WitnessState,
 };
 pub use cluster::{
     AccessPoint, Cluster, ColdStart, DiskArbitration, Failback, FailoverPolicy, Group, Heartbeat,
@@ -54,10 +55,10 @@ pub use scenario::{
 pub use selector::{NicSelector, Selector};
 pub use software::{Bind, Port, Software};
 pub use storage::{
-    Array, BlockSize, CacheLoss, Endpoint, EndpointHost, EndpointKind, Lun, LunFormat, LunRef,
-    Portal, ReservationSupport,
+    Array, BlockSize, CacheLoss, Endpoint, EndpointHost, EndpointKind, External, Lun, LunFormat,
+    LunRef, Overwrite, Portal, ReservationSupport, Secret,
 };
-pub use workload::{Verify, Workload, WorkloadKind};
+pub use workload::{Verify, WRITE_NUMBER, Workload, WorkloadCommands, WorkloadKind};
 
 use std::path::PathBuf;
 
