@@ -9,7 +9,7 @@ use bollard::models::{
     MountBindOptions, MountBindOptionsPropagationEnum as Propagation, MountType, ResourcesUlimits,
 };
 use rhs::family;
-use rhs::launch::Launch;
+use rhs::launch::{Launch, mount_table};
 use rustix::process::{Resource, getrlimit};
 
 use super::engine::Nature;
@@ -225,7 +225,7 @@ impl Spec<'_> {
         own.extend(logs_in.then(|| bind(&external, &external, true)));
         own.extend(self.programs());
         own.retain(|own| wanted.binds.iter().all(|it| it.target != own.target));
-        let table = fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();
+        let table = mount_table::read().unwrap_or_default();
         let binds = wanted.binds.iter();
         let binds = binds.map(|it| mount(it, propagates(&table, &it.source)));
         own.iter().map(|it| mount(it, false)).chain(binds).collect()
@@ -331,17 +331,13 @@ fn mount(bind: &Bind, is_slave: bool) -> Mount {
     }
 }
 
-/// Whether a path is on a shared or slave mount, by the table of proc_pid_mountinfo(5). Engines
-/// refuse `rslave` for any other, from which nothing could propagate anyway.
-fn propagates(table: &str, path: &Path) -> bool {
+/// Whether a path is on a shared or slave mount. Engines refuse `rslave` for any other, from which
+/// nothing could propagate anyway.
+fn propagates(table: &[mount_table::Mount], path: &Path) -> bool {
     let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
-    let above = table.lines().filter_map(|line| {
-        let point = line.split(' ').nth(4)?.replace("\\040", " ");
-        path.starts_with(&point).then_some((point.len(), line))
-    });
-    let line = above.max_by_key(|it| it.0).map_or("", |it| it.1);
-    let mut tags = line.split(' ').skip(6).take_while(|it| *it != "-");
-    tags.any(|it| it.starts_with("shared:") || it.starts_with("master:"))
+    let above = table.iter().filter(|it| path.starts_with(&it.path));
+    let nearest = above.max_by_key(|it| it.path.components().count());
+    nearest.is_some_and(|it| it.is_shared || it.is_slave)
 }
 
 #[cfg(test)]
@@ -350,11 +346,14 @@ mod tests {
 
     #[test]
     fn the_nearest_mount_above_a_path_decides_whether_mounts_propagate() {
-        let table = "1 0 8:1 / / rw - ext4 sda rw
-2 1 8:1 /a /lab\\040one rw shared:4 - ext4 sda rw
-3 2 0:9 / /lab\\040one/private rw - tmpfs none rw";
-        assert!(propagates(table, Path::new("/lab one/disk")));
-        assert!(!propagates(table, Path::new("/lab one/private/disk")));
-        assert!(!propagates(table, Path::new("/lab")));
+        let table = [("/", false), ("/lab", true), ("/lab/private", false)];
+        let table = table.map(|(path, is_shared)| mount_table::Mount {
+            path: path.into(),
+            is_shared,
+            is_slave: false,
+        });
+        assert!(propagates(&table, Path::new("/lab/disk")));
+        assert!(!propagates(&table, Path::new("/lab/private/disk")));
+        assert!(!propagates(&table, Path::new("/labs")));
     }
 }

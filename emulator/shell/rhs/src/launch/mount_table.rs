@@ -12,6 +12,8 @@ pub struct Mount {
     pub path: PathBuf,
     /// Mounts below it propagate to its copies in other namespaces.
     pub is_shared: bool,
+    /// It receives the mounts of another.
+    pub is_slave: bool,
 }
 
 /// All mounts, each after those that it covers.
@@ -26,9 +28,13 @@ pub fn read() -> io::Result<Vec<Mount>> {
 fn parse(line: &[u8]) -> Option<Mount> {
     let mut fields = line.split(|it| *it == b' ');
     let path = unescape(fields.nth(4)?);
-    let mut optional = fields.take_while(|it| *it != b"-");
-    let is_shared = optional.any(|it| it.starts_with(b"shared:"));
-    Some(Mount { path, is_shared })
+    let optional = fields.take_while(|it| *it != b"-");
+    let has = |tag: &[u8]| optional.clone().any(|it| it.starts_with(tag));
+    Some(Mount {
+        path,
+        is_shared: has(b"shared:"),
+        is_slave: has(b"master:"),
+    })
 }
 
 /// The kernel writes blanks and backslashes as a backslash and three octal digits.
@@ -56,6 +62,6 @@ mod tests {
             parse(b"36 35 98:0 / /my\\040labs rw master:1 shared:7 - ext4 /dev/a rw").unwrap();
         assert_eq!((shared.path, shared.is_shared), ("/my labs".into(), true));
         let private = parse(b"36 35 98:0 / /mnt rw - tmpfs shared:7 rw").unwrap();
-        assert!(!private.is_shared);
+        assert!(!private.is_shared && !private.is_slave && shared.is_slave);
     }
 }
