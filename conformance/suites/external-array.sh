@@ -64,6 +64,7 @@ storage:
     luns: { data: { number: 3, size: ${4:-64MiB} } }
 cluster:
   name: CLU1
+  address: 10.10.1.100
   heartbeat: { same-subnet: { every: 300ms, missed: 10 } }
   disk-arbitration: { every: 1s }
   groups: { db: { resources: { disk: { type: physical-disk, lun: san/data } } } }

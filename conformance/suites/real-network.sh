@@ -42,7 +42,7 @@ on() {
 
 # owned_by NODES: whether the group is online on a node that matches the pattern.
 owned_by() {
-    "$program" inspect | grep -Eiq "^ *db +online +(on )?($1)"
+    "$program" inspect | grep -Eq "^ *db +Online +owner ($1)"
 }
 
 # play LAB: on the simulator and on the backend, with a report.

@@ -41,25 +41,34 @@ pub(crate) enum Deed {
         /// Their names.
         names: Vec<String>,
     },
+    /// Whatever is mounted for one disk on one node.
+    Mount {
+        /// Where its file system is mounted.
+        directory: PathBuf,
+        /// Where its FUSE file is mounted, on which the loop device rests.
+        loop_file: PathBuf,
+    },
+}
+
+/// What the lab of a ledger may have made, oldest first.
+pub(crate) fn entries(path: &Path) -> Vec<Deed> {
+    let text = std::fs::read_to_string(path).unwrap_or_default();
+    let entries = text.lines().filter_map(|it| serde_json::from_str(it).ok());
+    entries.collect()
 }
 
 /// Whether the lab of a ledger may have made containers.
 pub(crate) fn has_containers(path: &Path) -> bool {
-    let text = std::fs::read_to_string(path).unwrap_or_default();
-    let deeds = text.lines().filter_map(|it| serde_json::from_str(it).ok());
-    deeds
-        .into_iter()
-        .any(|it| matches!(it, Deed::Containers { .. }))
+    let is_containers = |it: &Deed| matches!(it, Deed::Containers { .. });
+    entries(path).iter().any(is_containers)
 }
 
 /// The cgroup that the lab of a ledger may have created.
 pub(crate) fn cgroup(path: &Path) -> Option<PathBuf> {
-    let text = std::fs::read_to_string(path).ok()?;
-    text.lines()
-        .find_map(|line| match serde_json::from_str(line) {
-            Ok(Deed::Cgroup { path }) => Some(path),
-            _ => None,
-        })
+    entries(path).into_iter().find_map(|entry| match entry {
+        Deed::Cgroup { path } => Some(path),
+        _ => None,
+    })
 }
 
 /// The ledger of one lab.

@@ -25,6 +25,7 @@ mod live;
 mod local;
 mod machine;
 mod mending;
+mod mounts;
 mod nic_start;
 pub mod parity;
 mod part_logs;
@@ -39,7 +40,7 @@ mod wanted;
 
 pub use capacity::Capacity;
 pub use capture::Capture;
-pub use daemon::{Recorder, serve};
+pub use daemon::{NotStarted, Recorder, Startup, serve};
 pub use error::LabError;
 pub use folder::{LabFolder, root};
 pub use gate::take_all_down;

@@ -14,22 +14,23 @@ use crate::{LabError, LabFolder, Uid, cgroup, docker, ledger};
 /// doing it once.
 ///
 /// # Errors
-/// When it has containers and their engine is not there; its folder stays then. Also when
-/// its keys cannot be removed from an external array.
+/// When it has containers and their engine is not there, or a disk cannot be unmounted; its folder
+/// stays then. Also when its keys cannot be removed from an external array.
 pub fn remove(folder: &LabFolder) -> Result<(), LabError> {
     if ledger::has_containers(&folder.ledger()) {
         docker::remove(folder.uid())?;
     }
-    remove_here(folder)
-}
-
-/// Ends every process of a lab and removes its folder.
-fn remove_here(folder: &LabFolder) -> Result<(), LabError> {
     family::kill(family::LAB, folder.uid().as_str());
     if let Some(path) = ledger::cgroup(&folder.ledger()) {
         cgroup::remove(folder.uid(), &path);
     }
+    crate::mounts::remove_all(folder)?;
     let released = crate::external::release(folder);
+    remove_folder(folder);
+    released
+}
+
+fn remove_folder(folder: &LabFolder) {
     for _again in 0..REMOVALS_MAX {
         // The keeper may still write down what it sees of the end.
         match fs::remove_dir_all(folder.path()) {
@@ -41,7 +42,6 @@ fn remove_here(folder: &LabFolder) -> Result<(), LabError> {
         // Only when no other lab is in it.
         let _in_use = fs::remove_dir(root);
     }
-    released
 }
 
 /// How often a folder that is still written to is removed again.

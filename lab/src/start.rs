@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use node::NodeConfig;
 use plan::Plan;
-use runtime::{DiskPath, Options, ServerOptions};
+use runtime::{DiskPath, MountOptions, Options, ServerOptions};
 use scsi::Lun;
 use scsi::iscsi::chap::Credentials;
 
@@ -39,6 +39,8 @@ pub struct NodeStart {
     pub namespace: Option<PathBuf>,
     /// Where the machine's server service listens; absent: it has none.
     pub server_service: Option<PathBuf>,
+    /// Where the lab's mount service listens; absent: no disk is mounted.
+    pub mount_service: Option<PathBuf>,
     /// Our own program.
     pub program: PathBuf,
     /// Mark of the node's processes.
@@ -99,10 +101,17 @@ impl NodeStart {
         for (name, command) in &member.machine.services {
             rhs.extend(["--service".into(), format!("{name}={command}").into()]);
         }
+        let can_mount = self.mount_service.is_some();
+        let file_systems = crate::mounts::disks(plan).filter(|_| can_mount);
+        let users = plan
+            .disks
+            .iter()
+            .filter_map(|it| mount_user(it, &member.machine));
         Ok(Options {
             config: NodeConfig {
                 me: member.id,
                 interfaces: adapters.map(|(network, _)| *network).collect(),
+                file_systems: file_systems.map(|it| it.id).collect(),
                 generation: self.release.unwrap_or(member.version),
                 start: self.start,
                 trace_polls: self.trace_polls,
@@ -113,6 +122,10 @@ impl NodeStart {
             fabric: self.fabric,
             control: self.control,
             disks: disks(plan, &self.portals, &self.chap),
+            mounts: MountOptions {
+                service: self.mount_service,
+                users: users.collect(),
+            },
             rhs,
             outside: self.outside,
             trace_frames: self.trace_frames,
@@ -122,6 +135,12 @@ impl NodeStart {
             speed: self.speed,
         })
     }
+}
+
+/// The user of the programs that work on a mounted disk, if the lab file names one.
+fn mount_user(disk: &plan::Disk, machine: &plan::Machine) -> Option<(base::DiskId, String)> {
+    let user = disk.mount.as_ref()?.user.as_ref();
+    Some((disk.id, user.or(machine.software.user.as_ref())?.clone()))
 }
 
 fn disks(

@@ -1,77 +1,151 @@
-//! Commands of the shell on the machines of nodes, for expectations.
+//! Shell commands on the machines of a lab, for `exec` steps and `command` workloads.
+//!
+//! Each has a thread that enforces its timeout, and its result arrives as an input, so the lab
+//! never waits for it. Killing the process of a [`Launch`](rhs::launch::Launch) kills everything
+//! that the command has started.
 
+mod output;
+
+use std::collections::BTreeMap;
+use std::os::unix::process::CommandExt;
 use std::process::{Child, Stdio};
+use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use base::NodeId;
+use base::Timestamp;
+use play::shell::{Command, CommandId, End, Finished, MESSAGE_BYTES, Shell};
+use runtime::Clock;
+use rustix::process::{Pid, WaitId, WaitIdOptions, WaitOptions, waitid, waitpgid};
+use surroundings::net::Station;
 
 use super::Live;
-use crate::LabError;
+use super::input::Input;
+use output::Tail;
 
-/// How long a command may take.
-const COMMAND_MAX: Duration = Duration::from_secs(10);
-/// How old an answer may be: expectations look at every change.
-const ANSWER_AGE_MAX: Duration = Duration::from_secs(1);
-/// How often a command is looked at that has not ended.
-const LOOK_EVERY: Duration = Duration::from_millis(5);
+/// The commands of a lab.
+#[derive(Debug, Default)]
+pub(super) struct Commands {
+    /// How many were started.
+    started: u64,
+    /// A message to one of these kills its command.
+    running: BTreeMap<CommandId, Sender<Stop>>,
+    results: BTreeMap<CommandId, (Timestamp, Finished)>,
+}
 
-/// A command on a node, and how it ended last.
-#[derive(Debug)]
-pub(super) struct Ran {
-    node: NodeId,
-    command: String,
-    at: Instant,
-    code: Option<i32>,
+/// Why the wait for a command ends before its timeout.
+enum Stop {
+    Exited,
+    Cancelled,
+}
+
+impl Shell for Live {
+    fn start(&mut self, machine: Station, command: Command) -> CommandId {
+        self.commands.started += 1;
+        let id = CommandId(self.commands.started);
+        let (stop, stopped) = mpsc::channel();
+        self.commands.running.insert(id, stop.clone());
+        let (clock, inbox) = (self.clock, self.sender.clone());
+        let report = move |at, finished| {
+            let _closing = inbox.send(Input::CommandEnded(id, at, Box::new(finished)));
+        };
+        match self.spawn(machine, &command.line) {
+            Err(why) => report(clock.mono(), Finished::silent(End::NotStarted(why))),
+            Ok(child) => {
+                thread::spawn(move || attend(child, &command, (stop, stopped), clock, report));
+            }
+        }
+        id
+    }
+
+    fn result(&mut self, id: CommandId) -> Option<(Timestamp, Finished)> {
+        self.commands.results.remove(&id)
+    }
+
+    fn cancel(&mut self, id: CommandId) {
+        self.commands.results.remove(&id);
+        if let Some(stop) = self.commands.running.remove(&id) {
+            let _ended = stop.send(Stop::Cancelled);
+        }
+    }
 }
 
 impl Live {
-    /// The exit code of a command; nothing where it did not end in time or could not run.
-    pub(super) fn exit_code(&mut self, node: NodeId, command: &str) -> Option<i32> {
-        self.ran.retain(|it| it.at.elapsed() < ANSWER_AGE_MAX);
-        let same = |it: &&Ran| it.node == node && it.command == command;
-        if let Some(known) = self.ran.iter().find(same) {
-            return known.code;
+    pub(super) fn command_ended(&mut self, id: CommandId, at: Timestamp, finished: Finished) {
+        if self.commands.running.remove(&id).is_some() {
+            self.commands.results.insert(id, (at, finished));
+            self.changes += 1;
         }
-        let code = self.run_on(node, command).unwrap_or_else(|error| {
-            self.complain(&error);
-            None
-        });
-        self.ran.push(Ran {
-            node,
-            command: command.to_owned(),
-            at: Instant::now(),
-            code,
-        });
-        code
     }
 
-    fn run_on(&self, node: NodeId, command: &str) -> Result<Option<i32>, LabError> {
-        let Some(seat) = self.seat(node) else {
-            return Ok(None);
-        };
-        let words = ["sh", "-c", command].map(str::to_owned).to_vec();
-        let launch = self.folder.launch(&seat.name, words)?;
+    fn spawn(&self, machine: Station, line: &str) -> Result<Child, String> {
+        let place = usize::from(machine.0);
+        match self.seats.get(place).map(|it| &it.state) {
+            Some(state) if !state.powered => return Err("the machine has no power".to_owned()),
+            Some(state) if !state.is_awake() => return Err("the machine is paused".to_owned()),
+            _ => {}
+        }
+        let name = self.plan.machine_name(place).unwrap_or_default();
+        if !self.folder.launch_file(name).exists() {
+            return Err("the machine has no container; use `--expose tun`".to_owned());
+        }
+        let words = ["sh", "-c", line].map(str::to_owned).to_vec();
+        let launch = self.folder.launch(name, words);
+        let launch = launch.map_err(|why| why.to_string())?;
         let mut process = launch.command(&self.options.program);
-        process.stdin(Stdio::null()).stdout(Stdio::null());
-        let child = process.stderr(Stdio::null()).spawn();
-        Ok(wait(
-            child.map_err(LabError::system("cannot run a command"))?,
-        ))
+        process.process_group(0).stdin(Stdio::null());
+        let child = process.stdout(Stdio::piped()).stderr(Stdio::piped());
+        child.spawn().map_err(|why| why.to_string())
     }
 }
 
-/// Waits for a command, which ends in time or by force.
-fn wait(mut child: Child) -> Option<i32> {
-    let until = Instant::now() + COMMAND_MAX;
-    while Instant::now() < until {
-        match child.try_wait() {
-            Ok(Some(status)) => return status.code(),
-            Ok(None) => thread::sleep(LOOK_EVERY),
-            Err(_) => break,
-        }
+/// Collects the output of a command, waits for it and reports its result.
+fn attend(
+    mut child: Child,
+    command: &Command,
+    channel: (Sender<Stop>, Receiver<Stop>),
+    clock: Clock,
+    report: impl FnOnce(Timestamp, Finished),
+) {
+    let group = Pid::from_child(&child);
+    let stdout = child
+        .stdout
+        .take()
+        .map(|it| Tail::of(it, command.output_max));
+    let stderr = child.stderr.take().map(|it| Tail::of(it, MESSAGE_BYTES));
+    let end = wait(child, command.timeout, channel);
+    let at = clock.mono();
+    let [(stdout, is_cut_off), (stderr, _)] =
+        [stdout, stderr].map(|it| it.map(Tail::text).unwrap_or_default());
+    let finished = Finished {
+        end,
+        stdout,
+        stderr,
+        is_cut_off,
+    };
+    report(at, finished);
+    // A supervisor that outlives the child is adopted by this process.
+    while waitpgid(group, WaitOptions::empty()).is_ok() {}
+}
+
+fn wait(
+    mut child: Child,
+    timeout: Duration,
+    (stop, stopped): (Sender<Stop>, Receiver<Stop>),
+) -> End {
+    let pid = WaitId::Pid(Pid::from_child(&child));
+    thread::spawn(move || {
+        // Without reaping, so that the number stays the child's own until it is killed.
+        let _status = waitid(pid, WaitIdOptions::EXITED | WaitIdOptions::NOWAIT);
+        let _killed = stop.send(Stop::Exited);
+    });
+    let has_exited = matches!(stopped.recv_timeout(timeout), Ok(Stop::Exited));
+    if !has_exited {
+        let _ended = child.kill();
     }
-    let _ended = child.kill();
-    let _reaped = child.wait();
-    None
+    match child.wait().ok().and_then(|it| it.code()) {
+        _ if !has_exited => End::TimedOut(timeout),
+        Some(code) => End::Exited(code),
+        None => End::Interrupted,
+    }
 }

@@ -176,8 +176,7 @@ pub struct Live {
     _lock: fs::File,
     /// Counts everything that could be seen.
     changes: u64,
-    /// Commands of expectations.
-    ran: Vec<commands::Ran>,
+    commands: commands::Commands,
     /// Somebody gives orders from outside.
     is_kept: bool,
     /// Entered while the lab exists, on the thread that drives it.
@@ -234,6 +233,9 @@ impl Live {
         let socket = folder.part_socket("outside")?;
         outside::listen(&socket, clock, sender.clone())
             .map_err(LabError::path("listen at", &socket))?;
+        let events = sender.clone();
+        let log = move |text| drop(events.send(Input::MountEvent(text)));
+        crate::mounts::start(&plan, &folder, &mut ledger, log)?;
         let mut machines = machines(&options, &plan, &sender)?;
         let wanted = Wanted::all(&plan, &folder, &options);
         let mut made = machines.make(&folder, &wanted, &mut ledger)?;
@@ -280,7 +282,7 @@ impl Live {
             until_gone: None,
             _lock: lock,
             changes: 0,
-            ran: Vec::new(),
+            commands: commands::Commands::default(),
             is_kept: false,
             _span: span,
         };
@@ -403,6 +405,7 @@ fn machines(
             program,
             has_adapters: options.expose_tun,
             has_own_directories: plan.programs.start_at_node,
+            has_overlays: crate::local::has_overlays(plan),
         }));
     }
     let inbox = inbox.clone();

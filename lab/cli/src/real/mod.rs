@@ -11,6 +11,7 @@ mod directory;
 mod doctor;
 mod down;
 mod events;
+mod expect;
 mod fault;
 mod image;
 mod job;
@@ -62,6 +63,7 @@ pub(crate) enum Command {
     Pwsh(pwsh::Pwsh),
     Fault(fault::Fault),
     Heal(fault::Heal),
+    Expect(expect::Expect),
     Down(down::Down),
     Gc(down::Gc),
     Doctor(doctor::Doctor),
@@ -95,6 +97,7 @@ impl Command {
             Self::Pwsh(command) => command.run(),
             Self::Fault(command) => command.run(),
             Self::Heal(command) => command.run(),
+            Self::Expect(command) => command.run(),
             Self::Down(command) => command.run(),
             Self::Gc(command) => command.run(),
             Self::Doctor(command) => command.run(),

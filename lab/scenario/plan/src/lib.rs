@@ -29,7 +29,7 @@ pub use error::PlanError;
 pub use files::WrittenShare;
 pub use names::Names;
 pub use programs::Programs;
-pub use storage::{Array, Disk, ShareHost, WitnessShare};
+pub use storage::{Array, Disk, Mount, ShareHost, WitnessShare};
 
 /// The tag that setup gives a database: above that of a blank disk, so that it counts.
 const SETUP_TAG: PaxosTag = PaxosTag {
@@ -166,6 +166,14 @@ pub struct Router {
 }
 
 impl Plan {
+    /// The name of a machine by its place: members first, then the others.
+    #[must_use]
+    pub fn machine_name(&self, place: usize) -> Option<&str> {
+        let members = self.members.iter().map(|it| &it.machine);
+        let machine = members.chain(&self.others).nth(place);
+        machine.map(|it| it.name.as_str())
+    }
+
     /// Plans the cluster of a lab.
     ///
     /// # Errors

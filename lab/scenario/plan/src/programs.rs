@@ -12,6 +12,8 @@ use file::model::{Lab, WorkingDirectory};
 pub struct Programs {
     /// Each starts in the directory of its own node.
     pub start_at_node: bool,
+    /// A `command` workload checks what they store.
+    pub have_workload: bool,
     /// The directory of the lab file, if the lab refers to something in it. Containers see no more
     /// of this computer than they need.
     pub lab_directory: Option<PathBuf>,
@@ -29,6 +31,7 @@ impl Programs {
         let is_needed = has_relative || has_image || lab.text.contains(LAB_DIRECTORY);
         Self {
             start_at_node,
+            have_workload: lab.workloads.iter().any(|it| it.commands.is_some()),
             lab_directory: lab.file_directory.clone().filter(|_| is_needed),
             file_directory: lab.file_directory.clone(),
             users: lab.values_of(Hosted::USER).map(str::to_owned).collect(),

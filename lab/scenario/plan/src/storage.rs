@@ -3,6 +3,7 @@
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
+use base::restype::Hosted;
 use base::{DiskId, NetworkId};
 use file::model::{self, BlockSize, EndpointHost, EndpointKind, Lab, ReservationSupport};
 
@@ -43,6 +44,17 @@ pub struct Disk {
     pub block_bytes: u32,
     /// Logical blocks per physical block, as a power of two.
     pub physical_exponent: u8,
+    /// How its owner mounts it, on the backends that run programs.
+    pub mount: Option<Mount>,
+}
+
+/// The file system of a disk.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Mount {
+    /// Where programs of the owner find it.
+    pub path: String,
+    /// Who owns its root directory when it is new: the first `user` of a resource in its group.
+    pub user: Option<String>,
 }
 
 impl Disk {
@@ -126,11 +138,30 @@ pub(crate) fn disks(lab: &Lab, names: &Names) -> Vec<Disk> {
                     blocks: (unit.size_bytes / u64::from(block_bytes)).max(1),
                     block_bytes,
                     physical_exponent: if unit.block == BlockSize::B512e { 3 } else { 0 },
+                    mount: mount(lab, &reference),
                 });
             }
         }
     }
     disks
+}
+
+fn mount(lab: &Lab, lun: &model::LunRef) -> Option<Mount> {
+    let kind = model::ResourceKind::PhysicalDisk { lun: lun.clone() };
+    lab.cluster.groups.iter().find_map(|group| {
+        let disk = group.resources.iter().find(|it| it.kind == kind)?;
+        Some(Mount {
+            path: disk.mount.clone()?,
+            user: group.resources.iter().find_map(user),
+        })
+    })
+}
+
+fn user(resource: &model::Resource) -> Option<String> {
+    let model::ResourceKind::Hosted(hosted) = &resource.kind else {
+        return None;
+    };
+    Some(hosted.value(Hosted::USER).to_owned()).filter(|it| !it.is_empty())
 }
 
 /// The container in which a cloud witness has its blob (reference section 4.1).

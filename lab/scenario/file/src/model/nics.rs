@@ -9,6 +9,7 @@ impl Lab {
         let reasons = [
             (self.backend.expose.is_some(), "`expose: tun`"),
             (self.report.asks_for_capture, "`report.keep.pcap`"),
+            (self.has_real_clients(), "a real client"),
         ];
         let mut reasons = reasons.into_iter();
         reasons.find_map(|(applies, reason)| applies.then_some(reason))
