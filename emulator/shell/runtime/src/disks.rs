@@ -10,6 +10,7 @@ use base::{DiskId, IoId, NodeId};
 use initiator::{Path, Patience, Settings};
 use node::Event;
 use scsi::iscsi::login::Identity;
+use scsi::pr::Out;
 use scsi::{Command, Lun, Outcome, Sense, SenseKey, asc};
 use tokio::sync::{mpsc, watch};
 
@@ -144,6 +145,9 @@ impl Route {
                 lost_after(self.clock.real(NO_PATH_AFTER)).await
             }
             (None | Some(DiskCondition::Through(_)), Some((path, lun))) => match command {
+                Some(Command::PersistentReserveOut(out)) if out.aptpl => {
+                    register(&path, lun, out, deadline).await
+                }
                 Some(command) => path.execute_within(lun, command, deadline).await,
                 None if path.reset(lun).await => Outcome::Good(Vec::new()),
                 None => Outcome::PathLost,
@@ -190,6 +194,22 @@ impl Known {
             let open = || Path::open(settings(node, disk));
             self.paths.entry(portal).or_insert_with(open);
         }
+    }
+}
+
+/// Registers a key that survives a power loss of the array, or a plain one where the target refuses
+/// APTPL, which SPC-4 makes optional. tgt does.
+async fn register(path: &Path, lun: Lun, out: Out, deadline: Duration) -> Outcome {
+    let send = |out| path.execute_within(lun, Command::PersistentReserveOut(out), deadline);
+    match send(out.clone()).await {
+        Outcome::CheckCondition(sense) if sense.key == SenseKey::IllegalRequest => {
+            send(Out {
+                aptpl: false,
+                ..out
+            })
+            .await
+        }
+        outcome => outcome,
     }
 }
 
