@@ -85,6 +85,16 @@ impl Live {
     pub(super) fn heard(&mut self, id: ConnectionId, message: ToLab, at: Timestamp) {
         if !self.send_packets(id, Some(&message)) {
             self.answer(id, message, at);
+        } else if message == ToLab::Release
+            && let Some(Holder {
+                node,
+                resource,
+                serves: Some(name),
+                ..
+            }) = self.holder_of_connection(id)
+        {
+            // It has stopped serving, however long the name server takes to hear of that.
+            self.stop_serving(at, (node, resource), &name);
         }
     }
 
@@ -282,10 +292,14 @@ impl Live {
             parameters: Some(parameters),
         }) = connection.who
         {
-            self.outside.release(node, resource, &parameters);
-            self.record_hold(at, (node, resource), None);
-            self.count_runs();
+            self.stop_serving(at, (node, resource), &parameters);
         }
+    }
+
+    fn stop_serving(&mut self, at: Timestamp, of: Instance, served: &ResourceParameters) {
+        self.outside.release(of.0, of.1, served);
+        self.record_hold(at, of, None);
+        self.count_runs();
     }
 
     fn count_runs(&mut self) {

@@ -326,6 +326,7 @@ impl Live {
         let name = self.station_name(station).unwrap_or_default().to_owned();
         match on.then(|| self.find_network(station)) {
             None => {
+                self.network_lost(station);
                 self.end_watchers(station);
                 self.note(&format!("{name} has lost power"));
             }
@@ -390,6 +391,7 @@ impl Live {
         nic.stop();
         let text = format!("the adapters of {} are gone; it starts again", nic.name);
         self.note(&text);
+        self.network_lost(station);
         match self.plan.members.get(station).map(|member| member.id) {
             Some(node) => self.crash(node),
             None => self.do_later(RESTART, Later::StartNic(station)),

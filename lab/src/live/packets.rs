@@ -28,24 +28,14 @@ const WAITS_MAX: usize = 3;
 /// The opcode of that request (RFC 1002 section 4.2.16).
 const WAIT: u8 = 7;
 
-/// What becomes of NetBIOS packets for the name server.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Netbios {
-    /// They are sent, and the answer is waited for.
-    Answered,
-    /// They are only sent.
-    Sent,
-    /// Its handler takes them directly, because a fault decides the answer.
-    Handled,
-}
-
 /// The directory, seen from one node for one job.
 #[derive(Debug)]
 pub(super) struct Packets {
     running: Running,
     remote: Remote,
     sockets: Sockets,
-    netbios: Netbios,
+    /// Otherwise a fault decides the answer, and the handler of the name server is called.
+    sends_netbios: bool,
 }
 
 #[derive(Debug)]
@@ -58,7 +48,7 @@ struct Sockets {
 
 impl Packets {
     /// The directory of `domain` for a resource host that exists as long as `host` does.
-    pub(super) fn new(running: Running, domain: &str, netbios: Netbios, host: Weak<()>) -> Self {
+    pub(super) fn new(running: Running, domain: &str, sends_netbios: bool, host: Weak<()>) -> Self {
         Self {
             remote: Remote::new(domain, &format!("{HOST}.{domain}")),
             sockets: Sockets {
@@ -67,7 +57,7 @@ impl Packets {
                 host,
             },
             running,
-            netbios,
+            sends_netbios,
         }
     }
 
@@ -93,7 +83,7 @@ impl Packets {
         socket.connect(self.wins())?;
         socket.send(packet)?;
         let (mut answer, mut timeout) = (vec![0; ANSWER_BYTES_MAX], Timing::WINDOWS.unicast);
-        for _ in (0..=WAITS_MAX).filter(|_| self.netbios == Netbios::Answered) {
+        for _ in 0..=WAITS_MAX {
             socket.set_read_timeout(Some(timeout))?;
             let length = socket.recv(&mut answer)?;
             if answer.get(2).is_none_or(|flags| flags >> 3 & 0xf != WAIT) {
@@ -112,7 +102,7 @@ impl Services for Packets {
     }
 
     fn netbios(&mut self, now: Timestamp, from: SocketAddrV4, packet: &[u8]) -> Vec<Outgoing> {
-        if self.netbios == Netbios::Handled {
+        if !self.sends_netbios {
             return self.running.netbios(now, from, packet);
         }
         let to = Destination::Host(from);

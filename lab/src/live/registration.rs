@@ -18,7 +18,7 @@ use top::rcm::ResourceParameters;
 use super::Live;
 use super::directory::Running;
 use super::input::{ConnectionId, Input};
-use super::packets::{Netbios, Packets};
+use super::packets::Packets;
 
 /// A directory that answers on a machine of the lab.
 #[derive(Debug)]
@@ -61,14 +61,6 @@ impl Live {
         else {
             return false;
         };
-        if request == Some(&ToLab::Release) {
-            // It waits for no answer, and has to be sent before the address goes.
-            if let Ok(Some(done)) = thread::spawn(move || run_in(&network, job)).join() {
-                self.outside.names_mut().finish(done);
-                self.outside.names_mut().discard_result();
-            }
-            return false;
-        }
         let (inbox, request) = (self.sender.clone(), request.cloned());
         thread::spawn(move || {
             let done = run_in(&network, job);
@@ -104,6 +96,13 @@ impl Live {
         self.outside.names_mut().discard_result();
     }
 
+    /// A machine has lost its network namespace. If the directory's sockets were in it, names call
+    /// its handlers from now on.
+    pub(super) fn network_lost(&mut self, station: usize) {
+        self.controller
+            .take_if(|it| usize::from(it.station.0) == station);
+    }
+
     fn job(&mut self, holder: &Holder, request: Option<&ToLab>) -> Option<(Job, PathBuf)> {
         let serves = holder.serves.as_ref();
         let (parameters, task) = match request {
@@ -123,14 +122,15 @@ impl Live {
         let ResourceParameters::NetworkName { name, .. } = parameters else {
             return None;
         };
-        let netbios = match task {
-            _ if !self.outside.names().answers_netbios(name) => Netbios::Handled,
-            Task::Offline => Netbios::Sent,
-            _ => Netbios::Answered,
-        };
+        let sends_netbios = self.outside.names().answers_netbios(name);
         let running = self.controller_for(holder.node)?.running.clone();
         let domain = &self.plan.directory.as_ref()?.domain;
-        let services = Box::new(Packets::new(running, domain, netbios, holder.host.clone()));
+        let services = Box::new(Packets::new(
+            running,
+            domain,
+            sends_netbios,
+            holder.host.clone(),
+        ));
         let network = self.network_of(holder.node)?;
         let (of, clocks) = ((holder.node, holder.resource), self.clocks());
         let job = self
