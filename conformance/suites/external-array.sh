@@ -83,7 +83,7 @@ END
 }
 
 is_held() {
-    "$program" inspect | tee -a "$folder/everything" | grep -Eq 'san/data +.*n[1-3]'
+    "$program" inspect | tee -a "$folder/everything" | grep -Eq 'san/data +held by n[1-3]'
 }
 
 printf x | dd of="$folder/unit" bs=1 seek=60000000 conv=notrunc 2>/dev/null
@@ -105,7 +105,7 @@ fails "its keys are gone, its volume is not" 'holds data at byte' lab run ''
 
 SAN_SECRET=$secret
 shows "data can be given up" '' lab up data 'secret-env: SAN_SECRET'
-within 60 is_held
+shows "a node holds it" '' within 60 is_held
 fails "the LUN of a running cluster is refused" 'has reservation keys' lab run data
 shows "and keeps its holder" '' is_held
 cat "$LOOKSALIVE_STATE"/*/logs/* "$LOOKSALIVE_STATE"/*/lab.yaml >>"$folder/everything"
@@ -113,5 +113,11 @@ kill -KILL "$(cat "$LOOKSALIVE_STATE"/*/lock)"
 fails "a killed lab leaves its keys" 'has reservation keys' lab run data
 "$program" gc >/dev/null
 fails "gc removes them" 'holds data at byte' lab run ''
+
+shows "a lab starts again" '' lab up data
+shows "a node holds it" '' within 60 is_held
+kill -KILL "$(cat "$LOOKSALIVE_STATE"/*/lock)"
+shows "keys can be given up" 'verdict: passed' lab run 'data, keys'
+"$program" gc >/dev/null
 fails "the secret was never printed" '' grep -F "$secret" "$folder/everything"
 finish "$failures"

@@ -59,8 +59,8 @@ frames() {
 }
 
 names_resolve_by_dns() {
-    "$program" up --backend "$backend" "$labs/domain.lab.yaml" >"$folder/up" 2>&1
-    within 120 owned_by n1
+    shows "the lab starts" '' "$program" up --backend "$backend" "$labs/domain.lab.yaml"
+    shows "the group comes online" '' within 120 owned_by n1
     shows "a client resolves a name" '^10.10.1.101 +db.corp.example' on cli getent hosts db
     shows "a node resolves another" '^10.10.1.2 +n2.corp.example' on n1 getent hosts n2
     shows "an address has its name" 'n3.corp.example' on cli dig +short -x 10.10.1.3
@@ -82,7 +82,7 @@ names_resolve_by_dns() {
     shows "the loopback portal answers" 'DIRECT_ACCESS' \
         env LIBISCSI_CHAP_USERNAME=looksalive LIBISCSI_CHAP_PASSWORD="$secret" iscsi-inq "$unit"
     "$program" fault '{ node: n1, do: power-off }' >/dev/null
-    within 120 owned_by 'n2|n3'
+    shows "it fails over" '' within 120 owned_by 'n2|n3'
     shows "the name resolves after a failover" '^10.10.1.101 ' on cli getent hosts db
     shows "and its new owner has its status" 'DB +<20>' on cli nmblookup -s /dev/null -A 10.10.1.101
     "$program" fault '{ node: dc, do: power-off }' >/dev/null
@@ -92,8 +92,8 @@ names_resolve_by_dns() {
 }
 
 names_resolve_without_a_directory() {
-    "$program" up --backend "$backend" "$labs/portals.lab.yaml" >"$folder/up" 2>&1
-    within 120 owned_by n1
+    shows "the lab starts" '' "$program" up --backend "$backend" "$labs/portals.lab.yaml"
+    shows "the group comes online" '' within 120 owned_by n1
     shows "hosts has the network name" '^10.10.1.101 +db' on cli getent hosts db
     shows "hosts has the machines" '^10.10.1.2 +n2' on n1 getent hosts n2
     fails "and no others" '' on cli getent hosts n4

@@ -43,8 +43,8 @@ struct Claim {
     lun: u16,
 }
 
-/// Checks every LUN of a lab's external arrays, and writes nothing to any. Returns an entry for each
-/// array of the plan, which is empty for the lab's own.
+/// Checks every LUN of a lab's external arrays, and writes nothing to any. Returns an entry for
+/// each array of the plan, which is empty for the lab's own.
 pub(crate) fn check(
     plan: &Plan,
     folder: &LabFolder,

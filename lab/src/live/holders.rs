@@ -1,7 +1,7 @@
 //! Who holds the disks of an array, as its target knows it.
 //!
-//! The lab's own target is asked at its control socket. An initiator could not find out who holds a disk by
-//! RESERVE, as clusters of 2003 do.
+//! The lab's own target is asked at its control socket. An initiator could not find out who holds a
+//! disk by RESERVE, as clusters of 2003 do.
 
 use std::collections::BTreeMap;
 use std::os::unix::net::UnixStream;

@@ -220,19 +220,10 @@ impl Live {
         let span = tracing::info_span!("lab", name = plan.lab, uid = %folder.uid()).entered();
         let (lock, mut ledger) = begin(&plan, text, &folder, gate)?;
         let external = external::check(&plan, &folder, options.progress)?;
-        if options.expose_tun {
-            resolver::create(&plan, &folder, options.backend)?;
-        }
         let (sender, inbox) = mpsc::channel();
         let clock = Clock::start().at_speed(options.speed);
         let checks = Checks::new(plan.members.len(), stage::lateness(clock));
-        let networks = networks(&plan, options.seed);
-        let socket = folder.part_socket("fabric")?;
-        let fabric = Fabric::start(&socket, &plan, networks.clone(), clock, sender.clone());
-        let fabric = fabric.map_err(LabError::path("listen at", &socket))?;
-        let socket = folder.part_socket("outside")?;
-        outside::listen(&socket, clock, sender.clone())
-            .map_err(LabError::path("listen at", &socket))?;
+        let (networks, fabric) = connect(&plan, &folder, &options, clock, &sender)?;
         let events = sender.clone();
         let log = move |text| drop(events.send(Input::MountEvent(text)));
         crate::mounts::start(&plan, &folder, &mut ledger, log)?;
@@ -392,6 +383,27 @@ impl Drop for Live {
         gate::forget(&self.folder);
         self.until_gone = None;
     }
+}
+
+/// Makes what machines find when they start: the fabric, the socket for resource hosts, and the
+/// files of their resolvers.
+fn connect(
+    plan: &Plan,
+    folder: &LabFolder,
+    options: &LiveOptions,
+    clock: Clock,
+    inbox: &Sender<Input>,
+) -> Result<(Networks, Fabric), LabError> {
+    if options.expose_tun {
+        resolver::create(plan, folder, options.backend)?;
+    }
+    let networks = networks(plan, options.seed);
+    let socket = folder.part_socket("fabric")?;
+    let fabric = Fabric::start(&socket, plan, networks.clone(), clock, inbox.clone());
+    let fabric = fabric.map_err(LabError::path("listen at", &socket))?;
+    let socket = folder.part_socket("outside")?;
+    outside::listen(&socket, clock, inbox.clone()).map_err(LabError::path("listen at", &socket))?;
+    Ok((networks, fabric))
 }
 
 fn machines(

@@ -1,9 +1,9 @@
 //! How machines with virtual NICs resolve names: their `hosts`, `resolv.conf`, `nsswitch.conf` and
 //! `krb5.conf`.
 //!
-//! Where the directory answers on a machine of the lab, names come from its DNS and `hosts` has only
-//! the machine itself. Otherwise `hosts` has every machine and network name. The files are bound
-//! into machines, so they are changed in place.
+//! Where the directory answers on a machine of the lab, names come from its DNS and `hosts` has
+//! only the machine itself. Otherwise `hosts` has every machine and network name. The files are
+//! bound into machines, so they are changed in place.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;

@@ -2,7 +2,8 @@
 //! target.
 //!
 //! The target itself stays where it is without virtual NICs, so its loopback portal keeps working
-//! and it can be an external one. The relay runs in the agent, which is awake for each frame anyway.
+//! and it can be an external one. The relay runs in the agent, which is awake for each frame
+//! anyway.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};

@@ -135,8 +135,8 @@ fn mode(node: &Node, plan: &Plan) -> anyhow::Result<StartMode> {
     Ok(StartMode::ForceQuorum { nodes })
 }
 
-/// The CHAP account for each array that needs one. Those of external arrays are in the lab's folder,
-/// where the lab file is.
+/// The CHAP account for each array that needs one. Those of external arrays are in the lab's
+/// folder, where the lab file is.
 fn accounts(node: &Node, plan: &Plan) -> anyhow::Result<BTreeMap<String, Credentials>> {
     let own = node.chap_file.as_deref().map(lab::chap::read).transpose()?;
     let folder = node.file.parent().unwrap_or(Path::new("."));

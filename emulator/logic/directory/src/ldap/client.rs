@@ -1,5 +1,5 @@
-//! The client's end of a connection: a bind with a ticket (GSS-SPNEGO), then sealed requests, one at
-//! a time.
+//! The client's end of a connection: a bind with a ticket (GSS-SPNEGO), then sealed requests, one
+//! at a time.
 
 use base::WallTime;
 use rasn_ldap::{

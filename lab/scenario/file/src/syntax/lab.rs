@@ -263,8 +263,8 @@ record! {
         optional trace: At<Keep>,
         /// The cluster database of each node that runs at the end, as a registry file.
         optional db: At<Keep>,
-        /// capture.pcapng: the frames of all virtual NICs. Asking for it gives the lab virtual NICs.
-        /// Default always where it has them, with `lab: 1` never.
+        /// capture.pcapng: the frames of all virtual NICs. Asking for it gives the lab virtual
+        /// NICs. Default always where it has them, with `lab: 1` never.
         optional pcap: At<Keep>,
     }
     later {}
