@@ -46,7 +46,7 @@ impl Wanted {
         let has_software = plan
             .others
             .iter()
-            .any(|it| it.software != Software::default() || it.kind == Some(NodeKind::Client));
+            .any(|it| it.software != Software::default() || it.kind != Some(NodeKind::Controller));
         let with_others = options.backend == Backend::Local || options.expose_tun || has_software;
         let others = (plan.members.len()..)
             .zip(&plan.others)

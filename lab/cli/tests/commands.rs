@@ -6,6 +6,8 @@ mod lessons;
 mod names;
 #[path = "commands/replay.rs"]
 mod replay;
+#[path = "commands/variables.rs"]
+mod variables;
 #[path = "commands/verdicts.rs"]
 mod verdicts;
 

@@ -6,6 +6,8 @@
 mod bench;
 #[path = "docker/clean.rs"]
 mod clean;
+#[path = "local/driven.rs"]
+mod driven;
 #[path = "docker/engine.rs"]
 mod engine;
 #[path = "docker/machines.rs"]
@@ -32,7 +34,10 @@ fn main() {
 
 type Test = (&'static str, fn());
 
-const TESTS: [Test; 11] = [
+const TESTS: [Test; 12] = [
+    ("a_test_suite_waits_for_a_lab_and_checks_it", || {
+        driven::a_test_suite_waits_for_a_lab_and_checks_it("docker");
+    }),
     (
         "a_lab_of_containers_is_broken_and_healed_and_leaves_nothing",
         clean::a_lab_of_containers_is_broken_and_healed_and_leaves_nothing,

@@ -15,6 +15,8 @@ mod clean;
 mod commands;
 #[path = "local/completed.rs"]
 mod completed;
+#[path = "local/driven.rs"]
+mod driven;
 #[path = "local/killed.rs"]
 mod killed;
 #[path = "local/logged.rs"]

@@ -1,0 +1,15 @@
+lab: 2
+name: app
+vars:
+  command: { default: sleep 3600 }
+networks: { lan: { subnet: 10.10.1.0/24 } }
+nodes: { "n[1-3]": { networks: [lan] } }
+cluster:
+  name: CLU1
+  address: 10.10.1.100
+  heartbeat: { same-subnet: { every: 200ms, missed: 10 } }
+  regroup: { early: true }
+  groups:
+    app:
+      resources:
+        server: { type: generic-application, command: "${var.command}" }

@@ -1,0 +1,62 @@
+//! `--var`.
+
+use std::fs;
+
+use super::{looksalive, text};
+
+const LAB: &str = "
+lab: 2
+name: sized
+vars:
+  n: { type: int, default: 3, max: 5 }
+  unused: { default: '' }
+networks: { lan: { subnet: 10.1.1.0/24 } }
+nodes: { 'n[1-${var.n}]': { networks: [lan] } }
+cluster: { name: C1, address: 10.1.1.100 }
+scenario:
+  - { run: 1m, expect: { votes: { total: 5 } } }
+";
+
+#[test]
+fn a_value_overrides_the_default_and_is_validated_like_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("lab.yaml").display().to_string();
+    fs::write(&path, LAB).unwrap();
+    let run = |more: &[&str]| looksalive(&[&["run", &path], more].concat());
+    assert_eq!(run(&[]).status.code(), Some(1));
+    let last_counts = ["--var", "n=1", "--var", "n=5", "--var", "unused=a: '#b'\n"];
+    assert_eq!(run(&last_counts).status.code(), Some(0));
+    for (assignment, why) in [
+        ("n=6", "the value comes from `--var n="),
+        ("n=many", "many"),
+        ("m=1", "its variables are n, unused"),
+        ("n", "write NAME=VALUE"),
+    ] {
+        let refused = run(&["--var", assignment]);
+        assert_eq!(refused.status.code(), Some(64));
+        assert!(text(&refused.stderr).contains(why), "{assignment}");
+    }
+    let checked = looksalive(&["check", &path, "--var", "n=4"]);
+    assert!(text(&checked.stdout).contains("4 nodes"));
+}
+
+#[test]
+fn without_a_lab_file_it_is_refused() {
+    let refused = looksalive(&["swarm", "--seeds", "1", "--var", "n=1"]);
+    assert_eq!(refused.status.code(), Some(64));
+}
+
+#[test]
+fn the_text_that_other_processes_read_has_the_values() {
+    let value = "a: '#b' \"{n}\"\n";
+    let overrides = [("n", "5"), ("unused", value)].map(|(k, v)| (k.to_owned(), v.to_owned()));
+    let text = LAB.replace("name: sized", "name: sized\nabout: ${var.unused}");
+    let lab = file::check_with("lab", text.as_bytes(), &overrides.into()).lab;
+    let again = file::check("lab", lab.unwrap().text.as_bytes())
+        .lab
+        .unwrap();
+    assert_eq!(
+        (again.nodes.len(), again.about.title),
+        (5, Some(value.to_owned()))
+    );
+}
