@@ -142,6 +142,7 @@ impl Shape {
         Array {
             name: "san".to_owned(),
             position: Position::default(),
+            external: None,
             portals: Vec::<Portal>::new(),
             reservations: ReservationSupport::Scsi3,
             chap: false,
@@ -276,6 +277,7 @@ fn resource(name: &str, kind: ResourceKind, depends: &[&str]) -> Resource {
         kind,
         depends: depends.iter().map(|it| vec![(*it).to_owned()]).collect(),
         properties: Vec::new(),
+        mount: None,
         memory_bytes: None,
         policy: ResourcePolicy::default(),
         checkpoints: Checkpoints::default(),

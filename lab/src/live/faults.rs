@@ -169,6 +169,33 @@ impl Live {
         }
     }
 
+    /// Refuses a fault that needs the lab's own target, on an external array.
+    pub(super) fn refuse_on_external(&self, fault: Fault) -> Result<(), Unable> {
+        let place = match fault {
+            Fault::ArrayPower(place) => Some(place),
+            Fault::Storage(storage::Rule::Slow(disk, _) | storage::Rule::Full(disk))
+            | Fault::Preempt(_, disk)
+            | Fault::ClearReservations(disk)
+            | Fault::VolumeCorrupted(disk)
+            | Fault::RootCorrupted(disk)
+            | Fault::FirstFileCorrupted(_, disk) => self
+                .plan
+                .disks
+                .iter()
+                .find(|it| it.id == disk)
+                .map(|it| it.array),
+            _ => None,
+        };
+        let array = place.and_then(|it| self.plan.arrays.get(it));
+        match array.filter(|it| it.external.is_some()) {
+            Some(array) => Err(self.unable(&format!(
+                "inject this fault into external array `{}`",
+                array.name
+            ))),
+            None => Ok(()),
+        }
+    }
+
     fn intrude(&mut self, disk: DiskId, how: &str) -> Result<(), Unable> {
         let lun = self.targets.iter().find_map(|it| Some((it, it.lun(disk)?)));
         let Some((target, lun)) = lun else {
@@ -205,9 +232,18 @@ impl Live {
         let Some(seat) = self.seats.get(place) else {
             return;
         };
-        let ids = self.plan.disks.iter().map(|disk| disk.id);
-        let conditions = ids.filter_map(|disk| Some((disk, self.condition(seat.state.id, disk)?)));
-        let conditions: Vec<(DiskId, DiskCondition)> = conditions.collect();
+        let node = seat.state.id;
+        let of_disk = |disk: &plan::Disk| {
+            let both = [
+                self.condition(node, disk.id),
+                self.portal_in_use(node, disk),
+            ];
+            both.map(|it| Some((disk.id, it?)))
+        };
+        let conditions: Vec<_> = self.plan.disks.iter().flat_map(of_disk).flatten().collect();
+        if seat.state.runs {
+            self.end_lost_sessions(node, &seat.conditions, &conditions);
+        }
         let seat = &mut self.seats[place];
         if seat.state.runs && seat.conditions != conditions {
             seat.conditions.clone_from(&conditions);
@@ -244,9 +280,12 @@ impl Live {
             storage::Rule::UnitUnreachable(unit, from) => *unit == disk && from.contains(node),
             _ => false,
         };
-        if rules().any(cut) {
-            return false;
-        }
+        !rules().any(cut) && self.open_portal(node, array).is_some()
+    }
+
+    /// The first portal of an array that a node has a path to.
+    pub(super) fn open_portal(&self, node: NodeId, array: usize) -> Option<usize> {
+        let rules = || self.storage_rules.iter().map(|(_, rule)| rule);
         let dropped = |through: usize| {
             rules().any(|rule| match rule {
                 storage::Rule::PathDown {
@@ -267,11 +306,11 @@ impl Live {
             .get(array)
             .map_or(&[][..], |it| &it.portals);
         if portals.is_empty() {
-            return !dropped(0);
+            return (!dropped(0)).then_some(0);
         }
         let me = Station::from(node);
         let mut ways = portals.iter().enumerate();
-        ways.any(|(at, on)| !dropped(at) && self.networks.gets_to(me, *on))
+        ways.position(|(at, on)| !dropped(at) && self.networks.gets_to(me, *on))
     }
 
     /// Tells the targets which units are slow, and which have no room left.

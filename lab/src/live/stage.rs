@@ -189,6 +189,7 @@ impl Stage for Live {
     }
 
     fn make(&mut self, id: FaultId, fault: Fault) -> Result<(), Unable> {
+        self.refuse_on_external(fault)?;
         self.break_it(id, fault)
     }
 
@@ -304,6 +305,7 @@ impl Live {
             Input::Share { node, io, request } => self.share_asked(node, io, request),
             Input::Connected(id, stream) => self.connected(id, stream),
             Input::Outside(id, message, at) => self.heard(id, message, at),
+            Input::Registered(registered) => self.registered(*registered),
             Input::Gone(id, at) => self.gone(id, at),
             Input::Reserved { place, logged } => self.reserved(place, &logged),
             Input::Replied(request, reply) => self.heard_reply(request, reply),
@@ -323,6 +325,7 @@ impl Live {
             Input::Power(MachineId::Other(station), on) => self.other_has_power(station, on),
             Input::NicEnded { station, life } => self.nic_ended(station, life),
             Input::Looked { name, look } => self.looked(&name, look),
+            Input::MountEvent(text) => self.note(&text),
             Input::CommandEnded(id, at, finished) => self.command_ended(id, at, *finished),
             Input::TargetReady { place, life } => self.target_ready(place, life),
             Input::TargetEnded { place, life } => self.target_ended(place, life),

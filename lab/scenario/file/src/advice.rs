@@ -43,10 +43,13 @@ impl Checked {
         let has_cpu = lab.nodes.iter().any(|it| it.processors.is_some());
         let has_mtu = lab.networks.iter().any(|it| it.mtu.is_some());
         let has_source = lab.directory.as_ref().is_some_and(|it| it.time.is_some());
+        let has_external = lab.storage.iter().any(|it| it.external.is_some());
         let keys = [
             (backend == BackendKind::Local && has_cpu).then(|| "`cpu`".to_owned()),
             (is_live && has_mtu).then(|| "`mtu`".to_owned()),
             (is_live && has_source).then(|| "`directory.time.source`".to_owned()),
+            (!is_live && has_external).then(|| "`external`".to_owned()),
+            (!is_live && lab.report.asks_for_capture).then(|| "`report.keep.pcap`".to_owned()),
         ];
         let keys = joined(keys.into_iter().chain(ignored_software(lab, backend)), ", ")?;
         let (file, backend) = (self.source.name(), backend.label());
@@ -55,13 +58,15 @@ impl Checked {
 }
 
 /// The keys for the user's own software that the lab has and the backend does not act on.
-fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 8] {
+fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 9] {
     let (no_containers, no_programs) =
         (backend != BackendKind::Docker, backend == BackendKind::Sim);
     let node = |has: fn(&Software) -> bool| lab.nodes.iter().any(|it| has(&it.software));
     let resource = |property| lab.values_of(property).next().is_some();
     let has_env = node(|it| !it.environment.is_empty()) || resource(Hosted::ENVIRONMENT);
     let has_user = node(|it| it.user.is_some()) || resource(Hosted::USER);
+    let mut resources = lab.cluster.groups.iter().flat_map(|it| &it.resources);
+    let has_mount = resources.any(|it| it.mount.is_some());
     let keys = [
         ("image", no_containers && node(|it| it.image.is_some())),
         (
@@ -70,6 +75,7 @@ fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 8] {
         ),
         ("binds", no_programs && node(|it| !it.binds.is_empty())),
         ("ports", no_programs && node(|it| !it.ports.is_empty())),
+        ("mount", no_programs && has_mount),
         ("env", no_programs && has_env),
         ("user", no_programs && has_user),
         ("looks-alive", no_programs && resource(Hosted::LOOKS_ALIVE)),
