@@ -30,7 +30,7 @@ pub use startup::{NotStarted, Startup};
 use watch::Watch;
 
 /// How often a starting lab is checked.
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Longest wait for a state, in seconds.
 const WAIT_MAX: u32 = 86_400;
 
@@ -103,7 +103,7 @@ impl Daemon {
             return Err(NotStarted::NoQuorum(capacity.lacks()));
         }
         tracing::info!("the lab has quorum");
-        if roles.is_some() && !self.wait(until, &capacity, startup::is_ready) {
+        if roles.is_some() && !self.wait(until, &capacity, startup::readiness()) {
             let mut lines = startup::not_ready(&self.session);
             lines.extend(capacity.lacks());
             return Err(NotStarted::NotReady(lines));
@@ -116,7 +116,7 @@ impl Daemon {
         &mut self,
         until: Timestamp,
         capacity: &Capacity,
-        holds: impl Fn(&Session<Live>) -> bool,
+        mut holds: impl FnMut(&Session<Live>) -> bool,
     ) -> bool {
         while !holds(&self.session) {
             let now = self.now();

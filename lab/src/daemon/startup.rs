@@ -1,14 +1,19 @@
 //! What `up --wait` waits for.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use base::{GroupId, GroupState, NodeState, ResourceId, ResourceState};
 use file::model::{ColdStart, Priority};
 use play::observation::Observation;
 use play::{Session, Stage};
+use top::rcm::model::ResourceSettings;
+use top::restype::Runner;
 
 use crate::Live;
 
+/// How long a lab must stay ready, in real time.
+const STEADY: Duration = Duration::from_secs(1);
 /// Lines of a node's log that a failure shows.
 const LOG_LINES: usize = 10;
 
@@ -32,19 +37,52 @@ pub enum NotStarted {
 }
 
 /// Whether all members are up, and the groups that start with the cluster are online.
-pub(super) fn is_ready(session: &Session<Live>) -> bool {
-    let seen = session.observe();
-    late_nodes(session, &seen).is_empty() && late_groups(session, &seen).is_empty()
+///
+/// A program counts as online from its start until a health check fails, even if it exits at once.
+/// So the lab must stay ready for a moment, and until that check if a program has no process.
+pub(super) fn readiness() -> impl FnMut(&Session<Live>) -> bool {
+    let mut ready_since = None;
+    move |session| {
+        let (lab, seen) = (session.world(), session.observe());
+        if !late_nodes(session, &seen).is_empty() || !late_groups(session, &seen).is_empty() {
+            ready_since = None;
+            return false;
+        }
+        let ready_for = lab.now().since(*ready_since.get_or_insert(lab.now()));
+        let steady = STEADY * lab.speed();
+        let is_checked = |it: &&ResourceSettings| {
+            let intervals = lab.plan().model.intervals(it, &lab.plan().defaults);
+            ready_for >= intervals.looks_alive_interval.saturating_add(steady)
+        };
+        ready_for >= steady && without_process(lab, &seen).iter().all(is_checked)
+    }
 }
 
 /// What is not ready, and what the nodes have logged about it.
 pub(super) fn not_ready(session: &Session<Live>) -> Vec<String> {
-    let seen = session.observe();
+    let (lab, seen) = (session.world(), session.observe());
     let nodes = late_nodes(session, &seen).into_iter();
     let nodes = nodes.map(|name| format!("node {name} is not up"));
-    let groups = late_groups(session, &seen).into_iter();
-    let groups = groups.flat_map(|it| describe(session.world(), &seen, it));
-    nodes.chain(groups).collect()
+    let mut groups = BTreeSet::from_iter(late_groups(session, &seen));
+    let mut exited = Vec::new();
+    for resource in without_process(lab, &seen) {
+        groups.insert(resource.group);
+        exited.push(format!("the program of {} has exited", resource.name));
+    }
+    let groups = groups.into_iter().flat_map(|it| describe(lab, &seen, it));
+    nodes.chain(exited).chain(groups).collect()
+}
+
+/// The programs that count as online, but of which this computer shows no process.
+fn without_process<'l>(lab: &'l Live, seen: &Observation) -> Vec<&'l ResourceSettings> {
+    let running = lab.running_programs();
+    let gone = lab.plan().model.resources.iter().filter(|(id, it)| {
+        let state = seen.resources.get(id).and_then(|it| it.state());
+        matches!(it.parameters.runner(), Runner::Program { .. })
+            && state == Some(ResourceState::Online)
+            && running.iter().all(|(_, resource)| resource != *id)
+    });
+    gone.map(|(_, it)| it).collect()
 }
 
 fn late_nodes(session: &Session<Live>, seen: &Observation) -> Vec<String> {

@@ -38,11 +38,7 @@ impl Live {
     /// scan that finds them to the last, so it is never too long.
     pub(super) fn scan_programs(&mut self) {
         let at = self.clock.mono();
-        let all = Processes::read();
-        let processes = all.programs(family::LAB, self.folder.uid().as_str());
-        let programs = processes
-            .into_iter()
-            .filter_map(|it| self.program_of(&all, it));
+        let programs = self.running_programs().into_iter();
         let is_stray = |(node, resource): &Instance| !self.outside.runs(*resource).contains(*node);
         let found: BTreeSet<Instance> = programs.filter(is_stray).collect();
         let (before, history) = (&self.checks.strays, &mut self.checks.history);
@@ -53,6 +49,14 @@ impl Live {
             history.record(at, Event::Processes(*new, true));
         }
         self.checks.strays = Strays { found, at };
+    }
+
+    /// The resources that have processes now, each with its node.
+    pub(crate) fn running_programs(&self) -> Vec<(base::NodeId, ResourceId)> {
+        let all = Processes::read();
+        let processes = all.programs(family::LAB, self.folder.uid().as_str());
+        let program = |it| self.program_of(&all, it);
+        processes.into_iter().filter_map(program).collect()
     }
 
     fn program_of(&self, all: &Processes, process: Pid) -> Option<Instance> {

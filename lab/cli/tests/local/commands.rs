@@ -15,12 +15,14 @@ fn a_test_suite_waits_for_a_lab_and_checks_it() {
 #[test]
 fn a_lab_whose_role_does_not_start_is_taken_down_with_the_reason() {
     let bench = Bench::new("local");
-    fs::write(bench.file("broken.lab.yaml"), lab("")).unwrap();
+    // No health check notices the exit in time.
+    let text = lab("").replace("looks-alive: 200ms, is-alive: 1s", "looks-alive: 1m");
+    fs::write(bench.file("broken.lab.yaml"), text).unwrap();
     let program = "--var=program=sh -c 'echo no data directory >&2; exit 1'";
-    let output = bench.run(&["up", "broken", "--wait", "--timeout", "8s", program]);
+    let output = bench.run(&["up", "broken", "--wait", "--timeout", "6s", program]);
     let errors = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(3), "{errors}");
-    for part in ["group app is", "prog is", ": no data directory"] {
+    for part in ["group app is", "prog has exited", ": no data directory"] {
         assert!(errors.contains(part), "{errors}");
     }
     assert!(!bench.root().exists());
