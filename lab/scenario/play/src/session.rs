@@ -78,6 +78,8 @@ pub struct Mark {
     pub entry: usize,
     /// Who owned each group.
     pub owners: BTreeMap<GroupId, NodeId>,
+    /// For each group that a step has moved since then, its owner before the latest move.
+    pub moved_from: BTreeMap<GroupId, NodeId>,
 }
 
 /// A fault that is in force.
@@ -275,6 +277,16 @@ impl<W: Stage> Session<W> {
             at: self.world.now(),
             entry: self.world.log().entries().len(),
             owners: owners.collect(),
+            moved_from: BTreeMap::new(),
         };
+    }
+
+    /// Remembers the owner of a group, because a step moves it.
+    fn mark_move(&mut self, group: &str) {
+        if let Ok(group) = self.group(group)
+            && let Some(owner) = self.observe().owner(group)
+        {
+            self.mark.moved_from.insert(group, owner);
+        }
     }
 }

@@ -47,6 +47,22 @@ fn last(scenario: &str) -> (Verdict, String) {
 }
 
 #[test]
+fn after_a_move_changed_compares_with_the_owner_before_that_move() {
+    let after = |to: &str| {
+        last(&format!(
+            "
+  - fault: {{ node: n3, do: power-off }}
+  - {{ run: 30s, then: {{ do: move, group: fs1, to: n2, run: 30s }} }}
+  - {{ do: move, group: fs1, to: {to}, run: 30s, expect: {{ group: fs1, node: changed }} }}
+"
+        ))
+    };
+    assert_eq!(after("n1").0, Verdict::Passed);
+    let stayed = "fs1 is owned by n2, before the move by n2".to_owned();
+    assert_eq!(after("n2"), (Verdict::Failed, stayed));
+}
+
+#[test]
 fn an_expectation_that_holds_passes_and_one_that_does_not_fails_with_what_was_found() {
     assert_eq!(
         last("  - expect: { group: fs1, is: online }").0,

@@ -190,7 +190,7 @@ pub struct GroupClaim {
 /// The owner of a group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NodeChange {
-    /// Another one than when the latest fault began.
+    /// Another one than when the latest fault began, or a later move of the group.
     Changed,
     /// The same as when the latest fault began.
     Unchanged,

@@ -179,7 +179,11 @@ impl<W: Stage> Judge<'_, W> {
         owner: Option<NodeId>,
         change: &NodeChange,
     ) -> Found {
-        let before = self.session.mark().owners.get(&group).copied();
+        let mark = self.session.mark();
+        let (before, cause) = match (change, mark.moved_from.get(&group)) {
+            (NodeChange::Changed, Some(from)) => (Some(*from), "move"),
+            _ => (mark.owners.get(&group).copied(), "fault"),
+        };
         let Some(owner) = owner else {
             return Err(format!("{name} has no one owner"));
         };
@@ -196,7 +200,7 @@ impl<W: Stage> Judge<'_, W> {
             return Ok(());
         }
         let names = &self.session.world().plan().names;
-        let before = before.map(|it| format!(", before the fault by {}", names.of_node(it)));
+        let before = before.map(|it| format!(", before the {cause} by {}", names.of_node(it)));
         let (owner, before) = (names.of_node(owner), before.unwrap_or_default());
         Err(format!("{name} is owned by {owner}{before}"))
     }

@@ -15,6 +15,9 @@ impl<W: Stage> Session<W> {
     /// # Errors
     /// It selects nothing at the moment, or no node can be asked.
     pub fn act(&mut self, action: &Action) -> Result<Vec<RequestId>, Unfit> {
+        if let Action::MoveGroup { group, .. } = action {
+            self.mark_move(group);
+        }
         let mut commands = Vec::new();
         match action {
             Action::Heal => self.heal(),
