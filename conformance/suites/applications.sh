@@ -44,7 +44,7 @@ done
 # control LAB VARIABLE=VALUE
 control() {
     check "$1 with $2 fails" play 1 "$1" "$2"
-    check "it names the lost writes" grep -E 'no-lost-ack.* lost' "$folder/run.log"
+    check "it names the lost writes" grep -E '^  lost [0-9].* acknowledged at ' "$folder/run.log"
     summary
 }
 control postgres 'options=--synchronous_commit=off --wal_writer_delay=10s'

@@ -42,7 +42,8 @@ check "a thawed owner gets an I/O error" test "$code" != 0
 dd if="$(echo "$LOOKSALIVE_STATE"/*/arrays/san/lun-0.disk)" of="$folder/ext4" bs=1M skip=16 \
     status=none
 check "the file system is intact" e2fsck -fn "$folder/ext4"
-check "it has the new owner's data" test "$(debugfs -R 'cat file' "$folder/ext4")" = newer
+stored=$(debugfs -R 'cat file' "$folder/ext4" 2>/dev/null)
+check "it has the new owner's data" test "$stored" = newer
 
 "$program" cluster online db
 "$program" expect '{ group: db, is: online, within: 1m }'

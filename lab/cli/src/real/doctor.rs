@@ -48,8 +48,10 @@ const MOUNTS: &str = "mount namespaces, for `binds`";
 const USERS: &str = "root, for `user`";
 /// Without them, a daemon survives if the lab's own processes are all killed at once.
 const CGROUPS: &str = "cgroups, for `gc` of daemons";
+/// What only labs with `mount` need.
+const DISKS: &str = "FUSE and ext4, for `mount`";
 /// A backend works without these.
-const OPTIONAL: &[&str] = &[ADAPTERS, MOUNTS, USERS, CGROUPS];
+const OPTIONAL: &[&str] = &[ADAPTERS, MOUNTS, USERS, CGROUPS, DISKS];
 
 /// What this computer lacks for a lab on a backend, a line for each.
 pub(crate) fn missing(lab: &Lab, backend: Backend) -> Vec<String> {
@@ -103,7 +105,7 @@ fn needs() -> Vec<Need> {
 }
 
 /// What the user's own software may need.
-fn software_needs() -> [Need; 4] {
+fn software_needs() -> [Need; 6] {
     let need = |backend, what: &'static str, found: Result<(), String>, mend| Need {
         backend,
         what: what.into(),
@@ -113,7 +115,11 @@ fn software_needs() -> [Need; 4] {
     let (local, sudo) = (Backend::Local, "sudo looksalive");
     let delegate = "systemd-run --user --scope --property Delegate=yes looksalive";
     let users = requirements::other_users;
+    let disks = |backend| requirements::mounted_disks(backend, &ours());
+    let fuse = "sudo modprobe -a fuse loop, then sudo looksalive";
     [
+        need(local, DISKS, disks(lab::Backend::Local), fuse),
+        need(Backend::Docker, DISKS, disks(lab::Backend::Docker), fuse),
         need(local, MOUNTS, requirements::mount_namespaces(&ours()), sudo),
         need(local, USERS, users(lab::Backend::Local), sudo),
         need(local, CGROUPS, requirements::cgroups(), delegate),
