@@ -29,7 +29,7 @@ pub(crate) fn run() -> ExitCode {
     let text = std::fs::read(&given.file).expect("the lab file is there");
     let lab = file::check("lab", &text).lab.expect("the lab is good");
     let plan = Plan::new(&lab).expect("the lab can be planned");
-    let options = given.start().options(&plan).expect("a member");
+    let options = given.start(&plan).options(&plan).expect("a member");
     let driver = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
@@ -73,7 +73,10 @@ impl Given {
         self.words.get(flag)?.first()
     }
 
-    fn start(&self) -> NodeStart {
+    fn start(&self, plan: &Plan) -> NodeStart {
+        let secret = self.word("chap-file");
+        let secret = secret.map(|it| lab::chap::read(it.as_ref()).expect("a secret"));
+        let arrays = plan.arrays.iter().filter(|it| it.chap);
         let path = |flag| PathBuf::from(self.word(flag).expect(flag));
         let portals = self.words.get("portal").into_iter().flatten();
         let portals = portals.filter_map(|it| it.split_once('='));
@@ -85,9 +88,9 @@ impl Given {
             portals: portals
                 .map(|(array, at)| (array.to_owned(), at.parse().expect("an address")))
                 .collect(),
-            chap: self
-                .word("chap-file")
-                .map(|it| lab::chap::read(it.as_ref()).expect("a secret")),
+            chap: arrays
+                .filter_map(|it| Some((it.name.clone(), secret.clone()?)))
+                .collect(),
             outside: self.word("outside").map(PathBuf::from),
             server_service: self.word("server-service").map(PathBuf::from),
             mount_service: self.word("mount-service").map(PathBuf::from),
