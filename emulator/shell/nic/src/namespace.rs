@@ -24,7 +24,11 @@ pub(crate) fn leave() -> io::Result<()> {
 pub fn is_possible() -> Result<(), String> {
     let open = File::options().read(true).write(true).open(TUN);
     if let Err(error) = open {
-        return Err(format!("{TUN}: {error}; fix it with: modprobe tun"));
+        let fix = match error.kind() {
+            io::ErrorKind::PermissionDenied => "sudo",
+            _ => "modprobe tun",
+        };
+        return Err(format!("{TUN}: {error}; fix it with: {fix}"));
     }
     // In a thread of its own, which takes the namespace with it.
     let left = std::thread::spawn(leave).join();
