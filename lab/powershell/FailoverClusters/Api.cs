@@ -149,6 +149,16 @@ internal static class EventLevelLabels
     };
 }
 
+internal sealed class ExpectationResult(JsonNode json)
+{
+    internal JsonNode Json { get; } = json;
+    internal static ExpectationResult Read(JsonNode json) => json is null ? null : new(json);
+    internal string Text => (string)Json["text"];
+    internal Outcome Verdict => OutcomeLabels.Read(Json["verdict"]).Value;
+    internal double TookMs => (double)Json["took_ms"];
+    internal string Detail => (string)Json["detail"];
+}
+
 internal sealed class FaultDomain(JsonNode json)
 {
     internal JsonNode Json { get; } = json;
@@ -844,6 +854,32 @@ internal sealed class Operation(JsonNode json)
         });
 }
 
+internal enum Outcome
+{
+    Passed,
+    Failed,
+    Inconclusive,
+}
+
+internal static class OutcomeLabels
+{
+    internal static Outcome? Read(JsonNode json) => (string)json switch
+    {
+        "passed" => Outcome.Passed,
+        "failed" => Outcome.Failed,
+        "inconclusive" => Outcome.Inconclusive,
+        _ => null,
+    };
+
+    internal static string Label(this Outcome value) => value switch
+    {
+        Outcome.Passed => "passed",
+        Outcome.Failed => "failed",
+        Outcome.Inconclusive => "inconclusive",
+        _ => null,
+    };
+}
+
 internal sealed class Refusal(JsonNode json)
 {
     internal JsonNode Json { get; } = json;
@@ -889,6 +925,13 @@ internal sealed class Request(JsonNode json)
         {
             ["do"] = "fault",
             ["fault"] = fault,
+        });
+
+    internal static Request Expect(string expectation) =>
+        new(new JsonObject
+        {
+            ["do"] = "expect",
+            ["expectation"] = expectation,
         });
 
     internal static Request Heal() =>
@@ -1018,6 +1061,9 @@ internal sealed class Response(JsonNode json)
     internal Event Event => Api.Event.Read(Json["event"]);
     internal IReadOnlyList<LoggedEvent> Events => Wire.List(Json["events"], it0 => Api.LoggedEvent.Read(it0));
     internal Dictionary<string, string> Logs => Wire.Map(Json["logs"], it0 => (string)it0);
+    internal Outcome Verdict => OutcomeLabels.Read(Json["verdict"]).Value;
+    internal IReadOnlyList<ExpectationResult> Expectations => Wire.List(Json["expectations"], it0 => Api.ExpectationResult.Read(it0));
+    internal IReadOnlyList<string> Violations => Wire.List(Json["violations"], it0 => (string)it0);
     internal JsonNode Recording => Json["recording"];
 }
 

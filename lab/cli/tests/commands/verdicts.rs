@@ -19,6 +19,19 @@ scenario:
 ";
 
 #[test]
+fn the_simulator_says_that_it_cannot_run_a_command_workload() {
+    let lab = "fixtures/labs/good/redis-client.lab.yaml";
+    let warns = |backend| {
+        let checked = looksalive(&["check", lab, "--backend", backend]);
+        text(&checked.stderr).contains("cannot run workload `rows`")
+    };
+    assert_eq!([warns("sim"), warns("local")], [true, false]);
+    let run = looksalive(&["run", lab, "--backend", "sim"]);
+    assert_eq!(run.status.code(), Some(2));
+    assert!(text(&run.stdout).contains("workload rows: backend `sim` cannot run commands"));
+}
+
+#[test]
 fn every_format_names_unchecked_invariants_exempted_overlaps_and_why_it_is_inconclusive() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).display().to_string();

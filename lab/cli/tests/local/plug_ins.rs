@@ -179,6 +179,7 @@ fn a_plug_in_reads_control_codes_and_its_output_is_the_answer() {
         trace_polls: false,
         record_frames: false,
         expose_tun: false,
+        capture: None,
     };
     let mut subject = Staged::new(move |lab, text: &str| {
         let live = Live::build(Plan::new(&lab).unwrap(), text, options.clone());

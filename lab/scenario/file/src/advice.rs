@@ -9,14 +9,18 @@ use crate::model::{BackendKind, Lab, Software};
 use crate::resolve::version::SCHEMA_VERSION;
 
 impl Checked {
-    /// The old defaults that the lab relies on and the settings that have no effect on this
-    /// backend, a line for each of the two; none for a file with errors.
+    /// The old defaults that the lab relies on, the settings that have no effect on this backend
+    /// and a workload that it cannot run, a line for each; none for a file with errors.
     #[must_use]
     pub fn advice(&self, backend: BackendKind) -> Vec<String> {
         let Some(lab) = &self.lab else {
             return Vec::new();
         };
-        let lines = [self.upgrade(backend), self.ignored(lab, backend)];
+        let lines = [
+            self.upgrade(backend),
+            self.ignored(lab, backend),
+            self.needs_commands(lab, backend),
+        ];
         lines.into_iter().flatten().collect()
     }
 
@@ -36,6 +40,14 @@ impl Checked {
             "{file}:{position}: with `lab: 1`, {differences}; \
              write `lab: {SCHEMA_VERSION}` for the current defaults"
         ))
+    }
+
+    fn needs_commands(&self, lab: &Lab, backend: BackendKind) -> Option<String> {
+        let workload = lab.workloads.iter().find(|it| it.commands.is_some())?;
+        let (file, name) = (self.source.name(), &workload.name);
+        (backend == BackendKind::Sim).then(|| {
+            format!("{file}: backend `sim` cannot run workload `{name}`, so a run is inconclusive")
+        })
     }
 
     fn ignored(&self, lab: &Lab, backend: BackendKind) -> Option<String> {

@@ -8,7 +8,7 @@ use base::Generation;
 use super::cluster::since;
 use super::scenario::resource;
 use super::selector::{Domain, Selecting};
-use super::{commands, operations, start, structure};
+use super::{operations, start, structure};
 use crate::diagnostic::Diagnostic;
 use crate::model::{Action, MoveHow, PropertyOwner};
 use crate::rule::Rule;
@@ -303,7 +303,7 @@ forms! {
         } => Some(Action::Exec {
             nodes: cx.check(&node, Domain::Nodes, decoder),
             command: command.value.0,
-            timeout: commands::timeout(timeout.as_ref(), decoder),
+            timeout: timeout.map(|it| it.value),
         });
         /// Sets a property of a group, a resource, a resource type, nodes, networks or else of the
         /// cluster.

@@ -1,4 +1,4 @@
-//! Shell commands: those of `exec` steps and of `command` workloads.
+//! The shell commands of `command` workloads.
 
 use std::time::Duration;
 
@@ -6,22 +6,12 @@ use crate::diagnostic::Diagnostic;
 use crate::model::{WRITE_NUMBER, Workload, WorkloadCommands, WorkloadKind};
 use crate::rule::Rule;
 use crate::source::Span;
-use crate::syntax::{At, Decoder, WorkloadSpec};
+use crate::syntax::{Decoder, WorkloadSpec};
 
 /// The default timeout of a workload's commands.
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// The default of `settle`.
 const SETTLE: Duration = Duration::from_secs(30);
-
-/// The timeout of a command, if it has one.
-pub(super) fn timeout(given: Option<&At<Duration>>, decoder: &mut Decoder<'_>) -> Option<Duration> {
-    let given = given?;
-    if given.value.is_zero() {
-        let message = "with a timeout of zero no command can finish";
-        decoder.sink.error(Rule::BadNumber, given.span, message);
-    }
-    Some(given.value)
-}
 
 /// The commands of a workload; `None` for the other kinds.
 pub(super) fn of_workload(
@@ -37,7 +27,7 @@ pub(super) fn of_workload(
     Some(WorkloadCommands {
         write: write(spec, decoder)?,
         read: spec.read.as_ref().map(|it| it.value.0.clone()),
-        timeout: timeout(spec.timeout.as_ref(), decoder).unwrap_or(TIMEOUT),
+        timeout: spec.timeout.as_ref().map_or(TIMEOUT, |it| it.value),
         settle: spec.settle.as_ref().map_or(SETTLE, |it| it.value),
     })
 }

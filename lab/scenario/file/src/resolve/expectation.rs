@@ -6,7 +6,6 @@ use std::time::Duration;
 use base::{Generation, GroupState, InterfaceState, NetworkState, ResourceState};
 
 use super::cluster::since;
-use super::commands;
 use super::scenario::{one_line, resource};
 use super::selector::{Domain, Selecting};
 use crate::diagnostic::Diagnostic;
@@ -305,7 +304,7 @@ forms! {
                 command: exec.value.0,
                 nodes: cx.check(&node, Domain::Nodes, decoder),
                 exit: i32::try_from(code).unwrap_or(i32::MAX),
-                timeout: commands::timeout(timeout.as_ref(), decoder),
+                timeout: timeout.map(|it| it.value),
             })
         };
     }

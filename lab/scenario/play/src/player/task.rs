@@ -59,79 +59,56 @@ impl<'s> Task<'s> {
     /// Goes on as far as possible now; whether the step is over.
     pub(super) fn poll<W: Stage>(&mut self, player: &mut Player<'_, W>) -> bool {
         loop {
-            match self {
-                Self::Waiting(step) => *self = begin(step, player),
-                Self::Serial { left } => match left.pop_front() {
-                    None => *self = Self::Done,
-                    Some(mut first) => {
-                        if !first.poll(player) {
-                            left.push_front(first);
-                            return false;
-                        }
-                    }
-                },
-                Self::Parallel(tasks) => {
-                    tasks.retain_mut(|task| !task.poll(player));
-                    if !tasks.is_empty() {
-                        return false;
-                    }
-                    *self = Self::Done;
-                }
-                Self::Until { at, row } => {
-                    if player.now() < *at {
-                        return false;
-                    }
-                    player.decide(*row, Verdict::Passed, None);
-                    *self = Self::Done;
-                }
-                Self::Answers(answers) => {
-                    if !answers.poll(player) {
-                        return false;
-                    }
-                    *self = Self::Done;
-                }
-                Self::Watches(watches) => {
-                    watches.retain_mut(|watch| !watch.poll(player));
-                    if !watches.is_empty() {
-                        return false;
-                    }
-                    *self = Self::Done;
-                }
-                Self::Drawing {
-                    step,
-                    random,
-                    drawing,
-                } => {
-                    if drawing.is_due(player.now()) {
-                        draw(step, random, drawing, player);
-                        continue;
-                    }
-                    if !drawing.is_over(player.now()) {
-                        return false;
-                    }
-                    *self = Self::Done;
-                }
-                Self::Command { run, row } => {
-                    if !run.poll_action(player, *row) {
-                        return false;
-                    }
-                    *self = Self::Done;
-                }
-                Self::Guarded { check, steps } => {
-                    if !check.poll(player) {
-                        return false;
-                    }
-                    *self = Self::guarded(player.has_passed(check.row), steps);
-                }
-                Self::Asked(asked) => {
-                    if !asked.poll(player) {
-                        return false;
-                    }
-                    *self = Self::Done;
-                }
-                Self::Done => return true,
-            }
+            let Some(next) = self.advance(player) else {
+                return matches!(self, Self::Done);
+            };
+            *self = next;
         }
+    }
+
+    /// What it has become, if its present part is over.
+    fn advance<W: Stage>(&mut self, player: &mut Player<'_, W>) -> Option<Self> {
+        let is_over = match self {
+            Self::Waiting(step) => return Some(begin(step, player)),
+            Self::Serial { left } => {
+                while left.front_mut().is_some_and(|first| first.poll(player)) {
+                    left.pop_front();
+                }
+                left.is_empty()
+            }
+            Self::Parallel(tasks) => {
+                tasks.retain_mut(|task| !task.poll(player));
+                tasks.is_empty()
+            }
+            Self::Until { at, .. } if player.now() < *at => false,
+            Self::Until { row, .. } => {
+                player.decide(*row, Verdict::Passed, None);
+                true
+            }
+            Self::Answers(answers) => answers.poll(player),
+            Self::Watches(watches) => {
+                watches.retain_mut(|watch| !watch.poll(player));
+                watches.is_empty()
+            }
+            Self::Drawing {
+                step,
+                random,
+                drawing,
+            } => {
+                while drawing.is_due(player.now()) {
+                    draw(step, random, drawing, player);
+                }
+                drawing.is_over(player.now())
+            }
+            Self::Command { run, row } => run.poll_action(player, *row),
+            Self::Guarded { check, steps } => {
+                let is_decided = check.poll(player);
+                return is_decided.then(|| Self::guarded(player.has_passed(check.row), steps));
+            }
+            Self::Asked(asked) => asked.poll(player),
+            Self::Done => false,
+        };
+        is_over.then_some(Self::Done)
     }
 
     /// What follows a condition that was waited for.

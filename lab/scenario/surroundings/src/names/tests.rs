@@ -5,6 +5,7 @@ use base::Generation;
 use directory::store::{Guid, Store};
 use file::model::Directory;
 use nameservice::dns::{self, Rtype, client, name};
+use nameservice::netbios::NodeType;
 use top::restype::NameAccount;
 
 use super::*;

@@ -88,7 +88,8 @@ impl CommandClient {
         };
         if !self.has_recovered {
             return Some(format!(
-                "no write was acknowledged within {settle} (`settle`) after the scenario{last_write}"
+                "no write was acknowledged within {settle} (`settle`) after the \
+                 scenario{last_write}"
             ));
         }
         self.foreign(stored).or_else(|| self.untested(disruptions))
