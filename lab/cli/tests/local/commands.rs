@@ -22,9 +22,16 @@ fn a_lab_whose_role_does_not_start_is_taken_down_with_the_reason() {
     let output = bench.run(&["up", "broken", "--wait", "--timeout", "6s", program]);
     let errors = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(3), "{errors}");
-    for part in ["group app is", "prog has exited", ": no data directory"] {
+    for part in ["group app is", ": no data directory"] {
         assert!(errors.contains(part), "{errors}");
     }
+    // Which of the two depends on whether it exits before it is online.
+    let names_program = |it| errors.contains(it);
+    assert!(
+        ["prog has exited", "prog is Failed"]
+            .into_iter()
+            .any(names_program)
+    );
     assert!(!bench.root().exists());
 }
 

@@ -105,10 +105,16 @@ impl<W: Stage> Player<'_, W> {
             // A drawn fault that found nothing to break has passed, and says so.
             let is_done = |it: &&Step| it.verdict == Verdict::Passed && it.detail.is_none();
             let row = self.rows.get(*row).filter(is_done)?;
+            let key = format!("{}:", row.step.label());
+            // The text of a step in flow style has its key already.
+            let has_key = row.text.trim_start_matches(['{', ' ']).starts_with(&key);
             let step = StepRef {
                 at: row.at,
                 place: row.place(),
-                text: format!("{}: {}", row.step.label(), row.text),
+                text: match has_key {
+                    true => row.text.clone(),
+                    false => format!("{key} {}", row.text),
+                },
             };
             let (at, is_fault) = (*at, row.step == StepWord::Fault);
             Some(Disruption { at, is_fault, step })
