@@ -20,7 +20,7 @@ shared=--var=data=$folder/data
 mkdir "$folder/data" "$folder/report"
 failed=0
 
-# ends WHAT CODE PATTERN OPTION...: a run exits with the code, and every text format has the pattern.
+# ends WHAT CODE PATTERN OPTION...: a run exits with the code, and each format has the pattern.
 ends() {
     what=$1 wanted=$2 pattern=$3
     shift 3
