@@ -16,7 +16,7 @@ needs redis-server redis-server
 
 export LOOKSALIVE_STATE="$folder/labs"
 lab=$checkout/fixtures/labs/good/redis-client.lab.yaml
-shared=--var=data=$folder/data
+shared=--var=shared=$folder/data
 mkdir "$folder/data" "$folder/report"
 failed=0
 
@@ -39,7 +39,7 @@ ends() {
 }
 
 ends "shared and synced data survives" 0 \
-    '[0-9]+ acknowledged, 0 lost, [0-9]+ indeterminate.*longest outage' "$shared"
+    '[0-9]+ acknowledged, 0 lost, [0-9]+ indeterminate.*longest outage' "$shared" --var data=/mnt
 loss='lost [0-9]+-[0-9]+: acknowledged at .* before .fault: '
 ends "data in the node's own directory is lost" 1 "$loss"
 ends "so it is when the owner freezes" 1 "$loss" --var fault=pause
@@ -51,7 +51,7 @@ within 10 redis-cli -e -s "$folder/redis" ping
 seq 1000 | xargs redis-cli -e -s "$folder/redis" rpush rows >/dev/null
 redis-cli -s "$folder/redis" shutdown save
 ends "numbers of an earlier run hide no loss" 1 'lost 10[0-9]+-10[0-9]+: ' \
-    "$shared" --var "options=--appendonly no"
+    "$shared" --var data=/mnt --var "options=--appendonly no"
 
 full="options=--maxmemory 1"
 ends "a server that refuses writes is inconclusive" 2 'no write was acknowledged' --var "$full"
