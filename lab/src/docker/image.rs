@@ -1,4 +1,4 @@
-//! The image of machines without one of their own: the running program with the libraries that it was linked with.
+//! The image of machines without one of their own: the running program with its libraries.
 //!
 //! Nothing is pulled from anywhere. The image is named after a hash of what is in it, so that it is
 //! made once for every build of the program.

@@ -36,8 +36,8 @@ pub(super) const PROGRAMS: [&str; 7] = [
 ];
 /// The users of this computer, for such containers if their programs run as one of them.
 const USERS: [&str; 2] = ["/etc/passwd", "/etc/group"];
-/// Where the directory of the lab file is for the user's own software. At its own path it might hide
-/// files of the image, or put a closed directory above that of the node.
+/// Where the directory of the lab file is for the user's own software. At its own path it might
+/// hide files of the image, or put a closed directory above that of the node.
 const LAB_DIRECTORY: &str = "/.looksalive-lab";
 /// Variables of an image that would load its libraries into our program. Its programs get them.
 const PRELOADS: [&str; 2] = ["LD_PRELOAD", "LD_AUDIT"];

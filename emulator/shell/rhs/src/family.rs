@@ -284,16 +284,27 @@ mod tests {
 
     #[test]
     fn a_family_is_found_and_ended_with_its_grandchildren_even_those_without_the_mark() {
-        let mark = format!("test-{}", getpid().as_raw_nonzero());
+        let mark = program_mark(ResourceId(7), 1);
         let mut child = Command::new("sh")
-            .args(["-c", "env -i sleep 60 & sleep 60; true"])
+            .args(["-c", "env -i sleep 60 & env -i sleep 60; true"])
             .env(PROGRAM, &mark)
             .stdin(Stdio::null())
             .spawn()
             .unwrap();
-        while members(PROGRAM, &mark).len() < 3 {
+        let is_unmarked = |it: &Pid| value(*it, PROGRAM).is_none();
+        while members(PROGRAM, &mark)
+            .into_iter()
+            .filter(is_unmarked)
+            .count()
+            < 2
+        {
             std::thread::yield_now();
         }
+        let all = Processes::read();
+        let members_of = all.programs(PROGRAM, &mark).into_iter();
+        let resources: Vec<_> = members_of.map(|it| all.resource_of(it)).collect();
+        assert_eq!(resources, [Some(ResourceId(7)); 3]);
+        assert_eq!(all.resource_of(getpid()), None);
         assert!(values(PROGRAM).contains(&mark));
         assert!(!is_ending(child.id()));
         kill(PROGRAM, &mark);

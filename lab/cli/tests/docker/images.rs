@@ -140,7 +140,10 @@ pub(crate) fn a_missing_image_is_named_by_check_and_pulled_with_progress() {
 fn registry(layer: Vec<u8>) -> String {
     let digest = |bytes: &[u8]| format!("sha256:{:x}", Sha256::digest(bytes));
     let kind = |name: &str| format!("application/vnd.docker.{name}");
-    let refer = |name, bytes: &[u8]| json!({ "mediaType": kind(name), "size": bytes.len(), "digest": digest(bytes) });
+    let refer = |name, bytes: &[u8]| {
+        let (size, digest) = (bytes.len(), digest(bytes));
+        json!({ "mediaType": kind(name), "size": size, "digest": digest })
+    };
     let architecture = &engine::ask("GET", "/version")["Arch"];
     let rootfs = json!({ "type": "layers", "diff_ids": [digest(&layer)] });
     let config = json!({ "architecture": architecture, "os": "linux", "rootfs": rootfs });
