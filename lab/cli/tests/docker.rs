@@ -6,6 +6,8 @@
 mod bench;
 #[path = "docker/clean.rs"]
 mod clean;
+#[path = "local/driven.rs"]
+mod driven;
 #[path = "docker/engine.rs"]
 mod engine;
 #[path = "docker/images.rs"]
@@ -36,7 +38,7 @@ fn main() {
 
 type Test = (&'static str, fn());
 
-const TESTS: [Test; 15] = [
+const TESTS: [Test; 16] = [
     (
         "machines_get_what_the_file_says_with_an_image_and_without",
         images::machines_get_what_the_file_says_with_an_image_and_without,
@@ -53,6 +55,9 @@ const TESTS: [Test; 15] = [
         "a_missing_image_is_named_by_check_and_pulled_with_progress",
         images::a_missing_image_is_named_by_check_and_pulled_with_progress,
     ),
+    ("a_test_suite_waits_for_a_lab_and_checks_it", || {
+        driven::a_test_suite_waits_for_a_lab_and_checks_it("docker");
+    }),
     (
         "a_lab_of_containers_is_broken_and_healed_and_leaves_nothing",
         clean::a_lab_of_containers_is_broken_and_healed_and_leaves_nothing,

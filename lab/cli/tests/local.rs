@@ -17,6 +17,8 @@ mod commands;
 mod completed;
 #[path = "local/daemons.rs"]
 mod daemons;
+#[path = "local/driven.rs"]
+mod driven;
 #[path = "local/killed.rs"]
 mod killed;
 #[path = "local/logged.rs"]

@@ -5,6 +5,7 @@ use base::Generation;
 use directory::store::{Guid, Store};
 use file::model::Directory;
 use nameservice::dns::{self, Rtype, client, name};
+use nameservice::netbios::NodeType;
 use top::restype::NameAccount;
 
 use super::*;
@@ -119,7 +120,7 @@ impl Lab {
     /// What the name server of NetBIOS has for a label.
     fn netbios(&mut self, label: &str) -> bool {
         let mut host = nameservice::netbios::Host::new(
-            NodeType::PointToPoint(*self.names.services.wins().ip()),
+            nameservice::netbios::NodeType::PointToPoint(*self.names.services.wins().ip()),
             137,
             nameservice::netbios::Timing::WINDOWS,
             9,
