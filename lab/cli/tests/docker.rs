@@ -6,12 +6,18 @@
 mod bench;
 #[path = "docker/clean.rs"]
 mod clean;
+#[path = "local/driven.rs"]
+mod driven;
 #[path = "docker/engine.rs"]
 mod engine;
+#[path = "docker/images.rs"]
+mod images;
 #[path = "docker/machines.rs"]
 mod machines;
 #[path = "docker/others.rs"]
 mod others;
+#[path = "local/software.rs"]
+mod software;
 
 use libtest_mimic::{Arguments, Trial};
 
@@ -32,7 +38,26 @@ fn main() {
 
 type Test = (&'static str, fn());
 
-const TESTS: [Test; 11] = [
+const TESTS: [Test; 16] = [
+    (
+        "machines_get_what_the_file_says_with_an_image_and_without",
+        images::machines_get_what_the_file_says_with_an_image_and_without,
+    ),
+    (
+        "a_musl_image_keeps_its_files_environment_and_user",
+        images::a_musl_image_keeps_its_files_environment_and_user,
+    ),
+    (
+        "an_image_needs_no_shell_but_has_to_have_its_users",
+        images::an_image_needs_no_shell_but_has_to_have_its_users,
+    ),
+    (
+        "a_missing_image_is_named_by_check_and_pulled_with_progress",
+        images::a_missing_image_is_named_by_check_and_pulled_with_progress,
+    ),
+    ("a_test_suite_waits_for_a_lab_and_checks_it", || {
+        driven::a_test_suite_waits_for_a_lab_and_checks_it("docker");
+    }),
     (
         "a_lab_of_containers_is_broken_and_healed_and_leaves_nothing",
         clean::a_lab_of_containers_is_broken_and_healed_and_leaves_nothing,

@@ -15,6 +15,10 @@ mod clean;
 mod commands;
 #[path = "local/completed.rs"]
 mod completed;
+#[path = "local/daemons.rs"]
+mod daemons;
+#[path = "local/driven.rs"]
+mod driven;
 #[path = "local/killed.rs"]
 mod killed;
 #[path = "local/logged.rs"]
@@ -27,5 +31,8 @@ mod plug_ins;
 mod programs;
 #[path = "local/random.rs"]
 mod random;
+#[path = "local/software.rs"]
+#[expect(dead_code, reason = "shared with the tests that need root")]
+mod software;
 #[path = "local/versions.rs"]
 mod versions;

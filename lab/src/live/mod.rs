@@ -427,6 +427,7 @@ fn machines(
     let wishes = docker::Wishes {
         program,
         arrays: plan.arrays.len(),
+        users: plan.programs.users.clone(),
         external: plan.arrays.iter().map(|it| it.external.is_some()).collect(),
         adapters: options.expose_tun,
         lab_directory: plan.programs.lab_directory.clone(),
