@@ -43,7 +43,7 @@ mount --bind "$LOOKSALIVE_STATE"/*/mounts/n1/disk-0 "$folder/clustered"
 
 for name in plain clustered; do
     at=$folder/$name
-    as_postgres initdb -N "$at/data" >/dev/null
+    as_postgres initdb -N -A trust "$at/data" >/dev/null
     as_postgres pg_ctl -D "$at/data" -o "-h '' -k $at" -l "$at/log" start >/dev/null
     as_postgres pgbench -h "$at" -i -s 10 -q 2>/dev/null
 done

@@ -29,3 +29,4 @@ workload:
     write: psql -h db -U postgres -c 'insert into t values ({n})'
     read: psql -h db -U postgres -Atc 'select n from t'
     verify: no-lost-ack
+    timeout: 2s

@@ -31,3 +31,4 @@ workload:
     write: redis-cli -e -h db sadd numbers {n}
     read: redis-cli -e -h db smembers numbers
     verify: no-lost-ack
+    timeout: 2s
