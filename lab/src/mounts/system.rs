@@ -60,7 +60,8 @@ fn propagates(folder: &Path) -> Result<(), String> {
         .filter(|it| real.as_ref().is_some_and(|real| real.starts_with(&it.path)));
     match above.max_by_key(|it| it.path.components().count()) {
         Some(mount) if !mount.is_shared => Err(format!(
-            "mounts below {0} do not propagate; run the lab as root, or: sudo mount --make-shared {0}",
+            "mounts below {0} do not propagate; run the lab as root, or: \
+             sudo mount --make-shared {0}",
             mount.path.display()
         )),
         _ => Ok(()),

@@ -28,6 +28,14 @@ pub trait BlockDisk: Send {
     /// # Errors
     /// When the disk cannot, or refuses.
     fn sync(&mut self) -> io::Result<()>;
+    /// As [`Self::write`], and makes at least these blocks durable.
+    ///
+    /// # Errors
+    /// When the disk cannot, or refuses.
+    fn write_durably(&mut self, lba: u64, from: &[u8]) -> io::Result<()> {
+        self.write(lba, from)?;
+        self.sync()
+    }
 }
 
 /// A disk that is a file of this machine.

@@ -97,6 +97,22 @@ impl Lun {
         self.runtime.block_on(ask(&self.execute, command))
     }
 
+    fn write_blocks(&self, lba: u64, from: &[u8], fua: bool) -> io::Result<()> {
+        let size = usize::try_from(self.capacity.block_bytes).map_err(io::Error::other)?;
+        let mut at = lba;
+        for piece in from.chunks(self.most_blocks() * size) {
+            let blocks = u32::try_from(piece.len() / size).map_err(io::Error::other)?;
+            self.ask(Command::Write {
+                lba: at,
+                blocks,
+                data: piece.to_vec(),
+                fua,
+            })?;
+            at += u64::from(blocks);
+        }
+        Ok(())
+    }
+
     fn most_blocks(&self) -> usize {
         let size = usize::try_from(self.capacity.block_bytes).unwrap_or(COMMAND_BYTES_MAX);
         (COMMAND_BYTES_MAX / size.max(1)).max(1)
@@ -169,19 +185,11 @@ impl BlockDisk for Lun {
     }
 
     fn write(&mut self, lba: u64, from: &[u8]) -> io::Result<()> {
-        let size = usize::try_from(self.capacity.block_bytes).map_err(io::Error::other)?;
-        let mut at = lba;
-        for piece in from.chunks(self.most_blocks() * size) {
-            let blocks = u32::try_from(piece.len() / size).map_err(io::Error::other)?;
-            self.ask(Command::Write {
-                lba: at,
-                blocks,
-                data: piece.to_vec(),
-                fua: false,
-            })?;
-            at += u64::from(blocks);
-        }
-        Ok(())
+        self.write_blocks(lba, from, false)
+    }
+
+    fn write_durably(&mut self, lba: u64, from: &[u8]) -> io::Result<()> {
+        self.write_blocks(lba, from, true)
     }
 
     fn sync(&mut self) -> io::Result<()> {

@@ -10,6 +10,7 @@
 mod lease;
 mod partition;
 pub mod protocol;
+mod write_cache;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -37,6 +38,7 @@ use crate::options::MountOptions;
 use lease::Lease;
 use partition::Partition;
 use protocol::{Request, receive_descriptor};
+use write_cache::WriteCache;
 
 /// The node's mounted disks.
 #[derive(Debug)]
@@ -183,7 +185,8 @@ impl Worker {
     /// Serves the FUSE file on a thread of its own, until the kernel has closed it.
     fn serve_partition(&self, mut service: &UnixStream) -> io::Result<()> {
         let lun = self.runtime.block_on(Lun::over(Arc::clone(&self.execute)));
-        let partition = Partition::find(lun.map_err(io::Error::other)?, Arc::clone(&self.failed))?;
+        let disk = WriteCache::new(lun.map_err(io::Error::other)?);
+        let partition = Partition::find(disk, Arc::clone(&self.failed))?;
         let (node, disk) = (self.node, self.disk);
         frames::write(&mut service, &Request::Attach { node, disk })?;
         let connection = receive_descriptor(service)?;

@@ -1,6 +1,6 @@
 //! The Linux partition of a clustered disk as a FUSE file system that is one file.
 //!
-//! Nothing is cached here: a write is a SCSI WRITE and `fsync` is SYNCHRONIZE CACHE.
+//! The kernel does not cache the file, and its `fsync` flushes the disk.
 
 use std::io;
 use std::ops::Range;

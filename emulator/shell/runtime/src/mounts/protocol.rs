@@ -41,7 +41,12 @@ pub enum Request {
     Unmount,
 }
 
-wire::codec!(enum Request { 0 = Attach { node, disk }, 1 = Mount { owner }, 2 = Check, 3 = Unmount });
+wire::codec!(enum Request {
+    0 = Attach { node, disk },
+    1 = Mount { owner },
+    2 = Check,
+    3 = Unmount,
+});
 
 /// Sends a descriptor with one byte of data, as `fusermount3` does.
 ///
