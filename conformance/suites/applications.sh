@@ -34,7 +34,7 @@ play() {
 }
 
 # The line with the numbers of acknowledged and lost writes.
-summary() { grep -E '[0-9]+ acknowledged' "$folder/run.log" | tail -n 1; }
+summary() { grep '^workload .* acknowledged, ' "$folder/run.log" || true; }
 
 for lab in postgres redis; do
     check "$lab loses nothing" play 0 "$lab" "rounds=${ROUNDS:-5}"

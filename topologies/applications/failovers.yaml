@@ -27,7 +27,7 @@ cluster:
   name: CLU1
   address: 10.10.1.100
   members: ["n[1-3]"]
-  # Shorter than the defaults of Windows Server, so that a round takes about a minute.
+  # Shorter than the defaults of Windows Server, so that a round takes about 35 seconds.
   heartbeat: { same-subnet: { every: 250ms, missed: 8 } }
   regroup: { tick: 100ms, opening: 1s, halt: 500ms }
   disk-arbitration: { every: 1s }

@@ -1,8 +1,8 @@
 //! A volatile cache for the latest small write to a disk.
 //!
-//! A database commit is a small write and a flush. Held until the flush, the write becomes one WRITE
-//! with FUA, which saves one of two round trips to the target. The kernel treats a loop device as
-//! having such a cache anyway.
+//! A database commit is a small write and a flush. Held until the flush, the write becomes one
+//! WRITE with FUA, which saves one of two round trips to the target. The kernel treats a loop
+//! device as having such a cache anyway.
 
 use std::io;
 

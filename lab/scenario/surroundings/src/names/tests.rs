@@ -120,7 +120,7 @@ impl Lab {
     /// What the name server of NetBIOS has for a label.
     fn netbios(&mut self, label: &str) -> bool {
         let mut host = nameservice::netbios::Host::new(
-            nameservice::netbios::NodeType::PointToPoint(*self.names.services.wins().ip()),
+            NodeType::PointToPoint(*self.names.services.wins().ip()),
             137,
             nameservice::netbios::Timing::WINDOWS,
             9,
