@@ -51,7 +51,6 @@ device=$(grep " $LOOKSALIVE_STATE/.* ext4 " /proc/mounts | cut -d ' ' -f 1)
 check "it is mounted once, on a loop device" losetup "$device"
 kill -KILL "$(cat "$LOOKSALIVE_STATE"/*/lock)"
 "$program" gc
-is_detached() { ! losetup "$device"; }
-check "gc frees the loop device" within 10 is_detached
+check "gc frees the loop device" within 10 test ! -e "/sys/block/${device#/dev/}/loop"
 nothing_is_left
 finish "$failed"
