@@ -91,7 +91,11 @@ impl Up {
             return Ok(Exit::Interrupted);
         }
         match word {
-            Some(Response::Refused { refusal }) => bail!("{refusal}"),
+            Some(Response::Refused { refusal }) => {
+                // The message says that the lab was taken down, which the daemon is still doing.
+                let _ended = keeper.wait();
+                bail!("{refusal}")
+            }
             Some(Response::Status { status }) => {
                 let took = began.elapsed();
                 match self.format {
