@@ -190,7 +190,13 @@ pub(super) fn format(file: &Path, owner: Option<(u32, u32)>, lab: &str) -> io::R
         "-E",
         &extended,
     ];
-    run(of_lab("mkfs.ext4", lab).args(options).arg(file), 0)
+    let mut mkfs = of_lab("mkfs.ext4", lab);
+    if !is_root() {
+        // fuse2fs writes the superblock in pieces. After a power-off between two of them its
+        // checksum would be wrong, and e2fsck could not open the file system.
+        mkfs.args(["-O", "^metadata_csum,^metadata_csum_seed"]);
+    }
+    run(mkfs.args(options).arg(file), 0)
 }
 
 /// A mounted file system. Dropping it detaches it without waiting for its I/O.
