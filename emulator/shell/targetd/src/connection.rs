@@ -33,6 +33,9 @@ pub(crate) enum Ended {
     /// The target lost its power.
     #[error("the target lost its power")]
     Restarted,
+    /// The initiator asked for a TARGET COLD RESET, which ends every connection.
+    #[error("the initiator reset the target")]
+    ColdReset,
     /// A fault has taken the path away.
     #[error("the path is lost, as a fault asked for")]
     PathLost,
@@ -135,10 +138,10 @@ impl ServedConnection<'_> {
             self.after(before.is_none())?;
             self.sync();
             self.slow_down();
-            self.flush()?;
             if self.connection.has_reset_target() {
-                self.shared.registry.close_all();
+                return self.finish_cold_reset();
             }
+            self.flush()?;
             match progress {
                 Progress::Flush => {}
                 Progress::Need(length) => {
@@ -148,6 +151,14 @@ impl ServedConnection<'_> {
                 Progress::Close(closed) => return Err(Ended::Closed(closed)),
             }
         }
+    }
+
+    /// Closes the other connections before it responds: an initiator logs in again as soon as it
+    /// has the response, and that new connection must stay.
+    fn finish_cold_reset(&mut self) -> Result<(), Ended> {
+        self.shared.registry.close_others(self.id);
+        self.flush()?;
+        Err(Ended::ColdReset)
     }
 
     /// A login closes the nexus' older connection, and its own on a path that is lost.

@@ -104,6 +104,13 @@ impl Registry {
         }
     }
 
+    /// Closes all connections but `kept`.
+    pub(crate) fn close_others(&self, kept: ConnectionId) {
+        let table = self.table();
+        let others = table.entries.iter().filter(|(id, _)| **id != kept);
+        others.for_each(|(_, entry)| shut(&entry.stream));
+    }
+
     /// Closes all connections.
     pub(crate) fn close_all(&self) {
         self.table()
