@@ -20,6 +20,7 @@ mod expect;
 mod initiator;
 mod legacy;
 mod matrix;
+mod port;
 mod preempting;
 mod registering;
 mod relocating;
@@ -30,6 +31,7 @@ mod tests;
 
 pub use address::{Address, AddressError};
 pub use bench::Unreachable;
+pub use port::{Answer, Bus, Port};
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
