@@ -14,6 +14,7 @@ mod address;
 mod answer;
 mod attentions;
 mod bench;
+pub mod block;
 mod clustering;
 mod conflicts;
 mod expect;

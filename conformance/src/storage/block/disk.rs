@@ -1,0 +1,114 @@
+//! What a host's sysfs says about a block device, and whether it may be tested.
+
+use super::super::port::Bus;
+use super::shell::Shell;
+
+/// Which tool reaches the LUN.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    Scsi,
+    Multipath,
+    Nvme,
+}
+
+/// What the kernel's path of a device contains, for each bus. An adapter comes before what it is
+/// plugged into: iSCSI may run over a virtio or USB network card.
+const BUSES: [(&str, Bus); 7] = [
+    ("/nvme", Bus::Nvme),
+    ("/session", Bus::Iscsi),
+    ("/rport-", Bus::FibreChannel),
+    ("/end_device-", Bus::Sas),
+    ("/usb", Bus::Usb),
+    ("/ata", Bus::Ata),
+    ("/virtio", Bus::Virtio),
+];
+
+/// The output of `examine` in `shell.sh`.
+#[derive(Debug)]
+pub(super) struct Disk(pub String);
+
+impl Disk {
+    pub(super) fn examine(shell: &mut Shell, path: &str) -> Result<Self, String> {
+        Ok(Self(shell.run(&["examine", path], &[])?.text()))
+    }
+
+    fn all<'a>(&'a self, key: &'a str) -> impl Iterator<Item = &'a str> {
+        let pairs = self.0.lines().filter_map(|line| line.split_once(' '));
+        pairs.filter(move |it| it.0 == key).map(|it| it.1.trim())
+    }
+
+    pub(super) fn get<'a>(&'a self, key: &'a str) -> Option<&'a str> {
+        self.all(key).next()
+    }
+
+    /// The kernel's names of a map's paths, such as `sdc`.
+    pub(super) fn paths(&self) -> impl Iterator<Item = &str> {
+        self.all("path").filter_map(|path| path.rsplit('/').next())
+    }
+
+    /// For a multipath map, the bus of its first path.
+    pub(super) fn bus(&self) -> Bus {
+        let path = self.get("path").or(self.get("sysfs")).unwrap_or_default();
+        let mut adapters = self.all("parallel");
+        match BUSES.iter().find(|(part, _)| path.contains(part)) {
+            Some((_, bus)) => *bus,
+            None if adapters.any(|it| path.contains(&format!("/{it}/"))) => Bus::ParallelScsi,
+            None => Bus::Unknown,
+        }
+    }
+
+    /// SG_IO on a partition or a logical volume reaches the whole LUN below it, so both are refused.
+    pub(super) fn kind(&self) -> Result<Kind, &'static str> {
+        let has = |key| self.get(key).is_some();
+        let is_map = self
+            .get("dm/uuid")
+            .is_some_and(|it| it.starts_with("mpath-"));
+        match () {
+            () if has("missing") => Err("there is no such device; `lsblk` lists the host's disks"),
+            () if !has("sysfs") => Err("it is not a disk; `lsblk` lists the host's disks"),
+            () if has("partition") => Err("it is a partition; give the whole disk"),
+            () if is_map && self.bus() == Bus::Nvme => {
+                Err("mpathpersist does not support NVMe; use the kernel's own NVMe multipath")
+            }
+            () if is_map => Ok(Kind::Multipath),
+            () if has("dm/name") => Err("it is a mapped volume; give the disk or multipath map"),
+            () if has("nsid") => Ok(Kind::Nvme),
+            () if has("device/scsi_level") => Ok(Kind::Scsi),
+            () => Err(
+                "it is neither SCSI nor NVMe, so a cluster cannot reserve it; \
+                 in a virtual machine, attach the LUN by SCSI pass-through",
+            ),
+        }
+    }
+
+    pub(super) fn check_unused(&self) -> Result<(), String> {
+        if let Some(map) = self.get("map") {
+            return Err(format!(
+                "it is one path of a multipath map; give /dev/mapper/{map}"
+            ));
+        }
+        match self.get("mount").or(self.get("holder")) {
+            Some(user) => Err(format!(
+                "it is in use on that host ({user}); unmount or deactivate it first"
+            )),
+            None => Ok(()),
+        }
+    }
+
+    pub(super) fn check_tools(&self, kind: Kind) -> Result<(), String> {
+        const SG_RAW: (&str, &str) = ("sg_raw", "sg3-utils");
+        let needed: &[_] = match kind {
+            Kind::Scsi => &[SG_RAW],
+            Kind::Multipath => &[SG_RAW, ("mpathpersist", "multipath-tools")],
+            Kind::Nvme => &[("nvme", "nvme-cli")],
+        };
+        let is_missing = |tool| !self.all("tool").any(|it| it == tool);
+        if let Some((tool, package)) = needed.iter().find(|it| is_missing(it.0)) {
+            return Err(format!("the host lacks {tool}; install {package} there"));
+        }
+        match self.get("uid") {
+            Some("0") => Ok(()),
+            _ => Err("reservations need root; log in as root, or add ?sudo to the device".into()),
+        }
+    }
+}

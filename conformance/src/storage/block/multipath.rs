@@ -1,0 +1,141 @@
+//! A device-mapper multipath map. Reservations change through `mpathpersist`, whose library QEMU
+//! also uses for its guests; all other commands go through SG_IO on the map's current path.
+
+use super::super::initiator::{
+    CLEAR, PREEMPT, PREEMPT_AND_ABORT, REGISTER, REGISTER_AND_IGNORE, RELEASE, RESERVE,
+};
+use super::super::port::{Answer, Bus, Port};
+use super::Device;
+use super::disk::Disk;
+use super::request::{self, INVALID_FIELD, INVALID_OPCODE, RESERVE_OUT, ReserveOut};
+use super::scsi::Scsi;
+use super::shell::{Output, Shell};
+
+#[derive(Debug)]
+pub(super) struct Multipath {
+    map: Scsi,
+    paths: Vec<Device>,
+    /// The command that gives multipathd the key back that it had for the map. It registers that
+    /// key on every path that returns, so one of ours must not stay.
+    restore: Vec<String>,
+}
+
+impl Multipath {
+    pub(super) fn open(device: Device, mut shell: Shell, disk: &Disk) -> Result<Self, String> {
+        check_configuration(&mut shell)?;
+        let name = disk.get("dm/name").unwrap_or_default();
+        let key = multipathd(&mut shell, &["getprkey", "map", name])?;
+        let restore = match key.starts_with("0x") {
+            true => vec!["setprkey", "map", name, "key", &key],
+            false => vec!["unsetprkey", "map", name],
+        };
+        let paths = disk.paths().map(|it| device.sibling(format!("/dev/{it}")));
+        Ok(Self {
+            paths: paths.collect(),
+            restore: restore.into_iter().map(String::from).collect(),
+            map: Scsi::new(device, shell, disk.bus()),
+        })
+    }
+
+    fn reserve_out(&mut self, command: &ReserveOut) -> Result<Answer, String> {
+        let Some(mut words) = arguments(command) else {
+            return Ok(request::check_condition(INVALID_FIELD));
+        };
+        words.push(self.map.device.path.clone());
+        answer(&self.map.shell.run(&words, &[])?)
+    }
+}
+
+impl Port for Multipath {
+    fn name(&self) -> String {
+        self.map.name()
+    }
+
+    fn send(&mut self, cdb: &[u8], data_out: &[u8], data_in_max: usize) -> Result<Answer, String> {
+        match cdb.first() {
+            Some(&RESERVE_OUT) => self.reserve_out(&ReserveOut::parse(cdb, data_out)),
+            _ => self.map.send(cdb, data_out, data_in_max),
+        }
+    }
+
+    fn bus(&self) -> Bus {
+        self.map.bus()
+    }
+
+    fn paths(&mut self) -> Result<Vec<Box<dyn Port>>, String> {
+        let open = |path: &Device| -> Box<dyn Port> {
+            let shell = Shell::new(path.host.clone());
+            Box::new(Scsi::new(path.clone(), shell, self.bus()))
+        };
+        Ok(self.paths.iter().map(open).collect())
+    }
+}
+
+impl Drop for Multipath {
+    fn drop(&mut self) {
+        let words: Vec<&str> = self.restore.iter().map(String::as_str).collect();
+        let _host_is_gone = multipathd(&mut self.map.shell, &words);
+    }
+}
+
+fn multipathd(shell: &mut Shell, words: &[&str]) -> Result<String, String> {
+    let output = shell.run(&[&["multipathd"], words].concat(), &[])?;
+    match output.code {
+        0 => Ok(output.text()),
+        _ => Err(format!("{}; is it running?", output.failure("multipathd"))),
+    }
+}
+
+/// With a fixed key or none, mpathpersist refuses every key of ours.
+fn check_configuration(shell: &mut Shell) -> Result<(), String> {
+    let configuration = multipathd(shell, &["show", "config"])?.replace('"', "");
+    let is_set = |line: &str| line.split_whitespace().eq(["reservation_key", "file"]);
+    match configuration.lines().any(is_set) {
+        true => Ok(()),
+        false => Err(
+            "mpathpersist needs `reservation_key file` in the defaults of \
+                      /etc/multipath.conf; add it and run `multipathd reconfigure`"
+                .to_owned(),
+        ),
+    }
+}
+
+fn arguments(command: &ReserveOut) -> Option<Vec<String>> {
+    let (action, has_type) = match command.action {
+        REGISTER => ("--register", false),
+        REGISTER_AND_IGNORE => ("--register-ignore", false),
+        CLEAR => ("--clear", false),
+        RESERVE => ("--reserve", true),
+        RELEASE => ("--release", true),
+        PREEMPT => ("--preempt", true),
+        PREEMPT_AND_ABORT => ("--preempt-abort", true),
+        _ => return None,
+    };
+    let mut words = Vec::from(["mpathpersist", "--out", action].map(String::from));
+    words.push(format!("--param-rk={:#x}", command.key));
+    words.push(format!("--param-sark={:#x}", command.other));
+    words.extend(has_type.then(|| format!("--prout-type={}", command.kind)));
+    words.extend(command.persistent.then(|| "--param-aptpl".to_owned()));
+    Some(words)
+}
+
+/// Exit codes are the `MPATH_PR_` values of `mpath_persist.h`; they keep only the sense key.
+pub(super) fn answer(output: &Output) -> Result<Answer, String> {
+    let sense = match output.code {
+        0 => return Ok(request::good(Vec::new())),
+        11 => return Ok(request::conflict()),
+        // It refuses a key that is not this host's by itself, as the LUN would.
+        1 if output.messages.contains("configured reservation key") => {
+            return Ok(request::conflict());
+        }
+        2 => (2, 0),
+        3 => (3, 0),
+        4 => (4, 0),
+        5 => (5, 0),
+        6 => (6, 0),
+        7 => INVALID_OPCODE,
+        8 => (0x0b, 0),
+        _ => return Err(output.failure("mpathpersist")),
+    };
+    Ok(request::check_condition(sense))
+}
