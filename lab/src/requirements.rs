@@ -36,6 +36,15 @@ pub fn missing(plan: &Plan, backend: Backend, ours: &Path) -> Vec<String> {
     missing.into_iter().collect()
 }
 
+/// Where a program is installed: on the PATH, or in the `sbin` directories, which an ordinary
+/// user's PATH often lacks.
+#[must_use]
+pub fn find_program(program: &str) -> Option<std::path::PathBuf> {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let folders = std::env::split_paths(&path).chain(["/usr/sbin".into(), "/sbin".into()]);
+    folders.map(|it| it.join(program)).find(|it| it.is_file())
+}
+
 /// Why there can be no virtual NICs for what needs them.
 fn of_nics(needed_by: &str, backend: Backend) -> Option<String> {
     let possible = match backend {

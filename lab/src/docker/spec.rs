@@ -334,10 +334,7 @@ fn mount(bind: &Bind, is_slave: bool) -> Mount {
 /// Whether a path is on a shared or slave mount. Engines refuse `rslave` for any other, from which
 /// nothing could propagate anyway.
 fn propagates(table: &[mount_table::Mount], path: &Path) -> bool {
-    let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
-    let above = table.iter().filter(|it| path.starts_with(&it.path));
-    let nearest = above.max_by_key(|it| it.path.components().count());
-    nearest.is_some_and(|it| it.is_shared || it.is_slave)
+    mount_table::containing(table, path).is_some_and(|it| it.is_shared || it.is_slave)
 }
 
 #[cfg(test)]

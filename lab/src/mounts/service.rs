@@ -11,7 +11,7 @@ use std::{fs, io, thread};
 use base::{DiskId, NodeId};
 use plan::Plan;
 use rhs::frames;
-use runtime::mounts::protocol::{Request, send_descriptor};
+use runtime::mounts::protocol::Request;
 
 use super::system::{self, Mounted};
 use super::{MountPoint, disks};
@@ -93,7 +93,7 @@ impl Service {
         match system::attach(&point.loop_file) {
             Ok(connection) => {
                 // Only the node keeps the connection, so that it is aborted when the node ends.
-                let sent = send_descriptor(stream, connection.as_fd());
+                let sent = rhs::descriptors::send(stream, &[connection.as_fd()]);
                 drop(connection);
                 if sent.is_ok() {
                     self.answer_all(stream, slot, &point);

@@ -13,7 +13,10 @@ use std::process::{Child, Command, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
+use rhs::launch::mount_table;
 use runtime::mounts::protocol::receive_descriptor;
+
+use crate::requirements::find_program;
 use rustix::io::Errno;
 use rustix::mount::{
     MountFlags, MountPropagationFlags, UnmountFlags, mount, mount_change, unmount,
@@ -53,12 +56,8 @@ pub(crate) fn missing(backend: Backend) -> Result<(), String> {
 /// Whether mounts below a folder reach the machines' mount namespaces. Only root can arrange that;
 /// systemd does it for all file systems.
 fn propagates(folder: &Path) -> Result<(), String> {
-    let real = folder.ancestors().find_map(|it| it.canonicalize().ok());
-    let table = rhs::launch::mount_table::read().map_err(|it| it.to_string())?;
-    let above = table
-        .iter()
-        .filter(|it| real.as_ref().is_some_and(|real| real.starts_with(&it.path)));
-    match above.max_by_key(|it| it.path.components().count()) {
+    let table = mount_table::read().map_err(|it| it.to_string())?;
+    match mount_table::containing(&table, folder) {
         Some(mount) if !mount.is_shared => Err(format!(
             "mounts below {0} do not propagate; run the lab as root, or: \
              sudo mount --make-shared {0}",
@@ -78,18 +77,11 @@ fn device(path: &str, module: &str) -> Result<(), String> {
 
 fn installed(program: &str, package: &str) -> Result<(), String> {
     let missing = || format!("there is no {program}; run: sudo apt-get install {package}");
-    find(program).map(drop).ok_or_else(missing)
-}
-
-/// An ordinary user's PATH often lacks the `sbin` directories.
-fn find(program: &str) -> Option<PathBuf> {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let folders = std::env::split_paths(&path).chain(["/usr/sbin".into(), "/sbin".into()]);
-    folders.map(|it| it.join(program)).find(|it| it.is_file())
+    find_program(program).map(drop).ok_or_else(missing)
 }
 
 fn command(program: &str) -> Command {
-    let mut command = Command::new(find(program).unwrap_or_else(|| program.into()));
+    let mut command = Command::new(find_program(program).unwrap_or_else(|| program.into()));
     command.stdin(Stdio::null()).stdout(Stdio::null());
     command
 }

@@ -9,6 +9,7 @@
 //! Deliberately not done here: judging slowness and deciding what a failure leads to, which is
 //! resource control's affair.
 
+pub mod descriptors;
 pub mod family;
 pub mod frames;
 mod host;

@@ -201,13 +201,7 @@ fn folder(root: &Path) -> Result<(), String> {
 
 /// The one command that starts an engine here, or installs one.
 fn mend_engine() -> &'static str {
-    let on_path = |program: &str| {
-        let path = std::env::var_os("PATH").unwrap_or_default();
-        let folders = std::env::split_paths(&path).chain(["/usr/sbin".into()]);
-        folders
-            .map(|it| it.join(program))
-            .any(|it: std::path::PathBuf| it.is_file())
-    };
+    let on_path = |program| lab::requirements::find_program(program).is_some();
     let has_systemd = Path::new("/run/systemd/system").exists();
     match (on_path("dockerd"), on_path("podman"), has_systemd) {
         (true, _, true) => "sudo systemctl start docker",

@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 /// One mount.
@@ -23,6 +23,17 @@ pub struct Mount {
 pub fn read() -> io::Result<Vec<Mount>> {
     let table = fs::read("/proc/self/mountinfo")?;
     Ok(table.split(|it| *it == b'\n').filter_map(parse).collect())
+}
+
+/// The mount that a path is on, or would be on once it is created.
+#[must_use]
+pub fn containing<'a>(table: &'a [Mount], path: &Path) -> Option<&'a Mount> {
+    let real = path.ancestors().find_map(|above| {
+        let rest = path.strip_prefix(above).ok()?;
+        Some(above.canonicalize().ok()?.join(rest))
+    })?;
+    let above = table.iter().filter(|it| real.starts_with(&it.path));
+    above.max_by_key(|it| it.path.components().count())
 }
 
 fn parse(line: &[u8]) -> Option<Mount> {

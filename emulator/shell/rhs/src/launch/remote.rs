@@ -5,10 +5,8 @@
 //! JSON. The container answers one byte when it has the request, and one with the exit code.
 //! Closing the connection kills the command.
 
-use std::io::{self, BufRead, BufReader, IoSlice, IoSliceMut, Read, Write};
-use std::mem::MaybeUninit;
+use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::Shutdown;
-use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
@@ -16,15 +14,12 @@ use std::process::Child;
 use std::thread;
 use std::time::Duration;
 
-use rustix::net::{
-    RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, SendAncillaryBuffer,
-    SendAncillaryMessage, SendFlags, recvmsg, sendmsg,
-};
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 use rustix::stdio::{stderr, stdin, stdout};
 
 use super::supervisor::KILLED;
 use super::{Launch, exit_code};
+use crate::descriptors;
 
 /// How long a container may take to accept a command.
 const ACCEPT_MAX: Duration = Duration::from_secs(10);
@@ -35,7 +30,7 @@ const REQUEST_MAX: u64 = 128 << 10;
 pub(super) fn request(socket: &Path, launch: &Launch) -> io::Result<u8> {
     let no_power = |_| io::Error::other("the machine has no power");
     let mut stream = UnixStream::connect(socket).map_err(no_power)?;
-    send_streams(&stream)?;
+    descriptors::send(&stream, &[stdin(), stdout(), stderr()])?;
     stream.write_all(format!("{}\n", serde_json::to_string(launch)?).as_bytes())?;
     let mut answer = [0];
     stream.set_read_timeout(Some(ACCEPT_MAX))?;
@@ -53,7 +48,8 @@ pub(super) fn request(socket: &Path, launch: &Launch) -> io::Result<u8> {
 /// # Errors
 /// When the request is malformed, or its caller has gone.
 pub fn serve(mut stream: UnixStream, ours: &Path) -> io::Result<()> {
-    let [input, output, errors] = receive_streams(&stream)?;
+    let malformed = || io::Error::other("the request has no standard streams");
+    let [input, output, errors] = descriptors::receive(&stream)?.ok_or_else(malformed)?;
     let mut line = String::new();
     BufReader::new((&stream).take(REQUEST_MAX)).read_line(&mut line)?;
     let launch = Launch {
@@ -87,32 +83,4 @@ fn wait(mut child: Child, mut caller: &UnixStream) -> u8 {
         let _closed = stream.shutdown(Shutdown::Read);
     });
     child.wait().map_or(KILLED, exit_code)
-}
-
-fn send_streams(stream: &UnixStream) -> io::Result<()> {
-    let streams = [stdin(), stdout(), stderr()];
-    let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(3))];
-    let mut control = SendAncillaryBuffer::new(&mut space);
-    control.push(SendAncillaryMessage::ScmRights(&streams));
-    sendmsg(
-        stream,
-        &[IoSlice::new(&[0])],
-        &mut control,
-        SendFlags::NOSIGNAL,
-    )?;
-    Ok(())
-}
-
-fn receive_streams(stream: &UnixStream) -> io::Result<[OwnedFd; 3]> {
-    let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(3))];
-    let mut control = RecvAncillaryBuffer::new(&mut space);
-    let mut byte = [0];
-    let bytes = &mut [IoSliceMut::new(&mut byte)];
-    recvmsg(stream, bytes, &mut control, RecvFlags::CMSG_CLOEXEC)?;
-    let streams: Vec<OwnedFd> = match control.drain().next() {
-        Some(RecvAncillaryMessage::ScmRights(streams)) => streams.collect(),
-        _ => Vec::new(),
-    };
-    let malformed = |_| io::Error::other("the request has no standard streams");
-    streams.try_into().map_err(malformed)
 }

@@ -8,16 +8,11 @@
 //! 3. the node sends [`Request::Mount`], and later `Check` and `Unmount`. Each is answered with a
 //!    `bool` that says whether it worked; the lab reports the reason of a failure itself.
 
-use std::io::{self, IoSlice, IoSliceMut};
-use std::mem::MaybeUninit;
-use std::os::fd::{BorrowedFd, OwnedFd};
+use std::io;
+use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 
 use base::{DiskId, NodeId};
-use rustix::net::{
-    RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, SendAncillaryBuffer,
-    SendAncillaryMessage, SendFlags, recvmsg, sendmsg,
-};
 
 /// From a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,38 +43,12 @@ wire::codec!(enum Request {
     3 = Unmount,
 });
 
-/// Sends a descriptor with one byte of data, as `fusermount3` does.
-///
-/// # Errors
-/// When the other end has closed.
-pub fn send_descriptor(stream: &UnixStream, descriptor: BorrowedFd<'_>) -> io::Result<()> {
-    let descriptors = [descriptor];
-    let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(1))];
-    let mut control = SendAncillaryBuffer::new(&mut space);
-    control.push(SendAncillaryMessage::ScmRights(&descriptors));
-    sendmsg(
-        stream,
-        &[IoSlice::new(&[0])],
-        &mut control,
-        SendFlags::NOSIGNAL,
-    )?;
-    Ok(())
-}
-
-/// Waits for a descriptor from [`send_descriptor`] or from `fusermount3`.
+/// Waits for the descriptor of a FUSE connection, from the lab or from `fusermount3`.
 ///
 /// # Errors
 /// When the other end closes without having sent one.
 pub fn receive_descriptor(stream: &UnixStream) -> io::Result<OwnedFd> {
-    let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(1))];
-    let mut control = RecvAncillaryBuffer::new(&mut space);
-    let mut byte = [0];
-    let mut data = [IoSliceMut::new(&mut byte)];
-    let flags = RecvFlags::CMSG_CLOEXEC;
-    rustix::io::retry_on_intr(|| recvmsg(stream, &mut data, &mut control, flags))?;
-    let descriptor = control.drain().find_map(|message| match message {
-        RecvAncillaryMessage::ScmRights(mut descriptors) => descriptors.next(),
-        _ => None,
-    });
-    descriptor.ok_or_else(|| io::Error::other("no FUSE connection was opened"))
+    let missing = || io::Error::other("no FUSE connection was opened");
+    let [descriptor] = rhs::descriptors::receive(stream)?.ok_or_else(missing)?;
+    Ok(descriptor)
 }
