@@ -11,6 +11,7 @@ mod connection;
 mod control;
 mod events;
 mod file_store;
+mod identity;
 mod input;
 mod options;
 mod portals;

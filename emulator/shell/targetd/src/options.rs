@@ -170,8 +170,8 @@ impl UnitOptions {
         Ok(())
     }
 
-    /// The unit, `bytes` long, with a serial number that follows from the target's name.
-    pub(crate) fn config(&self, target: &str, bytes: u64) -> UnitConfig {
+    /// The unit, `bytes` long, with a serial number that follows from `seed`.
+    pub(crate) fn config(&self, seed: &str, bytes: u64) -> UnitConfig {
         UnitConfig {
             lun: self.lun,
             blocks: bytes / u64::from(self.block_bytes),
@@ -181,7 +181,7 @@ impl UnitOptions {
             removable: self.removable,
             read_only: self.read_only,
             persistent_reservations: !self.no_reservations,
-            serial: format!("{:016x}{:04x}", mix(target.as_bytes()), self.lun.0),
+            serial: format!("{:016x}{:04x}", mix(seed.as_bytes()), self.lun.0),
         }
     }
 }
@@ -233,7 +233,7 @@ pub fn check_portal(text: &str) -> Result<(), String> {
 /// How long an iSCSI name may be, in bytes.
 const NAME_BYTES_MAX: usize = 223;
 
-/// FNV-1a: the same name gives the same serial number, on every machine.
+/// FNV-1a: the same seed gives the same serial number, on every machine.
 fn mix(bytes: &[u8]) -> u64 {
     bytes.iter().fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
         (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3)

@@ -17,6 +17,7 @@ use crate::connection::ServedConnection;
 use crate::control::answer;
 use crate::events::{Event, Listener};
 use crate::file_store::FileStore;
+use crate::identity;
 use crate::options::{Options, UnitOptions};
 use crate::portals::Portals;
 use crate::registry::ConnectionId;
@@ -120,7 +121,12 @@ impl Server {
     /// # Errors
     /// When any of it is not possible; nothing runs then.
     pub fn start(options: &Options, listener: Listener) -> Result<Self, StartError> {
+        let is_used = identity::is_used(&options.state);
         let lock = lock(options)?;
+        let salt =
+            |random: [u8; 17]| identity::create(&options.state, (!is_used).then_some(&random[..8]));
+        let created = entropy().and_then(salt);
+        created.map_err(|error| state_error(options, error))?;
         let core = open(options)?;
         let mut sockets = Vec::new();
         for address in &options.listen {
@@ -205,10 +211,12 @@ impl Server {
 
 pub(crate) fn open(options: &Options) -> Result<Core, StartError> {
     let vault = FileVault::new(&options.state);
+    let salt = identity::salt(&options.state).map_err(|error| state_error(options, error))?;
+    let seed = format!("{}{salt}", options.name);
     let mut units = Vec::new();
     let mut stores = Vec::new();
     for unit in &options.units {
-        let (config, store) = open_unit(options, unit)?;
+        let (config, store) = open_unit(options, unit, &seed)?;
         units.push(config);
         stores.push(store);
     }
@@ -259,10 +267,14 @@ fn state_error(options: &Options, error: io::Error) -> StartError {
     }
 }
 
-fn open_unit(options: &Options, unit: &UnitOptions) -> Result<(UnitConfig, FileStore), StartError> {
+fn open_unit(
+    options: &Options,
+    unit: &UnitOptions,
+    seed: &str,
+) -> Result<(UnitConfig, FileStore), StartError> {
     if unit.null {
         let bytes = unit.bytes.ok_or(StartError::Size { lun: unit.lun.0 })?;
-        return Ok((unit.config(&options.name, bytes), FileStore::Null));
+        return Ok((unit.config(seed, bytes), FileStore::Null));
     }
     let own = options.state.join(format!("lun-{}.disk", unit.lun.0));
     let path = unit.file.clone().unwrap_or(own);
@@ -277,7 +289,7 @@ fn open_unit(options: &Options, unit: &UnitOptions) -> Result<(UnitConfig, FileS
             path: path.display().to_string(),
             error,
         })?;
-    Ok((unit.config(&options.name, bytes), store))
+    Ok((unit.config(seed, bytes), store))
 }
 
 /// The portal as a connection finds it that has come to an address of ours.

@@ -34,20 +34,20 @@ impl FileVault {
             other => other,
         }
     }
+}
 
-    fn replace(&self, lun: Lun, record: &[u8]) -> io::Result<()> {
-        let path = self.path(lun);
-        let new = path.with_extension("new");
-        let mut file = File::create(&new)?;
-        file.write_all(record)?;
-        file.sync_all()?;
-        fs::rename(&new, &path)?;
-        File::open(&self.folder)?.sync_all()
-    }
+/// Replaces a file atomically and durably.
+pub(crate) fn replace_file(path: &Path, contents: &[u8]) -> io::Result<()> {
+    let new = path.with_extension("new");
+    let mut file = File::create(&new)?;
+    file.write_all(contents)?;
+    file.sync_all()?;
+    fs::rename(&new, path)?;
+    File::open(path.parent().unwrap_or(path))?.sync_all()
 }
 
 impl Vault for FileVault {
     fn save(&mut self, lun: Lun, record: &[u8]) -> Result<(), SaveFailed> {
-        self.replace(lun, record).map_err(|_| SaveFailed)
+        replace_file(&self.path(lun), record).map_err(|_| SaveFailed)
     }
 }

@@ -1,0 +1,48 @@
+//! What makes the disks of one state folder different from those of every other.
+//!
+//! Serial numbers follow from the target's name and the folder's salt. The file `identity` has the
+//! line `1 SALT`: the version of the format, and 16 hexadecimal digits. Folders of releases that
+//! had no such file get the line `1`, without a salt, so their disks keep their identities.
+
+use std::fs;
+use std::io;
+use std::path::Path;
+
+use crate::vault::replace_file;
+
+const FILE: &str = "identity";
+const VERSION: &str = "1";
+
+/// Whether a target has used this folder before. Every release creates `lock` first.
+pub(crate) fn is_used(folder: &Path) -> bool {
+    let mut entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    entries.any(|entry| {
+        let name = entry.file_name().to_string_lossy().into_owned();
+        name == "lock" || name.starts_with("lun-")
+    })
+}
+
+/// Writes the file unless it exists. The caller holds the folder's lock.
+pub(crate) fn create(folder: &Path, salt: Option<&[u8]>) -> io::Result<()> {
+    let path = folder.join(FILE);
+    if path.try_exists()? {
+        return Ok(());
+    }
+    let digits = salt.into_iter().flatten().map(|it| format!("{it:02x}"));
+    let line = format!("{VERSION} {}", digits.collect::<String>());
+    replace_file(&path, format!("{}\n", line.trim_end()).as_bytes())
+}
+
+/// The folder's salt; empty for a folder of an earlier release.
+pub(crate) fn salt(folder: &Path) -> io::Result<String> {
+    let text = fs::read_to_string(folder.join(FILE))?;
+    let is_salt = |it: &str| it.len() == 16 && it.bytes().all(|it| it.is_ascii_hexdigit());
+    match text.split_whitespace().collect::<Vec<_>>()[..] {
+        [VERSION] => Ok(String::new()),
+        [VERSION, salt] if is_salt(salt) => Ok(salt.to_owned()),
+        _ => Err(io::Error::other(
+            "its file `identity` is damaged, or is from a later release. Restore the file; if you \
+             remove it, the disks may get other identities",
+        )),
+    }
+}
