@@ -14,8 +14,8 @@ port=${PORT:-13360}
 control=${TGT_CONTROL:-17}
 ours=iqn.2024-01.example:ours
 theirs=iqn.2024-01.example:tgt
-user=node:a-secret-of-letters
-mutual=array:another-secret-of-letters
+user=node:node-secret-12
+mutual=array:target-secret-1
 # shellcheck source=conformance/suites/common.sh
 . "$(dirname "$0")/common.sh"
 # tgtd takes no notice of a polite request.

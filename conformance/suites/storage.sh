@@ -45,7 +45,7 @@ done
 
 # CHAP, as a foreign initiator does it.
 "$program" target --listen "127.0.0.1:$((port + 3))" --iqn "$name" --state "$folder/chap" \
-    --lun 0=1MiB --chap node:a-secret-of-letters 2>"$folder/chap.log" &
+    --lun 0=1MiB --chap node:node-secret-12 2>"$folder/chap.log" &
 running="$running $!"
 ready "$!" "$folder/chap.log"
 knock() {
@@ -53,13 +53,13 @@ knock() {
         "iscsi://$1127.0.0.1:$((port + 3))/$name/0" >"$folder/knock.log" 2>&1
 }
 code=0
-knock "node%a-secret-of-letters@" || code=$?
+knock "node%node-secret-12@" || code=$?
 [ "$code" = 0 ] || {
     echo "CHAP does not let the right one in"
     cat "$folder/knock.log"
     failed=1
 }
-for wrong in "" "node%another-secret-of-letters@" "other%a-secret-of-letters@"; do
+for wrong in "" "node%target-secret-1@" "other%node-secret-12@"; do
     code=0
     knock "$wrong" || code=$?
     [ "$code" = 3 ] || {

@@ -38,7 +38,7 @@ pub(crate) struct Target {
     /// `[,no-reservations][,file=PATH]`
     #[arg(long = "lun", value_name = "UNIT", required_unless_present = "file")]
     units: Vec<UnitOptions>,
-    /// CHAP credentials that initiators must present
+    /// CHAP credentials that initiators must present; Windows takes secrets of 12 to 16 bytes
     #[arg(long, value_name = "USER:SECRET", value_parser = credentials)]
     chap: Option<Credentials>,
     /// CHAP credentials that the target presents (mutual CHAP)
