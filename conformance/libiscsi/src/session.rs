@@ -120,7 +120,13 @@ pub struct InitiatorSession {
     context: *mut iscsi_context,
     /// Commands that the library never answered, with their tasks.
     lost: Vec<(*mut Pending, *mut scsi_task)>,
+    /// How the connection broke while the session was idle.
+    broken: Option<Error>,
 }
+
+// SAFETY: libiscsi keeps all state of a session in its context, which only the owner of this value
+// reaches, and ties nothing to a thread.
+unsafe impl Send for InitiatorSession {}
 
 /// After so many seconds a command is given up.
 const TIMEOUT_SECONDS: c_int = 10;
@@ -153,6 +159,7 @@ impl InitiatorSession {
             library: library.clone(),
             context,
             lost: Vec::new(),
+            broken: None,
         };
         // SAFETY: as above, and the context was just made.
         let outcome = unsafe {
@@ -216,6 +223,7 @@ impl InitiatorSession {
         data_out: &[u8],
         data_in_max: usize,
     ) -> Result<Answer, Error> {
+        self.broken.clone().map_or(Ok(()), Err)?;
         let functions = self.library.functions.clone();
         let mut cdb = cdb.to_vec();
         let (direction, expected) = match (data_out.len(), data_in_max) {
@@ -306,35 +314,48 @@ impl InitiatorSession {
     }
 
     fn wait(&self, pending: *const Pending) -> Result<(), Error> {
+        // SAFETY: `pending` is ours; the callback that `iscsi_service` makes writes it.
+        while !unsafe { ptr::read_volatile(&raw const (*pending).done) } {
+            self.service(1)?;
+        }
+        Ok(())
+    }
+
+    /// Waits up to so many seconds for the socket, and lets the library work.
+    fn service(&self, seconds: i64) -> Result<(), Error> {
         let functions = &self.library.functions;
-        let second = Timespec {
-            tv_sec: 1,
+        let timeout = Timespec {
+            tv_sec: seconds,
             tv_nsec: 0,
         };
-        // SAFETY: the context stands; its socket is open while it does; `pending` is ours.
+        // SAFETY: the context stands, and its socket is open while it does.
         unsafe {
-            loop {
-                // The callback that `iscsi_service` makes has written it.
-                if ptr::read_volatile(&raw const (*pending).done) {
-                    return Ok(());
-                }
-                let socket = functions.iscsi_get_fd(self.context);
-                if socket < 0 {
-                    return Err(Error::Silent(self.why()));
-                }
-                let wanted = functions.iscsi_which_events(self.context);
-                let wanted = u16::try_from(wanted).unwrap_or_default();
-                let socket = BorrowedFd::borrow_raw(socket);
-                let mut sockets = [PollFd::from_borrowed_fd(
-                    socket,
-                    PollFlags::from_bits_retain(wanted),
-                )];
-                let ready = poll(&mut sockets, Some(&second));
-                let events = ready.map_or(0, |_| sockets[0].revents().bits());
-                if functions.iscsi_service(self.context, c_int::from(events)) < 0 {
-                    return Err(Error::Silent(self.why()));
-                }
+            let socket = functions.iscsi_get_fd(self.context);
+            if socket < 0 {
+                return Err(Error::Silent(self.why()));
             }
+            let wanted = functions.iscsi_which_events(self.context);
+            let wanted = u16::try_from(wanted).unwrap_or_default();
+            let socket = BorrowedFd::borrow_raw(socket);
+            let mut sockets = [PollFd::from_borrowed_fd(
+                socket,
+                PollFlags::from_bits_retain(wanted),
+            )];
+            let ready = poll(&mut sockets, Some(&timeout));
+            let events = ready.map_or(0, |_| sockets[0].revents().bits());
+            match functions.iscsi_service(self.context, c_int::from(events)) {
+                ..0 => Err(Error::Silent(self.why())),
+                _ => Ok(()),
+            }
+        }
+    }
+
+    /// Handles what the target has sent to an idle session, without waiting. If the connection is
+    /// broken, the next command says so.
+    pub fn answer_pings(&mut self) {
+        // Once to read a ping, and once to write its answer.
+        if self.broken.is_none() {
+            self.broken = self.service(0).and_then(|()| self.service(0)).err();
         }
     }
 

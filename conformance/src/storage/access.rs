@@ -38,6 +38,8 @@ fn is_allowed(kind: u8, role: Role, writes: bool) -> bool {
 
 fn cell(bench: &mut Bench<'_>, kind: u8, role: Role, writes: bool) -> Result<(), Stop> {
     bench.arrange(Some(kind))?;
+    let first = bench.actor(Role::Holder).read(0)?;
+    bench.expect("the holder's read of block 0", &first, Want::Good)?;
     let before = bench.actor(Role::Holder).read_block()?;
     bench.expect("the holder's read", &before, Want::Good)?;
     let wanted = match is_allowed(kind, role, writes) {
@@ -50,7 +52,7 @@ fn cell(bench: &mut Bench<'_>, kind: u8, role: Role, writes: bool) -> Result<(),
         let same = wanted != Want::Good || read.data == before.data;
         return bench.check("both read the same", same);
     }
-    let other: Vec<u8> = before.data.iter().map(|byte| !byte).collect();
+    let other = bench.mark();
     let write = bench.actor(role).write_block(&other)?;
     bench.expect("the write", &write, wanted)?;
     let after = bench.actor(Role::Holder).read_block()?;

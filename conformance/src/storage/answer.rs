@@ -10,6 +10,8 @@ pub(super) const RESERVATION_CONFLICT: u8 = 0x18;
 const CHECK_CONDITION: u8 = 2;
 
 /// Sense keys (SPC-4 4.5.6).
+const NOT_READY: u8 = 2;
+pub(super) const MEDIUM_ERROR: u8 = 3;
 pub(super) const ILLEGAL_REQUEST: u8 = 5;
 pub(super) const UNIT_ATTENTION: u8 = 6;
 
@@ -38,6 +40,8 @@ pub(super) enum Want {
     ConflictOrIllegal,
     /// Anything but RESERVATION CONFLICT.
     NoConflict,
+    /// Anything but GOOD.
+    Failure,
 }
 
 impl Want {
@@ -51,6 +55,7 @@ impl Want {
             Self::AnyIllegal => illegal,
             Self::ConflictOrIllegal => is_conflict || illegal,
             Self::NoConflict => !is_conflict,
+            Self::Failure => answer.status != GOOD,
         }
     }
 }
@@ -64,6 +69,7 @@ impl fmt::Display for Want {
             Self::AnyIllegal => f.write_str("CHECK CONDITION with ILLEGAL REQUEST"),
             Self::ConflictOrIllegal => f.write_str("RESERVATION CONFLICT or ILLEGAL REQUEST"),
             Self::NoConflict => f.write_str("anything but RESERVATION CONFLICT"),
+            Self::Failure => f.write_str("RESERVATION CONFLICT or another error"),
         }
     }
 }
@@ -89,6 +95,35 @@ pub(super) fn words(answer: &Answer) -> String {
         (0x40, _) => "TASK ABORTED".to_owned(),
         (status, _) => format!("status {status:02X}h"),
     }
+}
+
+/// The same, with the meaning of common sense codes.
+pub(super) fn explained(answer: &Answer) -> String {
+    let meaning = match answer.sense {
+        Some((ILLEGAL_REQUEST, INVALID_OPERATION_CODE)) => "the command is not supported",
+        Some((ILLEGAL_REQUEST, INVALID_FIELD_IN_CDB)) => "invalid field in CDB",
+        Some((ILLEGAL_REQUEST, INVALID_FIELD_IN_LIST)) => "invalid field in parameter list",
+        Some((ILLEGAL_REQUEST, _)) => "illegal request",
+        Some((NOT_READY, _)) => "not ready",
+        Some((MEDIUM_ERROR, _)) => "medium error",
+        Some((4, _)) => "hardware error",
+        Some((UNIT_ATTENTION, _)) => "unit attention",
+        Some((7, _)) => "write protected",
+        Some((0x0b, _)) => "aborted command",
+        _ => return words(answer),
+    };
+    format!("{} ({meaning})", words(answer))
+}
+
+/// Whether the command should be repeated in a moment: BUSY, TASK SET FULL, becoming ready, or a
+/// port that is changing its access state.
+pub(super) fn is_busy(answer: &Answer) -> bool {
+    matches!(answer.status, 8 | 0x28) || matches!(answer.sense, Some((NOT_READY, 0x0401 | 0x040a)))
+}
+
+/// Whether the target port is on standby or unavailable (ALUA).
+pub(super) fn is_standby(answer: &Answer) -> bool {
+    matches!(answer.sense, Some((NOT_READY, 0x040b | 0x040c)))
 }
 
 /// Whether the unit does not know the command at all.

@@ -1,70 +1,15 @@
 //! The bench of one case: a unit, initiators in their roles, and the words that cases assert with.
 
-use std::io;
-use std::net::{TcpStream, ToSocketAddrs};
-use std::time::Duration;
-
 use libiscsi::{Answer, Library};
 
-use super::address::Address;
+use super::Array;
 use super::answer::{self, GOOD, Want, is_unknown};
+use super::command::keys_text;
 use super::initiator::{
     ALL, CLEAR, Initiator, Out, READ_KEYS, READ_RESERVATION, REGISTER, REGISTER_AND_IGNORE, RESERVE,
 };
+use super::safety::{self, Scratch};
 use crate::case::Stop;
-
-/// The unit cannot be reached.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{address}: {why}")]
-pub struct Unreachable {
-    address: String,
-    why: String,
-}
-
-/// How long a connection may take.
-const CONNECT_MAX: Duration = Duration::from_secs(10);
-
-/// Connects once. What the library says of a port where nobody listens is hard to understand.
-pub(super) fn connect(address: &Address) -> Result<(), Unreachable> {
-    let unreachable = |why: String| Unreachable {
-        address: address.to_string(),
-        why,
-    };
-    let refused = |error: io::Error| unreachable(format!("cannot connect: {error}"));
-    let mut portals = address.portal.to_socket_addrs().map_err(refused)?;
-    let portal = portals.next();
-    let portal = portal.ok_or_else(|| unreachable("the host has no address".to_owned()))?;
-    TcpStream::connect_timeout(&portal, CONNECT_MAX).map_err(refused)?;
-    Ok(())
-}
-
-/// Logs in once, and asks whether the unit is there.
-pub(super) fn reach(library: &Library, address: &Address) -> Result<(), Unreachable> {
-    let unreachable = |why: String| Unreachable {
-        address: address.to_string(),
-        why,
-    };
-    let mut one = Initiator::open(library, address, "observer", 1)
-        .map_err(|error| unreachable(error.to_string()))?;
-    let words = |stop| match stop {
-        Stop::Failed(why) | Stop::Inconclusive(why) | Stop::NotApplicable(why) => why,
-    };
-    let answer = one.send(&[0x12, 0, 0, 0, 36, 0], &[], 36);
-    let answer = answer.map_err(|stop| unreachable(words(stop)))?;
-    // Peripheral qualifier 000b and device type 0: a disk is there.
-    match answer.data.first() {
-        Some(0) => Ok(()),
-        Some(0x7f | 0x3f) => Err(unreachable(format!("there is no unit {}", address.lun))),
-        Some(kind) => Err(unreachable(format!(
-            "LUN {} is not a disk; it has peripheral type {kind:02X}h",
-            address.lun
-        ))),
-        None => Err(unreachable(format!(
-            "INQUIRY is answered with {}",
-            answer::words(&answer)
-        ))),
-    }
-}
 
 /// The six types of a persistent reservation.
 pub(super) const TYPES: [u8; 6] = [1, 3, 5, 6, 7, 8];
@@ -142,10 +87,13 @@ pub(super) struct State {
     pub held: Option<(u64, u8)>,
 }
 
+/// The index of the initiator that only watches; the roles come before it.
+const OBSERVER: usize = 3;
+
 /// One run of one case.
 pub(super) struct Bench<'a> {
     library: &'a Library,
-    address: &'a Address,
+    array: &'a Array,
     observer: Initiator,
     actors: Vec<Initiator>,
     assertions: u32,
@@ -157,17 +105,17 @@ fn unable(error: &libiscsi::Error) -> Stop {
 
 impl<'a> Bench<'a> {
     /// Logs in four initiators, and takes the unit attentions that come with that.
-    pub(super) fn open(library: &'a Library, address: &'a Address) -> Result<Self, Stop> {
-        let open = |name: &str| {
-            let mut one = Initiator::open(library, address, name, 1).map_err(|it| unable(&it))?;
+    pub(super) fn open(library: &'a Library, array: &'a Array) -> Result<Self, Stop> {
+        let open = |index: usize| {
+            let mut one = Initiator::open(library, array, index, 1).map_err(|it| unable(&it))?;
             one.attentions()?;
             Ok::<_, Stop>(one)
         };
-        let actors: Result<Vec<_>, _> = ROLES.iter().map(|role| open(role.word())).collect();
+        let actors: Result<Vec<_>, _> = ROLES.iter().map(|role| open(*role as usize)).collect();
         Ok(Self {
             library,
-            address,
-            observer: open("observer")?,
+            array,
+            observer: open(OBSERVER)?,
             actors: actors?,
             assertions: 0,
         })
@@ -177,9 +125,20 @@ impl<'a> Bench<'a> {
         self.assertions
     }
 
-    /// One more initiator.
-    pub(super) fn another(&self, name: &str, qualifier: u16) -> Result<Initiator, Stop> {
-        let one = Initiator::open(self.library, self.address, name, qualifier);
+    /// Whether each role and the observer has an initiator name of its own.
+    pub(super) fn has_distinct_names(&self) -> bool {
+        self.array.accounts.count() > OBSERVER
+    }
+
+    /// New contents for the scratch block.
+    pub(super) fn mark(&self) -> Vec<u8> {
+        let scratch = self.array.scratch.as_ref();
+        scratch.map(Scratch::mark).unwrap_or_default()
+    }
+
+    /// One more session of the observer's initiator.
+    pub(super) fn another(&self, qualifier: u16) -> Result<Initiator, Stop> {
+        let one = Initiator::open(self.library, self.array, OBSERVER, qualifier);
         let mut one = one.map_err(|it| unable(&it))?;
         one.attentions()?;
         Ok(one)
@@ -193,15 +152,22 @@ impl<'a> Bench<'a> {
         &mut self.observer
     }
 
-    /// Removes every registration that earlier cases or others left behind.
+    /// Removes every registration that earlier cases left behind.
     pub(super) fn clean(&mut self) -> Result<(), Stop> {
         let answer = self.observer.reserve_in(READ_KEYS, ALL)?;
         if is_unknown(&answer) {
             let why = "the unit has no persistent reservations";
             return Err(Stop::NotApplicable(why.to_owned()));
         }
-        if self.state()?.keys.is_empty() {
+        let keys = self.state()?.keys;
+        if keys.is_empty() {
             return Ok(());
+        }
+        let foreign = safety::foreign(&keys);
+        if !foreign.is_empty() && !self.array.may_clear_foreign_keys {
+            let keys = keys_text(&foreign);
+            let why = format!("another host has begun to use the LUN, with {keys}");
+            return Err(Stop::Inconclusive(why));
         }
         let key = NOBODY;
         let register = Out::new(REGISTER_AND_IGNORE, 0, key);
@@ -250,7 +216,7 @@ impl<'a> Bench<'a> {
     pub(super) fn state(&mut self) -> Result<State, Stop> {
         let keys = self.observer.reserve_in(READ_KEYS, ALL)?;
         let held = self.observer.reserve_in(READ_RESERVATION, ALL)?;
-        match (Self::keys(&keys), Self::reservation(&held)) {
+        match (Self::keys(&keys.data), Self::reservation(&held.data)) {
             (Some((generation, mut keys)), Some(held)) => {
                 keys.sort_unstable();
                 Ok(State {
@@ -269,8 +235,7 @@ impl<'a> Bench<'a> {
     }
 
     /// PRGENERATION and keys, as READ KEYS tells them.
-    pub(super) fn keys(answer: &Answer) -> Option<(u32, Vec<u64>)> {
-        let data = &answer.data;
+    pub(super) fn keys(data: &[u8]) -> Option<(u32, Vec<u64>)> {
         let generation = u32::from_be_bytes(data.get(..4)?.try_into().ok()?);
         let length = u32::from_be_bytes(data.get(4..8)?.try_into().ok()?);
         let length = usize::try_from(length).ok()?;
@@ -283,8 +248,7 @@ impl<'a> Bench<'a> {
     }
 
     /// Key and type, as READ RESERVATION tells them.
-    pub(super) fn reservation(answer: &Answer) -> Option<Option<(u64, u8)>> {
-        let data = &answer.data;
+    pub(super) fn reservation(data: &[u8]) -> Option<Option<(u64, u8)>> {
         match u32::from_be_bytes(data.get(4..8)?.try_into().ok()?) {
             0 => Some(None),
             16 => {

@@ -138,13 +138,32 @@ fn under_type(line: Line, kind: u8, cell: char) -> Case {
     })
 }
 
-/// Sends a line's command. Data that is written is what stands there, so that nothing changes.
+/// The command of a line that writes blocks, aimed at the scratch block.
+fn at_block(cdb: &[u8], block: u32) -> Vec<u8> {
+    let mut cdb = cdb.to_vec();
+    let end = if cdb.len() == 16 { 10 } else { 6 };
+    cdb[end - 4..end].copy_from_slice(&block.to_be_bytes());
+    cdb
+}
+
+/// Sends a line's command. It writes what the scratch block holds already, so nothing changes.
 fn send(one: &mut Initiator, line: &Line, block: &[u8]) -> Result<Answer, Stop> {
     match line.data {
+        Data::None if line.name.starts_with("start-stop-unit") && !line.is_safe => {
+            let answer = one.send(&line.cdb, &[], 0)?;
+            if answer.status != RESERVATION_CONFLICT {
+                // A LUN that wrongly obeyed must not stay stopped.
+                one.send(&[0x1b, 0, 0, 0, 1, 0], &[], 0)?;
+            }
+            Ok(answer)
+        }
         Data::None => one.send(&line.cdb, &[], 0),
         Data::In(bytes) => one.send(&line.cdb, &[], bytes),
         Data::InBlock => one.send(&line.cdb, &[], block.len()),
-        Data::OutBlocks(count) => one.send(&line.cdb, &block.repeat(count), 0),
+        Data::OutBlocks(count) => {
+            let cdb = at_block(&line.cdb, one.scratch_block());
+            one.send(&cdb, &block.repeat(count), 0)
+        }
         Data::Out(bytes) => one.send(&line.cdb, &vec![0; bytes], 0),
     }
 }

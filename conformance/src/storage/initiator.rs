@@ -1,9 +1,17 @@
 //! An initiator with a session, and persistent reservation commands as bytes.
 
+use std::thread;
+use std::time::{Duration, Instant};
+
 use libiscsi::{Answer, Error, Function, InitiatorSession, Library, Login};
 
-use super::address::Address;
+use super::Array;
+use super::address::DEFAULT_NAMES;
 use super::answer::{UNIT_ATTENTION, attention};
+use super::command::Command;
+use super::identity::Designator;
+use super::safety::Scratch;
+use super::transcript::Transcript;
 use crate::case::Stop;
 
 /// Service actions of PERSISTENT RESERVE OUT.
@@ -66,7 +74,7 @@ impl Out {
         self
     }
 
-    fn list(&self) -> Vec<u8> {
+    pub(super) fn list(&self) -> Vec<u8> {
         let mut list = Vec::with_capacity(24 + self.more.len());
         list.extend_from_slice(&self.key.to_be_bytes());
         list.extend_from_slice(&self.other.to_be_bytes());
@@ -109,19 +117,11 @@ pub(super) fn out_cdb(action: u8, scope_and_type: u8, length: usize) -> [u8; 10]
     [0x5f, action, scope_and_type, 0, 0, a, b, c, d, 0]
 }
 
-/// One designator of VPD page 83h (SPC-4 7.8.6).
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Designator {
-    /// What it names: 0 the unit, 1 the target port, 2 the target.
-    pub association: u8,
-    pub kind: u8,
-    pub bytes: Vec<u8>,
-}
-
-/// Names of initiators start with this.
-const NAME: &str = "iqn.2024-01.looksalive:conformance-";
 /// The random part of every initiator session identifier here.
 const ISID: u32 = 0x00a1_1ce5;
+/// How long a target may take to accept logins after a cold reset.
+const RESTART_TIMEOUT: Duration = Duration::from_secs(60);
+const LOGIN_PAUSE: Duration = Duration::from_millis(200);
 
 /// An initiator with a session.
 #[derive(Debug)]
@@ -130,6 +130,10 @@ pub(super) struct Initiator {
     login: Login,
     lun: u16,
     session: Option<InitiatorSession>,
+    /// For the transcript.
+    name: String,
+    scratch_block: u32,
+    transcript: Transcript,
 }
 
 /// Why an initiator has no session.
@@ -138,27 +142,28 @@ fn silent(error: &Error) -> Stop {
 }
 
 impl Initiator {
-    /// Logs in; unit attentions stay where they are.
+    /// Logs in as the initiator with this index; unit attentions stay where they are.
     pub(super) fn open(
         library: &Library,
-        address: &Address,
-        name: &str,
+        array: &Array,
+        index: usize,
         qualifier: u16,
     ) -> Result<Self, Error> {
-        let login = Login {
-            portal: address.portal.clone(),
-            target: address.target.clone(),
-            initiator: format!("{NAME}{name}"),
-            isid: ISID,
-            qualifier,
-            credentials: address.credentials.clone(),
-        };
+        // Roles that share a name must still be different nexuses.
+        let shares = index.saturating_sub(array.accounts.count() - 1);
+        let isid = ISID + (u32::try_from(shares).unwrap_or_default() << 16);
+        let login = array
+            .accounts
+            .login(&array.address, index, (isid, qualifier));
         let session = InitiatorSession::open(library, &login)?;
         Ok(Self {
             library: library.clone(),
             login,
-            lun: address.lun,
+            lun: array.address.lun,
             session: Some(session),
+            name: format!("{}/{qualifier}", DEFAULT_NAMES[index]),
+            scratch_block: array.scratch.as_ref().map_or(0, Scratch::block),
+            transcript: array.options.transcript.clone(),
         })
     }
 
@@ -171,7 +176,12 @@ impl Initiator {
     ) -> Result<Answer, Stop> {
         let session = self.session.as_mut();
         let session = session.ok_or_else(|| Stop::Inconclusive("no session".to_owned()))?;
+        let sent = Instant::now();
         let answer = session.command(self.lun, cdb, data_out, data_in_max);
+        let answer = answer.map_err(|error| error.to_string());
+        let command = (cdb, data_out);
+        self.transcript
+            .exchange(&self.name, command, answer.as_ref(), sent);
         answer.map_err(|error| {
             let code = cdb.first().copied().unwrap_or_default();
             Stop::Failed(format!("the command {code:02X}h got {error}"))
@@ -198,16 +208,16 @@ impl Initiator {
         )))
     }
 
+    pub(super) fn run(&mut self, command: &Command) -> Result<Answer, Stop> {
+        self.send(&command.cdb, &command.data_out, command.data_in_max)
+    }
+
     pub(super) fn reserve_in(&mut self, action: u8, allocation: u16) -> Result<Answer, Stop> {
-        let [high, low] = allocation.to_be_bytes();
-        let cdb = [0x5e, action, 0, 0, 0, 0, 0, high, low, 0];
-        self.send(&cdb, &[], usize::from(allocation))
+        self.run(&Command::reserve_in(action, allocation))
     }
 
     pub(super) fn reserve_out(&mut self, out: &Out) -> Result<Answer, Stop> {
-        let list = out.list();
-        let cdb = out_cdb(out.action, out.scope << 4 | out.kind, list.len());
-        self.send(&cdb, &list, 0)
+        self.run(&Command::reserve_out(out))
     }
 
     pub(super) fn register_and_move(&mut self, kind: u8, it: &Move) -> Result<Answer, Stop> {
@@ -219,9 +229,10 @@ impl Initiator {
     pub(super) fn manage(&mut self, function: Function) -> Result<u32, Stop> {
         let session = self.session.as_mut();
         let session = session.ok_or_else(|| Stop::Inconclusive("no session".to_owned()))?;
-        session
-            .manage(self.lun, function)
-            .map_err(|error| silent(&error))
+        let response = session.manage(self.lun, function);
+        let line = || format!("{}: {function:?} -> {response:?}", self.name);
+        self.transcript.line(line);
+        response.map_err(|error| silent(&error))
     }
 
     /// How long a block is, in bytes.
@@ -237,15 +248,24 @@ impl Initiator {
         }
     }
 
-    /// Reads the first block.
-    pub(super) fn read_block(&mut self) -> Result<Answer, Stop> {
+    /// Reads one block.
+    pub(super) fn read(&mut self, block: u32) -> Result<Answer, Stop> {
         let length = self.block_bytes()?;
-        self.send(&[0x28, 0, 0, 0, 0, 0, 0, 0, 1, 0], &[], length)
+        self.run(&Command::read(block, 1, length))
     }
 
-    /// Writes the first block.
+    /// Reads the scratch block.
+    pub(super) fn read_block(&mut self) -> Result<Answer, Stop> {
+        self.read(self.scratch_block)
+    }
+
+    /// Writes the scratch block.
     pub(super) fn write_block(&mut self, data: &[u8]) -> Result<Answer, Stop> {
-        self.send(&[0x2a, 0, 0, 0, 0, 0, 0, 0, 1, 0], data, 0)
+        self.run(&Command::write(self.scratch_block, data))
+    }
+
+    pub(super) fn scratch_block(&self) -> u32 {
+        self.scratch_block
     }
 
     /// Ends the session with a logout.
@@ -266,6 +286,18 @@ impl Initiator {
         let session = InitiatorSession::open(&self.library, &self.login);
         self.session = Some(session.map_err(|error| silent(&error))?);
         Ok(())
+    }
+
+    /// Logs in after a cold reset. An array may refuse logins, or drop them, while it restarts.
+    pub(super) fn log_in_after_reset(&mut self) -> Result<(), Stop> {
+        let start = Instant::now();
+        loop {
+            self.drop_connection();
+            match self.log_in().and_then(|()| self.attentions()) {
+                Err(_) if start.elapsed() < RESTART_TIMEOUT => thread::sleep(LOGIN_PAUSE),
+                outcome => return outcome.map(drop),
+            }
+        }
     }
 
     /// Logs in with another session identifier: another nexus. An older session ends.
@@ -297,19 +329,7 @@ impl Initiator {
     /// The designators of VPD page 83h; none where the unit has no such page.
     pub(super) fn identification(&mut self) -> Result<Vec<Designator>, Stop> {
         let answer = self.send(&[0x12, 1, 0x83, 0x10, 0, 0], &[], 4096)?;
-        let mut rest = answer.data.get(4..).unwrap_or_default();
-        let mut found = Vec::new();
-        while let [_, second, _, length, after @ ..] = rest {
-            let length = usize::from(*length).min(after.len());
-            let (bytes, next) = after.split_at(length);
-            found.push(Designator {
-                association: second >> 4 & 3,
-                kind: second & 0x0f,
-                bytes: bytes.to_vec(),
-            });
-            rest = next;
-        }
-        Ok(found)
+        Ok(Designator::parse(&answer.data))
     }
 
     /// The initiator port name: iSCSI name and session identifier.

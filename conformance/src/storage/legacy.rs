@@ -64,9 +64,10 @@ pub(super) fn cases() -> Vec<Case> {
     ] {
         let title = format!("{} ends the reservation", name.replace('-', " "));
         let id = format!("spc-2/gone-after-{name}");
-        cases.push(Case::new(id, title, SECTION, move |bench| {
+        let case = Case::new(id, title, SECTION, move |bench| {
             gone_after(bench, |bench| super::survival::reset(bench, function))
-        }));
+        });
+        cases.push(case.sending(function));
     }
     cases.extend(TYPES.map(|kind| {
         let id = format!("spc-2/compatible-handling-under-type-{kind}");

@@ -5,6 +5,9 @@
 //! and share no code with the emulator's own reservation machine. A case that rests on a row which
 //! nobody has read in a standard cannot fail an array: it is inconclusive then.
 //!
+//! `windows` is the much shorter test of what a Windows cluster needs, on any transport; `safety`
+//! protects the LUN during both.
+//!
 //! Not done here: what needs hands on the array (power loss) or load (commands under way at a
 //! PREEMPT AND ABORT); tests of our own target do both.
 
@@ -16,42 +19,71 @@ mod attentions;
 mod bench;
 pub mod block;
 mod clustering;
+mod command;
 mod conflicts;
 mod expect;
+mod findings;
+mod host;
+mod identity;
 mod initiator;
+mod iscsi;
 mod legacy;
+mod lun;
 mod matrix;
+mod options;
 mod port;
 mod preempting;
 mod registering;
 mod relocating;
 mod reports;
+mod run;
+mod safety;
 mod survival;
 #[cfg(test)]
 mod tests;
+mod transcript;
+mod windows;
 
-pub use address::{Address, AddressError};
-pub use bench::Unreachable;
+pub use address::{Accounts, Address, AddressError, Secret, without_secret};
+pub use findings::{Cause, Findings};
+pub use host::Failure;
+pub use iscsi::Unreachable;
+pub use options::{Options, Timing};
 pub use port::{Answer, Bus, Port};
+pub use run::{Planned, Subject, is_full, plan, run_cases, validate};
+pub use safety::{Announce, Usage};
+pub use transcript::Transcript;
+pub use windows::{Fitness, LunFailure, LunSummary, Status, TestResult, Validation};
 
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
-use libiscsi::Library;
-use libtest_mimic::Arguments;
+use libiscsi::{Function, Library};
 
 use crate::case::{Source, Stop, Verdict};
-use crate::report::{Report, Row};
-use crate::suite::{Listed, in_libtest_words};
+use crate::report::Row;
+use crate::suite::Listed;
 use bench::Bench;
+use safety::Scratch;
 
 /// What a case needs besides a unit that answers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Harm {
     /// Reads only.
     None,
-    /// Clears reservations, and may overwrite blocks.
+    /// Registers keys, and may write the scratch block.
     Destructive,
+    /// Also resets the target, with all its LUNs.
+    TargetReset,
+}
+
+impl Harm {
+    fn is_allowed(self, options: &Options) -> bool {
+        match self {
+            Self::None => true,
+            Self::Destructive => options.may_write,
+            Self::TargetReset => options.may_write && options.may_reset_target,
+        }
+    }
 }
 
 /// How sure the rows are that a case rests on.
@@ -99,6 +131,14 @@ impl Case {
     /// A case that only reads.
     fn harmless(mut self) -> Self {
         self.harm = Harm::None;
+        self
+    }
+
+    /// A case that sends this task management function.
+    fn sending(mut self, function: Function) -> Self {
+        if let Function::TargetWarmReset | Function::TargetColdReset = function {
+            self.harm = Harm::TargetReset;
+        }
         self
     }
 
@@ -153,40 +193,17 @@ pub fn list(filter: Option<&str>) -> Vec<Listed> {
     chosen(filter).into_iter().map(listed).collect()
 }
 
-/// A disk array that the suite runs on.
-#[derive(Debug, Clone)]
-pub struct Array {
+/// The LUN that the cases run on.
+#[derive(Debug)]
+struct Array {
     address: Address,
-    /// Absent where libiscsi is not installed.
+    accounts: Accounts,
+    /// Or why libiscsi cannot be used.
     library: Result<Library, String>,
-    destructive: bool,
-}
-
-impl Array {
-    /// An array at an address. Cases that clear reservations or overwrite blocks run only when
-    /// `destructive` is set.
-    #[must_use]
-    pub fn new(address: Address, destructive: bool) -> Self {
-        let library = Library::load().map_err(|error| error.to_string());
-        Self {
-            address,
-            library,
-            destructive,
-        }
-    }
-
-    /// Logs in once. Without libiscsi there is only a connection: its absence is every case's
-    /// verdict.
-    ///
-    /// # Errors
-    /// When the unit cannot be reached.
-    pub fn reach(&self) -> Result<(), Unreachable> {
-        bench::connect(&self.address)?;
-        match &self.library {
-            Ok(library) => bench::reach(library, &self.address),
-            Err(_) => Ok(()),
-        }
-    }
+    options: Options,
+    /// The block that cases write, or why they must not change anything.
+    scratch: Result<Scratch, String>,
+    may_clear_foreign_keys: bool,
 }
 
 /// Runs one case and judges it.
@@ -222,12 +239,15 @@ fn judge(case: &Case, array: &Array) -> Row {
 fn attempt(case: &Case, array: &Array) -> Result<(), Stop> {
     let library = array.library.as_ref();
     let library = library.map_err(|why| Stop::NotApplicable(why.clone()))?;
-    if case.harm == Harm::Destructive && !array.destructive {
-        let why = "it clears reservations and overwrites blocks: allow that with --destructive";
+    if let (Harm::Destructive | Harm::TargetReset, Err(why)) = (case.harm, &array.scratch) {
+        return Err(Stop::NotApplicable(why.clone()));
+    }
+    if !case.harm.is_allowed(&array.options) {
+        let why = "it resets the target, which disturbs other LUNs: allow that with --reset-target";
         return Err(Stop::NotApplicable(why.to_owned()));
     }
-    let mut bench = Bench::open(library, &array.address)?;
-    if case.harm == Harm::Destructive {
+    let mut bench = Bench::open(library, array)?;
+    if case.harm != Harm::None {
         bench.clean()?;
     }
     (case.run)(&mut bench)?;
@@ -235,36 +255,4 @@ fn attempt(case: &Case, array: &Array) -> Result<(), Stop> {
         return Err(Stop::Inconclusive("the case asserted nothing".into()));
     }
     Ok(())
-}
-
-/// Runs the cases without a word, one after the other: they share the unit.
-#[must_use]
-pub fn run_silently(filter: Option<&str>, array: &Array) -> Report {
-    let cases = chosen(filter);
-    let rows = cases.iter().map(|case| judge(case, array)).collect();
-    Report::new(array.address.to_string(), rows)
-}
-
-/// Runs the cases with libtest's progress lines on standard output, one after the other.
-#[must_use]
-pub fn run_with_progress(filter: Option<&str>, array: &Array, arguments: &Arguments) -> Report {
-    let rows = Arc::new(Mutex::new(Vec::new()));
-    let trials = chosen(filter).into_iter().map(|case| {
-        let (rows, array) = (Arc::clone(&rows), array.clone());
-        libtest_mimic::Trial::ignorable_test(case.id.clone(), move || {
-            let row = judge(&case, &array);
-            let outcome = in_libtest_words(&row);
-            rows.lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .push(row);
-            outcome
-        })
-    });
-    let arguments = Arguments {
-        test_threads: Some(1),
-        ..arguments.clone()
-    };
-    let _counts_in_libtest_words = libtest_mimic::run(&arguments, trials.collect());
-    let rows = std::mem::take(&mut *rows.lock().unwrap_or_else(PoisonError::into_inner));
-    Report::new(array.address.to_string(), rows)
 }

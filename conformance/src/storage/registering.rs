@@ -306,6 +306,10 @@ fn needs_for_others(bench: &mut Bench<'_>) -> Result<(), Stop> {
 
 fn for_others(bench: &mut Bench<'_>) -> Result<(), Stop> {
     needs_for_others(bench)?;
+    if !bench.has_distinct_names() {
+        let why = "it needs four initiator names";
+        return Err(Stop::NotApplicable(why.to_owned()));
+    }
     let key = Role::Holder.key();
     let ids = [
         bench.actor(Role::Registrant).transport_id(),

@@ -4,6 +4,7 @@ use super::Case;
 use super::answer::{INVALID_FIELD_IN_CDB, INVALID_FIELD_IN_LIST, Want};
 use super::bench::{Bench, Role};
 use super::initiator::Move;
+use super::safety::own_key;
 use crate::case::{Mark, Source, Stop};
 
 const SECTION: &[Source] = &[("SPC-4 PERSISTENT RESERVE OUT", Mark::Secondary)];
@@ -48,7 +49,7 @@ fn good(bench: &mut Bench<'_>, to: Role) -> Result<Move, Stop> {
     bench.arrange(Some(5))?;
     let it = Move {
         key: 0,
-        other: 0x0e,
+        other: own_key(0x0e),
         unregister: false,
         port: bench.actor(to).relative_port()?,
         transport_id: bench.actor(to).transport_id(),

@@ -7,6 +7,7 @@ use super::initiator::{
     ALL, APTPL, Initiator, Out, READ_FULL_STATUS, READ_KEYS, READ_RESERVATION, REGISTER,
     REGISTER_AND_IGNORE, REPLACE_LOST, REPORT_CAPABILITIES,
 };
+use super::safety::own_key;
 use crate::case::{Mark, Source, Stop};
 
 const IN: &[Source] = &[("SPC-4 PERSISTENT RESERVE IN", Mark::Stated)];
@@ -277,12 +278,12 @@ const MANY: u16 = 70;
 fn seventy(bench: &mut Bench<'_>) -> Result<(), Stop> {
     read(bench.observer(), READ_FULL_STATUS, ALL)?;
     for number in 0..MANY {
-        let mut one = bench.another("many", 100 + number)?;
-        let answer = one.reserve_out(&Out::new(REGISTER, 0, 0x100 + u64::from(number)))?;
+        let mut one = bench.another(100 + number)?;
+        let answer = one.reserve_out(&Out::new(REGISTER, 0, own_key(number)))?;
         bench.expect(&format!("registration {number}"), &answer, Want::Good)?;
         one.log_out()?;
     }
-    let keys: Vec<u64> = (0..u64::from(MANY)).map(|number| 0x100 + number).collect();
+    let keys: Vec<u64> = (0..MANY).map(own_key).collect();
     bench.stands(&keys, None)?;
     let whole = read(bench.observer(), READ_FULL_STATUS, ALL)?;
     let list = descriptors(&whole).unwrap_or_default();

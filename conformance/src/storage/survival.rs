@@ -60,12 +60,13 @@ pub(super) fn cases() -> Vec<Case> {
             "Registrations and reservation survive {}",
             name.replace('-', " ")
         );
-        cases.push(Case::new(id, title, SECTION, move |bench| {
+        let case = Case::new(id, title, SECTION, move |bench| {
             bench.arrange(Some(5))?;
             reset(bench, function)?;
             let (holder, other) = (Role::Holder.key(), Role::Registrant.key());
             bench.stands(&[holder, other], Some((holder, 5)))
-        }));
+        });
+        cases.push(case.sending(function));
     }
     cases
 }
@@ -163,11 +164,9 @@ pub(super) fn reset(bench: &mut Bench<'_>, function: Function) -> Result<(), Sto
     if function == Function::TargetColdReset {
         // Whether sessions end is the target's choice; both are right.
         for role in ROLES {
-            bench.actor(role).drop_connection();
-            bench.actor(role).log_in()?;
+            bench.actor(role).log_in_after_reset()?;
         }
-        bench.observer().drop_connection();
-        bench.observer().log_in()?;
+        bench.observer().log_in_after_reset()?;
     }
     for role in ROLES {
         bench.actor(role).attentions()?;

@@ -1,6 +1,7 @@
 //! `looksalive conformance`: lists the cases of the suite, or runs them on a subject.
 
 mod kept;
+mod storage;
 
 use std::io::{IsTerminal, stdout};
 use std::path::PathBuf;
@@ -9,7 +10,6 @@ use std::time::Duration;
 
 use base::Generation;
 use clap::{Args, Subcommand};
-use conformance::storage::{self, Address, Array};
 use conformance::{
     Factory, Heard, REFERENCE, Reference, Report, Row, Selection, Simulator, Table, Verdict, list,
     run_silently, run_with_progress,
@@ -59,10 +59,7 @@ enum Verb {
 pub(crate) struct Run {
     #[command(flatten)]
     pub(crate) suite: Suite,
-    /// On a disk array, also run cases that clear all reservations and overwrite blocks
-    #[arg(long)]
-    destructive: bool,
-    /// On a real cluster, change nothing, and print every command that a run would send
+    /// On a real cluster or a disk array, change nothing, and print every command that a run would send
     #[arg(long, conflicts_with_all = ["shard", "report"])]
     dry_run: bool,
     /// Run only shard i of n, written i/n; by default taken from a Kubernetes Indexed Job, a Slurm
@@ -70,12 +67,14 @@ pub(crate) struct Run {
     #[arg(long, value_name = "I/N", value_parser = units::shard)]
     shard: Option<Shard>,
     /// Save results in this folder, for `merge`; an interrupted run resumes from it. For one
-    /// cluster only
+    /// cluster only. For a disk array it gets the report, and all commands with their replies
     #[arg(long, value_name = "DIR")]
     report: Option<PathBuf>,
     /// Output format
     #[arg(long, value_enum)]
     format: Option<Judged>,
+    #[command(flatten)]
+    storage: storage::Flags,
 }
 
 /// What is run, and on what.
@@ -84,7 +83,8 @@ pub(crate) struct Suite {
     #[command(flatten)]
     choice: Choice,
     /// What to test: `sim`, `local`, `docker`, the subject file of a real cluster, or a LUN as
-    /// `iscsi://HOST:PORT/TARGET-NAME/LUN`; several clusters are shown side by side
+    /// `iscsi://HOST:PORT/TARGET-NAME/LUN` for each portal, or as `/dev/DEVICE` or
+    /// `ssh://HOST/dev/DEVICE` for each host; several clusters are shown side by side
     #[arg(long = "subject", value_name = "SUBJECT", default_value = "sim")]
     pub(crate) subjects: Vec<String>,
     /// How many seconds of real time a case may take; default: 60 on `local` and `docker`, 900 on a
@@ -133,8 +133,7 @@ impl Suite {
         self.patience.map_or(usual, Duration::from_secs)
     }
 
-    /// The clusters that are to be tested: none where the subject is a disk array, and no list
-    /// where a file has mistakes.
+    /// The clusters that are to be tested; no list where a file has mistakes.
     fn clusters(&self) -> anyhow::Result<Option<Vec<Arc<dyn Factory>>>> {
         let mut factories: Vec<Arc<dyn Factory>> = Vec::new();
         let labs = |on| local::Subjects::new(on, self.patience(false).as_secs(), self.speed);
@@ -143,11 +142,10 @@ impl Suite {
                 "sim" => Arc::new(Simulator),
                 "local" => Arc::new(labs(lab::Backend::Local)?),
                 "docker" => Arc::new(labs(lab::Backend::Docker)?),
-                path if subject::is_file(path) => match real_cluster(path.as_ref())? {
+                path => match real_cluster(path.as_ref())? {
                     Some(it) => Arc::new(Remote::open(&it, self.patience(true), output::error)?),
                     None => return Ok(None),
                 },
-                _ => return Ok(Some(Vec::new())),
             });
         }
         Ok(Some(factories))
@@ -182,9 +180,19 @@ impl Conformance {
                 ..
             } => show_reference(&choice),
             Verb::List { choice, format, .. } => show(&choice, format),
+            Verb::Run(run) if run.is_on_storage() => run.on_storage(),
+            Verb::Run(run) if run.storage.need_storage() => {
+                output::error("these flags are for a disk array: name its LUN with --subject");
+                Ok(Exit::Usage)
+            }
             Verb::Run(run) if run.dry_run => run.rehearse(),
             Verb::Run(run) => run.run(),
         }
+    }
+
+    /// Whether it tests a disk array, which it must restore before an interrupt may end it.
+    pub(crate) fn is_on_storage(&self) -> bool {
+        matches!(&self.verb, Verb::Run(run) if run.is_on_storage())
     }
 
     /// What is run, if that is asked for.
@@ -197,6 +205,10 @@ impl Conformance {
 }
 
 impl Run {
+    fn is_on_storage(&self) -> bool {
+        self.suite.subjects.iter().any(|it| storage::is_storage(it))
+    }
+
     fn run(self) -> anyhow::Result<Exit> {
         let Some(clusters) = self.suite.clusters()? else {
             return Ok(Exit::Usage);
@@ -206,13 +218,6 @@ impl Run {
                 "--report saves the results of one cluster; name `sim`, `local` or `docker`",
             );
             return Ok(Exit::Usage);
-        }
-        if clusters.is_empty() {
-            if self.shard.is_some() {
-                output::error("a disk array is tested whole: cases of two shards would disturb it");
-                return Ok(Exit::Usage);
-            }
-            return self.on_arrays();
         }
         let mut selection = self.suite.choice.selection();
         let release = clusters.iter().find_map(|it| it.shared());
@@ -298,38 +303,6 @@ impl Run {
         }
         Ok(exit(table.exit_code()))
     }
-
-    fn on_arrays(&self) -> anyhow::Result<Exit> {
-        let [array] = self.suite.subjects.as_slice() else {
-            output::error("a disk array is tested alone; name one subject, or clusters only");
-            return Ok(Exit::Usage);
-        };
-        self.on_array(array)
-    }
-
-    /// Runs the reservation suite on a unit of a disk array.
-    fn on_array(&self, subject: &str) -> anyhow::Result<Exit> {
-        let filter = self.suite.choice.filter.as_deref();
-        let address = match subject.parse::<Address>() {
-            Ok(address) => address,
-            Err(error) => {
-                output::error(&format!(
-                    "{error}; the other subjects are `sim`, `local` and `docker`, or a file"
-                ));
-                return Ok(Exit::Usage);
-            }
-        };
-        if storage::list(filter).is_empty() {
-            return nothing(&self.suite.choice);
-        }
-        let array = Array::new(address, self.destructive);
-        array.reach()?;
-        let report = match Judged::or_usual(self.format).printed() {
-            Format::Json => storage::run_silently(filter, &array),
-            Format::Text => storage::run_with_progress(filter, &array, &progress()),
-        };
-        print(self.format, &report)
-    }
 }
 
 fn show_reference(choice: &Choice) -> anyhow::Result<Exit> {
@@ -350,7 +323,7 @@ fn show(choice: &Choice, format: Format) -> anyhow::Result<Exit> {
     let mut cases = list(&choice.selection());
     if choice.generation.is_none() {
         // What disk arrays must do has no generation.
-        cases.extend(storage::list(choice.filter.as_deref()));
+        cases.extend(conformance::storage::list(choice.filter.as_deref()));
     }
     if cases.is_empty() {
         return nothing(choice);
@@ -432,6 +405,7 @@ fn annotate(format: Option<Judged>, report: &Report) -> anyhow::Result<()> {
 
 fn nothing(choice: &Choice) -> anyhow::Result<Exit> {
     let filter = choice.filter.as_deref().unwrap_or("this selection");
+    let filter = conformance::storage::without_secret(filter);
     output::error(&format!(
         "no case matches {filter}; `conformance list` shows them all"
     ));

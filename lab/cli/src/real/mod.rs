@@ -116,10 +116,10 @@ impl Command {
     /// Whether Ctrl-C takes down what the command has brought up and ends it; the others stop in
     /// order by themselves.
     pub(crate) fn ends_on_interrupt(&self) -> bool {
-        matches!(
-            self,
-            Self::Conformance(_) | Self::Parity(_) | Self::Bench(_)
-        )
+        match self {
+            Self::Conformance(command) => !command.is_on_storage(),
+            other => matches!(other, Self::Parity(_) | Self::Bench(_)),
+        }
     }
 }
 

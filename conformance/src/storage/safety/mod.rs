@@ -1,0 +1,321 @@
+//! Keeps tests away from LUNs that are in use, and leaves a tested LUN as it was found.
+//!
+//! `Survey` only reads. `Guard` is the permission to write: it exists only for a LUN that is
+//! free or was named by its serial number, and it restores the scratch block and the keys.
+
+mod keys;
+mod protect;
+mod scratch;
+mod signatures;
+
+use std::fs::{self, File, TryLockError};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use serde::Serialize;
+
+use super::command::{Command, keys_text, reservation_text};
+use super::host::{Host, Problem, Registrations};
+use super::identity::Capacity;
+use super::lun::Lun;
+use super::options::Options;
+use keys::{Borrowed, Which};
+pub(super) use keys::{foreign, own_key};
+pub(super) use protect::{Protection, Unprepared, protect};
+pub(super) use scratch::{SCRATCH_BLOCK, Scratch};
+
+/// Receives what the user must know before anything is changed.
+pub type Announce<'a> = &'a (dyn Fn(&str) + Sync);
+
+/// For how long restoring is tried again while the LUN does not reply.
+const RESTORE_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Signs that a LUN is in use.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+pub struct Usage {
+    /// Reservation keys that looksalive did not leave, in hexadecimal.
+    pub foreign_keys: Vec<String>,
+    /// The partition table or file system on it.
+    pub data: Option<String>,
+}
+
+/// What is on a LUN before a run.
+#[derive(Debug, Default)]
+struct Survey {
+    found: Registrations,
+    data: Option<&'static str>,
+    /// Why the blocks could not be read.
+    unreadable: Option<Problem>,
+}
+
+impl Survey {
+    /// Looks through every host, since they may not see the same disk.
+    fn take(lun: &mut Lun) -> Result<Self, Problem> {
+        lun.capacity = Capacity::read(&mut lun.hosts[0])?;
+        let (mut survey, size) = (Self::default(), lun.capacity);
+        lun.each_view(|host| {
+            same_size(host, size)?;
+            let seen = host.registrations()?;
+            survey.found.keys.extend(seen.keys);
+            survey.found.held = survey.found.held.or(seen.held);
+            match signatures::find(host, size) {
+                Ok(data) => survey.data = survey.data.or(data),
+                Err(problem) => survey.unreadable = Some(problem),
+            }
+            Ok(())
+        })?;
+        // A holder is registered too, but a defective array may not list it.
+        let holder = survey.found.held.map(|it| it.0).filter(|key| *key != 0);
+        survey.found.keys.extend(holder);
+        Ok(survey)
+    }
+
+    fn usage(&self) -> Usage {
+        let keys = foreign(&self.found.keys).into_iter();
+        Usage {
+            foreign_keys: keys.map(|key| format!("{key:#x}")).collect(),
+            data: self.data.map(str::to_owned),
+        }
+    }
+
+    /// Why the LUN must not be written to, if that is so.
+    fn refusal(&self, lun: &Lun, options: &Options) -> Option<String> {
+        let (name, serial) = (lun.name(), &lun.identity.serial);
+        let keys = foreign(&self.found.keys);
+        let keys = (!keys.is_empty()).then(|| format!("other software's {}", keys_text(&keys)));
+        let signs: Vec<_> = keys.iter().map(String::as_str).chain(self.data).collect();
+        (!signs.is_empty() && !is_named(lun, options)).then(|| {
+            format!(
+                "{name} seems to be in use: it has {}. Use an empty LUN; or stop everything that \
+                 uses this one and add --serial {}",
+                signs.join(" and "),
+                quoted(serial)
+            )
+        })
+    }
+}
+
+fn quoted(serial: &str) -> String {
+    let is_plain = |it: char| it.is_ascii_alphanumeric() || "-_.:".contains(it);
+    match serial.chars().all(is_plain) {
+        true => serial.to_owned(),
+        false => format!("'{}'", serial.replace('\'', r"'\''")),
+    }
+}
+
+/// Whether the user has given this LUN's serial number.
+pub(super) fn is_named(lun: &Lun, options: &Options) -> bool {
+    let mut given = options.serials.iter();
+    given.any(|it| it.trim().eq_ignore_ascii_case(&lun.identity.serial))
+}
+
+/// The permission to change a LUN, with what is needed to change it back.
+#[derive(Debug)]
+struct Guard {
+    /// Absent until the block has been read and saved.
+    scratch: Option<Scratch>,
+    /// Absent as long as nothing has been changed.
+    borrowed: Option<Borrowed>,
+    /// The keys that other software had on the LUN.
+    foreign: Vec<u64>,
+    /// Keys that a second run finds look like leftovers, so it must be kept out by other means.
+    _lock: Option<File>,
+}
+
+impl Guard {
+    /// Takes the lock and announces what cannot be undone. It sends no command.
+    fn new(
+        lun: &Lun,
+        survey: &Survey,
+        options: &Options,
+        announce: Announce<'_>,
+    ) -> Result<Self, String> {
+        let _lock = lock(lun, options)?;
+        let keys = foreign(&survey.found.keys);
+        if !keys.is_empty() {
+            announce(&format!(
+                "{} has {} and {}. The test removes them. Registrations of other hosts cannot be \
+                 restored: those hosts lose the disk until they register again",
+                lun.name(),
+                keys_text(&keys),
+                reservation_text(survey.found.held)
+            ));
+        }
+        Ok(Self {
+            scratch: None,
+            borrowed: None,
+            foreign: keys,
+            _lock,
+        })
+    }
+
+    /// Removes the keys and saves the scratch block. Call [`Self::restore`] even if this fails.
+    fn prepare(
+        &mut self,
+        (at, lun): (usize, &mut Lun),
+        mut survey: Survey,
+        (options, announce): (&Options, Announce<'_>),
+    ) -> Result<Scratch, Unprepared> {
+        let failed = |problem| Unprepared::of(at, problem);
+        let cleared = self.clear(lun, &survey, is_named(lun, options));
+        cleared.map_err(|problem| Unprepared::Problem(at, problem))?;
+        if survey.unreadable.is_some() {
+            // A reservation that is gone now may have hidden the data.
+            survey = Survey::take(lun).map_err(failed)?;
+            survey
+                .unreadable
+                .take()
+                .map_or(Ok(()), |it| Err(failed(it)))?;
+            let refusal = survey.refusal(lun, options);
+            refusal.map_or(Ok(()), |why| Err(Unprepared::Refused(why)))?;
+        }
+        let mut scratch = read_scratch(lun).map_err(failed)?;
+        let (name, block) = (lun.name(), scratch.block());
+        if scratch.is_marked() {
+            // Without a copy the mark stays, and the machine that has one can still restore it.
+            announce(&match scratch.recover(&options.folder) {
+                Ok(()) => format!("restoring block {block} of {name}, which a killed run left"),
+                Err(path) => format!(
+                    "a killed run overwrote block {block} of {name}, and its copy {} is missing. \
+                     To restore the block, run the test again where that run was started",
+                    path.display()
+                ),
+            });
+        }
+        scratch.save(&options.folder).map_err(|error| {
+            let folder = options.folder.display();
+            Unprepared::Refused(format!(
+                "cannot save a copy of block {block} in {folder}: {error}; set LOOKSALIVE_STATE \
+                 to a writable folder"
+            ))
+        })?;
+        Ok(self.scratch.insert(scratch).clone())
+    }
+
+    fn clear(&mut self, lun: &mut Lun, survey: &Survey, is_named: bool) -> Result<(), Problem> {
+        self.borrowed = Some(Borrowed::find(lun, &survey.found)?);
+        match is_named {
+            _ if survey.found.keys.is_empty() => Ok(()),
+            true => keys::remove(lun, Which::All),
+            false => keys::remove(lun, Which::Ours),
+        }
+    }
+
+    /// Puts the block and the keys back, whatever has happened.
+    fn restore(self, lun: &mut Lun) -> Restored {
+        let Some(borrowed) = &self.borrowed else {
+            return Restored::default();
+        };
+        lun.ignore_limits();
+        let start = Instant::now();
+        let (errors, keys) = loop {
+            let (errors, keys) = self.restore_once(lun, borrowed);
+            let is_silent = errors.iter().any(|it| matches!(it.1, Problem::NoReply(_)));
+            if !is_silent || start.elapsed() > RESTORE_TIMEOUT {
+                break (errors, keys);
+            }
+            thread::sleep(Duration::from_millis(200));
+        };
+        let name = lun.name();
+        let error = |(what, problem): (String, Problem)| {
+            format!("{name}: {what} ({}). Run the test again", problem.summary())
+        };
+        let mut errors: Vec<String> = errors.into_iter().map(error).collect();
+        let without = |all: &[u64], others: &[u64]| {
+            let rest: Vec<u64> = all
+                .iter()
+                .copied()
+                .filter(|it| !others.contains(it))
+                .collect();
+            (!rest.is_empty()).then(|| keys_text(&rest))
+        };
+        let new = without(&foreign(&keys), &self.foreign);
+        errors
+            .extend(new.map(|keys| format!("{name} now has {keys}, which the test did not send")));
+        let lost = without(&self.foreign, &keys);
+        Restored {
+            errors,
+            lost: lost.map(|keys| format!("{name}: removed, as announced: {keys}")),
+            copy: self.scratch.and_then(|it| it.copy().map(Into::into)),
+        }
+    }
+
+    /// Tries each step whether or not the one before it worked. Returns what failed, and the keys
+    /// that are on the LUN now.
+    fn restore_once(
+        &self,
+        lun: &mut Lun,
+        borrowed: &Borrowed,
+    ) -> (Vec<(String, Problem)>, Vec<u64>) {
+        let mut steps = vec![("test keys may be left".to_owned(), remove_own_keys(lun))];
+        if let Some(scratch) = &self.scratch {
+            let copy = scratch.copy().map(|it| format!("is in {}", it.display()));
+            let original = copy.unwrap_or_else(|| "is all zeros".to_owned());
+            let block = scratch.block();
+            let what = format!("block {block} may hold test data; the original {original}");
+            steps.push((what, lun.each_view(|host| scratch.restore(host))));
+        }
+        let what = "the hosts' own keys were not put back";
+        steps.push((what.to_owned(), borrowed.put_back(lun)));
+        let errors = steps.into_iter().filter_map(|it| Some((it.0, it.1.err()?)));
+        (errors.collect(), lun.hosts[0].keys("").unwrap_or_default())
+    }
+}
+
+/// The outcome of restoring a LUN.
+#[derive(Debug, Default)]
+struct Restored {
+    errors: Vec<String>,
+    /// Which keys of other hosts are gone.
+    lost: Option<String>,
+    /// The saved block. LUNs with equal contents share it, so the caller deletes it at the end.
+    copy: Option<std::path::PathBuf>,
+}
+
+/// Removes what a test has left, and no key of anyone else.
+pub(super) fn remove_own_keys(lun: &mut Lun) -> Result<(), Problem> {
+    keys::remove(lun, Which::Ours)
+}
+
+/// The rule that ports with one identity break if they lead to different disks.
+pub(super) const ONE_DISK: &str = "ports that report one identity must lead to one disk";
+
+fn same_size(host: &mut Host, size: Capacity) -> Result<(), Problem> {
+    let seen = Capacity::read(host)?;
+    let text = |it: Capacity| format!("{} blocks of {} bytes", it.blocks, it.block_bytes);
+    let command = Command::read_capacity_10();
+    match seen == size {
+        true => Ok(()),
+        false => Err(host.wrong(ONE_DISK, &command, text(size), text(seen))),
+    }
+}
+
+/// Reads the scratch block. One copy restores it only if all ports see the same contents.
+fn read_scratch(lun: &mut Lun) -> Result<Scratch, Problem> {
+    let scratch = Scratch::read(&mut lun.hosts[0], lun.capacity)?;
+    let expected = format!("the data that {} reads", lun.hosts[0].name);
+    lun.each_view(|host: &mut Host| {
+        if scratch.contents(host, ONE_DISK)? == scratch.original() {
+            return Ok(());
+        }
+        Err(host.wrong(ONE_DISK, &scratch.read_command(), &expected, "other data"))
+    })?;
+    Ok(scratch)
+}
+
+/// Locks the LUN against other runs of this user. Without a writable folder there is no lock.
+fn lock(lun: &Lun, options: &Options) -> Result<Option<File>, String> {
+    // Different arrays may report one identity, so the address counts too.
+    let name = scratch::digest(format!("{:?} {}", lun.identity, lun.name()).as_bytes());
+    let path = options.folder.join(format!("lock-{}", &name[..16]));
+    let Ok(file) = fs::create_dir_all(&options.folder).and_then(|()| File::create(path)) else {
+        return Ok(None);
+    };
+    match file.try_lock() {
+        Err(TryLockError::WouldBlock) => Err(format!(
+            "another run of looksalive is testing {}; wait until it ends",
+            lun.name()
+        )),
+        _ => Ok(Some(file)),
+    }
+}

@@ -1,0 +1,118 @@
+//! Tests of the disk itself: bus, identity and latency.
+
+use std::time::{Duration, Instant};
+
+use super::{Disk, Outcome, Remark};
+use crate::storage::command::Command;
+use crate::storage::host::{Host, Problem};
+use crate::storage::identity::Identity;
+use crate::storage::port::Bus;
+use crate::storage::safety::{ONE_DISK, Scratch};
+
+/// Every node sees the disk on a bus that clusters accept.
+pub(super) fn list(disk: &mut Disk<'_>) -> Outcome {
+    let mut remark = Remark::None;
+    for host in &mut disk.lun.hosts {
+        match host.port.bus() {
+            Bus::Iscsi | Bus::FibreChannel | Bus::Sas => {}
+            bus @ (Bus::Nvme | Bus::Virtio | Bus::Unknown) => {
+                let text = format!("on {bus}: the Windows driver must report SAS, iSCSI or FC");
+                remark = Remark::Warning(text);
+            }
+            bus @ (Bus::ParallelScsi | Bus::Ata | Bus::Usb) => {
+                let rule = "cluster disks must be attached by SAS, iSCSI or Fibre Channel";
+                let actual = format!("a disk on {bus}");
+                return Err(host.wrong(rule, &Command::inquiry(), "one of these buses", actual));
+            }
+        }
+    }
+    Ok(remark)
+}
+
+/// The disk has a name that Windows accepts, and it is the same through every port.
+pub(super) fn identity(disk: &mut Disk<'_>) -> Outcome {
+    let first = disk.lun.identity.clone();
+    let page = Command::vpd(0x83);
+    disk.lun.each_port(|host| {
+        let seen = Identity::read(host)?;
+        if seen.names == first.names {
+            return Ok(());
+        }
+        let rule = "a disk must have the same identity on every node and path";
+        let (expected, actual) = (names_text(&first), names_text(&seen));
+        Err(host.wrong(rule, &page, expected, actual).fatal())
+    })?;
+    if first.names.is_empty() {
+        let rule = "a disk must have a unique identifier";
+        let expected = "an NAA, EUI-64 or SCSI name designator for the LUN";
+        return Err(disk.lun.hosts[0].wrong(rule, &page, expected, names_text(&first)));
+    }
+    Ok(Remark::None)
+}
+
+fn names_text(identity: &Identity) -> String {
+    match identity.names.as_slice() {
+        [] => "no NAA, EUI-64 or SCSI name".to_owned(),
+        names => names.join(", "),
+    }
+}
+
+/// Identities and disks correspond one to one: a write shows on all paths of its own LUN, and on no
+/// other LUN.
+pub(super) fn one_disk_each(disks: &mut [Disk<'_>]) -> Vec<Outcome> {
+    let all = 0..disks.len();
+    all.map(|at| one_disk(disks, at).map_err(Problem::fatal))
+        .collect()
+}
+
+fn one_disk(disks: &mut [Disk<'_>], at: usize) -> Outcome {
+    let is_only_lun = disks.len() == 1;
+    let Disk { lun, scratch, .. } = &mut disks[at];
+    if is_only_lun && lun.names.len() == 1 {
+        return Ok(Remark::None);
+    }
+    let mark = lun.hosts[0].writes("a node must be able to write a free disk", scratch)?;
+    // A write that is lost altogether is for the failover test to report.
+    if scratch.contents(&mut lun.hosts[0], ONE_DISK)? != mark {
+        return Ok(Remark::None);
+    }
+    lun.each_view(|host| host.reads(ONE_DISK, scratch, &mark))?;
+    let name = lun.name().to_owned();
+    for (_, other) in disks.iter_mut().enumerate().filter(|it| it.0 != at) {
+        let (host, read) = (&mut other.lun.hosts[0], other.scratch.read_command());
+        let rule = "a disk must have the same identity on every node and path";
+        if other.scratch.contents(host, rule)? == mark {
+            let expected = format!("the data of {}", other.lun.names[0]);
+            return Err(host.wrong(rule, &read, expected, format!("what was written to {name}")));
+        }
+    }
+    Ok(Remark::None)
+}
+
+/// Above this a warning is given. Microsoft's limit is not published; this one is ours.
+const LATENCY_WARNING: Duration = Duration::from_millis(500);
+
+/// Times single blocks. Replies that are too slow for arbitration fail wherever they occur.
+pub(super) fn latency(disk: &mut Disk<'_>) -> Outcome {
+    let mut worst = Duration::ZERO;
+    for host in &mut disk.lun.hosts {
+        let times = (0..3).map(|_| slower_of_write_and_read(host, &disk.scratch));
+        let mut times = times.collect::<Result<Vec<_>, _>>()?;
+        times.sort();
+        worst = worst.max(times[1]);
+    }
+    let text = format!("{:.1} ms on the slowest node", worst.as_secs_f64() * 1e3);
+    Ok(match worst > LATENCY_WARNING {
+        true => Remark::Warning(text),
+        false => Remark::Note(text),
+    })
+}
+
+fn slower_of_write_and_read(host: &mut Host, scratch: &Scratch) -> Result<Duration, Problem> {
+    let rule = "every node must be able to write and read a free disk";
+    let start = Instant::now();
+    host.writes(rule, scratch)?;
+    let write = start.elapsed();
+    scratch.contents(host, rule)?;
+    Ok(write.max(start.elapsed() - write))
+}

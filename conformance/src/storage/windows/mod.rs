@@ -1,0 +1,265 @@
+//! The Windows profile: whether a failover cluster of Windows Server will work on a LUN.
+//!
+//! It is a reconstruction of Microsoft's storage validation, whose exact steps are not published.
+//! It demands what the hardware requirements list: READ KEYS, READ RESERVATION, REGISTER, REGISTER
+//! AND IGNORE EXISTING KEY, RESERVE with type 5, RELEASE, CLEAR and PREEMPT, as in SPC-3 and alike
+//! through every port. It asserts nothing about other types, unit attentions or APTPL.
+
+mod arbitration;
+mod disks;
+mod failover;
+mod multipath;
+mod node;
+mod report;
+mod reservation;
+
+use std::panic::resume_unwind;
+use std::thread;
+
+use super::answer::Want;
+use super::command::Command;
+use super::host::{Failure, IN_TIME, Problem};
+use super::lun::Lun;
+use super::options::Options;
+use super::safety::{self, Announce, ONE_DISK, Scratch, Unprepared};
+pub use report::{Fitness, LunFailure, LunSummary, Status, TestResult, Validation};
+
+/// A LUN under test.
+struct Disk<'a> {
+    lun: &'a mut Lun,
+    /// Only tests that write have one.
+    scratch: Scratch,
+    options: &'a Options,
+}
+
+/// What a test that found no failure has to say.
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Remark {
+    None,
+    Note(String),
+    Warning(String),
+    /// The test does not apply here; that does not affect the verdict.
+    NotTested(&'static str),
+}
+
+type Outcome = Result<Remark, Problem>;
+/// A test's steps; they give an outcome for each LUN.
+type Steps = fn(&mut [Disk<'_>]) -> Vec<Outcome>;
+
+const LIST: &str = "List Disks To Be Validated";
+const VPD: &str = "Validate SCSI device Vital Product Data (VPD)";
+const LATENCY: &str = "Validate Disk Access Latency";
+const RESERVATION: &str = "Validate SCSI-3 Persistent Reservation";
+
+/// One test, under its name in Microsoft's validation.
+struct Test {
+    name: &'static str,
+    /// What it sends, for `--dry-run`.
+    sends: &'static str,
+    /// Steps that only read.
+    reads: Option<Steps>,
+    /// Steps that start and end on a LUN without keys.
+    writes: Option<Steps>,
+}
+
+const TESTS: [Test; 10] = [
+    Test {
+        name: LIST,
+        sends: "nothing; it checks the bus type of each node",
+        reads: Some(|disks| in_parallel(disks, disks::list)),
+        writes: None,
+    },
+    Test {
+        name: VPD,
+        sends: "INQUIRY with VPD pages 80h and 83h on each path; with several paths or LUNs, \
+                WRITE on one and READ on the others",
+        reads: Some(|disks| in_parallel(disks, disks::identity)),
+        writes: Some(disks::one_disk_each),
+    },
+    Test {
+        name: LATENCY,
+        sends: "timed WRITE and READ from each node",
+        reads: None,
+        writes: Some(|disks| in_parallel(disks, disks::latency)),
+    },
+    Test {
+        name: RESERVATION,
+        sends: "REGISTER AND IGNORE EXISTING KEY, RESERVE, PREEMPT, RELEASE, CLEAR, READ and WRITE \
+                from each node, as owner and as non-owner",
+        reads: None,
+        writes: Some(|disks| in_parallel(disks, reservation::ownership)),
+    },
+    Test {
+        name: "Validate Storage Spaces Persistent Reservation",
+        sends: "REGISTER with right and wrong keys; up to 12 keys, and READ KEYS with small buffers",
+        reads: None,
+        writes: Some(|disks| in_parallel(disks, reservation::pool)),
+    },
+    Test {
+        name: "Validate Microsoft MPIO-based disks",
+        sends: "WRITE on each path and in a second session, before and after a PREEMPT",
+        reads: None,
+        writes: Some(|disks| in_parallel(disks, multipath::paths_and_sessions)),
+    },
+    Test {
+        name: "Validate Disk Arbitration",
+        sends: "a challenge that the owner defeats with PREEMPT, then one that it leaves \
+                unanswered; 6 s each",
+        reads: None,
+        writes: Some(|disks| in_parallel(disks, arbitration::against_the_clock)),
+    },
+    Test {
+        name: "Validate Multiple Arbitration",
+        sends: "rounds of REGISTER AND IGNORE EXISTING KEY, RESERVE and PREEMPT from all nodes at \
+                once, each ended by CLEAR",
+        reads: None,
+        writes: Some(|disks| in_parallel(disks, arbitration::contest)),
+    },
+    Test {
+        name: "Validate Disk Failover",
+        sends: "WRITE by the owner, then PREEMPT and READ by the next node",
+        reads: None,
+        writes: Some(|disks| disks.iter_mut().map(failover::data_survives).collect()),
+    },
+    Test {
+        name: "Validate Simultaneous Failover",
+        sends: "the same on all LUNs at once, if there are several",
+        reads: None,
+        writes: Some(failover::simultaneous),
+    },
+];
+
+/// The name of each test that would run, with what it sends.
+pub(super) fn plan(may_write: bool) -> impl Iterator<Item = (&'static str, &'static str)> {
+    let runs = move |test: &&Test| may_write || test.reads.is_some();
+    TESTS
+        .iter()
+        .filter(runs)
+        .map(|test| (test.name, test.sends))
+}
+
+/// Runs `work` for each item in a thread of its own.
+fn in_parallel<T: Send, R: Send>(items: &mut [T], work: impl Fn(&mut T) -> R + Sync) -> Vec<R> {
+    thread::scope(|scope| {
+        let threads = items.iter_mut().map(|item| scope.spawn(|| work(item)));
+        let threads: Vec<_> = threads.collect();
+        let results = threads.into_iter().map(|thread| thread.join());
+        results
+            .map(|it| it.unwrap_or_else(|panic| resume_unwind(panic)))
+            .collect()
+    })
+}
+
+/// Runs the profile, and restores the LUNs.
+pub(super) fn validate(luns: &mut [Lun], options: &Options, announce: Announce<'_>) -> Validation {
+    let mut report = Validation::new(TESTS.iter().map(|test| test.name));
+    let unprepared = vec![Scratch::default(); luns.len()];
+    let mut read_only = disks(luns, unprepared, options);
+    for test in &TESTS {
+        run(test.name, test.reads, &mut read_only, &mut report);
+    }
+    if report.reason.is_some() {
+        return report.finish(luns, safety::Protection::default());
+    }
+    let is_alone = luns.is_empty() || luns.iter().any(|lun| lun.hosts.len() < 2);
+    let options = &Options {
+        may_write: options.may_write && !is_alone,
+        ..options.clone()
+    };
+    let mut protection = safety::protect(luns, (options, announce), |luns, scratches| {
+        run_writing(&mut disks(luns, scratches, options), &mut report);
+    });
+    match protection.unprepared.take() {
+        None => {}
+        Some(Unprepared::ReadOnly) if is_alone => report.stop(ALONE),
+        Some(Unprepared::ReadOnly) => report.stop(READ_ONLY),
+        Some(Unprepared::Refused(why)) => report.stop(why),
+        Some(Unprepared::Problem(at, problem)) => {
+            record(
+                test_of(&problem),
+                &mut luns[at],
+                problem.fatal(),
+                &mut report,
+            );
+        }
+    }
+    report.finish(luns, protection)
+}
+
+const ALONE: &str = "a cluster needs two hosts: give --subject with a device of each host, or \
+                     --initiator with the name of each";
+const READ_ONLY: &str = "no reservation was tested; add --profile windows or --destructive";
+
+fn disks<'a>(luns: &'a mut [Lun], scratches: Vec<Scratch>, options: &'a Options) -> Vec<Disk<'a>> {
+    let disk = |(lun, scratch)| Disk {
+        lun,
+        scratch,
+        options,
+    };
+    luns.iter_mut().zip(scratches).map(disk).collect()
+}
+
+fn run_writing(disks: &mut [Disk<'_>], report: &mut Validation) {
+    for test in &TESTS {
+        let passed = run(test.name, test.writes, disks, report);
+        if passed || report.reason.is_some() {
+            continue;
+        }
+        for disk in &mut *disks {
+            if let Err(problem) = safety::remove_own_keys(disk.lun) {
+                record(test.name, disk.lun, problem.fatal(), report);
+            }
+        }
+    }
+}
+
+/// Runs steps, unless the run has been stopped. Returns whether they ran to their end on all LUNs.
+fn run(name: &str, steps: Option<Steps>, disks: &mut [Disk<'_>], report: &mut Validation) -> bool {
+    let Some(steps) = steps.filter(|_| report.reason.is_none() && !disks.is_empty()) else {
+        return true;
+    };
+    disks[0].options.transcript.heading(name);
+    let outcomes = steps(disks);
+    let passed = outcomes.iter().all(Result::is_ok);
+    for (outcome, disk) in outcomes.into_iter().zip(disks) {
+        match outcome {
+            Ok(remark) => report.remark(name, remark),
+            Err(problem) => record(name, disk.lun, problem, report),
+        }
+    }
+    passed
+}
+
+/// The test that a problem before the first write belongs to.
+fn test_of(problem: &Problem) -> &'static str {
+    match problem.failure() {
+        Some(it) if it.rule == ONE_DISK => VPD,
+        Some(it) if it.cdb.starts_with("5e") || it.cdb.starts_with("5f") => RESERVATION,
+        _ => LIST,
+    }
+}
+
+fn record(name: &str, lun: &mut Lun, problem: Problem, report: &mut Validation) {
+    let failure = match problem {
+        Problem::Failed(failure) => return report.fail(name, lun, *failure),
+        Problem::Fatal(failure) => failure,
+        Problem::NoReply(ref failure) if was_swallowed(lun, failure) => failure.clone(),
+        Problem::NoReply(_) | Problem::Interrupted => return report.stop(problem.summary()),
+    };
+    let name = if failure.rule == IN_TIME {
+        LATENCY
+    } else {
+        name
+    };
+    report.fail(name, lun, *failure);
+    report.stop("the other tests depend on the one that failed");
+}
+
+/// Whether the storage is to blame for a missing reply, rather than a lost connection. That is so
+/// if all hosts still get replies, or if a host hangs on a command that should have conflicted.
+fn was_swallowed(lun: &mut Lun, failure: &Failure) -> bool {
+    let probe = Command::test_unit_ready();
+    let alive = in_parallel(&mut lun.hosts, |host| host.send(&probe).is_ok());
+    let is_conflict = failure.expected == Want::Conflict.to_string();
+    !alive.contains(&false) || is_conflict && alive.contains(&true)
+}

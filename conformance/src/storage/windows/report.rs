@@ -1,0 +1,278 @@
+//! The result of the Windows profile, as one screen of text and as JSON.
+
+use std::fmt;
+
+use serde::Serialize;
+
+use super::Remark;
+use crate::storage::host::Failure;
+use crate::storage::lun::Lun;
+use crate::storage::safety::{Protection, Usage};
+
+const DISCLAIMER: &str =
+    "This is a reconstruction of Microsoft's storage validation, not Microsoft's certification.";
+
+/// Whether a Windows failover cluster will work on the storage.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Fitness {
+    /// Every test that applies ran, none failed, and the LUNs were restored.
+    Fit,
+    /// A test failed.
+    NotFit,
+    /// No test failed, but the run was not complete.
+    NotJudged,
+}
+
+impl Fitness {
+    /// The process exit code: 0, 1 or 2.
+    #[must_use]
+    pub fn exit_code(self) -> u8 {
+        self as u8
+    }
+}
+
+impl fmt::Display for Fitness {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Fit => "fit",
+            Self::NotFit => "not fit",
+            Self::NotJudged => "not judged",
+        })
+    }
+}
+
+/// The result of one test. Over several LUNs the last in this order counts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Status {
+    /// The run ended before this test did.
+    NotRun,
+    /// It does not apply to these hosts and LUNs.
+    NotTested,
+    /// Every reply was right.
+    Passed,
+    /// Every reply was right, but something deserves a look.
+    Warning,
+    /// A reply was wrong.
+    Failed,
+}
+
+/// A wrong reply of a LUN.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct LunFailure {
+    /// The first address or device of the LUN.
+    pub lun: String,
+    /// The command and the replies.
+    #[serde(flatten)]
+    pub failure: Failure,
+}
+
+/// One test on all LUNs.
+#[derive(Debug, Clone, Serialize)]
+pub struct TestResult {
+    /// Its name in Microsoft's validation.
+    pub name: &'static str,
+    /// Its result.
+    pub status: Status,
+    /// What it measured, or left out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub note: Option<String>,
+    /// The first wrong reply of each LUN.
+    pub failures: Vec<LunFailure>,
+}
+
+/// A LUN that was tested.
+#[derive(Debug, Clone, Serialize)]
+pub struct LunSummary {
+    /// The addresses or devices that lead to it.
+    pub subjects: Vec<String>,
+    /// Vendor and product.
+    pub product: String,
+    /// What `--serial` takes.
+    pub serial: String,
+    /// Its NAA, EUI-64 and SCSI name designators.
+    pub identifiers: Vec<String>,
+    /// Its size; 0 if that could not be read.
+    pub bytes: u64,
+    /// How many hosts took part.
+    pub nodes: usize,
+    /// What was on it before the run.
+    #[serde(flatten)]
+    pub usage: Usage,
+}
+
+/// The result of the Windows profile.
+#[derive(Debug, Clone, Serialize)]
+pub struct Validation {
+    /// Version of this document.
+    pub version: u32,
+    /// Always `windows`.
+    pub profile: &'static str,
+    /// What this result is not.
+    pub disclaimer: &'static str,
+    /// The verdict.
+    pub verdict: Fitness,
+    /// Why the run ended early.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// The LUNs.
+    pub luns: Vec<LunSummary>,
+    /// The tests, in their order.
+    pub tests: Vec<TestResult>,
+    /// What is different on the LUNs from before the run.
+    pub not_restored: Vec<String>,
+}
+
+impl Validation {
+    pub(super) fn new(names: impl Iterator<Item = &'static str>) -> Self {
+        let test = |name| TestResult {
+            name,
+            status: Status::NotRun,
+            note: None,
+            failures: Vec::new(),
+        };
+        Self {
+            version: 1,
+            profile: "windows",
+            disclaimer: DISCLAIMER,
+            verdict: Fitness::NotJudged,
+            reason: None,
+            luns: Vec::new(),
+            tests: names.map(test).collect(),
+            not_restored: Vec::new(),
+        }
+    }
+
+    /// The result of a run that could not start.
+    pub(in crate::storage) fn not_started(reason: String) -> Self {
+        let mut report = Self::new(super::plan(true).map(|(name, _)| name));
+        report.stop(reason);
+        report
+    }
+
+    pub(super) fn stop(&mut self, reason: impl Into<String>) {
+        self.reason.get_or_insert(reason.into());
+    }
+
+    pub(super) fn remark(&mut self, name: &str, remark: Remark) {
+        let (status, note) = match remark {
+            Remark::None => (Status::Passed, None),
+            Remark::Note(note) => (Status::Passed, Some(note)),
+            Remark::Warning(note) => (Status::Warning, Some(note)),
+            Remark::NotTested(note) => (Status::NotTested, Some(note.to_owned())),
+        };
+        let is_worse = |test: &&mut TestResult| test.name == name && status > test.status;
+        if let Some(test) = self.tests.iter_mut().find(is_worse) {
+            (test.status, test.note) = (status, note);
+        }
+    }
+
+    pub(super) fn fail(&mut self, name: &str, lun: &Lun, failure: Failure) {
+        if let Some(test) = self.tests.iter_mut().find(|test| test.name == name) {
+            let lun = lun.name().to_owned();
+            (test.status, test.note) = (Status::Failed, None);
+            if test.failures.iter().all(|it| it.lun != lun) {
+                test.failures.push(LunFailure { lun, failure });
+            }
+        }
+    }
+
+    pub(super) fn finish(mut self, luns: &[Lun], protection: Protection) -> Self {
+        let mut usages = protection.usages.into_iter();
+        let summary = |lun: &Lun| LunSummary {
+            subjects: lun.names.clone(),
+            product: lun.identity.product.clone(),
+            serial: lun.identity.serial.clone(),
+            identifiers: lun.identity.names.clone(),
+            bytes: lun.capacity.bytes(),
+            nodes: lun.hosts.len(),
+            usage: usages.next().unwrap_or_default(),
+        };
+        self.luns = luns.iter().map(summary).collect();
+        if !protection.errors.is_empty() {
+            self.stop("the LUN could not be restored");
+        }
+        self.not_restored = [protection.lost, protection.errors].concat();
+        self.verdict = match (self.count(Status::Failed), self.count(Status::NotRun)) {
+            (0, 0) if self.reason.is_none() => Fitness::Fit,
+            (0, _) => Fitness::NotJudged,
+            _ => Fitness::NotFit,
+        };
+        self
+    }
+
+    fn count(&self, status: Status) -> usize {
+        self.tests.iter().filter(|it| it.status == status).count()
+    }
+
+    /// Prints a failure, unless an earlier test has shown the same one.
+    fn write_failure(&self, f: &mut fmt::Formatter<'_>, test: &TestResult) -> fmt::Result {
+        let Some(LunFailure { lun, failure }) = test.failures.first() else {
+            return Ok(());
+        };
+        let cause = |it: &Failure| (it.command.clone(), it.expected.clone(), it.actual.clone());
+        let mut earlier = self.tests.iter().take_while(|it| it.name != test.name);
+        let is_same = |it: &LunFailure| cause(&it.failure) == cause(failure);
+        if let Some(first) = earlier.find(|it| it.failures.first().is_some_and(is_same)) {
+            return writeln!(f, "{INDENT}as in {}", first.name);
+        }
+        writeln!(f, "{INDENT}{}", failure.rule)?;
+        match test.failures.len() {
+            _ if self.luns.len() == 1 => {}
+            1 => writeln!(f, "{INDENT}LUN       {lun}")?,
+            count => writeln!(f, "{INDENT}LUN       {lun} and {} more", count - 1)?,
+        }
+        let (command, host) = (&failure.command, &failure.host);
+        writeln!(f, "{INDENT}sent      {command} (from {host})")?;
+        writeln!(f, "{INDENT}expected  {}", failure.expected)?;
+        writeln!(f, "{INDENT}actual    {}", failure.actual)
+    }
+}
+
+const INDENT: &str = "              ";
+
+impl fmt::Display for Status {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(match self {
+            Self::NotRun => "not run",
+            Self::NotTested => "not tested",
+            Self::Passed => "passed",
+            Self::Warning => "warning",
+            Self::Failed => "FAILED",
+        })
+    }
+}
+
+impl fmt::Display for LunSummary {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (product, serial, size) = (&self.product, &self.serial, self.bytes >> 20);
+        let (subjects, nodes) = (self.subjects.join(", "), self.nodes);
+        let plural = if nodes == 1 { "" } else { "s" };
+        write!(
+            f,
+            "{subjects}\n  {product}, serial {serial}, {size} MiB, {nodes} node{plural}"
+        )
+    }
+}
+
+impl fmt::Display for Validation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.luns.iter().try_for_each(|lun| writeln!(f, "{lun}"))?;
+        writeln!(f)?;
+        for test in &self.tests {
+            let note = test.note.as_ref().map(|note| format!(" ({note})"));
+            let (status, name, note) = (test.status, test.name, note.unwrap_or_default());
+            writeln!(f, "{status:<12}{name}{note}")?;
+            self.write_failure(f, test)?;
+        }
+        writeln!(f)?;
+        for what in &self.not_restored {
+            writeln!(f, "NOT RESTORED: {what}")?;
+        }
+        writeln!(f, "{}", self.disclaimer)?;
+        write!(f, "Windows failover clustering: {}", self.verdict)?;
+        let reason = self.reason.as_ref();
+        reason.map_or(Ok(()), |reason| write!(f, "; {reason}"))
+    }
+}

@@ -1,0 +1,166 @@
+//! `looksalive conformance run` on a disk array: the Windows profile, and the SPC cases.
+
+mod flags;
+mod printing;
+
+use std::env;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use anyhow::anyhow;
+use conformance::storage::block::Device;
+use conformance::storage::{self, Accounts, Address, Options, Subject};
+
+use super::{Run, exit, nothing};
+use crate::exit::Exit;
+use crate::output;
+use crate::real::subject;
+pub(super) use flags::Flags;
+use printing::Printer;
+
+/// Whether a subject names storage, or is meant to: it is no backend and no subject file.
+pub(super) fn is_storage(text: &str) -> bool {
+    let is_backend = ["sim", "local", "docker"].contains(&text);
+    Device::parse(text).is_some() || !is_backend && !subject::is_file(text)
+}
+
+/// The subjects of the command line; neither list is empty.
+enum Subjects {
+    Iscsi(Vec<Address>, Accounts),
+    Devices(Vec<Device>),
+}
+
+impl Subjects {
+    fn names(&self) -> Vec<String> {
+        match self {
+            Self::Iscsi(addresses, _) => addresses.iter().map(Address::to_string).collect(),
+            Self::Devices(devices) => devices.iter().map(Device::to_string).collect(),
+        }
+    }
+
+    fn open(&self) -> anyhow::Result<Subject> {
+        let open = |device: &Device| device.open().map_err(|why| anyhow!(why));
+        Ok(match self {
+            Self::Iscsi(addresses, accounts) => Subject::Iscsi(addresses.clone(), accounts.clone()),
+            Self::Devices(all) => Subject::Hosts(all.iter().map(open).collect::<Result<_, _>>()?),
+        })
+    }
+}
+
+impl Run {
+    pub(super) fn on_storage(&self) -> anyhow::Result<Exit> {
+        let subjects = match self.storage_subjects() {
+            Ok(subjects) => subjects,
+            Err(why) => {
+                output::error(&why);
+                return Ok(Exit::Usage);
+            }
+        };
+        let filter = self.suite.choice.filter.as_deref();
+        if storage::list(filter).is_empty() {
+            return nothing(&self.suite.choice);
+        }
+        let mut options = self.storage.options(folder());
+        let cases = self.storage.profile.is_none().then_some(filter);
+        if self.dry_run {
+            let plan = storage::plan(storage::is_full(filter), cases, &options);
+            return printing::plan(self.format, &subjects.names(), &plan);
+        }
+        let mut printer = Printer::new(self.format, self.report.as_deref())?;
+        options.transcript = printer.transcript();
+        let interrupt = Arc::clone(&options.interrupt);
+        ctrlc::set_handler(move || {
+            output::error("interrupted; restoring the LUN first");
+            interrupt.store(true, Ordering::SeqCst);
+        })?;
+        let code = run(&subjects, cases, &options, &mut printer)?;
+        Ok(match options.interrupt.load(Ordering::SeqCst) {
+            true => Exit::Interrupted,
+            false => exit(code),
+        })
+    }
+
+    /// The subjects, if the command line makes sense for them.
+    fn storage_subjects(&self) -> Result<Subjects, String> {
+        let subjects = parse(&self.suite.subjects, &self.storage)?;
+        let (names, has_profile) = (subjects.names(), self.storage.profile.is_some());
+        let twice = (1..names.len()).find(|at| names[..*at].contains(&names[*at]));
+        let mistake = match (&subjects, twice) {
+            (_, Some(at)) => &format!("{} is given twice", names[at]),
+            _ if self.shard.is_some() => {
+                "a disk array is tested whole: cases of two shards would disturb it"
+            }
+            _ if has_profile && !storage::is_full(self.suite.choice.filter.as_deref()) => {
+                "a profile runs whole: write `conformance run storage --profile windows`"
+            }
+            (Subjects::Devices(_), _) if !has_profile => {
+                "the SPC cases need an iSCSI address; for block devices add --profile windows"
+            }
+            _ => return Ok(subjects),
+        };
+        Err(mistake.to_owned())
+    }
+}
+
+fn parse(texts: &[String], flags: &Flags) -> Result<Subjects, String> {
+    if !texts.iter().all(|text| is_storage(text)) {
+        return Err("a disk array is tested alone; name storage only, or clusters only".into());
+    }
+    let devices: Vec<Device> = texts.iter().filter_map(|it| Device::parse(it)).collect();
+    if devices.len() == texts.len() {
+        return flags
+            .without_accounts()
+            .map(|()| Subjects::Devices(devices));
+    }
+    if !devices.is_empty() {
+        return Err("name either iSCSI addresses or block devices, not both".into());
+    }
+    let addresses: Result<_, _> = texts.iter().map(|it| it.parse::<Address>()).collect();
+    let addresses = addresses.map_err(|error| {
+        format!(
+            "{error}; the other subjects are /dev/DEVICE, ssh://HOST/dev/DEVICE, `sim`, `local`, \
+             `docker`, or a file"
+        )
+    })?;
+    Ok(Subjects::Iscsi(addresses, flags.accounts()?))
+}
+
+/// Runs the profile, the SPC cases that `cases` selects, or both. Returns the exit code.
+fn run(
+    subjects: &Subjects,
+    cases: Option<Option<&str>>,
+    options: &Options,
+    printer: &mut Printer,
+) -> anyhow::Result<u8> {
+    let validate = || {
+        anyhow::Ok(storage::validate(
+            subjects.open()?,
+            options,
+            &output::error,
+        )?)
+    };
+    let (Some(filter), Subjects::Iscsi(addresses, accounts)) = (cases, subjects) else {
+        let validation = validate()?;
+        printer.profile(&validation)?;
+        return Ok(validation.verdict.exit_code());
+    };
+    let windows = storage::is_full(filter).then(validate).transpose()?;
+    windows.iter().try_for_each(|it| printer.before_cases(it))?;
+    let lun = (&addresses[0], accounts);
+    let findings = storage::run_cases(filter, lun, windows, (options, &output::error))?;
+    printer.findings(&findings)?;
+    Ok(findings.report.exit_code())
+}
+
+/// Where copies of blocks are kept. Unlike the folders of labs, it should survive a reboot.
+fn folder() -> PathBuf {
+    let variable = |name| env::var_os(name).filter(|it| !it.is_empty());
+    let in_home = || Some(PathBuf::from(variable("HOME")?).join(".local/state"));
+    let state = variable("XDG_STATE_HOME")
+        .map(PathBuf::from)
+        .or_else(in_home);
+    let state = state.filter(|_| variable("LOOKSALIVE_STATE").is_none());
+    let root = state.map_or_else(lab::root, |it| it.join("looksalive"));
+    root.join("storage")
+}

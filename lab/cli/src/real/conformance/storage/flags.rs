@@ -1,0 +1,133 @@
+//! The flags of `conformance run` for disk arrays.
+
+use std::path::PathBuf;
+use std::{env, fs};
+
+use clap::{Args, ValueEnum};
+use conformance::storage::{Accounts, Options, Secret};
+
+/// How a disk array is tested.
+#[derive(Debug, Default, PartialEq, Args)]
+#[command(next_help_heading = "Disk arrays")]
+pub(crate) struct Flags {
+    /// Test only what this kind of cluster needs: fit (exit code 0), not fit (1) or not judged (2).
+    /// Registers keys and writes one block, and restores both
+    #[arg(long, value_enum)]
+    pub(super) profile: Option<Profile>,
+    /// Also run the SPC cases that register keys and write one block; both are restored
+    #[arg(long)]
+    destructive: bool,
+    /// Also run the SPC cases that reset the target, which ends sessions on all its LUNs
+    #[arg(long, requires = "destructive", conflicts_with = "profile")]
+    reset_target: bool,
+    /// Test the LUN with this serial number even if it holds data or reservation keys. Keys of
+    /// other hosts are removed and cannot be restored
+    #[arg(long = "serial", value_name = "SERIAL")]
+    serials: Vec<String>,
+    /// An iSCSI initiator name that the array admits; give one for each host, at least two
+    #[arg(long = "initiator", value_name = "NAME")]
+    initiators: Vec<String>,
+    /// The CHAP user, once or for each --initiator; default: the initiator name
+    #[arg(long = "chap-user", value_name = "USER")]
+    users: Vec<String>,
+    /// A file that holds the CHAP secret, once or for each --initiator
+    #[arg(long = "secret-file", value_name = "PATH")]
+    secret_files: Vec<PathBuf>,
+    /// An environment variable that holds the CHAP secret, once or for each --initiator
+    #[arg(
+        long = "secret-env",
+        value_name = "NAME",
+        conflicts_with = "secret_files"
+    )]
+    secret_variables: Vec<String>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(super) enum Profile {
+    /// Failover clusters of Windows Server
+    Windows,
+}
+
+/// libiscsi silently cuts longer secrets.
+const SECRET_BYTES_MAX: usize = 255;
+
+impl Flags {
+    /// Whether a flag is given that means nothing for a cluster. `--destructive` has always been
+    /// accepted there.
+    pub(crate) fn need_storage(&self) -> bool {
+        let accepted = Self {
+            destructive: self.destructive,
+            ..Self::default()
+        };
+        *self != accepted
+    }
+
+    pub(super) fn options(&self, folder: PathBuf) -> Options {
+        Options {
+            may_write: self.destructive || self.profile.is_some(),
+            may_reset_target: self.reset_target,
+            serials: self.serials.clone(),
+            folder,
+            ..Options::default()
+        }
+    }
+
+    pub(super) fn without_accounts(&self) -> Result<(), String> {
+        let secrets = self.secret_files.len() + self.secret_variables.len();
+        match self.initiators.len() + self.users.len() + secrets {
+            0 => Ok(()),
+            _ => Err("--initiator and CHAP are for iSCSI addresses, not for block devices".into()),
+        }
+    }
+
+    /// Reads the secrets.
+    pub(super) fn accounts(&self) -> Result<Accounts, String> {
+        let files = self.secret_files.iter().map(from_file);
+        let secrets = files.chain(self.secret_variables.iter().map(|it| from_variable(it)));
+        let accounts = Accounts {
+            initiators: self.initiators.clone(),
+            users: self.users.clone(),
+            secrets: secrets.collect::<Result<_, _>>()?,
+        };
+        let (names, users, secrets) = (&self.initiators, self.users.len(), accounts.secrets.len());
+        let is_known = |at: &usize| {
+            names[..*at]
+                .iter()
+                .any(|it| it.eq_ignore_ascii_case(&names[*at]))
+        };
+        if let Some(at) = (0..names.len()).find(is_known) {
+            return Err(format!("--initiator {} is given twice", names[at]));
+        }
+        if users > 0 && secrets == 0 {
+            return Err("--chap-user needs --secret-file or --secret-env".into());
+        }
+        if [users, secrets]
+            .iter()
+            .any(|it| *it > 1 && *it != names.len())
+        {
+            return Err("give one CHAP user and secret, or one for each --initiator".into());
+        }
+        Ok(accounts)
+    }
+}
+
+/// The messages name neither the file nor the variable: the secret itself may have been typed there.
+fn from_file(path: &PathBuf) -> Result<Secret, String> {
+    let text = fs::read_to_string(path);
+    let text = text.map_err(|error| format!("cannot read the file of --secret-file: {error}"))?;
+    secret(text.trim_end_matches(['\r', '\n']), "--secret-file")
+}
+
+fn from_variable(name: &str) -> Result<Secret, String> {
+    let unset = "--secret-env takes the name of an environment variable, and this one is not set";
+    secret(&env::var(name).map_err(|_| unset)?, "--secret-env")
+}
+
+fn secret(text: &str, flag: &str) -> Result<Secret, String> {
+    match (1..=SECRET_BYTES_MAX).contains(&text.len()) && !text.contains(['\n', '\0']) {
+        true => Ok(text.into()),
+        false => Err(format!(
+            "the secret of {flag} must be one line of 1 to {SECRET_BYTES_MAX} bytes"
+        )),
+    }
+}

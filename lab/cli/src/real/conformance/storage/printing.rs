@@ -1,0 +1,158 @@
+//! Prints the results of a run on a disk array, and keeps them in the folder of `--report`.
+
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+use conformance::Verdict;
+use conformance::storage::{Cause, Findings, LunFailure, Planned, Transcript, Validation};
+use serde::Serialize;
+use serde_json::json;
+
+use crate::exit::Exit;
+use crate::format::{Format, Judged};
+use crate::github::{self, Finding, Level};
+use crate::output;
+
+/// The output of one run.
+pub(super) struct Printer {
+    format: Judged,
+    folder: Option<PathBuf>,
+    transcript: Transcript,
+    /// The text and the annotations so far.
+    text: String,
+    annotations: Vec<Finding>,
+}
+
+impl Printer {
+    /// Creates the report's folder, so that a wrong path shows before the LUN is touched.
+    pub(super) fn new(format: Option<Judged>, folder: Option<&Path>) -> anyhow::Result<Self> {
+        let start = |folder: &Path| {
+            let file = create_log(folder);
+            file.with_context(|| format!("cannot write the report to {}", folder.display()))
+        };
+        let log = folder.map(start).transpose()?;
+        Ok(Self {
+            format: Judged::or_usual(format),
+            folder: folder.map(Path::to_owned),
+            transcript: log.map(Transcript::to).unwrap_or_default(),
+            text: String::new(),
+            annotations: Vec::new(),
+        })
+    }
+
+    pub(super) fn transcript(&self) -> Transcript {
+        self.transcript.clone()
+    }
+
+    /// The result of a run of the profile alone.
+    pub(super) fn profile(&mut self, validation: &Validation) -> anyhow::Result<()> {
+        self.validation(validation)?;
+        self.finish(validation, &validation.verdict.to_string())
+    }
+
+    /// The result of the profile in a full run.
+    pub(super) fn before_cases(&mut self, validation: &Validation) -> anyhow::Result<()> {
+        self.validation(validation)?;
+        self.say("\nThe SPC cases follow. They demand much more than Windows does.\n\n")
+    }
+
+    pub(super) fn findings(&mut self, findings: &Findings) -> anyhow::Result<()> {
+        let causes = findings.causes.iter();
+        self.annotations.extend(causes.filter_map(of_cause));
+        self.say(&format!("{findings}\n"))?;
+        self.finish(findings, findings.report.verdict.label())
+    }
+
+    fn validation(&mut self, validation: &Validation) -> anyhow::Result<()> {
+        for test in &validation.tests {
+            let failures = test.failures.iter().map(|it| of_failure(test.name, it));
+            self.annotations.extend(failures);
+        }
+        self.say(&format!("{validation}\n"))
+    }
+
+    fn say(&mut self, text: &str) -> anyhow::Result<()> {
+        self.text.push_str(text);
+        match self.format.printed() {
+            Format::Text => Ok(output::print(text)?),
+            Format::Json => Ok(()),
+        }
+    }
+
+    fn finish(&self, document: &impl Serialize, verdict: &str) -> anyhow::Result<()> {
+        let json = serde_json::to_string_pretty(document)? + "\n";
+        match self.format {
+            Judged::Text => {}
+            Judged::Json => output::print(&json)?,
+            Judged::Github => {
+                let title = format!("conformance of the storage: {verdict}");
+                github::tell(&self.annotations, &title, &self.text)?;
+            }
+        }
+        let Some(folder) = &self.folder else {
+            return Ok(());
+        };
+        let written = fs::write(folder.join(JSON), json)
+            .and_then(|()| fs::write(folder.join(TEXT), &self.text))
+            .and_then(|()| self.transcript.finish());
+        written.with_context(|| format!("cannot write the report to {}", folder.display()))
+    }
+}
+
+const JSON: &str = "report.json";
+const TEXT: &str = "report.txt";
+
+/// Also empties the results of an earlier run, which must not pass for those of a killed one.
+fn create_log(folder: &Path) -> std::io::Result<File> {
+    fs::create_dir_all(folder)?;
+    File::create(folder.join(JSON))?;
+    File::create(folder.join(TEXT))?;
+    File::create(folder.join("commands.log"))
+}
+
+fn of_failure(test: &str, LunFailure { lun, failure }: &LunFailure) -> Finding {
+    Finding {
+        level: Level::Error,
+        place: None,
+        title: test.to_owned(),
+        message: format!(
+            "{lun}: {}. {}: expected {}, got {}",
+            failure.rule, failure.command, failure.expected, failure.actual
+        ),
+    }
+}
+
+fn of_cause(cause: &Cause) -> Option<Finding> {
+    let level = match cause.verdict {
+        Verdict::Failed => Level::Error,
+        Verdict::Inconclusive => Level::Warning,
+        Verdict::Passed | Verdict::NotApplicable => return None,
+    };
+    Some(Finding {
+        level,
+        place: None,
+        title: cause.cases.first()?.clone(),
+        message: cause.to_string(),
+    })
+}
+
+/// The output of `--dry-run`.
+pub(super) fn plan(
+    format: Option<Judged>,
+    subjects: &[String],
+    steps: &[Planned],
+) -> anyhow::Result<Exit> {
+    let line = |step: &Planned| format!("{}\n    {}\n", step.name, step.sends);
+    output::print(&match Judged::or_usual(format).printed() {
+        Format::Json => {
+            output::json(json!({ "version": 1, "subjects": subjects, "steps": steps }))?
+        }
+        Format::Text => format!(
+            "{}Dry run: nothing was sent to {}\n",
+            steps.iter().map(line).collect::<String>(),
+            subjects.join(", ")
+        ),
+    })?;
+    Ok(Exit::Good)
+}
