@@ -1,9 +1,11 @@
 //! Everything that an initiator can do with a reservation, as the matrix sends it.
 
 use super::bench::{Bench, NOBODY, Role, is_all};
+use super::command::action_name;
 use super::initiator::{
     ALL, CLEAR, Move, Out, PREEMPT, PREEMPT_AND_ABORT, READ_FULL_STATUS, READ_KEYS,
-    READ_RESERVATION, REGISTER, REGISTER_AND_IGNORE, RELEASE, REPORT_CAPABILITIES, RESERVE,
+    READ_RESERVATION, REGISTER, REGISTER_AND_IGNORE, REGISTER_AND_MOVE, RELEASE,
+    REPORT_CAPABILITIES, RESERVE,
 };
 use crate::case::Stop;
 use libiscsi::Answer;
@@ -165,6 +167,15 @@ impl Action {
                 let kind = named_type(action, held);
                 bench.actor(role).register_and_move(kind, &it)
             }
+        }
+    }
+
+    /// The name of its command.
+    pub(super) fn command(self) -> String {
+        match (self, self.out(Role::Holder, None)) {
+            (_, Some(out)) => action_name(out.action),
+            (Self::Read(_), None) => "PERSISTENT RESERVE IN".to_owned(),
+            (_, None) => action_name(REGISTER_AND_MOVE),
         }
     }
 

@@ -4,7 +4,7 @@ use libiscsi::{Answer, Library};
 
 use super::Array;
 use super::answer::{self, GOOD, Want, is_unknown};
-use super::command::keys_text;
+use super::command::action_name;
 use super::initiator::{
     ALL, CLEAR, Initiator, Out, READ_KEYS, READ_RESERVATION, REGISTER, REGISTER_AND_IGNORE, RESERVE,
 };
@@ -163,10 +163,7 @@ impl<'a> Bench<'a> {
         if keys.is_empty() {
             return Ok(());
         }
-        let foreign = safety::foreign(&keys);
-        if !foreign.is_empty() && !self.array.may_clear_foreign_keys {
-            let keys = keys_text(&foreign);
-            let why = format!("another host has begun to use the LUN, with {keys}");
+        if let Some(why) = safety::newcomer(&keys).filter(|_| !self.array.may_clear_foreign_keys) {
             return Err(Stop::Inconclusive(why));
         }
         let key = NOBODY;
@@ -281,7 +278,7 @@ impl<'a> Bench<'a> {
     /// Sends for a role, and asserts what the answer is.
     pub(super) fn out(&mut self, role: Role, out: &Out, want: Want) -> Result<(), Stop> {
         let answer = self.actor(role).reserve_out(out)?;
-        let what = format!("action {} of the {}", out.action, role.word());
+        let what = format!("{} of the {}", action_name(out.action), role.word());
         self.expect(&what, &answer, want)
     }
 
@@ -292,13 +289,13 @@ impl<'a> Bench<'a> {
             [] => "no unit attention".to_owned(),
             codes => codes
                 .iter()
-                .map(|it| answer::attention(*it))
+                .map(|it| format!("unit attention {}", answer::attention(*it)))
                 .collect::<Vec<_>>()
                 .join(", "),
         };
         let (word, heard_words, wanted_words) = (role.word(), list(&heard), list(wanted));
         self.check(
-            &format!("the {word} meets {heard_words} instead of {wanted_words}"),
+            &format!("the {word} gets {heard_words} instead of {wanted_words}"),
             heard == wanted,
         )
     }
@@ -310,7 +307,7 @@ impl<'a> Bench<'a> {
         keys.sort_unstable();
         let told = keys_words(&state.keys);
         self.check(
-            &format!("registered is {told} instead of {}", keys_words(&keys)),
+            &format!("the keys are {told} instead of {}", keys_words(&keys)),
             state.keys == keys,
         )?;
         let (told, wanted) = (held_words(state.held), held_words(held));
@@ -323,7 +320,7 @@ impl<'a> Bench<'a> {
 
 fn keys_words(keys: &[u64]) -> String {
     match keys {
-        [] => "nobody".to_owned(),
+        [] => "none".to_owned(),
         keys => keys
             .iter()
             .map(|key| format!("{key:x}"))

@@ -118,16 +118,32 @@ pub(super) fn describe(cdb: &[u8], data_out: &[u8]) -> String {
 
 fn describe_out(action: u8, kind: u8, list: &[u8]) -> String {
     let [key, other] = [0, 8].map(|at| number(list, at, 8).unwrap_or_default());
+    let name = action_name(action);
     match action {
-        0 => format!("REGISTER, key {key:#x}, new key {other:#x}"),
-        1 => format!("RESERVE, type {kind}, key {key:#x}"),
-        2 => format!("RELEASE, type {kind}, key {key:#x}"),
-        3 => format!("CLEAR, key {key:#x}"),
-        4 => format!("PREEMPT, type {kind}, key {key:#x}, victim {other:#x}"),
-        5 => format!("PREEMPT AND ABORT, type {kind}, key {key:#x}, victim {other:#x}"),
-        6 => format!("REGISTER AND IGNORE EXISTING KEY, new key {other:#x}"),
-        _ => format!("PERSISTENT RESERVE OUT, service action {action:02X}h"),
+        0 => format!("{name}, key {key:#x}, new key {other:#x}"),
+        1 | 2 => format!("{name}, type {kind}, key {key:#x}"),
+        3 => format!("{name}, key {key:#x}"),
+        4 | 5 => format!("{name}, type {kind}, key {key:#x}, victim {other:#x}"),
+        6 => format!("{name}, new key {other:#x}"),
+        _ => name,
     }
+}
+
+/// The name of a service action of PERSISTENT RESERVE OUT.
+pub(super) fn action_name(action: u8) -> String {
+    let names = [
+        "REGISTER",
+        "RESERVE",
+        "RELEASE",
+        "CLEAR",
+        "PREEMPT",
+        "PREEMPT AND ABORT",
+        "REGISTER AND IGNORE EXISTING KEY",
+        "REGISTER AND MOVE",
+    ];
+    let unknown = || format!("PERSISTENT RESERVE OUT, service action {action:02X}h");
+    let name = names.get(usize::from(action));
+    name.map_or_else(unknown, |it| (*it).to_owned())
 }
 
 /// Keys in ascending order, each once.

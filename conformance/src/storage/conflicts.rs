@@ -1,7 +1,7 @@
 //! The conflict table: each command under each type, and under a reservation of SPC-2.
 
 use super::Case;
-use super::answer::{RESERVATION_CONFLICT, Want, is_unknown, words};
+use super::answer::{RESERVATION_CONFLICT, Want, is_unknown};
 use super::bench::{Bench, ROLES, Role, TYPES, is_for_registrants, is_write_exclusive, type_words};
 use super::initiator::{ALL, Initiator, REPORT_CAPABILITIES};
 use crate::case::{Mark, Source, Stop};
@@ -243,6 +243,5 @@ fn legacy(bench: &mut Bench<'_>, line: &Line) -> Result<(), Stop> {
         'C' => Want::Conflict,
         _ => Want::NoConflict,
     };
-    let what = format!("the outsider's command ({})", words(&answer));
-    bench.expect(&what, &answer, want)
+    bench.expect("the outsider's command under RESERVE(6)", &answer, want)
 }

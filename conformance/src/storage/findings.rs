@@ -69,13 +69,10 @@ impl Findings {
 fn causes(rows: &[Row]) -> Vec<Cause> {
     let mut causes: Vec<(String, Cause)> = Vec::new();
     for row in rows.iter().filter(|row| row.verdict != Verdict::Passed) {
-        let why = row.why.clone().unwrap_or_default();
+        let why = reason(row);
         let (verdict, key) = (row.verdict, cause_of(&why));
-        let known = causes.iter_mut();
-        match known
-            .into_iter()
-            .find(|it| it.0 == key && it.1.verdict == verdict)
-        {
+        let mut known = causes.iter_mut();
+        match known.find(|it| it.0 == key && it.1.verdict == verdict) {
             Some((_, cause)) => cause.cases.push(row.case.clone()),
             None => {
                 let cases = vec![row.case.clone()];
@@ -95,8 +92,22 @@ fn causes(rows: &[Row]) -> Vec<Cause> {
     causes
 }
 
-/// A reason without what varies between the cases of one deviation: roles, keys and types.
+fn reason(row: &Row) -> String {
+    let why = row.why.as_deref().unwrap_or_default();
+    let lacks = ["the unit has no ", "the unit does not know "];
+    match row.verdict == Verdict::NotApplicable && lacks.iter().any(|it| why.starts_with(it)) {
+        true => "the LUN does not support the command".to_owned(),
+        false => why.to_owned(),
+    }
+}
+
+/// A reason without what varies between the cases of one deviation: roles, keys and types. A
+/// command that is rejected as invalid has one cause, whatever was expected of it.
 fn cause_of(why: &str) -> String {
+    let actual = why.split(" instead of ").next();
+    let why = actual
+        .filter(|it| it.contains("CHECK CONDITION 5/"))
+        .unwrap_or(why);
     let is_key = |word: &str| word.len() >= 15 && word.chars().all(|it| it.is_ascii_hexdigit());
     let is_role = |word: &str| {
         let roles = ["holder", "registrant", "outsider"];
@@ -112,7 +123,14 @@ fn cause_of(why: &str) -> String {
 }
 
 /// How many cases of a cause are named; JSON has them all.
-const EXAMPLES: usize = 3;
+const EXAMPLES: usize = 4;
+
+/// A case's id without its reservation type and its role.
+fn behaviour(id: &str) -> String {
+    let name = id.rsplit('/').next().unwrap_or(id);
+    let name = name.split("-by-the-").next().unwrap_or(name);
+    name.replace(|it: char| it.is_ascii_digit(), "")
+}
 
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -122,9 +140,15 @@ impl fmt::Display for Cause {
         if verdict == Verdict::NotApplicable {
             return Ok(());
         }
-        let mut examples = self.cases.iter().take(EXAMPLES);
-        examples.try_for_each(|case| write!(f, "\n    {case}"))?;
-        match count.saturating_sub(EXAMPLES) {
+        let mut examples: Vec<&String> = Vec::new();
+        for case in &self.cases {
+            let is_new = examples.iter().all(|it| behaviour(it) != behaviour(case));
+            if is_new && examples.len() < EXAMPLES {
+                write!(f, "\n    {case}")?;
+                examples.push(case);
+            }
+        }
+        match count - examples.len() {
             0 => Ok(()),
             more => write!(f, " and {more} more"),
         }
@@ -139,8 +163,8 @@ impl fmt::Display for Findings {
         for what in &self.not_restored {
             writeln!(f, "NOT RESTORED: {what}")?;
         }
-        let count = |(label, count)| format!("{count} {label}");
-        let counts: Vec<String> = report.counts.iter().map(count).collect();
+        let labels = ["passed", "failed", "inconclusive", "not applicable"];
+        let counts = labels.map(|it| format!("{} {it}", report.counts.get(it).unwrap_or(&0)));
         writeln!(f, "SPC cases: {}", counts.join(", "))?;
         let (runs, subject) = (report.cases.len(), &report.subject);
         write!(f, "{runs} runs on {subject}: {}", report.verdict)?;

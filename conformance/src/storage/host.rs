@@ -75,7 +75,7 @@ pub(super) struct Registrations {
 }
 
 /// The rule that slow replies break.
-pub(super) const IN_TIME: &str = "replies must come before an owner's next check of its disk";
+pub(super) const IN_TIME: &str = "replies must be fast enough for an owner to defend its disk";
 
 /// How many unit attentions in a row are consumed.
 const ATTENTIONS_MAX: u32 = 32;

@@ -94,6 +94,18 @@ pub(super) fn release(one: &mut Initiator) -> Result<(), Stop> {
     one.send(&RELEASE_6, &[], 0).map(drop)
 }
 
+/// Releases what a case has reserved. Some targets keep it for a while after the session's end,
+/// and it would block every command that restores the LUN.
+pub(super) fn release_all(bench: &mut Bench<'_>) {
+    for role in ROLES {
+        let one = bench.actor(role);
+        let ready = one.attentions().map(drop).or_else(|_| one.log_in());
+        let _restoring_reports_what_is_left = ready
+            .and_then(|()| one.attentions())
+            .and_then(|_| release(one));
+    }
+}
+
 fn ready(bench: &mut Bench<'_>, role: Role, want: Want) -> Result<(), Stop> {
     let answer = bench.actor(role).test_unit_ready()?;
     bench.expect(

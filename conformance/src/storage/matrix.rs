@@ -58,7 +58,7 @@ fn run(bench: &mut Bench<'_>, action: Action, role: Role, kind: Option<u8>) -> R
         let why = format!("the unit does not know this service action: {words}");
         return Err(Stop::NotApplicable(why));
     }
-    bench.expect("the action", &answer, wanted.answer)?;
+    bench.expect(&action.command(), &answer, wanted.answer)?;
     if let Some(after) = wanted.standing {
         for one in ROLES {
             let told: Vec<u16> = wanted.told[one as usize].into_iter().collect();

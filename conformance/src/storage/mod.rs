@@ -250,7 +250,11 @@ fn attempt(case: &Case, array: &Array) -> Result<(), Stop> {
     if case.harm != Harm::None {
         bench.clean()?;
     }
-    (case.run)(&mut bench)?;
+    let outcome = (case.run)(&mut bench);
+    if case.id.contains("spc-2") {
+        legacy::release_all(&mut bench);
+    }
+    outcome?;
     if bench.assertions() == 0 {
         return Err(Stop::Inconclusive("the case asserted nothing".into()));
     }

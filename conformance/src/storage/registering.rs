@@ -319,8 +319,17 @@ fn for_others(bench: &mut Bench<'_>) -> Result<(), Stop> {
     out.more = list_of(&ids);
     bench.out(Role::Holder, &out, Want::Good)?;
     let keys = bench.state()?.keys;
-    let shared = keys.len() == 3 && keys.iter().all(|one| *one == key);
-    bench.check("three nexuses have the key", shared)?;
+    // The outsider's name also stands for its other sessions, such as those of the profile.
+    let shared = keys.len() >= 3 && keys.iter().all(|one| *one == key);
+    bench.check("three or more nexuses have the key", shared)?;
+    let same_key = Out::new(REGISTER, key, key);
+    bench.out(Role::Outsider, &same_key, Want::Good)?;
+    let unnamed = bench.observer().reserve_out(&same_key)?;
+    bench.expect(
+        "REGISTER of an initiator that was not named",
+        &unnamed,
+        Want::Conflict,
+    )?;
     bench.out(
         Role::Registrant,
         &Out::new(RESERVE, key, 0).of_type(5),

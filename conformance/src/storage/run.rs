@@ -1,6 +1,7 @@
 //! Runs on a disk array: the Windows profile alone, or the SPC cases with the profile before them.
 
 use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
 
 use libiscsi::Library;
 
@@ -84,7 +85,7 @@ pub fn run_cases(
             protection = safety::protect(&mut luns, (options, announce), |luns, mut scratches| {
                 array.may_clear_foreign_keys = safety::is_named(&luns[0], options);
                 array.scratch = Ok(scratches.remove(0));
-                rows = Some(judge_all(&cases, &array));
+                rows = Some(judge_all(&cases, &array, announce));
             });
         }
     }
@@ -93,7 +94,7 @@ pub fn run_cases(
         Some(Unprepared::Refused(why)) => array.scratch = Err(why),
         Some(Unprepared::Problem(_, problem)) => array.scratch = Err(problem.summary()),
     }
-    let rows = rows.unwrap_or_else(|| judge_all(&cases, &array));
+    let rows = rows.unwrap_or_else(|| judge_all(&cases, &array, announce));
     let is_proof =
         |(case, row): (&Case, &Row)| case.harm != Harm::None && row.verdict == Verdict::Passed;
     let gap = match cases.iter().zip(&rows).any(is_proof) {
@@ -108,13 +109,23 @@ pub fn run_cases(
 
 const READ_ONLY: &str = "it registers keys and writes a block: allow that with --destructive";
 
-fn judge_all(cases: &[Case], array: &Array) -> Vec<Row> {
-    let goes_on = |_: &&Case| !array.options.interrupt.load(Ordering::SeqCst);
-    let row = |case: &Case| {
+/// How often a long run says how far it is.
+const PROGRESS: Duration = Duration::from_secs(20);
+
+fn judge_all(cases: &[Case], array: &Array, announce: Announce<'_>) -> Vec<Row> {
+    let (mut rows, mut said) = (Vec::new(), Instant::now());
+    for case in cases {
+        if array.options.interrupt.load(Ordering::SeqCst) {
+            break;
+        }
+        if said.elapsed() > PROGRESS {
+            announce(&format!("{} of {} cases done", rows.len(), cases.len()));
+            said = Instant::now();
+        }
         array.options.transcript.heading(&case.id);
-        judge(case, array)
-    };
-    cases.iter().take_while(goes_on).map(row).collect()
+        rows.push(judge(case, array));
+    }
+    rows
 }
 
 /// One step of a run, for `--dry-run`.

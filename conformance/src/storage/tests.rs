@@ -102,6 +102,22 @@ fn addresses_are_read_or_refused_with_a_reason() {
         let error = text.parse::<Address>().unwrap_err().to_string();
         assert!(error.contains("write iscsi://"), "{error}");
     }
-    let error = "iscsi://me%secret@/iqn.a/0".parse::<Address>().unwrap_err();
-    assert!(!error.to_string().contains("secret"), "{error}");
+}
+
+#[test]
+fn a_secret_may_hold_any_character_and_is_never_shown() {
+    let address: Address = "iscsi://me@corp%x1@x2%x3/x4@host/iqn.a/0".parse().unwrap();
+    let credentials = ("me@corp".into(), "x1@x2%x3/x4".into());
+    assert_eq!(address.credentials, Some(credentials));
+    assert!(!format!("{address} {address:?}").contains('x'));
+    for text in [
+        "iscsi://me%x1@x2@/iqn.a/0",
+        "iscsi://me%x1@x2/x3",
+        "iscsi://me%x1/iqn.a/0",
+        "iscsi://me:x1@host/iqn.a/0",
+        "me%x1://x2@host/iqn.a/0",
+    ] {
+        let error = text.parse::<Address>().unwrap_err().to_string();
+        assert!(!error.contains('x'), "{error}");
+    }
 }

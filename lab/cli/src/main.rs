@@ -160,7 +160,15 @@ impl Command {
 /// Help and version are answers, everything else that the parser says is bad usage.
 fn usage(error: &clap::Error) -> Exit {
     if error.use_stderr() {
-        output::error_text(&error.render().to_string());
+        let mut text = error.render().to_string();
+        // The message may quote an argument, and an iSCSI address may hold a CHAP secret.
+        for argument in std::env::args_os().filter_map(|it| it.into_string().ok()) {
+            let address = argument.find("iscsi://").map(|at| &argument[at..]);
+            if let Some(address) = address.filter(|it| it.contains('%')) {
+                text = text.replace(address, "iscsi://…");
+            }
+        }
+        output::error_text(&text);
         return Exit::Usage;
     }
     match output::print(&error.render().to_string()) {

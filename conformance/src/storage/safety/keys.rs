@@ -27,7 +27,7 @@ pub(in crate::storage) const fn own_key(number: u16) -> u64 {
 ///
 /// Released programs also used small keys, which people choose too. Those count as ours only in the
 /// combinations that these programs left: 0xe beside the holder's key, and a long run from 0x100.
-pub(in crate::storage) fn foreign(keys: &[u64]) -> Vec<u64> {
+pub(super) fn foreign(keys: &[u64]) -> Vec<u64> {
     let run = (0x100..0x146).take_while(|key| keys.contains(key)).count() as u64;
     let is_ours = |key: u64| {
         key & !0xffff == PREFIX

@@ -9,6 +9,7 @@ mod scratch;
 mod signatures;
 
 use std::fs::{self, File, TryLockError};
+use std::path::PathBuf;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -19,12 +20,12 @@ use super::host::{Host, Problem, Registrations};
 use super::identity::Capacity;
 use super::lun::Lun;
 use super::options::Options;
-use keys::{Borrowed, Which};
-pub(super) use keys::{foreign, own_key};
+pub(super) use keys::own_key;
+use keys::{Borrowed, Which, foreign};
 pub(super) use protect::{Protection, Unprepared, protect};
 pub(super) use scratch::{SCRATCH_BLOCK, Scratch};
 
-/// Receives what the user must know before anything is changed.
+/// Receives what the user must know at once, such as what is about to be changed.
 pub type Announce<'a> = &'a (dyn Fn(&str) + Sync);
 
 /// For how long restoring is tried again while the LUN does not reply.
@@ -82,7 +83,8 @@ impl Survey {
     fn refusal(&self, lun: &Lun, options: &Options) -> Option<String> {
         let (name, serial) = (lun.name(), &lun.identity.serial);
         let keys = foreign(&self.found.keys);
-        let keys = (!keys.is_empty()).then(|| format!("other software's {}", keys_text(&keys)));
+        let keys =
+            (!keys.is_empty()).then(|| format!("foreign registrations ({})", keys_text(&keys)));
         let signs: Vec<_> = keys.iter().map(String::as_str).chain(self.data).collect();
         (!signs.is_empty() && !is_named(lun, options)).then(|| {
             format!(
@@ -119,7 +121,7 @@ struct Guard {
     /// The keys that other software had on the LUN.
     foreign: Vec<u64>,
     /// Keys that a second run finds look like leftovers, so it must be kept out by other means.
-    _lock: Option<File>,
+    _lock: Option<Lock>,
 }
 
 impl Guard {
@@ -247,7 +249,10 @@ impl Guard {
         lun: &mut Lun,
         borrowed: &Borrowed,
     ) -> (Vec<(String, Problem)>, Vec<u64>) {
-        let mut steps = vec![("test keys may be left".to_owned(), remove_own_keys(lun))];
+        let mut steps = vec![(
+            "test keys may be left".to_owned(),
+            keys::remove(lun, Which::Ours),
+        )];
         if let Some(scratch) = &self.scratch {
             let copy = scratch.copy().map(|it| format!("is in {}", it.display()));
             let original = copy.unwrap_or_else(|| "is all zeros".to_owned());
@@ -269,12 +274,24 @@ struct Restored {
     /// Which keys of other hosts are gone.
     lost: Option<String>,
     /// The saved block. LUNs with equal contents share it, so the caller deletes it at the end.
-    copy: Option<std::path::PathBuf>,
+    copy: Option<PathBuf>,
 }
 
-/// Removes what a test has left, and no key of anyone else.
-pub(super) fn remove_own_keys(lun: &mut Lun) -> Result<(), Problem> {
-    keys::remove(lun, Which::Ours)
+/// Removes the keys that a failed test has left, and no others. If there are others, it says so.
+pub(super) fn reset(lun: &mut Lun) -> Result<Option<String>, Problem> {
+    keys::remove(lun, Which::Ours)?;
+    lun.extra.clear();
+    Ok(newcomer(&lun.hosts[0].keys("")?))
+}
+
+/// Says that another host is using the LUN, if these keys, read during a run, show that.
+pub(super) fn newcomer(keys: &[u64]) -> Option<String> {
+    let keys = foreign(keys);
+    let text = format!(
+        "another host registered {} during the run",
+        keys_text(&keys)
+    );
+    (!keys.is_empty()).then_some(text)
 }
 
 /// The rule that ports with one identity break if they lead to different disks.
@@ -303,12 +320,24 @@ fn read_scratch(lun: &mut Lun) -> Result<Scratch, Problem> {
     Ok(scratch)
 }
 
+#[derive(Debug)]
+struct Lock {
+    path: PathBuf,
+    _file: File,
+}
+
+impl Drop for Lock {
+    fn drop(&mut self) {
+        let _an_empty_file_does_no_harm = fs::remove_file(&self.path);
+    }
+}
+
 /// Locks the LUN against other runs of this user. Without a writable folder there is no lock.
-fn lock(lun: &Lun, options: &Options) -> Result<Option<File>, String> {
+fn lock(lun: &Lun, options: &Options) -> Result<Option<Lock>, String> {
     // Different arrays may report one identity, so the address counts too.
     let name = scratch::digest(format!("{:?} {}", lun.identity, lun.name()).as_bytes());
     let path = options.folder.join(format!("lock-{}", &name[..16]));
-    let Ok(file) = fs::create_dir_all(&options.folder).and_then(|()| File::create(path)) else {
+    let Ok(file) = fs::create_dir_all(&options.folder).and_then(|()| File::create(&path)) else {
         return Ok(None);
     };
     match file.try_lock() {
@@ -316,6 +345,6 @@ fn lock(lun: &Lun, options: &Options) -> Result<Option<File>, String> {
             "another run of looksalive is testing {}; wait until it ends",
             lun.name()
         )),
-        _ => Ok(Some(file)),
+        _ => Ok(Some(Lock { path, _file: file })),
     }
 }

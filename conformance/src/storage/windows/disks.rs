@@ -2,9 +2,11 @@
 
 use std::time::{Duration, Instant};
 
+use super::node::register;
 use super::{Disk, Outcome, Remark};
-use crate::storage::command::Command;
-use crate::storage::host::{Host, Problem};
+use crate::storage::answer::Want;
+use crate::storage::command::{Command, KEYS_BYTES};
+use crate::storage::host::{Host, IN_TIME, Problem};
 use crate::storage::identity::Identity;
 use crate::storage::port::Bus;
 use crate::storage::safety::{ONE_DISK, Scratch};
@@ -92,20 +94,44 @@ fn one_disk(disks: &mut [Disk<'_>], at: usize) -> Outcome {
 /// Above this a warning is given. Microsoft's limit is not published; this one is ours.
 const LATENCY_WARNING: Duration = Duration::from_millis(500);
 
-/// Times single blocks. Replies that are too slow for arbitration fail wherever they occur.
+/// Times single blocks, and a pair of reservation commands. Single replies that are too slow for
+/// arbitration fail this test wherever they occur.
 pub(super) fn latency(disk: &mut Disk<'_>) -> Outcome {
+    quick_enough_to_defend(&mut disk.lun.hosts[0], disk.options.timing.limit)?;
     let mut worst = Duration::ZERO;
     for host in &mut disk.lun.hosts {
-        let times = (0..3).map(|_| slower_of_write_and_read(host, &disk.scratch));
-        let mut times = times.collect::<Result<Vec<_>, _>>()?;
-        times.sort();
-        worst = worst.max(times[1]);
+        worst = worst.max(median(|| slower_of_write_and_read(host, &disk.scratch))?);
     }
     let text = format!("{:.1} ms on the slowest node", worst.as_secs_f64() * 1e3);
     Ok(match worst > LATENCY_WARNING {
         true => Remark::Warning(text),
         false => Remark::Note(text),
     })
+}
+
+fn median(mut measure: impl FnMut() -> Result<Duration, Problem>) -> Result<Duration, Problem> {
+    let mut times = [measure()?, measure()?, measure()?];
+    times.sort();
+    Ok(times[1])
+}
+
+/// A defence takes two commands. If they cannot fit, the other tests would take many minutes to
+/// come to the same result. Their replies are for those tests to judge.
+fn quick_enough_to_defend(host: &mut Host, limit: Duration) -> Result<(), Problem> {
+    let out = Command::reserve_out(&register(0));
+    let took = median(|| {
+        let start = Instant::now();
+        host.ask(IN_TIME, &Command::read_keys(KEYS_BYTES), Want::Good)?;
+        host.ask(IN_TIME, &out, Want::Good)?;
+        Ok(start.elapsed())
+    })?;
+    if took <= limit {
+        return Ok(());
+    }
+    let expected = format!("replies to READ KEYS and this within {limit:.1?}");
+    Err(host
+        .wrong(IN_TIME, &out, expected, format!("{took:.1?}"))
+        .fatal())
 }
 
 fn slower_of_write_and_read(host: &mut Host, scratch: &Scratch) -> Result<Duration, Problem> {

@@ -78,7 +78,7 @@ const TESTS: [Test; 10] = [
     },
     Test {
         name: LATENCY,
-        sends: "timed WRITE and READ from each node",
+        sends: "timed READ KEYS, REGISTER AND IGNORE EXISTING KEY, WRITE and READ",
         reads: None,
         writes: Some(|disks| in_parallel(disks, disks::latency)),
     },
@@ -156,7 +156,9 @@ pub(super) fn validate(luns: &mut [Lun], options: &Options, announce: Announce<'
     let unprepared = vec![Scratch::default(); luns.len()];
     let mut read_only = disks(luns, unprepared, options);
     for test in &TESTS {
-        run(test.name, test.reads, &mut read_only, &mut report);
+        for (at, problem) in run(test.name, test.reads, &mut read_only, &mut report) {
+            record(test.name, read_only[at].lun, problem, &mut report);
+        }
     }
     if report.reason.is_some() {
         return report.finish(luns, safety::Protection::default());
@@ -201,33 +203,41 @@ fn disks<'a>(luns: &'a mut [Lun], scratches: Vec<Scratch>, options: &'a Options)
 
 fn run_writing(disks: &mut [Disk<'_>], report: &mut Validation) {
     for test in &TESTS {
-        let passed = run(test.name, test.writes, disks, report);
-        if passed || report.reason.is_some() {
-            continue;
-        }
-        for disk in &mut *disks {
-            if let Err(problem) = safety::remove_own_keys(disk.lun) {
-                record(test.name, disk.lun, problem.fatal(), report);
-            }
+        for (at, problem) in run(test.name, test.writes, disks, report) {
+            let lun = &mut *disks[at].lun;
+            let problem = match problem {
+                Problem::Failed(_) => match safety::reset(lun) {
+                    Ok(None) => problem,
+                    // Its keys may be what made the test fail.
+                    Ok(Some(newcomer)) => return report.stop(newcomer),
+                    Err(_) => problem.fatal(),
+                },
+                other => other,
+            };
+            record(test.name, lun, problem, report);
         }
     }
 }
 
-/// Runs steps, unless the run has been stopped. Returns whether they ran to their end on all LUNs.
-fn run(name: &str, steps: Option<Steps>, disks: &mut [Disk<'_>], report: &mut Validation) -> bool {
+/// Runs steps, unless the run has been stopped. Returns the problems, with their LUNs' indexes.
+fn run(
+    name: &str,
+    steps: Option<Steps>,
+    disks: &mut [Disk<'_>],
+    report: &mut Validation,
+) -> Vec<(usize, Problem)> {
     let Some(steps) = steps.filter(|_| report.reason.is_none() && !disks.is_empty()) else {
-        return true;
+        return Vec::new();
     };
     disks[0].options.transcript.heading(name);
-    let outcomes = steps(disks);
-    let passed = outcomes.iter().all(Result::is_ok);
-    for (outcome, disk) in outcomes.into_iter().zip(disks) {
+    let mut problems = Vec::new();
+    for (at, outcome) in steps(disks).into_iter().enumerate() {
         match outcome {
             Ok(remark) => report.remark(name, remark),
-            Err(problem) => record(name, disk.lun, problem, report),
+            Err(problem) => problems.push((at, problem)),
         }
     }
-    passed
+    problems
 }
 
 /// The test that a problem before the first write belongs to.
@@ -252,7 +262,7 @@ fn record(name: &str, lun: &mut Lun, problem: Problem, report: &mut Validation) 
         name
     };
     report.fail(name, lun, *failure);
-    report.stop("the other tests depend on the one that failed");
+    report.stop("the remaining tests cannot run after this failure");
 }
 
 /// Whether the storage is to blame for a missing reply, rather than a lost connection. That is so

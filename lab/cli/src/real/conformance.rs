@@ -124,6 +124,12 @@ impl Suite {
         words
     }
 
+    /// Whether those words would show a CHAP secret.
+    pub(crate) fn has_secret(&self) -> bool {
+        let has = |it: &String| it.starts_with("iscsi://") && it.contains('%');
+        self.subjects.iter().any(has)
+    }
+
     fn patience(&self, is_real: bool) -> Duration {
         let usual = if is_real {
             subject::PATIENCE

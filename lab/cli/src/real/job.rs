@@ -97,6 +97,10 @@ impl Job {
                 let words = attack.words(lab.as_ref().map(|it| Path::new(&it.path)));
                 (spread.place, Manifest::Shards(spread.shards, words, lab))
             }
+            What::Conformance { suite, .. } if suite.has_secret() => {
+                output::error("a manifest must not hold a CHAP secret; leave it out of --subject");
+                return Ok(Exit::Usage);
+            }
             What::Conformance { suite, spread } => (
                 spread.place,
                 Manifest::Shards(spread.shards, suite.words(), None),

@@ -148,7 +148,11 @@ fn run(
     let windows = storage::is_full(filter).then(validate).transpose()?;
     windows.iter().try_for_each(|it| printer.before_cases(it))?;
     let lun = (&addresses[0], accounts);
-    let findings = storage::run_cases(filter, lun, windows, (options, &output::error))?;
+    let left = windows.iter().flat_map(|it| it.not_restored.clone());
+    let left: Vec<String> = left.collect();
+    let findings = storage::run_cases(filter, lun, windows, (options, &output::error));
+    // No JSON is printed after an error, and this must not get lost with it.
+    let findings = findings.inspect_err(|_| left.iter().for_each(|it| output::error(it)))?;
     printer.findings(&findings)?;
     Ok(findings.report.exit_code())
 }

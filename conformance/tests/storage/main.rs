@@ -1,0 +1,5 @@
+//! The Windows storage profile on the emulator's array: healthy, with planted defects, and in use.
+
+mod array;
+mod defects;
+mod safety;
