@@ -8,6 +8,8 @@ mod client;
 mod crowd;
 #[path = "target/faults.rs"]
 mod faults;
+#[path = "target/identity.rs"]
+mod identity;
 #[path = "target/kill.rs"]
 mod kill;
 #[path = "target/process.rs"]

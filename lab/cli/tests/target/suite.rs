@@ -9,6 +9,7 @@ use super::process::{NAME, Target};
 
 fn judge(subject: &str, filter: &str) -> Output {
     Process::new(env!("CARGO_BIN_EXE_looksalive"))
+        .env("LOOKSALIVE_STATE", env!("CARGO_TARGET_TMPDIR"))
         .args(["conformance", "run", filter, "--destructive"])
         .args(["--format", "json", "--subject", subject])
         .output()
