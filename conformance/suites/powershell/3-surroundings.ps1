@@ -70,10 +70,25 @@ it 'writes cluster logs in the format of the product' {
     $line -match '^[0-9a-f]{8}\.[0-9a-f]{8}::\d{4}/\d\d/\d\d-\d\d:\d\d:\d\d\.\d{3} \w+ '
 }
 it 'validates the cluster and reports it as a page' {
-    $report = Test-Cluster -Ignore Inventory -WarningAction SilentlyContinue
+    $report = Test-Cluster -Ignore Inventory, Storage -WarningAction SilentlyContinue
     $text = Get-Content $report -Raw
     Remove-Item $report
     $text -match 'Validate Network Communication' -and $text -notmatch 'List System Information' -and
     (Test-Cluster -List).Count -gt 10
+}
+it 'validates a free disk with the Windows storage profile, and leaves it free' {
+    $free = (Get-ClusterAvailableDisk).Count
+    $report = Test-Cluster -Include Storage -WarningVariable warned
+    $text = (Get-Content $report -Raw) -replace '<[^>]+>', ' '
+    Remove-Item $report
+    $text -match 'Validate Disk Arbitration\s+Success' -and $text -match 'slowest defence' -and
+    $text -match 'reconstruction' -and !$warned -and (Get-ClusterAvailableDisk).Count -eq $free
+}
+it 'does not validate a disk that is online' {
+    $report = Test-Cluster -Include Storage -Disk disk -WarningAction SilentlyContinue
+    $text = (Get-Content $report -Raw) -replace '<[^>]+>', ' '
+    Remove-Item $report
+    $text -match 'Validate Disk Arbitration\s+Warning' -and $text -match 'is in use' -and
+    (Get-ClusterResource disk).State -eq 'Online'
 }
 done

@@ -14,6 +14,14 @@ static class Program
     /// Runs looksalive itself, which shells that it started know the path of.
     internal static string Run(params string[] arguments)
     {
+        var (code, output, errors) = Start(arguments);
+        return code == 0 ? output : throw new ClusterCmdletException(errors);
+    }
+
+    /// As Run, with more environment variables and whatever its exit code.
+    internal static (int Code, string Output, string Errors) Start(
+        string[] arguments, params (string Name, string Value)[] variables)
+    {
         var program = Environment.GetEnvironmentVariable("LOOKSALIVE");
         var start = new ProcessStartInfo(string.IsNullOrEmpty(program) ? "looksalive" : program)
         {
@@ -21,14 +29,14 @@ static class Program
             RedirectStandardError = true,
         };
         foreach (var one in arguments) { start.ArgumentList.Add(one); }
+        foreach (var (name, value) in variables) { start.Environment[name] = value; }
         try
         {
             using var process = Process.Start(start);
             var errors = process.StandardError.ReadToEndAsync();
             var output = process.StandardOutput.ReadToEnd();
             process.WaitForExit();
-            return process.ExitCode == 0
-                ? output : throw new ClusterCmdletException(errors.Result.Trim());
+            return (process.ExitCode, output, errors.Result.Trim());
         }
         catch (System.ComponentModel.Win32Exception error)
         {

@@ -8,11 +8,13 @@ using System.Management.Automation;
 
 namespace Microsoft.FailoverClusters.PowerShell;
 
-/// One test: what it found, line by line, each with how it is judged.
+/// One test: what it found, line by line, each with how it is judged. Storage tests have no `Run`;
+/// StorageValidation runs them together.
 internal sealed record Test(
     string Category, string Name, Func<Snapshot, IEnumerable<(string Result, string Text)>> Run)
 {
     const string Good = "Success", Odd = "Warning", Bad = "Failed", Note = "Information";
+    internal const string NotApplicable = "Not Applicable";
 
     static (string, string) Judge(bool good, string text, string otherwise = Bad) =>
         (good ? Good : otherwise, text);
@@ -23,7 +25,7 @@ internal sealed record Test(
     const string Configuration = "Cluster Configuration", Network = "Network";
 
     internal static readonly Test[] All =
-    {
+    [
         List(Configuration, "List Cluster Core Groups", seen => seen.Groups
             .Where(it => it.IsCoreGroup).Select(it => $"{it.Name}: {it.State} on {it.OwnerNode}")),
         List(Configuration, "List Cluster Network Information", seen => seen.Networks
@@ -54,13 +56,14 @@ internal sealed record Test(
             .Select(it => $"{it.Name}: {it.Size >> 20} MB, {(it.IsFree ? "free" : "in use")}")),
         List("Storage", "List Potential Cluster Disks", seen => seen.Disks
             .Where(it => it.IsFree).Select(it => it.Name)),
+        .. StorageValidation.Tests.Select(name => new Test("Storage", name, null)),
         new("System Configuration", "Validate Operating System Version", seen => seen.Nodes
             .Select(it => Judge(it.BuildNumber == seen.Nodes[0].BuildNumber,
                 $"{it.Name} runs build {it.BuildNumber}"))),
         new("System Configuration", "Validate Required Services", seen => seen.Nodes
             .Select(it => Judge(it.Info.Machine == MachineState.Running,
                 $"The cluster service of {it.Name} is {it.Info.Machine.Label()}"))),
-    };
+    ];
 
     static IEnumerable<(string, string)> Quorum(Snapshot seen)
     {
@@ -83,7 +86,6 @@ public class TestClusterCommand : ClusterCommand
     public StringCollection Node { get; set; }
 
     [Parameter]
-    [NoEffect("disks are listed, not tested")]
     public object[] Disk { get; set; }
 
     [Parameter]
@@ -144,7 +146,11 @@ public class TestClusterCommand : ClusterCommand
     {
         var page = new Page("Failover Cluster Validation Report: " + seen.Cluster.Name);
         page.Paragraph($"Nodes: {string.Join(", ", seen.Nodes)}. Time: {DateTime.Now:s}.");
-        var found = tests.Select(it => (Test: it, Lines: it.Run(seen).ToList())).ToList();
+        var disks = Disk?.Select(it => LanguagePrimitives.ConvertTo<string>(it)).ToArray();
+        var storage = new Lazy<StorageValidation>(() => new(seen, disks));
+        var found = tests.Select(it =>
+            (Test: it, Lines: (it.Run?.Invoke(seen) ?? storage.Value.Lines(it.Name)).ToList()))
+            .ToList();
         page.Table(new[] { "Category", "Test", "Result" }, found.Select(it => new[]
         {
             it.Test.Category, it.Test.Name, Worst(it.Lines),
@@ -177,6 +183,7 @@ public class TestClusterCommand : ClusterCommand
     {
         var results = lines.Select(it => it.Result).ToHashSet();
         return results.Contains("Failed") ? "Failed"
-            : results.Contains("Warning") ? "Warning" : "Success";
+            : results.Contains("Warning") ? "Warning"
+            : results.SetEquals([Test.NotApplicable]) ? Test.NotApplicable : "Success";
     }
 }

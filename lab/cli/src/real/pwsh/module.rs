@@ -85,6 +85,7 @@ const FILES: &[(&str, &str)] = &[
     file!("FailoverClusters/Roles.cs"),
     file!("FailoverClusters/Snapshot.cs"),
     file!("FailoverClusters/Storage.cs"),
+    file!("FailoverClusters/StorageValidation.cs"),
     file!("FailoverClusters/Structure.cs"),
     file!("FailoverClusters/Topology.cs"),
     file!("FailoverClusters/Validation.cs"),
