@@ -34,7 +34,7 @@ until grep -q 'Capturing' "$folder/tshark.log"; do
 done
 sleep 1
 
-timeout 300 "$program" conformance run storage/type-5 --destructive \
+LOOKSALIVE_STATE=$folder timeout 300 "$program" conformance run storage/type-5 --destructive \
     --subject "iscsi://127.0.0.1:$port/$name/0" >"$folder/report" 2>&1 || true
 grep -q 'passed$' "$folder/report" || {
     ! grep -q 'libiscsi is not installed' "$folder/report" ||
