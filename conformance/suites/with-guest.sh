@@ -3,6 +3,7 @@
 # `port` + 1 and `port` + 2 of loopback, and it reaches no network.
 # shellcheck shell=sh
 
+: "${checkout:?}" "${folder:?}"
 needs qemu-system-x86_64 qemu-system-x86
 needs ssh openssh-client
 needs cpio cpio

@@ -21,8 +21,8 @@ const IGNORE_EXISTING_KEY: u32 = 1 << 3;
 const PERSIST_THROUGH_POWER_LOSS: u32 = 3 << 30;
 /// SCSI's reservation type for each of NVMe's, from 1.
 const SCSI_TYPES: [u8; 6] = [1, 3, 5, 6, 7, 8];
-/// Room for 255 registrants, which is more than the 64 nodes of a cluster.
-const REPORT_DWORDS: u32 = 4096;
+/// Room for 79 registrants, which is more than the 64 nodes of a cluster.
+const REPORT_DWORDS: u32 = 1280;
 
 pub(in super::super) fn reserve_out(
     controller: &mut impl Controller,
