@@ -130,6 +130,8 @@ unsafe impl Send for InitiatorSession {}
 
 /// After so many seconds a command is given up.
 const TIMEOUT_SECONDS: c_int = 10;
+/// `SCSI_STATUS_TIMEOUT` of the library.
+const TIMED_OUT: c_int = 0x0f00_0002;
 const READS: c_int = 1;
 const WRITES: c_int = 2;
 
@@ -208,7 +210,11 @@ impl InitiatorSession {
             }
             CStr::from_ptr(text)
         };
-        text.to_string_lossy().trim().to_owned()
+        match text.to_string_lossy().trim() {
+            // What it says when it may not reconnect.
+            text if text.contains("reconnect_if_loggedin") => "the connection is closed".to_owned(),
+            text => text.to_owned(),
+        }
     }
 
     /// Sends a command and waits for its end. It reads up to `data_in_max` bytes, or writes
@@ -274,6 +280,9 @@ impl InitiatorSession {
             let status = Box::from_raw(pending).status;
             let answer = self.library.answer(task);
             functions.scsi_free_scsi_task(task);
+            if status == TIMED_OUT {
+                return Err(Error::Silent(format!("timeout after {TIMEOUT_SECONDS} s")));
+            }
             if status > 0xff {
                 return Err(Error::Silent(format!(
                     "libiscsi says {status:#x}: {}",

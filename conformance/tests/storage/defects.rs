@@ -35,7 +35,7 @@ fn failures(array: &Array, hosts: Vec<Host>, options: &Options) -> Vec<&'static 
     let before = array.state();
     let report = validate(hosts, options);
     assert_eq!(report.verdict, Fitness::NotFit, "{report}");
-    assert!(report.to_string().lines().count() <= 48, "{report}");
+    assert!(report.to_string().lines().count() <= 40, "{report}");
     assert!(array.state() == before, "not restored: {report}");
     with_status(&report, Status::Failed)
 }

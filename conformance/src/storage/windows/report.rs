@@ -225,8 +225,15 @@ impl Validation {
         }
         let (command, host) = (&failure.command, &failure.host);
         writeln!(f, "{INDENT}sent      {command} (from {host})")?;
-        writeln!(f, "{INDENT}expected  {}", failure.expected)?;
-        writeln!(f, "{INDENT}actual    {}", failure.actual)
+        let (expected, actual) = (&failure.expected, &failure.actual);
+        // Many failures must still fit on a screen.
+        match self.count(Status::Failed) {
+            ..=2 => writeln!(
+                f,
+                "{INDENT}expected  {expected}\n{INDENT}actual    {actual}"
+            ),
+            _ => writeln!(f, "{INDENT}expected  {expected}; actual {actual}"),
+        }
     }
 }
 
@@ -246,13 +253,13 @@ impl fmt::Display for Status {
 
 impl fmt::Display for LunSummary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (product, serial, size) = (&self.product, &self.serial, self.bytes >> 20);
-        let (subjects, nodes) = (self.subjects.join(", "), self.nodes);
-        let plural = if nodes == 1 { "" } else { "s" };
-        write!(
-            f,
-            "{subjects}\n  {product}, serial {serial}, {size} MiB, {nodes} node{plural}"
-        )
+        let (subjects, product) = (self.subjects.join(", "), &self.product);
+        write!(f, "{subjects}\n  {product}, serial {}", self.serial)?;
+        if self.bytes >= 1 << 20 {
+            write!(f, ", {} MiB", self.bytes >> 20)?;
+        }
+        let plural = if self.nodes == 1 { "" } else { "s" };
+        write!(f, ", {} node{plural}", self.nodes)
     }
 }
 
@@ -270,9 +277,10 @@ impl fmt::Display for Validation {
         for what in &self.not_restored {
             writeln!(f, "NOT RESTORED: {what}")?;
         }
+        if let Some(reason) = &self.reason {
+            writeln!(f, "Stopped: {reason}")?;
+        }
         writeln!(f, "{}", self.disclaimer)?;
-        write!(f, "Windows failover clustering: {}", self.verdict)?;
-        let reason = self.reason.as_ref();
-        reason.map_or(Ok(()), |reason| write!(f, "; {reason}"))
+        write!(f, "Windows failover clustering: {}", self.verdict)
     }
 }
