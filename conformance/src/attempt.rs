@@ -8,8 +8,9 @@ use std::time::{Duration, Instant};
 use base::{Generation, Timestamp};
 
 use crate::case::{Case, Stop, Verdict};
-use crate::report::{Row, Timed};
+use crate::report::Row;
 use crate::subject::{Factory, Refusal, Simulator, Violation};
+use crate::timed::Timed;
 use crate::trial::Trial;
 use crate::words::Worded;
 
@@ -29,7 +30,8 @@ pub fn judge(case: &Case, generation: Generation, factory: &dyn Factory) -> Row 
     let rerun = slower.map(|slower| guarded(case, generation, slower.as_ref()));
     let row = Row {
         voided,
-        times: first.ended.clone().unwrap_or_default(),
+        notes: first.notes.clone(),
+        times: with_predictions(&first.times, || factory.predicts(case, generation)),
         unchecked: first.unchecked.clone(),
         ..Row::new(
             case,
@@ -43,6 +45,24 @@ pub fn judge(case: &Case, generation: Generation, factory: &dyn Factory) -> Row 
         Some(rerun) => with_rerun(row, &rerun),
         None => row,
     }
+}
+
+/// The times that a case measures on the simulator, or on one of a given shape.
+#[must_use]
+pub fn simulated_times(case: &Case, generation: Generation, on: &dyn Factory) -> Vec<Timed> {
+    guarded(case, generation, on).times
+}
+
+/// Puts the prediction beside each time that has a bound.
+fn with_predictions(times: &[Timed], predict: impl FnOnce() -> Vec<Timed>) -> Vec<Timed> {
+    let mut times = times.to_vec();
+    let has_bound = times.iter().any(|it| it.bound.is_some());
+    let predicted = has_bound.then(predict).unwrap_or_default();
+    for time in times.iter_mut().filter(|it| it.bound.is_some()) {
+        let same = predicted.iter().find(|it| it.what == time.what);
+        time.predicted_ms = same.map(|it| it.ms);
+    }
+    times
 }
 
 /// Whether a case that takes so long applies.
@@ -62,7 +82,9 @@ pub fn in_time(takes: Duration, patience: Duration) -> Result<(), Refusal> {
 
 /// One execution of a case.
 struct Attempt {
-    ended: Result<Vec<Timed>, Stop>,
+    ended: Result<(), Stop>,
+    times: Vec<Timed>,
+    notes: Vec<String>,
     violates_invariant: bool,
     /// As [`Row::unchecked`].
     unchecked: Option<Vec<String>>,
@@ -72,6 +94,8 @@ impl Attempt {
     fn stopped(stop: Stop) -> Self {
         Self {
             ended: Err(stop),
+            times: Vec::new(),
+            notes: Vec::new(),
             violates_invariant: false,
             unchecked: None,
         }
@@ -79,7 +103,7 @@ impl Attempt {
 
     fn verdict(&self) -> Verdict {
         match self.ended {
-            Ok(_) => Verdict::Passed,
+            Ok(()) => Verdict::Passed,
             Err(Stop::Failed(_)) => Verdict::Failed,
             Err(Stop::Inconclusive(_)) => Verdict::Inconclusive,
             Err(Stop::NotApplicable(_)) => Verdict::NotApplicable,
@@ -154,7 +178,7 @@ fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result
     let mut trial = Trial::new(subject.as_mut(), generation);
     let ended = (case.run)(&mut trial);
     let asserted = trial.assertions() > 0;
-    let (times, intended) = (trial.times, trial.intended);
+    let (times, notes, intended) = (trial.times, trial.notes, trial.intended);
     let ended = concluded(ended, subject.finish(), asserted);
     let mut violations = subject.violations();
     violations.retain(|it| !intended.contains(it));
@@ -162,7 +186,9 @@ fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result
     Ok(Attempt {
         unchecked: asserted.then(|| unchecked.collect()),
         violates_invariant: !violations.is_empty(),
-        ended: with_violations(ended, &violations).map(|()| times),
+        ended: with_violations(ended, &violations),
+        times,
+        notes,
     })
 }
 

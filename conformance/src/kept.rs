@@ -10,7 +10,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::case::{Case, Verdict};
 use crate::cases;
-use crate::report::{Report, Row, Timed};
+use crate::report::{Report, Row};
+use crate::timed::Timed;
 
 const FIRST_LOST: &str =
     "it passed only when rerun at a lower speed; the first result was not stored";
@@ -40,7 +41,10 @@ pub struct Kept {
     /// As [`Row::unchecked`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unchecked: Option<Vec<String>>,
-    /// What was measured on a real cluster.
+    /// As [`Row::notes`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
+    /// As [`Row::times`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub times: Vec<Timed>,
 }
@@ -56,6 +60,7 @@ impl From<&Row> for Kept {
             flaky: row.flaky,
             voided: row.voided.clone(),
             unchecked: row.unchecked.clone(),
+            notes: row.notes.clone(),
             times: row.times.clone(),
         }
     }
@@ -83,6 +88,7 @@ impl Kept {
             slower: self.slower,
             voided: self.voided.clone(),
             unchecked: self.unchecked.clone(),
+            notes: self.notes.clone(),
             times: self.times.clone(),
             ..Row::new(case, generation, verdict, why, Duration::ZERO)
         }
@@ -114,13 +120,17 @@ impl Report {
     /// # Errors
     /// When one is of a case or a generation that this suite does not have.
     pub fn of_kept(subject: &str, kept: &[Kept]) -> Result<Self, UnknownRun> {
-        let all = cases::all().into_iter().map(|it| (it.id.clone(), it));
-        let all: BTreeMap<String, Case> = all.collect();
+        let cases = cases::all();
+        let mut all: BTreeMap<String, &Case> = BTreeMap::new();
+        for case in &cases {
+            let ids = cases::former_ids(&case.id).into_iter();
+            all.extend(ids.chain([case.id.clone()]).map(|id| (id, case)));
+        }
         let mut rows: BTreeMap<_, Row> = BTreeMap::new();
         for one in kept {
             let (case, generation) = one.run()?;
             let known = all.get(&case).ok_or_else(|| UnknownRun::of(one))?;
-            let (key, row) = ((case, generation), one.row(known, generation));
+            let (key, row) = ((&known.id, generation), one.row(known, generation));
             if rows.get(&key).is_none_or(|it| it.verdict < row.verdict) {
                 rows.insert(key, row);
             }

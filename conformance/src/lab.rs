@@ -1,5 +1,7 @@
 //! The small labs that cases run in, as lab file text.
 
+mod needs;
+
 use base::{Feature, Generation};
 use std::fmt::Write;
 
@@ -18,19 +20,35 @@ pub enum Witness {
     DiskOnly,
 }
 
+impl Witness {
+    /// How messages name it.
+    #[must_use]
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::None => "no witness",
+            Self::Disk => "a disk witness",
+            Self::Share => "a share witness",
+            Self::Cloud => "a cloud witness",
+            Self::DiskOnly => "a disk that counts alone",
+        }
+    }
+}
+
 /// A lab in the making. Nodes are `n1`, `n2`, …; the network is `lan`.
 #[derive(Debug, Clone)]
 pub struct Lab {
     nodes: u8,
     witness: Witness,
-    networks: Vec<&'static str>,
+    networks: usize,
+    /// Absent where only a cluster of exactly this shape will do.
+    needs: Option<needs::Needs>,
     dynamic: bool,
-    heartbeat: Option<&'static str>,
+    heartbeat: Option<String>,
     groups: Vec<(String, String)>,
     disks: Vec<&'static str>,
     enforced_anti_affinity: bool,
     /// Nodes without a configured vote.
-    voteless: Vec<&'static str>,
+    voteless: Vec<String>,
     /// Further words of the cluster's `quorum`, each as the lab file has it.
     quorum: Vec<&'static str>,
     two_sites: bool,
@@ -46,13 +64,14 @@ pub struct Lab {
 }
 
 impl Lab {
-    /// A cluster of this many nodes without a witness, votes fixed.
+    /// A cluster of exactly this many nodes without a witness, votes fixed.
     #[must_use]
     pub fn of(nodes: u8) -> Self {
         Self {
             nodes,
             witness: Witness::None,
-            networks: vec!["lan"],
+            networks: 1,
+            needs: None,
             dynamic: false,
             heartbeat: None,
             groups: Vec::new(),
@@ -80,7 +99,7 @@ impl Lab {
     /// With a second network, `heart`, for cluster traffic only.
     #[must_use]
     pub fn second_network(mut self) -> Self {
-        self.networks.push("heart");
+        self.networks = 2;
         self
     }
 
@@ -108,14 +127,14 @@ impl Lab {
     /// Heartbeat on one subnet, as the lab file words it: `{ every: 2s, missed: 4 }`.
     #[must_use]
     pub fn heartbeat(mut self, same_subnet: &'static str) -> Self {
-        self.heartbeat = Some(same_subnet);
+        self.heartbeat = Some(same_subnet.to_owned());
         self
     }
 
     /// This node has no configured vote.
     #[must_use]
     pub fn voteless(mut self, node: &'static str) -> Self {
-        self.voteless.push(node);
+        self.voteless.push(node.to_owned());
         self
     }
 
@@ -232,6 +251,11 @@ impl Lab {
             .collect()
     }
 
+    /// Its nodes and witness, for messages.
+    pub(crate) fn summary(&self) -> String {
+        format!("{} nodes and {}", self.nodes, self.witness.label())
+    }
+
     /// The names of the groups.
     pub fn group_names(&self) -> impl Iterator<Item = &str> {
         self.groups.iter().map(|(name, _)| name.as_str())
@@ -280,7 +304,13 @@ impl Lab {
 
     fn write_network(&self, text: &mut String) -> std::fmt::Result {
         text.push_str("networks:\n");
-        for (index, network) in self.networks.iter().enumerate() {
+        let name = |index| match index {
+            0 => "lan".to_owned(),
+            1 => "heart".to_owned(),
+            _ => format!("heart{index}"),
+        };
+        let mut networks: Vec<String> = (0..self.networks).map(name).collect();
+        for (index, network) in networks.iter().enumerate() {
             let role = if index == 0 {
                 "cluster-and-client"
             } else {
@@ -292,14 +322,13 @@ impl Lab {
                 "  {network}: {{ subnet: 10.10.{third}.0/24, role: {role} }}"
             )?;
         }
-        let mut networks = self.networks.clone();
         if self.restricted {
             writeln!(text, "  aside: {{ subnet: 10.10.9.0/24, role: none }}")?;
-            networks.push("aside");
+            networks.push("aside".to_owned());
         }
         text.push_str("nodes:\n");
         for name in self.names() {
-            let votes = if self.voteless.contains(&name.as_str()) {
+            let votes = if self.voteless.contains(&name) {
                 ", votes: 0"
             } else {
                 ""
@@ -318,7 +347,7 @@ impl Lab {
             )?;
         }
         if self.controller {
-            writeln!(text, "  dc: {{ networks: [{}] }}", self.networks[0])?;
+            text.push_str("  dc: { networks: [lan] }\n");
         }
         self.write_domain(text)
     }
@@ -393,7 +422,7 @@ impl Lab {
         if !quorum.is_empty() {
             writeln!(text, "  quorum: {{ {} }}", quorum.join(", "))?;
         }
-        if let Some(heartbeat) = self.heartbeat {
+        if let Some(heartbeat) = &self.heartbeat {
             writeln!(text, "  heartbeat: {{ same-subnet: {heartbeat} }}")?;
         }
         if self.enforced_anti_affinity {

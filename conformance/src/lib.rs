@@ -16,17 +16,19 @@ mod observation;
 mod reference;
 mod register;
 mod report;
+mod shape;
 pub mod storage;
 mod subject;
 mod suite;
 mod table;
+mod timed;
 mod trial;
 mod words;
 
 #[cfg(test)]
 mod tests;
 
-pub use attempt::{in_time, judge};
+pub use attempt::{in_time, judge, simulated_times};
 pub use case::{Case, Mark, Source, Stop, Verdict};
 pub use cases::all as all_cases;
 pub use kept::{Kept, UnknownRun};
@@ -37,13 +39,16 @@ pub use observation::{
 };
 pub use reference::{Answer, Fact, Reference};
 pub use register::{Clause, Register, Scope, Status};
-pub use report::{Report, Row, Timed};
+pub use report::{Report, Row};
+pub use shape::{Corosync, Shape};
 pub use subject::{
-    Check, Database, Factory, Health, Of, Refusal, Simulator, Staged, Subject, Told, Violation,
+    Check, Database, Factory, Health, Of, Refusal, Shaped, Simulator, Staged, Subject, Told,
+    Violation,
 };
 pub use suite::{Heard, Listed, Selection, list, run_silently, run_with_progress};
 pub use table::{Line, Outcome, Table};
-pub use trial::Trial;
+pub use timed::{Bound, Timed};
+pub use trial::{Stopwatch, Trial};
 pub use words::Worded;
 
 /// The register of clauses as text.

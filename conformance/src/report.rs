@@ -2,8 +2,9 @@
 
 use crate::case::{Case, Mark, Verdict};
 use crate::subject::invariants;
+use crate::timed::Timed;
 use base::Generation;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
@@ -40,34 +41,15 @@ pub struct Row {
     /// Left out of JSON, which has them once for the report.
     #[serde(skip)]
     pub unchecked: Option<Vec<String>>,
-    /// What was measured on a real cluster.
+    /// Remarks that are no verdict, such as a tuned setting.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
+    /// What was measured.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub times: Vec<Timed>,
     /// Wall time; left out of JSON, which is equal for equal runs.
     #[serde(skip)]
     pub took: Duration,
-}
-
-/// How long after a fault or an order something came true.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Timed {
-    /// What came true.
-    pub what: String,
-    /// After how long.
-    pub ms: u64,
-    /// How much sooner or later it may have been.
-    pub error_ms: u64,
-}
-
-impl Timed {
-    pub(crate) fn between(what: &str, (least, most): (Duration, Duration)) -> Self {
-        let half = |time: Duration| u64::try_from(time.as_millis().div_ceil(2)).unwrap_or(u64::MAX);
-        Self {
-            what: what.to_owned(),
-            ms: half(least + most),
-            error_ms: half(most.saturating_sub(least)),
-        }
-    }
 }
 
 impl Row {
@@ -90,6 +72,7 @@ impl Row {
             flaky: false,
             voided: Vec::new(),
             unchecked: None,
+            notes: Vec::new(),
             times: Vec::new(),
             took,
         }
@@ -174,6 +157,9 @@ impl Report {
     /// What the verdicts alone do not say.
     fn write_notes(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for row in &self.cases {
+            if !row.notes.is_empty() {
+                writeln!(f, "note: {}\n    {}", row.case, row.notes.join("\n    "))?;
+            }
             for why in &row.voided {
                 writeln!(f, "repeated after a void attempt: {}\n    {why}", row.case)?;
             }
@@ -266,10 +252,9 @@ impl fmt::Display for Report {
             writeln!(f, "not applicable: {count} cases\n    {why}")?;
         }
         for row in self.cases.iter().filter(|row| !row.times.is_empty()) {
-            writeln!(f, "measured: {}", row.case)?;
-            for Timed { what, ms, error_ms } in &row.times {
-                writeln!(f, "    {what} after {ms} ms ± {error_ms} ms")?;
-            }
+            let generation = row.generation.as_deref().unwrap_or_default();
+            writeln!(f, "measured: {} {generation}", row.case)?;
+            row.times.iter().try_for_each(|it| writeln!(f, "{it}"))?;
         }
         self.write_notes(f)?;
         let mut components: Vec<&str> = self.cases.iter().map(Row::component).collect();

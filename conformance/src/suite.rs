@@ -31,7 +31,10 @@ pub type Heard = Arc<dyn Fn(&Row) + Send + Sync>;
 impl Selection {
     fn takes(&self, case: &Case, generation: Generation) -> bool {
         let named = |filter: &String| {
-            case.id.contains(filter.as_str()) || case.clauses.contains(&filter.as_str())
+            let has = |id: &String| id.contains(filter.as_str());
+            has(&case.id)
+                || cases::former_ids(&case.id).iter().any(has)
+                || case.clauses.contains(&filter.as_str())
         };
         self.filter.as_ref().is_none_or(named)
             && self.generation.is_none_or(|wanted| wanted == generation)

@@ -1,21 +1,22 @@
 //! One run of one case: the subject with the words that cases are written in.
 
 mod directory;
+mod forming;
 mod invariants;
+mod timing;
 mod view;
 
 use crate::case::Stop;
-use crate::lab::Lab;
 use crate::observation::{Event, Frame, Observation, Service, Sign};
-use crate::report::Timed;
+use crate::shape::Shape;
 use crate::subject::{Check, Database, Health, Of, Subject, Told, Violation};
+use crate::timed::Timed;
 use crate::words::Worded;
 use base::{Generation, Notice, ResourceId};
 use std::time::Duration;
 use view::{View, brief};
 
-/// How long a healthy lab may take to form; generous, because nothing is asserted about it.
-const FORM_BOUND: Duration = Duration::from_secs(300);
+pub use timing::Stopwatch;
 
 /// How long a fault may take to be seen where time is real.
 const TAKES_EFFECT: Duration = Duration::from_secs(10);
@@ -29,6 +30,10 @@ pub struct Trial<'a> {
     /// Walks through every step whatever is seen, to check the words that a case uses.
     rehearsing: bool,
     view: View,
+    shape: Option<Shape>,
+    nodes: Vec<String>,
+    /// Remarks for the report.
+    pub(crate) notes: Vec<String>,
     /// How long the subject took for what was asserted to come.
     pub(crate) times: Vec<Timed>,
     /// Violations that the case has asserted.
@@ -47,6 +52,9 @@ impl<'a> Trial<'a> {
     /// A run that has not begun.
     pub fn new(subject: &'a mut dyn Subject, generation: Generation) -> Self {
         Self {
+            shape: subject.shape(),
+            nodes: Vec::new(),
+            notes: Vec::new(),
             subject,
             generation,
             assertions: 0,
@@ -98,29 +106,6 @@ impl<'a> Trial<'a> {
     #[must_use]
     pub fn assertions(&self) -> u32 {
         self.assertions
-    }
-
-    /// Forms the lab and waits until all nodes are members and all groups are online.
-    ///
-    /// # Errors
-    /// Inconclusive when the healthy lab does not come up.
-    pub fn form(&mut self, lab: &Lab) -> Result<(), Stop> {
-        self.view.restart();
-        self.subject.adopt(&lab.text(self.generation))?;
-        let names = lab.names();
-        self.needs(FORM_BOUND, "the healthy lab comes up", |seen| {
-            seen.all_up(names.iter().map(String::as_str))
-                && lab.group_names().all(|group| seen.online(group))
-        })
-    }
-
-    /// Forms the lab and returns at once, for cases about the forming itself.
-    ///
-    /// # Errors
-    /// When the subject cannot have this lab.
-    pub fn start(&mut self, lab: &Lab) -> Result<(), Stop> {
-        self.view.restart();
-        Ok(self.subject.form(&lab.text(self.generation))?)
     }
 
     /// Begins a fault in the lab file's words.
@@ -376,6 +361,11 @@ impl<'a> Trial<'a> {
         self.check(&text, fits)
     }
 
+    /// A wait, lengthened for a cluster that is tuned to miss nodes late.
+    fn lengthened(&self, bound: Duration) -> Duration {
+        bound + self.shape.as_ref().map(Shape::slack).unwrap_or_default()
+    }
+
     /// Asserts that something becomes true before the bound.
     ///
     /// # Errors
@@ -386,6 +376,7 @@ impl<'a> Trial<'a> {
         what: &str,
         mut until: impl FnMut(&Observation) -> bool,
     ) -> Result<(), Stop> {
+        let bound = self.lengthened(bound);
         let held = self
             .subject
             .wait(bound, &mut |seen| until(self.view.of(seen)));
@@ -420,6 +411,7 @@ impl<'a> Trial<'a> {
         what: &str,
         mut until: impl FnMut(&Observation) -> bool,
     ) -> Result<(), Stop> {
+        let bound = self.lengthened(bound);
         if self.subject.wait(bound, &mut until) || self.rehearsing {
             return Ok(());
         }

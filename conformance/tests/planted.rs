@@ -330,8 +330,8 @@ fn votes_that_are_not_counted_so_are_noticed() {
     turns(
         Wrong::Shown(one_more),
         &[
-            "dynamic-quorum/votes-of-",
-            "quorum-arithmetic/node-majority-3-survives",
+            "quorum/votes-follow-from-the-configuration",
+            "quorum-arithmetic/node-majority-survives",
         ],
     );
 }

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use base::Generation;
-use conformance::{Case, Factory, Refusal, Subject};
+use conformance::{Case, Factory, Refusal, Shaped, Subject, Timed, simulated_times};
 use file::RealCluster;
 
 use crate::cluster::Cluster;
@@ -63,6 +63,14 @@ impl Factory for Remote {
         self.survey
             .rehearse(case, generation, self.patience)
             .map(drop)
+    }
+
+    /// The simulator models Windows, and is given one subnet for each network.
+    fn predicts(&self, case: &Case, generation: Generation) -> Vec<Timed> {
+        match self.survey.shape() {
+            shape if shape.is_pacemaker || shape.is_routed => Vec::new(),
+            shape => simulated_times(case, generation, &Shaped(shape)),
+        }
     }
 
     /// The node was let in again, and its losses are forgotten.

@@ -17,6 +17,7 @@ mod look;
 mod pacemaker;
 mod rehearsal;
 mod script;
+mod shape;
 mod sight;
 mod subject;
 mod survey;

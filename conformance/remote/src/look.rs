@@ -1,5 +1,7 @@
 //! What one node tells, in the cluster's own names.
 
+use std::collections::BTreeMap;
+
 use serde::Deserialize;
 
 /// The last record of the System log, and that of the cluster's operational log.
@@ -16,6 +18,12 @@ pub(crate) struct Setup {
     pub(crate) witness: String,
     /// Whether votes follow the membership.
     pub(crate) dynamic: bool,
+    /// The configured votes, by node; one where it is not listed.
+    #[serde(default)]
+    pub(crate) votes: BTreeMap<String, u32>,
+    /// Settings that decide quorum and timing, by the cluster's own names for them.
+    #[serde(default)]
+    pub(crate) settings: BTreeMap<String, u32>,
     pub(crate) records: Records,
     /// Whether rules of a firewall would act on this node.
     pub(crate) firewall: bool,

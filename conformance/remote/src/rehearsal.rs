@@ -6,12 +6,13 @@ use std::time::Duration;
 
 use base::{Generation, PaxosTag};
 use conformance::{
-    Case, Factory, Health, Observation, Of, Refusal, Simulator, Stop, Subject, Told, Trial, in_time,
+    Case, Factory, Health, Observation, Of, Refusal, Shape, Shaped, Stop, Subject, Told, Trial,
+    Verdict, in_time, judge,
 };
 use file::ClusterKind;
 
 use crate::deed::Deed;
-use crate::script::{FORMS_NONE, Script, UNSCRIPTED, same};
+use crate::script::{FORMS_NONE, Script, UNSCRIPTED};
 use crate::survey::Survey;
 use crate::undo::in_order;
 use crate::{dialect, unfit};
@@ -29,13 +30,19 @@ impl Survey {
         generation: Generation,
         patience: Duration,
     ) -> Result<Vec<String>, Refusal> {
-        same("release", generation, self.generation)?;
+        if generation != self.generation {
+            let own = self.generation;
+            return Err(unfit(format!(
+                "release: the case has {generation}, the cluster {own}"
+            )));
+        }
         let mut rehearsal = Rehearsal::new(self)?;
         let ended = (case.run)(&mut Trial::new(&mut rehearsal, generation));
         match ended {
             Err(Stop::NotApplicable(why)) => return Err(unfit(why)),
-            Ok(()) if !rehearsal.veil.seen.overheard.get() => {}
-            _ => return Err(unfit(INSIDE)),
+            _ if rehearsal.veil.seen.overheard.get() => return Err(unfit(INSIDE)),
+            Err(_) => return Err(unfit(self.why_it_fails(case))),
+            Ok(()) => {}
         }
         // It would judge where groups begin, which we have chosen.
         if rehearsal.steps == 0 && !rehearsal.veil.seen.groups.is_empty() {
@@ -47,6 +54,14 @@ impl Survey {
         )?;
         rehearsal.finish()?;
         Ok(rehearsal.commands)
+    }
+
+    /// Why a case failed its rehearsal: for what was hidden from it, or for the cluster's shape.
+    fn why_it_fails(&self, case: &Case) -> &'static str {
+        match judge(case, self.generation, &Shaped(self.shape())).verdict {
+            Verdict::Passed => INSIDE,
+            _ => "it does not hold in the simulator with this cluster's shape and settings",
+        }
     }
 }
 
@@ -64,7 +79,7 @@ impl Rehearsal {
     fn new(survey: &Survey) -> Result<Self, Refusal> {
         let has_logs = survey.file.kind == ClusterKind::Windows;
         Ok(Self {
-            simulator: Simulator.make()?,
+            simulator: Shaped(survey.shape()).make()?,
             script: Script::new(Arc::new(survey.clone())),
             veil: Veil {
                 has_logs,
@@ -117,8 +132,11 @@ impl Subject for Rehearsal {
         let deeds = self.script.adopt(lab)?;
         self.note(&deeds)?;
         self.veil.seen.events.clear();
-        self.veil.other_votes = self.script.other_votes;
         self.simulator.form(lab)
+    }
+
+    fn shape(&self) -> Option<Shape> {
+        self.simulator.shape()
     }
 
     fn finish(&mut self) -> Result<(), Refusal> {
@@ -145,6 +163,14 @@ impl Subject for Rehearsal {
     fn property(&mut self, through: Option<&str>, of: &Of, name: &str) -> Result<Told, Refusal> {
         self.step(|script, _| Ok(vec![script.read(of, name)?]))?;
         self.simulator.property(through, of, name)
+    }
+
+    /// On Pacemaker a case takes its settings from the shape, and sends nothing for them.
+    fn setting(&mut self, of: &Of, name: &str) -> Result<Told, Refusal> {
+        match self.script.survey.file.kind {
+            ClusterKind::Windows => self.property(None, of, name),
+            ClusterKind::Pacemaker => self.simulator.setting(of, name),
+        }
     }
 
     fn health(&mut self, _resource: &str, _health: Health) -> Result<(), Refusal> {
@@ -174,7 +200,6 @@ impl Subject for Rehearsal {
 struct Veil {
     seen: Observation,
     has_logs: bool,
-    other_votes: bool,
     tags: u64,
 }
 
@@ -197,9 +222,6 @@ impl Veil {
             (node.tag, node.cluster_state, node.has_witness_hive) = (wrong_tag(), None, true);
             (node.log, node.registry) = Default::default();
             node.votes = node.votes.filter(|it| it.held);
-            if let Some(votes) = node.votes.as_mut().filter(|_| self.other_votes) {
-                (votes.have, votes.needed, votes.total) = (0, 0, 0);
-            }
         }
         if let Some(witness) = &mut seen.witness {
             witness.tag = wrong_tag();

@@ -53,7 +53,11 @@ impl Sight {
         let of = |alias: &str| looks.get(alias)?.as_ref().ok();
         let (survey, silent) = (Arc::clone(&self.survey), Look::default());
         self.programs.clear();
-        for (id, (name, member)) in (1..=u8::MAX).map_while(NodeId::new).zip(survey.named()) {
+        for (place, (name, member)) in (1..=u8::MAX).map_while(NodeId::new).zip(survey.named()) {
+            let own = survey.look.nodes.iter().find(|it| it.name == member.name);
+            let id = own
+                .and_then(|it| NodeId::new(it.id.try_into().ok()?))
+                .unwrap_or(place);
             let look = of(&member.alias).unwrap_or(&silent);
             self.programs
                 .extend(look.programs.iter().map(|it| (name.clone(), it.clone())));

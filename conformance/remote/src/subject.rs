@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use conformance::{Health, Observation, Of, Refusal, Subject, Told};
+use conformance::{Health, Observation, Of, Refusal, Shape, Subject, Told};
 
 use crate::cluster::Looks;
 use crate::deed::{Deed, Turn};
@@ -38,6 +38,8 @@ pub(crate) struct Real {
     looked: Span,
     /// Nothing was done since the last look.
     is_fresh: bool,
+    /// A time is being measured that the case judges.
+    is_timed: bool,
     /// When the last look began that did not show what was waited for.
     unmet: Duration,
     /// Nodes that have a reason not to answer.
@@ -56,6 +58,7 @@ impl Real {
             done: Span::default(),
             looked: Span::default(),
             is_fresh: false,
+            is_timed: false,
             unmet: Duration::ZERO,
             excused: BTreeSet::new(),
             doubt: None,
@@ -127,6 +130,9 @@ impl Real {
     /// Nodes get as much time for themselves as they spend on answers, and more while nothing is
     /// done to them: what comes after a minute need not be timed to a tenth of a second.
     fn rest(&self) -> Duration {
+        if self.is_timed {
+            return REST;
+        }
         let took = self.looked.1.saturating_sub(self.looked.0);
         let calm = self.looked.1.saturating_sub(self.done.1);
         (took.max(calm / 10) / self.script.survey.file.speed).clamp(REST, REST * 10)
@@ -165,6 +171,10 @@ impl Subject for Real {
         *self = Self::new(Arc::clone(&self.shared), Arc::new(survey));
         let deeds = self.script.adopt(lab)?;
         self.demand(&deeds)
+    }
+
+    fn shape(&self) -> Option<Shape> {
+        Some(self.script.survey.shape())
     }
 
     fn finish(&mut self) -> Result<(), Refusal> {
@@ -232,6 +242,17 @@ impl Subject for Real {
             self.look();
         }
         &self.sight.seen
+    }
+
+    fn wait_closely(
+        &mut self,
+        bound: Duration,
+        until: &mut dyn FnMut(&Observation) -> bool,
+    ) -> bool {
+        self.is_timed = true;
+        let held = self.wait(bound, until);
+        self.is_timed = false;
+        held
     }
 
     fn wait(&mut self, bound: Duration, until: &mut dyn FnMut(&Observation) -> bool) -> bool {

@@ -20,6 +20,8 @@ use crate::sight::Sight;
 use crate::survey::{Finding, Survey};
 use crate::undo::in_order;
 
+mod shapes;
+
 const HOUR: Duration = Duration::from_secs(3600);
 const ALL: [May; 6] = [
     May::OwnGroups,
@@ -108,7 +110,6 @@ fn without_may_no_case_sends_anything_but_reads() {
 fn a_case_is_not_begun_when_a_later_step_is_not_allowed() {
     let why = |may| why_not(&two_nodes(&[May::OwnGroups, may]), &two_owners());
     assert_eq!(why(May::Settings), "it needs `partition` in `may`");
-    assert!(why(May::Partition).contains("another DynamicQuorum"));
 }
 
 #[test]
@@ -139,7 +140,7 @@ fn a_case_that_would_pass_by_being_blind_does_not_apply() {
     ];
     for holds in blind {
         let run = move |trial: &mut Trial<'_>| -> Result<(), Stop> {
-            trial.form(&Lab::of(2))?;
+            trial.form(&Lab::at_least(2))?;
             let holds = holds(trial);
             trial.check("it holds", holds)
         };

@@ -1,15 +1,12 @@
 //! What administrators do to quorum and nodes: force it, prevent it, change its model, stop and
 //! evict nodes.
 
-use super::{EVENTUALLY, SAMPLE, SINCE_2008, secs, stop_all};
+use super::{EVENTUALLY, SAMPLE, SINCE_2008, SINCE_2012, SINCE_2012R2, SINCE_2016, secs, stop_all};
 use crate::case::{Case, Mark};
 use crate::lab::{Lab, Witness};
 use crate::observation::Observation;
 use crate::subject::{Of, Told};
 use base::{Generation, HaltReason, Notice};
-
-/// Generations with dynamic quorum and a witness vote that follows it.
-const DYNAMIC: &[Generation] = &[Generation::V2012R2, Generation::V2016, Generation::V2022];
 
 pub(super) fn cases() -> Vec<Case> {
     vec![
@@ -104,7 +101,7 @@ fn the_other_side_gives_way_to_the_forced_one() -> Case {
         title: "A side with votes that meets a forced one ends with event 5396 and joins it".into(),
         clauses: &["QRM-11", "MM-11"],
         source: &[("4.1", Mark::Stated), ("4.3", Mark::Stated)],
-        generations: &[Generation::V2012, Generation::V2016, Generation::V2022],
+        generations: SINCE_2012,
         run: Box::new(|trial| {
             trial.form(&Lab::of(3).program(""))?;
             trial.fault("{ partition: { between: [[n1, n2], n3] }, for: 6m }")?;
@@ -133,7 +130,7 @@ fn a_node_that_only_joins_never_forms() -> Case {
             .into(),
         clauses: &["MM-10"],
         source: &[("4.3", Mark::Stated)],
-        generations: &[Generation::V2012, Generation::V2016, Generation::V2022],
+        generations: SINCE_2012,
         run: Box::new(|trial| {
             trial.form(&Lab::of(3).program(""))?;
             stop_all(trial)?;
@@ -160,7 +157,7 @@ fn a_node_says_that_it_needs_prevent_quorum() -> Case {
         title: "A node whose NeedsPreventQuorum is 1 is started so that it only joins".into(),
         clauses: &["MM-10"],
         source: &[("4.3", Mark::Stated)],
-        generations: &[Generation::V2012, Generation::V2016, Generation::V2022],
+        generations: SINCE_2012,
         run: Box::new(|trial| {
             trial.form(&Lab::of(3).program(""))?;
             trial.act("{ do: stop, node: [n2, n3] }")?;
@@ -193,7 +190,7 @@ fn the_last_voter_hands_its_vote_over() -> Case {
             .into(),
         clauses: &["QRM-1"],
         source: &[("4.2", Mark::Stated)],
-        generations: DYNAMIC,
+        generations: SINCE_2012R2,
         run: Box::new(|trial| {
             for node in ["n1", "n2"] {
                 trial.form(&Lab::of(2).dynamic().program(""))?;
@@ -221,7 +218,7 @@ fn an_even_cluster_silences_the_node_it_is_told_to() -> Case {
             .into(),
         clauses: &["QRM-1"],
         source: &[("4.2", Mark::Stated)],
-        generations: DYNAMIC,
+        generations: SINCE_2012R2,
         run: Box::new(|trial| {
             trial.form(&Lab::of(4).dynamic().program(""))?;
             let set = "do: set, property: LowerQuorumPriorityNodeID";
@@ -322,7 +319,7 @@ fn an_added_node_costs_no_quorum_before_it_joins() -> Case {
             .into(),
         clauses: &["MM-13", "QRM-1"],
         source: &[("4.2", Mark::Stated)],
-        generations: DYNAMIC,
+        generations: SINCE_2012R2,
         run: Box::new(|trial| {
             trial.form(&Lab::of(3).dynamic().program(""))?;
             trial.act("{ do: evict, node: n3 }")?;
@@ -379,7 +376,7 @@ fn a_cloud_witness_decides_an_even_split() -> Case {
             .into(),
         clauses: &["QRM-1"],
         source: &[("4.1", Mark::Stated)],
-        generations: &[Generation::V2016, Generation::V2019, Generation::V2022],
+        generations: SINCE_2016,
         run: Box::new(|trial| {
             trial.form(&Lab::of(2).witness(Witness::Cloud).program(""))?;
             trial.within(secs(60), "three votes count", |seen| counted(seen, 3, 3))?;
@@ -404,7 +401,7 @@ fn a_slow_member_holds_updates_up_only_in_mode_0() -> Case {
             .into(),
         clauses: &["GUM-3"],
         source: &[("6.2", Mark::Stated)],
-        generations: DYNAMIC,
+        generations: SINCE_2012R2,
         run: Box::new(|trial| {
             for mode in 0..3 {
                 trial.form(&Lab::of(3).program(""))?;

@@ -1,12 +1,12 @@
 //! Damage to the contents of a disk: LooksAlive does not look there, IsAlive does.
 
 use super::domain::ONLY_2003;
-use super::{EVENTUALLY, SAMPLE, secs};
+use super::{ALL, EVENTUALLY, SAMPLE, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
 use crate::observation::{Observation, Sign};
 use crate::trial::Trial;
-use base::{Generation, Notice, ResourceId, ResourceState};
+use base::{Notice, ResourceId, ResourceState};
 
 pub(super) fn cases() -> Vec<Case> {
     vec![
@@ -88,7 +88,7 @@ fn a_corrupt_root_is_found_by_is_alive_alone() -> Case {
             .into(),
         clauses: &["DISK-1", "DISK-3"],
         source: &[("2", Mark::Excerpt)],
-        generations: &[Generation::V2003, Generation::V2008, Generation::V2022],
+        generations: ALL,
         run: Box::new(|trial| {
             trial.form(&lab(""))?;
             found_by_is_alive(trial, DISK, "{ lun: san/spare, do: corrupt-root }")?;

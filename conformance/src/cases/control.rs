@@ -1,13 +1,14 @@
 //! Policies of resource control: who waits for whom, what keeps a group offline, what lasts.
 
 use super::{
-    EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, SINCE_2012, break_once, enters, fails_over, secs,
+    EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, SINCE_2012, SINCE_2016, break_once, enters,
+    fails_over, secs,
 };
 use crate::case::{Case, Mark};
 use crate::lab::Lab;
 use crate::observation::Observation;
 use crate::subject::Of;
-use base::{Generation, Notice, ResourceState};
+use base::{Notice, ResourceState};
 
 pub(super) fn cases() -> Vec<Case> {
     vec![
@@ -24,8 +25,6 @@ pub(super) fn cases() -> Vec<Case> {
         events_reach_every_members_log(),
     ]
 }
-
-const SINCE_2016: &[Generation] = &[Generation::V2016, Generation::V2019, Generation::V2022];
 
 const DEMO: &str = "type: generic-application, command: sleep 86400";
 
@@ -114,7 +113,11 @@ fn a_group_waits_no_longer_than_the_dependency_timeout() -> Case {
 /// Two groups that avoid each other, on two nodes.
 fn foes() -> Lab {
     let foe = format!("{{ anti-affinity: foes, resources: {{ it: {{ {DEMO} }} }} }}");
-    Lab::of(2).dynamic().group("one", &foe).group("two", &foe)
+    Lab::of(2)
+        .or_nodes(2..=2)
+        .dynamic()
+        .group("one", &foe)
+        .group("two", &foe)
 }
 
 fn groups_that_avoid_each_other_share_the_last_node() -> Case {
@@ -126,6 +129,8 @@ fn groups_that_avoid_each_other_share_the_last_node() -> Case {
         generations: SAMPLE,
         run: Box::new(|trial| {
             trial.form(&foes().witness(crate::lab::Witness::Disk))?;
+            let enforced = trial.setting(&Of::Cluster, "ClusterEnforcedAntiAffinity")?;
+            trial.requires("ClusterEnforcedAntiAffinity 0", enforced != Some(1))?;
             let owners = (trial.owner("one")?, trial.owner("two")?);
             trial.check("they start apart", owners.0 != owners.1)?;
             trial.power_off(&[owners.1])?;
@@ -205,7 +210,7 @@ fn a_drain_that_cannot_be_completed_fails() -> Case {
         source: &[("1.3", Mark::Stated), ("9", Mark::Stated)],
         generations: SINCE_2016,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(2).program_in_group("owners: { possible: [n1] },", ""))?;
+            trial.form(&Lab::at_least(2).program_in_group("owners: { possible: [n1] },", ""))?;
             let mark = trial.mark();
             trial.act("{ do: drain, node: n1 }")?;
             trial.run(secs(30));

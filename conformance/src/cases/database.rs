@@ -1,6 +1,6 @@
 //! The cluster database behind its updates: what a node keeps, what it survives, what ends it.
 
-use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, has_stopped, secs};
+use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, SINCE_2008R2, has_stopped, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::{Lab, Witness};
 use crate::observation::{Observation, WitnessState};
@@ -28,7 +28,6 @@ pub(super) fn cases() -> Vec<Case> {
 
 /// A property that nothing in these labs depends on; 2008 R2 and later have it.
 const DELAY: &str = "property: ClusterGroupWaitDelay";
-const SINCE_2008R2: &[Generation] = &[Generation::V2008R2, Generation::V2016, Generation::V2022];
 
 fn change(trial: &mut Trial<'_>, seconds: u32) -> Result<(), Stop> {
     let told = trial.answer(format!("{{ do: set, {DELAY}, value: {seconds} }}"))?;
@@ -47,14 +46,14 @@ fn an_answered_change_survives_the_loss_of_all_power() -> Case {
         source: &[("4.3", Mark::Stated)],
         generations: SINCE_2008R2,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(3))?;
+            trial.form(&Lab::of(3).or_nodes(2..))?;
             for seconds in [7, 8, 9] {
                 change(trial, seconds)?;
             }
             trial.fault("{ node: all, do: power-off, for: 30s }")?;
             trial.run(secs(31));
             trial.needs(EVENTUALLY * 2, "all nodes are members again", |seen| {
-                seen.all_up(["n1", "n2", "n3"])
+                seen.nodes.keys().all(|node| seen.up(node))
             })?;
             is_changed(trial, 9)
         }),
@@ -69,14 +68,10 @@ fn an_answered_change_is_on_every_member() -> Case {
         source: &[("6.2", Mark::Secondary)],
         generations: SINCE_2008R2,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(4))?;
+            trial.form(&Lab::of(4).or_nodes(2..))?;
             change(trial, 17)?;
-            for node in ["n1", "n2", "n3", "n4"] {
-                let told = trial.property(Some(node), &Of::Cluster, "ClusterGroupWaitDelay")?;
-                let expected = Told::Value("17".into());
-                trial.equal(&format!("the answer of {node}"), told, expected)?;
-            }
-            Ok(())
+            let (nodes, delay) = (trial.nodes(), (&Of::Cluster, "ClusterGroupWaitDelay"));
+            super::all_answer(trial, &nodes, delay, "17")
         }),
     }
 }

@@ -29,7 +29,7 @@ fn chain() -> Lab {
         program(", depends: low"),
         program(", depends: mid"),
     );
-    Lab::of(2).group(
+    Lab::at_least(2).group(
         "app",
         &format!("{{ resources: {{ low: {low}, mid: {mid}, top: {top} }} }}"),
     )
@@ -171,7 +171,7 @@ fn one_provider_of_an_or_list_is_enough() -> Case {
             let either = format!("{{ {program}, depends: left or right }}");
             let resources =
                 format!("{{ left: {{ {program} }}, right: {{ {program} }}, either: {either} }}");
-            trial.form(&Lab::of(2).group("app", &format!("{{ resources: {resources} }}")))?;
+            trial.form(&Lab::at_least(2).group("app", &format!("{{ resources: {resources} }}")))?;
             trial.act("{ do: offline, resource: app/left }")?;
             trial.needs(secs(60), "left is offline", |seen| {
                 seen.state("app/left") == Offline

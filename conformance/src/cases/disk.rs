@@ -1,6 +1,6 @@
 //! Clustered disks: who holds the reservation, and what its loss means.
 
-use super::{EVENTUALLY, SAMPLE, SINCE_2008, secs};
+use super::{ALL, EVENTUALLY, SAMPLE, SINCE_2008, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
 use crate::observation::Observation;
@@ -111,7 +111,7 @@ fn a_corrupt_volume_is_checked_before_it_is_mounted() -> Case {
             .into(),
         clauses: &["DISK-1"],
         source: &[("2.1", Mark::Stated), ("9", Mark::Stated)],
-        generations: &[Generation::V2003, Generation::V2008, Generation::V2022],
+        generations: ALL,
         run: Box::new(|trial| {
             trial.form(&Lab::of(2).file_group())?;
             let first = mounts_corrupt(trial)?;
@@ -159,7 +159,7 @@ fn disk_run_chkdsk_decides_about_a_corrupt_volume() -> Case {
             .into(),
         clauses: &["DISK-1"],
         source: &[("2.1", Mark::Stated)],
-        generations: &[Generation::V2008, Generation::V2012R2, Generation::V2022],
+        generations: SAMPLE,
         run: Box::new(|trial| {
             let expected = [(4, ResourceState::Online), (5, ResourceState::Failed)];
             for (value, state) in expected {

@@ -31,7 +31,7 @@ fn a_paused_node_takes_no_groups() -> Case {
         generations: SINCE_2008,
         run: Box::new(|trial| {
             let owners = "owners: { preferred: [n1, n2, n3] },";
-            trial.form(&Lab::of(3).program_in_group(owners, "restart: { limit: 0 }"))?;
+            trial.form(&Lab::at_least(3).program_in_group(owners, "restart: { limit: 0 }"))?;
             trial.act("{ do: pause, node: n2 }")?;
             trial.needs(secs(30), "n2 is paused", |seen| {
                 node(seen, "n2") == Some(NodeState::Paused)
@@ -63,7 +63,7 @@ fn a_drained_node_says_so() -> Case {
         generations: SINCE_2012,
         run: Box::new(|trial| {
             let owners = "owners: { preferred: [n1, n2] },";
-            trial.form(&Lab::of(2).program_in_group(owners, ""))?;
+            trial.form(&Lab::at_least(2).program_in_group(owners, ""))?;
             status(trial, "0", "0")?;
             trial.act("{ do: drain, node: n1 }")?;
             trial.needs(secs(60), "the group is on n2", |seen| {
@@ -87,7 +87,7 @@ fn a_failed_drain_says_so() -> Case {
         source: &[("1.3", Mark::Stated), ("9", Mark::Stated)],
         generations: SINCE_2012,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(2).program_in_group("owners: { possible: n1 },", ""))?;
+            trial.form(&Lab::at_least(2).program_in_group("owners: { possible: n1 },", ""))?;
             trial.act("{ do: drain, node: n1 }")?;
             trial.run(secs(30));
             status(trial, "16", "3")
@@ -103,7 +103,7 @@ fn a_resumed_node_takes_groups_again() -> Case {
         source: &[("1.3", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(2).program_in_group("owners: { preferred: n1 },", ""))?;
+            trial.form(&Lab::at_least(2).program_in_group("owners: { preferred: n1 },", ""))?;
             trial.act("{ do: pause, node: n2 }")?;
             trial.needs(secs(30), "n2 is paused", |seen| {
                 node(seen, "n2") == Some(NodeState::Paused)
@@ -134,7 +134,7 @@ fn a_drain_moves_every_group() -> Case {
             let owners = "owners: { preferred: n1 },";
             let demo = "resources: { it: { type: generic-application, command: sleep 86400 } }";
             let other = format!("{{ {owners} {demo} }}");
-            let lab = Lab::of(3).program_in_group(owners, "");
+            let lab = Lab::of(3).or_nodes(2..).program_in_group(owners, "");
             trial.form(&lab.group("b", &other).group("c", &other))?;
             trial.act("{ do: drain, node: n1 }")?;
             trial.within(secs(120), "all groups run on other nodes", |seen| {

@@ -1,6 +1,8 @@
 //! Votes that follow the membership: who votes at each size, what may be lost, and whose vote goes.
 
-use super::{EVENTUALLY, secs};
+use super::voters::Voters;
+use super::votes::{falls, survives};
+use super::{EVENTUALLY, SINCE_2008, SINCE_2012R2, SINCE_2016, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::{Lab, Witness};
 use crate::subject::Of;
@@ -8,13 +10,7 @@ use crate::trial::Trial;
 use base::Generation;
 
 pub(super) fn cases() -> Vec<Case> {
-    let mut cases = Vec::new();
-    for nodes in 1..=6 {
-        for witness in [Witness::None, Witness::Disk, Witness::Share] {
-            cases.push(votes(nodes, witness));
-        }
-    }
-    cases.extend(SURVIVALS.iter().map(survival));
+    let mut cases: Vec<Case> = SURVIVALS.iter().map(survival).collect();
     cases.extend([
         the_voter_of_two_must_stay(),
         the_low_priority_half_loses_an_even_split(),
@@ -25,162 +21,64 @@ pub(super) fn cases() -> Vec<Case> {
     cases
 }
 
-/// Where the witness votes when that makes an odd number.
-const BOTH_DYNAMIC: &[Generation] = &[Generation::V2012R2, Generation::V2016, Generation::V2022];
-/// The table of what may be lost is of these.
-const SINCE_2016: &[Generation] = &[Generation::V2016, Generation::V2019, Generation::V2022];
-
-fn word(witness: Witness) -> &'static str {
-    match witness {
-        Witness::None => "no-witness",
-        Witness::Disk => "a-disk",
-        Witness::Share => "a-share",
-        Witness::Cloud => "a-cloud-blob",
-        Witness::DiskOnly => "a-disk-only",
-    }
-}
-
-/// How many vote: always an odd number.
-fn total(nodes: u8, witness: Witness) -> u32 {
-    let nodes = u32::from(nodes);
-    match (witness, nodes % 2) {
-        (_, 1) => nodes,
-        (Witness::None, _) => nodes - 1,
-        _ => nodes + 1,
-    }
-}
-
-fn votes(nodes: u8, witness: Witness) -> Case {
-    let total = total(nodes, witness);
-    let word = word(witness);
-    Case {
-        id: format!("dynamic-quorum/votes-of-{nodes}-with-{word}"),
-        title: format!(
-            "With dynamic quorum {nodes} nodes and {} have {total} votes",
-            word.replace('-', " ")
-        ),
-        clauses: &["QRM-1"],
-        source: &[("4.2", Mark::Stated)],
-        generations: BOTH_DYNAMIC,
-        run: Box::new(move |trial| {
-            let lab = Lab::of(nodes).witness(witness).dynamic();
-            trial.form(&lab)?;
-            trial.within(secs(120), "every node counts so many votes", |seen| {
-                let counts = seen.nodes.values().map(|node| node.votes);
-                let mut totals = counts.map(|votes| votes.map(|it| (it.total, it.needed)));
-                totals.all(|it| it == Some((total, total / 2 + 1)))
-            })?;
-            let mut weights = 0;
-            for node in lab.names() {
-                let told = trial.property(None, &Of::Node(node), "DynamicWeight")?;
-                weights += u32::from(told == crate::Told::Value("1".into()));
-            }
-            let witness_votes = u32::from(witness != Witness::None && nodes.is_multiple_of(2));
-            trial.equal("nodes of DynamicWeight 1", weights + witness_votes, total)?;
-            if witness == Witness::None {
-                return Ok(());
-            }
-            let weight = if witness_votes == 1 { "1" } else { "0" };
-            trial.has(&Of::Cluster, "WitnessDynamicWeight", weight)
-        }),
-    }
-}
-
-/// A row of the table of what may be lost.
+/// Rows of the table of what may be lost that have the same losses and the same outcome.
 struct Survival {
-    nodes: u8,
-    with_witness: bool,
     /// How many are lost at one moment, one loss after the other.
-    losses: &'static [u8],
+    losses: &'static [usize],
     survives: bool,
+    /// The sizes without a witness, and those with one.
+    sizes: [&'static [u8]; 2],
 }
 
-const fn survives(nodes: u8, with_witness: bool, losses: &'static [u8]) -> Survival {
+const fn row(losses: &'static [usize], survives: bool, sizes: [&'static [u8]; 2]) -> Survival {
     Survival {
-        nodes,
-        with_witness,
         losses,
-        survives: true,
-    }
-}
-
-const fn falls(nodes: u8, with_witness: bool, losses: &'static [u8]) -> Survival {
-    Survival {
-        survives: false,
-        ..survives(nodes, with_witness, losses)
+        survives,
+        sizes,
     }
 }
 
 /// Rows that are no matter of luck; where the table says half, other cases say which half.
 const SURVIVALS: &[Survival] = &[
-    survives(2, true, &[1]),
-    survives(3, false, &[1]),
-    survives(3, true, &[1]),
-    survives(3, true, &[1, 1]),
-    falls(3, false, &[2]),
-    falls(3, true, &[2]),
-    survives(4, false, &[1]),
-    survives(4, false, &[1, 1]),
-    survives(4, true, &[1]),
-    survives(4, true, &[1, 1]),
-    survives(4, true, &[2]),
-    survives(5, false, &[1]),
-    survives(5, false, &[1, 1]),
-    survives(5, false, &[2]),
-    survives(5, true, &[1, 1]),
-    survives(5, true, &[2]),
-    survives(6, false, &[2]),
-    survives(6, true, &[2, 1]),
+    row(&[1], true, [&[3, 4, 5], &[2, 3, 4]]),
+    row(&[1, 1], true, [&[4, 5], &[3, 4, 5]]),
+    row(&[2], true, [&[5, 6], &[4, 5]]),
+    row(&[2, 1], true, [&[], &[6]]),
+    row(&[2], false, [&[3], &[3]]),
 ];
 
 fn survival(row: &'static Survival) -> Case {
-    let words: Vec<String> = row.losses.iter().map(u8::to_string).collect();
-    let (then, end) = (
-        words.join("-then-"),
-        if row.survives { "goes-on" } else { "falls" },
-    );
-    let with = if row.with_witness {
-        "-and-a-witness"
-    } else {
-        ""
-    };
-    let nodes = row.nodes;
+    let losses: Vec<String> = row.losses.iter().map(usize::to_string).collect();
+    let end = if row.survives { "goes on" } else { "falls" };
+    let outcome = format!("{} {end}", losses.join(" then "));
     Case {
-        id: format!("dynamic-quorum/{nodes}{with}-less-{then}-{end}"),
-        title: format!(
-            "A cluster of {nodes} nodes{} that loses {} {}",
-            with.replace('-', " "),
-            words.join(", then "),
-            end.replace('-', " ")
-        ),
+        id: format!("dynamic-quorum/less-{}", outcome.replace(' ', "-")),
+        title: format!("Where the documented table says so, a cluster that loses {outcome}"),
         clauses: &["QRM-1", "QRM-2"],
         source: &[("4.2", Mark::Stated)],
         generations: SINCE_2016,
-        run: Box::new(move |trial| lose(trial, row)),
+        run: Box::new(move |trial| {
+            let kinds = [Witness::None, Witness::Share].into_iter().zip(row.sizes);
+            let labs = kinds.flat_map(|(witness, sizes)| {
+                let lab = move |nodes: &u8| Lab::of(*nodes).witness(witness).dynamic();
+                sizes.iter().map(lab)
+            });
+            trial.on_each(labs, |trial| lose(trial, row))
+        }),
     }
 }
 
 fn lose(trial: &mut Trial<'_>, row: &Survival) -> Result<(), Stop> {
-    let witness = if row.with_witness {
-        Witness::Share
-    } else {
-        Witness::None
-    };
-    let lab = Lab::of(row.nodes).witness(witness).dynamic();
-    trial.form(&lab)?;
-    trial.run(secs(60));
-    let mut left = lab.names();
+    let mut left = trial.nodes();
     for count in row.losses {
-        let lost: Vec<String> = left.drain(..usize::from(*count)).collect();
-        trial.power_off(&lost)?;
-        trial.run(secs(90));
+        let voters = Voters::read(trial)?;
+        let lost: Vec<String> = left.drain(..*count).collect();
+        match row.survives {
+            true => survives(trial, &voters, &lost)?,
+            false => falls(trial, &voters, &lost)?,
+        }
     }
-    if !row.survives {
-        return trial.stays(secs(120), "nobody has quorum", |seen| !seen.quorate());
-    }
-    trial.stays(secs(120), "the rest has quorum", |seen| {
-        seen.all_up(left.iter().map(String::as_str))
-    })
+    Ok(())
 }
 
 /// The node whose DynamicWeight is one, of two, and the other.
@@ -200,7 +98,7 @@ fn the_voter_of_two_must_stay() -> Case {
             .into(),
         clauses: &["QRM-1", "QRM-2", "QRM-7"],
         source: &[("4.2", Mark::Stated)],
-        generations: BOTH_DYNAMIC,
+        generations: SINCE_2012R2,
         run: Box::new(|trial| {
             let (voter, other) = voter(trial)?;
             trial.power_off(std::slice::from_ref(&voter))?;
@@ -227,7 +125,7 @@ fn the_low_priority_half_loses_an_even_split() -> Case {
             .into(),
         clauses: &["QRM-1", "QRM-2", "MM-10"],
         source: &[("4.2", Mark::Stated)],
-        generations: BOTH_DYNAMIC,
+        generations: SINCE_2012R2,
         run: Box::new(|trial| {
             let lab = Lab::of(4).dynamic();
             trial.form(&lab.quorum("lower-priority-node: n2"))?;
@@ -250,7 +148,7 @@ fn a_vote_that_was_taken_away_stays_away() -> Case {
             .into(),
         clauses: &["QRM-1"],
         source: &[("4.2", Mark::Stated)],
-        generations: BOTH_DYNAMIC,
+        generations: SINCE_2012R2,
         run: Box::new(|trial| {
             trial.form(&Lab::of(4).dynamic().voteless("n4"))?;
             trial.run(secs(60));
@@ -291,7 +189,7 @@ fn without_dynamic_quorum_votes_are_fixed() -> Case {
             .into(),
         clauses: &["QRM-1", "QRM-7"],
         source: &[("4.1", Mark::Stated), ("4.2", Mark::Stated)],
-        generations: &[Generation::V2008, Generation::V2008R2, Generation::V2022],
+        generations: SINCE_2008,
         run: Box::new(|trial| {
             trial.form(&Lab::of(5))?;
             for lost in ["n1", "n2"] {

@@ -1,6 +1,6 @@
 //! Whether a group goes home when its preferred owner is back.
 
-use super::{EVENTUALLY, SAMPLE, secs};
+use super::{EVENTUALLY, SAMPLE, secs, starts_on};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
 use crate::trial::Trial;
@@ -18,12 +18,9 @@ pub(super) fn cases() -> Vec<Case> {
 
 /// The preferred owner loses its power for two minutes, and is back.
 fn away_and_back(trial: &mut Trial<'_>, failback: &str) -> Result<(), Stop> {
-    let group = format!("owners: {{ preferred: [n1, n2, n3] }}, {failback}");
-    trial.form(&Lab::of(3).program_in_group(&group, ""))?;
-    trial.act("{ do: move, group: app, to: n1 }")?;
-    trial.needs(secs(60), "the group is on n1", |seen| {
-        seen.online("app") && seen.owner("app") == Some("n1")
-    })?;
+    let group = format!("owners: {{ preferred: [n1, n2] }}, {failback}");
+    trial.form(&Lab::redundant().program_in_group(&group, ""))?;
+    starts_on(trial, "n1")?;
     trial.fault("{ node: n1, do: power-off, for: 2m }")?;
     trial.needs(secs(119), "the group is online elsewhere", |seen| {
         seen.online("app") && seen.owner("app") != Some("n1")
@@ -78,12 +75,9 @@ fn hour(trial: &mut Trial<'_>) -> Result<u32, Stop> {
 /// Sets the failback window `from` so many hours from now `to` so many hours from now, while the
 /// preferred owner is away.
 fn window(trial: &mut Trial<'_>, from: u32, to: u32) -> Result<(), Stop> {
-    let group = "owners: { preferred: [n1, n2, n3] }, failback: { mode: immediate },";
-    trial.form(&Lab::of(3).program_in_group(group, ""))?;
-    trial.act("{ do: move, group: app, to: n1 }")?;
-    trial.needs(secs(60), "the group is on n1", |seen| {
-        seen.online("app") && seen.owner("app") == Some("n1")
-    })?;
+    let group = "owners: { preferred: [n1, n2] }, failback: { mode: immediate },";
+    trial.form(&Lab::redundant().program_in_group(group, ""))?;
+    starts_on(trial, "n1")?;
     trial.fault("{ node: n1, do: power-off, for: 5m }")?;
     trial.needs(secs(119), "the group is online elsewhere", |seen| {
         seen.online("app") && seen.owner("app") != Some("n1")
@@ -144,7 +138,7 @@ fn without_a_list_there_is_no_way_home() -> Case {
         source: &[("3", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(3).program_in_group("failback: { mode: immediate },", ""))?;
+            trial.form(&Lab::redundant().program_in_group("failback: { mode: immediate },", ""))?;
             let first = trial.owner("app")?;
             trial.fault(format!("{{ node: {first}, do: power-off, for: 2m }}"))?;
             trial.needs(secs(119), "the group is online elsewhere", |seen| {

@@ -1,9 +1,14 @@
 //! How long it takes to notice that a node is gone, and what follows.
 
-use super::{EVENTUALLY, SAMPLE, SINCE_2008, secs};
-use crate::case::{Case, Mark, Stop};
-use crate::lab::Lab;
-use crate::trial::Trial;
+use super::timers::Timers;
+use super::voters::{Voters, is_cluster};
+use super::{SAMPLE, SINCE_2008, SINCE_2008R2, SINCE_2012, secs, starts_on};
+use crate::case::{Case, Mark, Source, Stop};
+use crate::lab::{Lab, Witness};
+use crate::observation::{Observation, WitnessState};
+use crate::subject::Of;
+use crate::timed::Bound;
+use crate::trial::{Stopwatch, Trial};
 use base::{Generation, Notice};
 use std::time::Duration;
 
@@ -12,7 +17,11 @@ pub(super) fn cases() -> Vec<Case> {
         default_detection(),
         configured_detection(),
         a_short_silence_is_forgiven(),
+        a_silent_node_is_removed_in_time(),
+        a_raised_threshold_delays_the_removal(),
         node_loss_moves_the_group(),
+        the_witness_is_taken_over_in_time(),
+        a_split_is_decided_in_time(),
     ]
 }
 
@@ -96,6 +105,72 @@ fn a_short_silence_is_forgiven() -> Case {
     }
 }
 
+const SETTINGS: &[Source] = &[("6.1", Mark::Stated), ("6.2", Mark::Stated)];
+const REMOVED: &str = "the others have removed the node";
+
+/// Silences a node and measures how long the others take to go on without it.
+fn removal(
+    trial: &mut Trial<'_>,
+    (voters, node): (&Voters, &str),
+    timers: &Timers,
+) -> Result<(Stopwatch, Bound), Stop> {
+    let lost = [node.to_owned()];
+    let bound = match voters.witness_owner.as_deref() == Some(node) {
+        true => timers.arbitrated(),
+        false => timers.removal.clone(),
+    };
+    let rest = voters.without(&lost);
+    let mut watch = trial.timed_fault(voters.silence(trial, &lost)?)?;
+    trial.measure(&mut watch, (REMOVED, &bound), |seen| {
+        is_cluster(seen, &rest)
+    })?;
+    Ok((watch, bound))
+}
+
+fn removes_a_node(trial: &mut Trial<'_>) -> Result<(), Stop> {
+    let (voters, timers) = (Voters::read(trial)?, Timers::read(trial)?);
+    removal(trial, (&voters, &voters.victim(trial)?), &timers).map(drop)
+}
+
+fn a_silent_node_is_removed_in_time() -> Case {
+    Case {
+        id: "failover-timing/a-silent-node-is-removed-in-time".into(),
+        title: "A silent node is removed no sooner and no later than the cluster's settings say"
+            .into(),
+        clauses: &["MM-5", "MM-8"],
+        source: SETTINGS,
+        generations: SINCE_2008,
+        run: Box::new(|trial| {
+            trial.form(&Lab::of(3).or_nodes(2..))?;
+            removes_a_node(trial)
+        }),
+    }
+}
+
+fn a_raised_threshold_delays_the_removal() -> Case {
+    Case {
+        id: "failover-timing/a-raised-threshold-delays-the-removal".into(),
+        title: "With SameSubnetThreshold ten higher, a silent node stays ten heartbeats longer"
+            .into(),
+        clauses: &["MM-5", "GUM-1"],
+        source: SETTINGS,
+        generations: SINCE_2012,
+        run: Box::new(|trial| {
+            trial.form(&Lab::of(3).or_nodes(2..))?;
+            let raised = trial.number(&Of::Cluster, "SameSubnetThreshold")? + 10;
+            trial.requires("a SameSubnetThreshold of at most 110", raised <= 120)?;
+            // The threshold across subnets must not be the lower one.
+            for name in ["CrossSubnetThreshold", "SameSubnetThreshold"] {
+                let value = trial.number(&Of::Cluster, name)?.max(raised);
+                trial.act(format!("{{ do: set, property: {name}, value: {value} }}"))?;
+            }
+            trial.run(secs(10));
+            trial.has(&Of::Cluster, "SameSubnetThreshold", &raised.to_string())?;
+            removes_a_node(trial)
+        }),
+    }
+}
+
 fn node_loss_moves_the_group() -> Case {
     Case {
         id: "failover-timing/node-loss-moves-the-group".into(),
@@ -105,18 +180,81 @@ fn node_loss_moves_the_group() -> Case {
         source: &[("3.1", Mark::Stated), ("6.1", Mark::Stated)],
         generations: SINCE_2008,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(3).program(""))?;
-            let owner = trial.owner("app")?;
-            let mark = trial.mark();
-            trial.power_off(std::slice::from_ref(&owner))?;
-            trial.within(EVENTUALLY, "the group is online on another node", |seen| {
-                seen.online("app") && seen.owner("app") != Some(owner.as_str())
-            })?;
-            let lost = |notice: &Notice| matches!(notice, Notice::PeerLost { .. });
-            let lost = trial.first(mark, "the loss of the node", lost)?;
-            let moved = |notice: &Notice| matches!(notice, Notice::GroupMoved { .. });
-            let moved = trial.first(mark, "the move of the group", moved)?;
-            trial.check("the loss comes before the move", lost <= moved)
+            trial.form(&Lab::of(3).or_nodes(2..).program(""))?;
+            let (voters, timers) = (Voters::read(trial)?, Timers::read(trial)?);
+            let lost = [voters.victim(trial)?];
+            starts_on(trial, &lost[0])?;
+            let mut watch = trial.timed_fault(voters.silence(trial, &lost)?)?;
+            let is_moved = |seen: &Observation| seen.owner("app").is_some_and(|it| it != lost[0]);
+            let moved = timers.moved(&timers.removal);
+            trial.measure(
+                &mut watch,
+                ("another node owns the group", &moved),
+                is_moved,
+            )?;
+            let online = timers.started(&moved);
+            trial.measure(&mut watch, ("the group is online there", &online), |seen| {
+                is_moved(seen) && seen.online("app")
+            })
+        }),
+    }
+}
+
+fn the_witness_is_taken_over_in_time() -> Case {
+    Case {
+        id: "failover-timing/the-witness-is-taken-over-in-time".into(),
+        title: "Losing the owner of the witness costs at most an arbitration more".into(),
+        clauses: &["QRM-5", "MM-5"],
+        source: &[("6.1", Mark::Stated), ("4.3", Mark::Stated)],
+        generations: SINCE_2008R2,
+        run: Box::new(|trial| {
+            trial.form(&Lab::at_least(2).witness(Witness::Disk))?;
+            let (voters, timers) = (Voters::read(trial)?, Timers::read(trial)?);
+            let lost = voters.owner_as_victim(trial)?;
+            let (mut watch, removed) = removal(trial, (&voters, &lost), &timers)?;
+            let online = timers.started(&removed);
+            trial.measure(
+                &mut watch,
+                ("the witness is online again", &online),
+                |seen| {
+                    let witness = seen.witness.as_ref();
+                    let witness = witness.filter(|it| it.state == WitnessState::Online);
+                    witness.is_some_and(|it| it.owner.as_ref().is_some_and(|now| *now != lost))
+                },
+            )
+        }),
+    }
+}
+
+fn a_split_is_decided_in_time() -> Case {
+    Case {
+        id: "failover-timing/a-split-is-decided-in-time".into(),
+        title: "When a group's owner is cut off, one side gives up and the other runs the group \
+                in the time that the settings allow"
+            .into(),
+        clauses: &["MM-10", "QRM-2", "RCM-8"],
+        source: &[("6.1", Mark::Stated), ("4.3", Mark::Stated)],
+        generations: SINCE_2008R2,
+        run: Box::new(|trial| {
+            trial.form(&Lab::of(3).or_nodes(2..).program(""))?;
+            let (voters, timers) = (Voters::read(trial)?, Timers::read(trial)?);
+            let side = [voters.victim(trial)?];
+            trial.requires("a split that one side loses", !voters.suffice(&side))?;
+            starts_on(trial, &side[0])?;
+            let mut watch = trial.timed_fault(voters.cut(&side, ""))?;
+            let is_decided = |seen: &Observation| voters.is_decided(seen, &side);
+            let decided = timers.arbitrated().or_sooner();
+            trial.measure(
+                &mut watch,
+                ("only one side has quorum", &decided),
+                is_decided,
+            )?;
+            let online = timers.started(&timers.moved(&decided));
+            trial.measure(
+                &mut watch,
+                ("only that side runs the group", &online),
+                |seen| is_decided(seen) && seen.online("app"),
+            )
         }),
     }
 }

@@ -1,6 +1,8 @@
 //! Groups: their states, moves, and where they may go.
 
-use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, fails_over, restarts_in_place, secs};
+use super::{
+    EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, fails_over, restarts_in_place, secs, shows_notices,
+};
 use crate::case::{Case, Mark};
 use crate::lab::Lab;
 use base::{GroupState, Notice, ResourceState, StateChangeCause};
@@ -19,7 +21,7 @@ pub(super) fn cases() -> Vec<Case> {
 fn two_programs() -> Lab {
     let program = "type: generic-application, command: sleep 86400";
     let resources = format!("{{ one: {{ {program} }}, two: {{ {program} }} }}");
-    Lab::of(2).group("app", &format!("{{ resources: {resources} }}"))
+    Lab::at_least(2).group("app", &format!("{{ resources: {resources} }}"))
 }
 
 fn state_follows_from_the_resources() -> Case {
@@ -55,14 +57,17 @@ fn an_administrator_moves_a_group() -> Case {
         source: &[("1.3", Mark::Stated), ("3.2", Mark::Stated)],
         generations: SINCE_2008,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(3).program(""))?;
+            trial.form(&Lab::of(3).or_nodes(2..).program(""))?;
             let owner = trial.owner("app")?;
-            let target = if owner == "n3" { "n2" } else { "n3" };
+            let target = if owner == "n2" { "n1" } else { "n2" };
             let mark = trial.mark();
             trial.act(format!("{{ do: move, group: app, to: {target} }}"))?;
             trial.within(secs(120), "the group is online on the target", |seen| {
                 seen.online("app") && seen.owner("app") == Some(target)
             })?;
+            if !shows_notices(trial) {
+                return Ok(());
+            }
             trial.first(mark, "the move, by its cause", |notice| {
                 matches!(
                     notice,
@@ -105,11 +110,11 @@ fn a_group_only_goes_to_possible_owners() -> Case {
         generations: SAMPLE,
         run: Box::new(|trial| {
             let group = "owners: { possible: [n1, n2] },";
-            trial.form(&Lab::of(5).program_in_group(group, ""))?;
+            trial.form(&Lab::at_least(5).program_in_group(group, ""))?;
             for _ in 0..2 {
                 let owner = trial.owner("app")?;
                 trial.power_off(&[owner])?;
-                trial.stays(secs(120), "the group stays off n3, n4 and n5", |seen| {
+                trial.stays(secs(120), "the group stays off the other nodes", |seen| {
                     let runs = seen.resource(PROGRAM).map(|it| it.running_on.iter());
                     runs.into_iter()
                         .flatten()
@@ -131,7 +136,7 @@ fn a_failing_resource_goes_down_the_preferred_list() -> Case {
         generations: SAMPLE,
         run: Box::new(|trial| {
             let group = "owners: { preferred: [n3, n1, n2] }, failover: { limit: 9, within: 6h },";
-            trial.form(&Lab::of(3).program_in_group(group, "restart: { limit: 0 }"))?;
+            trial.form(&Lab::at_least(3).program_in_group(group, "restart: { limit: 0 }"))?;
             trial.act("{ do: move, group: app, to: n3 }")?;
             trial.needs(secs(60), "the group is on n3", |seen| {
                 seen.online("app") && seen.owner("app") == Some("n3")
@@ -154,7 +159,7 @@ fn a_group_runs_on_its_owner_alone() -> Case {
         source: &[("1.2", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(3).program(""))?;
+            trial.form(&Lab::redundant().program(""))?;
             restarts_in_place(trial, PROGRAM, "app")?;
             let owner = trial.owner("app")?;
             trial.power_off(&[owner])?;

@@ -1,10 +1,10 @@
 //! What a resource host that hangs does to its own resources and to others.
 
-use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, enters, secs};
+use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, SINCE_2016, enters, secs};
 use crate::case::{Case, Mark};
 use crate::lab::Lab;
 use crate::subject::Told;
-use base::{Generation, Notice, ResourceState};
+use base::{Notice, ResourceState};
 
 pub(super) fn cases() -> Vec<Case> {
     vec![
@@ -93,7 +93,7 @@ fn a_type_gets_no_more_monitors_than_it_may() -> Case {
             .into(),
         clauses: &["RCM-12", "MON-2"],
         source: &[("1.1", Mark::Stated)],
-        generations: &[Generation::V2016, Generation::V2022],
+        generations: SINCE_2016,
         run: Box::new(|trial| {
             for (most, along) in [(1, false), (0, true)] {
                 trial.form(&two_programs())?;

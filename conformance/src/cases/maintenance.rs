@@ -64,21 +64,22 @@ fn an_administrator_can_fail_a_resource() -> Case {
         source: &[("1.2", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(2).program("restart: { limit: 1 }"))?;
+            trial.form(&Lab::at_least(2).program("restart: { limit: 1 }"))?;
             let (owner, id) = (trial.owner("app")?, trial.id(PROGRAM)?);
             let mark = trial.mark();
             trial.act(format!("{{ do: fail, resource: {PROGRAM} }}"))?;
             trial.run(secs(30));
-            let failed = trial.events(mark, enters(id, ResourceState::Failed));
-            trial.equal("failures", failed.len(), 1)?;
+            let failures = match super::shows_notices(trial) {
+                true => trial.events(mark, enters(id, ResourceState::Failed)).len(),
+                false => trial.logged(mark, 1069).len(),
+            };
+            trial.equal("failures", failures, 1)?;
             let now = trial.owner("app")?;
             trial.equal("the owner after the restart", now, owner.clone())?;
             trial.act(format!("{{ do: fail, resource: {PROGRAM} }}"))?;
-            trial.within(
-                EVENTUALLY,
-                "the group is online on the other node",
-                |seen| seen.online("app") && seen.owner("app") != Some(owner.as_str()),
-            )
+            trial.within(EVENTUALLY, "the group is online on another node", |seen| {
+                seen.online("app") && seen.owner("app") != Some(owner.as_str())
+            })
         }),
     }
 }

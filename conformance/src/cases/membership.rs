@@ -1,5 +1,6 @@
 //! Who is a member: forming, losing, dividing, coming back.
 
+use super::voters::Voters;
 use super::{EVENTUALLY, SAMPLE, SINCE_2008, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
@@ -37,14 +38,14 @@ fn all_nodes_agree_on_one_view() -> Case {
         source: &[("6.2", Mark::Secondary)],
         generations: SINCE_2008,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(4))?;
+            trial.form(&Lab::of(4).or_nodes(1..))?;
             trial.within(secs(60), "there is one view", one_view)?;
             let size = trial
                 .seen()
                 .nodes
                 .get("n1")
                 .map_or(0, |node| node.view.len());
-            trial.equal("the size of the view", size, 4)?;
+            trial.equal("the size of the view", size, trial.nodes().len())?;
             trial.stays(secs(300), "the view stays", one_view)
         }),
     }
@@ -102,15 +103,20 @@ fn the_minority_logs_the_loss_before_it_stops() -> Case {
         source: &[("13", Mark::Stated), ("9", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(3))?;
-            let mark = trial.mark();
-            trial.fault("{ partition: { between: [[n1, n2], n3] } }")?;
-            trial.run(secs(120));
-            let alone = trial.seen().signs(mark).filter(|(node, _)| *node == "n3");
+            trial.form(&Lab::of(3).or_nodes(2..))?;
+            let voters = Voters::read(trial)?;
+            let (side, mark) = ([voters.victim(trial)?], trial.mark());
+            trial.fault(voters.cut(&side, ""))?;
+            trial.needs(EVENTUALLY, "the split is decided", |seen| {
+                voters.is_decided(seen, &side)
+            })?;
+            trial.run(secs(10));
+            let seen = trial.seen();
+            let alone = seen.signs(mark).filter(|(node, _)| !seen.up(node));
             let signs: Vec<Sign> = alone.map(|(_, sign)| sign).collect();
             let place = |id| signs.iter().position(|it| *it == Sign::Logged(id));
             let (lost, stopped) = (place(1135), place(1177));
-            trial.check("n3 logs 1135 and 1177", lost.is_some() && stopped.is_some())?;
+            trial.check("it logs 1135 and 1177", lost.is_some() && stopped.is_some())?;
             trial.check("1135 comes first", lost < stopped)
         }),
     }
@@ -155,7 +161,7 @@ fn a_pair_that_lost_each_other_does_not_divide_the_cluster() -> Case {
         source: &[("6.2", Mark::Secondary)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(3))?;
+            trial.form(&Lab::at_least(3))?;
             trial.fault("{ partition: { between: [n1, n2] } }")?;
             trial.run(secs(120));
             trial.within(secs(60), "there is one view with quorum", |seen| {

@@ -28,6 +28,7 @@ mod isolation;
 mod looks_alive;
 mod maintenance;
 mod membership;
+mod merged;
 mod messaging;
 mod monitor;
 mod moves;
@@ -49,37 +50,35 @@ mod shared_volume;
 mod shares;
 mod start_options;
 mod structure;
+mod timers;
 mod topology;
 mod updates;
 mod versions;
+mod voters;
+mod votes;
 mod witness;
+
+pub(crate) use merged::former_ids;
 
 use crate::case::{Case, Stop};
 use crate::observation::{Observation, Service, Sign};
 use crate::subject::{Of, Told};
 use crate::trial::Trial;
+use base::Generation::{V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022};
 use base::{Generation, Notice, ResourceId, ResourceState};
 use std::time::Duration;
 
-/// Every generation from 2008 on.
-const SINCE_2008: &[Generation] = &[
-    Generation::V2008,
-    Generation::V2008R2,
-    Generation::V2012,
-    Generation::V2012R2,
-    Generation::V2016,
-    Generation::V2019,
-    Generation::V2022,
-];
-
 /// Every generation.
 const ALL: &[Generation] = &Generation::ALL;
+const SINCE_2008: &[Generation] = &[V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022];
+const SINCE_2012: &[Generation] = &[V2012, V2012R2, V2016, V2019, V2022];
+const SINCE_2012R2: &[Generation] = &[V2012R2, V2016, V2019, V2022];
+const SINCE_2016: &[Generation] = &[V2016, V2019, V2022];
 
-/// For what came with 2012.
-const SINCE_2012: &[Generation] = &[Generation::V2012, Generation::V2012R2, Generation::V2022];
-
-/// For behaviour that the reference gives for all generations: one of each era.
-const SAMPLE: &[Generation] = &[Generation::V2008, Generation::V2012R2, Generation::V2022];
+/// For behaviour that all generations have: one of each older era, and all that are still in use.
+const SAMPLE: &[Generation] = &[V2008, V2012R2, V2016, V2019, V2022];
+/// The same for what came with 2008 R2.
+const SINCE_2008R2: &[Generation] = &[V2008R2, V2012R2, V2016, V2019, V2022];
 
 /// Longest wait for something that must happen but has no documented duration.
 const EVENTUALLY: Duration = Duration::from_secs(300);
@@ -118,6 +117,7 @@ pub fn all() -> Vec<Case> {
         checkpoint::cases(),
         events::cases(),
         quorum_arithmetic::cases(),
+        votes::cases(),
         quorum::cases(),
         dynamic_quorum::cases(),
         witness::cases(),
@@ -218,11 +218,11 @@ fn restarts_in_place(trial: &mut Trial<'_>, resource: &str, group: &str) -> Resu
 /// Asserts the value of a property through each of these nodes.
 fn all_answer(
     trial: &mut Trial<'_>,
-    nodes: &[&str],
+    nodes: &[impl AsRef<str>],
     (of, name): (&Of, &str),
     expected: &str,
 ) -> Result<(), Stop> {
-    nodes.iter().try_for_each(|node| {
+    nodes.iter().map(AsRef::as_ref).try_for_each(|node| {
         let told = trial.property(Some(node), of, name)?;
         let expected = Told::Value(expected.to_owned());
         trial.equal(&format!("{name} through {node}"), told, expected)
@@ -233,6 +233,21 @@ fn all_answer(
 fn has_stopped(seen: &Observation, node: &str) -> bool {
     let node = seen.nodes.get(node);
     node.is_some_and(|it| it.service == Service::Stopped)
+}
+
+/// Whether the subject shows what happens inside the cluster service, as no real cluster does.
+fn shows_notices(trial: &Trial<'_>) -> bool {
+    trial.shape().is_none()
+}
+
+/// Moves the group `app` to the node where a case needs it.
+fn starts_on(trial: &mut Trial<'_>, node: &str) -> Result<(), Stop> {
+    if trial.owner("app")? != node {
+        trial.act(format!("{{ do: move, group: app, to: {node} }}"))?;
+    }
+    trial.needs(secs(60), "the group is where it is to start", |seen| {
+        seen.online("app") && seen.owner("app") == Some(node)
+    })
 }
 
 /// Stops all cluster services in order, and waits until they have ended.

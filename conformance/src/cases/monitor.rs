@@ -1,6 +1,6 @@
 //! Resource hosts as processes: apart from the service, started by it, and started again.
 
-use super::{ALL, EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, enters, secs};
+use super::{ALL, EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, SINCE_2016, enters, secs};
 use crate::case::{Case, Mark};
 use crate::lab::Lab;
 use crate::observation::{Observation, Service};
@@ -253,7 +253,7 @@ fn a_service_that_hangs_takes_its_machine_along_up_to_2016() -> Case {
             .into(),
         clauses: &["BOT-3"],
         source: &[("1.5", Mark::Stated)],
-        generations: &[Generation::V2016, Generation::V2019, Generation::V2022],
+        generations: SINCE_2016,
         run: Box::new(|trial| {
             let kills = trial.generation() >= Generation::V2019;
             for (action, goes_on) in [(None, kills), (Some(2), true), (Some(3), false)] {

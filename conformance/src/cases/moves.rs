@@ -24,7 +24,7 @@ fn a_move_past_a_lock() -> Case {
         source: FLAGS,
         generations: SINCE_2012,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(2).program_in_group("owners: { preferred: n1 },", ""))?;
+            trial.form(&Lab::at_least(2).program_in_group("owners: { preferred: n1 },", ""))?;
             trial.act(format!("{{ {LOCK}, value: 1 }}"))?;
             trial.run(secs(5));
             let to_n2 = "do: move, group: app, to: n2";

@@ -1,6 +1,6 @@
 //! What real clusters were seen to do, by logs and reports (reference section 13).
 
-use super::{EVENTUALLY, SAMPLE, SINCE_2008, secs};
+use super::{EVENTUALLY, SAMPLE, SINCE_2008, SINCE_2012R2, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::{Lab, Witness};
 use crate::observation::{Observation, Votes, WitnessState};
@@ -24,9 +24,6 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// 2012 R2 and later: the witness's vote follows its state.
-const DYNAMIC_WITNESS: &[Generation] = &[Generation::V2012R2, Generation::V2022];
-
 fn votes(seen: &Observation, node: &str) -> Option<Votes> {
     seen.nodes.get(node).and_then(|node| node.votes)
 }
@@ -49,7 +46,7 @@ fn the_last_node_and_the_witness_are_two_of_three() -> Case {
             .into(),
         clauses: &["QRM-1", "QRM-8"],
         source: &[("13", Mark::Stated)],
-        generations: DYNAMIC_WITNESS,
+        generations: SINCE_2012R2,
         run: Box::new(|trial| {
             with_witness(trial, &Lab::of(2).witness(Witness::Disk).dynamic())?;
             trial.act("{ do: stop, node: n2 }")?;
@@ -70,7 +67,7 @@ fn a_failed_witness_has_no_vote() -> Case {
                 .into(),
         clauses: &["QRM-1"],
         source: &[("13", Mark::Secondary)],
-        generations: DYNAMIC_WITNESS,
+        generations: SINCE_2012R2,
         run: Box::new(|trial| {
             with_witness(trial, &Lab::of(4).witness(Witness::Share).dynamic())?;
             let total = |seen: &Observation| votes(seen, "n1").map(|it| it.total);
@@ -241,7 +238,7 @@ fn two_nodes_that_miss_each_other_both_lose_the_interface() -> Case {
         title: "Of two nodes on a broken network nobody can tell whose side fails: both do".into(),
         clauses: &["TM-1", "TM-5"],
         source: &[("13", Mark::Stated)],
-        generations: DYNAMIC_WITNESS,
+        generations: SINCE_2012R2,
         run: Box::new(|trial| {
             trial.form(&Lab::of(2).second_network())?;
             let mark = trial.mark();
@@ -285,7 +282,7 @@ fn any_node_forms_from_a_disk_and_none_from_a_share() -> Case {
             .into(),
         clauses: &["DM-4", "QRM-3"],
         source: &[("13", Mark::Secondary)],
-        generations: DYNAMIC_WITNESS,
+        generations: SINCE_2012R2,
         run: Box::new(|trial| {
             for (witness, forms) in [(Witness::Disk, true), (Witness::Share, false)] {
                 with_witness(trial, &Lab::of(2).witness(witness).dynamic())?;

@@ -1,7 +1,7 @@
 //! Where a group goes, row by row of the reference; the small cases of every rule together are in
 //! the decision table `fixtures/placement.txt`.
 
-use super::{EVENTUALLY, PROGRAM, SAMPLE, fails_over, secs, stop_all};
+use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008R2, fails_over, secs, starts_on, stop_all};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
 use crate::subject::Of;
@@ -29,15 +29,6 @@ fn goes_to(trial: &mut Trial<'_>, node: &str) -> Result<(), Stop> {
     })
 }
 
-fn starts_on(trial: &mut Trial<'_>, node: &str) -> Result<(), Stop> {
-    if trial.owner("app")? != node {
-        trial.act(format!("{{ do: move, group: app, to: {node} }}"))?;
-    }
-    trial.needs(secs(60), "the group is where it is to start", |seen| {
-        seen.online("app") && seen.owner("app") == Some(node)
-    })
-}
-
 const OFTEN: &str = "failover: { limit: 9, within: 6h },";
 const AT_ONCE: &str = "restart: { limit: 0 }";
 
@@ -50,8 +41,8 @@ fn a_move_to_the_best_node_starts_at_the_top_of_the_list() -> Case {
         generations: SAMPLE,
         run: Box::new(|trial| {
             let owners = "owners: { preferred: [n3, n1, n2] },";
-            trial.form(&Lab::of(4).program_in_group(owners, ""))?;
-            for start in ["n1", "n2", "n4"] {
+            trial.form(&Lab::of(4).or_nodes(3..).program_in_group(owners, ""))?;
+            for start in trial.nodes().iter().filter(|it| *it != "n3") {
                 starts_on(trial, start)?;
                 trial.act("{ do: move, group: app }")?;
                 goes_to(trial, "n3")?;
@@ -71,12 +62,14 @@ fn without_a_list_a_failing_resource_goes_to_the_next_node() -> Case {
         source: &[("3.1", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(4).program_in_group(OFTEN, AT_ONCE))?;
+            trial.form(&Lab::of(4).or_nodes(2..=9).program_in_group(OFTEN, AT_ONCE))?;
             starts_on(trial, "n2")?;
-            for expected in ["n3", "n4", "n1", "n2"] {
+            let mut nodes = trial.nodes();
+            nodes.rotate_left(2);
+            for expected in nodes {
                 fails_over(trial, PROGRAM, "app")?;
                 let owner = trial.owner("app")?;
-                trial.equal("the next owner", owner.as_str(), expected)?;
+                trial.equal("the next owner", owner, expected)?;
             }
             Ok(())
         }),
@@ -93,7 +86,7 @@ fn a_lost_node_sends_its_group_down_the_list() -> Case {
         generations: SAMPLE,
         run: Box::new(|trial| {
             let owners = "owners: { preferred: [n4, n2, n5] },";
-            trial.form(&Lab::of(5).program_in_group(owners, ""))?;
+            trial.form(&Lab::at_least(5).program_in_group(owners, ""))?;
             starts_on(trial, "n2")?;
             trial.power_off(&["n2".into()])?;
             goes_to(trial, "n5")?;
@@ -136,9 +129,9 @@ fn a_move_to_no_possible_owner_is_refused() -> Case {
         source: &[("3.1", Mark::Stated), ("9", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            let owners = "owners: { possible: [n1, n2] },";
-            trial.form(&Lab::of(3).program_in_group(owners, ""))?;
-            trial.refused("{ do: move, group: app, to: n3 }", 5071)?;
+            let owners = "owners: { possible: [n1] },";
+            trial.form(&Lab::of(3).or_nodes(2..).program_in_group(owners, ""))?;
+            trial.refused("{ do: move, group: app, to: n2 }", 5071)?;
             let online = trial.seen().online("app");
             trial.check("the group stays online", online)
         }),
@@ -153,13 +146,13 @@ fn a_move_to_a_node_that_is_down_is_refused() -> Case {
         source: &[("9", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(3).program_in_group("owners: { preferred: n1 },", ""))?;
-            trial.power_off(&["n3".into()])?;
-            trial.needs(secs(60), "n3 is gone", |seen| {
-                seen.all_up(["n1", "n2"]) && seen.nodes.values().all(|it| it.view.len() != 3)
+            trial.form(&Lab::redundant().program_in_group("owners: { preferred: n1 },", ""))?;
+            trial.power_off(&["n2".into()])?;
+            trial.needs(secs(60), "n2 is gone", |seen| {
+                seen.up("n1") && seen.nodes.values().all(|it| !it.view.contains("n2"))
             })?;
             trial.run(secs(10));
-            trial.refused("{ do: move, group: app, to: n3 }", 5050)?;
+            trial.refused("{ do: move, group: app, to: n2 }", 5050)?;
             let online = trial.seen().online("app");
             trial.check("the group stays online", online)
         }),
@@ -175,7 +168,7 @@ fn a_group_waits_for_its_preferred_node() -> Case {
                 .into(),
         clauses: &["RCM-3"],
         source: &[("3", Mark::Stated)],
-        generations: &[Generation::V2008R2, Generation::V2012R2, Generation::V2022],
+        generations: SINCE_2008R2,
         run: Box::new(|trial| {
             let owners = "owners: { preferred: n3 },";
             trial.form(&Lab::of(3).program_in_group(owners, ""))?;
@@ -220,13 +213,20 @@ fn the_last_node_is_remembered() -> Case {
         title: "DefaultOwner is the number of the node that a group was last moved to".into(),
         clauses: &["RCM-3", "DM-1"],
         source: &[("3", Mark::Stated)],
-        generations: &[Generation::V2008R2, Generation::V2012R2, Generation::V2022],
+        generations: SINCE_2008R2,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(3).program(""))?;
-            for (node, number) in [("n2", "2"), ("n3", "3"), ("n1", "1")] {
+            trial.form(&Lab::of(3).or_nodes(2..).program(""))?;
+            let mut nodes = trial.nodes();
+            nodes.rotate_left(1);
+            for node in &nodes {
                 starts_on(trial, node)?;
                 trial.run(secs(5));
-                trial.has(&Of::Group("app".into()), "DefaultOwner", number)?;
+                let number = trial.seen().nodes.get(node).map(|it| it.id.to_string());
+                trial.has(
+                    &Of::Group("app".into()),
+                    "DefaultOwner",
+                    &number.unwrap_or_default(),
+                )?;
             }
             Ok(())
         }),
@@ -244,7 +244,7 @@ fn zero_failovers_are_allowed() -> Case {
         generations: SAMPLE,
         run: Box::new(|trial| {
             let limit = "failover: { limit: 0, within: 6h },";
-            trial.form(&Lab::of(3).program_in_group(limit, AT_ONCE))?;
+            trial.form(&Lab::of(3).or_nodes(2..).program_in_group(limit, AT_ONCE))?;
             let owner = trial.owner("app")?;
             let mark = super::break_once(trial, PROGRAM)?;
             trial.run(secs(30));

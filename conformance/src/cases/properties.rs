@@ -51,23 +51,61 @@ fn case(row: &'static Row) -> Case {
 }
 
 fn judged(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
-    trial.form(&Lab::of(1).program(""))?;
+    let (is_real, lab) = (trial.shape().is_some(), Lab::at_least(1));
+    let is_shown = !is_real || row.is_in_module;
+    trial.requires("a property that the PowerShell module lacks", is_shown)?;
+    trial.form(&if row.is_own() { lab.program("") } else { lab })?;
     let generation = trial.generation();
+    let told = trial.property(None, &row.of(), row.name)?;
     if !(row.there.0..=row.there.1).contains(&generation) {
-        let told = trial.property(None, &row.of(), row.name)?;
         let text = format!("{} is not there, and the answer is {told:?}", row.name);
         return trial.check(&text, matches!(told, Told::Refused(..)));
     }
-    trial.has(&row.of(), row.name, (row.unset)(generation))?;
-    for value in row.refused {
+    has_default(trial, row, told)?;
+    let safe = row.safe.filter(|_| is_real);
+    let is_tried = |value: &&&str| safe.is_none_or(|it| it.contains(value));
+    if safe.is_some() {
+        trial.note("values that could destabilise a real cluster were not set");
+    }
+    for value in row.refused.iter().filter(is_tried) {
         trial.refused(row.set(value), 87)?;
     }
-    for value in row.taken {
+    for value in row.taken.iter().filter(is_tried) {
         let told = trial.answer(row.set(value))?;
         trial.equal(&format!("the answer to {value}"), told, Told::Done)?;
         trial.has(&row.of(), row.name, value)?;
     }
     Ok(())
+}
+
+/// What the case has created has the default. What was there before may have been tuned, and so
+/// may the type that a resource inherits its timeouts from.
+fn has_default(trial: &mut Trial<'_>, row: &Row, told: Told) -> Result<(), Stop> {
+    let name = row.name;
+    let default = match name {
+        "DynamicQuorum" if trial.shape().is_some() => "1",
+        _ => (row.unset)(trial.generation()),
+    };
+    let value = match &told {
+        Told::Value(value) if trial.shape().is_some() && value != default => value.parse().ok(),
+        _ => None,
+    };
+    let is_tuned = match row.owner {
+        _ if value.is_none() => false,
+        Cluster | Node | Type => true,
+        Resource if name.ends_with("Timeout") => {
+            value == trial.setting(&row::generic_application(), name)?
+        }
+        Resource | Group => false,
+    };
+    let tuned = value.filter(|_| is_tuned).map(|it: u32| it.to_string());
+    if let Some(value) = &tuned {
+        trial.note(format!(
+            "{name} is {value}; its documented default is {default}"
+        ));
+    }
+    let expected = tuned.unwrap_or_else(|| default.to_owned());
+    trial.equal(name, told, Told::Value(expected))
 }
 
 const EVER: Span = (V2003, Generation::NEWEST);
@@ -98,7 +136,8 @@ const TABLE: &[Row] = &[
     )
     .at_least_there()
     .takes(&["250", "2000"])
-    .refuses(&["249", "2001", "0"]),
+    .refuses(&["249", "2001", "0"])
+    .safe(&["2001"]),
     row(
         Cluster,
         "SameSubnetThreshold",
@@ -108,7 +147,8 @@ const TABLE: &[Row] = &[
     )
     .at_least_there()
     .takes(&["3", "10"])
-    .refuses(&["2", "0", "121"]),
+    .refuses(&["2", "0", "121"])
+    .safe(&["121"]),
     row(
         Cluster,
         "CrossSubnetDelay",
@@ -118,7 +158,8 @@ const TABLE: &[Row] = &[
     )
     .at_least_there()
     .takes(&["1000", "4000"])
-    .refuses(&["249", "4001"]),
+    .refuses(&["249", "4001"])
+    .safe(&["4000", "4001"]),
     row(
         Cluster,
         "CrossSubnetThreshold",
@@ -128,7 +169,8 @@ const TABLE: &[Row] = &[
     )
     .at_least_there()
     .takes(&["10"])
-    .refuses(&["2", "121"]),
+    .refuses(&["2", "121"])
+    .safe(&["121"]),
     row(
         Cluster,
         "PlumbAllCrossSubnetRoutes",
@@ -137,11 +179,13 @@ const TABLE: &[Row] = &[
         HEARTBEAT,
     )
     .takes(&["1", "2"])
-    .refuses(&["3"]),
+    .refuses(&["3"])
+    .safe(&[]),
     // The lab of the case says 0; the default is shown by the cases of dynamic quorum.
     row(Cluster, "DynamicQuorum", SINCE_2012, |_| "0", VOTES)
         .takes(&["1", "0"])
-        .refuses(&["2"]),
+        .refuses(&["2"])
+        .safe(&[]),
     row(
         Cluster,
         "LowerQuorumPriorityNodeID",
@@ -212,7 +256,8 @@ const TABLE: &[Row] = &[
         HOSTS,
     )
     .takes(&["1"])
-    .refuses(&["2"]),
+    .refuses(&["2"])
+    .safe(&[]),
     row(
         Cluster,
         "ResourceDllDeadlockTimeout",
@@ -221,10 +266,12 @@ const TABLE: &[Row] = &[
         HOSTS,
     )
     .takes(&["180"])
-    .refuses(&["179"]),
+    .refuses(&["179"])
+    .safe(&[]),
     row(Cluster, "ClusSvcHangTimeout", SINCE_2012, |_| "60", HOSTS)
         .takes(&["6"])
-        .refuses(&["5"]),
+        .refuses(&["5"])
+        .safe(&[]),
     row(
         Cluster,
         "ClusSvcHeartbeatTimeout",
@@ -233,7 +280,8 @@ const TABLE: &[Row] = &[
         HOSTS,
     )
     .takes(&["6"])
-    .refuses(&["5"]),
+    .refuses(&["5"])
+    .safe(&[]),
     row(
         Cluster,
         "HangRecoveryAction",
@@ -242,7 +290,8 @@ const TABLE: &[Row] = &[
         HOSTS,
     )
     .takes(&["0", "3"])
-    .refuses(&["7"]),
+    .refuses(&["7"])
+    .safe(&[]),
     row(Node, "NodeWeight", SINCE_2008, |_| "1", VOTES)
         .at_least_there()
         .refuses(&["2"]),
@@ -311,7 +360,8 @@ const TABLE: &[Row] = &[
         RESOURCES,
     )
     .takes(&["1000"])
-    .refuses(&["999"]),
+    .refuses(&["999"])
+    .safe(&[]),
     row(Resource, "SeparateMonitor", EVER, |_| "0", RESOURCES)
         .takes(&["1"])
         .refuses(&["2"]),
@@ -327,7 +377,8 @@ const TABLE: &[Row] = &[
     row(Type, "DeadlockTimeout", SINCE_2008, |_| "300000", RESOURCES)
         .at_least_there()
         .takes(&["30000"])
-        .refuses(&["29999"]),
+        .refuses(&["29999"])
+        .safe(&[]),
     row(Cluster, "QuorumType", SINCE_2012, |_| "Majority", MODELS).refuses(&["1"]),
     row(Cluster, "QuorumTypeValue", SINCE_2012, |_| "1", MODELS).refuses(&["3"]),
     row(Cluster, "FixQuorum", SINCE_2008R2, |_| "0", FORCE)
@@ -350,7 +401,8 @@ const TABLE: &[Row] = &[
         UPDATES,
     )
     .takes(&["1", "1000"])
-    .refuses(&["0", "1001"]),
+    .refuses(&["0", "1001"])
+    .safe(&[]),
     row(
         Cluster,
         "ClusSvcRegroupTickInMilliseconds",
@@ -360,7 +412,8 @@ const TABLE: &[Row] = &[
     )
     .at_least_there()
     .takes(&["50", "1000"])
-    .refuses(&["49", "1001"]),
+    .refuses(&["49", "1001"])
+    .safe(&[]),
     row(
         Cluster,
         "ClusSvcRegroupOpeningTimeout",
@@ -370,7 +423,8 @@ const TABLE: &[Row] = &[
     )
     .at_least_there()
     .takes(&["1", "20"])
-    .refuses(&["0", "21"]),
+    .refuses(&["0", "21"])
+    .not_in_module(),
     row(
         Cluster,
         "ClusSvcRegroupStageTimeout",
@@ -380,7 +434,8 @@ const TABLE: &[Row] = &[
     )
     .at_least_there()
     .takes(&["2", "30"])
-    .refuses(&["1", "31"]),
+    .refuses(&["1", "31"])
+    .safe(&[]),
     row(Group, "GroupType", SINCE_2008R2, |_| "107", GROUPS)
         .at_least_there()
         .refuses(&["100"]),

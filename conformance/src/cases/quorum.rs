@@ -1,11 +1,13 @@
 //! Quorum beyond arithmetic: when the witness is tried, who wins a split, who comes back.
 
+use super::timers::Timers;
+use super::voters::{Voters, is_cluster, votes};
 use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, has_stopped, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::{Lab, Witness};
 use crate::observation::{Observation, WitnessState};
 use crate::trial::Trial;
-use base::{Generation, Notice};
+use base::Notice;
 use std::collections::BTreeSet;
 
 pub(super) fn cases() -> Vec<Case> {
@@ -18,7 +20,7 @@ pub(super) fn cases() -> Vec<Case> {
         never_two_owners(),
         a_failed_witness_does_not_end_the_cluster(),
         the_witness_moves_with_its_owner(),
-        dynamic_quorum_follows_sequential_losses(),
+        one_lost_network_costs_no_vote(),
     ]
 }
 
@@ -87,39 +89,36 @@ fn witness_is_not_tried_when_two_votes_short() -> Case {
     }
 }
 
-/// The sides of a split that hold quorum in a view of their own. A node that has not noticed the
-/// split yet is on no side.
-fn quorate_sides(seen: &Observation, sides: &[&[&str]]) -> usize {
-    let quorate = |side: &&&[&str]| {
-        let own = |name: &String| side.contains(&name.as_str());
-        side.iter().any(|name| {
-            let node = seen.nodes.get(*name);
-            node.is_some_and(|node| node.holds_quorum() && node.view.iter().all(own))
-        })
-    };
-    sides.iter().filter(quorate).count()
+/// Cuts these nodes off from the others; the split must end as the votes demand, and stay so.
+fn splits(trial: &mut Trial<'_>, voters: &Voters, side: &[String]) -> Result<(), Stop> {
+    trial.fault(voters.cut(side, ""))?;
+    let what = format!("the votes decide between {} and the rest", side.join(", "));
+    trial.within(EVENTUALLY, &what, |seen| voters.is_decided(seen, side))?;
+    trial.stays(secs(120), &what, |seen| voters.is_decided(seen, side))
+}
+
+fn heals(trial: &mut Trial<'_>) -> Result<(), Stop> {
+    let nodes = trial.nodes();
+    trial.act("{ do: heal }")?;
+    trial.within(EVENTUALLY * 2, "all nodes have joined again", |seen| {
+        is_cluster(seen, &nodes) && seen.online("app")
+    })
 }
 
 fn a_split_leaves_the_majority() -> Case {
     Case {
         id: "quorum/a-split-leaves-the-majority".into(),
-        title: "Of a split cluster the majority goes on, the rest stops and joins again later"
+        title: "Of a split cluster the side with enough votes goes on; the other stops, and \
+                joins again later"
             .into(),
         clauses: &["MM-10", "MM-11", "MM-6", "QRM-2", "GUM-7"],
         source: &[("4.1", Mark::Stated), ("6.2", Mark::Secondary)],
         generations: SINCE_2008,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(3).program(""))?;
-            trial.fault("{ partition: { between: [[n1, n2], n3] }, for: 5m }")?;
-            trial.within(secs(120), "only n1 and n2 have quorum", |seen| {
-                seen.all_up(["n1", "n2"]) && !seen.up("n3")
-            })?;
-            trial.stays(secs(150), "n3 stays out", |seen| {
-                seen.all_up(["n1", "n2"]) && !seen.up("n3")
-            })?;
-            trial.within(EVENTUALLY * 2, "n3 has joined again", |seen| {
-                seen.all_up(["n1", "n2", "n3"]) && seen.online("app")
-            })
+            trial.form(&Lab::of(3).or_nodes(2..).program(""))?;
+            let voters = Voters::read(trial)?;
+            splits(trial, &voters, &[voters.victim(trial)?])?;
+            heals(trial)
         }),
     }
 }
@@ -127,23 +126,19 @@ fn a_split_leaves_the_majority() -> Case {
 fn an_even_split_is_decided_by_the_witness() -> Case {
     Case {
         id: "quorum/an-even-split-is-decided-by-the-witness".into(),
-        title: "Of two nodes that lose each other the one that gets the witness disk goes on"
-            .into(),
+        title: "Of two halves that lose each other the one that gets the witness goes on".into(),
         clauses: &["QRM-3", "QRM-8", "MM-10", "DISK-2"],
         source: &[("4.1", Mark::Stated)],
         generations: SINCE_2008,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(2).witness(Witness::Disk).program(""))?;
-            trial.fault("{ partition: { between: [n1, n2] } }")?;
-            let sides: [&[&str]; 2] = [&["n1"], &["n2"]];
-            trial.within(
-                EVENTUALLY,
-                "exactly one node has quorum and runs the group",
-                |seen| quorate_sides(seen, &sides) == 1 && seen.online("app"),
-            )?;
-            trial.stays(secs(300), "exactly one node has quorum", |seen| {
-                quorate_sides(seen, &sides) == 1
-            })
+            trial.form(&Lab::at_least(2).witness(Witness::Disk).program(""))?;
+            let voters = Voters::read(trial)?;
+            let mut half = voters.names();
+            half.truncate(half.len() / 2);
+            let is_even = voters.may_win(&half) && voters.may_win(&voters.without(&half));
+            trial.requires("two halves with as many votes", is_even)?;
+            splits(trial, &voters, &half)?;
+            trial.within(EVENTUALLY, "the group is online", |seen| seen.online("app"))
         }),
     }
 }
@@ -171,16 +166,23 @@ fn an_even_split_without_a_witness_ends_both_sides() -> Case {
 fn never_two_owners() -> Case {
     Case {
         id: "quorum/never-two-owners".into(),
-        title: "When two nodes lose each other, a resource never runs on both".into(),
+        title: "When its owner is cut off from the others, a resource never runs twice".into(),
         clauses: &["QRM-2", "MM-10"],
         source: &[("4.1", Mark::Stated)],
         generations: SINCE_2008,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(2).program(""))?;
-            trial.fault("{ partition: { between: [n1, n2] } }")?;
+            trial.form(&Lab::at_least(2).program(""))?;
+            let (owner, mut rest) = (trial.owner("app")?, trial.nodes());
+            rest.retain(|it| *it != owner);
+            let between = format!("between: [{owner}, [{}]]", rest.join(", "));
+            trial.fault(format!("{{ partition: {{ {between} }} }}"))?;
             let once = |seen: &Observation| seen.running(PROGRAM) <= 1;
-            trial.needs(secs(120), "both have noticed the cut", |seen| {
-                !once(seen) || seen.nodes.values().all(|node| node.view.len() < 2)
+            trial.needs(secs(120), "all have noticed the cut", |seen| {
+                !once(seen)
+                    || seen
+                        .nodes
+                        .values()
+                        .all(|node| node.view.len() <= rest.len())
             })?;
             trial.stays(secs(30), "the program runs on one node at most", once)
         }),
@@ -214,18 +216,16 @@ fn a_failed_witness_does_not_end_the_cluster() -> Case {
 fn the_witness_moves_with_its_owner() -> Case {
     Case {
         id: "quorum/the-witness-moves-with-its-owner".into(),
-        title: "When the owner of the witness disk is lost another member owns it".into(),
+        title: "When the owner of the witness is lost another member owns it".into(),
         clauses: &["QRM-5"],
         source: &[("4.1", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(3).witness(Witness::Disk))?;
+            trial.form(&Lab::of(3).or_nodes(2..).witness(Witness::Disk))?;
+            let voters = Voters::read(trial)?;
+            let first = voters.owner_as_victim(trial)?;
+            trial.fault(voters.silence(trial, std::slice::from_ref(&first))?)?;
             let owner = |seen: &Observation| seen.witness.as_ref().and_then(|it| it.owner.clone());
-            trial.needs(secs(120), "the witness has an owner", |seen| {
-                owner(seen).is_some()
-            })?;
-            let first = owner(trial.seen()).unwrap_or_default();
-            trial.power_off(std::slice::from_ref(&first))?;
             trial.within(EVENTUALLY, "another node owns the witness", |seen| {
                 owner(seen).is_some_and(|now| now != first && seen.all_up([now.as_str()]))
             })
@@ -233,25 +233,25 @@ fn the_witness_moves_with_its_owner() -> Case {
     }
 }
 
-fn dynamic_quorum_follows_sequential_losses() -> Case {
+fn one_lost_network_costs_no_vote() -> Case {
     Case {
-        id: "quorum/dynamic-quorum-follows-sequential-losses".into(),
-        title: "With dynamic quorum five nodes may be lost one after the other down to two".into(),
-        clauses: &["QRM-1"],
-        source: &[("4.2", Mark::Stated)],
-        generations: &[Generation::V2012R2, Generation::V2016, Generation::V2022],
+        id: "quorum/one-lost-network-costs-no-vote".into(),
+        title: "A node that is cut off on one network keeps its vote, until it loses the others"
+            .into(),
+        clauses: &["MM-6", "QRM-2", "BOT-3"],
+        source: &[("6.1", Mark::Stated)],
+        generations: SAMPLE,
         run: Box::new(|trial| {
-            let lab = Lab::of(5).dynamic();
-            trial.form(&lab)?;
-            let mut left = lab.names();
-            while left.len() > 2 {
-                let lost = left.remove(0);
-                trial.power_off(&[lost])?;
-                trial.run(secs(90));
-                let up = trial.seen().all_up(left.iter().map(String::as_str));
-                trial.check(&format!("{} go on", left.join(", ")), up)?;
-            }
-            Ok(())
+            trial.form(&Lab::of(3).or_nodes(2..).second_network())?;
+            let (voters, timers) = (Voters::read(trial)?, Timers::read(trial)?);
+            let (side, nodes) = ([voters.victim(trial)?], trial.nodes());
+            let before = votes(trial.seen(), "n1");
+            trial.fault(voters.cut(&side, ", networks: [heart]"))?;
+            let (_, removal) = timers.removal.range();
+            trial.stays(removal, "all nodes count as before", |seen| {
+                is_cluster(seen, &nodes) && nodes.iter().all(|it| votes(seen, it) == before)
+            })?;
+            splits(trial, &voters, &side)
         }),
     }
 }

@@ -1,15 +1,11 @@
 //! Administrators' requests: the object manager's tables, networks and interfaces, the security
 //! level.
 
-use super::{SAMPLE, SINCE_2012, secs};
+use super::{SAMPLE, SINCE_2008R2, SINCE_2012, secs};
 use crate::case::{Case, Mark};
 use crate::lab::Lab;
 use crate::observation::Protection;
 use crate::subject::{Of, Told};
-use base::Generation;
-
-/// Generations in which networks have a metric.
-const SINCE_2008_R2: &[Generation] = &[Generation::V2008R2, Generation::V2012R2, Generation::V2022];
 
 pub(super) fn cases() -> Vec<Case> {
     vec![
@@ -96,7 +92,7 @@ fn what_is_set_of_a_network_is_in_the_database_of_every_node() -> Case {
             .into(),
         clauses: &["TM-4", "TM-3"],
         source: &[("6.1", Mark::Stated), ("7", Mark::Excerpt)],
-        generations: SINCE_2008_R2,
+        generations: SINCE_2008R2,
         run: Box::new(|trial| {
             trial.form(&Lab::of(3).second_network())?;
             trial.has(&network("heart"), "AutoMetric", "1")?;

@@ -1,14 +1,12 @@
 //! Nodes that are lost and may come back with their virtual machines, and nodes that left too
 //! often: isolation and quarantine (2016 and later).
 
-use super::{EVENTUALLY, secs};
+use super::{EVENTUALLY, SINCE_2016, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
 use crate::subject::Of;
 use crate::trial::Trial;
-use base::{Generation, Notice};
-
-const SINCE_2016: &[Generation] = &[Generation::V2016, Generation::V2019, Generation::V2022];
+use base::Notice;
 
 pub(super) fn cases() -> Vec<Case> {
     vec![
@@ -117,13 +115,13 @@ fn planned_stops_do_not_count() -> Case {
         source: &[("6.3", Mark::Stated)],
         generations: SINCE_2016,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(3))?;
+            trial.form(&Lab::redundant())?;
             for _ in 0..4 {
-                trial.act("{ do: stop, node: n3 }")?;
-                trial.needs(secs(60), "n3 has left", |seen| !seen.up("n3"))?;
+                trial.act("{ do: stop, node: n2 }")?;
+                trial.needs(secs(60), "n2 has left", |seen| !seen.up("n2"))?;
                 trial.run(secs(20));
-                trial.act("{ do: start, node: n3 }")?;
-                trial.within(secs(120), "n3 is a member again", |seen| seen.up("n3"))?;
+                trial.act("{ do: start, node: n2 }")?;
+                trial.within(secs(120), "n2 is a member again", |seen| seen.up("n2"))?;
             }
             Ok(())
         }),

@@ -2,7 +2,7 @@
 
 use super::{
     EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, break_once, enters, fails_over, restarts_in_place,
-    secs,
+    secs, shows_notices,
 };
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
@@ -35,7 +35,7 @@ fn threshold_restarts_then_failover() -> Case {
         source: &[("1.1", Mark::Stated), ("1.2", Mark::Stated)],
         generations: SINCE_2008,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(2).program("restart: { limit: 3, within: 15m }"))?;
+            trial.form(&Lab::at_least(2).program("restart: { limit: 3, within: 15m }"))?;
             for _ in 0..3 {
                 restarts_in_place(trial, PROGRAM, "app")?;
             }
@@ -52,7 +52,7 @@ fn default_threshold() -> Case {
         source: &[("13", Mark::Excerpt)],
         generations: SINCE_2008,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(2).program(""))?;
+            trial.form(&Lab::at_least(2).program(""))?;
             restarts_in_place(trial, PROGRAM, "app")?;
             fails_over(trial, PROGRAM, "app")
         }),
@@ -67,7 +67,7 @@ fn threshold_of_zero() -> Case {
         source: &[("1.1", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(2).program("restart: { limit: 0 }"))?;
+            trial.form(&Lab::at_least(2).program("restart: { limit: 0 }"))?;
             fails_over(trial, PROGRAM, "app")
         }),
     }
@@ -91,7 +91,7 @@ fn restart_without_failover() -> Case {
         source: &[("1.1", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(2).program("restart: { on-failure: restart, limit: 1 }"))?;
+            trial.form(&Lab::at_least(2).program("restart: { on-failure: restart, limit: 1 }"))?;
             restarts_in_place(trial, PROGRAM, "app")?;
             let owner = trial.owner("app")?;
             break_once(trial, PROGRAM)?;
@@ -113,7 +113,7 @@ fn no_restart() -> Case {
         source: &[("1.1", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(2).program("restart: { on-failure: do-nothing }"))?;
+            trial.form(&Lab::at_least(2).program("restart: { on-failure: do-nothing }"))?;
             let owner = trial.owner("app")?;
             let mark = break_once(trial, PROGRAM)?;
             trial.run(secs(5));
@@ -122,6 +122,9 @@ fn no_restart() -> Case {
                 "the program stays failed where it is",
                 given_up(owner),
             )?;
+            if !shows_notices(trial) {
+                return Ok(());
+            }
             let restarts = |notice: &Notice| matches!(notice, Notice::RestartScheduled { .. });
             let restarts = trial.events(mark, restarts);
             trial.equal("the number of restarts", restarts.len(), 0)
@@ -137,7 +140,7 @@ fn period_forgets_old_failures() -> Case {
         source: &[("1.1", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(2).program("restart: { limit: 1, within: 2m }"))?;
+            trial.form(&Lab::at_least(2).program("restart: { limit: 1, within: 2m }"))?;
             restarts_in_place(trial, PROGRAM, "app")?;
             trial.run(secs(150));
             restarts_in_place(trial, PROGRAM, "app")?;
@@ -160,7 +163,7 @@ fn delay_before_restart() -> Case {
             Generation::V2022,
         ],
         run: Box::new(|trial| {
-            trial.form(&Lab::of(2).program(""))?;
+            trial.form(&Lab::at_least(2).program(""))?;
             let id = trial.id(PROGRAM)?;
             let mark = break_once(trial, PROGRAM)?;
             trial.needs(EVENTUALLY, "the program is online again", |seen| {
@@ -202,7 +205,7 @@ fn failover_threshold() -> Case {
         generations: SAMPLE,
         run: Box::new(|trial| {
             let group = "failover: { limit: 1, within: 6h },";
-            trial.form(&Lab::of(3).program_in_group(group, NO_RESTART))?;
+            trial.form(&Lab::of(3).or_nodes(2..).program_in_group(group, NO_RESTART))?;
             fails_over(trial, PROGRAM, "app")?;
             is_left_failed(trial)
         }),
@@ -217,9 +220,10 @@ fn failover_threshold_default() -> Case {
         source: &[("3", Mark::Stated)],
         generations: SAMPLE,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(3).program(NO_RESTART))?;
-            fails_over(trial, PROGRAM, "app")?;
-            fails_over(trial, PROGRAM, "app")?;
+            trial.form(&Lab::of(3).or_nodes(2..).program(NO_RESTART))?;
+            for _ in 1..trial.nodes().len() {
+                fails_over(trial, PROGRAM, "app")?;
+            }
             is_left_failed(trial)
         }),
     }
@@ -234,7 +238,7 @@ fn failover_period_forgets_old_failovers() -> Case {
         generations: SAMPLE,
         run: Box::new(|trial| {
             let group = "failover: { limit: 1, within: 1h },";
-            trial.form(&Lab::of(2).program_in_group(group, NO_RESTART))?;
+            trial.form(&Lab::at_least(2).program_in_group(group, NO_RESTART))?;
             fails_over(trial, PROGRAM, "app")?;
             trial.run(secs(61 * 60));
             fails_over(trial, PROGRAM, "app")?;
@@ -252,7 +256,7 @@ fn one_more_try_after_the_retry_period() -> Case {
         generations: SAMPLE,
         run: Box::new(|trial| {
             let policy = "restart: { limit: 0, within: 1m, retry-after: 10m }";
-            trial.form(&Lab::of(2).program_in_group("failover: { limit: 0 },", policy))?;
+            trial.form(&Lab::at_least(2).program_in_group("failover: { limit: 0 },", policy))?;
             let id = trial.id(PROGRAM)?;
             let mark = break_once(trial, PROGRAM)?;
             trial.run(secs(11 * 60));

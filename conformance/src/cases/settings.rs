@@ -1,12 +1,15 @@
 //! Properties that an administrator changes while the cluster runs, and what follows from them.
 
-use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2012, enters, secs, steady};
+use super::{
+    EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008R2, SINCE_2012, SINCE_2012R2, SINCE_2016, enters, secs,
+    steady,
+};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::{Lab, Witness};
 use crate::observation::Observation;
 use crate::subject::{Of, Told};
 use crate::trial::Trial;
-use base::{Generation, Notice, ResourceState};
+use base::{Notice, ResourceState};
 use std::time::Duration;
 
 pub(super) fn cases() -> Vec<Case> {
@@ -23,8 +26,6 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-const SINCE_2008R2: &[Generation] = &[Generation::V2008R2, Generation::V2016, Generation::V2022];
-const SINCE_2012R2: &[Generation] = &[Generation::V2012R2, Generation::V2016, Generation::V2022];
 const OF_TYPE: &str = "type: Generic Application";
 
 fn set(trial: &mut Trial<'_>, of: &str, property: &str, value: u32) -> Result<(), Stop> {
@@ -274,7 +275,7 @@ fn the_preferred_site_goes_on_after_an_even_split() -> Case {
             .into(),
         clauses: &["QRM-1"],
         source: &[("4.2", Mark::Stated)],
-        generations: &[Generation::V2016, Generation::V2022],
+        generations: SINCE_2016,
         run: Box::new(|trial| {
             for (site, stay, go) in [("east", "n1", "n3"), ("west", "n3", "n1")] {
                 trial.form(&Lab::of(4).two_sites().dynamic())?;

@@ -1,15 +1,12 @@
 //! Partition manager and the file system of cluster shared volumes.
 
-use super::{EVENTUALLY, SAMPLE, secs};
+use super::{EVENTUALLY, SAMPLE, SINCE_2008R2, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
 use crate::subject::{Of, Told};
 use crate::trial::Trial;
-use base::{Generation, Notice, VolumeState};
+use base::{Notice, VolumeState};
 use std::collections::BTreeSet;
-
-/// Generations that have cluster shared volumes.
-const HAVE_IT: &[Generation] = &[Generation::V2008R2, Generation::V2012R2, Generation::V2022];
 
 pub(super) fn cases() -> Vec<Case> {
     vec![
@@ -92,7 +89,7 @@ fn what_one_node_writes_every_node_reads() -> Case {
         title: "Every node reads and writes the volume, whichever node coordinates".into(),
         clauses: &["BOT-4"],
         source: &[("9", Mark::Stated)],
-        generations: HAVE_IT,
+        generations: SINCE_2008R2,
         run: Box::new(|trial| {
             formed(trial)?;
             for writer in ["n1", "n2", "n3"] {
@@ -114,7 +111,7 @@ fn a_node_without_a_way_to_the_disk_goes_through_the_coordinator() -> Case {
             .into(),
         clauses: &["BOT-4"],
         source: &[("9", Mark::Stated)],
-        generations: HAVE_IT,
+        generations: SINCE_2008R2,
         run: Box::new(|trial| {
             formed(trial)?;
             let mark = trial.mark();
@@ -139,7 +136,7 @@ fn a_move_of_the_coordinator_is_an_expected_pause() -> Case {
         title: "While another node is made the coordinator the volume pauses, with 5157".into(),
         clauses: &["BOT-4"],
         source: &[("9", Mark::Stated)],
-        generations: HAVE_IT,
+        generations: SINCE_2008R2,
         run: Box::new(|trial| {
             formed(trial)?;
             write(trial, "n3", "before")?;
@@ -164,7 +161,7 @@ fn the_loss_of_the_coordinator_pauses_and_loses_nothing() -> Case {
             .into(),
         clauses: &["BOT-4"],
         source: &[("9", Mark::Stated)],
-        generations: HAVE_IT,
+        generations: SINCE_2008R2,
         run: Box::new(|trial| {
             formed(trial)?;
             write(trial, "n2", "kept")?;
@@ -192,7 +189,7 @@ fn in_maintenance_mode_only_the_coordinator_writes() -> Case {
         title: "In maintenance mode other nodes than the coordinator are refused, with 5970".into(),
         clauses: &["BOT-4"],
         source: &[("9", Mark::Stated), ("1.1", Mark::Stated)],
-        generations: HAVE_IT,
+        generations: SINCE_2008R2,
         run: Box::new(|trial| {
             formed(trial)?;
             trial.act("{ do: maintenance, resource: vol/csv, value: true }")?;

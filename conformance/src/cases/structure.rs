@@ -32,10 +32,10 @@ fn done(trial: &mut Trial<'_>, action: &str) -> Result<(), Stop> {
     trial.equal(&format!("the answer to `{action}`"), told, Told::Done)
 }
 
-/// Three nodes with a group `app`, and a group `web` that was made later: `low`, and `high`, which
+/// A cluster with a group `app`, and a group `web` that was made later: `low`, and `high`, which
 /// depends on it.
 fn with_web(trial: &mut Trial<'_>) -> Result<(), Stop> {
-    trial.form(&Lab::of(3).program(""))?;
+    trial.form(&Lab::of(3).or_nodes(2..).program(""))?;
     make_web(trial)
 }
 
@@ -131,7 +131,7 @@ fn a_new_resource_comes_online_by_its_own_request() -> Case {
         source: STATES,
         generations: SAMPLE,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(3).program(""))?;
+            trial.form(&Lab::redundant().program(""))?;
             done(
                 trial,
                 &format!("{{ do: create, resource: app/more, as: {PROGRAM} }}"),

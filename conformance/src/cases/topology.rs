@@ -1,10 +1,10 @@
 //! Topology manager and network driver: networks, routes, and what follows when one fails.
 
-use super::{EVENTUALLY, SAMPLE, all_answer, enters, secs};
+use super::{EVENTUALLY, SAMPLE, SINCE_2012R2, all_answer, enters, secs};
 use crate::case::{Case, Mark};
 use crate::lab::Lab;
 use crate::subject::Of;
-use base::{Generation, InterfaceState, NetworkState, Notice, ResourceState};
+use base::{InterfaceState, NetworkState, Notice, ResourceState};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -157,7 +157,7 @@ fn an_address_fails_at_once_with_its_interface() -> Case {
             .into(),
         clauses: &["ADDR-1", "NAME-2", "TM-5"],
         source: &[("13", Mark::Stated)],
-        generations: &[Generation::V2012R2, Generation::V2016, Generation::V2022],
+        generations: SINCE_2012R2,
         run: Box::new(|trial| {
             trial.form(&Lab::of(2).second_network().file_group())?;
             let (owner, id) = (trial.owner("fs")?, trial.id("fs/ip")?);

@@ -1,7 +1,7 @@
 //! Releases that meet in one cluster: who may join, how a cluster of two releases behaves, and its
 //! functional level.
 
-use super::{EVENTUALLY, secs};
+use super::{EVENTUALLY, SINCE_2016, secs};
 use crate::case::{Case, Mark, Source, Stop};
 use crate::lab::Lab;
 use crate::subject::Of;
@@ -116,6 +116,21 @@ fn no_other_release_joins_before_2012_r2() -> Case {
     }
 }
 
+/// The functional level that belongs to the nodes' release. 2025 runs the cases of 2022, and has
+/// a level of its own.
+fn level_of_nodes(trial: &mut Trial<'_>) -> Result<u32, Stop> {
+    let build = trial.number(&Of::Node("n1".into()), "BuildNumber")?;
+    let is_known = build <= 20_348 || build == 26_100;
+    trial.requires("a build whose functional level is known", is_known)?;
+    Ok(match (build, trial.generation()) {
+        (26_100, _) => 12,
+        (_, Generation::V2022) => 11,
+        (_, Generation::V2019) => 10,
+        (_, Generation::V2016) => 9,
+        (_, older) => older.functional_level(),
+    })
+}
+
 fn a_node_reaches_back_by_one_release() -> Case {
     Case {
         id: "versions/a-node-reaches-back-by-one-release".into(),
@@ -125,14 +140,25 @@ fn a_node_reaches_back_by_one_release() -> Case {
         source: JOINING,
         generations: super::SINCE_2008,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(2))?;
-            let release = trial.generation();
-            let node = Of::Node("n1".into());
-            let highest = release.highest_version();
-            trial.has(&node, "NodeHighestVersion", &highest.to_string())?;
+            trial.form(&Lab::of(2).or_nodes(1..))?;
+            let (release, node) = (trial.generation(), Of::Node("n1".into()));
             let before = Generation::ALL.into_iter().rev().find(|it| *it < release);
             let lowest = before.map(Generation::highest_version).unwrap_or_default();
-            trial.has(&node, "NodeLowestVersion", &lowest.to_string())
+            if trial.shape().is_none() {
+                let highest = release.highest_version();
+                trial.has(&node, "NodeHighestVersion", &highest.to_string())?;
+                return trial.has(&node, "NodeLowestVersion", &lowest.to_string());
+            }
+            // What the lower 16 bits hold on a real node is not sourced for every release.
+            let level = level_of_nodes(trial)?;
+            for (name, expected) in [
+                ("NodeHighestVersion", level),
+                ("NodeLowestVersion", level - 1),
+            ] {
+                let major = trial.number(&node, name)? >> 16;
+                trial.equal(&format!("the major version in {name}"), major, expected)?;
+            }
+            Ok(())
         }),
     }
 }
@@ -144,15 +170,24 @@ fn the_level_has_the_number_of_its_release() -> Case {
             .into(),
         clauses: &["MID-2"],
         source: &[("14", Mark::Inferred)],
-        generations: &[Generation::V2016, Generation::V2019, Generation::V2022],
+        generations: SINCE_2016,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(2))?;
-            let (level, upgrade) = match trial.generation() {
-                Generation::V2016 => ("9", "8"),
-                Generation::V2019 => ("10", "3"),
-                _ => ("11", "4"),
+            trial.form(&Lab::of(2).or_nodes(1..))?;
+            let expected = level_of_nodes(trial)?;
+            let level = trial.number(&Of::Cluster, "ClusterFunctionalLevel")?;
+            if trial.shape().is_some() && level + 1 == expected {
+                trial.note(format!(
+                    "the level is {level}, and can be raised to {expected}"
+                ));
+            } else {
+                trial.equal("ClusterFunctionalLevel", level, expected)?;
+            }
+            let upgrade = match level {
+                9 => "8",
+                10 => "3",
+                11 => "4",
+                _ => return Ok(()),
             };
-            trial.has(&Of::Cluster, "ClusterFunctionalLevel", level)?;
             trial.has(&Of::Cluster, "ClusterUpgradeVersion", upgrade)
         }),
     }

@@ -1,11 +1,11 @@
 //! The witness in use: who gets it, when it is given up, and when it is tried again.
 
-use super::{EVENTUALLY, SAMPLE, SINCE_2008, secs};
+use super::{EVENTUALLY, SAMPLE, SINCE_2008, SINCE_2012R2, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::{Lab, Witness};
 use crate::observation::{Observation, WitnessState};
 use crate::trial::Trial;
-use base::{Generation, Notice, WitnessVerdict};
+use base::{Notice, WitnessVerdict};
 
 pub(super) fn cases() -> Vec<Case> {
     vec![
@@ -42,7 +42,7 @@ fn a_failed_witness_is_tried_again_after_a_quarter_of_an_hour() -> Case {
             .into(),
         clauses: &["DM-9", "QRM-3"],
         source: &[("4.3", Mark::Stated)],
-        generations: &[Generation::V2012R2, Generation::V2022],
+        generations: SINCE_2012R2,
         run: Box::new(|trial| {
             in_use(trial, &Lab::of(2).witness(Witness::Disk).program(""))?;
             let mark = trial.mark();

@@ -211,6 +211,7 @@ fn judge(case: &Case, array: &Array) -> Row {
         flaky: false,
         voided: Vec::new(),
         unchecked: None,
+        notes: Vec::new(),
         times: Vec::new(),
         took: start.elapsed(),
     }

@@ -3,11 +3,13 @@
 mod simulator;
 mod staged;
 
-pub use simulator::Simulator;
+pub use simulator::{Shaped, Simulator};
 pub use staged::Staged;
 
 use crate::case::Case;
 use crate::observation::Observation;
+use crate::shape::Shape;
+use crate::timed::Timed;
 use base::Generation;
 use play::checkers::Jury;
 
@@ -36,6 +38,12 @@ pub trait Subject {
     /// As [`Subject::form`].
     fn adopt(&mut self, lab: &str) -> Result<(), Refusal> {
         self.form(lab)
+    }
+
+    /// The shape of a cluster that exists before the case, which labs are fitted to before they are
+    /// adopted. Absent where every lab is formed as it is written.
+    fn shape(&self) -> Option<Shape> {
+        None
     }
 
     /// The case is over: takes back what it did to a cluster that stays.
@@ -92,6 +100,14 @@ pub trait Subject {
     /// A [`Refusal`] when this subject cannot; what the cluster refuses is an answer.
     fn property(&mut self, _through: Option<&str>, _of: &Of, _name: &str) -> Result<Told, Refusal> {
         Err(cannot("read properties"))
+    }
+
+    /// As [`Subject::property`], for a value that a case computes its expectations from.
+    ///
+    /// # Errors
+    /// As [`Subject::property`].
+    fn setting(&mut self, of: &Of, name: &str) -> Result<Told, Refusal> {
+        self.property(None, of, name)
     }
 
     /// Sends a control code of the product to an object; bytes are answered in hexadecimal digits.
@@ -205,6 +221,15 @@ pub trait Subject {
     /// condition is looked at now, and then at every visible change (virtual time) or at least
     /// ten times a second (wall time).
     fn wait(&mut self, bound: Duration, until: &mut dyn FnMut(&Observation) -> bool) -> bool;
+
+    /// As [`Subject::wait`], for a time that is judged: polls as often as it can.
+    fn wait_closely(
+        &mut self,
+        bound: Duration,
+        until: &mut dyn FnMut(&Observation) -> bool,
+    ) -> bool {
+        self.wait(bound, until)
+    }
 }
 
 /// How a resource answers the two health checks.
@@ -264,6 +289,11 @@ pub trait Factory: Send + Sync {
     /// A [`Refusal`] with what it would need on its way.
     fn admits(&self, _case: &Case, _generation: Generation) -> Result<(), Refusal> {
         Ok(())
+    }
+
+    /// The times that the simulator predicts for a case on this subject.
+    fn predicts(&self, case: &Case, generation: Generation) -> Vec<Timed> {
+        crate::simulated_times(case, generation, &Simulator)
     }
 
     /// Whether a case that was inconclusive for this reason gets another try, because the

@@ -1,8 +1,10 @@
 //! The simulator as a subject: the lab's cluster in virtual time.
 
+use base::Generation;
 use sim::{Options, Session};
 
 use super::{Factory, Refusal, Staged, Subject};
+use crate::{Case, Shape, Timed};
 
 /// The seed of every case: a case proves behaviour, not luck; luck is what swarms are for.
 const SEED: u64 = 1;
@@ -16,16 +18,43 @@ impl Factory for Simulator {
         "sim"
     }
 
-    fn make(&self) -> Result<Box<dyn Subject>, Refusal> {
-        let options = Options {
-            trace_polls: true,
-            record_frames: true,
-            ..Options::new(SEED)
-        };
-        let build = move |lab, _: &str| -> Result<Session, Refusal> {
-            let session = sim::open(lab, options);
-            session.map_err(|why| Refusal::Broken(why.to_string()))
-        };
-        Ok(Box::new(Staged::new(build)))
+    fn predicts(&self, _: &Case, _: Generation) -> Vec<Timed> {
+        Vec::new()
     }
+
+    fn make(&self) -> Result<Box<dyn Subject>, Refusal> {
+        Ok(Box::new(Staged::new(open)))
+    }
+}
+
+/// Makes simulator subjects that stand for a real cluster: every lab gets its shape and settings.
+#[derive(Debug, Clone)]
+pub struct Shaped(pub Shape);
+
+impl Factory for Shaped {
+    fn name(&self) -> &'static str {
+        Simulator.name()
+    }
+
+    fn predicts(&self, _: &Case, _: Generation) -> Vec<Timed> {
+        Vec::new()
+    }
+
+    fn make(&self) -> Result<Box<dyn Subject>, Refusal> {
+        let mut subject = Staged::new(open);
+        subject.shape = Some(Shape {
+            corosync: None,
+            ..self.0.clone()
+        });
+        Ok(Box::new(subject))
+    }
+}
+
+fn open(lab: file::model::Lab, _text: &str) -> Result<Session, Refusal> {
+    let options = Options {
+        trace_polls: true,
+        record_frames: true,
+        ..Options::new(SEED)
+    };
+    sim::open(lab, options).map_err(|why| Refusal::Broken(why.to_string()))
 }

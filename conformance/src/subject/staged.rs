@@ -33,6 +33,8 @@ pub struct Staged<W: Stage> {
     elapsed: Duration,
     /// Invariants that did not hold in those labs.
     violations: Vec<Violation>,
+    /// The real cluster that it stands for.
+    pub(super) shape: Option<crate::Shape>,
 }
 
 impl<W: Stage> std::fmt::Debug for Staged<W> {
@@ -53,6 +55,7 @@ impl<W: Stage> Staged<W> {
             read: 0,
             elapsed: Duration::ZERO,
             violations: Vec::new(),
+            shape: None,
         }
     }
 
@@ -92,6 +95,10 @@ impl<W: Stage> Subject for Staged<W> {
         self.session = Some((self.build)(model, lab)?);
         (self.seen, self.read) = (Observation::default(), 0);
         Ok(())
+    }
+
+    fn shape(&self) -> Option<crate::Shape> {
+        self.shape.clone()
     }
 
     fn finish(&mut self) -> Result<(), Refusal> {

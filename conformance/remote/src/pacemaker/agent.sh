@@ -19,6 +19,15 @@ setup() {
             echo "<adapter ring='$ring' node='${node:-$host}' address='${address:-$host}'/>"
         done
     if echo "$keys" | grep -q '^quorum\.device\.model'; then echo '<device/>'; fi
+    echo "$keys" | sed -n 's/^nodelist\.node\.\([0-9]*\)\.quorum_votes .*= /\1 /p' |
+        while read -r place votes; do
+            node=$(echo "$keys" | sed -n "s/^nodelist\.node\.$place\.name .*= //p")
+            echo "<votes node='$node' is='$votes'/>"
+        done
+    echo "$keys" | grep -e '^runtime\.config\.totem\.' -e '^runtime\.votequorum\.' -e '^quorum\.' |
+        sed -n "s/^\([a-z_.]*\) .*= \([0-9a-z]*\)\$/<key name='\1' is='\2'\/>/p"
+    corosync-quorumtool -s | sed -n "s/^ *[0x]* *\([0-9]*\) *Qdevice.*/<key name='qdevice' is='\1'\/>/p"
+    cibadmin --query --scope crm_config
     if nft list tables >/dev/null 2>&1; then echo '<firewall/>'; fi
 }
 

@@ -20,11 +20,51 @@ pub(super) fn setup(text: &str) -> Result<Setup, String> {
             .or_default()
             .push(Adapter { node, address });
     }
+    let votes = elements.iter().filter(|it| it.path == "votes");
     Ok(Setup {
         networks: rings.into_values().collect(),
         witness: if has("device") { "device" } else { "none" }.to_owned(),
         firewall: has("firewall"),
+        votes: votes.map(|it| (it.text("node"), it.number("is"))).collect(),
+        settings: settings(&elements),
         ..Setup::default()
+    })
+}
+
+/// What decides quorum and timing, with times in milliseconds. Absent options have the defaults of
+/// corosync-qdevice(8) and pacemaker-schedulerd(7).
+fn settings(elements: &[Element]) -> BTreeMap<String, u32> {
+    let find = |name: &str| elements.iter().find(|it| it.text("name") == name);
+    let key = |name: &str| find(name).map(|it| it.number("is"));
+    let option = |names: [&str; 2]| names.into_iter().find_map(find).map(|it| it.text("value"));
+    let is_off = |text: String| ["false", "no", "off", "n", "0"].contains(&&*text.to_lowercase());
+    let fences = !option(["fencing-enabled", "stonith-enabled"]).is_some_and(is_off);
+    let fencing = option(["fencing-timeout", "stonith-timeout"]).and_then(|it| millis(&it));
+    let has_device = elements.iter().any(|it| it.path == "device");
+    let device = has_device.then(|| key("quorum.device.sync_timeout").unwrap_or(30_000));
+    let settings = [
+        ("token", key("runtime.config.totem.token")),
+        ("consensus", key("runtime.config.totem.consensus")),
+        ("two_node", key("runtime.votequorum.two_node")),
+        ("auto_tie_breaker", key("runtime.votequorum.atb_type")),
+        ("device_votes", key("qdevice")),
+        ("device_timeout", device),
+        ("fencing_timeout", fences.then(|| fencing.unwrap_or(60_000))),
+    ];
+    let known = |(name, value): (&str, Option<u32>)| Some((name.to_owned(), value?));
+    settings.into_iter().filter_map(known).collect()
+}
+
+/// A time as Pacemaker's options have it, such as `90`, `90s` or `2min`.
+fn millis(text: &str) -> Option<u32> {
+    let unit = text.trim_start_matches(|it: char| it.is_ascii_digit());
+    let number: u32 = text.strip_suffix(unit)?.parse().ok()?;
+    number.checked_mul(match unit.trim() {
+        "ms" | "msec" => 1,
+        "" | "s" | "sec" => 1_000,
+        "m" | "min" => 60_000,
+        "h" | "hr" => 3_600_000,
+        _ => return None,
     })
 }
 
@@ -77,7 +117,8 @@ fn take(look: &mut Look, it: &Element) {
 }
 
 fn node(it: &Element) -> Node {
-    let state = match (it.is("online") && !it.is("pending"), it.is("standby")) {
+    let is_member = it.is("online") && !it.is("pending") && !it.is("unclean");
+    let state = match (is_member, it.is("standby")) {
         (false, _) => "Down",
         (true, true) => "Paused",
         (true, false) => "Up",

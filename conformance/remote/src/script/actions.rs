@@ -9,7 +9,8 @@ use crate::deed::{Deed, Object, Own, Turn};
 use crate::unfit;
 
 /// Not even tried: a cluster that took them would have another quorum.
-const OF_QUORUM: [&str; 5] = [
+const OF_QUORUM: [&str; 6] = [
+    "DynamicQuorum",
     "FixQuorum",
     "PreventQuorum",
     "NeedsPreventQuorum",

@@ -1,14 +1,12 @@
-//! Whether a cluster is like the lab of a case, and what makes it so.
+//! What is created and set on a cluster for the lab of a case, which has been fitted to its shape.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use base::{Feature, QuorumModel};
 use conformance::{Factory, Observation, Refusal, Simulator};
-use file::May;
 use file::model::{Lab, NetworkRole, Witness};
 
-use super::{Deeds, Script, millis, settings};
+use super::{Deeds, Script, settings};
 use crate::deed::{Deed, Object, Own};
 use crate::{broken, unfit};
 
@@ -21,7 +19,6 @@ impl Script {
         text.clone_into(&mut self.lab);
         self.networks = lab.networks.iter().map(|it| it.name.clone()).collect();
         is_plain(&lab)?;
-        self.is_like(&lab)?;
         let mut deeds = self.cluster_settings(&lab)?;
         for group in &lab.cluster.groups {
             deeds.extend(self.group(group)?);
@@ -30,40 +27,22 @@ impl Script {
         self.allowed(deeds)
     }
 
-    fn is_like(&self, lab: &Lab) -> Result<(), Refusal> {
-        let setup = &self.survey.setup;
-        same("nodes", lab.nodes.len(), self.survey.members.len())?;
-        same("witness", witness(lab), setup.witness.as_str())?;
-        same("networks", lab.networks.len(), setup.networks.len())
-    }
-
-    fn cluster_settings(&mut self, lab: &Lab) -> Deeds {
+    /// Dynamic quorum and heartbeats are never changed: the lab has those of the cluster.
+    fn cluster_settings(&self, lab: &Lab) -> Deeds {
         let cluster = &lab.cluster;
-        let dynamic = cluster
-            .quorum
-            .dynamic
-            .unwrap_or(cluster.generation.has(Feature::DynamicQuorum));
-        let differs = dynamic != self.survey.setup.dynamic;
-        self.other_votes = differs && !self.survey.allows(May::Settings);
         let lower = cluster.quorum.lower_priority_node.as_deref();
         let lower = lower.map(|it| self.member(it)).transpose()?;
         let lower = lower.and_then(|it| self.survey.look.nodes.iter().find(|n| n.name == it.name));
-        let heartbeat = cluster.heartbeat.same_subnet;
         let values = [
-            (
-                "DynamicQuorum",
-                (differs && !self.other_votes).then_some(dynamic.into()),
-            ),
             ("LowerQuorumPriorityNodeID", lower.map(|it| it.id.into())),
-            ("SameSubnetDelay", millis(heartbeat.every)),
-            ("SameSubnetThreshold", heartbeat.missed.map(u128::from)),
             (
                 "ClusterEnforcedAntiAffinity",
                 cluster.enforced_anti_affinity.then_some(1),
             ),
         ];
         let mut deeds = settings(&Object::Cluster, values);
-        for node in lab.nodes.iter().filter(|it| it.votes == 0) {
+        let nodes = lab.nodes.iter().zip(self.survey.shape().votes);
+        for (node, _) in nodes.filter(|(it, votes)| it.votes == 0 && *votes > 0) {
             let node = Object::Node(self.member(&node.name)?);
             deeds.push(super::setting(&node, "NodeWeight", 0));
         }
@@ -111,28 +90,5 @@ fn is_plain(lab: &Lab) -> Result<(), Refusal> {
     match extras.into_iter().find(|(has, _)| *has) {
         Some((_, what)) => Err(unfit(format!("it needs {what}"))),
         None => Ok(()),
-    }
-}
-
-fn witness(lab: &Lab) -> &'static str {
-    match lab.cluster.witness {
-        _ if lab.cluster.quorum.model == QuorumModel::DiskOnly => "disk-only",
-        Witness::None => "none",
-        Witness::Disk(_) => "disk",
-        Witness::Share(_) => "share",
-        Witness::Cloud(_) => "cloud",
-    }
-}
-
-pub(crate) fn same<T: PartialEq + std::fmt::Display>(
-    what: &str,
-    wanted: T,
-    is: T,
-) -> Result<(), Refusal> {
-    match wanted == is {
-        true => Ok(()),
-        false => Err(unfit(format!(
-            "{what}: the case has {wanted}, the cluster {is}"
-        ))),
     }
 }

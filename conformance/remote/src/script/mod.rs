@@ -16,13 +16,10 @@ use crate::deed::{Deed, Member, Object, Own, Property};
 use crate::survey::Survey;
 use crate::{broken, dialect, unfit};
 
-pub(crate) use forming::same;
-
 type Deeds = Result<Vec<Deed>, Refusal>;
 
 pub(crate) const FORMS_NONE: &str = "it watches a cluster form, and a real one has formed before";
 pub(crate) const UNSCRIPTED: &str = "this subject cannot script the answers of health checks";
-const OTHER_VOTES: &str = "it needs another DynamicQuorum, and `settings` in `may` to set that";
 
 #[derive(Debug)]
 pub(crate) struct Script {
@@ -31,8 +28,6 @@ pub(crate) struct Script {
     lab: String,
     /// Its networks, in the order of the cluster's.
     networks: Vec<String>,
-    /// Votes are not counted as the case says, which matters once they are counted.
-    pub(crate) other_votes: bool,
     /// What ends the faults that stand, and when by itself.
     standing: Vec<(Option<Duration>, Deed)>,
     rules: u32,
@@ -44,7 +39,6 @@ impl Script {
             survey,
             lab: String::new(),
             networks: Vec::new(),
-            other_votes: false,
             standing: Vec::new(),
             rules: 0,
         }
@@ -99,9 +93,6 @@ impl Script {
     }
 
     fn property(&self, of: Object, name: &str) -> Result<Property, Refusal> {
-        if self.other_votes && name.contains("Dynamic") {
-            return Err(unfit(OTHER_VOTES));
-        }
         if ["Name", "NodeName", "DependencyExpression"].contains(&name) {
             return Err(unfit("it goes by names, and a real cluster has others"));
         }
@@ -138,9 +129,6 @@ impl Script {
                     "it needs `{}` in `may`",
                     deed.needs().label()
                 )));
-            }
-            if self.other_votes && deed.disturbs() {
-                return Err(unfit(OTHER_VOTES));
             }
         }
         Ok(deeds)

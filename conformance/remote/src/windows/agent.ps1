@@ -54,7 +54,12 @@ function Get-Setup {
     # Those for clients come first, as in the labs of cases.
     $used = Get-ClusterNetwork | Where-Object { [int]$_.Role -ne 0 } |
         Sort-Object { - [int]$_.Role }, Name
+    $cluster, $votes, $settings = (Get-Cluster), @{}, @{}
+    foreach ($it in Get-ClusterNode) { $votes[$it.Name] = [int]$it.NodeWeight }
+    foreach ($it in 'SameSubnetDelay', 'SameSubnetThreshold') { $settings[$it] = [int]$cluster.$it }
     ConvertTo-Json -Compress -Depth 5 @{
+        votes = $votes
+        settings = $settings
         builds = @(foreach ($it in Get-ClusterNode) { [int]$it.BuildNumber })
         networks = @(foreach ($it in $used) { , @(Get-Adapters $it) })
         witness = Get-WitnessKind (Get-ClusterQuorum)

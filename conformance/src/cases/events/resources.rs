@@ -12,7 +12,7 @@ const DISK: &[&str] = &["SVC-3", "DISK-1"];
 
 /// A program whose first failure exceeds every limit.
 fn program() -> Lab {
-    Lab::of(2).program_in_group("failover: { limit: 0 },", "restart: { limit: 0 }")
+    Lab::at_least(2).program_in_group("failover: { limit: 0 },", "restart: { limit: 0 }")
 }
 
 fn files() -> Lab {
@@ -179,7 +179,7 @@ pub(super) const EVENTS: &[Logged] = &[
         1635,
         "a resource failed and is restarted",
         RESOURCE,
-        || Lab::of(2).program("restart: { limit: 3 }"),
+        || Lab::at_least(2).program("restart: { limit: 3 }"),
         |trial| broken(trial, PROGRAM),
     ),
 ];

@@ -2,10 +2,9 @@
 
 use super::{Logged, act, fault, logged};
 use crate::case::Stop;
-use crate::cases::{EVENTUALLY, SINCE_2008, secs};
+use crate::cases::{EVENTUALLY, SINCE_2008, SINCE_2012R2, SINCE_2016, secs};
 use crate::lab::{Lab, Witness};
 use crate::trial::Trial;
-use base::Generation;
 
 const MEMBER: &[&str] = &["SVC-3", "MM-5"];
 const NETWORK: &[&str] = &["SVC-3", "TM-5"];
@@ -13,15 +12,12 @@ const QUORUM: &[&str] = &["SVC-3", "QRM-2"];
 const DATABASE: &[&str] = &["SVC-3", "DM-7"];
 const WITNESS: &[&str] = &["SVC-3", "QRM-9"];
 
-const SINCE_2016: &[Generation] = &[Generation::V2016, Generation::V2019, Generation::V2022];
-const SINCE_2012_R2: &[Generation] = &[Generation::V2012R2, Generation::V2016, Generation::V2022];
-
 fn three() -> Lab {
-    Lab::of(3)
+    Lab::of(3).or_nodes(3..=3)
 }
 
 fn networks() -> Lab {
-    Lab::of(3).second_network()
+    Lab::of(3).or_nodes(3..=3).second_network()
 }
 
 fn witness_disk() -> Lab {
@@ -94,7 +90,7 @@ pub(super) const EVENTS: &[Logged] = &[
         1006,
         "some members are not reached",
         MEMBER,
-        three,
+        || Lab::at_least(3),
         |trial| fault(trial, "{ partition: { between: [n1, n2] } }"),
     ),
     logged(1011, "a node is evicted", MEMBER, three, |trial| {
@@ -134,7 +130,7 @@ pub(super) const EVENTS: &[Logged] = &[
         1129,
         "a network is partitioned",
         NETWORK,
-        || Lab::of(4).second_network(),
+        || Lab::of(4).or_nodes(4..=4).second_network(),
         |trial| {
             let halves = "between: [[n1, n2], [n3, n4]], networks: [heart]";
             fault(trial, &format!("{{ partition: {{ {halves} }} }}"))
@@ -147,8 +143,8 @@ pub(super) const EVENTS: &[Logged] = &[
         1135,
         "a node was removed from the active membership",
         MEMBER,
-        three,
-        |trial| fault(trial, "{ node: n3, do: power-off }"),
+        Lab::redundant,
+        |trial| fault(trial, "{ node: n2, do: power-off }"),
     )
     .of(SINCE_2008),
     logged(1177, "quorum was lost", QUORUM, three, |trial| {
@@ -299,5 +295,5 @@ pub(super) const EVENTS: &[Logged] = &[
             Ok(())
         },
     )
-    .of(SINCE_2012_R2),
+    .of(SINCE_2012R2),
 ];

@@ -33,6 +33,11 @@ pub(super) struct Row {
     /// Values that are refused with 87, ERROR_INVALID_PARAMETER. On a property that can only be
     /// read, every value is.
     pub(super) refused: &'static [&'static str],
+    /// The only values that are tried on a real cluster, where others could end a node's service
+    /// or cause a bug check.
+    pub(super) safe: Option<&'static [&'static str]>,
+    /// Whether the module FailoverClusters shows it; the cluster's API has more.
+    pub(super) is_in_module: bool,
     pub(super) source: &'static [Source],
 }
 
@@ -55,8 +60,14 @@ pub(super) const fn row(
         unset,
         taken,
         refused,
+        safe: None,
+        is_in_module: true,
         source,
     }
+}
+
+pub(super) fn generic_application() -> Of {
+    Of::Type("Generic Application".into())
 }
 
 impl Row {
@@ -90,6 +101,21 @@ impl Row {
         self
     }
 
+    pub(super) const fn safe(mut self, values: &'static [&'static str]) -> Self {
+        self.safe = Some(values);
+        self
+    }
+
+    pub(super) const fn not_in_module(mut self) -> Self {
+        self.is_in_module = false;
+        self
+    }
+
+    /// Whether it belongs to something that the case creates.
+    pub(super) fn is_own(&self) -> bool {
+        matches!(self.owner, Group | Resource)
+    }
+
     pub(super) fn generations(&self) -> &'static [Generation] {
         let place = |generation| ALL.iter().position(|it| *it == generation);
         let range = place(self.there.0).zip(place(self.there.1));
@@ -103,7 +129,7 @@ impl Row {
             Node => Of::Node("n1".into()),
             Group => Of::Group("app".into()),
             Resource => Of::Resource("app".into(), "prog".into()),
-            Type => Of::Type("Generic Application".into()),
+            Type => generic_application(),
         }
     }
 

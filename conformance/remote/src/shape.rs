@@ -1,0 +1,67 @@
+//! A surveyed cluster as cases see it: its nodes, witness, networks and settings.
+
+use std::time::Duration;
+
+use conformance::{Corosync, Shape, Witness};
+use file::{ClusterKind, May};
+
+use crate::deed::Member;
+use crate::look::Adapter;
+use crate::survey::Survey;
+
+impl Survey {
+    pub(crate) fn shape(&self) -> Shape {
+        let is_pacemaker = self.file.kind == ClusterKind::Pacemaker;
+        let corosync = is_pacemaker.then(|| self.corosync());
+        let votes = |it: &Member| self.setup.votes.get(&it.name).copied().unwrap_or(1);
+        let delay = self.setting("SameSubnetDelay").map(millis);
+        Shape {
+            votes: self.members.iter().map(votes).collect(),
+            witness: self.witness(corosync),
+            networks: self.setup.networks.len(),
+            is_routed: !self.setup.networks.iter().all(|it| self.has_all_nodes(it)),
+            is_dynamic: self.setup.dynamic,
+            heartbeat: delay.zip(self.setting("SameSubnetThreshold")),
+            can_power_off: self.file.hooks.is_some() && self.allows(May::Reboot),
+            is_pacemaker,
+            corosync,
+        }
+    }
+
+    fn witness(&self, corosync: Option<Corosync>) -> Witness {
+        match self.setup.witness.as_str() {
+            _ if corosync.is_some_and(|it| it.two_node) => Witness::Share,
+            "none" => Witness::None,
+            "disk" => Witness::Disk,
+            "disk-only" => Witness::DiskOnly,
+            "cloud" => Witness::Cloud,
+            _ => Witness::Share,
+        }
+    }
+
+    fn has_all_nodes(&self, network: &[Adapter]) -> bool {
+        let is_on = |node: &Member| network.iter().any(|it| it.node == node.name);
+        self.members.iter().all(is_on)
+    }
+
+    fn corosync(&self) -> Corosync {
+        let number = |name| self.setting(name).unwrap_or_default();
+        Corosync {
+            token: millis(number("token")),
+            consensus: millis(number("consensus")),
+            two_node: number("two_node") > 0,
+            tie_breaker: number("auto_tie_breaker") > 0,
+            device_votes: number("device_votes"),
+            device_timeout: millis(number("device_timeout")),
+            fencing_timeout: millis(number("fencing_timeout")),
+        }
+    }
+
+    fn setting(&self, name: &str) -> Option<u32> {
+        self.setup.settings.get(name).copied()
+    }
+}
+
+fn millis(number: u32) -> Duration {
+    Duration::from_millis(number.into())
+}

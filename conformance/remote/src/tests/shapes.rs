@@ -1,0 +1,130 @@
+//! Which cases apply to the clusters that people have, by rehearsal.
+
+use std::collections::BTreeSet;
+
+use base::Generation::{self, V2016, V2019};
+use conformance::{Shaped, Verdict, judge};
+
+use super::*;
+
+const TIMEOUT: Duration = Duration::from_secs(900);
+
+fn cluster(nodes: u8, witness: &str, networks: u8, generation: Generation) -> Survey {
+    let adapters = |network| {
+        let adapter = |node| Adapter {
+            node: member(node).name,
+            address: format!("10.0.{network}.{node}"),
+        };
+        (1..=nodes).map(adapter).collect()
+    };
+    let mut survey = two_nodes(&ALL);
+    survey.members = (1..=nodes).map(member).collect();
+    survey.setup.networks = (1..=networks).map(adapters).collect();
+    survey.setup.witness = witness.into();
+    survey.generation = generation;
+    tuned(survey, 1000, if generation == V2016 { 10 } else { 20 })
+}
+
+fn tuned(mut survey: Survey, delay: u32, threshold: u32) -> Survey {
+    let settings = [
+        ("SameSubnetDelay", delay),
+        ("SameSubnetThreshold", threshold),
+    ];
+    survey.setup.settings = settings.map(|(name, it)| (name.into(), it)).into();
+    survey
+}
+
+/// The cases with this prefix that apply. None may fail in the simulator, or send what could harm.
+fn applying(survey: &Survey, prefix: &str) -> BTreeSet<String> {
+    let generation = survey.generation;
+    let applies = |case: &Case| match survey.rehearse(case, generation, TIMEOUT) {
+        Ok(commands) => {
+            let sets = |name| |it: &String| it.contains("Set-Property") && it.contains(name);
+            for name in [
+                "DynamicQuorum",
+                "Hang",
+                "Deadlock",
+                "Regroup",
+                "Threshold' '3'",
+            ] {
+                let found = commands.iter().find(|it| sets(name)(it));
+                let is_own = found.is_none_or(|it| it.contains("RestartThreshold"));
+                assert!(is_own, "{}: {found:?}", case.id);
+            }
+            true
+        }
+        Err(why) => {
+            assert!(!why.to_string().contains("not hold"), "{}: {why}", case.id);
+            false
+        }
+    };
+    let cases = all_cases().into_iter();
+    let cases =
+        cases.filter(|it| it.id.starts_with(prefix) && it.generations.contains(&generation));
+    cases.filter(applies).map(|it| it.id).collect()
+}
+
+fn assert_enough(nodes: u8, witnesses: [&str; 3]) {
+    for (generation, witness) in [V2016, V2019, V2022].into_iter().zip(witnesses) {
+        let ids = applying(&cluster(nodes, witness, 2, generation), "");
+        let count = |prefix| ids.iter().filter(|it| it.starts_with(prefix)).count();
+        let counts = (count(""), count("quorum/"), count("failover-timing/"));
+        let is_enough = counts.0 >= 100 && counts.1 >= 8 && counts.2 >= 4;
+        assert!(is_enough, "{generation}, {witness}: {counts:?}");
+    }
+}
+
+#[test]
+fn a_hundred_cases_apply_to_two_nodes_with_a_witness_and_two_networks() {
+    assert_enough(2, ["disk", "share", "cloud"]);
+}
+
+#[test]
+fn a_hundred_cases_apply_to_four_nodes_with_a_witness_and_two_networks() {
+    assert_enough(4, ["cloud", "disk", "share"]);
+}
+
+#[test]
+fn quorum_and_timing_follow_other_shapes_and_settings() {
+    let mut fixed = cluster(4, "disk", 1, V2022);
+    fixed.setup.dynamic = false;
+    let mut voteless = cluster(5, "share", 3, V2022);
+    voteless.setup.votes.insert(member(2).name, 0);
+    let mut without_hooks = cluster(2, "disk", 2, V2022);
+    without_hooks.file.hooks = None;
+    for survey in [
+        tuned(cluster(2, "share", 3, V2022), 2000, 40),
+        tuned(cluster(3, "none", 1, V2016), 500, 20),
+        cluster(3, "cloud", 2, V2019),
+        fixed,
+        voteless,
+        without_hooks,
+    ] {
+        let (quorum, timing) = (
+            applying(&survey, "quorum/"),
+            applying(&survey, "failover-timing/"),
+        );
+        let shape = survey.shape();
+        assert!(quorum.len() >= 8, "{shape:?}: {quorum:?}");
+        assert!(timing.len() >= 4, "{shape:?}: {timing:?}");
+    }
+}
+
+#[test]
+fn a_tuned_setting_is_reported_and_moves_the_bound() {
+    let on = Shaped(tuned(cluster(2, "disk", 2, V2022), 1000, 40).shape());
+    let row = |id: &str| {
+        let case = all_cases().into_iter().find(|it| it.id.ends_with(id));
+        let row = judge(&case.unwrap(), V2022, &on);
+        assert_eq!(row.verdict, Verdict::Passed, "{row}");
+        row
+    };
+    let notes = row("cluster-same-subnet-threshold").notes;
+    assert!(
+        notes[0].starts_with("SameSubnetThreshold is 40"),
+        "{notes:?}"
+    );
+    let time = &row("a-silent-node-is-removed-in-time").times[0];
+    let bound = time.bound.as_ref().unwrap();
+    assert_eq!((bound.least_ms, bound.most_ms), (38_000, 57_000));
+}

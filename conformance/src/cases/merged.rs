@@ -1,0 +1,59 @@
+//! Released ids of cases that differed only in shape, and the cases that they were merged into.
+//! Filters and stored results keep working with them.
+
+/// The ids that a case had before, one for each of its labs.
+pub(crate) fn former_ids(id: &str) -> Vec<String> {
+    let Some((component, name)) = id.split_once('/') else {
+        return Vec::new();
+    };
+    let ids = |nodes: u8| match (component, name.rsplit_once('-')) {
+        ("quorum-arithmetic", Some((model, end))) => {
+            vec![format!("{component}/{model}-{nodes}-{end}")]
+        }
+        ("dynamic-quorum", _) if name.starts_with("less-") => ["", "-and-a-witness"]
+            .map(|with| format!("{component}/{nodes}{with}-{name}"))
+            .into(),
+        ("quorum", _) if name == "votes-follow-from-the-configuration" => {
+            ["no-witness", "a-disk", "a-share"]
+                .map(|with| format!("dynamic-quorum/votes-of-{nodes}-with-{with}"))
+                .into()
+        }
+        _ => Vec::new(),
+    };
+    (1..=6).flat_map(ids).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{Kept, Report, Selection, list};
+
+    #[test]
+    fn a_released_id_selects_the_case_that_it_was_merged_into() {
+        for (released, merged) in [
+            (
+                "quorum-arithmetic/node-and-disk-4-falls",
+                "quorum-arithmetic/node-and-disk-falls",
+            ),
+            (
+                "dynamic-quorum/3-and-a-witness-less-1-then-1-goes-on",
+                "dynamic-quorum/less-1-then-1-goes-on",
+            ),
+            (
+                "dynamic-quorum/votes-of-2-with-a-disk",
+                "quorum/votes-follow-from-the-configuration",
+            ),
+        ] {
+            let selection = Selection {
+                filter: Some(released.to_owned()),
+                ..Selection::default()
+            };
+            let ids: Vec<String> = list(&selection).into_iter().map(|it| it.id).collect();
+            assert_eq!(ids, [merged]);
+            let stored =
+                serde_json::json!({ "case": released, "generation": "2022", "verdict": "failed" });
+            let stored: Kept = serde_json::from_value(stored).unwrap();
+            let report = Report::of_kept("sim", &[stored]).unwrap();
+            assert_eq!(report.cases[0].case, merged);
+        }
+    }
+}

@@ -1,0 +1,108 @@
+//! The times that follow from a cluster's own settings.
+
+use std::time::Duration;
+
+use super::secs;
+use crate::case::Stop;
+use crate::shape::Corosync;
+use crate::subject::Of;
+use crate::timed::Bound;
+use crate::trial::Trial;
+
+/// No setting of Pacemaker limits how long it takes to show a membership that corosync has formed.
+const PUBLISHING: Duration = secs(10);
+/// Pacemaker's default timeout of a start.
+const OPERATION: Duration = secs(20);
+
+/// The most that a step may take, and the setting that says so.
+type Step = (&'static str, Duration);
+
+#[derive(Debug)]
+pub(super) struct Timers {
+    /// From a node's silence until the others have a membership without it.
+    pub(super) removal: Bound,
+    arbitration: Step,
+    fencing: Step,
+    start: Step,
+}
+
+impl Timers {
+    pub(super) fn read(trial: &mut Trial<'_>) -> Result<Self, Stop> {
+        match trial.shape().and_then(|it| it.corosync) {
+            Some(corosync) => Ok(Self::of_corosync(corosync)),
+            None => Self::of_windows(trial),
+        }
+    }
+
+    /// With the time that it takes to win the witness.
+    pub(super) fn arbitrated(&self) -> Bound {
+        self.removal.plus(self.arbitration.0, self.arbitration.1)
+    }
+
+    /// With the time until the resources of the lost node are safe to take.
+    pub(super) fn moved(&self, before: &Bound) -> Bound {
+        before.plus(self.fencing.0, self.fencing.1)
+    }
+
+    /// With the time that a resource may take to come online.
+    pub(super) fn started(&self, before: &Bound) -> Bound {
+        before.plus(self.start.0, self.start.1)
+    }
+
+    /// Reference 6.1, 6.2 and 10. Where the module hides a regroup timer, its default is taken.
+    fn of_windows(trial: &mut Trial<'_>) -> Result<Self, Stop> {
+        let mut regroup = Duration::ZERO;
+        for stage in ["Opening", "Pruning", "Stage"] {
+            regroup += seconds(trial, &format!("ClusSvcRegroup{stage}Timeout"), 5)?;
+        }
+        let arbitration = seconds(trial, "QuorumArbitrationTimeMax", 20)?;
+        let pending = trial.number(&Of::Type("Generic Application".into()), "PendingTimeout")?;
+        Ok(Self {
+            removal: detection(trial)?.plus("regroup timeouts", regroup),
+            arbitration: ("QuorumArbitrationTimeMax", arbitration),
+            fencing: ("", Duration::ZERO),
+            start: ("PendingTimeout", Duration::from_millis(pending.into())),
+        })
+    }
+
+    /// An idle ring holds its token for less than a quarter of the timeout, so the last token can
+    /// be that much older than the fault. A round of consensus may have to be repeated.
+    fn of_corosync(it: Corosync) -> Self {
+        let (token, consensus) = (it.token.as_millis(), it.consensus.as_millis());
+        let from = format!("token {token} ms + 2 × consensus {consensus} ms");
+        let removal = Bound::new(it.token * 3 / 4, it.token + it.consensus * 2, from);
+        let removal = removal.plus("sync_timeout of the quorum device", it.device_timeout);
+        Self {
+            removal: removal.plus("allowance for Pacemaker", PUBLISHING),
+            arbitration: ("", Duration::ZERO),
+            fencing: ("stonith-timeout", it.fencing_timeout),
+            start: ("start timeout", OPERATION),
+        }
+    }
+}
+
+/// Delay times threshold, give or take two heartbeats: the fault falls anywhere between two of
+/// them, and the last request may still be unanswered. Across subnets, the widest of the paths.
+fn detection(trial: &mut Trial<'_>) -> Result<Bound, Stop> {
+    let is_routed = trial.shape().is_some_and(|it| it.is_routed);
+    let paths = ["SameSubnet", "CrossSubnet", "CrossSite"].into_iter();
+    let (mut least, mut most, mut from) = (Duration::MAX, Duration::ZERO, Vec::new());
+    for path in paths.take(if is_routed { 3 } else { 1 }) {
+        let (delay, threshold) = (format!("{path}Delay"), format!("{path}Threshold"));
+        let Some(every) = trial.setting(&Of::Cluster, &delay)? else {
+            continue;
+        };
+        let missed = trial.number(&Of::Cluster, &threshold)?;
+        let beat = Duration::from_millis(every.into());
+        least = least.min(beat * missed.saturating_sub(2));
+        most = most.max(beat * missed.saturating_add(2));
+        from.push(format!("{delay} {every} ms × ({threshold} {missed} ± 2)"));
+    }
+    trial.requires("heartbeat settings that can be read", !from.is_empty())?;
+    Ok(Bound::new(least.min(most), most, from.join(" or ")))
+}
+
+fn seconds(trial: &mut Trial<'_>, name: &str, default: u32) -> Result<Duration, Stop> {
+    let set = trial.setting(&Of::Cluster, name)?;
+    Ok(secs(set.unwrap_or(default).into()))
+}

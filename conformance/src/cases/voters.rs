@@ -1,0 +1,245 @@
+//! The votes that a cluster shows, and what follows from them for a loss or a split.
+//!
+//! Cases compute their expectations here instead of naming a size, so they hold on every shape.
+
+use base::{Feature, QuorumModel};
+
+use super::{EVENTUALLY, secs};
+use crate::case::Stop;
+use crate::observation::{Observation, Votes};
+use crate::subject::Of;
+use crate::trial::Trial;
+
+/// The configured votes, and the rule by which they count (reference 4.1, 4.2 and 13).
+#[derive(Debug)]
+pub(super) struct Configured {
+    nodes: Vec<(String, u32)>,
+    witness: u32,
+    pub(super) is_dynamic: bool,
+    is_two_node: bool,
+}
+
+impl Configured {
+    pub(super) fn read(trial: &mut Trial<'_>) -> Result<Self, Stop> {
+        let corosync = trial.shape().and_then(|it| it.corosync);
+        let has_witness = trial.seen().witness.is_some();
+        let is_dynamic = corosync.is_none()
+            && trial.generation().has(Feature::DynamicQuorum)
+            && trial.number(&Of::Cluster, "DynamicQuorum")? == 1;
+        Ok(Self {
+            nodes: weights(trial, "NodeWeight")?,
+            witness: corosync.map_or(has_witness.into(), |it| it.device_votes),
+            is_dynamic,
+            is_two_node: corosync.is_some_and(|it| it.two_node),
+        })
+    }
+
+    /// The votes needed and all votes, once the cluster has adjusted to these members.
+    pub(super) fn expected(&self, members: &[String]) -> (u32, u32) {
+        let all: u32 = self.nodes.iter().map(|(_, votes)| votes).sum();
+        let voters = sum(&self.nodes, members);
+        let total = match (self.is_dynamic, self.witness) {
+            (false, witness) => all + witness,
+            (true, 0) => voters.saturating_sub(1) | 1,
+            // With a witness, several nodes never go below three votes.
+            (true, _) => (voters | 1).max(if all > 1 { 3 } else { 1 }),
+        };
+        (if self.is_two_node { 1 } else { total / 2 + 1 }, total)
+    }
+
+    /// The votes of the witness among those.
+    pub(super) fn witness_weight(&self, members: &[String]) -> u32 {
+        let (_, total) = self.expected(members);
+        total.saturating_sub(sum(&self.nodes, members))
+    }
+
+    /// Asserts that these nodes are the cluster, and that each shows the votes that are expected.
+    pub(super) fn shown(&self, trial: &mut Trial<'_>, members: &[String]) -> Result<(), Stop> {
+        let (needed, total) = self.expected(members);
+        let what = format!("{} need {needed} of {total} votes", members.join(", "));
+        trial.within(EVENTUALLY, &what, |seen| {
+            let counts = |it: Votes| (it.needed, it.total) == (needed, total);
+            let agrees = |node: &String| votes(seen, node).is_some_and(counts);
+            is_cluster(seen, members) && members.iter().all(agrees)
+        })
+    }
+}
+
+/// The votes at this moment.
+#[derive(Debug)]
+pub(super) struct Voters {
+    /// In the order in which losing them is hardest: the owner of the witness, then who votes.
+    nodes: Vec<(String, u32)>,
+    pub(super) witness: u32,
+    pub(super) witness_owner: Option<String>,
+    /// Decides an even split, but does not replace a node that has failed.
+    tie_breaker: u32,
+    needed: u32,
+}
+
+impl Voters {
+    /// Waits until all nodes count the same votes, and reads who has them.
+    pub(super) fn read(trial: &mut Trial<'_>) -> Result<Self, Stop> {
+        let is_dynamic = Configured::read(trial)?.is_dynamic;
+        let is_odd = is_dynamic && trial.generation().has(Feature::DynamicWitness);
+        trial.needs(secs(120), "the votes have settled", |seen| {
+            has_settled(seen, is_odd)
+        })?;
+        let mut nodes = weights(
+            trial,
+            if is_dynamic {
+                "DynamicWeight"
+            } else {
+                "NodeWeight"
+            },
+        )?;
+        let corosync = trial.shape().and_then(|it| it.corosync);
+        let seen = trial.seen();
+        nodes.retain(|(node, _)| seen.up(node));
+        let witness_owner = seen.witness.as_ref().and_then(|it| it.owner.clone());
+        nodes.sort_by_key(|(node, votes)| (Some(node) != witness_owner.as_ref(), *votes == 0));
+        let shown = nodes.iter().find_map(|(node, _)| votes(seen, node));
+        let (mut have, mut needed) = shown.map_or((0, 1), |it| (it.have, it.needed));
+        if shown.is_some_and(|it| it.model == QuorumModel::DiskOnly) {
+            nodes.iter_mut().for_each(|(_, votes)| *votes = 0);
+            (have, needed) = (1, 1);
+        }
+        Ok(Self {
+            witness: have.saturating_sub(nodes.iter().map(|(_, votes)| votes).sum()),
+            tie_breaker: corosync.is_some_and(|it| it.tie_breaker).into(),
+            nodes,
+            witness_owner,
+            needed,
+        })
+    }
+
+    /// The members, hardest loss first.
+    pub(super) fn names(&self) -> Vec<String> {
+        self.nodes.iter().map(|(name, _)| name.clone()).collect()
+    }
+
+    /// The other members, by name.
+    pub(super) fn without(&self, lost: &[String]) -> Vec<String> {
+        let mut rest = self.names();
+        rest.retain(|it| !lost.contains(it));
+        rest.sort();
+        rest
+    }
+
+    /// Whether these nodes have quorum by their own votes.
+    pub(super) fn suffice(&self, side: &[String]) -> bool {
+        sum(&self.nodes, side) >= self.needed
+    }
+
+    /// Whether the others keep quorum, with the witness, when these nodes fail at one moment.
+    pub(super) fn can_lose(&self, lost: &[String]) -> bool {
+        let rest = self.without(lost);
+        !rest.is_empty() && sum(&self.nodes, &rest) + self.witness >= self.needed
+    }
+
+    /// Whether these nodes could keep quorum when they are cut off from the others.
+    pub(super) fn may_win(&self, side: &[String]) -> bool {
+        sum(&self.nodes, side) + self.witness + self.tie_breaker >= self.needed
+    }
+
+    /// As many nodes as can fail at one moment, hardest loss first.
+    pub(super) fn spare(&self) -> Vec<String> {
+        let mut lost = Vec::new();
+        for node in self.names() {
+            lost.push(node);
+            if !self.can_lose(&lost) {
+                lost.pop();
+            }
+        }
+        lost
+    }
+
+    /// One node that the cluster can lose; the owner of the witness only if there is no other.
+    pub(super) fn victim(&self, trial: &Trial<'_>) -> Result<String, Stop> {
+        let mut nodes = self.names().into_iter();
+        let victim = nodes.rfind(|it| self.can_lose(std::slice::from_ref(it)));
+        trial.requires("a node that quorum can do without", victim.is_some())?;
+        Ok(victim.unwrap_or_else(|| "n1".to_owned()))
+    }
+
+    /// The owner of the witness, if the cluster can lose it.
+    pub(super) fn owner_as_victim(&self, trial: &Trial<'_>) -> Result<String, Stop> {
+        let owner = self.witness_owner.clone().unwrap_or_default();
+        let can_lose = !owner.is_empty() && self.can_lose(std::slice::from_ref(&owner));
+        trial.requires("quorum without the owner of the witness", can_lose)?;
+        Ok(owner)
+    }
+
+    /// The fault that cuts these nodes off from the others, on all networks or on some.
+    pub(super) fn cut(&self, side: &[String], networks: &str) -> String {
+        let (rest, side) = (self.without(side).join(", "), side.join(", "));
+        format!("{{ partition: {{ between: [[{rest}], [{side}]]{networks} }} }}")
+    }
+
+    /// The fault that makes these nodes fall silent: a loss of power or, without hooks, a cut that
+    /// they must lose. The owner of a witness defends it (reference 5.2).
+    pub(super) fn silence(&self, trial: &Trial<'_>, lost: &[String]) -> Result<String, Stop> {
+        if trial.shape().is_none_or(|it| it.can_power_off) {
+            return Ok(format!("{{ node: [{}], do: power-off }}", lost.join(", ")));
+        }
+        let owner = self.witness_owner.as_ref();
+        let loses = !self.may_win(lost) || owner.is_some_and(|it| !lost.contains(it));
+        trial.requires("`hooks`, and `reboot` in `may`", loses)?;
+        Ok(self.cut(lost, ""))
+    }
+
+    /// Whether a split between these nodes and the others has ended as the votes demand: a side
+    /// with enough votes goes on, and of sides that need the witness exactly one does.
+    pub(super) fn is_decided(&self, seen: &Observation, side: &[String]) -> bool {
+        let sides = [side.to_vec(), self.without(side)];
+        let is_contested = !sides.iter().any(|it| self.suffice(it));
+        let is_right = |side: &Vec<String>| match is_cluster(seen, side) {
+            true => self.suffice(side) || (is_contested && self.may_win(side)),
+            false => !self.suffice(side) && !side.iter().any(|node| seen.up(node)),
+        };
+        let winners = sides.iter().filter(|it| is_cluster(seen, it)).count();
+        let has_winner = sides.iter().any(|it| self.may_win(it));
+        sides.iter().all(is_right) && (!is_contested || winners == usize::from(has_winner))
+    }
+}
+
+/// Whether these nodes have quorum in a view of just themselves.
+pub(super) fn is_cluster(seen: &Observation, members: &[String]) -> bool {
+    members.iter().all(|name| {
+        let view = seen.nodes.get(name).filter(|it| it.holds_quorum());
+        let view = view.map(|it| &it.view);
+        view.is_some_and(|it| it.len() == members.len() && members.iter().all(|n| it.contains(n)))
+    })
+}
+
+pub(super) fn votes(seen: &Observation, node: &str) -> Option<Votes> {
+    seen.nodes.get(node)?.votes
+}
+
+fn has_settled(seen: &Observation, is_odd: bool) -> bool {
+    let members = seen.nodes.values().filter(|it| it.holds_quorum());
+    let all: Vec<Votes> = members.filter_map(|it| it.votes).collect();
+    let has_witness = seen.witness.as_ref();
+    let has_witness = has_witness.is_none_or(|it| it.state == crate::WitnessState::Online);
+    let is_even = |it: &Votes| it.model != QuorumModel::DiskOnly && it.total.is_multiple_of(2);
+    let agree = |first: &Votes| all.iter().all(|it| it == first) && !(is_odd && is_even(first));
+    has_witness && all.first().is_some_and(agree)
+}
+
+/// A weight of every node. Pacemaker has only configured ones, and 2008 has none.
+fn weights(trial: &mut Trial<'_>, name: &str) -> Result<Vec<(String, u32)>, Stop> {
+    let nodes = trial.nodes().into_iter();
+    if let Some(shape) = trial.shape().filter(|it| it.corosync.is_some()) {
+        return Ok(nodes.zip(shape.votes.iter().copied()).collect());
+    }
+    let read = |node: String| {
+        let weight = trial.setting(&Of::Node(node.clone()), name)?;
+        Ok((node, weight.unwrap_or(1)))
+    };
+    nodes.map(read).collect()
+}
+
+fn sum(nodes: &[(String, u32)], side: &[String]) -> u32 {
+    let theirs = nodes.iter().filter(|(name, _)| side.contains(name));
+    theirs.map(|(_, votes)| votes).sum()
+}

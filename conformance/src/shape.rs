@@ -1,0 +1,80 @@
+//! The shape and settings of a cluster that exists before a case begins.
+
+use std::time::Duration;
+
+use crate::lab::Witness;
+
+/// A cluster that the suite does not form. Cases take it as it is, if it has what they need.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Shape {
+    /// The configured votes of each node, `n1` first.
+    pub votes: Vec<u32>,
+    /// Its witness. On Pacemaker, a share stands for whatever lets half of the nodes go on.
+    pub witness: Witness,
+    /// The number of networks that carry cluster traffic.
+    pub networks: usize,
+    /// Whether some of those networks lack a node, so that heartbeats cross subnets.
+    pub is_routed: bool,
+    /// Whether votes follow the membership.
+    pub is_dynamic: bool,
+    /// SameSubnetDelay and SameSubnetThreshold, where the cluster has them.
+    pub heartbeat: Option<(Duration, u32)>,
+    /// Whether the suite can switch nodes off.
+    pub can_power_off: bool,
+    /// Whether it is Pacemaker, which has no witness resource.
+    pub is_pacemaker: bool,
+    /// The settings of corosync. Absent on Windows, and in the simulator, which models Windows.
+    pub corosync: Option<Corosync>,
+}
+
+/// The settings that decide quorum and timing on Pacemaker; see corosync.conf(5) and votequorum(5).
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Corosync {
+    /// `totem.token` as it is in effect: the silence after which a node is missed.
+    pub token: Duration,
+    /// `totem.consensus`: how long the others then wait for its agreement.
+    pub consensus: Duration,
+    /// `quorum.two_node`: one vote is enough.
+    pub two_node: bool,
+    /// `quorum.auto_tie_breaker`: one half of an even split goes on.
+    pub tie_breaker: bool,
+    /// The votes of the quorum device.
+    pub device_votes: u32,
+    /// `quorum.device.sync_timeout`; zero without a device.
+    pub device_timeout: Duration,
+    /// `stonith-timeout`; zero without fencing.
+    pub fencing_timeout: Duration,
+}
+
+impl Shape {
+    /// Windows with one vote for each node, dynamic quorum and default heartbeats.
+    #[must_use]
+    pub fn new(nodes: usize, witness: Witness, networks: usize) -> Self {
+        Self {
+            votes: vec![1; nodes],
+            witness,
+            networks,
+            is_routed: false,
+            is_dynamic: true,
+            heartbeat: None,
+            can_power_off: true,
+            is_pacemaker: false,
+            corosync: None,
+        }
+    }
+
+    /// Whether quorum survives the loss of any one node.
+    pub(crate) fn is_redundant(&self) -> bool {
+        let voters = self.votes.iter().filter(|it| **it > 0).count();
+        voters + usize::from(self.witness != Witness::None) >= 3
+    }
+
+    /// How much later this cluster misses a node than one with the ten seconds that the fixed
+    /// waits of cases allow for.
+    pub(crate) fn slack(&self) -> Duration {
+        let windows = self.heartbeat.map(|(delay, missed)| delay * missed);
+        let corosync = self.corosync.map(|it| it.token + it.consensus);
+        let detection = windows.or(corosync).unwrap_or_default();
+        detection.saturating_sub(Duration::from_secs(10))
+    }
+}

@@ -1,0 +1,103 @@
+//! Measured times, beside what the cluster's settings allow and what the simulator predicts.
+
+use std::fmt;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+/// How long after a fault or a request something came true.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Timed {
+    /// What came true.
+    pub what: String,
+    /// After how long.
+    pub ms: u64,
+    /// How much sooner or later it may have been.
+    pub error_ms: u64,
+    /// What the cluster's settings allow; absent where the time is only recorded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bound: Option<Bound>,
+    /// The time in the simulator, with the same shape and settings.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub predicted_ms: Option<u64>,
+}
+
+/// The range of times that follows from a cluster's settings.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Bound {
+    /// The earliest time.
+    pub least_ms: u64,
+    /// The latest time.
+    pub most_ms: u64,
+    /// The settings that it follows from, with their values.
+    pub from: String,
+}
+
+fn millis(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}
+
+impl Bound {
+    /// From the earliest to the latest time, both included.
+    #[must_use]
+    pub fn new(least: Duration, most: Duration, from: String) -> Self {
+        Self {
+            least_ms: millis(least),
+            most_ms: millis(most),
+            from,
+        }
+    }
+
+    /// With a further step that may take this long.
+    #[must_use]
+    pub fn plus(&self, step: &str, most: Duration) -> Self {
+        let (least, before) = self.range();
+        let from = format!("{} + {step} {} s", self.from, most.as_secs());
+        match most.is_zero() {
+            true => self.clone(),
+            false => Self::new(least, before + most, from),
+        }
+    }
+
+    /// Without an earliest time.
+    #[must_use]
+    pub fn or_sooner(self) -> Self {
+        Self {
+            least_ms: 0,
+            ..self
+        }
+    }
+
+    pub(crate) fn range(&self) -> (Duration, Duration) {
+        [self.least_ms, self.most_ms]
+            .map(Duration::from_millis)
+            .into()
+    }
+}
+
+impl Timed {
+    pub(crate) fn between(what: &str, (least, most): (Duration, Duration)) -> Self {
+        Self {
+            what: what.to_owned(),
+            ms: millis(least + most).div_ceil(2),
+            error_ms: millis(most.saturating_sub(least)).div_ceil(2),
+            bound: None,
+            predicted_ms: None,
+        }
+    }
+}
+
+impl fmt::Display for Timed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (what, ms, error_ms) = (&self.what, self.ms, self.error_ms);
+        write!(f, "    {what} after {ms} ms ± {error_ms} ms")?;
+        if let Some(bound) = &self.bound {
+            let (least, most, from) = (bound.least_ms, bound.most_ms, &bound.from);
+            write!(f, "\n        bound:     {least} to {most} ms ({from})")?;
+        }
+        match self.predicted_ms {
+            Some(ms) => write!(f, "\n        simulator: {ms} ms"),
+            None => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,129 @@
+//! The cluster of a case: formed for it, or taken as it is.
+
+use std::time::Duration;
+
+use super::Trial;
+use crate::case::Stop;
+use crate::lab::Lab;
+use crate::shape::Shape;
+use crate::subject::{Of, Told};
+
+/// How long a healthy lab may take to form; generous, because nothing is asserted about it.
+const FORM_BOUND: Duration = Duration::from_secs(300);
+
+impl Trial<'_> {
+    /// Forms the lab, or adopts a real cluster that has what the lab needs, and waits until all
+    /// nodes are members and all groups are online.
+    ///
+    /// # Errors
+    /// Not applicable when the cluster lacks something; inconclusive when it does not come up.
+    pub fn form(&mut self, lab: &Lab) -> Result<(), Stop> {
+        let fitted = self.shape.as_ref().map(|it| lab.fitted(it)).transpose();
+        let fitted = fitted.map_err(Stop::NotApplicable)?;
+        let lab = fitted.as_ref().unwrap_or(lab);
+        let names = self.begin(lab);
+        self.subject.adopt(&lab.text(self.generation))?;
+        self.needs(FORM_BOUND, "the healthy lab comes up", |seen| {
+            seen.all_up(names.iter().map(String::as_str))
+                && lab.group_names().all(|group| seen.online(group))
+        })
+    }
+
+    /// Forms the lab and returns at once, for cases about the forming itself.
+    ///
+    /// # Errors
+    /// When the subject cannot have this lab.
+    pub fn start(&mut self, lab: &Lab) -> Result<(), Stop> {
+        self.begin(lab);
+        Ok(self.subject.form(&lab.text(self.generation))?)
+    }
+
+    fn begin(&mut self, lab: &Lab) -> Vec<String> {
+        self.view.restart();
+        self.nodes = lab.names();
+        self.nodes()
+    }
+
+    /// Runs the steps on each of these labs; on a real cluster, once, with the first that fits.
+    ///
+    /// # Errors
+    /// The first of the steps, with the lab that it was in; not applicable when no lab fits.
+    pub fn on_each(
+        &mut self,
+        labs: impl IntoIterator<Item = Lab>,
+        mut steps: impl FnMut(&mut Self) -> Result<(), Stop>,
+    ) -> Result<(), Stop> {
+        let mut labs: Vec<Lab> = labs.into_iter().collect();
+        if let Some(shape) = &self.shape {
+            // Without one that fits, the first says why.
+            labs.sort_by_key(|it| it.fitted(shape).is_err());
+            labs.truncate(1);
+        }
+        for lab in &labs {
+            let ended = self.form(lab).and_then(|()| steps(self));
+            let place = |why| match labs.len() {
+                1 => why,
+                _ => format!("with {}: {why}", lab.summary()),
+            };
+            ended.map_err(|stop| match stop {
+                Stop::Failed(why) => Stop::Failed(place(why)),
+                Stop::Inconclusive(why) => Stop::Inconclusive(place(why)),
+                Stop::NotApplicable(_) => stop,
+            })?;
+        }
+        Ok(())
+    }
+
+    /// The names of the nodes of the cluster that was formed or adopted.
+    #[must_use]
+    pub fn nodes(&self) -> Vec<String> {
+        self.nodes.clone()
+    }
+
+    /// The shape of a cluster that existed before the case; absent where the case forms its own.
+    #[must_use]
+    pub fn shape(&self) -> Option<&Shape> {
+        self.shape.as_ref()
+    }
+
+    /// The number that a property of the cluster has, to compute expected values from; absent if
+    /// the cluster has no such property.
+    ///
+    /// # Errors
+    /// When the subject cannot read properties; inconclusive when it does not answer.
+    pub fn setting(&mut self, of: &Of, name: &str) -> Result<Option<u32>, Stop> {
+        match self.subject.setting(of, name)? {
+            Told::Value(text) => Ok(text.parse().ok()),
+            Told::Silence => Err(Stop::Inconclusive(format!("{name} could not be read"))),
+            Told::Refused(..) | Told::Done => Ok(None),
+        }
+    }
+
+    /// As [`Self::setting`], for a property that the case cannot do without.
+    ///
+    /// # Errors
+    /// Inconclusive when the cluster shows no number for it.
+    pub fn number(&mut self, of: &Of, name: &str) -> Result<u32, Stop> {
+        let number = self.setting(of, name)?.or(self.rehearsing.then_some(1));
+        number.ok_or_else(|| Stop::Inconclusive(format!("the cluster shows no number for {name}")))
+    }
+
+    /// Ends a case whose cluster turns out to lack something.
+    ///
+    /// # Errors
+    /// Not applicable unless `has`; the reason is "it needs" and `what`.
+    pub fn requires(&self, what: &str, has: bool) -> Result<(), Stop> {
+        match has || self.rehearsing {
+            true => Ok(()),
+            false => Err(Stop::NotApplicable(format!("it needs {what}"))),
+        }
+    }
+
+    /// Puts a remark into the report that is no verdict, such as a tuned setting.
+    pub fn note(&mut self, text: impl Into<String>) {
+        let text = text.into();
+        if !self.notes.contains(&text) {
+            self.notes.push(text);
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! Times from a fault to its consequences, judged with the error of their measurement.
+
+use std::time::Duration;
+
+use super::Trial;
+use crate::case::Stop;
+use crate::observation::Observation;
+use crate::timed::{Bound, Timed};
+use crate::words::Worded;
+
+/// How long a measurement goes on after its bound, so that the report can say how late it was.
+const OVERTIME: Duration = Duration::from_secs(120);
+
+/// Runs from a fault on. What is measured with it has to come true in that order.
+#[derive(Debug)]
+pub struct Stopwatch {
+    /// The subject's time before and after the fault was injected.
+    fault: (Duration, Duration),
+    /// The least time that the measurement before may have been.
+    reached: Duration,
+}
+
+impl Trial<'_> {
+    /// Injects a fault and starts a stopwatch.
+    ///
+    /// # Errors
+    /// When the subject has no such fault.
+    pub fn timed_fault(&mut self, fault: impl AsRef<str>) -> Result<Stopwatch, Stop> {
+        let before = self.seen().at;
+        self.fault(fault)?;
+        Ok(Stopwatch {
+            fault: (before, self.seen().at),
+            reached: Duration::ZERO,
+        })
+    }
+
+    /// Asserts that something comes true within a bound, counted from the fault.
+    ///
+    /// # Errors
+    /// Failed when it was certainly outside; inconclusive when the error allows both.
+    pub fn measure(
+        &mut self,
+        watch: &mut Stopwatch,
+        (what, bound): (&str, &Bound),
+        until: impl FnMut(&Observation) -> bool,
+    ) -> Result<(), Stop> {
+        let (earliest, latest) = bound.range();
+        let expected = format!("{what} after {} to {}", earliest.words(), latest.words());
+        let expected = format!("{expected} ({})", bound.from);
+        let Some((least, most)) = self.time(watch, latest + OVERTIME, until) else {
+            return self.check(&format!("{expected}, and it did not happen"), false);
+        };
+        self.times.push(Timed {
+            bound: Some(bound.clone()),
+            ..Timed::between(what, (least, most))
+        });
+        let found = format!("it took {} to {}", least.words(), most.words());
+        let overlaps = earliest <= most && least <= latest;
+        self.check(&format!("{expected}, and {found}"), overlaps)?;
+        if (earliest <= least && most <= latest) || self.rehearsing {
+            return Ok(());
+        }
+        Err(Stop::Inconclusive(format!(
+            "the measurement is too coarse to decide whether {expected}: {found}"
+        )))
+    }
+
+    /// The least and the most time from the fault to the moment at which it came true.
+    fn time(
+        &mut self,
+        watch: &mut Stopwatch,
+        timeout: Duration,
+        mut until: impl FnMut(&Observation) -> bool,
+    ) -> Option<(Duration, Duration)> {
+        let (mut unmet, mut now) = (Duration::ZERO, Duration::ZERO);
+        let mut poll = |seen: &Observation| {
+            (unmet, now) = (now, seen.at);
+            until(self.view.of(seen))
+        };
+        self.subject
+            .wait_closely(timeout, &mut poll)
+            .then_some(())?;
+        // In virtual time every change is seen when it happens.
+        let is_exact = self.subject.lateness().is_zero();
+        let least = if is_exact { now } else { unmet }.saturating_sub(watch.fault.1);
+        let polled = (least, now.saturating_sub(watch.fault.0));
+        let (least, most) = self.subject.stopwatch().unwrap_or(polled);
+        watch.reached = watch.reached.max(least);
+        Some((watch.reached, most))
+    }
+}
