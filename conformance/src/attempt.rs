@@ -155,7 +155,10 @@ fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result
     let ended = (case.run)(&mut trial);
     let asserted = trial.assertions() > 0;
     let (times, intended) = (trial.times, trial.intended);
-    let ended = concluded(ended, subject.finish(), asserted);
+    let failed = matches!(ended, Err(Stop::Failed(_)));
+    let caveat = subject.caveat().filter(|_| failed).map(Refusal::Broken);
+    let finished = subject.finish().and(caveat.map_or(Ok(()), Err));
+    let ended = concluded(ended, finished, asserted);
     let mut violations = subject.violations();
     violations.retain(|it| !intended.contains(it));
     let unchecked = subject.unchecked().into_iter().map(str::to_owned);

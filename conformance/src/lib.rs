@@ -32,8 +32,8 @@ pub use cases::all as all_cases;
 pub use kept::{Kept, UnknownRun};
 pub use lab::{Lab, Witness};
 pub use observation::{
-    Event, Frame, GroupSeen, NodeSeen, Observation, Protection, ResourceSeen, Service, Sign, Votes,
-    WitnessSeen, WitnessState,
+    Call, Event, Frame, GroupSeen, NodeSeen, Observation, Protection, ResourceSeen, Service, Sign,
+    Votes, WitnessSeen, WitnessState,
 };
 pub use reference::{Answer, Fact, Reference};
 pub use register::{Clause, Register, Scope, Status};

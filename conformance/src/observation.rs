@@ -4,7 +4,8 @@
 //! [`GroupSeen::owner`] is the cluster's table, [`ResourceSeen::running_on`] is the truth.
 
 use base::{
-    GroupState, NodeId, NodeState, Notice, PaxosTag, QuorumModel, ResourceId, ResourceState,
+    EntryName, GroupState, NodeId, NodeState, Notice, PaxosTag, QuorumModel, ResourceId,
+    ResourceState,
 };
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,6 +33,24 @@ pub struct Observation {
     pub outward: Vec<(String, Sign)>,
     /// Whether a case has read `events`, and so needs to hear what nodes say to themselves.
     pub overheard: Cell<bool>,
+    /// The calls that Generic Script resources have received; those of one node are in order. On
+    /// a real cluster the resource records them itself.
+    pub calls: Vec<Call>,
+}
+
+/// One call of an entry point of a resource.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Call {
+    /// When it began, since the lab was formed. Only times of one node can be compared exactly.
+    pub at: Duration,
+    /// The node on which it was made.
+    pub node: String,
+    /// The resource, as `group/resource`.
+    pub resource: String,
+    /// The entry point.
+    pub entry: EntryName,
+    /// It is a health check that has reported a failure.
+    pub failed: bool,
 }
 
 /// Something that happened and that shows outside the cluster service: real clusters have it too.

@@ -85,6 +85,10 @@ start_node() {
             mkdir -p "$place"
             mount -t tmpfs tmpfs "$place"
         done
+        # Resource agents that are installed on a node stay there.
+        agents=/usr/lib/ocf/resource.d
+        cp -a "$agents" /run/agents && mount -t tmpfs -o mode=755 tmpfs "$agents"
+        mv /run/agents/* "$agents"
         cp "$2" /etc/corosync/corosync.conf
         mkdir -p /var/log/pacemaker /var/log/corosync /run/resource-agents /var/log/cluster
         for part in cib pengine blackbox cores; do mkdir -p "/var/lib/pacemaker/$part"; done

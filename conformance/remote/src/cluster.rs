@@ -1,29 +1,51 @@
 //! The sessions with all nodes of a cluster: who is asked, and how long answers are waited for.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::os::unix::process::CommandExt;
-use std::process::{Command, Stdio};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use file::RealCluster;
 
-use crate::deed::{Deed, Turn};
-use crate::dialect;
+use crate::deed::{Deed, Member, Turn, Verify};
+use crate::hook::Hook;
 use crate::link::{Answer, Link};
-use crate::look::{Look, Records, Setup};
+use crate::look::{Look, Program, Records, Setup};
+use crate::secrets::Secrets;
+use crate::{dialect, transcript};
 
 /// How long a command may take: stopping a service waits for its groups.
 const ANSWER_MAX: Duration = Duration::from_secs(300);
 /// How long a look waits for a node that may have no power.
 const AWAY_MAX: Duration = Duration::from_millis(200);
+/// How long a request may take that does not involve the cluster service.
+const QUICK_MAX: Duration = Duration::from_secs(1);
 
 /// What each node tells, or why it tells nothing, by what the file calls it.
 pub(crate) type Looks = BTreeMap<String, Result<Look, String>>;
+/// A node's state, and how it is set up.
+type Description = Result<(Look, Result<Setup, String>), String>;
+
+/// A node has a second session while a command blocks its first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Session {
+    Main,
+    Watch,
+}
+
+/// An operation that was begun.
+enum Begun {
+    Hook(Hook),
+    Sent,
+}
 
 #[derive(Debug)]
 pub(crate) struct Cluster {
     pub(crate) file: RealCluster,
-    links: BTreeMap<String, Link>,
+    secrets: Secrets,
+    links: BTreeMap<(String, Session), Link>,
+    /// When the unfinished poll began, and who has answered it.
+    round: Option<(Instant, Looks)>,
+    /// When all waiting ends.
+    pub(crate) deadline: Option<Instant>,
     /// Nodes whose machine was ended and has not answered since.
     pub(crate) away: BTreeSet<String>,
     /// The member that orders go through, as of the last look.
@@ -32,9 +54,16 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     pub(crate) fn new(file: RealCluster) -> Self {
+        let may: Vec<_> = file.may.iter().map(|it| it.label()).collect();
+        let (kind, nodes) = (dialect::of(&file).name(), file.nodes.len());
+        let subject = format!("{kind}, {nodes} nodes, may: [{}]", may.join(", "));
+        transcript::write("", "subject", &subject);
         Self {
+            secrets: Secrets::of(&file),
             file,
             links: BTreeMap::new(),
+            round: None,
+            deadline: None,
             away: BTreeSet::new(),
             speaker: None,
         }
@@ -42,55 +71,191 @@ impl Cluster {
 
     /// Asks all nodes at once, and for the events after the records of those that have some.
     pub(crate) fn look(&mut self, after: &BTreeMap<String, Records>) -> Looks {
-        let dialect = dialect::of(&self.file);
-        let nodes = self.file.nodes.clone();
-        let ask = |(alias, _): (String, String)| {
-            let sent = match self.links.get(&alias).is_some_and(Link::is_busy) {
-                true => Ok(()),
-                false => self.send(&alias, &dialect.ask_look(after.get(&alias).copied())),
+        self.round = None;
+        loop {
+            if let Some(looks) = self.poll(after, ANSWER_MAX) {
+                return looks;
+            }
+        }
+    }
+
+    /// As [`Self::look`], but returns nothing if a node takes longer; the next call waits on.
+    pub(crate) fn poll(
+        &mut self,
+        after: &BTreeMap<String, Records>,
+        wait: Duration,
+    ) -> Option<Looks> {
+        let (began, mut looks) = self.round.take().unwrap_or_else(|| self.ask_all(after));
+        let (end, pause) = (self.limit(began), Instant::now() + wait);
+        for alias in self.aliases() {
+            if looks.contains_key(&alias) {
+                continue;
+            }
+            let answer = match self.away.contains(&alias) {
+                true => self
+                    .receive(&alias, Session::Main, began + AWAY_MAX)
+                    .transpose(),
+                false if pause < end => self.receive(&alias, Session::Main, pause).transpose(),
+                false => Some(self.answer(&alias, end)),
             };
-            (alias, sent)
-        };
-        let asked: Vec<_> = nodes.into_iter().map(ask).collect();
-        let hear = |(alias, sent): (String, Result<(), String>)| {
-            let look = sent.and_then(|()| self.hear_look(&alias));
-            (alias, look)
-        };
-        let looks: Looks = asked.into_iter().map(hear).collect();
+            let silent = self
+                .away
+                .contains(&alias)
+                .then(|| Err("it does not answer".to_owned()));
+            if let Some(answer) = answer.or(silent) {
+                let look = answer.and_then(|it| self.read_look(&alias, it));
+                looks.insert(alias, look);
+            }
+        }
+        if looks.len() < self.aliases().len() {
+            self.round = Some((began, looks));
+            return None;
+        }
         self.speaker = speaker(&looks);
-        looks
+        Some(looks)
     }
 
-    pub(crate) fn setup(&mut self, alias: &str) -> Result<Setup, String> {
+    /// What runs on each node that has power, while a poll is unfinished; nothing unless all tell.
+    pub(crate) fn programs(&mut self) -> Option<BTreeMap<String, Vec<Program>>> {
         let dialect = dialect::of(&self.file);
-        dialect.setup(&self.ask(alias, dialect.ask_setup())?.done()?)
+        let (_, heard) = self.round.as_ref()?;
+        let session = |alias: String| match heard.contains_key(&alias) {
+            true => (alias, Session::Main),
+            false => (alias, Session::Watch),
+        };
+        let powered = self
+            .aliases()
+            .into_iter()
+            .filter(|it| !self.away.contains(it));
+        let sessions: Vec<_> = powered.map(session).collect();
+        for (alias, session) in &sessions {
+            self.link(alias, *session)
+                .ok()?
+                .send(dialect.ask_programs());
+        }
+        let end = Instant::now() + QUICK_MAX;
+        let read = |(alias, session): (String, Session)| {
+            let answer = self.receive(&alias, session, end).ok()??.done().ok()?;
+            Some((alias, dialect.look(&answer).ok()?.programs))
+        };
+        sessions.into_iter().map(read).collect()
     }
 
-    /// Does a deed where it belongs. An error is that nobody has said how it went.
+    /// Asks all nodes at once how they are, and each that answers how the cluster is set up.
+    pub(crate) fn describe(&mut self) -> BTreeMap<String, Description> {
+        let (dialect, after) = (dialect::of(&self.file), BTreeMap::new());
+        let mut asked = BTreeSet::new();
+        self.round = None;
+        // A node that hangs must not use up the time of the others.
+        let looks = loop {
+            let looks = self.poll(&after, AWAY_MAX);
+            let heard = looks.as_ref().or(self.round.as_ref().map(|(_, it)| it));
+            for (alias, look) in heard.cloned().unwrap_or_default() {
+                if look.is_ok_and(|it| it.member().is_some()) && asked.insert(alias.clone()) {
+                    let link = self.link(&alias, Session::Main);
+                    link.into_iter().for_each(|it| it.send(dialect.ask_setup()));
+                }
+            }
+            if let Some(looks) = looks {
+                break looks;
+            }
+        };
+        let end = self.limit(Instant::now());
+        let describe = |(alias, look): (String, Result<Look, String>)| {
+            let setup = match asked.contains(&alias) {
+                true => self.answer(&alias, end).and_then(Answer::done),
+                false => Err("it is not a member".to_owned()),
+            };
+            (
+                alias,
+                look.map(|it| (it, setup.and_then(|it| dialect.setup(&it)))),
+            )
+        };
+        looks.into_iter().map(describe).collect()
+    }
+
+    /// Does an operation where it belongs. An error is that nobody has said how it went.
     pub(crate) fn run(&mut self, deed: &Deed, through: Option<&str>) -> Result<Answer, String> {
+        let begun = self.begin(deed, through)?;
+        self.finish(deed, begun)
+    }
+
+    /// Begins operations on several nodes at one moment, and returns the first that fails.
+    pub(crate) fn run_all(&mut self, batch: &[Deed]) -> Result<Answer, String> {
+        let begun: Vec<_> = batch.iter().map(|it| self.begin(it, None)).collect();
+        let finish = |(deed, begun): (&Deed, Result<_, _>)| {
+            let answer = self.finish(deed, begun?)?;
+            match deed.place().filter(|_| !answer.ok) {
+                Some(node) => Err(format!("{}: {}", node.alias, answer.text)),
+                None => Ok(answer),
+            }
+        };
+        let mut answers: Vec<_> = batch.iter().zip(begun).map(finish).collect();
+        answers.sort_by_key(|it| it.as_ref().is_ok_and(|it| it.ok));
+        let none = || Err("there is nothing to do".to_owned());
+        answers.into_iter().next().unwrap_or_else(none)
+    }
+
+    /// Those of the nodes that answer within a second.
+    pub(crate) fn answering(&mut self, mut nodes: Vec<Member>) -> Vec<Member> {
+        let ask = |it: &Member| Deed::Verify(it.clone(), Verify::Power);
+        nodes.retain(|it| self.begin(&ask(it), None).is_ok());
+        let end = Instant::now() + QUICK_MAX;
+        nodes.retain(|it| matches!(self.receive(&it.alias, Session::Main, end), Ok(Some(_))));
+        nodes
+    }
+
+    fn begin(&mut self, deed: &Deed, through: Option<&str>) -> Result<(String, Begun), String> {
+        self.round = None;
         let command = dialect::command(deed, &self.file).map_err(|why| why.to_string())?;
         let place = deed.place().map(|it| it.alias.as_str()).or(through);
         let alias = place.map(str::to_owned).or_else(|| self.speaker.clone());
         let alias = alias.ok_or("no node is a member with quorum")?;
-        let answer = match deed.is_hook() {
-            true => hook(&command),
-            false => self
-                .ask(&alias, &command)
+        let begun = match deed {
+            Deed::Node(_, Turn::PowerOff) => {
+                Begun::Hook(Hook::start("power-off", &alias, &command)?)
+            }
+            Deed::Node(_, Turn::PowerOn) => Begun::Hook(Hook::start("power-on", &alias, &command)?),
+            _ => {
+                self.link(&alias, Session::Main)?.send(&command);
+                Begun::Sent
+            }
+        };
+        Ok((alias, begun))
+    }
+
+    fn finish(&mut self, deed: &Deed, (alias, begun): (String, Begun)) -> Result<Answer, String> {
+        let end = self.limit(Instant::now());
+        let answer = match begun {
+            Begun::Hook(hook) => Ok(hook.finish(end)),
+            Begun::Sent => self
+                .answer(&alias, end)
                 .map_err(|why| format!("{alias}: {why}")),
         };
         if matches!(deed, Deed::Node(_, Turn::PowerOff | Turn::Reboot)) {
+            self.links.remove(&(alias.clone(), Session::Watch));
             self.away.insert(alias);
         }
         answer
     }
 
-    fn hear_look(&mut self, alias: &str) -> Result<Look, String> {
-        let patience = if self.away.contains(alias) {
-            AWAY_MAX
-        } else {
-            ANSWER_MAX
-        };
-        let look = dialect::of(&self.file).look(&self.receive(alias, patience)?.done()?)?;
+    fn ask_all(&mut self, after: &BTreeMap<String, Records>) -> (Instant, Looks) {
+        let mut failed = Looks::new();
+        for alias in self.aliases() {
+            let command = dialect::of(&self.file).ask_look(after.get(&alias).copied());
+            let is_away = self.away.contains(&alias);
+            match self.link(&alias, Session::Main) {
+                Ok(link) if is_away && link.awaits(&command) => {}
+                Ok(link) => link.send(&command),
+                Err(why) => drop(failed.insert(alias, Err(why))),
+            }
+        }
+        (Instant::now(), failed)
+    }
+
+    fn read_look(&mut self, alias: &str, answer: Answer) -> Result<Look, String> {
+        let mut look = dialect::of(&self.file).look(&answer.done()?)?;
+        look.why = self.secrets.hide(&look.why);
         let is_other = |name: &&String| look.quorate && !name.eq_ignore_ascii_case(&look.cluster);
         if let Some(wanted) = self.file.name.as_ref().filter(is_other) {
             let name = look.cluster;
@@ -102,34 +267,56 @@ impl Cluster {
         Ok(look)
     }
 
-    fn ask(&mut self, alias: &str, command: &str) -> Result<Answer, String> {
-        self.send(alias, command)?;
-        self.receive(alias, ANSWER_MAX)
+    pub(crate) fn aliases(&self) -> BTreeSet<String> {
+        self.file.nodes.iter().map(|(it, _)| it.clone()).collect()
     }
 
-    fn send(&mut self, alias: &str, command: &str) -> Result<(), String> {
-        let dialect = dialect::of(&self.file);
-        let mut link = match self.links.remove(alias) {
+    /// When a request that was sent at this time has taken too long.
+    fn limit(&self, sent: Instant) -> Instant {
+        self.deadline.unwrap_or(sent + ANSWER_MAX)
+    }
+
+    fn link(&mut self, alias: &str, session: Session) -> Result<&mut Link, String> {
+        let key = (alias.to_owned(), session);
+        let link = match self.links.remove(&key) {
             Some(link) => link,
             None => {
                 let known = self.file.nodes.iter().find(|(name, _)| name == alias);
                 let (_, destination) = known.ok_or("the file has no such node")?;
-                Link::open(destination, dialect.agent())?
+                let name = match session {
+                    Session::Main => alias.to_owned(),
+                    Session::Watch => format!("{alias} (second session)"),
+                };
+                Link::open(&name, destination, dialect::of(&self.file), &self.secrets)?
             }
         };
-        link.send(&dialect.request(command));
-        self.links.insert(alias.to_owned(), link);
-        Ok(())
+        Ok(self.links.entry(key).or_insert(link))
     }
 
-    /// A session that has ended or hangs is dropped, and the next request opens another.
-    fn receive(&mut self, alias: &str, patience: Duration) -> Result<Answer, String> {
-        let mut link = self.links.remove(alias).ok_or("it was not asked")?;
-        let answer = link.receive(patience)?;
-        if answer.is_some() || patience < ANSWER_MAX {
-            self.links.insert(alias.to_owned(), link);
-        }
-        answer.ok_or_else(|| "it does not answer".to_owned())
+    /// A session that has ended is dropped, and the next request opens another.
+    fn receive(
+        &mut self,
+        alias: &str,
+        session: Session,
+        end: Instant,
+    ) -> Result<Option<Answer>, String> {
+        let key = (alias.to_owned(), session);
+        let answer = self
+            .links
+            .get_mut(&key)
+            .ok_or("it was not asked")?
+            .receive(end);
+        answer.inspect_err(|_| drop(self.links.remove(&key)))
+    }
+
+    /// As [`Self::receive`], and a session that hangs is dropped too.
+    fn answer(&mut self, alias: &str, end: Instant) -> Result<Answer, String> {
+        self.receive(alias, Session::Main, end)?.ok_or_else(|| {
+            let hung = self.links.remove(&(alias.to_owned(), Session::Main));
+            let why = hung.map(|it| it.silence()).unwrap_or_default();
+            transcript::write(alias, "error", &why);
+            why
+        })
     }
 }
 
@@ -141,21 +328,4 @@ fn speaker(looks: &Looks) -> Option<String> {
     let members = told.filter(|(_, it)| it.member().is_some());
     let newest = members.min_by_key(|(_, it)| it.view().count());
     newest.map(|(alias, _)| alias.clone())
-}
-
-fn hook(command: &str) -> Result<Answer, String> {
-    let mut shell = Command::new("sh");
-    shell
-        .args(["-c", command])
-        .stdin(Stdio::null())
-        .process_group(0);
-    let ended = shell
-        .output()
-        .map_err(|why| format!("cannot start sh: {why}"))?;
-    let said = String::from_utf8_lossy(&ended.stderr);
-    Ok(Answer {
-        ok: ended.status.success(),
-        text: format!("`{command}` ended with {}: {}", ended.status, said.trim()),
-        code: 0,
-    })
 }

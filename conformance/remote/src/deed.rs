@@ -82,6 +82,55 @@ pub(crate) enum Turn {
     PowerOn,
 }
 
+/// A file whose presence makes the recording resource misbehave.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Flag {
+    /// LooksAlive fails.
+    LooksAlive,
+    /// IsAlive fails.
+    IsAlive,
+    /// Both fail until the next Online.
+    Broken,
+    /// Neither returns.
+    Hang,
+}
+
+impl std::fmt::Display for Flag {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{self:?}")
+    }
+}
+
+/// What is done with the files of the recording resource on one node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Files {
+    Install,
+    /// Removes the script and all records, if they are there.
+    Uninstall,
+    /// Replaces the flags of a resource.
+    Flags(Own, Vec<Flag>),
+    /// Removes all flags, so that hung calls return.
+    Release,
+    /// Reads the node's clock and the calls of a resource, without so many at the start.
+    Calls(Own, usize),
+}
+
+/// A question to a node that shows whether a fault is in effect.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Verify {
+    /// Answers at once, if the node has power.
+    Power,
+    /// Answers with a text that changes when the node boots.
+    Boot,
+    /// Fails unless the cluster service has stopped.
+    Stopped,
+    /// Fails unless this rule blocks cluster traffic with these addresses.
+    Cut(Own, Vec<String>),
+}
+
 /// One command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -101,6 +150,14 @@ pub(crate) enum Deed {
         group: Own,
         resource: Own,
     },
+    /// Adds a resource that records its calls, with these values of its common properties.
+    AddRecorder {
+        group: Own,
+        resource: Own,
+        policy: Vec<(String, String)>,
+    },
+    Recorder(Member, Files),
+    Verify(Member, Verify),
     RemoveResource(Own),
     /// A resource needs one provider of each list.
     Dependencies(Own, Vec<Vec<Own>>),
@@ -122,7 +179,12 @@ pub(crate) enum Deed {
     SwitchResource(Own, bool),
     Fail(Own),
     Node(Member, Turn),
-    /// A rule of the node's firewall keeps it from these addresses.
+    /// Has the node remove a rule by itself after `partition-timeout`. It precedes the rule.
+    Expire {
+        node: Member,
+        rule: Own,
+    },
+    /// A rule of the node's firewall blocks cluster traffic with these addresses.
     Cut {
         node: Member,
         rule: Own,
@@ -138,7 +200,7 @@ pub(crate) enum Deed {
 impl Deed {
     pub(crate) fn needs(&self) -> May {
         match self {
-            Self::Read(_) => May::Read,
+            Self::Read(_) | Self::Verify(..) => May::Read,
             Self::Set(property, _) | Self::Restore(property, _) => match property.of {
                 Object::Group(_) | Object::Resource(_) => May::OwnGroups,
                 Object::Cluster | Object::Node(_) | Object::Type(_) => May::Settings,
@@ -146,7 +208,7 @@ impl Deed {
             Self::Node(_, Turn::Kill) => May::KillService,
             Self::Node(_, Turn::Reboot | Turn::PowerOff | Turn::PowerOn) => May::Reboot,
             Self::Node(..) => May::StopService,
-            Self::Cut { .. } | Self::Mend { .. } => May::Partition,
+            Self::Expire { .. } | Self::Cut { .. } | Self::Mend { .. } => May::Partition,
             _ => May::OwnGroups,
         }
     }
@@ -176,6 +238,9 @@ impl Deed {
             Self::Node(node, Turn::Stop) => Self::Node(node, Turn::Start),
             Self::Node(node, Turn::PowerOff) => Self::Node(node, Turn::PowerOn),
             Self::Cut { node, rule, .. } => Self::Mend { node, rule },
+            Self::Recorder(node, Files::Flags(resource, _)) => {
+                Self::Recorder(node, Files::Flags(resource, Vec::new()))
+            }
             _ => return None,
         })
     }
@@ -183,6 +248,14 @@ impl Deed {
     /// All that takes it back, given the value that it overwrites. What is done to a group goes
     /// with the group. The service of any node may end when another is lost.
     pub(crate) fn undone_by(&self, before: Option<String>, members: &[Member]) -> Vec<Self> {
+        match self.clone() {
+            Self::Expire { node, rule } => return vec![Self::Mend { node, rule }],
+            Self::Recorder(node, Files::Install) => {
+                return vec![Self::Recorder(node, Files::Uninstall)];
+            }
+            Self::Recorder(node, _) => return vec![Self::Recorder(node, Files::Release)],
+            _ => {}
+        }
         let restore = self.overwrites().cloned().zip(before);
         let restore = restore.map(|(property, value)| Self::Restore(property, value));
         let disturbed = members.iter().filter(|_| self.disturbs());
@@ -194,13 +267,42 @@ impl Deed {
     pub(crate) fn place(&self) -> Option<&Member> {
         match self {
             Self::Node(_, Turn::Pause | Turn::Drain | Turn::Resume | Turn::Unpause) => None,
-            Self::Node(node, _) | Self::Cut { node, .. } | Self::Mend { node, .. } => Some(node),
+            Self::Node(node, _)
+            | Self::Recorder(node, _)
+            | Self::Verify(node, _)
+            | Self::Expire { node, .. }
+            | Self::Cut { node, .. }
+            | Self::Mend { node, .. } => Some(node),
             _ => None,
         }
+    }
+
+    /// Whether it is done at the same moment as the one before it, on another node. Services stop
+    /// and start in the order that the case gives.
+    pub(crate) fn goes_with(&self, before: &Self) -> bool {
+        let is_alike = match (self, before) {
+            (Self::Node(_, Turn::Stop | Turn::Start), _) => false,
+            (Self::Node(_, turn), Self::Node(_, other)) => turn == other,
+            _ => std::mem::discriminant(self) == std::mem::discriminant(before),
+        };
+        is_alike && self.place().is_some()
     }
 
     /// Whether a hook of this machine does it.
     pub(crate) fn is_hook(&self) -> bool {
         matches!(self, Self::Node(_, Turn::PowerOff | Turn::PowerOn))
     }
+}
+
+/// Splits operations into those that are done at one moment, each on a node of its own.
+pub(crate) fn batches(deeds: &[Deed]) -> Vec<Vec<Deed>> {
+    let mut batches: Vec<Vec<Deed>> = Vec::new();
+    for deed in deeds {
+        let fits = |it: &Deed| deed.goes_with(it) && deed.place() != it.place();
+        match batches.last_mut().filter(|it| it.iter().all(fits)) {
+            Some(batch) => batch.push(deed.clone()),
+            None => batches.push(vec![deed.clone()]),
+        }
+    }
+    batches
 }

@@ -9,7 +9,7 @@ use crate::pacemaker::Pacemaker;
 use crate::unfit;
 use crate::windows::Windows;
 
-pub(crate) trait Dialect {
+pub(crate) trait Dialect: Sync {
     /// The word after `subject:`.
     fn name(&self) -> &'static str;
     /// What SSH starts on a node, and the first input, which makes an agent of it.
@@ -21,6 +21,8 @@ pub(crate) trait Dialect {
     fn setup(&self, answer: &str) -> Result<Setup, String>;
     /// The command that asks how things are, and for the events after these records.
     fn ask_look(&self, after: Option<Records>) -> String;
+    /// The command that lists only what runs, without asking the cluster service.
+    fn ask_programs(&self) -> &'static str;
     fn look(&self, answer: &str) -> Result<Look, String>;
     /// The command for a deed; nothing where this kind has none.
     fn command(&self, deed: &Deed, file: &RealCluster) -> Option<String>;

@@ -12,7 +12,7 @@ use crate::journal::Journal;
 use crate::subject::{QUARANTINED, Real};
 use crate::survey::{self, Survey};
 use crate::undo::Guarded;
-use crate::{broken, dialect};
+use crate::{broken, dialect, transcript};
 
 /// Whoever holds it speaks to the cluster alone: a case, or the handler of a signal.
 pub(crate) type Shared = Arc<Mutex<Guarded>>;
@@ -60,9 +60,9 @@ impl Factory for Remote {
     }
 
     fn admits(&self, case: &Case, generation: Generation) -> Result<(), Refusal> {
-        self.survey
-            .rehearse(case, generation, self.patience)
-            .map(drop)
+        self.survey.rehearse(case, generation, self.patience)?;
+        transcript::write("", "case", &case.id);
+        Ok(())
     }
 
     /// The node was let in again, and its losses are forgotten.
@@ -113,7 +113,8 @@ pub fn take_all_back() {
 }
 
 fn guard(file: &RealCluster, progress: fn(&str)) -> Result<Guarded, Refusal> {
-    let journal = Journal::open(file).map_err(broken)?;
+    let journal = Journal::open(file).inspect_err(|why| transcript::write("", "error", why));
+    let journal = journal.map_err(broken)?;
     Ok(Guarded {
         cluster: Cluster::new(file.clone()),
         journal,

@@ -9,25 +9,33 @@
 
 mod cluster;
 mod deed;
+mod diagnosis;
 mod dialect;
 mod factory;
+mod guard;
+mod hook;
 mod journal;
 mod link;
 mod look;
 mod pacemaker;
+mod recorder;
 mod rehearsal;
 mod script;
+mod secrets;
 mod sight;
 mod subject;
 mod survey;
+mod transcript;
 mod undo;
+mod verify;
 mod windows;
 
 #[cfg(test)]
 mod tests;
 
 pub use factory::{Remote, take_all_back, take_back};
-pub use survey::{Finding, Survey, examine};
+pub use survey::{Finding, Survey, diagnose, examine};
+pub use transcript::keep_transcript;
 
 use conformance::Refusal;
 

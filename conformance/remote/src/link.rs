@@ -1,17 +1,33 @@
 //! One SSH session that stays, with an agent at its end: a request a line, an answer a line.
+//!
+//! The shell prints `#la-started` before it reads anything, and the agent `#la-ready` once it is
+//! loaded. How far a session got says why it failed.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, SyncSender};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde::Deserialize;
 
-/// What answers begin with; banners and profiles print other lines.
-const MARK: &str = "#la ";
-const LINE_BYTES_MAX: u64 = 8 << 20;
+use crate::diagnosis::{NO_AGENT, NO_INPUT, NO_REPLY, NO_SHELL, RESTRICTED, SSH_FAILED};
+use crate::dialect::Dialect;
+use crate::secrets::Secrets;
+use crate::transcript;
+
+const LINE_BYTES_MAX: u64 = 1 << 20;
+/// How many lines wait to be read. A banner must fit while another node is waited for.
+const LINES_MAX: usize = 256;
+/// How many of the last lines that are no answers are quoted in an error.
+const QUOTED: usize = 4;
+/// How many such lines of one session the transcript gets.
+const RECORDED: usize = 1000;
+/// How long a session may take until its agent runs.
+const START_MAX: Duration = Duration::from_secs(60);
+/// The exit code of `ssh` for its own errors.
+const SSH_ERROR: i32 = 255;
 /// Whoever has to type a password uses an agent; a dead link ends within half a minute.
 const OPTIONS: [&str; 4] = [
     "BatchMode=yes",
@@ -26,7 +42,7 @@ pub(crate) struct Answer {
     pub(crate) ok: bool,
     /// What it printed, or why it failed.
     pub(crate) text: String,
-    /// The product's error number, or 0.
+    /// The Win32 error number, or 0.
     #[serde(default)]
     pub(crate) code: u32,
 }
@@ -40,27 +56,58 @@ impl Answer {
     }
 }
 
-#[derive(Debug)]
+/// How far a session has come.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    Connecting,
+    Started,
+    Ready,
+}
+
 pub(crate) struct Link {
+    node: String,
+    dialect: &'static dyn Dialect,
+    secrets: Secrets,
     ssh: Child,
-    answers: Receiver<Result<Answer, String>>,
+    lines: Receiver<String>,
+    opened: Instant,
+    stage: Stage,
+    /// The last lines since the last answer, such as banners and errors.
+    output: Vec<String>,
     /// Requests that were not answered yet.
     open: u32,
+    /// The last request.
+    asked: String,
+}
+
+impl std::fmt::Debug for Link {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "Link({})", self.node)
+    }
 }
 
 impl Link {
     /// Returns at once: requests wait until the session stands.
     pub(crate) fn open(
+        node: &str,
         destination: &str,
-        (shell, agent): (String, String),
+        dialect: &'static dyn Dialect,
+        secrets: &Secrets,
     ) -> Result<Self, String> {
         let mut ssh = Command::new("ssh");
+        let (shell, _) = dialect.agent();
         ssh.args(OPTIONS.map(|it| format!("-o{it}")));
         ssh.args(["-T", "--", destination, &shell]);
-        Self::through(ssh, &agent).map_err(|why| format!("cannot start ssh: {why}"))
+        transcript::write(node, "connect", &shell);
+        Self::through(ssh, node, dialect, secrets).map_err(|why| format!("cannot start ssh: {why}"))
     }
 
-    pub(crate) fn through(mut command: Command, agent: &str) -> std::io::Result<Self> {
+    pub(crate) fn through(
+        mut command: Command,
+        node: &str,
+        dialect: &'static dyn Dialect,
+        secrets: &Secrets,
+    ) -> std::io::Result<Self> {
         let (said, says) = std::io::pipe()?;
         command
             .stdin(Stdio::piped())
@@ -68,39 +115,128 @@ impl Link {
             .stderr(says);
         // Ctrl-C is not to reach it: changes are taken back through it.
         let ssh = command.process_group(0).spawn()?;
-        let (sender, answers) = mpsc::sync_channel(4);
-        thread::spawn(move || listen(BufReader::new(said), &sender));
+        let (sender, lines) = mpsc::sync_channel(LINES_MAX);
+        let (name, hidden) = (node.to_owned(), secrets.clone());
+        thread::spawn(move || listen(BufReader::new(said), &sender, &name, &hidden));
         let mut link = Self {
+            node: node.to_owned(),
+            dialect,
+            secrets: secrets.clone(),
             ssh,
-            answers,
+            lines,
+            opened: Instant::now(),
+            stage: Stage::Connecting,
+            output: Vec::new(),
             open: 0,
+            asked: String::new(),
         };
-        link.write(agent);
+        link.write(&dialect.agent().1);
         Ok(link)
     }
 
-    pub(crate) fn send(&mut self, request: &str) {
+    pub(crate) fn send(&mut self, command: &str) {
+        transcript::write(&self.node, "request", &self.secrets.hide(command));
         self.open += 1;
-        self.write(request);
+        command.clone_into(&mut self.asked);
+        self.write(&self.dialect.request(command));
     }
 
-    pub(crate) fn is_busy(&self) -> bool {
-        self.open > 0
+    /// Whether this was the last request, and has no answer yet.
+    pub(crate) fn awaits(&self, command: &str) -> bool {
+        self.open > 0 && self.asked == command
     }
 
     /// The answer to the last request, if it comes in time. After an error the link is dead.
-    pub(crate) fn receive(&mut self, patience: Duration) -> Result<Option<Answer>, String> {
+    pub(crate) fn receive(&mut self, deadline: Instant) -> Result<Option<Answer>, String> {
+        let answer = self.next_answer(deadline);
+        answer.inspect_err(|why| transcript::write(&self.node, "error", why))
+    }
+
+    /// Why there is no answer so far.
+    pub(crate) fn silence(&self) -> String {
+        self.with_output(match self.stage {
+            Stage::Connecting => format!("{NO_SHELL} within {} s", self.opened.elapsed().as_secs()),
+            Stage::Started => NO_INPUT.to_owned(),
+            Stage::Ready => {
+                let verb = self.asked.split(' ').next().unwrap_or_default();
+                format!("{NO_REPLY} `{verb}`")
+            }
+        })
+    }
+
+    fn next_answer(&mut self, deadline: Instant) -> Result<Option<Answer>, String> {
+        // Lines that have come are read after the deadline too, but not for ever.
+        let mut late_lines = 0..LINES_MAX * 2;
         loop {
-            let answer = match self.answers.recv_timeout(patience) {
-                Ok(answer) => answer?,
-                Err(RecvTimeoutError::Timeout) => return Ok(None),
-                Err(RecvTimeoutError::Disconnected) => return Err(ENDED.to_owned()),
+            let start = Some(self.opened + START_MAX).filter(|_| self.stage != Stage::Ready);
+            let until = start.map_or(deadline, |it| it.min(deadline));
+            let wait = until.saturating_duration_since(Instant::now());
+            let line = match wait.is_zero() && late_lines.next().is_none() {
+                true => Err(RecvTimeoutError::Timeout),
+                false => self.lines.recv_timeout(wait),
             };
-            self.open = self.open.saturating_sub(1);
-            if !self.is_busy() {
-                return Ok(Some(answer));
+            match line.map(|it| self.take(&it)) {
+                Ok(Ok(Some(answer))) if self.open == 0 => return Ok(Some(answer)),
+                Ok(taken) => drop(taken?),
+                Err(RecvTimeoutError::Timeout) if until < deadline => return Err(self.silence()),
+                Err(RecvTimeoutError::Timeout) => return Ok(None),
+                Err(RecvTimeoutError::Disconnected) => return Err(self.ended()),
             }
         }
+    }
+
+    fn take(&mut self, line: &str) -> Result<Option<Answer>, String> {
+        if let Some((_, answer)) = line.split_once(ANSWER) {
+            let answer = serde_json::from_str::<Answer>(answer);
+            let mut answer = answer.map_err(|why| format!("its answer cannot be read: {why}"))?;
+            if !answer.ok {
+                answer.text = self.secrets.hide(&answer.text);
+            }
+            self.open = self.open.saturating_sub(1);
+            self.output.clear();
+            return Ok(Some(answer));
+        }
+        match line.strip_prefix("#la-started").map(str::trim) {
+            Some("" | "FullLanguage") => (self.stage, self.output) = (Stage::Started, Vec::new()),
+            Some(mode) => return Err(format!("{RESTRICTED}, but in {}", self.quoted(mode))),
+            None if line == "#la-ready" => self.stage = Stage::Ready,
+            None => {
+                self.output.push(self.quoted(line));
+                self.output
+                    .drain(..self.output.len().saturating_sub(QUOTED));
+            }
+        }
+        Ok(None)
+    }
+
+    fn ended(&mut self) -> String {
+        let _ended_before = self.ssh.stdin.take();
+        let exited = |_| {
+            thread::sleep(Duration::from_millis(10));
+            self.ssh.try_wait().ok().flatten()
+        };
+        let code = (0..100).find_map(exited).and_then(|it| it.code());
+        self.with_output(match self.stage {
+            _ if code == Some(SSH_ERROR) => SSH_FAILED.to_owned(),
+            Stage::Connecting => NO_SHELL.to_owned(),
+            Stage::Started => NO_AGENT.to_owned(),
+            Stage::Ready => "the session has ended".to_owned(),
+        })
+    }
+
+    fn with_output(&self, what: String) -> String {
+        match self.output.is_empty() {
+            true => what,
+            false => format!("{what}: {}", self.output.join(" ")),
+        }
+    }
+
+    fn quoted(&self, line: &str) -> String {
+        let line = self.secrets.hide(line);
+        line.chars()
+            .filter(|it| !it.is_control())
+            .take(200)
+            .collect()
     }
 
     fn write(&mut self, line: &str) {
@@ -118,27 +254,34 @@ impl Drop for Link {
     }
 }
 
-const ENDED: &str = "the session has ended";
+/// What answers begin with; banners and profiles print other lines.
+const ANSWER: &str = "#la ";
 
-/// Passes answers on, and in the end the last other line: why the session ended.
-fn listen(mut said: impl BufRead, answers: &SyncSender<Result<Answer, String>>) {
-    let mut last = ENDED.to_owned();
+/// Records lines as they arrive, and passes them on.
+fn listen(mut said: impl BufRead, lines: &SyncSender<String>, node: &str, secrets: &Secrets) {
+    let (mut others, mut last_long) = (0, String::new());
     while let Some(line) = next_line(&mut said) {
-        if let Some((_, answer)) = line.split_once(MARK) {
-            let answer = serde_json::from_str(answer);
-            let answer = answer.map_err(|why| format!("its answer cannot be read: {why}"));
-            if answers.send(answer).is_err() {
-                return;
+        match line.split_once(ANSWER) {
+            // Polls mostly have the same long answer.
+            Some((_, it)) if it == last_long => transcript::write(node, "same-reply", ""),
+            Some((_, it)) => {
+                transcript::write(node, "reply", &secrets.hide(it));
+                if it.len() > 300 {
+                    it.clone_into(&mut last_long);
+                }
             }
-        } else if !line.is_empty() {
-            last = line
-                .chars()
-                .filter(|it| !it.is_control())
-                .take(300)
-                .collect();
+            None if line.is_empty() => continue,
+            None => {
+                others += 1;
+                if others <= RECORDED {
+                    transcript::write(node, "output", &secrets.hide(&line));
+                }
+            }
+        }
+        if lines.send(line).is_err() {
+            return;
         }
     }
-    let _nobody_listens = answers.send(Err(last));
 }
 
 fn next_line(said: &mut impl BufRead) -> Option<String> {

@@ -17,8 +17,12 @@ pub(crate) struct Setup {
     /// Whether votes follow the membership.
     pub(crate) dynamic: bool,
     pub(crate) records: Records,
-    /// Whether rules of a firewall would act on this node.
-    pub(crate) firewall: bool,
+    /// Why firewall rules of ours would have no effect.
+    pub(crate) no_firewall: Option<String>,
+    /// Why SSH would not answer after a reboot.
+    pub(crate) no_ssh: Option<String>,
+    /// Shared volumes, pools and disks that are online outside of any role.
+    pub(crate) storage: Vec<String>,
 }
 
 #[derive(Debug, Clone, Deserialize)]

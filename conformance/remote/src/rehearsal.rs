@@ -11,7 +11,7 @@ use conformance::{
 use file::ClusterKind;
 
 use crate::deed::Deed;
-use crate::script::{FORMS_NONE, Script, UNSCRIPTED, same};
+use crate::script::{FORMS_NONE, Script, same};
 use crate::survey::Survey;
 use crate::undo::in_order;
 use crate::{dialect, unfit};
@@ -38,7 +38,8 @@ impl Survey {
             _ => return Err(unfit(INSIDE)),
         }
         // It would judge where groups begin, which we have chosen.
-        if rehearsal.steps == 0 && !rehearsal.veil.seen.groups.is_empty() {
+        let seen = &rehearsal.veil.seen;
+        if rehearsal.steps == 0 && !seen.groups.is_empty() && seen.calls.is_empty() {
             return Err(unfit(FORMS_NONE));
         }
         in_time(
@@ -147,8 +148,9 @@ impl Subject for Rehearsal {
         self.simulator.property(through, of, name)
     }
 
-    fn health(&mut self, _resource: &str, _health: Health) -> Result<(), Refusal> {
-        Err(unfit(UNSCRIPTED))
+    fn health(&mut self, resource: &str, health: Health) -> Result<(), Refusal> {
+        self.step(|script, _| script.health(resource, health))?;
+        self.simulator.health(resource, health)
     }
 
     fn elapsed(&mut self) -> Duration {
@@ -183,6 +185,7 @@ impl Veil {
         let seen = &mut self.seen;
         (seen.at, seen.witness) = (all.at, all.witness.clone());
         (seen.nodes, seen.groups) = (all.nodes.clone(), all.groups.clone());
+        seen.calls.clone_from(&all.calls);
         if self.has_logs {
             seen.events.extend(all.since(seen.events.len()).cloned());
         }

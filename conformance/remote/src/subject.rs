@@ -7,19 +7,29 @@ use std::time::{Duration, Instant};
 
 use conformance::{Health, Observation, Of, Refusal, Subject, Told};
 
-use crate::cluster::Looks;
-use crate::deed::{Deed, Turn};
+use crate::cluster::{Cluster, Looks};
+use crate::deed::{Deed, batches};
 use crate::factory::{Shared, lock};
 use crate::link::Answer;
-use crate::script::{FORMS_NONE, Script, UNSCRIPTED};
+use crate::look::{Look, Program};
+use crate::recorder::Recordings;
+use crate::script::{FORMS_NONE, Script};
 use crate::sight::Sight;
 use crate::survey::{self, Survey};
-use crate::{broken, unfit};
+use crate::verify::Faults;
+use crate::{broken, transcript, unfit};
 
 /// The least time between two looks.
 const REST: Duration = Duration::from_millis(100);
 /// How long an order waits for a member that takes it.
 const MEMBER_MAX: Duration = Duration::from_secs(60);
+
+/// A poll that takes longer is blocked in the cluster service.
+const BLOCKED: Duration = Duration::from_secs(3);
+/// A bound of this length is no documented time, and does not run while a node boots.
+const UNDOCUMENTED: Duration = Duration::from_secs(300);
+/// How much too long a fault may last.
+const OVERRUN_MAX: Duration = Duration::from_secs(2);
 
 pub(crate) const QUARANTINED: &str = "was quarantined, for which earlier cases count too";
 
@@ -40,8 +50,12 @@ pub(crate) struct Real {
     is_fresh: bool,
     /// When the last look began that did not show what was waited for.
     unmet: Duration,
-    /// Nodes that have a reason not to answer.
-    excused: BTreeSet<String>,
+    /// What the nodes have told last.
+    looks: Looks,
+    recordings: Recordings,
+    faults: Faults,
+    /// Why a failure would not be the cluster's.
+    caveat: Option<String>,
     /// Why what the case has seen proves nothing.
     doubt: Option<String>,
 }
@@ -57,7 +71,10 @@ impl Real {
             looked: Span::default(),
             is_fresh: false,
             unmet: Duration::ZERO,
-            excused: BTreeSet::new(),
+            looks: Looks::new(),
+            recordings: Recordings::default(),
+            faults: Faults::default(),
+            caveat: None,
             doubt: None,
         }
     }
@@ -66,15 +83,21 @@ impl Real {
         self.began.elapsed() * self.script.survey.file.speed
     }
 
-    /// Does one deed after the other; the first refusal is the answer.
+    /// Does one batch of operations after the other; the first refusal is the answer.
     fn carry_out(&mut self, deeds: &[Deed]) -> Result<Told, Refusal> {
         if deeds.iter().any(|it| it.place().is_none()) {
             self.await_member();
         }
-        self.done.0 = self.now();
-        for deed in deeds {
-            let answer = self.change(deed).map_err(broken)?;
-            self.done.1 = self.now();
+        let mut began = None;
+        for batch in batches(deeds) {
+            let changed = self
+                .change(&batch, false)
+                .inspect_err(|why| self.distrust(why));
+            let (answer, (from, to)) = changed.map_err(broken)?;
+            // What prepares a fault is not part of its time.
+            if !matches!(batch.first(), Some(Deed::Expire { .. })) {
+                self.done = (*began.get_or_insert(from), to);
+            }
             if !answer.ok {
                 return Ok(Told::Refused(answer.code, answer.text));
             }
@@ -89,16 +112,46 @@ impl Real {
         }
     }
 
-    fn change(&mut self, deed: &Deed) -> Result<Answer, String> {
+    /// Does a batch and verifies its faults. Returns the time in which it took effect.
+    fn change(&mut self, batch: &[Deed], is_timed: bool) -> Result<(Answer, Span), String> {
         self.is_fresh = false;
-        match deed {
-            Deed::Fail(resource) => self.sight.expect_failure(resource),
-            Deed::Node(node, Turn::PowerOff | Turn::Reboot) => {
-                self.excused.insert(node.alias.clone());
-            }
-            _ => {}
+        if let [Deed::Fail(resource)] = batch {
+            self.sight.expect_failure(resource);
         }
-        lock(&self.shared).change(deed, &self.script.survey.members)
+        let (shared, survey) = (Arc::clone(&self.shared), &self.script.survey);
+        let guarded = &mut *lock(&shared);
+        self.faults.before(&mut guarded.cluster, survey, batch)?;
+        self.faults
+            .before_healing(&mut guarded.cluster, batch, is_timed)?;
+        let began = self.now();
+        let answer = guarded.change(batch, &survey.members)?;
+        let ended = Instant::now();
+        let ended = self
+            .faults
+            .after(&mut guarded.cluster, batch)?
+            .unwrap_or(ended);
+        Ok((answer, (began, (ended - self.began) * survey.file.speed)))
+    }
+
+    fn distrust(&mut self, why: &str) {
+        if self.doubt.is_none() {
+            transcript::write("", "error", why);
+            self.doubt = Some(why.to_owned());
+        }
+    }
+
+    fn end_due_faults(&mut self) {
+        let due = self.script.next_due().unwrap_or_default();
+        for batch in batches(&self.script.due(self.now())) {
+            match self.change(&batch, true) {
+                Ok((_, (_, ended))) if ended > due + OVERRUN_MAX => {
+                    let over = (ended - due).as_secs_f32();
+                    self.caveat = Some(format!("a fault lasted {over:.1} s too long"));
+                }
+                Ok(_) => {}
+                Err(why) => self.distrust(&why),
+            }
+        }
     }
 
     fn await_member(&mut self) {
@@ -108,16 +161,12 @@ impl Real {
     }
 
     fn look(&mut self) {
-        for deed in self.script.due(self.now()) {
-            if let Err(why) = self.change(&deed).and_then(Answer::done) {
-                self.doubt = Some(format!("a fault could not be ended: {why}"));
-            }
-        }
+        self.end_due_faults();
         let (began, read) = (self.now(), self.sight.records.clone());
-        self.look_once();
+        let was_blocked = self.look_once();
         // A look takes time: a program that moves may show on two nodes, and an event may be newer
         // than the states beside it.
-        if self.sight.runs_twice() || self.sight.records != read {
+        if was_blocked || self.sight.runs_twice() || self.sight.records != read {
             self.look_once();
         }
         (self.looked, self.is_fresh) = ((began, self.now()), true);
@@ -132,25 +181,61 @@ impl Real {
         (took.max(calm / 10) / self.script.survey.file.speed).clamp(REST, REST * 10)
     }
 
-    fn look_once(&mut self) {
-        let cluster = &mut lock(&self.shared).cluster;
-        let looks = cluster.look(&self.sight.records);
+    /// Polls all nodes, and returns whether one was blocked. Meanwhile their processes are
+    /// watched, since a split brain may be over before the cluster service answers again.
+    fn look_once(&mut self) -> bool {
+        let (shared, mut was_blocked) = (Arc::clone(&self.shared), false);
+        loop {
+            let cluster = &mut lock(&shared).cluster;
+            let wait = if was_blocked { REST * 3 } else { BLOCKED };
+            if let Some(looks) = cluster.poll(&self.sight.records, wait) {
+                self.take(cluster, looks);
+                return was_blocked;
+            }
+            was_blocked = true;
+            if let Some(looks) = split_brain(cluster, &self.looks) {
+                self.sight.take(&looks, cluster.speaker.as_deref());
+                return true;
+            }
+        }
+    }
+
+    fn take(&mut self, cluster: &mut Cluster, mut looks: Looks) {
+        let now = self.now();
+        match self.recordings.read(cluster, &self.script, &mut looks, now) {
+            Ok(calls) => self.sight.seen.calls.extend(calls),
+            Err(why) => self.distrust(&why),
+        }
         self.sight.take(&looks, cluster.speaker.as_deref());
-        self.doubt = self.doubt.take().or_else(|| doubt(&looks, &self.excused));
+        // A cluster counts the losses of earlier cases against a node.
+        let quarantined = looks.values().flatten().flat_map(Look::quarantined).next();
+        if let Some(node) = quarantined {
+            self.distrust(&format!("{node} {QUARANTINED}"));
+        }
+        if let Err(why) = self.faults.watch(cluster, &looks) {
+            self.distrust(&why);
+        }
+        self.looks = looks;
     }
 }
 
-/// A node that cannot be asked is not known to be down; and a cluster counts the losses of earlier
-/// cases against a node.
-fn doubt(looks: &Looks, excused: &BTreeSet<String>) -> Option<String> {
-    looks.iter().find_map(|(alias, look)| match look {
-        Err(_) if excused.contains(alias) => None,
-        Err(why) => Some(format!("{alias} could not be watched: {why}")),
-        Ok(look) => look
-            .quarantined()
-            .next()
-            .map(|it| format!("{it} {QUARANTINED}")),
-    })
+/// The last states with the processes of now, if a program runs on two nodes.
+fn split_brain(cluster: &mut Cluster, last: &Looks) -> Option<Looks> {
+    let programs = cluster.programs()?;
+    let on_node = |all: &'_ Vec<Program>| -> BTreeSet<String> {
+        all.iter().map(|it| it.resource.clone()).collect()
+    };
+    let running: Vec<String> = programs.values().flat_map(on_node).collect();
+    let is_split = running.iter().collect::<BTreeSet<_>>().len() < running.len();
+    let update = |(alias, programs): (String, Vec<Program>)| {
+        let look = last
+            .get(&alias)
+            .cloned()
+            .and_then(Result::ok)
+            .unwrap_or_default();
+        (alias, Ok(Look { programs, ..look }))
+    };
+    is_split.then(|| programs.into_iter().map(update).collect())
 }
 
 impl Subject for Real {
@@ -168,8 +253,16 @@ impl Subject for Real {
     }
 
     fn finish(&mut self) -> Result<(), Refusal> {
-        lock(&self.shared).take_back().map_err(broken)?;
-        self.doubt.take().map_or(Ok(()), |why| Err(broken(why)))
+        let guarded = &mut *lock(&self.shared);
+        let stood = self.faults.before_rollback(&mut guarded.cluster);
+        guarded.take_back().map_err(broken)?;
+        let booted = self.faults.after_rollback(&mut guarded.cluster);
+        let doubt = self.doubt.take().map_or(Ok(()), Err);
+        doubt.and(stood).and(booted).map_err(broken)
+    }
+
+    fn caveat(&self) -> Option<String> {
+        self.faults.caveat().or_else(|| self.caveat.clone())
     }
 
     fn stopwatch(&self) -> Option<Span> {
@@ -194,7 +287,11 @@ impl Subject for Real {
     fn answer(&mut self, action: &str) -> Result<Told, Refusal> {
         self.observe();
         let deeds = self.script.action(action, &self.sight.seen)?;
-        self.carry_out(&deeds)
+        let told = self.carry_out(&deeds)?;
+        if matches!(told, Told::Refused(0, _)) {
+            self.caveat = Some("the refusal has no error number that could be read".to_owned());
+        }
+        Ok(told)
     }
 
     fn property(&mut self, through: Option<&str>, of: &Of, name: &str) -> Result<Told, Refusal> {
@@ -214,8 +311,9 @@ impl Subject for Real {
         })
     }
 
-    fn health(&mut self, _resource: &str, _health: Health) -> Result<(), Refusal> {
-        Err(unfit(UNSCRIPTED))
+    fn health(&mut self, resource: &str, health: Health) -> Result<(), Refusal> {
+        let deeds = self.script.health(resource, health)?;
+        self.demand(&deeds)
     }
 
     fn elapsed(&mut self) -> Duration {
@@ -235,14 +333,18 @@ impl Subject for Real {
     }
 
     fn wait(&mut self, bound: Duration, until: &mut dyn FnMut(&Observation) -> bool) -> bool {
-        let (end, speed) = (self.now() + bound, self.script.survey.file.speed);
+        let (mut end, speed) = (self.now() + bound, self.script.survey.file.speed);
         self.unmet = Duration::ZERO;
         while !until(self.observe()) {
             self.unmet = self.looked.0;
+            if bound >= UNDOCUMENTED && self.faults.is_booting() {
+                end = self.now() + bound;
+            }
             if self.unmet >= end || self.doubt.is_some() {
                 return false;
             }
-            sleep(self.rest().min(end.saturating_sub(self.now()) / speed));
+            let next = self.script.next_due().map_or(end, |it| it.min(end));
+            sleep(self.rest().min(next.saturating_sub(self.now()) / speed));
             self.is_fresh = false;
         }
         true

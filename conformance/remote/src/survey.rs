@@ -1,15 +1,20 @@
 //! What a cluster is like before anything is done to it, and whether it is fit to be judged.
 
 use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
 
 use base::Generation;
 use file::{May, RealCluster};
 use serde_json::{Value, json};
 
-use crate::cluster::{Cluster, Looks};
+use crate::cluster::Cluster;
 use crate::deed::{Member, Own};
 use crate::journal::Journal;
 use crate::look::{Look, Records, Setup};
+use crate::{diagnosis, transcript};
+
+/// How long [`diagnose`] waits for all nodes together.
+const DIAGNOSIS_MAX: Duration = Duration::from_secs(25);
 
 /// One thing that judging a cluster needs.
 #[derive(Debug, Clone)]
@@ -55,7 +60,20 @@ pub struct Survey {
 /// Only reads: all that judging the cluster needs, and the cluster if all its nodes tell of it.
 #[must_use]
 pub fn examine(file: &RealCluster) -> (Vec<Finding>, Option<Survey>) {
-    let (mut findings, survey) = take(&mut Cluster::new(file.clone()));
+    examine_until(file, None)
+}
+
+/// As [`examine`], and returns within 30 seconds however many nodes hang.
+#[must_use]
+pub fn diagnose(file: &RealCluster) -> Vec<Finding> {
+    examine_until(file, Some(Instant::now() + DIAGNOSIS_MAX)).0
+}
+
+fn examine_until(file: &RealCluster, deadline: Option<Instant>) -> (Vec<Finding>, Option<Survey>) {
+    let mut cluster = Cluster::new(file.clone());
+    cluster.deadline = deadline;
+    let (mut findings, survey) = take(&mut cluster);
+    findings.extend(survey.iter().flat_map(Survey::for_faults));
     let owed = Journal::open(file).and_then(|it| it.owed().map_err(|why| why.to_string()));
     let missing = match owed {
         Ok(owed) => owed
@@ -65,26 +83,33 @@ pub fn examine(file: &RealCluster) -> (Vec<Finding>, Option<Survey>) {
     };
     let mend = "`looksalive gc --subject FILE`, once no run has the cluster";
     findings.push(Finding::new("an empty ledger", missing, mend));
+    record(&findings);
     (findings, survey)
 }
 
-/// The cluster, if nothing is missing.
+/// The cluster, if nothing is missing that every case needs.
 pub(crate) fn fit(cluster: &mut Cluster) -> Result<Survey, String> {
     let (findings, survey) = take(cluster);
+    record(&findings);
     let complaints: Vec<String> = findings.iter().filter_map(Finding::complaint).collect();
     survey
         .filter(|_| complaints.is_empty())
         .ok_or_else(|| complaints.join("\n"))
 }
 
+fn record(findings: &[Finding]) {
+    for complaint in findings.iter().filter_map(Finding::complaint) {
+        transcript::write("", "error", &complaint);
+    }
+}
+
 fn take(cluster: &mut Cluster) -> (Vec<Finding>, Option<Survey>) {
-    let looks: Looks = cluster.look(&BTreeMap::new());
     let (mut findings, mut told) = (Vec::new(), Vec::new());
-    for (alias, look) in looks {
+    for (alias, answers) in cluster.describe() {
         let needs = format!("{alias} as a member that answers");
-        let node = look.and_then(|look| Told::of(cluster, alias, look));
+        let node = answers.and_then(|(look, setup)| Told::of(alias, look, setup));
         let missing = node.map(|it| told.push(it)).err();
-        let mend = "let `ssh` log on there as an administrator by key, and start the node";
+        let mend = diagnosis::advice(cluster.file.kind, missing.as_deref().unwrap_or_default());
         findings.push(Finding::new(needs, missing, mend));
     }
     let survey = Survey::of(&cluster.file, told);
@@ -101,14 +126,14 @@ struct Told {
 }
 
 impl Told {
-    fn of(cluster: &mut Cluster, alias: String, look: Look) -> Result<Self, String> {
+    fn of(alias: String, look: Look, setup: Result<Setup, String>) -> Result<Self, String> {
         let none = || {
             format!("{} is not a member. {}", look.host, look.why)
                 .trim()
                 .to_owned()
         };
         let node = look.member().ok_or_else(none)?.clone();
-        let setup = cluster.setup(&alias)?;
+        let setup = setup?;
         let member = Member {
             alias,
             name: node.name,
@@ -127,12 +152,24 @@ impl Survey {
         told.sort_by_key(|it| it.id);
         let first = told.first().filter(|_| told.len() == file.nodes.len())?;
         let records = |it: &Told| (it.member.alias.clone(), it.setup.records);
-        let firewall = told.iter().all(|it| it.setup.firewall);
+        let any = |problem: fn(&Setup) -> &Option<String>| {
+            let of = |it: &Told| {
+                Some(format!(
+                    "{}: {}",
+                    it.member.alias,
+                    problem(&it.setup).as_ref()?
+                ))
+            };
+            told.iter()
+                .filter_map(of)
+                .reduce(|all, it| format!("{all}; {it}"))
+        };
         Some(Self {
             file: file.clone(),
             members: told.iter().map(|it| it.member.clone()).collect(),
             setup: Setup {
-                firewall,
+                no_firewall: any(|it| &it.no_firewall),
+                no_ssh: any(|it| &it.no_ssh),
                 ..first.setup.clone()
             },
             look: first.look.clone(),
@@ -214,16 +251,39 @@ impl Survey {
         let mend = "remove or rename what no ledger of this machine knows";
         let mut findings = vec![Finding::new("names with la- for itself", taken, mend)];
         if !self.allows(May::DisturbRoles) {
-            let roles = listed("it has", groups().filter(|it| !like_ours(it)));
+            let roles = groups().filter(|it| !like_ours(it));
+            let roles = listed("it has", roles.chain(&self.setup.storage));
             let mend = "add `disturb-roles` to `may` if they may move and go offline";
             findings.push(Finding::new("a cluster without other roles", roles, mend));
         }
-        if self.allows(May::Partition) {
-            let off = (!self.setup.firewall).then(|| "it is off or missing".to_owned());
-            let mend = "switch it on (Linux: install nftables), or take `partition` out of `may`";
-            findings.push(Finding::new("a firewall on every node", off, mend));
-        }
         findings
+    }
+
+    /// What only some faults need. Without it their cases are inconclusive, and the others run.
+    pub(crate) fn for_fault(&self, fault: May) -> Option<Finding> {
+        let (needs, missing, mend) = match fault {
+            May::Partition => (
+                "a firewall on every node",
+                &self.setup.no_firewall,
+                "switch it on and let it apply local rules (Linux: install nftables), or take \
+                 `partition` out of `may`",
+            ),
+            May::Reboot => (
+                "SSH that starts with every node",
+                &self.setup.no_ssh,
+                "`Set-Service sshd -StartupType Automatic` (Linux: `systemctl enable ssh`), or \
+                 take `reboot` out of `may`",
+            ),
+            _ => return None,
+        };
+        Some(Finding::new(needs, missing.clone(), mend))
+    }
+
+    fn for_faults(&self) -> impl Iterator<Item = Finding> {
+        let faults = [May::Partition, May::Reboot].into_iter();
+        faults
+            .filter(|it| self.allows(*it))
+            .filter_map(|it| self.for_fault(it))
     }
 }
 

@@ -1,7 +1,9 @@
 //! What can be shown without a cluster; `conformance/suites/subject-*.sh` show the rest.
 
+mod faults;
+mod sessions;
+
 use std::collections::BTreeMap;
-use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,7 +14,6 @@ use file::{ClusterKind, Hooks, May, RealCluster};
 use crate::deed::{Deed, Member, Object, Own, Property, Turn};
 use crate::dialect::Dialect;
 use crate::journal::Journal;
-use crate::link::Link;
 use crate::look::{Adapter, Held, Look, Setup};
 use crate::pacemaker::Pacemaker;
 use crate::script::Script;
@@ -54,12 +55,13 @@ fn two_nodes(may: &[May]) -> Survey {
         hooks: Some(hooks),
         program: None,
         speed: 1,
+        boot_timeout: RealCluster::TIMEOUT,
+        partition_timeout: RealCluster::TIMEOUT,
     };
     let setup = Setup {
         networks: vec![vec![adapter(1), adapter(2)]],
         witness: "none".into(),
         dynamic: true,
-        firewall: true,
         ..Setup::default()
     };
     let (members, records) = (vec![member(1), member(2)], BTreeMap::new());
@@ -200,18 +202,6 @@ fn a_ledger_cut_off_anywhere_owes_what_was_begun_and_power_comes_first() {
         let begun = text[..end].matches('\n').count();
         assert!(journal.owed().unwrap().starts_with(&written[..begun]));
     }
-}
-
-#[test]
-fn an_agent_answers_past_banners_and_a_session_says_why_it_ended() {
-    let agent = format!("echo welcome\n{}", Pacemaker.agent().1);
-    let mut link = Link::through(Command::new("sh"), &agent).unwrap();
-    link.send(&Pacemaker.request("echo late"));
-    link.send(&Pacemaker.request(r#"printf %s 'a "b" \ $c'; false"#));
-    let answer = link.receive(HOUR).unwrap().unwrap();
-    assert_eq!(answer.done(), Err(r#"a "b" \ $c"#.to_owned()));
-    link.send("echo no route >&2; exit");
-    assert_eq!(link.receive(HOUR).unwrap_err(), "no route");
 }
 
 #[test]

@@ -5,14 +5,16 @@ use std::collections::BTreeMap;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
+use file::May;
+
 use crate::cluster::{Cluster, Looks};
-use crate::deed::{Deed, Member, Turn};
-use crate::dialect;
+use crate::deed::{Deed, Files, Member, Turn};
 use crate::journal::Journal;
 use crate::link::Answer;
 use crate::look::Look;
+use crate::{dialect, guard, transcript};
 
-/// How long taking back is tried: servers take minutes to start.
+/// How long a rollback is tried, besides the time that nodes may take to boot.
 const UNDO_MAX: Duration = Duration::from_secs(600);
 const AGAIN: Duration = Duration::from_secs(1);
 
@@ -25,26 +27,37 @@ pub(crate) struct Guarded {
 }
 
 impl Guarded {
-    /// Notes what takes a deed back, and does it.
-    pub(crate) fn change(&mut self, deed: &Deed, members: &[Member]) -> Result<Answer, String> {
-        let read = deed.overwrites().cloned().map(Deed::Read);
-        let before = match read.map(|it| self.cluster.run(&it, None)).transpose()? {
-            // What cannot be read could not be put back.
-            Some(refused) if !refused.ok => return Ok(refused),
-            before => before.map(|it| it.text),
-        };
-        let undo = deed.undone_by(before, members);
-        let done = self.journal.enter(&undo, || self.cluster.run(deed, None));
+    /// Writes the rollback of a batch of operations to the ledger, and then does them.
+    pub(crate) fn change(&mut self, batch: &[Deed], members: &[Member]) -> Result<Answer, String> {
+        let mut undo = Vec::new();
+        for deed in batch {
+            guard::admit(deed, &self.cluster.file)?;
+            let read = deed.overwrites().cloned().map(Deed::Read);
+            let before = match read.map(|it| self.cluster.run(&it, None)).transpose()? {
+                // What cannot be read could not be put back.
+                Some(refused) if !refused.ok => return Ok(refused),
+                before => before.map(|it| it.text),
+            };
+            undo.extend(deed.undone_by(before, members));
+        }
+        let done = self.journal.enter(&undo, || self.cluster.run_all(batch));
         done.map_err(|why| self.of_ledger(&why))?
     }
 
     /// Takes back all that the ledger has, and tells the commands.
     pub(crate) fn take_back(&mut self) -> Result<Vec<String>, String> {
         let owed = in_order(self.journal.owed().map_err(|why| self.of_ledger(&why))?);
+        if !owed.is_empty() {
+            transcript::write("", "rollback", &format!("{} operations", owed.len()));
+        }
+        let boot = self.cluster.file.boot_timeout;
+        let boots =
+            owed.iter().any(|it| it.needs() == May::Reboot) || !self.cluster.away.is_empty();
+        let limit = UNDO_MAX + if boots { boot } else { Duration::ZERO };
         let (mut left, began) = (owed.clone(), Instant::now());
         let mut tell_at = AGAIN * 15;
-        while let Some(why) = self.attempt(&mut left, began.elapsed() > UNDO_MAX / 2) {
-            if began.elapsed() > UNDO_MAX {
+        while let Some(why) = self.attempt(&mut left, began.elapsed() + UNDO_MAX / 2 > limit) {
+            if began.elapsed() > limit {
                 return Err(format!(
                     "the rollback is incomplete: {why}; `looksalive gc --subject FILE` \
                      continues with {}",
@@ -75,6 +88,8 @@ impl Guarded {
             Err(why) => format!("{alias}: {why}"),
         });
         left.retain(|deed| match deed.place() {
+            // A resource needs its script to go offline.
+            Some(_) if is_last(deed) => why.is_some() || !self.succeeds(deed, &mut why),
             Some(node) => !self.on_node(deed, node, &looks, &mut why),
             None if why.is_some() && !late => true,
             None => !self.succeeds(deed, &mut why),
@@ -98,7 +113,7 @@ impl Guarded {
             // A hook may refuse to switch on what is on.
             _ if deed.is_hook() => look.is_ok() || self.succeeds(deed, why),
             (_, Err(_)) => false,
-            (Deed::Mend { .. }, _) => self.succeeds(deed, why),
+            (Deed::Mend { .. } | Deed::Recorder(..), _) => self.succeeds(deed, why),
             (_, Ok(look)) => {
                 let mut kept_out = looks.values().flatten().flat_map(Look::quarantined);
                 if kept_out.any(|it| *it == node.name) {
@@ -135,10 +150,15 @@ pub(crate) fn in_order(written: Vec<Deed>) -> Vec<Deed> {
     }
     owed.sort_by_key(|it| {
         (
+            is_last(it),
             !it.is_hook(),
             !matches!(it, Deed::Mend { .. }),
             it.place().is_none(),
         )
     });
     owed
+}
+
+fn is_last(deed: &Deed) -> bool {
+    matches!(deed, Deed::Recorder(_, Files::Uninstall))
 }

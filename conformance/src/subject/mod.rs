@@ -1,5 +1,6 @@
 //! What a case drives: a cluster of some kind, known only by what can be done to it and seen of it.
 
+mod calls;
 mod simulator;
 mod staged;
 
@@ -44,6 +45,12 @@ pub trait Subject {
     /// A [`Refusal`] when that failed, or when what the case saw cannot be trusted.
     fn finish(&mut self) -> Result<(), Refusal> {
         Ok(())
+    }
+
+    /// Why a failure of the case would say nothing about the cluster, such as a node that was
+    /// still booting. It makes a failed case inconclusive, and leaves a passed one passed.
+    fn caveat(&self) -> Option<String> {
+        None
     }
 
     /// The invariants that did not hold in any lab formed on this subject, oldest first. One is

@@ -279,6 +279,7 @@ fn observe(world: &impl Stage, seen: &mut Observation, read: &mut usize) {
     for entry in entries.get(*read..).unwrap_or_default() {
         if let What::Notice(node, notice) = &entry.what {
             let (at, node) = (since_start(entry.at), plan.names.of_node(*node));
+            super::calls::record(&mut seen.calls, plan, (at, &node), notice);
             seen.events.push(Event {
                 at,
                 node,

@@ -2,20 +2,22 @@
 
 Prints both verdicts as they come. Ends with 1 where they differ, or where no case passed.
 """
+import os
 import re
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
 program, cluster, speed, wanted = sys.argv[1:]
+release = os.environ.get("RELEASE", "2022")
 
 
 def verdicts(cases, *how):
     """Each case that applies with its verdict; why one failed is printed."""
-    words = [program, "conformance", "run", cases, "--generation", "2022", "--format", "text", *how]
+    words = [program, "conformance", "run", cases, "--generation", release, "--format", "text", *how]
     with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as run:
         for line in run.stdout:
-            ended = re.match(r"test (\S+) 2022 +\.\.\. (.*)", line)
+            ended = re.match(rf"test (\S+) {release} +\.\.\. (.*)", line)
             if ended and "not applicable" not in ended[2]:
                 yield ended[1], ended[2]
             elif line.startswith("failed: "):

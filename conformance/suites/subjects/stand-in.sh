@@ -1,24 +1,46 @@
 # Read with `.`: a lab on `local` behind the SSH server, where a cluster of Windows would be.
+#
+# `plant FAULT` or `plant FAULT@NODE` makes it defective until `plant` is called without one:
+#
+#   silent-login, no-powershell, deaf, constrained, no-module, no-admin, blocked    sessions
+#   group-policy, profile-off, other-firewall                    firewall rules do not act
+#   idle-hook, manual-sshd, slow-boot, service-stays             power and services
+#   no-looks-alive, no-second-opinion, is-alive-ignored          health checks
 # shellcheck shell=sh
 
 . "$here/common.sh"
 . "$here/with-powershell.sh"
 . "$here/with-sshd.sh"
 needs python3 python3
-trap '"$program" down stand-in >/dev/null 2>&1 || true; cleanup' EXIT
+needs node nodejs
+export STAND_IN="$folder/stand-in" LOOKSALIVE="$program"
+machine=$here/subjects/machine.sh
+trap 'power_on_all; "$program" down stand-in >/dev/null 2>&1 || true; cleanup' EXIT
 serve
+mkdir -p "$STAND_IN/planted" "$STAND_IN/bin"
 cat >"$folder/server/powershell" <<EOF
 #!/bin/sh
 export LOOKSALIVE_STATE="$LOOKSALIVE_STATE" XDG_CACHE_HOME="$XDG_CACHE_HOME" PATH="$PATH"
-export POWERSHELL_TELEMETRY_OPTOUT=1 POWERSHELL_UPDATECHECK=Off PSModulePath="$here/subjects"
-exec "$program" pwsh --node "\$STANDS_FOR" -- "\$@"
+export POWERSHELL_TELEMETRY_OPTOUT=1 POWERSHELL_UPDATECHECK=Off
+export STAND_IN="$STAND_IN" LOOKSALIVE="$program"
+exec "$machine" powershell "\$STANDS_FOR" "\$@"
 EOF
-chmod +x "$folder/server/powershell"
+# The default program of test resources, without the cost of a PowerShell for each.
+cat >"$STAND_IN/bin/powershell.exe" <<'EOF'
+#!/bin/sh
+case $* in '-NoProfile -Command Start-Sleep 86400 # '*) sleep 86400 ;; esac
+exit 1
+EOF
+chmod +x "$folder/server/powershell" "$STAND_IN/bin/powershell.exe"
+PATH=$STAND_IN/bin:$PATH
+"$machine" tasks >"$folder/tasks.log" 2>&1 &
+running="$running $!"
 # Compiled once, and not by every node at the same time.
 "$program" pwsh -- -NoProfile -Command exit
 everything='read, own-groups, settings, stop-service, kill-service, partition, reboot'
 
-# stand_in NODES WITNESS NETWORKS: brings it up, with other names and addresses than cases have.
+# stand_in NODES WITNESS NETWORKS: brings it up as RELEASE, with other names and addresses than
+# cases have.
 stand_in() {
     size=$1 networks=front
     [ "$3" = 1 ] || networks='front, back'
@@ -40,7 +62,7 @@ storage: { san: { kind: iscsi, luns: { vote: 512MiB } } }
 endpoints:
   share: { kind: smb-share, network: front, address: 10.93.1.8, path: votes }
   cloud: { kind: cloud-blob, network: front, address: 10.93.1.9 }
-cluster: { name: CLU7, address: 10.93.1.100, generation: 2022, $witness }
+cluster: { name: CLU7, address: 10.93.1.100, generation: ${RELEASE:-2022}, $witness }
 EOF
     "$program" up "$folder/stand-in.lab.yaml" --backend local --speed "$speed" \
         >"$folder/said" 2>&1 || { cat "$folder/said" >&2 && exit 1; }
@@ -49,6 +71,19 @@ EOF
     done >>"$folder/ssh.conf"
     may "$everything"
     soon all_up
+}
+
+plant() {
+    rm -f "$STAND_IN"/planted/*
+    for fault; do touch "$STAND_IN/planted/$fault"; done
+}
+
+# Also ends the sessions that a power-off has frozen.
+power_on_all() {
+    plant
+    for off in "$STAND_IN"/off-*; do
+        [ ! -e "$off" ] || "$machine" on "${off##*/off-}" || true
+    done
 }
 
 all_up() {
@@ -72,9 +107,8 @@ cluster: CLU7
 nodes: { $(seq "$size" | sed 's/.*/srv&: srv&/' | paste -sd, -) }
 may: [$1]
 hooks:
-  power-off: "'$program' fault '{ node: {node}, do: power-off }'"
-  power-on: "'$program' heal --node {node}"
-program: "sh -c 'sleep 86400; : {resource}'"
+  power-off: "'$machine' off {node} --password hook-secret"
+  power-on: "'$machine' on {node}"
 speed: $speed
 EOF
 }

@@ -1,8 +1,9 @@
-# Read by the shell of a node; every later line of its input is `answer COMMAND`. Nothing is written
-# to the node's disk.
+# Read by the shell of a node; every later line of its input is `answer COMMAND`. Only the recording
+# resource agent, which `recorder_script` prints, is written to the node's disk.
 # shellcheck shell=sh
 PATH=$PATH:/usr/sbin:/sbin
 export LC_ALL=C
+provider=/usr/lib/ocf/resource.d/la-recorder records=/run/la-recorder
 
 answer() {
     if said=$(eval "$1" 2>&1 </dev/null); then ok=true; else ok=false; fi
@@ -20,10 +21,29 @@ setup() {
         done
     if echo "$keys" | grep -q '^quorum\.device\.model'; then echo '<device/>'; fi
     if nft list tables >/dev/null 2>&1; then echo '<firewall/>'; fi
+    if [ -d /run/systemd/system ] && ! ssh_is_enabled; then echo '<manual-ssh/>'; fi
+}
+
+ssh_is_enabled() {
+    for unit in ssh.service sshd.service ssh.socket sshd.socket; do
+        case $(systemctl is-enabled "$unit" 2>/dev/null) in enabled) return ;; esac
+    done
+    return 1
+}
+
+# The start of the first process tells the boots of a container apart.
+boot() {
+    cat /proc/sys/kernel/random/boot_id && sed 's/.*) //' /proc/1/stat | cut -d ' ' -f 20
+}
+
+stopped() {
+    ! corosync-cmapctl >/dev/null 2>&1 || { echo 'corosync is still running' && return 1; }
 }
 
 look() {
     command -v crm_mon >/dev/null || { echo 'crm_mon is not installed'; return 1; }
+    [ "$(id -u)" = 0 ] || cibadmin --query >/dev/null 2>&1 ||
+        { echo 'the user is not root' && return 1; }
     echo "<host name='$(crm_node --name 2>/dev/null || uname -n)'/>"
     if name=$(corosync-cmapctl -g totem.cluster_name 2>/dev/null); then
         echo "<service cluster='${name##* = }'/>"
@@ -31,7 +51,11 @@ look() {
             sed -n "s/^\([A-Za-z ]*\): *\([0-9][0-9]*\).*/<count of='\1' is='\2'\/>/p"
         crm_mon --output-as xml --inactive 2>/dev/null
     fi
-    # The agent Dummy runs where its file is, whatever the cluster believes.
+    programs
+}
+
+# The agent Dummy runs where its file is, whatever the cluster believes.
+programs() {
     for state in /run/la-*.state; do
         if [ -e "$state" ]; then echo "<program of='$(basename "$state" .state)'/>"; fi
     done
@@ -45,13 +69,66 @@ role() {
     crm_resource --resource "$1" --meta --set-parameter target-role --parameter-value "$2"
 }
 
-# add_program GROUP RESOURCE: a group begins with its first resource, stopped. As on Windows its
-# resources do not wait for each other, and it stays where it is.
+# add_program GROUP RESOURCE
 add_program() {
-    program="<primitive id='$2' class='ocf' provider='pacemaker' type='Dummy'>
+    add "$1" "<primitive id='$2' class='ocf' provider='pacemaker' type='Dummy'>
         <instance_attributes id='$2-is'>
         <nvpair id='$2-state' name='state' value='/run/$2.state'/>
         </instance_attributes></primitive>"
+}
+
+# monitor RESOURCE DEPTH INTERVAL TIMEOUT ON-FAIL
+monitor() {
+    echo "<op id='$1-$2' name='monitor' interval='$3ms' timeout='$4ms' on-fail='$5'>
+        <instance_attributes id='$1-$2-is'>
+        <nvpair id='$1-$2-depth' name='OCF_CHECK_LEVEL' value='$2'/>
+        </instance_attributes></op>"
+}
+
+# add_recorder GROUP RESOURCE QUICK THOROUGH TIMEOUT ON-FAIL THRESHOLD: times are milliseconds.
+add_recorder() {
+    add "$1" "<primitive id='$2' class='ocf' provider='la-recorder' type='Recorder'>
+        <meta_attributes id='$2-meta'>
+        <nvpair id='$2-threshold' name='migration-threshold' value='$7'/>
+        </meta_attributes><operations>
+        $(monitor "$2" 0 "$3" "$5" "$6") $(monitor "$2" 10 "$4" "$5" "$6")
+        </operations></primitive>"
+}
+
+install_recorder() (
+    umask 022
+    uninstall_recorder && mkdir "$provider" "$records" &&
+        recorder_script >"$provider/Recorder" && chmod +x "$provider/Recorder" &&
+        "$provider/Recorder" meta-data >/dev/null
+)
+
+uninstall_recorder() {
+    rm -rf "$provider" "$records"
+}
+
+# set_flags RESOURCE FLAG...
+set_flags() {
+    resource=$1
+    shift
+    mkdir -p "$records" && rm -f "$records/$resource".*.flag || return
+    for flag; do true >"$records/$resource.$flag.flag" || return; done
+}
+
+release() {
+    rm -f "$records"/*.flag
+}
+
+# read_calls RESOURCE SKIP: the clock, and the calls after the first SKIP.
+read_calls() {
+    read -r up _ </proc/uptime && echo "${up%.*}${up#*.}0;"
+    [ ! -e "$records/$1.lost" ] || { echo 'a call could not be recorded' && return 1; }
+    [ ! -e "$records/$1.calls" ] || tail -n "+$(($2 + 1))" "$records/$1.calls"
+}
+
+# add GROUP PRIMITIVE: a group begins with its first resource, stopped. As on Windows its resources
+# do not wait for each other, and it stays where it is.
+add() {
+    program=$2
     if has "$1"; then
         cibadmin --modify --xml-text "<group id='$1'>$program</group>"
     else
@@ -82,21 +159,55 @@ move() {
 discard() {
     cibadmin --query >/dev/null || return
     has "$1" || return 0
-    role "$1" Stopped && settle &&
+    # Failures would count against the next resource of the same name.
+    role "$1" Stopped && settle && crm_resource --cleanup --resource "$1" && settle &&
         cibadmin --delete-all --force --xpath "//rsc_location[@rsc='$1']" &&
         crm_resource --delete --resource "$1" --resource-type group
 }
 
-# cut_off TABLE ADDRESS...: corosync speaks UDP, and SSH goes on.
+# Each link of corosync has the port after that of the one before, and multicast also the port
+# below it, unless the configuration says otherwise.
+ports() {
+    corosync-cmapctl | sed -n 's/^totem\.interface\.[0-9]*\.mcastport .*= //p' |
+        { seq 5404 5412 && while read -r port; do seq "$((port - 1))" "$port"; done; } |
+        sort -u | paste -sd, -
+}
+
+# cut_off TABLE SECONDS ADDRESS...: the kernel forgets the addresses after so many seconds.
 cut_off() {
-    table=$1
-    shift
-    for way in 'input saddr' 'output daddr'; do
-        echo "table inet $table { chain ${way% *} { type filter hook ${way% *} priority -1;"
+    table=$1 seconds=$2 ports=$(ports)
+    shift 2
+    {
+        echo "table inet $table {"
+        echo 'set peers-ip { type ipv4_addr; flags timeout; }'
+        echo 'set peers-ip6 { type ipv6_addr; flags timeout; }'
+        for way in 'input saddr' 'output daddr'; do
+            echo "chain ${way% *} { type filter hook ${way% *} priority -1;"
+            for family in ip ip6; do
+                echo "$family ${way#* } @peers-$family meta l4proto { udp, sctp }" \
+                    "th dport { $ports } counter drop"
+            done
+            echo '}'
+        done
+        echo '}'
         for address; do
             case $address in *:*) family=ip6 ;; *) family=ip ;; esac
-            echo "$family ${way#* } $address meta l4proto udp drop"
+            echo "add element inet $table peers-$family { $address timeout ${seconds}s }"
         done
-        echo '}; }'
-    done | nft -f -
+    } | nft -f -
 }
+
+# is_cut TABLE: its rules stand, and have dropped packets of corosync if that runs.
+is_cut() {
+    for _ in 1 2 3 4 5 6 7 8 9 10; do
+        rules=$(nft list table inet "$1") || return
+        case $rules in *expires*) ;; *) echo "the rule $1 has expired" && return 1 ;; esac
+        case $rules in *'counter packets '[1-9]*) return ;; esac
+        if stopped >/dev/null; then return; fi
+        sleep 1
+    done
+    echo "the rule $1 has dropped no packet, so corosync uses other addresses or ports"
+    return 1
+}
+
+echo '#la-ready'

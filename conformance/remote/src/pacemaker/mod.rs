@@ -4,9 +4,16 @@ mod status;
 
 use file::RealCluster;
 
-use crate::deed::{Deed, Turn};
+use crate::deed::{Deed, Files, Flag, Own, Turn, Verify};
 use crate::dialect::Dialect;
 use crate::look::{Look, Records, Setup};
+
+const AGENT: &str = concat!(
+    "echo '#la-started'\nrecorder_script() {\ncat <<'END_OF_RECORDER'\n",
+    include_str!("recorder.sh"),
+    "END_OF_RECORDER\n}\n",
+    include_str!("agent.sh"),
+);
 
 pub(crate) struct Pacemaker;
 
@@ -16,7 +23,7 @@ impl Dialect for Pacemaker {
     }
 
     fn agent(&self) -> (String, String) {
-        ("sh".to_owned(), include_str!("agent.sh").to_owned())
+        ("sh".to_owned(), AGENT.to_owned())
     }
 
     fn request(&self, command: &str) -> String {
@@ -35,17 +42,30 @@ impl Dialect for Pacemaker {
         "look".to_owned()
     }
 
+    fn ask_programs(&self) -> &'static str {
+        "programs"
+    }
+
     fn look(&self, answer: &str) -> Result<Look, String> {
         status::look(answer)
     }
 
-    fn command(&self, deed: &Deed, _file: &RealCluster) -> Option<String> {
+    fn command(&self, deed: &Deed, file: &RealCluster) -> Option<String> {
         Some(match deed {
             // There are no empty groups, so the name is only seen to be free.
             Deed::AddGroup(group) => format!("! has {}", word(group)),
             Deed::AddProgram { group, resource } => {
                 format!("add_program {} {}", word(group), word(resource))
             }
+            Deed::AddRecorder {
+                group,
+                resource,
+                policy,
+            } => recorder(group, resource, policy)?,
+            Deed::Recorder(_, what) => files(what)?,
+            Deed::Verify(_, what) => verify(what),
+            // The addresses of a rule have a timeout of their own, so this only tries nft.
+            Deed::Expire { .. } => "nft list tables".to_owned(),
             Deed::Discard(group) => format!("discard {}", word(group)),
             Deed::Place(group, node) => format!("prefer {} {}", word(group), word(&node.name)),
             Deed::Move {
@@ -60,7 +80,8 @@ impl Dialect for Pacemaker {
             Deed::Node(node, what) => turn(&word(&node.name), *what)?,
             Deed::Cut { rule, from, .. } => {
                 let from: Vec<String> = from.iter().map(word).collect();
-                format!("cut_off {} {}", word(rule), from.join(" "))
+                let seconds = file.partition_timeout.as_secs();
+                format!("cut_off {} {seconds} {}", word(rule), from.join(" "))
             }
             Deed::Mend { rule, .. } => {
                 format!(
@@ -73,12 +94,58 @@ impl Dialect for Pacemaker {
     }
 }
 
+/// LooksAlive and IsAlive become monitors of depth 0 and 10. Pacemaker has no intervals by type,
+/// and tells monitors apart by their intervals.
+fn recorder(group: &Own, resource: &Own, policy: &[(String, String)]) -> Option<String> {
+    let (mut quick, mut thorough, mut timeout) = (None, None, 180_000);
+    let (mut on_fail, mut threshold) = ("restart", 2);
+    for (name, value) in policy {
+        match (name.as_str(), u64::from(value.parse::<u32>().ok()?)) {
+            ("LooksAlivePollInterval", millis) => quick = Some(millis),
+            ("IsAlivePollInterval", millis) => thorough = Some(millis),
+            ("PendingTimeout", millis) => timeout = millis,
+            ("RestartAction", 0) => on_fail = "stop",
+            ("RestartThreshold", restarts) => threshold = restarts + 1,
+            _ => return None,
+        }
+    }
+    let (quick, thorough) = quick.zip(thorough).filter(|(one, other)| one != other)?;
+    let (group, resource) = (word(group), word(resource));
+    Some(format!(
+        "add_recorder {group} {resource} {quick} {thorough} {timeout} {on_fail} {threshold}"
+    ))
+}
+
+fn files(what: &Files) -> Option<String> {
+    Some(match what {
+        Files::Install => "install_recorder".to_owned(),
+        Files::Uninstall => "uninstall_recorder".to_owned(),
+        // Any monitor that fails fails the resource: Pacemaker does not confirm it by another.
+        Files::Flags(_, flags) if *flags == [Flag::LooksAlive] => return None,
+        Files::Flags(resource, flags) => {
+            let flags = flags.iter().map(|it| format!(" {it}"));
+            format!("set_flags {}{}", word(resource), flags.collect::<String>())
+        }
+        Files::Release => "release".to_owned(),
+        Files::Calls(resource, skip) => format!("read_calls {} {skip}", word(resource)),
+    })
+}
+
+fn verify(what: &Verify) -> String {
+    match what {
+        Verify::Power => "true".to_owned(),
+        Verify::Boot => "boot".to_owned(),
+        Verify::Stopped => "stopped".to_owned(),
+        Verify::Cut(rule, _) => format!("is_cut {}", word(rule)),
+    }
+}
+
 fn turn(node: &str, turn: Turn) -> Option<String> {
     let standby = format!("crm_attribute --node {node} --name standby");
     Some(match turn {
         Turn::Drain => format!("{standby} --update on"),
         Turn::Resume | Turn::Unpause => format!("{standby} --delete"),
-        Turn::Stop => "systemctl stop pacemaker corosync".to_owned(),
+        Turn::Stop => "systemctl stop pacemaker corosync && stopped".to_owned(),
         Turn::Start => "systemctl start corosync pacemaker".to_owned(),
         Turn::Pause
         | Turn::StopCluster

@@ -23,20 +23,36 @@ pub(super) fn setup(text: &str) -> Result<Setup, String> {
     Ok(Setup {
         networks: rings.into_values().collect(),
         witness: if has("device") { "device" } else { "none" }.to_owned(),
-        firewall: has("firewall"),
+        no_firewall: (!has("firewall")).then(|| "nft is missing or cannot be used".to_owned()),
+        no_ssh: has("manual-ssh").then(|| "the SSH server is not enabled in systemd".to_owned()),
         ..Setup::default()
     })
 }
 
 pub(super) fn look(text: &str) -> Result<Look, String> {
     let mut look = Look::default();
-    elements(text)?.iter().for_each(|it| take(&mut look, it));
+    let elements = elements(text)?;
+    elements.iter().for_each(|it| take(&mut look, it));
+    for resource in look.resources.iter_mut().filter(|it| it.state == "Offline") {
+        if has_failed(&elements, &resource.name) {
+            "Failed".clone_into(&mut resource.state);
+        }
+    }
     for group in &mut look.groups {
         let own = look.resources.iter().filter(|it| it.by == group.name);
         let state = GroupState::derive(own.map(|it| resource_state(&it.state)));
         group.state = state.to_string().replace(' ', "");
     }
     Ok(look)
+}
+
+/// Whether a resource that is stopped should run, and has a failed monitor.
+fn has_failed(elements: &[Element], resource: &str) -> bool {
+    let monitor = format!("{resource}_monitor_");
+    let failed =
+        |it: &Element| it.path.ends_with("/failure") && it.text("op_key").starts_with(&monitor);
+    let disabled = |it: &Element| it.text("id") == resource && it.text("target_role") == "Stopped";
+    elements.iter().any(failed) && !elements.iter().any(disabled)
 }
 
 fn take(look: &mut Look, it: &Element) {

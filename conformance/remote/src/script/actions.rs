@@ -5,7 +5,7 @@ use conformance::{Observation, Refusal};
 use file::model::{Action, MoveHow, PropertyOwner, Selector, StartOption};
 
 use super::{Deeds, Script, groups, never, of_networks};
-use crate::deed::{Deed, Object, Own, Turn};
+use crate::deed::{Deed, Object, Own, Turn, Verify};
 use crate::unfit;
 
 /// Not even tried: a cluster that took them would have another quorum.
@@ -35,7 +35,7 @@ impl Script {
             Action::Quorum { .. } => Err(never("changes the quorum")),
             Action::CreateGroup(group) => self.group(group),
             Action::CreateResource { group, resource } => {
-                let made = groups::resource(group, resource)?.into_iter();
+                let made = self.resource(group, resource)?.into_iter();
                 Ok(made.chain(groups::dependencies(group, resource)).collect())
             }
             Action::Heal => Ok(self.standing.drain(..).map(|(_, it)| it).collect()),
@@ -59,7 +59,11 @@ impl Script {
         let is_whole = seen.nodes.keys().all(|node| seen.up(node));
         match picked.as_slice() {
             [first, _, ..] if is_whole && picked.len() == self.survey.members.len() => {
-                Ok(vec![Deed::Node(first.clone(), Turn::StopCluster)])
+                let stop = Deed::Node(first.clone(), Turn::StopCluster);
+                let verify = picked
+                    .into_iter()
+                    .map(|it| Deed::Verify(it, Verify::Stopped));
+                Ok([stop].into_iter().chain(verify).collect())
             }
             _ => self.turn(nodes, Turn::Stop, seen),
         }

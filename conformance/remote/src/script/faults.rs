@@ -14,6 +14,13 @@ impl Script {
             FaultKind::Resource {
                 group,
                 resource,
+                fault,
+            } if self.is_recorder(&Own::resource(group, resource)) => {
+                self.misbehave(group, resource, *fault, seen)
+            }
+            FaultKind::Resource {
+                group,
+                resource,
                 fault: ResourceFault::Fail,
             } => Ok(vec![Deed::Fail(Own::resource(group, resource))]),
             FaultKind::Partition(Partition {
@@ -51,10 +58,18 @@ impl Script {
                 rule: rule.clone(),
                 from: from.clone(),
             };
-            // A rule without addresses would be one for all, SSH included.
+            // A rule without addresses would be one for all nodes.
             deeds.extend(side.iter().filter(|_| !from.is_empty()).map(cut));
             from.extend(self.addresses(&side, networks));
         }
+        let expire = deeds
+            .iter()
+            .filter_map(Deed::place)
+            .map(|node| Deed::Expire {
+                node: node.clone(),
+                rule: rule.clone(),
+            });
+        let deeds = [expire.collect(), deeds].concat();
         match deeds.is_empty() {
             true => Err(unfit(
                 "the cluster does not report the addresses of its nodes",
@@ -86,6 +101,6 @@ fn turn(fault: &NodeFault) -> Result<Turn, Refusal> {
     }
 }
 
-fn no_such_fault() -> Refusal {
+pub(super) fn no_such_fault() -> Refusal {
     unfit("it needs a fault that only labs have, such as a frozen machine or a pulled cable")
 }

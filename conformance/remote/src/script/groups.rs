@@ -12,14 +12,14 @@ use crate::unfit;
 
 impl Script {
     /// A group with its resources, offline.
-    pub(super) fn group(&self, group: &Group) -> Deeds {
+    pub(super) fn group(&mut self, group: &Group) -> Deeds {
         if !group.after.is_empty() {
             return Err(unfit("it needs groups that wait for others"));
         }
         let (name, own) = (&group.name, Own::group(&group.name));
         let mut deeds = vec![Deed::AddGroup(own.clone())];
         for one in &group.resources {
-            deeds.extend(resource(name, one)?);
+            deeds.extend(self.resource(name, one)?);
             if let Some(possible) = &group.owners.possible {
                 let of = Object::Resource(Own::resource(name, &one.name));
                 deeds.push(Deed::Owners(of, self.members(possible)?));
@@ -46,26 +46,30 @@ impl Script {
         Ok(deeds)
     }
 
+    /// Programs and scripts alone: addresses, names and disks would be taken from whoever else has
+    /// them.
+    pub(super) fn resource(&mut self, group: &str, resource: &Resource) -> Deeds {
+        let is_plain =
+            resource.properties.is_empty() && resource.checkpoints == Checkpoints::default();
+        let is = |name| matches!(&resource.kind, ResourceKind::Hosted(it) if it.type_name == name);
+        let own = Own::resource(group, &resource.name);
+        let policy = resource_policy(&Object::Resource(own.clone()), &resource.policy);
+        if is_plain && is("Generic Script") {
+            return Ok(self.recorder(group, &resource.name, policy));
+        }
+        if !(is_plain && is("Generic Application")) {
+            return Err(unfit("it needs other resources than plain programs"));
+        }
+        let made = Deed::AddProgram {
+            group: Own::group(group),
+            resource: own,
+        };
+        Ok([vec![made], policy].concat())
+    }
+
     fn members(&self, names: &[String]) -> Result<Vec<Member>, Refusal> {
         names.iter().map(|it| self.member(it)).collect()
     }
-}
-
-/// Programs alone: addresses, names and disks would be taken from whoever else has them.
-pub(super) fn resource(group: &str, resource: &Resource) -> Deeds {
-    let is_program =
-        matches!(&resource.kind, ResourceKind::Hosted(it) if it.type_name == "Generic Application");
-    let is_plain = resource.properties.is_empty() && resource.checkpoints == Checkpoints::default();
-    if !(is_program && is_plain) {
-        return Err(unfit("it needs other resources than plain programs"));
-    }
-    let own = Own::resource(group, &resource.name);
-    let policy = resource_policy(&Object::Resource(own.clone()), &resource.policy);
-    let made = Deed::AddProgram {
-        group: Own::group(group),
-        resource: own,
-    };
-    Ok([vec![made], policy].concat())
 }
 
 pub(super) fn dependencies(group: &str, resource: &Resource) -> Option<Deed> {

@@ -5,6 +5,7 @@ mod actions;
 mod faults;
 mod forming;
 mod groups;
+mod recorder;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,14 +15,13 @@ use file::model::Selector;
 
 use crate::deed::{Deed, Member, Object, Own, Property};
 use crate::survey::Survey;
-use crate::{broken, dialect, unfit};
+use crate::{broken, dialect, guard, unfit};
 
 pub(crate) use forming::same;
 
 type Deeds = Result<Vec<Deed>, Refusal>;
 
 pub(crate) const FORMS_NONE: &str = "it watches a cluster form, and a real one has formed before";
-pub(crate) const UNSCRIPTED: &str = "this subject cannot script the answers of health checks";
 const OTHER_VOTES: &str = "it needs another DynamicQuorum, and `settings` in `may` to set that";
 
 #[derive(Debug)]
@@ -36,6 +36,8 @@ pub(crate) struct Script {
     /// What ends the faults that stand, and when by itself.
     standing: Vec<(Option<Duration>, Deed)>,
     rules: u32,
+    /// The recording resources that were made, as `group/resource`.
+    pub(crate) recorders: Vec<(String, Own)>,
 }
 
 impl Script {
@@ -47,6 +49,7 @@ impl Script {
             other_votes: false,
             standing: Vec::new(),
             rules: 0,
+            recorders: Vec::new(),
         }
     }
 
@@ -70,6 +73,11 @@ impl Script {
             .map_err(broken)?;
         let deeds = self.of_action(&action, seen)?;
         self.allowed(deeds)
+    }
+
+    /// When the next fault is to end.
+    pub(crate) fn next_due(&self) -> Option<Duration> {
+        self.standing.iter().filter_map(|(until, _)| *until).min()
     }
 
     /// What ends the faults whose time is over.
@@ -133,6 +141,7 @@ impl Script {
     fn allowed(&self, deeds: Vec<Deed>) -> Deeds {
         for deed in &deeds {
             dialect::command(deed, &self.survey.file)?;
+            guard::admit(deed, &self.survey.file).map_err(unfit)?;
             if !self.survey.allows(deed.needs()) {
                 return Err(unfit(format!(
                     "it needs `{}` in `may`",

@@ -1,10 +1,11 @@
-# Runs on a node: one request a line, one answer a line, until the session ends. Nothing is written
-# to the node's disk. Words of Windows PowerShell 5.1 only.
+# Runs on a node: one request a line, one answer a line, until the session ends. It follows
+# recorder.ps1 and faults.ps1, and the loader has opened $Requests. Windows PowerShell 5.1 only.
 $ErrorActionPreference = 'Stop'
 $ConfirmPreference = 'None'
 $ProgressPreference = $WarningPreference = 'SilentlyContinue'
 $Provider = 'Microsoft-Windows-FailoverClustering'
 $Logs = 'System', "$Provider/Operational"
+$SystemGroups = 'Cluster', 'AvailableStorage', 'CoreSddc', 'UserManager', 'KeyValueStoreManager'
 # This node's own service is asked, and no other answers for it.
 $PSDefaultParameterValues['Get-Cluster:Name'] = '.'
 
@@ -45,9 +46,14 @@ function Get-Adapters($Network) {
     }
 }
 
-function Test-Firewall {
-    try { -not (Get-NetFirewallProfile | Where-Object { "$($_.Enabled)" -ne 'True' }) }
-    catch { $false }
+# Storage that is in use outside of the groups that Get-Membership lists.
+function Get-Storage {
+    foreach ($it in Get-ClusterSharedVolume) { $it.Name }
+    foreach ($it in Get-ClusterResource) {
+        $isSpare = "$($it.OwnerGroup.GroupType)" -eq 'AvailableStorage'
+        $isPool = "$($it.ResourceType.Name)" -eq 'Storage Pool'
+        if (($isSpare -or $isPool) -and "$($it.State)" -eq 'Online') { $it.Name }
+    }
 }
 
 function Get-Setup {
@@ -60,7 +66,9 @@ function Get-Setup {
         witness = Get-WitnessKind (Get-ClusterQuorum)
         dynamic = [bool](Get-Cluster).DynamicQuorum
         records = @(foreach ($log in 0, 1) { [long]@(Get-Logged $log)[0].RecordId })
-        firewall = Test-Firewall
+        no_firewall = "$(Get-FirewallProblem)"
+        no_ssh = "$(Get-SshProblem)"
+        storage = @(Get-Storage)
     }
 }
 
@@ -93,7 +101,7 @@ function Get-Membership {
         @{ name = $it.Name; id = [int]$it.Id; state = $state }
     })
     $told.groups = @(foreach ($it in Get-ClusterGroup) {
-        if ("$($it.GroupType)" -notin 'Cluster', 'AvailableStorage') { Get-Held $it $it.OwnerNode }
+        if ("$($it.GroupType)" -notin $SystemGroups) { Get-Held $it $it.OwnerNode }
     })
     $told.resources = @(foreach ($it in Get-ClusterResource) {
         if ($it.Name -like 'la-*') { Get-Held $it $it.OwnerGroup }
@@ -102,24 +110,44 @@ function Get-Membership {
     $told
 }
 
-function Get-Look([long[]]$After) {
-    $runs = "$((Get-Service ClusSvc).Status)" -ne 'Stopped'
-    $look = @{ why = 'Its cluster service is stopped.' }
-    if ($runs) { try { $look = Get-Membership } catch { $look.why = $_.Exception.Message } }
-    $look.host, $look.service = $env:COMPUTERNAME, $runs
-    $processes = Get-CimInstance Win32_Process -Filter "CommandLine like '%la-%'"
-    $look.programs = @(foreach ($it in $processes) {
+function Get-Programs {
+    foreach ($it in Get-CimInstance Win32_Process -Filter "CommandLine like '%la-%'") {
         if ($it.CommandLine -match '\bla-[\w-]+\.[\w-]+') {
             @{ resource = $Matches[0]; process = [int]$it.ProcessId }
         }
-    })
+    }
+}
+
+function Test-Service {
+    try { "$((Get-Service ClusSvc).Status)" -ne 'Stopped' } catch {
+        if ("$($_.CategoryInfo.Category)" -ne 'ObjectNotFound') { throw }
+        throw 'the feature Failover Clustering is not installed'
+    }
+}
+
+function Get-Look([long[]]$After) {
+    $runs = Test-Service
+    $look = @{ why = 'Its cluster service is stopped.' }
+    try { if ($runs) { $look = Get-Membership } }
+    catch [Management.Automation.CommandNotFoundException] {
+        throw "the PowerShell module FailoverClusters cannot be loaded: $($_.Exception.Message)"
+    } catch { $look.why = "$($_.Exception.Message) (error $(Get-Code $_.Exception))" }
+    $look.host, $look.service = $env:COMPUTERNAME, $runs
+    $look.programs = @(Get-Programs)
     if ($After.Count) { $look.events = @(foreach ($log in 0, 1) { Get-News $log $After[$log] }) }
     ConvertTo-Json -Compress -Depth 5 $look
 }
 
+# The module declares AntiAffinityClassNames as Object, so an empty one may be $null.
+function Test-List($Of, [string]$Name) {
+    $property = $Of.PSObject.Properties[$Name]
+    $property -and ($Name -eq 'AntiAffinityClassNames' -or
+        $property.Value -is [Collections.ICollection])
+}
+
 function Read-Property($Of, [string]$Name) {
     $value = $Of.$Name
-    if ($null -eq $value) { throw "'$Of' has no property $Name." }
+    if ($null -eq $value -and -not (Test-List $Of $Name)) { throw "'$Of' has no property $Name." }
     if ($value -is [enum] -or $value -is [bool]) { "$([long]$value)" } else { @($value) -join ',' }
 }
 
@@ -131,10 +159,10 @@ function Set-Property($Of, [string]$Name, [string]$Value) {
     if (-not $property.IsSettable -or ($before -is [bool] -and $Value -notin '0', '1')) {
         throw (New-Object ComponentModel.Win32Exception 87, "$Name cannot be set to $Value.")
     }
-    if ($before -is [Collections.Specialized.StringCollection]) {
+    if (Test-List $Of $Name) {
         $texts = New-Object Collections.Specialized.StringCollection
         if ($Value) { $texts.AddRange($Value.Split(',')) }
-        $Of.$Name = $texts
+        $Of.$Name = $texts.PSObject.BaseObject
     } elseif ($before -is [bool]) { $Of.$Name = $Value -eq '1' } else { $Of.$Name = $Value }
 }
 
@@ -147,14 +175,29 @@ function Invoke-Program([string]$Program) {
     if ($LASTEXITCODE) { throw "$Program ended with ${LASTEXITCODE}: $said" }
 }
 
+# The Win32 error of an exception, or 0. An HRESULT counts only if it is from the cluster or from
+# COM: .NET gives its own ArgumentException that of error 87.
 function Get-Code($Exception) {
+    $code = 0
     for ($it = $Exception; $it; $it = $it.InnerException) {
         if ($it -is [ComponentModel.Win32Exception]) { return $it.NativeErrorCode -band 0xffff }
+        $counts = $it -is [Runtime.InteropServices.ExternalException] -or
+            $it.GetType().Name -like 'Cluster*'
+        foreach ($result in $it.ErrorCode, $it.HResult) {
+            $isWin32 = $result -is [int] -and '{0:x8}' -f $result -like '8007*'
+            if ($counts -and $isWin32) { $code = $result -band 0xffff }
+        }
     }
-    0
+    $code
 }
 
-while ($null -ne ($line = [Console]::In.ReadLine())) {
+function Send-Line([string]$Line) {
+    [Console]::Out.WriteLine($Line)
+    [Console]::Out.Flush()
+}
+
+Send-Line '#la-ready'
+while ($null -ne ($line = $Requests.ReadLine())) {
     try {
         $said = & ([scriptblock]::Create((ConvertFrom-Json $line).run))
         $answer = @{ ok = $true; text = "$said" }
@@ -164,6 +207,5 @@ while ($null -ne ($line = [Console]::In.ReadLine())) {
     # In ASCII, whatever the code page of the console is.
     $escape = { param($it) '\u{0:x4}' -f [int][char]$it.Value }
     $json = [regex]::Replace((ConvertTo-Json -Compress $answer), '[^ -~]', $escape)
-    [Console]::Out.WriteLine("#la $json")
-    [Console]::Out.Flush()
+    Send-Line "#la $json"
 }

@@ -1,17 +1,34 @@
 //! Windows: the cmdlets of the module FailoverClusters, run by `agent.ps1`.
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use file::RealCluster;
 use serde_json::json;
 
-use crate::deed::{Deed, Member, Object, Own, Property, Turn};
+use crate::deed::{Deed, Files, Member, Object, Own, Property, Turn, Verify};
 use crate::dialect::Dialect;
 use crate::look::{Look, Records, Setup};
 
-/// The agent is longer than a command line of Windows may be, so it is the first line of input.
-const LOADER: &str = "Invoke-Expression ([Text.Encoding]::UTF8.GetString(\
-    [Convert]::FromBase64String([Console]::In.ReadLine())))";
+/// The agent is longer than a command line of Windows may be, so this reads it from the input.
+///
+/// It is plain text, since endpoint protection distrusts encoded commands. Without `$`, `%`, `!`,
+/// backticks and double quotes it reads the same in cmd, PowerShell and sh. OpenSSH for Windows
+/// hands over a pipe that is opened for overlapped IO, on which the console reader of Windows
+/// PowerShell is reported to hang; so the handle gets an asynchronous stream where it can have one.
+const LOADER: &str = "\
+    '#la-started ' + (Get-Variable ExecutionContext).Value.SessionState.LanguageMode; \
+    Set-Variable Pipe ([Console]::OpenStandardInput()); \
+    try { Set-Variable Pipe (New-Object IO.FileStream (\
+    (Get-Variable Pipe).Value.GetType().GetField('_handle', 'NonPublic, Instance')\
+    .GetValue((Get-Variable Pipe).Value), 'Read', 4096, (1 -eq 1))) } catch { }; \
+    Set-Variable Requests (New-Object IO.StreamReader (Get-Variable Pipe).Value); \
+    . ([scriptblock]::Create((ConvertFrom-Json (Get-Variable Requests).Value.ReadLine()).run))";
+const AGENT: &str = concat!(
+    "$RecorderScript = @'\n",
+    include_str!("recorder.js"),
+    "'@\n",
+    include_str!("recorder.ps1"),
+    include_str!("faults.ps1"),
+    include_str!("agent.ps1"),
+);
 /// Does nothing, and has the name of its resource in its command line.
 const PROGRAM: &str = "powershell.exe -NoProfile -Command \"Start-Sleep 86400 # {resource}\"";
 
@@ -22,12 +39,9 @@ impl Dialect for Windows {
         "windows"
     }
 
-    /// Encoded, it reads the same whichever shell the SSH server starts.
     fn agent(&self) -> (String, String) {
-        let loader: Vec<u8> = LOADER.encode_utf16().flat_map(u16::to_le_bytes).collect();
-        let loader = STANDARD.encode(loader);
-        let shell = format!("powershell -NoProfile -NonInteractive -EncodedCommand {loader}");
-        (shell, STANDARD.encode(include_str!("agent.ps1")))
+        let shell = "powershell -NoProfile -NonInteractive -InputFormat None -Command";
+        (format!("{shell} \"{LOADER}\""), self.request(AGENT))
     }
 
     /// In ASCII, since nobody knows the code page of the console.
@@ -48,12 +62,21 @@ impl Dialect for Windows {
     }
 
     fn setup(&self, answer: &str) -> Result<Setup, String> {
-        serde_json::from_str(answer).map_err(|why| why.to_string())
+        let mut setup: Setup = serde_json::from_str(answer).map_err(|why| why.to_string())?;
+        // Windows PowerShell writes a missing result as `{}`, so the agent sends empty texts.
+        for problem in [&mut setup.no_firewall, &mut setup.no_ssh] {
+            problem.take_if(|it| it.is_empty());
+        }
+        Ok(setup)
     }
 
     fn ask_look(&self, after: Option<Records>) -> String {
         let after = after.map(|[system, operational]| format!("{system}, {operational}"));
         format!("Get-Look @({})", after.unwrap_or_default())
+    }
+
+    fn ask_programs(&self) -> &'static str {
+        "ConvertTo-Json -Compress -Depth 5 @{ programs = @(Get-Programs) }"
     }
 
     fn look(&self, answer: &str) -> Result<Look, String> {
@@ -90,6 +113,13 @@ impl Dialect for Windows {
                 text(group)
             ),
             Deed::AddProgram { group, resource } => program(group, resource, file),
+            Deed::AddRecorder {
+                group,
+                resource,
+                policy,
+            } => recorder(group, resource, policy),
+            Deed::Recorder(_, what) => files(what),
+            Deed::Verify(_, what) => verify(what),
             Deed::RemoveResource(it) => format!("Remove-ClusterResource {} -Force", text(it)),
             Deed::Dependencies(it, all) => dependencies(it, all),
             Deed::Depend {
@@ -123,18 +153,72 @@ impl Dialect for Windows {
             Deed::SwitchResource(it, on) => switch("Resource", it, *on),
             Deed::Fail(it) => format!("Test-ClusterResourceFailure {}", text(it)),
             Deed::Node(node, what) => turn(&text(&node.name), *what)?,
-            Deed::Cut { rule, from, .. } => format!(
-                "foreach ($way in 'Inbound', 'Outbound') {{ New-NetFirewallRule -DisplayName {} \
-                 -Direction $way -Action Block -RemoteAddress {} }}",
+            Deed::Expire { rule, .. } => format!(
+                "Register-Task {} {} {}",
                 text(rule),
-                list(from)
+                file.partition_timeout.as_secs(),
+                text(format!(
+                    "Remove-NetFirewallRule -DisplayName {0}; \
+                     Unregister-ScheduledTask -TaskName {0} -Confirm:$false",
+                    text(rule)
+                ))
             ),
+            Deed::Cut { rule, from, .. } => cut(rule, from),
             Deed::Mend { rule, .. } => format!(
-                "Get-NetFirewallRule | Where-Object DisplayName -eq {} | Remove-NetFirewallRule",
+                "Skip-Missing {{ Remove-NetFirewallRule -DisplayName {0} }}; \
+                 Skip-Missing {{ Unregister-ScheduledTask -TaskName {0} -Confirm:$false }}",
                 text(rule)
             ),
         })
     }
+}
+
+/// Heartbeats use UDP port 3343, and joins TCP port 3343 (reference section 6.1).
+fn cut(rule: &Own, from: &[String]) -> String {
+    let block = format!(
+        "New-NetFirewallRule -DisplayName {} -Action Block -RemoteAddress {} -Protocol $it",
+        text(rule),
+        list(from)
+    );
+    format!(
+        "foreach ($it in 'UDP', 'TCP') {{ {block} -Direction Inbound -LocalPort 3343; \
+         {block} -Direction Outbound -RemotePort 3343 }}"
+    )
+}
+
+fn verify(what: &Verify) -> String {
+    match what {
+        Verify::Power => "'on'".to_owned(),
+        Verify::Boot => "Get-Boot".to_owned(),
+        Verify::Stopped => "Assert-Stopped".to_owned(),
+        Verify::Cut(rule, from) => format!("Assert-Cut {} @({})", text(rule), list(from)),
+    }
+}
+
+fn files(what: &Files) -> String {
+    match what {
+        Files::Install => "Install-Recorder".to_owned(),
+        Files::Uninstall => "Uninstall-Recorder".to_owned(),
+        Files::Flags(resource, flags) => {
+            format!("Set-Flags {} @({})", text(resource), list(flags))
+        }
+        Files::Release => "Set-Flags '*' @()".to_owned(),
+        Files::Calls(resource, skip) => format!("Read-Calls {} {skip}", text(resource)),
+    }
+}
+
+/// In a resource host of its own, so that a hang takes no other resource with it.
+fn recorder(group: &Own, resource: &Own, policy: &[(String, String)]) -> String {
+    let (group, resource) = (text(group), text(resource));
+    let add = format!(
+        "Add-ClusterResource {resource} -Group {group} -ResourceType 'Generic Script' \
+         -SeparateMonitor | Set-ClusterParameter ScriptFilepath \"$Recorder\\recorder.js\""
+    );
+    let set = |all: String, (name, value): &(String, String)| {
+        let (name, value) = (text(name), text(value));
+        format!("{all}; Set-Property (Get-ClusterResource {resource}) {name} {value}")
+    };
+    policy.iter().fold(add, set)
 }
 
 fn turn(node: &str, turn: Turn) -> Option<String> {
@@ -145,11 +229,14 @@ fn turn(node: &str, turn: Turn) -> Option<String> {
         Turn::Unpause => {
             format!("Get-ClusterNode {node} | Where-Object State -eq Paused | Resume-ClusterNode")
         }
-        Turn::Stop => "Stop-Service ClusSvc".to_owned(),
+        Turn::Stop => "Assert-Ended { Stop-Service ClusSvc }".to_owned(),
         Turn::StopCluster => "Stop-Cluster -Force".to_owned(),
         Turn::Start => "Start-Service ClusSvc".to_owned(),
-        Turn::Readmit => format!("Start-ClusterNode {node} -ClearQuarantine -Wait 60"),
-        Turn::Kill => "Invoke-Program taskkill.exe /F /IM clussvc.exe".to_owned(),
+        Turn::Readmit => {
+            let start = format!("Start-ClusterNode {node} -ClearQuarantine -Wait 60");
+            format!("Invoke-WithCredentials {}", text(start))
+        }
+        Turn::Kill => "Assert-Ended { Invoke-Program taskkill.exe /F /IM clussvc.exe }".to_owned(),
         Turn::Reboot => "Invoke-Program shutdown.exe /r /f /t 1".to_owned(),
         Turn::PowerOff | Turn::PowerOn => return None,
     })
@@ -159,7 +246,7 @@ fn program(group: &Own, resource: &Own, file: &RealCluster) -> String {
     let line = file.program.as_deref().unwrap_or(PROGRAM);
     format!(
         "Add-ClusterResource {} -Group {} -ResourceType 'Generic Application' | \
-         Set-ClusterParameter CommandLine {}",
+         Set-ClusterParameter -Multiple @{{ CommandLine = {}; CurrentDirectory = $env:SystemRoot }}",
         text(resource),
         text(group),
         text(line.replace("{resource}", &resource.to_string()))
@@ -208,7 +295,7 @@ fn object(of: &Object) -> String {
     }
 }
 
-fn list<'a>(items: impl IntoIterator<Item = &'a String>) -> String {
+fn list(items: impl IntoIterator<Item = impl ToString>) -> String {
     items.into_iter().map(text).collect::<Vec<_>>().join(", ")
 }
 
@@ -225,6 +312,12 @@ fn text(value: impl ToString) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_command_line_is_plain_text_that_no_shell_changes() {
+        assert!(!LOADER.contains(['$', '%', '!', '`', '"', '\\', '\n']));
+        assert!(AGENT.is_ascii() && Windows.agent().0.len() < 8191);
+    }
 
     #[test]
     fn names_stay_text_and_travel_in_ascii() {

@@ -198,6 +198,12 @@ impl Conformance {
 
 impl Run {
     fn run(self) -> anyhow::Result<Exit> {
+        if self.suite.subjects.iter().any(|it| subject::is_file(it)) {
+            self.report
+                .as_deref()
+                .map(subject::keep_transcript)
+                .transpose()?;
+        }
         let Some(clusters) = self.suite.clusters()? else {
             return Ok(Exit::Usage);
         };

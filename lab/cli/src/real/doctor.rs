@@ -26,6 +26,9 @@ pub(crate) struct Doctor {
     /// Check the real cluster of this subject file instead
     #[arg(long, value_name = "FILE", conflicts_with = "backend")]
     subject: Option<PathBuf>,
+    /// Keep the requests to the nodes and their replies in this folder, for a bug report
+    #[arg(long, value_name = "DIR", requires = "subject")]
+    report: Option<PathBuf>,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
@@ -73,6 +76,10 @@ fn ours() -> PathBuf {
 impl Doctor {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         if let Some(path) = &self.subject {
+            self.report
+                .as_deref()
+                .map(subject::keep_transcript)
+                .transpose()?;
             return subject::with(path, |it| subject::doctor(it, self.format));
         }
         let mut needs = needs();

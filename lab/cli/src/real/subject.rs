@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
+use anyhow::Context;
 use conformance::{Selection, all_cases, list};
 use file::RealCluster;
 use remote::{Finding, Survey};
@@ -30,6 +31,14 @@ pub(super) fn with(
     act: impl FnOnce(&RealCluster) -> anyhow::Result<Exit>,
 ) -> anyhow::Result<Exit> {
     real_cluster(path)?.map_or(Ok(Exit::Usage), |it| act(&it))
+}
+
+/// From now on, all requests to real clusters and their replies are kept in this folder.
+pub(super) fn keep_transcript(folder: &Path) -> anyhow::Result<()> {
+    let because = || format!("cannot write a transcript into {}", folder.display());
+    let path = remote::keep_transcript(folder).with_context(because)?;
+    output::error(&format!("requests and replies go to {}", path.display()));
+    Ok(())
 }
 
 /// What a run would do with a case.
@@ -83,7 +92,7 @@ pub(super) fn collect(cluster: &RealCluster, format: Format) -> anyhow::Result<E
 
 /// Shows what judging the cluster needs, and what of it is missing.
 pub(super) fn doctor(cluster: &RealCluster, format: Format) -> anyhow::Result<Exit> {
-    let (findings, _) = remote::examine(cluster);
+    let findings = remote::diagnose(cluster);
     let line = |it: &Finding| match &it.missing {
         None => format!("{:<36} ok\n", it.needs),
         Some(why) => format!(

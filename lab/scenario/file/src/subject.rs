@@ -2,6 +2,7 @@
 
 use std::io;
 use std::path::Path;
+use std::time::Duration;
 
 use crate::diagnostic::Sink;
 use crate::rule::Rule;
@@ -81,6 +82,15 @@ pub struct RealCluster {
     pub program: Option<String>,
     /// How many times faster than time its clocks run: 1 to 100.
     pub speed: u32,
+    /// How long a node may take from power-on until it answers over SSH, in real time.
+    pub boot_timeout: Duration,
+    /// After how much real time a node removes the firewall rules of a partition by itself.
+    pub partition_timeout: Duration,
+}
+
+impl RealCluster {
+    /// The default of `boot-timeout` and of `partition-timeout`.
+    pub const TIMEOUT: Duration = Duration::from_secs(900);
 }
 
 /// Reads and checks the file of a real cluster. There is a cluster when there is no error.
@@ -144,6 +154,8 @@ fn resolve(file: &SubjectFile, decoder: &mut Decoder<'_>) -> Option<RealCluster>
         hooks,
         program: with(&file.program, "{resource}"),
         speed: speed.map_or(1, |it| it.value.0),
+        boot_timeout: timeout(file.boot_timeout.as_ref(), decoder),
+        partition_timeout: timeout(file.partition_timeout.as_ref(), decoder),
         kind: file.subject.as_ref()?.value,
         name: file.cluster.as_ref().map(|it| it.value.0.clone()),
         nodes: nodes
@@ -161,6 +173,16 @@ fn may(file: &SubjectFile, decoder: &mut Decoder<'_>) -> Vec<May> {
         decoder.sink.error(Rule::BadValue, first.span, message);
     }
     changes.map(|it| it.value).collect()
+}
+
+/// nftables takes a timeout of zero for none at all.
+fn timeout(given: Option<&At<Duration>>, decoder: &mut Decoder<'_>) -> Duration {
+    let is_wrong = |it: &&At<Duration>| !(5..=86_400).contains(&it.value.as_secs());
+    if let Some(wrong) = given.filter(is_wrong) {
+        let message = "the timeout is 5s to 24h";
+        decoder.sink.error(Rule::BadValue, wrong.span, message);
+    }
+    given.map_or(RealCluster::TIMEOUT, |it| it.value)
 }
 
 fn template(text: &At<Text>, blank: &str, decoder: &mut Decoder<'_>) -> Option<String> {
@@ -205,6 +227,15 @@ mod tests {
         assert!(hooks("{ power-off: 'off {node}', power-on: 'on {node}' }").is_some());
         assert!(hooks("{ power-off: 'off {node}' }").is_none());
         assert!(hooks("{ power-off: 'off all', power-on: 'on {node}' }").is_none());
+    }
+
+    #[test]
+    fn a_partition_always_expires() {
+        let file = |it| found(&format!("subject: windows\nnodes: {{ a: a }}\n{it}")).0;
+        let timeout = |it| file(it).map(|it| it.partition_timeout.as_secs());
+        assert_eq!(timeout(""), Some(900));
+        assert_eq!(timeout("partition-timeout: 2m"), Some(120));
+        assert_eq!(timeout("partition-timeout: 0s"), None);
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! The file that names a real cluster.
 
+use std::time::Duration;
+
 use super::macros::{record, text_form, words};
 use super::number::Natural;
 use super::plain::Text;
@@ -24,6 +26,10 @@ record! {
         optional program: At<Text>,
         /// How many times faster than time its clocks run: for a lab that stands in for it.
         optional speed: At<Natural>,
+        /// How long a node may take from power-on until it answers over SSH; by default 15m.
+        optional boot_timeout: At<Duration>,
+        /// When a node removes the firewall rules of a partition by itself; by default 15m.
+        optional partition_timeout: At<Duration>,
     }
     later {}
 }

@@ -1,0 +1,58 @@
+//! Settings that are never changed on a real cluster, or not by `settings` alone.
+
+use file::{May, RealCluster};
+
+use crate::deed::{Deed, Object};
+
+/// The watchdogs of the cluster service and of resource hosts, which can end in stop 0x9E
+/// (reference section 1.5). Any value is refused: even one that the cluster should reject.
+const WATCHDOGS: [&str; 5] = [
+    "hangtimeout",
+    "hangrecovery",
+    "heartbeattimeout",
+    "deadlock",
+    "watchdog",
+];
+/// Cluster properties that decide when a slow node is removed.
+const MEMBERSHIP: [&str; 4] = ["subnet", "crosssite", "regroup", "requestreplytimeout"];
+const LOSES_NODES: [May; 4] = [
+    May::StopService,
+    May::KillService,
+    May::Partition,
+    May::Reboot,
+];
+
+/// Says why an operation must not be sent. A rollback is not asked: it restores what was there.
+pub(crate) fn admit(deed: &Deed, file: &RealCluster) -> Result<(), String> {
+    match deed {
+        Deed::Set(property, _) => {
+            no_watchdog(&property.name)?;
+            let removes = property.of == Object::Cluster && is_among(&property.name, &MEMBERSHIP);
+            let may_lose = LOSES_NODES.iter().any(|it| file.may.contains(it));
+            match removes && file.nodes.len() > 1 && !may_lose {
+                true => Err(
+                    "it changes when nodes are removed, so it needs `stop-service` in \
+                             `may` besides `settings`"
+                        .to_owned(),
+                ),
+                false => Ok(()),
+            }
+        }
+        Deed::AddRecorder { policy, .. } => policy.iter().try_for_each(|it| no_watchdog(&it.0)),
+        _ => Ok(()),
+    }
+}
+
+fn no_watchdog(name: &str) -> Result<(), String> {
+    match is_among(name, &WATCHDOGS) {
+        true => Err(format!(
+            "it sets {name}, which can cause a bug check and is never done to a real cluster"
+        )),
+        false => Ok(()),
+    }
+}
+
+fn is_among(name: &str, parts: &[&str]) -> bool {
+    let name = name.to_lowercase();
+    parts.iter().any(|it| name.contains(it))
+}

@@ -1,0 +1,50 @@
+//! Runs the commands of this machine that switch the power of nodes.
+//!
+//! They often contain passwords, and may print them. So a command is never quoted, and what it
+//! prints goes to the terminal only.
+
+use std::os::unix::process::CommandExt;
+use std::process::{Child, Command, Stdio};
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+use crate::link::Answer;
+use crate::transcript;
+
+/// A hook that was started.
+#[derive(Debug)]
+pub(crate) struct Hook {
+    name: &'static str,
+    node: String,
+    shell: Child,
+}
+
+impl Hook {
+    pub(crate) fn start(name: &'static str, node: &str, command: &str) -> Result<Self, String> {
+        transcript::write(node, "hook", name);
+        let mut shell = Command::new("sh");
+        shell.args(["-c", command]).process_group(0);
+        let shell = shell.stdin(Stdio::null()).stdout(Stdio::null()).spawn();
+        Ok(Self {
+            name,
+            node: node.to_owned(),
+            shell: shell.map_err(|why| format!("cannot start sh: {why}"))?,
+        })
+    }
+
+    pub(crate) fn finish(mut self, deadline: Instant) -> Answer {
+        let (ok, how) = loop {
+            match self.shell.try_wait() {
+                Ok(Some(status)) => break (status.success(), format!("ended with {status}")),
+                Ok(None) if Instant::now() < deadline => sleep(Duration::from_millis(5)),
+                _ => {
+                    let _ended_before = self.shell.kill().and_then(|()| self.shell.wait());
+                    break (false, "did not end in time".to_owned());
+                }
+            }
+        };
+        let text = format!("the {} hook {how}", self.name);
+        transcript::write(&self.node, "hook", &text);
+        Answer { ok, text, code: 0 }
+    }
+}

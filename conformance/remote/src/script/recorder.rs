@@ -1,0 +1,77 @@
+//! The Generic Script resources of cases: each becomes a resource of ours that records its calls.
+
+use conformance::{Health, Observation};
+use file::model::{ResourceFault, Selector};
+
+use super::faults::no_such_fault;
+use super::{Deeds, Script};
+use crate::deed::{Deed, Files, Flag, Own};
+use crate::unfit;
+
+impl Script {
+    /// Makes one, and before the first one puts its script on all nodes.
+    pub(super) fn recorder(&mut self, group: &str, name: &str, policy: Vec<Deed>) -> Vec<Deed> {
+        let mut deeds = match self.recorders.is_empty() {
+            true => self.on_all_nodes(&Files::Install),
+            false => Vec::new(),
+        };
+        let resource = Own::resource(group, name);
+        self.recorders
+            .push((format!("{group}/{name}"), resource.clone()));
+        let value = |deed| match deed {
+            Deed::Set(property, value) => Some((property.name, value)),
+            _ => None,
+        };
+        deeds.push(Deed::AddRecorder {
+            group: Own::group(group),
+            resource,
+            policy: policy.into_iter().filter_map(value).collect(),
+        });
+        deeds
+    }
+
+    pub(super) fn is_recorder(&self, resource: &Own) -> bool {
+        self.recorders.iter().any(|(_, it)| it == resource)
+    }
+
+    /// Sets the answers of a resource, given as `group/resource`, on all nodes.
+    pub(crate) fn health(&self, path: &str, health: Health) -> Deeds {
+        let found = self.recorders.iter().find(|(it, _)| it == path);
+        let other = || unfit("only the health checks of a Generic Script can be scripted here");
+        let (_, resource) = found.ok_or_else(other)?;
+        // In this order, the IsAlive that follows a failed LooksAlive has its flag already.
+        let answers = [
+            (Flag::IsAlive, health.is_alive),
+            (Flag::LooksAlive, health.looks_alive),
+        ];
+        let failing = answers.into_iter().filter(|(_, healthy)| !healthy);
+        let flags = failing.map(|(flag, _)| flag).collect();
+        self.allowed(self.on_all_nodes(&Files::Flags(resource.clone(), flags)))
+    }
+
+    /// Makes a resource fail or hang where it runs.
+    pub(super) fn misbehave(
+        &self,
+        group: &str,
+        name: &str,
+        fault: ResourceFault,
+        seen: &Observation,
+    ) -> Deeds {
+        let flag = match fault {
+            ResourceFault::Fail => Flag::Broken,
+            ResourceFault::Hang => Flag::Hang,
+            _ => return Err(no_such_fault()),
+        };
+        let flags = Files::Flags(Own::resource(group, name), vec![flag]);
+        let owner = self.picked(&Selector::OwnerOf(group.to_owned()), seen)?;
+        let set = |node| Deed::Recorder(node, flags.clone());
+        Ok(owner.into_iter().map(set).collect())
+    }
+
+    fn on_all_nodes(&self, what: &Files) -> Vec<Deed> {
+        let nodes = self.survey.members.iter();
+        nodes
+            .map(|it| Deed::Recorder(it.clone(), what.clone()))
+            .collect()
+    }
+}

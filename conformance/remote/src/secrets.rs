@@ -1,0 +1,101 @@
+//! Removes secrets from text that ends up in transcripts and reports.
+//!
+//! Hooks are not handled here: neither their commands nor their output is ever stored.
+
+use file::RealCluster;
+
+const HIDDEN: &str = "<hidden>";
+/// The value after a name that ends like this is a secret.
+const NAMES: [&str; 8] = [
+    "password",
+    "passwd",
+    "pwd",
+    "secret",
+    "token",
+    "key",
+    "sig",
+    "credential",
+];
+/// The key of a storage account has 88 characters of Base64.
+const KEY_MIN: usize = 40;
+
+/// The parts of a subject file that must not be stored.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Secrets(Vec<(String, String)>);
+
+impl Secrets {
+    pub(crate) fn of(file: &RealCluster) -> Self {
+        let mut known = Vec::new();
+        for (_, destination) in &file.nodes {
+            let address = destination.trim_start_matches("ssh://");
+            let Some((login, _)) = address.rsplit_once('@') else {
+                continue;
+            };
+            known.push((format!("{login}@"), format!("{HIDDEN}@")));
+            let password = login.split_once(':').map(|(_, it)| it);
+            known.extend(password.map(|it| (it.to_owned(), HIDDEN.to_owned())));
+        }
+        // Requests have the program with its quotes doubled.
+        for part in file.program.iter().flat_map(|it| it.split("{resource}")) {
+            let forms = [part.replace('\'', "''"), part.to_owned()];
+            let long = forms.into_iter().filter(|it| it.len() >= 6);
+            known.extend(long.map(|it| (it, HIDDEN.to_owned())));
+        }
+        known.retain(|(secret, _)| !secret.is_empty());
+        known.sort_by_key(|(secret, _)| std::cmp::Reverse(secret.len()));
+        Self(known)
+    }
+
+    pub(crate) fn hide(&self, text: &str) -> String {
+        let known = self.0.iter();
+        let text = known.fold(text.to_owned(), |text, (it, by)| text.replace(it, by));
+        hide_keys(&hide_values(&text))
+    }
+}
+
+/// Hides what follows `password=`, `"AccountKey":` or `-AccessKey`.
+fn hide_values(mut text: &str) -> String {
+    let is_name = |it: char| it.is_ascii_alphanumeric() || "-_".contains(it);
+    let mut hidden = String::new();
+    while let Some(start) = text.find(is_name) {
+        let end = text[start..].find(|it| !is_name(it));
+        let (head, rest) = text.split_at(end.map_or(text.len(), |it| start + it));
+        hidden += head;
+        text = rest;
+        if let Some((gap, value)) = value_of(&head[start..].to_ascii_lowercase(), rest) {
+            hidden.extend([gap, HIDDEN]);
+            text = &rest[gap.len() + value.len()..];
+        }
+    }
+    hidden + text
+}
+
+/// If a secret follows this name: what stands between them, and the secret.
+fn value_of<'a>(name: &str, rest: &'a str) -> Option<(&'a str, &'a str)> {
+    // The one such name in Pacemaker's status is that of a failed operation.
+    if name == "op_key" || !NAMES.iter().any(|it| name.ends_with(it)) {
+        return None;
+    }
+    let (gap, value) = rest.split_at(rest.find(|it| !" =:'\"\\".contains(it))?);
+    let ends: &[char] = match gap.chars().last()? {
+        '"' | '\'' => &['"', '\''],
+        _ => &[' ', ';', '&', ',', '"', '\'', '\n'],
+    };
+    let is_value = name.starts_with('-') || gap.contains(['=', ':']);
+    Some((gap, value.split(ends).next()?)).filter(|_| is_value)
+}
+
+fn hide_keys(text: &str) -> String {
+    let is_base64 = |it: char| it.is_ascii_alphanumeric() || "+/".contains(it);
+    let hide = |piece: &str| {
+        let run = piece.trim_end_matches(|it| !is_base64(it));
+        let kinds = [char::is_uppercase, char::is_lowercase, char::is_numeric];
+        match run.len() >= KEY_MIN && kinds.iter().all(|it| run.contains(it)) {
+            true => piece.replacen(run, HIDDEN, 1),
+            false => piece.to_owned(),
+        }
+    };
+    text.split_inclusive(|it| !is_base64(it))
+        .map(hide)
+        .collect()
+}

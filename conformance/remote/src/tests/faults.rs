@@ -1,0 +1,146 @@
+//! What is sent for faults, what never is, and how it is rolled back.
+
+use base::Generation::V2022;
+use conformance::all_cases;
+use file::{May, RealCluster};
+
+use super::{ALL, HOUR, member, two_nodes};
+use crate::cluster::{Cluster, Looks};
+use crate::deed::{Deed, Files, Flag, Object, Own, Property, Turn, batches};
+use crate::guard::admit;
+use crate::look::Look;
+use crate::undo::in_order;
+use crate::verify::Faults;
+
+fn file(may: &[May]) -> RealCluster {
+    let node = |it| (member(it).alias, "unused".to_owned());
+    RealCluster {
+        nodes: vec![node(1), node(2)],
+        ..two_nodes(may).file
+    }
+}
+
+fn set(name: &str) -> Deed {
+    let (of, name) = (Object::Cluster, name.to_owned());
+    Deed::Set(Property { of, name }, "6".to_owned())
+}
+
+#[test]
+fn no_permission_allows_a_setting_that_arms_a_bug_check() {
+    for name in [
+        "ClusSvcHangTimeout",
+        "hangrecoveryaction",
+        "DeadlockTimeout",
+    ] {
+        assert!(
+            admit(&set(name), &file(&ALL))
+                .unwrap_err()
+                .contains("bug check")
+        );
+    }
+    assert_eq!(
+        admit(&set("DrainOnShutdown"), &file(&[May::Settings])),
+        Ok(())
+    );
+    let hang = all_cases()
+        .into_iter()
+        .find(|it| it.id.ends_with("clus-svc-hang-timeout"));
+    let why = two_nodes(&ALL)
+        .rehearse(&hang.unwrap(), V2022, HOUR)
+        .unwrap_err();
+    assert!(why.to_string().contains("bug check"), "{why}");
+}
+
+#[test]
+fn heartbeats_are_changed_only_where_nodes_may_be_lost() {
+    let threshold = set("SameSubnetThreshold");
+    assert!(admit(&threshold, &file(&[May::Settings])).is_err());
+    assert_eq!(
+        admit(&threshold, &file(&[May::Settings, May::StopService])),
+        Ok(())
+    );
+}
+
+#[test]
+fn nodes_lose_power_at_one_moment_and_stop_in_order() {
+    let sizes = |turn| {
+        let deeds = [1, 2, 1].map(|it| Deed::Node(member(it), turn));
+        batches(&deeds).iter().map(Vec::len).collect::<Vec<_>>()
+    };
+    assert_eq!(sizes(Turn::PowerOff), [2, 1]);
+    assert_eq!(sizes(Turn::Stop), [1, 1, 1]);
+}
+
+#[test]
+fn a_script_is_released_before_its_group_goes_and_removed_after_it() {
+    let (group, files) = (Own::group("app"), |it| Deed::Recorder(member(1), it));
+    let hang = Files::Flags(Own::resource("app", "script"), vec![Flag::Hang]);
+    let done = [
+        Deed::AddGroup(group.clone()),
+        files(Files::Install),
+        files(hang),
+    ];
+    let owed = in_order(done.iter().flat_map(|it| it.undone_by(None, &[])).collect());
+    assert_eq!(
+        owed,
+        [
+            files(Files::Release),
+            Deed::Discard(group),
+            files(Files::Uninstall)
+        ]
+    );
+}
+
+#[test]
+fn a_node_whose_ssh_would_not_come_back_keeps_its_power() {
+    let mut survey = two_nodes(&ALL);
+    survey.setup.no_ssh = Some("vm2: manual".to_owned());
+    let mut cluster = Cluster::new(survey.file.clone());
+    let mut before =
+        |turn| Faults::default().before(&mut cluster, &survey, &[Deed::Node(member(2), turn)]);
+    assert!(
+        before(Turn::PowerOff)
+            .unwrap_err()
+            .contains("Set-Service sshd")
+    );
+    assert!(
+        before(Turn::Reboot)
+            .unwrap_err()
+            .contains("Set-Service sshd")
+    );
+    assert_eq!(
+        (before(Turn::PowerOn), before(Turn::Kill)),
+        (Ok(()), Ok(()))
+    );
+}
+
+#[test]
+fn only_a_node_without_power_may_be_silent_and_it_must_be() {
+    // Without nodes in the file no session is opened.
+    let mut cluster = Cluster::new(two_nodes(&ALL).file);
+    let looks = |look| Looks::from([(member(1).alias, look)]);
+    let (answers, silent) = (looks(Ok(Look::default())), looks(Err("silent".to_owned())));
+    let (mut faults, turn) = (Faults::default(), |it| [Deed::Node(member(1), it)]);
+    assert!(faults.watch(&mut cluster, &silent).is_err());
+    faults.after(&mut cluster, &turn(Turn::PowerOff)).unwrap();
+    assert_eq!(
+        (faults.watch(&mut cluster, &silent), faults.caveat()),
+        (Ok(()), None)
+    );
+    assert!(
+        faults
+            .watch(&mut cluster, &answers)
+            .unwrap_err()
+            .contains("had no effect")
+    );
+    faults.after(&mut cluster, &turn(Turn::PowerOn)).unwrap();
+    assert_eq!(faults.watch(&mut cluster, &silent), Ok(()));
+    assert_eq!(faults.caveat().unwrap(), "vm1 was still booting");
+    cluster.file.boot_timeout = std::time::Duration::ZERO;
+    assert!(
+        faults
+            .watch(&mut cluster, &silent)
+            .unwrap_err()
+            .contains("boot-timeout")
+    );
+}

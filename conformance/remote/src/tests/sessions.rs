@@ -1,0 +1,109 @@
+//! Sessions that fail, and what is stored of them.
+
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use file::ClusterKind;
+
+use super::{HOUR, two_nodes};
+use crate::diagnosis::advice;
+use crate::link::Link;
+use crate::pacemaker::Pacemaker;
+use crate::secrets::Secrets;
+
+fn session(script: &str) -> Link {
+    let mut shell = Command::new("sh");
+    shell.args(["-c", script]);
+    Link::through(shell, "n1", &Pacemaker, &Secrets::default()).unwrap()
+}
+
+#[test]
+fn an_agent_answers_past_banners_and_a_session_says_why_it_ended() {
+    let (mut link, end) = (session("echo welcome; exec sh"), Instant::now() + HOUR);
+    link.send("echo late");
+    link.send(r#"printf %s 'a "b" \ $c'; false"#);
+    let answer = link.receive(end).unwrap().unwrap();
+    assert_eq!(answer.done(), Err(r#"a "b" \ $c"#.to_owned()));
+    link.send("echo no route >/proc/$$/fd/2; kill $$");
+    assert_eq!(
+        link.receive(end).unwrap_err(),
+        "the session has ended: no route"
+    );
+}
+
+#[test]
+fn each_way_to_fail_has_its_own_advice() {
+    for (script, wanted) in [
+        (
+            "echo 'a@b: Permission denied (publickey).'; exit 255",
+            "administrators_authorized",
+        ),
+        ("echo 'Host key verification failed.'; exit 255", "host key"),
+        (
+            "echo 'connect to host b port 22: Connection refused'; exit 255",
+            "OpenSSH Server",
+        ),
+        (
+            "echo 'Der Befehl \"powershell\" ist falsch geschrieben'; exit 1",
+            "DefaultShell",
+        ),
+        (
+            "echo '#la-started ConstrainedLanguage'; exec cat >/dev/null 3>&1",
+            "AppLocker",
+        ),
+        (
+            "echo '#la-started FullLanguage'; exit 1",
+            "endpoint protection",
+        ),
+    ] {
+        let why = session(script).receive(Instant::now() + HOUR).unwrap_err();
+        let advice = advice(ClusterKind::Windows, &why);
+        assert!(advice.contains(wanted), "{why}: {advice}");
+    }
+}
+
+#[test]
+fn a_shell_that_never_reads_is_told_from_one_that_never_starts() {
+    let silent = session("exec sleep 600");
+    assert!(silent.silence().contains("did not start"));
+    let mut deaf = session("echo '#la-started FullLanguage'; exec sleep 600");
+    while deaf.silence().contains("did not start") {
+        let soon = Instant::now() + Duration::from_millis(20);
+        assert!(deaf.receive(soon).unwrap().is_none());
+    }
+    assert!(deaf.silence().contains("hangs reading"));
+}
+
+#[test]
+fn secrets_are_hidden_and_the_rest_stays() {
+    let mut file = two_nodes(&[]).file;
+    file.nodes = vec![("n1".into(), "ssh://boss:s3c@ret@srv1:22".into())];
+    file.program = Some("run.exe /login 'hunter2' {resource}".into());
+    let key = "Ab1+/".repeat(17);
+    let secrets = Secrets::of(&file);
+    for (text, secret) in [
+        ("boss:s3c@ret@srv1: Permission denied", "s3c"),
+        (
+            "CommandLine = 'run.exe /login ''hunter2'' la-app.prog'",
+            "hunter2",
+        ),
+        (&format!("the witness rejects {key}== today"), "Ab1"),
+        ("https://a.example/b?sv=1&sig=abc%2Fdef&se=2", "abc"),
+        (r#"{"text":"{\"PrimaryKey\":\"two words\"}"}"#, "words"),
+        ("Set-ClusterQuorum -AccessKey short", "short"),
+        ("<nvpair passwd='é1' />", "é1"),
+    ] {
+        let hidden = secrets.hide(text);
+        assert!(
+            !hidden.contains(secret) && hidden.contains("<hidden>"),
+            "{hidden}"
+        );
+    }
+    for plain in [
+        "Host key verification failed.",
+        "Permission denied (publickey,password).",
+        "<failure op_key='la-app.script_monitor_3000'/> Straße",
+    ] {
+        assert_eq!(secrets.hide(plain), plain);
+    }
+}

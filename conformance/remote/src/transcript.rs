@@ -1,0 +1,64 @@
+//! The transcript of `--report`: every request to a node and every reply, one JSON object a line.
+//!
+//! Each line is written at once, so the file is complete however the process ends. Callers remove
+//! secrets first.
+
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::sync::Mutex;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use serde::Serialize;
+
+use crate::factory::lock;
+
+/// One for the process: the rollback after a signal writes to it too.
+static TRANSCRIPT: Mutex<Option<File>> = Mutex::new(None);
+
+#[derive(Serialize)]
+struct Line<'a> {
+    /// Milliseconds since 1970 on this machine.
+    at_ms: u128,
+    #[serde(skip_serializing_if = "str::is_empty")]
+    node: &'a str,
+    kind: &'a str,
+    text: &'a str,
+}
+
+/// From now on, appends all traffic with real clusters to a file in this folder; returns its path.
+///
+/// # Errors
+/// When the folder or the file cannot be made.
+pub fn keep_transcript(folder: &Path) -> io::Result<PathBuf> {
+    fs::create_dir_all(folder)?;
+    let path = folder.join("transcript.ndjson");
+    *lock(&TRANSCRIPT) = Some(File::options().create(true).append(true).open(&path)?);
+    write(
+        "",
+        "start",
+        concat!("looksalive ", env!("CARGO_PKG_VERSION")),
+    );
+    Ok(path)
+}
+
+/// Adds a line about a node, or with an empty name about the run.
+pub(crate) fn write(node: &str, kind: &str, text: &str) {
+    let mut transcript = lock(&TRANSCRIPT);
+    let Some(file) = transcript.as_mut() else {
+        return;
+    };
+    let since = SystemTime::now().duration_since(UNIX_EPOCH);
+    let line = Line {
+        at_ms: since.unwrap_or_default().as_millis(),
+        node,
+        kind,
+        text,
+    };
+    let line = serde_json::to_string(&line).unwrap_or_default() + "\n";
+    // A full disk must not keep a rollback from being done.
+    if let Err(why) = file.write_all(line.as_bytes()) {
+        let _no_terminal = writeln!(io::stderr(), "the transcript ends here: {why}");
+        *transcript = None;
+    }
+}

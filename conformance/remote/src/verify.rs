@@ -1,0 +1,271 @@
+//! Checks that the faults of a case are in effect, without asking the cluster: a case whose fault
+//! did nothing has shown nothing, whether its assertions held or not.
+//!
+//! Commands that stop a service check that themselves, on the node.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+use file::ClusterKind;
+
+use crate::cluster::{Cluster, Looks};
+use crate::deed::{Deed, Member, Own, Turn, Verify, batches};
+use crate::survey::Survey;
+
+/// How long a node may still answer after its power-off hook has returned.
+const POWER_OFF_MAX: Duration = Duration::from_secs(20);
+/// When a partition is first checked: after what happens at once, and before nodes are missed.
+const FIRST_CHECK: Duration = Duration::from_secs(1);
+/// Cases expect that Windows restarts a cluster service after a minute; that is unsourced.
+const RESTART_MAX: Duration = Duration::from_secs(75);
+
+/// A firewall rule that stands.
+#[derive(Debug)]
+struct Rule {
+    node: Member,
+    name: Own,
+    from: Vec<String>,
+    made: Instant,
+    is_checked: bool,
+}
+
+/// The faults of one case. Nodes go by their names in the subject file.
+#[derive(Debug, Default)]
+pub(crate) struct Faults {
+    rules: Vec<Rule>,
+    /// Nodes that should have no power.
+    off: BTreeSet<String>,
+    /// Nodes that must boot, with the boot that they were in.
+    boots: BTreeMap<String, (Member, String)>,
+    /// When nodes were last told to boot.
+    started: BTreeMap<String, Instant>,
+    /// One of those that has not answered the last poll.
+    booting: Option<String>,
+    /// Nodes whose service the case has stopped.
+    stopped: BTreeSet<String>,
+    /// Since when the services of other nodes are stopped.
+    down: BTreeMap<String, Instant>,
+    /// One of those that Windows has not restarted in time.
+    not_restarted: Option<String>,
+}
+
+impl Faults {
+    /// Refuses a fault that would have no effect or would lose a node for good.
+    pub(crate) fn before(
+        &mut self,
+        cluster: &mut Cluster,
+        survey: &Survey,
+        batch: &[Deed],
+    ) -> Result<(), String> {
+        for deed in batch {
+            let is_fault = deed.disturbs() || matches!(deed, Deed::Expire { .. });
+            let finding = survey.for_fault(deed.needs()).filter(|_| is_fault);
+            if let Some(complaint) = finding.and_then(|it| it.complaint()) {
+                return Err(format!("the fault was not injected: it {complaint}"));
+            }
+            if let Deed::Node(node, Turn::PowerOff | Turn::Reboot) = deed {
+                self.note_boot(cluster, node)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Notes what was done. Returns when a node last answered after its power-off hook.
+    pub(crate) fn after(
+        &mut self,
+        cluster: &mut Cluster,
+        batch: &[Deed],
+    ) -> Result<Option<Instant>, String> {
+        let mut off = Vec::new();
+        for deed in batch {
+            match deed.clone() {
+                Deed::Node(node, turn) => {
+                    self.note(&node.alias, turn, cluster);
+                    off.extend(Some(node).filter(|_| turn == Turn::PowerOff));
+                }
+                Deed::Cut { node, rule, from } => self.rules.push(Rule {
+                    node,
+                    name: rule,
+                    from,
+                    made: Instant::now(),
+                    is_checked: false,
+                }),
+                Deed::Mend { node, rule } => self.rules.retain(|it| !it.is(&node, &rule)),
+                _ => {}
+            }
+        }
+        await_silence(cluster, off)
+    }
+
+    /// Checks the rules that a batch will remove. One that ends by the clock was checked a moment
+    /// ago, and must not last longer for another check.
+    pub(crate) fn before_healing(
+        &mut self,
+        cluster: &mut Cluster,
+        batch: &[Deed],
+        is_timed: bool,
+    ) -> Result<(), String> {
+        let lifetime = cluster.file.partition_timeout / 2;
+        self.check_rules(cluster, |rule| {
+            let ends =
+                |it: &Deed| matches!(it, Deed::Mend { node, rule: name } if rule.is(node, name));
+            let is_known = is_timed && rule.is_checked && rule.made.elapsed() < lifetime;
+            batch.iter().any(ends) && !is_known
+        })
+    }
+
+    /// Checks what a poll shows, and rules that are new.
+    pub(crate) fn watch(&mut self, cluster: &mut Cluster, looks: &Looks) -> Result<(), String> {
+        self.booting = None;
+        for (alias, look) in looks {
+            let started = self
+                .started
+                .get(alias)
+                .filter(|_| !self.off.contains(alias));
+            match (look, started) {
+                (Ok(_), _) if self.off.contains(alias) => return Err(still_on(alias)),
+                (Ok(look), _) => self.watch_service(alias, look.service, cluster),
+                (Err(why), Some(it)) if it.elapsed() > cluster.file.boot_timeout => {
+                    return Err(format!("{alias} is not back within `boot-timeout`: {why}"));
+                }
+                (Err(_), Some(_)) => self.booting = Some(alias.clone()),
+                (Err(_), None) if self.off.contains(alias) => {}
+                (Err(why), None) => return Err(format!("{alias} could not be watched: {why}")),
+            }
+        }
+        self.check_rules(cluster, |it| {
+            !it.is_checked && it.made.elapsed() >= FIRST_CHECK
+        })
+    }
+
+    /// Checks that the rules still stand when the case ends.
+    pub(crate) fn before_rollback(&mut self, cluster: &mut Cluster) -> Result<(), String> {
+        let checked = self.check_rules(cluster, |_| true);
+        self.rules.clear();
+        checked
+    }
+
+    /// Checks that the nodes which lost their power, or were restarted, have booted.
+    pub(crate) fn after_rollback(&mut self, cluster: &mut Cluster) -> Result<(), String> {
+        let mut boots = std::mem::take(&mut self.boots).into_values();
+        boots.try_for_each(|(node, before)| has_booted(&node, &before, &boot(cluster, &node)?))
+    }
+
+    pub(crate) fn is_booting(&self) -> bool {
+        self.booting.is_some()
+    }
+
+    /// What the machines, not the cluster, may have been too slow for.
+    pub(crate) fn caveat(&self) -> Option<String> {
+        let booting = self.booting.as_ref();
+        booting
+            .map(|it| format!("{it} was still booting"))
+            .or_else(|| {
+                Some(format!(
+                    "Windows took more than a minute to restart the cluster service of {}; \
+                 `sc.exe qfailure ClusSvc` shows its delays",
+                    self.not_restarted.as_ref()?
+                ))
+            })
+    }
+
+    fn note(&mut self, alias: &str, turn: Turn, cluster: &Cluster) {
+        let alias = alias.to_owned();
+        self.down.remove(&alias);
+        match turn {
+            Turn::PowerOff => drop(self.off.insert(alias)),
+            Turn::PowerOn | Turn::Reboot => {
+                self.off.remove(&alias);
+                self.started.insert(alias, Instant::now());
+            }
+            Turn::Stop => drop(self.stopped.insert(alias)),
+            Turn::StopCluster => self.stopped.extend(cluster.aliases()),
+            Turn::Start => drop(self.stopped.remove(&alias)),
+            _ => {}
+        }
+    }
+
+    fn note_boot(&mut self, cluster: &mut Cluster, node: &Member) -> Result<(), String> {
+        if cluster.away.contains(&node.alias) {
+            return Ok(());
+        }
+        let now = boot(cluster, node)?;
+        let before = self
+            .boots
+            .insert(node.alias.clone(), (node.clone(), now.clone()));
+        before.map_or(Ok(()), |(_, before)| has_booted(node, &before, &now))
+    }
+
+    fn watch_service(&mut self, alias: &str, runs: bool, cluster: &Cluster) {
+        if runs || self.stopped.contains(alias) || cluster.file.kind != ClusterKind::Windows {
+            self.down.remove(alias);
+            return;
+        }
+        let since = self
+            .down
+            .entry(alias.to_owned())
+            .or_insert_with(Instant::now);
+        if since.elapsed() * cluster.file.speed > RESTART_MAX {
+            self.not_restarted = Some(alias.to_owned());
+        }
+    }
+
+    fn check_rules(
+        &mut self,
+        cluster: &mut Cluster,
+        due: impl Fn(&Rule) -> bool,
+    ) -> Result<(), String> {
+        let mut checks = Vec::new();
+        for rule in self.rules.iter_mut().filter(|it| due(it)) {
+            if !cluster.away.contains(&rule.node.alias) {
+                rule.is_checked = true;
+                let verify = Verify::Cut(rule.name.clone(), rule.from.clone());
+                checks.push(Deed::Verify(rule.node.clone(), verify));
+            }
+        }
+        let mut batches = batches(&checks).into_iter();
+        let checked = batches.try_for_each(|it| cluster.run_all(&it).map(drop));
+        checked.map_err(|why| format!("the partition was not in effect: {why}"))
+    }
+}
+
+impl Rule {
+    fn is(&self, node: &Member, name: &Own) -> bool {
+        self.node == *node && self.name == *name
+    }
+}
+
+/// A management controller may confirm a command before it has acted.
+fn await_silence(cluster: &mut Cluster, mut nodes: Vec<Member>) -> Result<Option<Instant>, String> {
+    let (began, mut answered) = (Instant::now(), None);
+    loop {
+        nodes = cluster.answering(nodes);
+        match nodes.first() {
+            None => return Ok(answered),
+            Some(node) if began.elapsed() > POWER_OFF_MAX => return Err(still_on(&node.alias)),
+            Some(_) => sleep(Duration::from_millis(100)),
+        }
+        answered = Some(Instant::now());
+    }
+}
+
+fn still_on(alias: &str) -> String {
+    format!("the power-off hook had no effect: {alias} still answers")
+}
+
+fn boot(cluster: &mut Cluster, node: &Member) -> Result<String, String> {
+    cluster
+        .run_all(&[Deed::Verify(node.clone(), Verify::Boot)])?
+        .done()
+}
+
+fn has_booted(node: &Member, before: &str, now: &str) -> Result<(), String> {
+    match before == now {
+        true => Err(format!(
+            "the restart or power-off had no effect: {} has not booted since",
+            node.alias
+        )),
+        false => Ok(()),
+    }
+}
