@@ -39,7 +39,7 @@ pub use observation::{
 };
 pub use reference::{Answer, Fact, Reference};
 pub use register::{Clause, Register, Scope, Status};
-pub use report::{Report, Row};
+pub use report::{Html, Report, Row};
 pub use shape::{Corosync, Shape};
 pub use subject::{
     Check, Database, Factory, Health, Of, Refusal, Shaped, Simulator, Staged, Subject, Told,

@@ -1,5 +1,9 @@
 //! What a run of the suite found, as a table for people and as JSON for machines.
 
+mod html;
+
+pub use html::Html;
+
 use crate::case::{Case, Mark, Verdict};
 use crate::subject::invariants;
 use crate::timed::Timed;
@@ -187,6 +191,12 @@ impl Report {
         reasons
     }
 
+    fn components(&self) -> Vec<&str> {
+        let mut components: Vec<&str> = self.cases.iter().map(Row::component).collect();
+        components.dedup();
+        components
+    }
+
     fn count(&self, component: &str, verdict: Verdict) -> usize {
         let counts = |row: &&Row| row.component() == component && row.verdict == verdict;
         self.cases.iter().filter(counts).count()
@@ -257,13 +267,11 @@ impl fmt::Display for Report {
             row.times.iter().try_for_each(|it| writeln!(f, "{it}"))?;
         }
         self.write_notes(f)?;
-        let mut components: Vec<&str> = self.cases.iter().map(Row::component).collect();
-        components.dedup();
         write!(f, "{:<24}", "component")?;
         COLUMNS
             .iter()
             .try_for_each(|verdict| write!(f, " {verdict:>14}"))?;
-        for component in components {
+        for component in self.components() {
             write!(f, "\n{component:<24}")?;
             let cells = COLUMNS.map(|verdict| self.count(component, verdict));
             cells

@@ -17,6 +17,7 @@ use std::time::Duration;
 mod effects;
 mod invariants;
 mod pace;
+mod timing;
 
 fn register() -> BTreeMap<String, Clause> {
     let register = Register::parse(crate::CLAUSES).unwrap();

@@ -96,6 +96,8 @@ start_node() {
         corosync -f &
         until corosync-cmapctl >/dev/null 2>&1; do sleep 0.1; done
         pacemakerd &
+        # The node outlives a stop of both.
+        sleep 86400 &
         wait' sh "$1" "$folder/corosync.conf" >"$folder/$1.log" 2>&1 &
     outside=$!
     # The first process inside is the only child of what was started.

@@ -1,5 +1,6 @@
 //! A surveyed cluster as cases see it: its nodes, witness, networks and settings.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use conformance::{Corosync, Shape, Witness};
@@ -26,6 +27,17 @@ impl Survey {
             is_pacemaker,
             corosync,
         }
+    }
+
+    /// The settings that cases compute their expectations from, for people.
+    pub(crate) fn settings(&self) -> BTreeMap<String, u32> {
+        let mut settings = self.setup.settings.clone();
+        if self.file.kind == ClusterKind::Windows {
+            settings.insert("DynamicQuorum".to_owned(), self.setup.dynamic.into());
+        }
+        let unusual = self.setup.votes.iter().filter(|(_, votes)| **votes != 1);
+        settings.extend(unusual.map(|(node, votes)| (format!("votes of {node}"), *votes)));
+        settings
     }
 
     fn witness(&self, corosync: Option<Corosync>) -> Witness {

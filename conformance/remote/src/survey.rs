@@ -65,8 +65,8 @@ pub fn examine(file: &RealCluster) -> (Vec<Finding>, Option<Survey>) {
 
 /// As [`examine`], and returns within 30 seconds however many nodes hang.
 #[must_use]
-pub fn diagnose(file: &RealCluster) -> Vec<Finding> {
-    examine_until(file, Some(Instant::now() + DIAGNOSIS_MAX)).0
+pub fn diagnose(file: &RealCluster) -> (Vec<Finding>, Option<Survey>) {
+    examine_until(file, Some(Instant::now() + DIAGNOSIS_MAX))
 }
 
 fn examine_until(file: &RealCluster, deadline: Option<Instant>) -> (Vec<Finding>, Option<Survey>) {
@@ -202,6 +202,7 @@ impl Survey {
             "nodes": self.named().map(node).collect::<Vec<_>>(),
             "networks": self.setup.networks.len(),
             "witness": self.setup.witness,
+            "settings": self.settings(),
             "roles": self.look.groups.iter().map(|it| &it.name).collect::<Vec<_>>(),
             "may": may.collect::<Vec<_>>(),
         })

@@ -6,6 +6,7 @@
 #   group-policy, profile-off, other-firewall                    firewall rules do not act
 #   idle-hook, manual-sshd, slow-boot, service-stays             power and services
 #   no-looks-alive, no-second-opinion, is-alive-ignored          health checks
+#   ignores-threshold                        shows SameSubnetThreshold 10, whatever is in effect
 # shellcheck shell=sh
 
 . "$here/common.sh"

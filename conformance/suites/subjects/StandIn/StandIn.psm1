@@ -162,7 +162,9 @@ function Get-Cluster($Name) {
     if (Test-Planted no-module) { Get-ClusterOfAModuleThatIsNotInstalled }
     if (Test-Planted no-admin) { throw [ComponentModel.Win32Exception]::new(5, 'Access is denied.') }
     while (Test-Planted blocked) { Start-Sleep -Milliseconds 200 }
-    FailoverClusters\Get-Cluster -Name . -ErrorAction Stop
+    $cluster = FailoverClusters\Get-Cluster -Name . -ErrorAction Stop
+    if (-not (Test-Planted ignores-threshold)) { return $cluster }
+    $cluster | Add-Member SameSubnetThreshold 10 -Force -PassThru
 }
 
 # As is reported of Windows PowerShell under OpenSSH, the console's reader never returns a line.

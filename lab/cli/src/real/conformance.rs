@@ -69,8 +69,8 @@ pub(crate) struct Run {
     /// array or a GitLab parallel job. A disk array is always tested whole
     #[arg(long, value_name = "I/N", value_parser = units::shard)]
     shard: Option<Shard>,
-    /// Save results in this folder, for `merge`; an interrupted run resumes from it. For one
-    /// cluster only
+    /// Save results in this folder, for `merge` and as report.html; an interrupted run resumes
+    /// from it. For one cluster only
     #[arg(long, value_name = "DIR")]
     report: Option<PathBuf>,
     /// Output format
@@ -267,7 +267,11 @@ impl Run {
         };
         // The report is made of all that was kept, which has these runs too.
         let _runs_of_now = self.play(&selection, factory, &kept.heard());
-        print(self.format, &kept.end(factory.name())?)
+        let report = kept.end(factory.name())?;
+        if selection.shard.is_none() {
+            kept::write_page(folder, &report)?;
+        }
+        print(self.format, &report)
     }
 
     fn play(&self, selection: &Selection, factory: &Arc<dyn Factory>, heard: &Heard) -> Report {

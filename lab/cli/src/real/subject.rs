@@ -1,5 +1,7 @@
 //! Real clusters: what `conformance`, `inspect`, `doctor` and `gc` do with `--subject FILE`.
 
+mod coverage;
+
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
@@ -15,6 +17,7 @@ use crate::exit::Exit;
 use crate::format::Format;
 use crate::import::real_cluster;
 use crate::output;
+use coverage::Coverage;
 
 /// How long a case may take on a real cluster where nobody says how long.
 pub(super) const PATIENCE: Duration = Duration::from_secs(900);
@@ -92,7 +95,10 @@ pub(super) fn collect(cluster: &RealCluster, format: Format) -> anyhow::Result<E
 
 /// Shows what judging the cluster needs, and what of it is missing.
 pub(super) fn doctor(cluster: &RealCluster, format: Format) -> anyhow::Result<Exit> {
-    let findings = remote::diagnose(cluster);
+    let (mut findings, survey) = remote::diagnose(cluster);
+    let cases = survey.map(|it| plan(&it, Selection::default(), PATIENCE));
+    let coverage = cases.as_deref().map(Coverage::of);
+    findings.extend(coverage.as_ref().and_then(Coverage::finding));
     let line = |it: &Finding| match &it.missing {
         None => format!("{:<36} ok\n", it.needs),
         Some(why) => format!(
@@ -104,12 +110,10 @@ pub(super) fn doctor(cluster: &RealCluster, format: Format) -> anyhow::Result<Ex
         let mend = it.missing.as_ref().map(|_| it.mend);
         json!({ "needs": it.needs, "missing": it.missing, "mend": mend })
     };
-    let document = json!({ "needs": findings.iter().map(need).collect::<Value>() });
-    print(
-        format,
-        document,
-        &findings.iter().map(line).collect::<String>(),
-    )?;
+    let needs: Value = findings.iter().map(need).collect();
+    let mut text: String = findings.iter().map(line).collect();
+    text.extend(coverage.as_ref().map(Coverage::text));
+    print(format, json!({ "needs": needs, "cases": coverage }), &text)?;
     let lacks = findings.iter().any(|it| it.missing.is_some());
     Ok(if lacks { Exit::NotBuilt } else { Exit::Good })
 }
@@ -148,6 +152,7 @@ fn head(document: &Value) -> String {
         "nodes",
         "networks",
         "witness",
+        "settings",
         "roles",
         "may",
     ];
@@ -160,6 +165,10 @@ fn words(value: &Value) -> String {
         Value::String(text) => text.clone(),
         Value::Array(items) if items.is_empty() => "none".to_owned(),
         Value::Array(items) => items.iter().map(words).collect::<Vec<_>>().join(", "),
+        Value::Object(settings) if !settings.contains_key("in_cases") => {
+            let settings = settings.iter().map(|(name, it)| format!("{name} {it}"));
+            settings.collect::<Vec<_>>().join(", ")
+        }
         Value::Object(_) => format!("{} as {}", words(&value["name"]), words(&value["in_cases"])),
         other => other.to_string(),
     }

@@ -1,0 +1,61 @@
+//! How many cases apply to a real cluster, for `doctor`.
+
+use std::collections::BTreeMap;
+
+use remote::Finding;
+use serde::Serialize;
+
+use super::Planned;
+
+/// What most users ask about: a name in JSON, a label, and the components that belong to it.
+const AREAS: [(&str, &str, &[&str]); 3] = [
+    ("quorum", "quorum", &["quorum", "dynamic-quorum"]),
+    ("timing", "failover timing", &["failover-timing"]),
+    (
+        "health_checks",
+        "LooksAlive and IsAlive",
+        &["looks-alive", "is-alive"],
+    ),
+];
+
+#[derive(Serialize)]
+pub(super) struct Coverage {
+    applicable: usize,
+    total: usize,
+    areas: BTreeMap<&'static str, usize>,
+}
+
+impl Coverage {
+    pub(super) fn of(cases: &[Planned]) -> Self {
+        let applicable = || cases.iter().filter(|it| it.why.is_none());
+        let count = |components: &[&str]| {
+            let is_in = |it: &&Planned| components.iter().any(|of| it.case.starts_with(of));
+            applicable().filter(is_in).count()
+        };
+        Self {
+            applicable: applicable().count(),
+            total: cases.len(),
+            areas: AREAS.map(|(key, _, of)| (key, count(of))).into(),
+        }
+    }
+
+    /// A cluster on which nothing can be tested is not in order.
+    pub(super) fn finding(&self) -> Option<Finding> {
+        (self.applicable == 0).then(|| Finding {
+            needs: "a case that applies".to_owned(),
+            missing: Some(format!("none of {} does", self.total)),
+            mend: "`looksalive inspect --subject FILE` says why; most cases need more in `may`",
+        })
+    }
+
+    pub(super) fn text(&self) -> String {
+        let area = |(key, label, _)| format!("{} on {label}", self.areas.get(key).unwrap_or(&0));
+        let (areas, title) = (AREAS.map(area).join(", "), "cases that apply");
+        let (applicable, total) = (self.applicable, self.total);
+        format!(
+            "{title:<36} {applicable} of {total}: {areas}\n\
+             {:<36} `looksalive inspect --subject FILE` says why the others do not\n",
+            ""
+        )
+    }
+}
