@@ -39,6 +39,7 @@ mod plug_ins;
 mod properties;
 mod quorum;
 mod quorum_arithmetic;
+mod recorded;
 mod requests;
 mod resilience;
 mod restart;
@@ -89,6 +90,7 @@ pub fn all() -> Vec<Case> {
     let components = [
         looks_alive::cases(),
         is_alive::cases(),
+        recorded::cases(),
         checks::cases(),
         contents::cases(),
         requests::cases(),

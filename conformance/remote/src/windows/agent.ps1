@@ -135,7 +135,8 @@ function Get-Look([long[]]$After) {
     $look = @{ why = 'Its cluster service is stopped.' }
     try { if ($runs) { $look = Get-Membership } }
     catch [Management.Automation.CommandNotFoundException] {
-        throw "the PowerShell module FailoverClusters cannot be loaded: $($_.Exception.Message)"
+        throw ("the PowerShell module FailoverClusters cannot be loaded (PowerShell " +
+            "$($PSVersionTable.PSVersion) lacks $($_.Exception.CommandName))")
     } catch { $look.why = "$($_.Exception.Message) (error $(Get-Code $_.Exception))" }
     $look.host, $look.service = $env:COMPUTERNAME, $runs
     $look.programs = @(Get-Programs)

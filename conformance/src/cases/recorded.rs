@@ -1,0 +1,80 @@
+//! LooksAlive and IsAlive as a resource sees them. These cases use only the calls that a Generic
+//! Script has recorded and the states that the cluster shows, so they apply to real clusters of
+//! any shape.
+
+mod failures;
+mod polling;
+
+use std::time::Duration;
+
+use base::EntryName::{self, IsAlive, LooksAlive};
+
+use super::secs;
+use crate::case::{Case, Stop};
+use crate::lab::Lab;
+use crate::observation::{Call, Observation};
+use crate::trial::Trial;
+
+/// The resource of these cases.
+const SCRIPT: &str = "app/script";
+/// Intervals of a few seconds. A multiple, in case a cluster counts one check in units of the other.
+const OFTEN: &str = "poll: { looks-alive: 3s, is-alive: 6s }";
+/// Long enough for two of each check at those intervals.
+const WATCH: Duration = secs(16);
+
+pub(super) fn cases() -> Vec<Case> {
+    polling::cases()
+        .into_iter()
+        .chain(failures::cases())
+        .collect()
+}
+
+/// Forms a cluster of at least so many nodes, with a script that has this policy.
+fn form(trial: &mut Trial<'_>, nodes: u8, policy: &str) -> Result<(), Stop> {
+    let script = format!("{{ type: generic-script, script: 'true', policy: {{ {policy} }} }}");
+    let group = format!("{{ resources: {{ script: {script} }} }}");
+    trial.form(&Lab::at_least(nodes).group("app", &group))
+}
+
+/// The number of calls so far, to tell later ones from earlier ones.
+fn mark(trial: &mut Trial<'_>) -> usize {
+    trial.seen().calls.len()
+}
+
+fn since(seen: &Observation, mark: usize) -> impl Iterator<Item = &Call> {
+    seen.calls.iter().skip(mark)
+}
+
+/// The health checks after the mark.
+fn checks(trial: &mut Trial<'_>, mark: usize) -> Vec<Call> {
+    let checks = since(trial.seen(), mark).filter(|it| it.entry.is_check());
+    checks.cloned().collect()
+}
+
+/// Lets time pass, and returns the health checks of that time.
+fn watch(trial: &mut Trial<'_>, time: Duration) -> Vec<Call> {
+    let mark = mark(trial);
+    trial.run(time);
+    checks(trial, mark)
+}
+
+/// Asserts that both checks are called, and only on the node that owns the group.
+fn checked_on_the_owner(trial: &mut Trial<'_>) -> Result<(), Stop> {
+    let owner = trial.owner("app")?;
+    let calls = watch(trial, WATCH);
+    for entry in [LooksAlive, IsAlive] {
+        let is_called = count(&calls, entry) > 0;
+        trial.check(&format!("{} is called", entry.label()), is_called)?;
+    }
+    let elsewhere = calls.iter().find(|it| it.node != owner);
+    let elsewhere = elsewhere.map(|it| it.node.clone());
+    trial.equal(
+        &format!("the node with checks besides {owner}"),
+        elsewhere,
+        None,
+    )
+}
+
+fn count(calls: &[Call], entry: EntryName) -> usize {
+    calls.iter().filter(|it| it.entry == entry).count()
+}
