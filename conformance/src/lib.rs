@@ -40,7 +40,7 @@ pub use observation::{
 pub use reference::{Answer, Fact, Reference};
 pub use register::{Clause, Register, Scope, Status};
 pub use report::{Html, Report, Row};
-pub use shape::{Corosync, Shape};
+pub use shape::{Corosync, Shape, Stack};
 pub use subject::{
     Check, Database, Factory, Health, Of, Refusal, Shaped, Simulator, Staged, Subject, Told,
     Violation,

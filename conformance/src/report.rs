@@ -261,7 +261,11 @@ impl fmt::Display for Report {
         for (why, count) in together.iter() {
             writeln!(f, "not applicable: {count} cases\n    {why}")?;
         }
-        for row in self.cases.iter().filter(|row| !row.times.is_empty()) {
+        let mut timed: Vec<&Row> = self.cases.iter().collect();
+        timed.retain(|row| !row.times.is_empty());
+        // Times that were judged come last, where they are seen.
+        timed.sort_by_key(|row| row.times.iter().any(|it| it.bound.is_some()));
+        for row in timed {
             let generation = row.generation.as_deref().unwrap_or_default();
             writeln!(f, "measured: {} {generation}", row.case)?;
             row.times.iter().try_for_each(|it| writeln!(f, "{it}"))?;

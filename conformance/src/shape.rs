@@ -21,10 +21,21 @@ pub struct Shape {
     pub heartbeat: Option<(Duration, u32)>,
     /// Whether the suite can switch nodes off.
     pub can_power_off: bool,
-    /// Whether it is Pacemaker, which has no witness resource.
-    pub is_pacemaker: bool,
+    /// The cluster software.
+    pub stack: Stack,
     /// The settings of corosync. Absent on Windows, and in the simulator, which models Windows.
     pub corosync: Option<Corosync>,
+}
+
+/// The cluster software, as far as it decides which cases apply.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Stack {
+    /// Windows Server.
+    Windows,
+    /// Pacemaker, which has no witness resource and no event ids.
+    Pacemaker,
+    /// Pacemaker with `quorum.two_node`: one vote is enough, so both sides of a split have quorum.
+    PacemakerTwoNode,
 }
 
 /// The settings that decide quorum and timing on Pacemaker; see corosync.conf(5) and votequorum(5).
@@ -34,8 +45,6 @@ pub struct Corosync {
     pub token: Duration,
     /// `totem.consensus`: how long the others then wait for its agreement.
     pub consensus: Duration,
-    /// `quorum.two_node`: one vote is enough.
-    pub two_node: bool,
     /// `quorum.auto_tie_breaker`: one half of an even split goes on.
     pub tie_breaker: bool,
     /// The votes of the quorum device.
@@ -58,9 +67,15 @@ impl Shape {
             is_dynamic: true,
             heartbeat: None,
             can_power_off: true,
-            is_pacemaker: false,
+            stack: Stack::Windows,
             corosync: None,
         }
+    }
+
+    /// Whether it is Pacemaker, with or without `two_node`.
+    #[must_use]
+    pub fn is_pacemaker(&self) -> bool {
+        self.stack != Stack::Windows
     }
 
     /// Whether quorum survives the loss of any one node.

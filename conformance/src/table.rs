@@ -216,6 +216,7 @@ mod tests {
             flaky: false,
             voided: Vec::new(),
             unchecked: None,
+            notes: Vec::new(),
             times: Vec::new(),
             took: Duration::ZERO,
         }

@@ -76,6 +76,7 @@ on p1 crm_resource --wait --timeout 60s
 if [ "$size" = 2 ]; then
     check "one vote is enough with two_node" passes quorum/votes-follow 1
     check "both sides of a split keep quorum" passes quorum/a-split-leaves 1
+    check "a silent node is removed in time" passes failover-timing/ 1
     exit "$failed"
 fi
 check "the quorum cases pass" passes quorum/ 7

@@ -332,8 +332,46 @@ fn votes_that_are_not_counted_so_are_noticed() {
         &[
             "quorum/votes-follow-from-the-configuration",
             "quorum-arithmetic/node-majority-survives",
+            "quorum/dynamic-quorum-follows-sequential-losses",
+            "quorum/a-stopped-",
+            "quorum/a-crashed-",
         ],
     );
+}
+
+#[test]
+fn a_node_that_keeps_quorum_without_the_votes_is_noticed() {
+    let stubborn = |seen: &mut Observation| {
+        let member = seen.nodes.values().find(|it| it.holds_quorum()).cloned();
+        for (name, node) in seen.nodes.iter_mut().filter(|it| !it.1.holds_quorum()) {
+            *node = member.clone().unwrap_or_else(|| node.clone());
+            node.view = [name.clone()].into();
+        }
+    };
+    turns(
+        Wrong::Shown(stubborn),
+        &[
+            "quorum/a-split-leaves-the-majority",
+            "quorum/an-even-split-is-decided-by-the-witness",
+            "quorum/one-lost-network-costs-no-vote",
+            "failover-timing/a-split-is-decided-in-time",
+        ],
+    );
+}
+
+#[test]
+fn a_failover_that_is_too_early_or_too_late_is_noticed() {
+    let clocks: [fn(&mut Observation); 2] = [|seen| seen.at /= 2, |seen| seen.at *= 3];
+    for clock in clocks {
+        turns(
+            Wrong::Shown(clock),
+            &[
+                "failover-timing/a-silent-node-is-removed-in-time",
+                "failover-timing/a-raised-threshold",
+                "failover-timing/node-loss-moves-the-group",
+            ],
+        );
+    }
 }
 
 #[test]

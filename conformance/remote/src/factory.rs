@@ -68,7 +68,7 @@ impl Factory for Remote {
     /// The simulator models Windows, and is given one subnet for each network.
     fn predicts(&self, case: &Case, generation: Generation) -> Vec<Timed> {
         match self.survey.shape() {
-            shape if shape.is_pacemaker || shape.is_routed => Vec::new(),
+            shape if shape.is_pacemaker() || shape.is_routed => Vec::new(),
             shape => simulated_times(case, generation, &Shaped(shape)),
         }
     }

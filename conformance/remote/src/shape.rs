@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use conformance::{Corosync, Shape, Witness};
+use conformance::{Corosync, Shape, Stack, Witness};
 use file::{ClusterKind, May};
 
 use crate::deed::Member;
@@ -12,19 +12,25 @@ use crate::survey::Survey;
 
 impl Survey {
     pub(crate) fn shape(&self) -> Shape {
-        let is_pacemaker = self.file.kind == ClusterKind::Pacemaker;
-        let corosync = is_pacemaker.then(|| self.corosync());
+        let stack = match self.file.kind {
+            ClusterKind::Windows => Stack::Windows,
+            ClusterKind::Pacemaker if self.setting("two_node") == Some(1) => {
+                Stack::PacemakerTwoNode
+            }
+            ClusterKind::Pacemaker => Stack::Pacemaker,
+        };
+        let corosync = (stack != Stack::Windows).then(|| self.corosync());
         let votes = |it: &Member| self.setup.votes.get(&it.name).copied().unwrap_or(1);
         let delay = self.setting("SameSubnetDelay").map(millis);
         Shape {
             votes: self.members.iter().map(votes).collect(),
-            witness: self.witness(corosync),
+            witness: self.witness(stack),
             networks: self.setup.networks.len(),
             is_routed: !self.setup.networks.iter().all(|it| self.has_all_nodes(it)),
             is_dynamic: self.setup.dynamic,
             heartbeat: delay.zip(self.setting("SameSubnetThreshold")),
             can_power_off: self.file.hooks.is_some() && self.allows(May::Reboot),
-            is_pacemaker,
+            stack,
             corosync,
         }
     }
@@ -40,9 +46,9 @@ impl Survey {
         settings
     }
 
-    fn witness(&self, corosync: Option<Corosync>) -> Witness {
+    fn witness(&self, stack: Stack) -> Witness {
         match self.setup.witness.as_str() {
-            _ if corosync.is_some_and(|it| it.two_node) => Witness::Share,
+            _ if stack == Stack::PacemakerTwoNode => Witness::Share,
             "none" => Witness::None,
             "disk" => Witness::Disk,
             "disk-only" => Witness::DiskOnly,
@@ -61,7 +67,6 @@ impl Survey {
         Corosync {
             token: millis(number("token")),
             consensus: millis(number("consensus")),
-            two_node: number("two_node") > 0,
             tie_breaker: number("auto_tie_breaker") > 0,
             device_votes: number("device_votes"),
             device_timeout: millis(number("device_timeout")),

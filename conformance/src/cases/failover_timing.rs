@@ -1,7 +1,7 @@
 //! How long it takes to notice that a node is gone, and what follows.
 
 use super::timers::Timers;
-use super::voters::{Voters, is_cluster};
+use super::voters::{Voters, is_cluster, is_two_node};
 use super::{SAMPLE, SINCE_2008, SINCE_2008R2, SINCE_2012, secs, starts_on};
 use crate::case::{Case, Mark, Source, Stop};
 use crate::lab::{Lab, Witness};
@@ -120,7 +120,11 @@ fn removal(
         false => timers.removal.clone(),
     };
     let rest = voters.without(&lost);
-    let mut watch = trial.timed_fault(voters.silence(trial, &lost)?)?;
+    let fault = match voters.silence(trial, &lost) {
+        Err(_) if is_two_node(trial) => voters.cut(&lost, ""),
+        silence => silence?,
+    };
+    let mut watch = trial.timed_fault(fault)?;
     trial.measure(&mut watch, (REMOVED, &bound), |seen| {
         is_cluster(seen, &rest)
     })?;
@@ -239,7 +243,7 @@ fn a_split_is_decided_in_time() -> Case {
             trial.form(&Lab::of(3).or_nodes(2..).program(""))?;
             let (voters, timers) = (Voters::read(trial)?, Timers::read(trial)?);
             let side = [voters.victim(trial)?];
-            trial.requires("a split that one side loses", !voters.suffice(&side))?;
+            trial.requires("a split that one side loses", !is_two_node(trial))?;
             starts_on(trial, &side[0])?;
             let mut watch = trial.timed_fault(voters.cut(&side, ""))?;
             let is_decided = |seen: &Observation| voters.is_decided(seen, &side);

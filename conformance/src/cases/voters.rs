@@ -6,7 +6,8 @@ use base::{Feature, QuorumModel};
 
 use super::{EVENTUALLY, secs};
 use crate::case::Stop;
-use crate::observation::{Observation, Votes};
+use crate::observation::{Observation, Votes, WitnessState};
+use crate::shape::Stack;
 use crate::subject::Of;
 use crate::trial::Trial;
 
@@ -30,7 +31,7 @@ impl Configured {
             nodes: weights(trial, "NodeWeight")?,
             witness: corosync.map_or(has_witness.into(), |it| it.device_votes),
             is_dynamic,
-            is_two_node: corosync.is_some_and(|it| it.two_node),
+            is_two_node: corosync.is_some() && is_two_node(trial),
         })
     }
 
@@ -82,9 +83,11 @@ impl Voters {
     pub(super) fn read(trial: &mut Trial<'_>) -> Result<Self, Stop> {
         let is_dynamic = Configured::read(trial)?.is_dynamic;
         let is_odd = is_dynamic && trial.generation().has(Feature::DynamicWitness);
-        trial.needs(secs(120), "the votes have settled", |seen| {
-            has_settled(seen, is_odd)
-        })?;
+        trial.needs(
+            secs(120),
+            "the votes settle, with a witness online",
+            |seen| has_settled(seen, is_odd),
+        )?;
         let mut nodes = weights(
             trial,
             if is_dynamic {
@@ -127,7 +130,7 @@ impl Voters {
     }
 
     /// Whether these nodes have quorum by their own votes.
-    pub(super) fn suffice(&self, side: &[String]) -> bool {
+    fn suffice(&self, side: &[String]) -> bool {
         sum(&self.nodes, side) >= self.needed
     }
 
@@ -182,7 +185,8 @@ impl Voters {
         if trial.shape().is_none_or(|it| it.can_power_off) {
             return Ok(format!("{{ node: [{}], do: power-off }}", lost.join(", ")));
         }
-        let owner = self.witness_owner.as_ref();
+        let is_windows = trial.shape().is_none_or(|it| !it.is_pacemaker());
+        let owner = self.witness_owner.as_ref().filter(|_| is_windows);
         let loses = !self.may_win(lost) || owner.is_some_and(|it| !lost.contains(it));
         trial.requires("`hooks`, and `reboot` in `may`", loses)?;
         Ok(self.cut(lost, ""))
@@ -212,18 +216,28 @@ pub(super) fn is_cluster(seen: &Observation, members: &[String]) -> bool {
     })
 }
 
+/// Whether both sides of a split keep quorum.
+pub(super) fn is_two_node(trial: &Trial<'_>) -> bool {
+    let stack = trial.shape().map(|it| it.stack);
+    stack == Some(Stack::PacemakerTwoNode)
+}
+
 pub(super) fn votes(seen: &Observation, node: &str) -> Option<Votes> {
     seen.nodes.get(node)?.votes
+}
+
+/// Whether the witness is online, if there is one.
+pub(super) fn has_working_witness(seen: &Observation) -> bool {
+    let witness = seen.witness.as_ref();
+    witness.is_none_or(|it| it.state == WitnessState::Online)
 }
 
 fn has_settled(seen: &Observation, is_odd: bool) -> bool {
     let members = seen.nodes.values().filter(|it| it.holds_quorum());
     let all: Vec<Votes> = members.filter_map(|it| it.votes).collect();
-    let has_witness = seen.witness.as_ref();
-    let has_witness = has_witness.is_none_or(|it| it.state == crate::WitnessState::Online);
     let is_even = |it: &Votes| it.model != QuorumModel::DiskOnly && it.total.is_multiple_of(2);
     let agree = |first: &Votes| all.iter().all(|it| it == first) && !(is_odd && is_even(first));
-    has_witness && all.first().is_some_and(agree)
+    has_working_witness(seen) && all.first().is_some_and(agree)
 }
 
 /// A weight of every node. Pacemaker has only configured ones, and 2008 has none.

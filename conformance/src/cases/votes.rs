@@ -1,6 +1,6 @@
 //! Votes on a cluster of any shape: how many there are, and what the loss of nodes does to them.
 
-use super::voters::{Configured, Voters, is_cluster, votes};
+use super::voters::{Configured, Voters, has_working_witness, is_cluster, votes};
 use super::{EVENTUALLY, SINCE_2012R2, secs, stop_all};
 use crate::case::{Case, Mark, Source, Stop};
 use crate::lab::{Lab, Witness};
@@ -15,7 +15,7 @@ pub(super) fn cases() -> Vec<Case> {
     vec![
         votes_follow_from_the_configuration(),
         the_spare_votes_can_be_lost_at_once(),
-        one_vote_more_ends_the_cluster(),
+        too_few_votes_end_the_cluster_service(),
         dynamic_quorum_follows_sequential_losses(),
         a_stopped_node_gets_its_vote_back(),
         a_crashed_node_gets_its_vote_back(),
@@ -30,10 +30,12 @@ fn usual(nodes: usize) -> [Lab; 2] {
     [lab.clone().witness(Witness::Share).dynamic(), lab]
 }
 
-/// What a disk that counts alone adds to a sum of votes is not documented.
+/// What a disk that counts alone adds to a sum of votes is not documented, and sources disagree
+/// about a witness that has failed.
 fn configured(trial: &mut Trial<'_>) -> Result<Configured, Stop> {
     let model = votes(trial.seen(), "n1").map(|it| it.model);
     trial.requires("a majority model", model != Some(QuorumModel::DiskOnly))?;
+    trial.needs(secs(120), "the witness is online", has_working_witness)?;
     Configured::read(trial)
 }
 
@@ -96,7 +98,7 @@ pub(super) fn survives(trial: &mut Trial<'_>, of: &Voters, lost: &[String]) -> R
     trial.stays(secs(60), &what, |seen| is_cluster(seen, &rest))
 }
 
-fn one_vote_more_ends_the_cluster() -> Case {
+fn too_few_votes_end_the_cluster_service() -> Case {
     Case {
         id: "quorum/too-few-votes-end-the-cluster-service".into(),
         title: "Nodes that are left with one vote less than is needed give up quorum".into(),
@@ -119,7 +121,7 @@ fn one_vote_more_ends_the_cluster() -> Case {
 /// Switches or cuts these nodes off; the others must give up.
 pub(super) fn falls(trial: &mut Trial<'_>, of: &Voters, lost: &[String]) -> Result<(), Stop> {
     let (rest, mark) = (of.without(lost), trial.mark());
-    let has_events = trial.shape().is_none_or(|it| !it.is_pacemaker);
+    let has_events = trial.shape().is_none_or(|it| !it.is_pacemaker());
     let silence = of.silence(trial, lost);
     trial.fault(silence.unwrap_or_else(|_| of.cut(lost, "")))?;
     let is_out = |seen: &Observation| !rest.iter().any(|node| seen.up(node));

@@ -50,7 +50,7 @@ impl Lab {
     pub(crate) fn fitted(&self, shape: &Shape) -> Result<Self, String> {
         let lacks = match &self.needs {
             _ if self.heartbeat.is_some() => Some("heartbeat settings of its own".to_owned()),
-            _ if shape.is_pacemaker && self.witness != Witness::None => {
+            _ if shape.is_pacemaker() && self.witness != Witness::None => {
                 Some("a witness, which only Windows has".to_owned())
             }
             Some(needs) => self.unmet(needs, shape),
@@ -80,7 +80,7 @@ impl Lab {
     fn difference(&self, shape: &Shape) -> Option<String> {
         let is_same = shape.votes == vec![1; self.nodes.into()]
             && (shape.witness, shape.networks) == (self.witness, self.networks)
-            && !(shape.is_routed || shape.is_pacemaker && shape.witness != Witness::None);
+            && !(shape.is_routed || shape.is_pacemaker() && shape.witness != Witness::None);
         match (is_same, self.dynamic, shape.is_dynamic) {
             (false, ..) => Some("a lab with other nodes, witness or networks".to_owned()),
             (_, true, false) => Some("dynamic quorum".to_owned()),

@@ -215,3 +215,26 @@ fn elements(text: &str) -> Result<Vec<Element>, String> {
     }
     Err("its status is nested too deeply".to_owned())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fencing_is_on_unless_it_is_switched_off_and_times_have_units() {
+        let timeout = |options: &[(&str, &str)]| {
+            let pair =
+                |(name, value): &(&str, &str)| format!("<nvpair name='{name}' value='{value}'/>");
+            let text: String = options.iter().map(pair).collect();
+            setup(&text)
+                .unwrap()
+                .settings
+                .get("fencing_timeout")
+                .copied()
+        };
+        assert_eq!(timeout(&[]), Some(60_000));
+        assert_eq!(timeout(&[("stonith-timeout", "2min")]), Some(120_000));
+        assert_eq!(timeout(&[("stonith-timeout", "90")]), Some(90_000));
+        assert_eq!(timeout(&[("stonith-enabled", "False")]), None);
+    }
+}

@@ -149,7 +149,7 @@ fn terminate_follows() -> Case {
         source: &[("1.2", Mark::Stated), ("2", Mark::Stated)],
         generations: SINCE_2008,
         run: Box::new(|trial| {
-            let is_pacemaker = trial.shape().is_some_and(|it| it.is_pacemaker);
+            let is_pacemaker = trial.shape().is_some_and(|it| it.is_pacemaker());
             trial.requires("Terminate, which only Windows has", !is_pacemaker)?;
             let mark = fail_is_alive(trial, OFTEN)?;
             trial.run(secs(5));
@@ -211,7 +211,7 @@ fn a_hang_is_given_up() -> Case {
         generations: SINCE_2008,
         run: Box::new(|trial| {
             form(trial, 1, &format!("{OFTEN}, {NO_RESTART}, pending: 40s"))?;
-            let is_pacemaker = trial.shape().is_some_and(|it| it.is_pacemaker);
+            let is_pacemaker = trial.shape().is_some_and(|it| it.is_pacemaker());
             let kind = Of::Type("Generic Script".into());
             let deadlock = match is_pacemaker {
                 true => 0,
