@@ -30,27 +30,26 @@ fi
 state() {
     "$program" cluster list group | awk '{ print $1, $2 }'
     "$program" cluster show cluster | grep DynamicQuorum
-    find "$LOOKSALIVE_STATE" -name 'rules-*' -o -path '*/clusters/*/ledger.ndjson'
+    leftovers
 }
 is_as_before() {
     state | diff "$folder/before" - && soon all_up
 }
-has_ours() {
-    "$program" cluster list group | grep -q la-app
-}
 # Its sixth change is the rule that cuts the network.
 is_killed() {
     ! LOOKSALIVE_DIE_AT_DEED=6+ "$program" conformance run never-two-owners \
-        --subject "$folder/cluster.yaml" && ls "$LOOKSALIVE_STATE"/rules-*
+        --subject "$folder/cluster.yaml" && ls "$STAND_IN"/rules-*
 }
 is_interrupted() {
-    "$program" conformance run restart/restart-without --subject "$folder/cluster.yaml" &
-    soon has_ours && kill -TERM $! && { wait $! || [ $? = 130 ]; } && is_as_before
+    "$program" conformance run a-script-that-hangs-is-failed --subject "$folder/cluster.yaml" \
+        --report "$folder/interrupted" &
+    soon grep -qs 'Alive hang;' "$folder/interrupted/transcript.ndjson" && kill -TERM $! &&
+        { wait $! || [ $? = 130 ]; } && is_as_before
 }
 
 stand_in 2 none 1
 check "a dry run prints the commands" \
-    says 0 'srv2: .*New-NetFirewallRule' conformance run never-two-owners --dry-run
+    says 0 'srv2: .*New-NetFirewallRule.*-LocalPort 3343' conformance run never-two-owners --dry-run
 may read
 check "without leave a case does not apply" \
     says 2 'needs `own-groups`' conformance run never-two-owners
@@ -65,6 +64,8 @@ for case in groups/state-follows restart/one-restart-by-default quorum/never-two
 done
 check "the cases have left nothing" is_as_before
 check "an interrupted run takes all back" is_interrupted
+check "its transcript ends with the rollback" \
+    grep -q Uninstall-Recorder "$folder/interrupted/transcript.ndjson"
 check "a run is killed while the network is cut" is_killed
 check "gc takes it back" says 0 Remove-NetFirewallRule gc
 check "the killed run has left nothing" is_as_before

@@ -11,4 +11,9 @@ module.exports = [
     languageOptions: { sourceType: "script" },
     rules: { "no-undef": "off", "no-unused-vars": ["error", { vars: "local" }] },
   },
+  {
+    // The JScript of Windows runs it.
+    files: ["conformance/remote/src/windows/recorder.js"],
+    languageOptions: { ecmaVersion: 3, sourceType: "script" },
+  },
 ];

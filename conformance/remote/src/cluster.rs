@@ -48,6 +48,8 @@ pub(crate) struct Cluster {
     pub(crate) deadline: Option<Instant>,
     /// Nodes whose machine was ended and has not answered since.
     pub(crate) away: BTreeSet<String>,
+    /// Nodes that have answered, and are of no other cluster.
+    pub(crate) known: BTreeSet<String>,
     /// The member that orders go through, as of the last look.
     pub(crate) speaker: Option<String>,
 }
@@ -65,13 +67,14 @@ impl Cluster {
             round: None,
             deadline: None,
             away: BTreeSet::new(),
+            known: BTreeSet::new(),
             speaker: None,
         }
     }
 
     /// Asks all nodes at once, and for the events after the records of those that have some.
     pub(crate) fn look(&mut self, after: &BTreeMap<String, Records>) -> Looks {
-        self.round = None;
+        self.abandon_poll();
         loop {
             if let Some(looks) = self.poll(after, ANSWER_MAX) {
                 return looks;
@@ -145,7 +148,7 @@ impl Cluster {
     pub(crate) fn describe(&mut self) -> BTreeMap<String, Description> {
         let (dialect, after) = (dialect::of(&self.file), BTreeMap::new());
         let mut asked = BTreeSet::new();
-        self.round = None;
+        self.abandon_poll();
         // A node that hangs must not use up the time of the others.
         let looks = loop {
             let looks = self.poll(&after, AWAY_MAX);
@@ -206,7 +209,7 @@ impl Cluster {
     }
 
     fn begin(&mut self, deed: &Deed, through: Option<&str>) -> Result<(String, Begun), String> {
-        self.round = None;
+        self.abandon_poll();
         let command = dialect::command(deed, &self.file).map_err(|why| why.to_string())?;
         let place = deed.place().map(|it| it.alias.as_str()).or(through);
         let alias = place.map(str::to_owned).or_else(|| self.speaker.clone());
@@ -239,6 +242,13 @@ impl Cluster {
         answer
     }
 
+    /// Sessions that are blocked in an unfinished poll would take no other request.
+    fn abandon_poll(&mut self) {
+        if let Some((_, heard)) = self.round.take() {
+            self.links.retain(|(alias, _), _| heard.contains_key(alias));
+        }
+    }
+
     fn ask_all(&mut self, after: &BTreeMap<String, Records>) -> (Instant, Looks) {
         let mut failed = Looks::new();
         for alias in self.aliases() {
@@ -264,6 +274,7 @@ impl Cluster {
             ));
         }
         self.away.remove(alias);
+        self.known.insert(alias.to_owned());
         Ok(look)
     }
 

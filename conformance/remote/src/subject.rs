@@ -192,6 +192,7 @@ impl Real {
     fn look_once(&mut self) -> bool {
         let (shared, mut was_blocked) = (Arc::clone(&self.shared), false);
         loop {
+            self.end_due_faults();
             let cluster = &mut lock(&shared).cluster;
             let wait = if was_blocked { REST * 3 } else { BLOCKED };
             if let Some(looks) = cluster.poll(&self.sight.records, wait) {

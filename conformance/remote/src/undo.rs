@@ -55,6 +55,7 @@ impl Guarded {
             owed.iter().any(|it| it.needs() == May::Reboot) || !self.cluster.away.is_empty();
         let limit = UNDO_MAX + if boots { boot } else { Duration::ZERO };
         let (mut left, began) = (owed.clone(), Instant::now());
+        left.retain(|it| !self.heals_at_once(it));
         let mut tell_at = AGAIN * 15;
         while let Some(why) = self.attempt(&mut left, began.elapsed() + UNDO_MAX / 2 > limit) {
             if began.elapsed() > limit {
@@ -73,6 +74,15 @@ impl Guarded {
         self.journal.close().map_err(|why| self.of_ledger(&why))?;
         let words = |it| dialect::command(it, &self.cluster.file).ok();
         Ok(owed.iter().filter_map(words).collect())
+    }
+
+    /// Ends a partition before nodes are polled, because a poll may block until it has ended.
+    fn heals_at_once(&mut self, deed: &Deed) -> bool {
+        let Deed::Mend { node, .. } = deed else {
+            return false;
+        };
+        let Cluster { known, away, .. } = &self.cluster;
+        known.contains(&node.alias) && !away.contains(&node.alias) && self.succeeds(deed, &mut None)
     }
 
     /// Does what can be done now, and says why something is left. When it is `late`, a node that

@@ -17,7 +17,7 @@ use crate::trial::Trial;
 
 /// The resource of these cases.
 const SCRIPT: &str = "app/script";
-/// Intervals of a few seconds. A multiple, in case a cluster counts one check in units of the other.
+/// Intervals of a few seconds. A multiple, in case a cluster counts one in units of the other.
 const OFTEN: &str = "poll: { looks-alive: 3s, is-alive: 6s }";
 /// Long enough for two of each check at those intervals.
 const WATCH: Duration = secs(16);

@@ -70,7 +70,8 @@ power_on() {
 # A task is a file: the time at which it is due, and its command.
 run_due_tasks() {
     for task in "$STAND_IN"/task-*; do
-        due=$(head -n 1 "$task" 2>/dev/null) && [ "${due:-x}" != x ] || continue
+        due=$(head -n 1 "$task" 2>/dev/null || true)
+        [ -n "$due" ] || continue
         node=${task##*/task-} && node=${node%%-*}
         if [ "$due" -le "$(date +%s)" ] && [ ! -e "$STAND_IN/off-$node" ]; then
             SSH_CONNECTION='' "$0" powershell "$node" -Command "$(tail -n 1 "$task")" </dev/null ||

@@ -78,6 +78,16 @@ plant() {
     for fault; do touch "$STAND_IN/planted/$fault"; done
 }
 
+# What a run has left on the nodes and in its ledger.
+leftovers() {
+    find "$STAND_IN" "$LOOKSALIVE_STATE" -name 'rules-*' -o -name 'task-*' -o -name la-recorder \
+        -o -path '*/clusters/*/ledger.ndjson'
+}
+
+is_clean() {
+    ! leftovers | grep . && ! "$program" cluster list group | grep la- && soon all_up
+}
+
 # Also ends the sessions that a power-off has frozen.
 power_on_all() {
     plant

@@ -246,7 +246,8 @@ fn program(group: &Own, resource: &Own, file: &RealCluster) -> String {
     let line = file.program.as_deref().unwrap_or(PROGRAM);
     format!(
         "Add-ClusterResource {} -Group {} -ResourceType 'Generic Application' | \
-         Set-ClusterParameter -Multiple @{{ CommandLine = {}; CurrentDirectory = $env:SystemRoot }}",
+         Set-ClusterParameter -Multiple \
+         @{{ CommandLine = {}; CurrentDirectory = $env:SystemRoot }}",
         text(resource),
         text(group),
         text(line.replace("{resource}", &resource.to_string()))

@@ -101,7 +101,7 @@ fn looks_alive_alone_fails_nothing() -> Case {
 
 fn found_by_looks_alive() -> Case {
     Case {
-        id: "looks-alive/a-broken-script-is-found-without-waiting-for-is-alive".into(),
+        id: "looks-alive/a-script-that-breaks-is-found-by-the-next-call".into(),
         title: "A script that fails both checks is failed by its next LooksAlive".into(),
         clauses: &["TOP-2"],
         source: &[("1.2", Mark::Stated), ("10", Mark::Inferred)],
@@ -129,9 +129,6 @@ fn is_alive_fails_the_resource() -> Case {
         run: Box::new(|trial| {
             let policy = "poll: { looks-alive: 4s, is-alive: 12s }";
             let mark = fail_is_alive(trial, policy)?;
-            trial.within(SHOWN, "the script is stopped", |seen| {
-                seen.running(SCRIPT) == 0
-            })?;
             let failed = checks(trial, mark).into_iter().filter(|it| it.failed);
             let failed: Vec<_> = failed.map(|it| it.entry.label()).collect();
             trial.equal("what has failed", failed, vec![IsAlive.label()])?;
@@ -168,13 +165,15 @@ fn fail_is_alive(trial: &mut Trial<'_>, poll: &str) -> Result<usize, Stop> {
     form(trial, 1, &format!("{poll}, {NO_RESTART}"))?;
     let mark = mark(trial);
     trial.health(SCRIPT, true, false)?;
-    trial.within(secs(12) + SHOWN, "the script is failed", is_failed)?;
+    trial.within(secs(12) + SHOWN, "the script is failed and stopped", |seen| {
+        is_failed(seen) && seen.running(SCRIPT) == 0
+    })?;
     Ok(mark)
 }
 
 fn checks_resume_after_a_restart() -> Case {
     Case {
-        id: "is-alive/a-restarted-script-is-checked-again".into(),
+        id: "is-alive/a-script-is-checked-again-after-a-restart".into(),
         title: "A script that has failed is restarted on its node, and its checks resume".into(),
         clauses: &["TOP-2", "RCM-5"],
         source: &[("1.1", Mark::Stated), ("1.2", Mark::Stated)],

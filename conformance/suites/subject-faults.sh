@@ -1,0 +1,122 @@
+#!/bin/sh
+# On a stand-in for Windows that is defective in one way at a time, `doctor` names the cause, and a
+# fault that had no effect makes its case inconclusive. Transcripts have no secrets.
+#
+#   conformance/suites/subject-faults.sh [PROGRAM [PART...]]    doctor, partition, power, service
+#
+# SPEED is how fast the lab's clocks run. Needs what subjects/stand-in.sh says.
+# Exit code: 0 when all is as it should be, 1 otherwise, 77 when it cannot run.
+# shellcheck disable=SC2317 # The parts are called by name.
+set -eu
+
+program=$(realpath "${1:-target/release/looksalive}")
+here=$(cd "$(dirname "$0")" && pwd)
+speed=${SPEED:-2}
+. "$here/subjects/stand-in.sh"
+
+[ $# -gt 1 ] || set -- "$program" doctor partition power service
+shift
+
+said() {
+    for pattern; do grep -q -e "$pattern" "$folder/said" || return 1; done
+}
+
+# diagnoses PATTERN...: within 30 seconds, and without advice about keys.
+diagnoses() {
+    began=$(date +%s)
+    says 3 missing doctor && [ $(($(date +%s) - began)) -lt 30 ] && said "$@" && ! said 'by key'
+}
+
+# is_doubted FAULT CASE PATTERN
+is_doubted() {
+    plant "$1"
+    check "$1: $2 is inconclusive" says 2 "$3" conformance run "$2"
+    plant
+    check "$1: nothing is left" is_clean
+}
+
+part_doctor() {
+    check "a sound cluster lacks nothing" says 0 'SSH that starts.* ok' doctor
+    plant constrained@srv1 no-powershell@srv2
+    check "constrained language, and another shell" \
+        diagnoses 'srv1.*ConstrainedLanguage' 'srv2.*not recognized' DefaultShell
+    plant no-module@srv1 no-admin@srv2
+    check "no module, and no rights" diagnoses RSAT-Clustering-PowerShell 'local administrator'
+    plant deaf@srv1 blocked@srv2
+    check "two kinds of hang" diagnoses 'srv1.*hangs reading' 'srv2.*not answered'
+    plant group-policy@srv1 profile-off@srv2 manual-sshd@srv2
+    check "firewalls and sshd" \
+        diagnoses 'srv1: Group Policy' 'srv2: the firewall profile' Set-Service
+    plant silent-login
+    sed -i "s/^nodes: {/& $(seq -s ' ' -f 'many%g: srv1,' 16)/" "$folder/cluster.yaml"
+    check "eighteen nodes that hang" diagnoses 'many16.*did not start' 'srv2.*did not start'
+    plant
+    may "$everything"
+    sed -i 's/srv2: srv2/srv2: user-secret@srv2/' "$folder/cluster.yaml"
+    check "a key that is refused" \
+        says 3 administrators_authorized_keys doctor --report "$folder/doctor"
+    check "a run that fails early" \
+        says 3 'Permission denied' conformance run --report "$folder/early"
+    for report in doctor early; do
+        check "$report: the transcript has the error" has_transcript "$report" 'Permission denied'
+    done
+    may "$everything"
+}
+
+# has_transcript REPORT PATTERN: with requests and replies, and no secret in any file of the report.
+has_transcript() {
+    for pattern in '"srv1","kind":"request"' '"srv1","kind":"reply"' "$2"; do
+        grep -q -e "$pattern" "$folder/$1/transcript.ndjson" || return 1
+    done
+    ! grep -r -e user-secret -e hook-secret "$folder/$1"
+}
+
+has_no_rules() {
+    ! leftovers | grep -e /rules- -e /task-
+}
+
+# Its sixth change is the rule that cuts the network.
+is_killed() {
+    ! LOOKSALIVE_DIE_AT_DEED=6+ "$program" conformance run never-two-owners \
+        --subject "$folder/cluster.yaml" && ls "$STAND_IN"/rules-*
+}
+
+part_partition() {
+    check "with rules that act the case passes" says 0 passed conformance run never-two-owners
+    is_doubted group-policy never-two-owners 'Group Policy overrides'
+    is_doubted profile-off never-two-owners 'profile Domain is off'
+    is_doubted other-firewall never-two-owners 'still answers in spite of'
+    echo 'partition-timeout: 15s' >>"$folder/cluster.yaml"
+    check "a rule that expires early" says 2 'has expired' conformance run never-two-owners
+    check "a run is killed while the network is cut" is_killed
+    check "the node removes the rules by itself" soon has_no_rules
+    check "gc removes the rest" says 0 Remove-ClusterGroup gc
+    check "the killed run has left nothing" is_clean
+    may "$everything"
+}
+
+part_power() {
+    case=a-silent-node-is-removed-in-time
+    check "with hooks that act the case passes" \
+        says 0 passed conformance run "$case" --report "$folder/power"
+    check "the transcript has the hooks" has_transcript power 'the power-off hook ended'
+    is_doubted idle-hook "$case" 'the power-off hook had no effect'
+    is_doubted manual-sshd "$case" 'does not start automatically'
+    sed -i 's/--password hook-secret/&; echo hook-secret >\&2; false/' "$folder/cluster.yaml"
+    check "a hook that fails" \
+        says 2 'hook ended with' conformance run "$case" --report "$folder/hook"
+    check "its command and output are not stored" has_transcript hook 'exit status: 1'
+    check "the node has power again" is_clean
+    may "$everything"
+}
+
+part_service() {
+    check "with a service that stops the case passes" \
+        says 0 passed conformance run a-stopped-node-gets-its-vote-back
+    is_doubted service-stays a-stopped-node-gets-its-vote-back 'has not stopped'
+    is_doubted service-stays a-crashed-node-gets-its-vote-back 'has not stopped'
+}
+
+stand_in 2 share 2
+for part; do "part_$part"; done
+exit "$failed"
