@@ -2,7 +2,7 @@
 # On a stand-in for Windows that is defective in one way at a time, `doctor` names the cause, and a
 # fault that had no effect makes its case inconclusive. Transcripts have no secrets.
 #
-#   conformance/suites/subject-faults.sh [PROGRAM [PART...]]    doctor, partition, power, service
+#   conformance/suites/subject-faults.sh [PROGRAM [PART...]]    see the functions part_*
 #
 # SPEED is how fast the lab's clocks run. Needs what subjects/stand-in.sh says.
 # Exit code: 0 when all is as it should be, 1 otherwise, 77 when it cannot run.
@@ -14,7 +14,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 speed=${SPEED:-2}
 . "$here/subjects/stand-in.sh"
 
-[ $# -gt 1 ] || set -- "$program" doctor partition power service
+[ $# -gt 1 ] || set -- "$program" agent doctor roles partition power boot service quarantine
 shift
 
 said() {
@@ -33,6 +33,26 @@ is_doubted() {
     check "$1: $2 is inconclusive" says 2 "$3" conformance run "$2"
     plant
     check "$1: nothing is left" is_clean
+}
+
+part_agent() {
+    check "error numbers and lists of the real module" \
+        pwsh -NoProfile -File "$here/subjects/agent-tests.ps1"
+}
+
+on_cluster() {
+    "$program" pwsh -- -NoProfile -Command "\$ErrorActionPreference = 'Stop'; $1" >/dev/null
+}
+
+part_roles() {
+    on_cluster 'Get-ClusterAvailableDisk | Add-ClusterDisk'
+    check "an available disk that is online counts as a role" says 3 'it has .*Disk' doctor
+    on_cluster "Get-ClusterResource '*Disk*' | Add-ClusterSharedVolume"
+    check "so does a shared volume" says 3 'it has .*Disk' doctor
+    on_cluster 'Get-ClusterSharedVolume | Remove-ClusterSharedVolume'
+    on_cluster "Get-ClusterResource '*Disk*' | Stop-ClusterResource"
+    check "a disk that is offline does not" says 0 'other roles  *ok' doctor
+    on_cluster "Get-ClusterResource '*Disk*' | Remove-ClusterResource -Force"
 }
 
 part_doctor() {
@@ -108,6 +128,29 @@ part_power() {
     check "its command and output are not stored" has_transcript hook 'exit status: 1'
     check "the node has power again" is_clean
     may "$everything"
+}
+
+# The case gives nodes ten minutes of the cluster's clock to come back.
+part_boot() {
+    case=an-answered-change-survives-the-loss-of-all-power
+    echo $((660 / speed)) >"$STAND_IN/planted/slow-boot"
+    check "a node may boot for longer than the case waits" says 0 passed conformance run "$case"
+    echo 30 >"$STAND_IN/planted/slow-boot"
+    echo 'boot-timeout: 10s' >>"$folder/cluster.yaml"
+    check "but not for longer than boot-timeout" says 2 'is not back within' conformance run "$case"
+    plant
+    check "it is waited for all the same" is_clean
+    may "$everything"
+}
+
+# Start-ClusterNode fails in the stand-in's SSH sessions.
+part_quarantine() {
+    on_cluster '(Get-Cluster).QuarantineThreshold = 1'
+    check "a quarantine is ended by a task" says 2 'was quarantined' \
+        conformance run a-crashed-node-gets-its-vote-back --report "$folder/quarantine"
+    check "after the command has failed" has_transcript quarantine 'now tried as SYSTEM'
+    check "the task is gone" soon is_clean
+    on_cluster '(Get-Cluster).QuarantineThreshold = 3'
 }
 
 part_service() {

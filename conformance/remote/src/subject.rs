@@ -23,7 +23,6 @@ use crate::{broken, transcript, unfit};
 const REST: Duration = Duration::from_millis(100);
 /// How long an order waits for a member that takes it.
 const MEMBER_MAX: Duration = Duration::from_secs(60);
-
 /// A poll that takes longer is blocked in the cluster service.
 const BLOCKED: Duration = Duration::from_secs(3);
 /// A bound of this length is no documented time, and does not run while a node boots.
@@ -146,8 +145,10 @@ impl Real {
     fn end_due_faults(&mut self) {
         let due = self.script.next_due().unwrap_or_default();
         for batch in batches(&self.script.due(self.now())) {
+            // No case relies on the moment at which a node has booted.
+            let is_exact = !batch.iter().any(Deed::is_hook);
             match self.change(&batch, true) {
-                Ok((_, (_, ended))) if ended > due + OVERRUN_MAX => {
+                Ok((_, (_, ended))) if is_exact && ended > due + OVERRUN_MAX => {
                     let over = (ended - due).as_secs_f32();
                     self.caveat = Some(format!("a fault lasted {over:.1} s too long"));
                 }

@@ -27,7 +27,8 @@ setup() {
         done
     echo "$keys" | grep -e '^runtime\.config\.totem\.' -e '^runtime\.votequorum\.' -e '^quorum\.' |
         sed -n "s/^\([a-z_.]*\) .*= \([0-9a-z]*\)\$/<key name='\1' is='\2'\/>/p"
-    corosync-quorumtool -s | sed -n "s/^ *[0x]* *\([0-9]*\) *Qdevice.*/<key name='qdevice' is='\1'\/>/p"
+    corosync-quorumtool -s |
+        sed -n "s/^ *[0x]* *\([0-9]*\) *Qdevice.*/<key name='qdevice' is='\1'\/>/p"
     cibadmin --query --scope crm_config
     if nft list tables >/dev/null 2>&1; then echo '<firewall/>'; fi
     if [ -d /run/systemd/system ] && ! ssh_is_enabled; then echo '<manual-ssh/>'; fi

@@ -86,7 +86,8 @@ function Invoke-WithCredentials([string]$Command) {
     try { & ([scriptblock]::Create($Command)) } catch {
         $remove = 'Unregister-ScheduledTask -TaskName la-task -Confirm:$false'
         if (-not (Skip-Missing { Get-ScheduledTask -TaskName la-task })) {
-            Register-Task la-task 2 "try { $Command } finally { $remove }"
+            Register-Task la-task 120 "try { $Command } finally { $remove }"
+            Start-ScheduledTask -TaskName la-task
         }
         throw "``$Command`` failed over SSH, and is now tried as SYSTEM: $($_.Exception.Message)"
     }

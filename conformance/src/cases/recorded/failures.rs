@@ -165,9 +165,11 @@ fn fail_is_alive(trial: &mut Trial<'_>, poll: &str) -> Result<usize, Stop> {
     form(trial, 1, &format!("{poll}, {NO_RESTART}"))?;
     let mark = mark(trial);
     trial.health(SCRIPT, true, false)?;
-    trial.within(secs(12) + SHOWN, "the script is failed and stopped", |seen| {
-        is_failed(seen) && seen.running(SCRIPT) == 0
-    })?;
+    trial.within(
+        secs(12) + SHOWN,
+        "the script is failed and stopped",
+        |seen| is_failed(seen) && seen.running(SCRIPT) == 0,
+    )?;
     Ok(mark)
 }
 

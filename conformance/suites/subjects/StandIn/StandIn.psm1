@@ -112,6 +112,10 @@ function Get-ScheduledTask([string]$TaskName) {
     if (Test-Path "$Tasks-$TaskName") { $TaskName } else { Stop-Missing "task $TaskName" }
 }
 
+function Start-ScheduledTask([string]$TaskName) {
+    Set-Content "$Tasks-$TaskName" 0, (Get-Content "$Tasks-$TaskName")[1]
+}
+
 function Unregister-ScheduledTask([string]$TaskName, [switch]$Confirm) {
     Remove-Item "$Tasks-$(Get-ScheduledTask $TaskName)"
 }

@@ -1,0 +1,25 @@
+# Parts of the Windows agent, with objects that the real module has and a lab does not.
+$Requests = [IO.StringReader]::new('')
+. "$PSScriptRoot/../../remote/src/windows/agent.ps1"
+
+function Assert-Same([string]$What, $Is, $Expected) {
+    if ("$Is" -cne "$Expected") { throw "$What is '$Is', and should be '$Expected'." }
+}
+
+class ClusterCmdletException : Exception { [int]$ErrorCode = 0x800713CE }
+$wrap = { param($it) [Exception]::new('outer', $it) }
+$com = [Runtime.InteropServices.COMException]::new('', 0x8007139F)
+Assert-Same 'an inner error' (Get-Code (& $wrap ([ComponentModel.Win32Exception]5070))) 5070
+Assert-Same 'the code of the module' (Get-Code (& $wrap ([ClusterCmdletException]::new()))) 5070
+Assert-Same 'an HRESULT of COM' (Get-Code (& $wrap $com)) 5023
+Assert-Same 'an error of .NET' (Get-Code (& $wrap ([ArgumentException]::new()))) 0
+
+foreach ($empty in $null, [string[]]@(), [Collections.Specialized.StringCollection]::new()) {
+    $group = [pscustomobject]@{ AntiAffinityClassNames = $empty; Missing = $null }
+    Assert-Same 'an empty list' (Read-Property $group AntiAffinityClassNames) ''
+    Set-Property $group AntiAffinityClassNames 'a,b'
+    Assert-Same 'its type' $group.AntiAffinityClassNames.GetType().Name StringCollection
+    Assert-Same 'a list' (Read-Property $group AntiAffinityClassNames) 'a,b'
+}
+$read = try { Read-Property $group Missing } catch { 'refused' }
+Assert-Same 'another property without a value' $read refused
