@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use base::Generation;
 use conformance::{
-    Case, Check, Database, Factory, Health, Observation, Of, Protection, Refusal, Simulator,
-    Subject, Told, Verdict, all_cases, judge,
+    Case, Check, Database, Factory, Health, Observation, Of, Protection, Refusal, Shape, Simulator,
+    Subject, Told, Verdict, Witness, all_cases, judge,
 };
 
 /// What is wrong.
@@ -32,6 +32,8 @@ enum Wrong {
     OtherDatabase,
     /// Nothing is registered in the domain, whatever nodes say.
     EmptyDomain,
+    /// A real cluster of two nodes shows these values of properties.
+    Real(&'static [(&'static str, u32)]),
     /// This is not as it is shown.
     Shown(fn(&mut Observation)),
 }
@@ -60,6 +62,10 @@ impl Subject for Planted {
         self.inner.form(lab)
     }
 
+    fn shape(&self) -> Option<Shape> {
+        matches!(self.wrong, Wrong::Real(_)).then(|| Shape::new(2, Witness::Disk, 2))
+    }
+
     fn fault(&mut self, fault: &str) -> Result<(), Refusal> {
         if self.is_deaf() {
             return Ok(());
@@ -86,6 +92,10 @@ impl Subject for Planted {
 
     fn property(&mut self, through: Option<&str>, of: &Of, name: &str) -> Result<Told, Refusal> {
         match (self.inner.property(through, of, name)?, self.wrong) {
+            (told, Wrong::Real(values)) => {
+                let shown = values.iter().find(|it| it.0 == name);
+                Ok(shown.map_or(told, |it| Told::Value(it.1.to_string())))
+            }
             (Told::Value(value), Wrong::OtherValues) => Ok(Told::Value(value + "1")),
             (Told::Refused(..), Wrong::SaysYes) => Ok(Told::Value("1".to_owned())),
             (told, _) => Ok(told),
@@ -372,6 +382,35 @@ fn a_failover_that_is_too_early_or_too_late_is_noticed() {
             ],
         );
     }
+}
+
+#[test]
+fn a_real_cluster_is_held_to_the_level_of_its_own_release() {
+    const OF_2025: &[(&str, u32)] = &[
+        ("BuildNumber", 26_100),
+        ("ClusterFunctionalLevel", 12),
+        ("NodeHighestVersion", 12 << 16 | 6),
+        ("NodeLowestVersion", 11 << 16 | 4),
+    ];
+    let cases = all_cases().into_iter();
+    let mut cases = cases.filter(|it| it.id.starts_with("versions/"));
+    let of_2022 = |it: &Case| it.generations.contains(&Generation::V2022);
+    for case in [cases.find(of_2022).unwrap(), cases.find(of_2022).unwrap()] {
+        let verdict = |values| judged(&case, Generation::V2022, Wrong::Real(values)).0;
+        assert_eq!(verdict(OF_2025), Verdict::Passed, "{}", case.id);
+        assert_eq!(verdict(&OF_2025[1..]), Verdict::Failed, "{}", case.id);
+    }
+}
+
+#[test]
+fn what_a_case_creates_on_a_real_cluster_cannot_have_been_tuned() {
+    turns(
+        Wrong::Real(&[("RestartDelay", 600), ("GroupType", 9)]),
+        &[
+            "properties/resource-restart-delay",
+            "properties/group-group-type",
+        ],
+    );
 }
 
 #[test]

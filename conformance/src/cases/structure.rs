@@ -177,9 +177,9 @@ fn what_is_deleted_stays_away() -> Case {
                 seen.online("app") && seen.owner("app") != Some(owner.as_str())
             })?;
             trial.needs(EVENTUALLY, "all are back", |seen| {
-                seen.all_up(["n1", "n2", "n3"])
+                seen.nodes.keys().all(|node| seen.up(node))
             })?;
-            for node in ["n1", "n2", "n3"] {
+            for node in &trial.nodes() {
                 let objects = trial.objects(node)?;
                 let left = objects.iter().any(|it| it.starts_with("web"));
                 trial.check(&format!("{node} has nothing of it"), !left)?;

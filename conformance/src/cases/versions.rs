@@ -119,6 +119,8 @@ fn no_other_release_joins_before_2012_r2() -> Case {
 /// The functional level that belongs to the nodes' release. 2025 runs the cases of 2022, and has
 /// a level of its own.
 fn level_of_nodes(trial: &mut Trial<'_>) -> Result<u32, Stop> {
+    let is_windows = trial.shape().is_none_or(|it| !it.is_pacemaker());
+    trial.requires("Windows", is_windows)?;
     let build = trial.number(&Of::Node("n1".into()), "BuildNumber")?;
     let is_known = build <= 20_348 || build == 26_100;
     trial.requires("a build whose functional level is known", is_known)?;

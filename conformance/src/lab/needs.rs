@@ -82,7 +82,9 @@ impl Lab {
             && (shape.witness, shape.networks) == (self.witness, self.networks)
             && !(shape.is_routed || shape.is_pacemaker() && shape.witness != Witness::None);
         match (is_same, self.dynamic, shape.is_dynamic) {
-            (false, ..) => Some("a lab with other nodes, witness or networks".to_owned()),
+            (false, ..) => {
+                Some("a lab of one exact shape, which this cluster does not have".to_owned())
+            }
             (_, true, false) => Some("dynamic quorum".to_owned()),
             (_, false, true) => Some("fixed votes, and dynamic quorum is on".to_owned()),
             _ => None,
@@ -133,7 +135,7 @@ mod tests {
             (Lab::at_least(2).witness(Witness::Disk), "a witness"),
             (Lab::at_least(2).second_network(), "two networks"),
             (Lab::redundant(), "three nodes that vote"),
-            (Lab::of(3).dynamic(), "other nodes"),
+            (Lab::of(3).dynamic(), "one exact shape"),
             (Lab::of(2), "fixed votes"),
         ] {
             let why = lab.fitted(&pair).unwrap_err();

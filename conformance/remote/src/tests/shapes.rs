@@ -39,17 +39,15 @@ fn applying(survey: &Survey, prefix: &str) -> BTreeSet<String> {
     let generation = survey.generation;
     let applies = |case: &Case| match survey.rehearse(case, generation, TIMEOUT) {
         Ok(commands) => {
-            let sets = |name| |it: &String| it.contains("Set-Property") && it.contains(name);
-            for name in [
+            let harmful = [
                 "DynamicQuorum",
                 "Hang",
                 "Deadlock",
                 "Regroup",
-                "Threshold' '3'",
-            ] {
-                let found = commands.iter().find(|it| sets(name)(it));
-                let is_own = found.is_none_or(|it| it.contains("RestartThreshold"));
-                assert!(is_own, "{}: {found:?}", case.id);
+                "etThreshold' '3'",
+            ];
+            for set in commands.iter().filter(|it| it.contains("Set-Property")) {
+                assert!(!harmful.iter().any(|it| set.contains(it)), "{set}");
             }
             true
         }
