@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use base::Generation;
-use conformance::{Case, Factory, Refusal, Subject};
+use conformance::{Case, Factory, Refusal, Shaped, Subject, Timed, simulated_times};
 use file::RealCluster;
 
 use crate::cluster::Cluster;
@@ -12,7 +12,7 @@ use crate::journal::Journal;
 use crate::subject::{QUARANTINED, Real};
 use crate::survey::{self, Survey};
 use crate::undo::Guarded;
-use crate::{broken, dialect};
+use crate::{broken, dialect, transcript};
 
 /// Whoever holds it speaks to the cluster alone: a case, or the handler of a signal.
 pub(crate) type Shared = Arc<Mutex<Guarded>>;
@@ -60,9 +60,17 @@ impl Factory for Remote {
     }
 
     fn admits(&self, case: &Case, generation: Generation) -> Result<(), Refusal> {
-        self.survey
-            .rehearse(case, generation, self.patience)
-            .map(drop)
+        self.survey.rehearse(case, generation, self.patience)?;
+        transcript::write("", "case", &case.id);
+        Ok(())
+    }
+
+    /// The simulator models Windows, and is given one subnet for each network.
+    fn predicts(&self, case: &Case, generation: Generation) -> Vec<Timed> {
+        match self.survey.shape() {
+            shape if shape.is_pacemaker() || shape.is_routed => Vec::new(),
+            shape => simulated_times(case, generation, &Shaped(shape)),
+        }
     }
 
     /// The node was let in again, and its losses are forgotten.
@@ -113,7 +121,8 @@ pub fn take_all_back() {
 }
 
 fn guard(file: &RealCluster, progress: fn(&str)) -> Result<Guarded, Refusal> {
-    let journal = Journal::open(file).map_err(broken)?;
+    let journal = Journal::open(file).inspect_err(|why| transcript::write("", "error", why));
+    let journal = journal.map_err(broken)?;
     Ok(Guarded {
         cluster: Cluster::new(file.clone()),
         journal,

@@ -1,7 +1,9 @@
 //! What can be shown without a cluster; `conformance/suites/subject-*.sh` show the rest.
 
+mod faults;
+mod sessions;
+
 use std::collections::BTreeMap;
-use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,13 +14,14 @@ use file::{ClusterKind, Hooks, May, RealCluster};
 use crate::deed::{Deed, Member, Object, Own, Property, Turn};
 use crate::dialect::Dialect;
 use crate::journal::Journal;
-use crate::link::Link;
 use crate::look::{Adapter, Held, Look, Setup};
 use crate::pacemaker::Pacemaker;
 use crate::script::Script;
 use crate::sight::Sight;
 use crate::survey::{Finding, Survey};
 use crate::undo::in_order;
+
+mod shapes;
 
 const HOUR: Duration = Duration::from_secs(3600);
 const ALL: [May; 6] = [
@@ -54,12 +57,13 @@ fn two_nodes(may: &[May]) -> Survey {
         hooks: Some(hooks),
         program: None,
         speed: 1,
+        boot_timeout: RealCluster::TIMEOUT,
+        partition_timeout: RealCluster::TIMEOUT,
     };
     let setup = Setup {
         networks: vec![vec![adapter(1), adapter(2)]],
         witness: "none".into(),
         dynamic: true,
-        firewall: true,
         ..Setup::default()
     };
     let (members, records) = (vec![member(1), member(2)], BTreeMap::new());
@@ -108,7 +112,6 @@ fn without_may_no_case_sends_anything_but_reads() {
 fn a_case_is_not_begun_when_a_later_step_is_not_allowed() {
     let why = |may| why_not(&two_nodes(&[May::OwnGroups, may]), &two_owners());
     assert_eq!(why(May::Settings), "it needs `partition` in `may`");
-    assert!(why(May::Partition).contains("another DynamicQuorum"));
 }
 
 #[test]
@@ -139,7 +142,7 @@ fn a_case_that_would_pass_by_being_blind_does_not_apply() {
     ];
     for holds in blind {
         let run = move |trial: &mut Trial<'_>| -> Result<(), Stop> {
-            trial.form(&Lab::of(2))?;
+            trial.form(&Lab::at_least(2))?;
             let holds = holds(trial);
             trial.check("it holds", holds)
         };
@@ -200,18 +203,6 @@ fn a_ledger_cut_off_anywhere_owes_what_was_begun_and_power_comes_first() {
         let begun = text[..end].matches('\n').count();
         assert!(journal.owed().unwrap().starts_with(&written[..begun]));
     }
-}
-
-#[test]
-fn an_agent_answers_past_banners_and_a_session_says_why_it_ended() {
-    let agent = format!("echo welcome\n{}", Pacemaker.agent().1);
-    let mut link = Link::through(Command::new("sh"), &agent).unwrap();
-    link.send(&Pacemaker.request("echo late"));
-    link.send(&Pacemaker.request(r#"printf %s 'a "b" \ $c'; false"#));
-    let answer = link.receive(HOUR).unwrap().unwrap();
-    assert_eq!(answer.done(), Err(r#"a "b" \ $c"#.to_owned()));
-    link.send("echo no route >&2; exit");
-    assert_eq!(link.receive(HOUR).unwrap_err(), "no route");
 }
 
 #[test]

@@ -1,13 +1,16 @@
 //! What a case drives: a cluster of some kind, known only by what can be done to it and seen of it.
 
+mod calls;
 mod simulator;
 mod staged;
 
-pub use simulator::Simulator;
+pub use simulator::{Shaped, Simulator};
 pub use staged::Staged;
 
 use crate::case::Case;
 use crate::observation::Observation;
+use crate::shape::Shape;
+use crate::timed::Timed;
 use base::Generation;
 use play::checkers::Jury;
 
@@ -38,12 +41,24 @@ pub trait Subject {
         self.form(lab)
     }
 
+    /// The shape of a cluster that exists before the case, which labs are fitted to before they are
+    /// adopted. Absent where every lab is formed as it is written.
+    fn shape(&self) -> Option<Shape> {
+        None
+    }
+
     /// The case is over: takes back what it did to a cluster that stays.
     ///
     /// # Errors
     /// A [`Refusal`] when that failed, or when what the case saw cannot be trusted.
     fn finish(&mut self) -> Result<(), Refusal> {
         Ok(())
+    }
+
+    /// Why a failure of the case would say nothing about the cluster, such as a node that was
+    /// still booting. It makes a failed case inconclusive, and leaves a passed one passed.
+    fn caveat(&self) -> Option<String> {
+        None
     }
 
     /// The invariants that did not hold in any lab formed on this subject, oldest first. One is
@@ -92,6 +107,14 @@ pub trait Subject {
     /// A [`Refusal`] when this subject cannot; what the cluster refuses is an answer.
     fn property(&mut self, _through: Option<&str>, _of: &Of, _name: &str) -> Result<Told, Refusal> {
         Err(cannot("read properties"))
+    }
+
+    /// As [`Subject::property`], for a value that a case computes its expectations from.
+    ///
+    /// # Errors
+    /// As [`Subject::property`].
+    fn setting(&mut self, of: &Of, name: &str) -> Result<Told, Refusal> {
+        self.property(None, of, name)
     }
 
     /// Sends a control code of the product to an object; bytes are answered in hexadecimal digits.
@@ -205,6 +228,15 @@ pub trait Subject {
     /// condition is looked at now, and then at every visible change (virtual time) or at least
     /// ten times a second (wall time).
     fn wait(&mut self, bound: Duration, until: &mut dyn FnMut(&Observation) -> bool) -> bool;
+
+    /// As [`Subject::wait`], for a time that is judged: polls as often as it can.
+    fn wait_closely(
+        &mut self,
+        bound: Duration,
+        until: &mut dyn FnMut(&Observation) -> bool,
+    ) -> bool {
+        self.wait(bound, until)
+    }
 }
 
 /// How a resource answers the two health checks.
@@ -264,6 +296,11 @@ pub trait Factory: Send + Sync {
     /// A [`Refusal`] with what it would need on its way.
     fn admits(&self, _case: &Case, _generation: Generation) -> Result<(), Refusal> {
         Ok(())
+    }
+
+    /// The times that the simulator predicts for a case on this subject.
+    fn predicts(&self, case: &Case, generation: Generation) -> Vec<Timed> {
+        crate::simulated_times(case, generation, &Simulator)
     }
 
     /// Whether a case that was inconclusive for this reason gets another try, because the

@@ -20,23 +20,79 @@ pub(super) fn setup(text: &str) -> Result<Setup, String> {
             .or_default()
             .push(Adapter { node, address });
     }
+    let votes = elements.iter().filter(|it| it.path == "votes");
     Ok(Setup {
         networks: rings.into_values().collect(),
         witness: if has("device") { "device" } else { "none" }.to_owned(),
-        firewall: has("firewall"),
+        no_firewall: (!has("firewall")).then(|| "nft is missing or cannot be used".to_owned()),
+        no_ssh: has("manual-ssh").then(|| "the SSH server is not enabled in systemd".to_owned()),
+        votes: votes.map(|it| (it.text("node"), it.number("is"))).collect(),
+        settings: settings(&elements),
         ..Setup::default()
+    })
+}
+
+/// What decides quorum and timing, with times in milliseconds. Absent options have the defaults of
+/// corosync-qdevice(8) and pacemaker-schedulerd(7).
+fn settings(elements: &[Element]) -> BTreeMap<String, u32> {
+    let find = |name: &str| elements.iter().find(|it| it.text("name") == name);
+    let key = |name: &str| find(name).map(|it| it.number("is"));
+    let option = |names: [&str; 2]| names.into_iter().find_map(find).map(|it| it.text("value"));
+    let is_off = |text: String| ["false", "no", "off", "n", "0"].contains(&&*text.to_lowercase());
+    let fences = !option(["fencing-enabled", "stonith-enabled"]).is_some_and(is_off);
+    let fencing = option(["fencing-timeout", "stonith-timeout"]).and_then(|it| millis(&it));
+    let has_device = elements.iter().any(|it| it.path == "device");
+    let device = has_device.then(|| key("quorum.device.sync_timeout").unwrap_or(30_000));
+    let settings = [
+        ("token", key("runtime.config.totem.token")),
+        ("consensus", key("runtime.config.totem.consensus")),
+        ("two_node", key("runtime.votequorum.two_node")),
+        ("auto_tie_breaker", key("runtime.votequorum.atb_type")),
+        ("device_votes", key("qdevice")),
+        ("device_timeout", device),
+        ("fencing_timeout", fences.then(|| fencing.unwrap_or(60_000))),
+    ];
+    let known = |(name, value): (&str, Option<u32>)| Some((name.to_owned(), value?));
+    settings.into_iter().filter_map(known).collect()
+}
+
+/// A time as Pacemaker's options have it, such as `90`, `90s` or `2min`.
+fn millis(text: &str) -> Option<u32> {
+    let unit = text.trim_start_matches(|it: char| it.is_ascii_digit());
+    let number: u32 = text.strip_suffix(unit)?.parse().ok()?;
+    number.checked_mul(match unit.trim() {
+        "ms" | "msec" => 1,
+        "" | "s" | "sec" => 1_000,
+        "m" | "min" => 60_000,
+        "h" | "hr" => 3_600_000,
+        _ => return None,
     })
 }
 
 pub(super) fn look(text: &str) -> Result<Look, String> {
     let mut look = Look::default();
-    elements(text)?.iter().for_each(|it| take(&mut look, it));
+    let elements = elements(text)?;
+    elements.iter().for_each(|it| take(&mut look, it));
+    for resource in look.resources.iter_mut().filter(|it| it.state == "Offline") {
+        if has_failed(&elements, &resource.name) {
+            "Failed".clone_into(&mut resource.state);
+        }
+    }
     for group in &mut look.groups {
         let own = look.resources.iter().filter(|it| it.by == group.name);
         let state = GroupState::derive(own.map(|it| resource_state(&it.state)));
         group.state = state.to_string().replace(' ', "");
     }
     Ok(look)
+}
+
+/// Whether a resource that is stopped should run, and has a failed monitor.
+fn has_failed(elements: &[Element], resource: &str) -> bool {
+    let monitor = format!("{resource}_monitor_");
+    let failed =
+        |it: &Element| it.path.ends_with("/failure") && it.text("op_key").starts_with(&monitor);
+    let disabled = |it: &Element| it.text("id") == resource && it.text("target_role") == "Stopped";
+    elements.iter().any(failed) && !elements.iter().any(disabled)
 }
 
 fn take(look: &mut Look, it: &Element) {
@@ -77,7 +133,8 @@ fn take(look: &mut Look, it: &Element) {
 }
 
 fn node(it: &Element) -> Node {
-    let state = match (it.is("online") && !it.is("pending"), it.is("standby")) {
+    let is_member = it.is("online") && !it.is("pending") && !it.is("unclean");
+    let state = match (is_member, it.is("standby")) {
         (false, _) => "Down",
         (true, true) => "Paused",
         (true, false) => "Up",
@@ -157,4 +214,27 @@ fn elements(text: &str) -> Result<Vec<Element>, String> {
         }
     }
     Err("its status is nested too deeply".to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fencing_is_on_unless_it_is_switched_off_and_times_have_units() {
+        let timeout = |options: &[(&str, &str)]| {
+            let pair =
+                |(name, value): &(&str, &str)| format!("<nvpair name='{name}' value='{value}'/>");
+            let text: String = options.iter().map(pair).collect();
+            setup(&text)
+                .unwrap()
+                .settings
+                .get("fencing_timeout")
+                .copied()
+        };
+        assert_eq!(timeout(&[]), Some(60_000));
+        assert_eq!(timeout(&[("stonith-timeout", "2min")]), Some(120_000));
+        assert_eq!(timeout(&[("stonith-timeout", "90")]), Some(90_000));
+        assert_eq!(timeout(&[("stonith-enabled", "False")]), None);
+    }
 }

@@ -5,6 +5,7 @@ mod actions;
 mod faults;
 mod forming;
 mod groups;
+mod recorder;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,15 +15,11 @@ use file::model::Selector;
 
 use crate::deed::{Deed, Member, Object, Own, Property};
 use crate::survey::Survey;
-use crate::{broken, dialect, unfit};
-
-pub(crate) use forming::same;
+use crate::{broken, dialect, guard, unfit};
 
 type Deeds = Result<Vec<Deed>, Refusal>;
 
 pub(crate) const FORMS_NONE: &str = "it watches a cluster form, and a real one has formed before";
-pub(crate) const UNSCRIPTED: &str = "this subject cannot script the answers of health checks";
-const OTHER_VOTES: &str = "it needs another DynamicQuorum, and `settings` in `may` to set that";
 
 #[derive(Debug)]
 pub(crate) struct Script {
@@ -31,11 +28,11 @@ pub(crate) struct Script {
     lab: String,
     /// Its networks, in the order of the cluster's.
     networks: Vec<String>,
-    /// Votes are not counted as the case says, which matters once they are counted.
-    pub(crate) other_votes: bool,
     /// What ends the faults that stand, and when by itself.
     standing: Vec<(Option<Duration>, Deed)>,
     rules: u32,
+    /// The recording resources that were made, as `group/resource`.
+    pub(crate) recorders: Vec<(String, Own)>,
 }
 
 impl Script {
@@ -44,9 +41,9 @@ impl Script {
             survey,
             lab: String::new(),
             networks: Vec::new(),
-            other_votes: false,
             standing: Vec::new(),
             rules: 0,
+            recorders: Vec::new(),
         }
     }
 
@@ -70,6 +67,11 @@ impl Script {
             .map_err(broken)?;
         let deeds = self.of_action(&action, seen)?;
         self.allowed(deeds)
+    }
+
+    /// When the next fault is to end.
+    pub(crate) fn next_due(&self) -> Option<Duration> {
+        self.standing.iter().filter_map(|(until, _)| *until).min()
     }
 
     /// What ends the faults whose time is over.
@@ -99,9 +101,6 @@ impl Script {
     }
 
     fn property(&self, of: Object, name: &str) -> Result<Property, Refusal> {
-        if self.other_votes && name.contains("Dynamic") {
-            return Err(unfit(OTHER_VOTES));
-        }
         if ["Name", "NodeName", "DependencyExpression"].contains(&name) {
             return Err(unfit("it goes by names, and a real cluster has others"));
         }
@@ -133,14 +132,12 @@ impl Script {
     fn allowed(&self, deeds: Vec<Deed>) -> Deeds {
         for deed in &deeds {
             dialect::command(deed, &self.survey.file)?;
+            guard::admit(deed, &self.survey.file).map_err(unfit)?;
             if !self.survey.allows(deed.needs()) {
                 return Err(unfit(format!(
                     "it needs `{}` in `may`",
                     deed.needs().label()
                 )));
-            }
-            if self.other_votes && deed.disturbs() {
-                return Err(unfit(OTHER_VOTES));
             }
         }
         Ok(deeds)
