@@ -89,7 +89,7 @@ pub(super) struct Host {
     pub name: String,
     pub port: Box<dyn Port>,
     /// Its single paths, if it has several.
-    pub paths: Vec<Host>,
+    pub paths: Vec<Self>,
     /// Set while the LUN is identified or restored: neither an interrupt nor slowness stops that.
     pub ignores_limits: bool,
     options: Options,
