@@ -112,7 +112,7 @@ impl Session {
         accounts: &Accounts,
         (host, index): (usize, u16),
     ) -> Result<Self, String> {
-        // A login ends an older session with the same ISID, so each process and address has its own.
+        // A login ends any session with the same ISID, so each process and address has its own.
         let isid = (0x00b0_0000 | std::process::id() & 0xffff, index << 4);
         let login = accounts.login(address, host, isid);
         let name = format!("node {} at {}", host + 1, address.portal);

@@ -91,7 +91,7 @@ const TESTS: [Test; 10] = [
     },
     Test {
         name: "Validate Storage Spaces Persistent Reservation",
-        sends: "REGISTER with right and wrong keys; up to 12 keys, and READ KEYS with small buffers",
+        sends: "REGISTER with right and wrong keys; up to 12 keys, READ KEYS with small buffers",
         reads: None,
         writes: Some(|disks| in_parallel(disks, reservation::pool)),
     },

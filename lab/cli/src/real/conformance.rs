@@ -51,7 +51,7 @@ enum Verb {
         reference: bool,
     },
     /// Run the cases on a subject
-    Run(Run),
+    Run(Box<Run>),
 }
 
 /// How the suite is run.
@@ -59,7 +59,8 @@ enum Verb {
 pub(crate) struct Run {
     #[command(flatten)]
     pub(crate) suite: Suite,
-    /// On a real cluster or a disk array, change nothing, and print every command that a run would send
+    /// On a real cluster or a disk array, change nothing, and print every command that a run would
+    /// send
     #[arg(long, conflicts_with_all = ["shard", "report"])]
     dry_run: bool,
     /// Run only shard i of n, written i/n; by default taken from a Kubernetes Indexed Job, a Slurm

@@ -111,7 +111,7 @@ impl Flags {
     }
 }
 
-/// The messages name neither the file nor the variable: the secret itself may have been typed there.
+/// Messages name neither file nor variable: the secret itself may have been typed there.
 fn from_file(path: &PathBuf) -> Result<Secret, String> {
     let text = fs::read_to_string(path);
     let text = text.map_err(|error| format!("cannot read the file of --secret-file: {error}"))?;
