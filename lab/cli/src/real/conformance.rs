@@ -59,8 +59,8 @@ enum Verb {
 pub(crate) struct Run {
     #[command(flatten)]
     pub(crate) suite: Suite,
-    /// On a real cluster or a disk array, change nothing, and print every command that a run would
-    /// send
+    /// Change nothing. For a real cluster, print every command that a run would send; for a disk
+    /// array, each test with what it sends
     #[arg(long, conflicts_with_all = ["shard", "report"])]
     dry_run: bool,
     /// Run only shard i of n, written i/n; by default taken from a Kubernetes Indexed Job, a Slurm
