@@ -39,7 +39,7 @@ fn applying(survey: &Survey, prefix: &str) -> BTreeSet<String> {
     let generation = survey.generation;
     let applies = |case: &Case| match survey.rehearse(case, generation, TIMEOUT) {
         Ok(commands) => {
-            let sets = |name| |it: &String| it.contains("Set-Property") && it.contains(name);
+            let sets = |name| move |it: &String| it.contains("Set-Property") && it.contains(name);
             for name in [
                 "DynamicQuorum",
                 "Hang",
