@@ -1,14 +1,17 @@
 //! What is sent for faults, what never is, and how it is rolled back.
 
+use std::sync::Arc;
+
 use base::Generation::V2022;
-use conformance::all_cases;
+use conformance::{Lab, Observation};
 use file::{May, RealCluster};
 
-use super::{ALL, HOUR, member, two_nodes};
+use super::{ALL, member, two_nodes};
 use crate::cluster::{Cluster, Looks};
 use crate::deed::{Deed, Files, Flag, Object, Own, Property, Turn, batches};
 use crate::guard::admit;
 use crate::look::Look;
+use crate::script::Script;
 use crate::undo::in_order;
 use crate::verify::Faults;
 
@@ -42,12 +45,10 @@ fn no_permission_allows_a_setting_that_arms_a_bug_check() {
         admit(&set("DrainOnShutdown"), &file(&[May::Settings])),
         Ok(())
     );
-    let hang = all_cases()
-        .into_iter()
-        .find(|it| it.id.ends_with("clus-svc-hang-timeout"));
-    let why = two_nodes(&ALL)
-        .rehearse(&hang.unwrap(), V2022, HOUR)
-        .unwrap_err();
+    let mut script = Script::new(Arc::new(two_nodes(&ALL)));
+    script.adopt(&Lab::of(2).text(V2022)).unwrap();
+    let step = "{ do: set, property: ClusSvcHangTimeout, value: 6 }";
+    let why = script.action(step, &Observation::default()).unwrap_err();
     assert!(why.to_string().contains("bug check"), "{why}");
 }
 
