@@ -245,6 +245,8 @@ fn one_lost_network_costs_no_vote() -> Case {
             trial.form(&Lab::of(3).or_nodes(2..).second_network())?;
             let (voters, timers) = (Voters::read(trial)?, Timers::read(trial)?);
             let (side, nodes) = ([voters.victim(trial)?], trial.nodes());
+            // A message that is not acknowledged can remove a node before its route is given up.
+            trial.run(secs(5));
             let before = votes(trial.seen(), "n1");
             trial.fault(voters.cut(&side, ", networks: [heart]"))?;
             let (_, removal) = timers.removal.range();

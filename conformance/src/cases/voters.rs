@@ -97,8 +97,8 @@ impl Voters {
             },
         )?;
         let corosync = trial.shape().and_then(|it| it.corosync);
-        let seen = trial.seen();
-        nodes.retain(|(node, _)| seen.up(node));
+        let (is_blind, seen) = (trial.is_rehearsal(), trial.seen());
+        nodes.retain(|(node, _)| seen.up(node) || is_blind);
         let witness_owner = seen.witness.as_ref().and_then(|it| it.owner.clone());
         nodes.sort_by_key(|(node, votes)| (Some(node) != witness_owner.as_ref(), *votes == 0));
         let shown = nodes.iter().find_map(|(node, _)| votes(seen, node));

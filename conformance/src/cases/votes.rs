@@ -217,7 +217,7 @@ fn a_crashed_node_gets_its_vote_back() -> Case {
 fn a_drained_node_keeps_its_vote() -> Case {
     Case {
         id: "quorum/a-drained-node-keeps-its-vote".into(),
-        title: "A node that is drained stays a member, and no vote changes".into(),
+        title: "A node that is drained stays a member, and the votes stay the same".into(),
         clauses: &["QRM-1"],
         source: &[("1.3", Mark::Stated), ("4.2", Mark::Inferred)],
         generations: SINCE_2012R2,
@@ -230,8 +230,10 @@ fn a_drained_node_keeps_its_vote() -> Case {
                     let node = seen.nodes.get("n2");
                     node.is_some_and(|it| it.state == NodeState::Paused)
                 })?;
-                trial.stays(secs(30), "all nodes count as before", |seen| {
-                    is_cluster(seen, &nodes) && nodes.iter().all(|it| votes(seen, it) == before)
+                // The witness is offline for a moment if the core group has to move.
+                trial.stays(secs(30), "it is a member", |seen| is_cluster(seen, &nodes))?;
+                trial.within(secs(60), "all nodes count as before", |seen| {
+                    nodes.iter().all(|it| votes(seen, it) == before)
                 })
             })
         }),

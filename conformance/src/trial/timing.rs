@@ -11,6 +11,10 @@ use crate::words::Worded;
 /// How long a measurement goes on after its bound, so that the report can say how late it was.
 const OVERTIME: Duration = Duration::from_secs(120);
 
+/// Updates end before a fault: one that is not acknowledged can remove a node before its missing
+/// heartbeats do.
+const QUIET: Duration = Duration::from_secs(5);
+
 /// Runs from a fault on. What is measured with it has to come true in that order.
 #[derive(Debug)]
 pub struct Stopwatch {
@@ -21,11 +25,12 @@ pub struct Stopwatch {
 }
 
 impl Trial<'_> {
-    /// Injects a fault and starts a stopwatch.
+    /// Lets the cluster come to rest, injects a fault and starts a stopwatch.
     ///
     /// # Errors
     /// When the subject has no such fault.
     pub fn timed_fault(&mut self, fault: impl AsRef<str>) -> Result<Stopwatch, Stop> {
+        self.run(QUIET);
         let before = self.seen().at;
         self.fault(fault)?;
         Ok(Stopwatch {
