@@ -96,6 +96,11 @@ pub(super) fn collect(cluster: &RealCluster, format: Format) -> anyhow::Result<E
 /// Shows what judging the cluster needs, and what of it is missing.
 pub(super) fn doctor(cluster: &RealCluster, format: Format) -> anyhow::Result<Exit> {
     let (mut findings, survey) = remote::diagnose(cluster);
+    // Counting takes a rehearsal of every case, for which a diagnosis must not wait.
+    let survey = survey.filter(|_| findings.iter().all(|it| it.missing.is_none()));
+    if survey.is_some() {
+        output::error("the nodes lack nothing; counting the cases that apply");
+    }
     let cases = survey.map(|it| plan(&it, Selection::default(), PATIENCE));
     let coverage = cases.as_deref().map(Coverage::of);
     findings.extend(coverage.as_ref().and_then(Coverage::finding));
