@@ -57,6 +57,7 @@ may: [read, own-groups, partition, stop-service]
 END
 
 # passes FILTER LEAST: no case fails or is inconclusive, and at least so many pass.
+# shellcheck disable=SC2317
 passes() {
     says 0 . conformance run "$1" --format text || return 1
     [ "$(grep -c '^test .* ok$' "$folder/said")" -ge "$2" ]

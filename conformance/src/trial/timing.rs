@@ -86,8 +86,9 @@ impl Trial<'_> {
             .wait_closely(timeout, &mut poll)
             .then_some(())?;
         // In virtual time every change is seen when it happens.
-        let is_exact = self.subject.lateness().is_zero();
-        let least = if is_exact { now } else { unmet }.saturating_sub(watch.fault.1);
+        let late = self.subject.lateness();
+        let least = if late.is_zero() { now } else { unmet };
+        let least = least.saturating_sub(watch.fault.1 + late);
         let polled = (least, now.saturating_sub(watch.fault.0));
         let (least, most) = self.subject.stopwatch().unwrap_or(polled);
         watch.reached = watch.reached.max(least);

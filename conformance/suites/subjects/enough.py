@@ -13,7 +13,9 @@ verb, reports, *done = sys.argv[1:]
 plan = json.loads(Path(reports, "plan.json").read_text())["cases"]
 applying = {it["case"] for it in plan if it["why"] is None}
 if verb == "components":
-    print(*sorted({it.split("/")[0] for it in applying} - set(done)))
+    # What depends most on the shape comes first.
+    others = {it.split("/")[0] for it in applying} - set(done)
+    print(*sorted(others, key=lambda it: (it != "quorum", it)))
     sys.exit()
 
 shards = Path(reports).glob("*/shard-*.json")
