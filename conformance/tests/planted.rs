@@ -414,6 +414,27 @@ fn what_a_case_creates_on_a_real_cluster_cannot_have_been_tuned() {
 }
 
 #[test]
+fn health_checks_at_other_times_or_on_other_nodes_are_noticed() {
+    let slower = |seen: &mut Observation| {
+        seen.calls.iter_mut().for_each(|it| it.at = it.at * 3 / 2);
+    };
+    turns(
+        Wrong::Shown(slower),
+        &[
+            "looks-alive/a-script-is-called-at",
+            "is-alive/a-script-is-called-at",
+        ],
+    );
+    let never_moved = |seen: &mut Observation| {
+        seen.calls.iter_mut().for_each(|it| it.node = "n1".into());
+    };
+    turns(
+        Wrong::Shown(never_moved),
+        &["looks-alive/a-script-is-called-on"],
+    );
+}
+
+#[test]
 fn frames_that_should_not_be_are_noticed() {
     let open = |seen: &mut Observation| {
         for frame in seen.frames.iter_mut().flatten() {

@@ -11,6 +11,10 @@ use crate::words::Worded;
 /// How long a measurement goes on after its bound, so that the report can say how late it was.
 const OVERTIME: Duration = Duration::from_secs(120);
 
+/// Updates end before a fault: one that is not acknowledged can remove a node before its missing
+/// heartbeats do.
+const QUIET: Duration = Duration::from_secs(5);
+
 /// Runs from a fault on. What is measured with it has to come true in that order.
 #[derive(Debug)]
 pub struct Stopwatch {
@@ -21,11 +25,12 @@ pub struct Stopwatch {
 }
 
 impl Trial<'_> {
-    /// Injects a fault and starts a stopwatch.
+    /// Lets the cluster come to rest, injects a fault and starts a stopwatch.
     ///
     /// # Errors
     /// When the subject has no such fault.
     pub fn timed_fault(&mut self, fault: impl AsRef<str>) -> Result<Stopwatch, Stop> {
+        self.run(QUIET);
         let before = self.seen().at;
         self.fault(fault)?;
         Ok(Stopwatch {
@@ -81,8 +86,9 @@ impl Trial<'_> {
             .wait_closely(timeout, &mut poll)
             .then_some(())?;
         // In virtual time every change is seen when it happens.
-        let is_exact = self.subject.lateness().is_zero();
-        let least = if is_exact { now } else { unmet }.saturating_sub(watch.fault.1);
+        let late = self.subject.lateness();
+        let least = if late.is_zero() { now } else { unmet };
+        let least = least.saturating_sub(watch.fault.1 + late);
         let polled = (least, now.saturating_sub(watch.fault.0));
         let (least, most) = self.subject.stopwatch().unwrap_or(polled);
         watch.reached = watch.reached.max(least);
