@@ -36,14 +36,15 @@ hosts() {
 
 # What a run must leave as it was, by the guest's own tools.
 state() {
-    ssh guest 'md5sum /tmp/*.img; cat /sys/kernel/config/target/core/*/*/pr/res_pr_reg*
+    ssh guest 'md5sum ./*.img; cat /sys/kernel/config/target/core/*/*/pr/res_pr_reg*
         nvme resv-report --eds --numd=255 /dev/host0-ns1 | grep -v gen
         multipathd getprkey map mpatha' 2>&1 || true
 }
 
 ssh guest '/guest/lio && /guest/nvmet && /guest/attach a lio node1 && /guest/attach b lio node2 &&
     /guest/attach path1 lio node3 && /guest/attach path2 lio node3 3261 &&
-    /guest/multipath path1 path2' >"$folder/setup.log" 2>&1 || { cat "$folder/setup.log" && exit 1; }
+    /guest/multipath path1 path2' >"$folder/setup.log" 2>&1 ||
+    { cat "$folder/setup.log" && exit 1; }
 state >"$folder/before"
 shows "the state has checksums and keys" 'None' grep -A9 lio.img "$folder/before"
 

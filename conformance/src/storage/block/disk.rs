@@ -57,7 +57,7 @@ impl Disk {
         }
     }
 
-    /// SG_IO on a partition or a logical volume reaches the whole LUN below it, so both are refused.
+    /// Partitions and logical volumes are refused: SG_IO on them reaches the whole LUN.
     pub(super) fn kind(&self) -> Result<Kind, &'static str> {
         let has = |key| self.get(key).is_some();
         let is_map = self
