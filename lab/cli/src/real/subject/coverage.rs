@@ -59,3 +59,23 @@ impl Coverage {
         )
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cluster_to_which_no_case_applies_is_not_in_order() {
+        let planned = |why: Option<&str>| Planned {
+            case: "quorum/never-two-owners".to_owned(),
+            why: why.map(str::to_owned),
+            commands: Vec::new(),
+        };
+        let cases = [planned(Some("it needs a witness")), planned(None)];
+        let none = Coverage::of(&cases[..1]).finding();
+        assert_eq!(none.and_then(|it| it.missing).unwrap(), "none of 1 does");
+        let one = Coverage::of(&cases);
+        assert!(one.finding().is_none());
+        assert!(one.text().contains(" 1 of 2: 1 on quorum, 0 on failover"));
+    }
+}
