@@ -18,9 +18,9 @@ here=$(dirname "$0")
 # shellcheck source=conformance/suites/with-guest.sh
 . "$here/with-guest.sh"
 export LOOKSALIVE_STATE="$folder/state"
-name=iqn.2024-01.example
-first=iscsi://127.0.0.1:$((port + 1))/$name
-second=iscsi://127.0.0.1:$((port + 2))/$name
+prefix=iqn.2024-01.example
+first=iscsi://127.0.0.1:$((port + 1))/$prefix
+second=iscsi://127.0.0.1:$((port + 2))/$prefix
 
 profile() {
     started=$(date +%s) code=0
@@ -51,7 +51,7 @@ shows "the state has checksums and keys" 'None' grep -A9 lio.img "$folder/before
 fit='clustering: fit$'
 shows "LIO is fit over iSCSI" "$fit" profile --subject "$first:lio/0" --subject "$second:lio/0"
 shows "and for two named initiators" "$fit" profile --subject "$first:acl/0" \
-    --initiator "$name:node1" --initiator "$name:node2"
+    --initiator "$prefix:node1" --initiator "$prefix:node2"
 fails "LIO without reservations is not fit" 'exit code 1 ' profile --subject "$first:nopr/0"
 shows "LIO is fit as block devices" "$fit" hosts a b
 shows "nvmet is fit" "$fit" hosts host0-ns1 host1-ns1
