@@ -161,5 +161,11 @@ fn kill_all_but_the_daemon(bench: &Bench) -> u32 {
     family::signal(&ours, Signal::STOP);
     family::signal(ours.iter().rev(), Signal::KILL);
     crate::bench::kill(&keeper, Signal::KILL);
+    // Until its supervisor has really ended, the daemon can be found as that one's child.
+    wait("the daemon is an orphan", || {
+        let mut members = family::members(family::LAB, &uid).into_iter();
+        let is_daemon = |it: rustix::process::Pid| it.as_raw_pid().unsigned_abs() == daemon;
+        (!members.any(is_daemon)).then_some(())
+    });
     daemon
 }
