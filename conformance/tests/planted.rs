@@ -394,11 +394,11 @@ fn a_real_cluster_is_held_to_the_level_of_its_own_release() {
     ];
     let cases = all_cases().into_iter();
     let mut cases = cases.filter(|it| it.id.starts_with("versions/"));
-    let of_2022 = |it: &Case| it.generations.contains(&Generation::V2022);
-    for case in [cases.find(of_2022).unwrap(), cases.find(of_2022).unwrap()] {
-        let verdict = |values| judged(&case, Generation::V2022, Wrong::Real(values)).0;
-        assert_eq!(verdict(OF_2025), Verdict::Passed, "{}", case.id);
-        assert_eq!(verdict(&OF_2025[1..]), Verdict::Failed, "{}", case.id);
+    let of_2025 = |it: &Case| it.generations.contains(&Generation::V2025);
+    for case in [cases.find(of_2025).unwrap(), cases.find(of_2025).unwrap()] {
+        let verdict = |release| judged(&case, release, Wrong::Real(OF_2025)).0;
+        assert_eq!(verdict(Generation::V2025), Verdict::Passed, "{}", case.id);
+        assert_eq!(verdict(Generation::V2022), Verdict::Failed, "{}", case.id);
     }
 }
 

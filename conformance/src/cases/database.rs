@@ -230,6 +230,7 @@ fn a_change_is_found_on_the_witness_disk() -> Case {
             Generation::V2008,
             Generation::V2012R2,
             Generation::V2022,
+            Generation::V2025,
         ],
         run: Box::new(|trial| {
             one_after_the_other(trial, Witness::Disk)?;
@@ -363,6 +364,7 @@ const ALL_BUT_FEW: &[Generation] = &[
     Generation::V2008,
     Generation::V2012R2,
     Generation::V2022,
+    Generation::V2025,
 ];
 
 fn objects_have_their_documented_values() -> Case {

@@ -36,8 +36,7 @@ pub(super) const WITH_NETBIOS: &[Generation] = &[
     Generation::V2012,
     Generation::V2012R2,
 ];
-pub(super) const WITHOUT_NETBIOS: &[Generation] =
-    &[Generation::V2016, Generation::V2019, Generation::V2022];
+pub(super) const WITHOUT_NETBIOS: &[Generation] = super::SINCE_2016;
 const BEFORE_2012: &[Generation] = &[Generation::V2008, Generation::V2008R2];
 const NAME: &str = "fs/name";
 /// A status of a registration that was never tried.

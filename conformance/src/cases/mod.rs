@@ -65,21 +65,21 @@ use crate::case::{Case, Stop};
 use crate::observation::{Observation, Service, Sign};
 use crate::subject::{Of, Told};
 use crate::trial::Trial;
-use base::Generation::{V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022};
+use base::Generation::{V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022, V2025};
 use base::{Generation, Notice, ResourceId, ResourceState};
 use std::time::Duration;
 
 /// Every generation.
 const ALL: &[Generation] = &Generation::ALL;
-const SINCE_2008: &[Generation] = &[V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022];
-const SINCE_2012: &[Generation] = &[V2012, V2012R2, V2016, V2019, V2022];
-const SINCE_2012R2: &[Generation] = &[V2012R2, V2016, V2019, V2022];
-const SINCE_2016: &[Generation] = &[V2016, V2019, V2022];
+const SINCE_2008: &[Generation] = &[V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022, V2025];
+const SINCE_2012: &[Generation] = &[V2012, V2012R2, V2016, V2019, V2022, V2025];
+const SINCE_2012R2: &[Generation] = &[V2012R2, V2016, V2019, V2022, V2025];
+const SINCE_2016: &[Generation] = &[V2016, V2019, V2022, V2025];
 
 /// For behaviour that all generations have: one of each older era, and all that are still in use.
-const SAMPLE: &[Generation] = &[V2008, V2012R2, V2016, V2019, V2022];
+const SAMPLE: &[Generation] = &[V2008, V2012R2, V2016, V2019, V2022, V2025];
 /// The same for what came with 2008 R2.
-const SINCE_2008R2: &[Generation] = &[V2008R2, V2012R2, V2016, V2019, V2022];
+const SINCE_2008R2: &[Generation] = &[V2008R2, V2012R2, V2016, V2019, V2022, V2025];
 
 /// Longest wait for something that must happen but has no documented duration.
 const EVENTUALLY: Duration = Duration::from_secs(300);

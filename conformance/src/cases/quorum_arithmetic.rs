@@ -8,7 +8,7 @@ use super::votes::{falls, survives};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::{Lab, Witness};
 use crate::trial::Trial;
-use base::Generation::{V2008, V2016, V2019, V2022};
+use base::Generation::{V2008, V2016, V2019, V2022, V2025};
 use base::QuorumModel;
 
 /// A model with its arithmetic, worked out here apart from the emulator's own code.
@@ -71,7 +71,7 @@ fn case(model: &'static Model, is_too_many: bool) -> Case {
         title: format!("{}, one to six nodes: {title}", model.model.label()),
         clauses: model.clauses,
         source: &[("4.1", Mark::Stated)],
-        generations: &[V2008, V2016, V2019, V2022],
+        generations: &[V2008, V2016, V2019, V2022, V2025],
         run: Box::new(move |trial| {
             // Some node has to be left to see it.
             let sizes = (1..=6).filter(|it| lost(usize::from(*it)) < usize::from(*it));

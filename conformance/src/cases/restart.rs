@@ -161,6 +161,7 @@ fn delay_before_restart() -> Case {
             Generation::V2016,
             Generation::V2019,
             Generation::V2022,
+            Generation::V2025,
         ],
         run: Box::new(|trial| {
             trial.form(&Lab::at_least(2).program(""))?;

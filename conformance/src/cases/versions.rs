@@ -116,20 +116,19 @@ fn no_other_release_joins_before_2012_r2() -> Case {
     }
 }
 
-/// The functional level that belongs to the nodes' release. 2025 runs the cases of 2022, and has
-/// a level of its own.
+/// The functional level that belongs to the nodes' release. A later one runs the cases of 2025.
 fn level_of_nodes(trial: &mut Trial<'_>) -> Result<u32, Stop> {
     let is_windows = trial.shape().is_none_or(|it| !it.is_pacemaker());
     trial.requires("Windows", is_windows)?;
     let build = trial.number(&Of::Node("n1".into()), "BuildNumber")?;
     let is_known = build <= 20_348 || build == 26_100;
     trial.requires("a build whose functional level is known", is_known)?;
-    Ok(match (build, trial.generation()) {
-        (26_100, _) => 12,
-        (_, Generation::V2022) => 11,
-        (_, Generation::V2019) => 10,
-        (_, Generation::V2016) => 9,
-        (_, older) => older.functional_level(),
+    Ok(match trial.generation() {
+        Generation::V2025 => 12,
+        Generation::V2022 => 11,
+        Generation::V2019 => 10,
+        Generation::V2016 => 9,
+        older => older.functional_level(),
     })
 }
 

@@ -85,6 +85,10 @@ releases! {
     V2022 "2022" {
         major = 11; build = 20_348; upgrade = Some(4);
     }
+    // Its ClusterUpgradeVersion and timers have no source, and are those of 2022.
+    V2025 "2025" {
+        major = 12; build = 26_100; forest_level = 10;
+    }
 }
 
 /// The columns of the release table.
