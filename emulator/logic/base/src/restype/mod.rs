@@ -26,6 +26,9 @@ pub struct Descriptor {
     pub noun: &'static str,
     /// The first release that has it.
     pub since: Generation,
+    /// The first release that lists it, where that is later than `since`: lab files of older
+    /// releases may use it as a model.
+    pub listed_since: Generation,
     /// What runs its resources.
     pub runner: Runner,
     /// Its private properties.
@@ -130,6 +133,12 @@ impl ResourceKind {
     #[must_use]
     pub fn runner(self) -> Runner {
         self.descriptor().runner
+    }
+
+    /// Whether a cluster of this release lists the type.
+    #[must_use]
+    pub fn is_listed_in(self, generation: Generation) -> bool {
+        generation >= self.descriptor().since.max(self.descriptor().listed_since)
     }
 
     /// Whether its resources keep running without the cluster service.

@@ -5,7 +5,7 @@
 //! and the spooler are unsourced: they are checked as the services that they are.
 
 use super::{Check, Descriptor, Hosted, Runner};
-use crate::Generation::{V2003, V2008, V2008R2, V2012};
+use crate::Generation::{V2003, V2008, V2008R2, V2012, V2016};
 use crate::property::{NONE, Property as P};
 use ResourceKind::{IpAddress, Ipv6Address, NetworkName, PhysicalDisk};
 
@@ -18,6 +18,7 @@ const PLAIN: Descriptor = Descriptor {
     help: "",
     noun: "this resource type",
     since: V2003,
+    listed_since: V2003,
     runner: Runner::Model,
     properties: &[],
     keys: &[],
@@ -125,6 +126,7 @@ types! {
     FileShareWitness "File Share Witness" {
         // Source: the cmdlet reference on Get-ClusterResourceType.
         display_name: Some("File Share Quorum Witness"),
+        listed_since: V2008,
         runner: Runner::Witness,
         properties: &[
             P::dword("ArbitrationDelay", 0, 60, 6),
@@ -132,6 +134,7 @@ types! {
         ],
     }
     CloudWitness "Cloud Witness" {
+        listed_since: V2016,
         runner: Runner::Witness,
     }
     IpAddress "IP Address" {
@@ -203,6 +206,7 @@ types! {
     }
     FileServer "File Server" {
         help: "depends on a network-name",
+        listed_since: V2008,
         runner: Runner::Server,
         looks_alive: &[Check::ServerService, Check::ScopedName],
         group_type: Some((100, 30)),
@@ -244,6 +248,7 @@ types! {
     }
     DistributedNetworkName "Distributed Network Name" {
         help: "needs `name`",
+        listed_since: V2012,
         runner: Runner::Network,
         looks_alive: &[Check::RedirectorName],
         group_type: Some((114, 20)),

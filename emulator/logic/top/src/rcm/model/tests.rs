@@ -273,3 +273,12 @@ fn reading_only_what_was_touched_gives_what_reading_all_does() {
         }
     }
 }
+
+#[test]
+fn a_release_lists_only_its_own_types() {
+    let model = Model::default();
+    let lists = |generation, name| model.listed_types(generation).any(|it| it == name);
+    assert!(lists(Generation::V2003, "Physical Disk") && lists(Generation::V2016, "Cloud Witness"));
+    assert!(!lists(Generation::V2003, "Virtual Machine"));
+    assert!(!lists(Generation::V2012R2, "Cloud Witness"));
+}

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use base::Defaults;
+use base::{Defaults, Generation};
 use middle::database::{Hive, Value};
 
 use super::{DEADLOCK_TIMEOUT, Model, PENDING_TIMEOUT};
@@ -113,6 +113,15 @@ impl Model {
     /// The names of all types: the built-in ones, then the registered ones.
     pub fn type_names(&self) -> impl Iterator<Item = &str> {
         let built_in = ResourceKind::ALL.iter().map(|kind| kind.label());
+        built_in.chain(self.registered.keys().map(String::as_str))
+    }
+
+    /// The names that a cluster of this release lists: its own types, and any that is in use.
+    pub fn listed_types(&self, generation: Generation) -> impl Iterator<Item = &str> {
+        let is_used = |kind| self.resources.values().any(|it| it.kind() == kind);
+        let kinds = ResourceKind::ALL.iter();
+        let listed = kinds.filter(move |it| it.is_listed_in(generation) || is_used(**it));
+        let built_in = listed.map(|kind| kind.label());
         built_in.chain(self.registered.keys().map(String::as_str))
     }
 

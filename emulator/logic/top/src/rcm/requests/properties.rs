@@ -301,7 +301,8 @@ impl Rcm {
             }
         }
         entries.extend(self.groups_and_resources(turn));
-        let types = self.model.type_names().map(|name| Entry {
+        let types = self.model.listed_types(turn.middle().settings.generation);
+        let types = types.map(|name| Entry {
             object: Object::Type {
                 label: name.to_owned(),
             },
