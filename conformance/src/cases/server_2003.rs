@@ -6,6 +6,7 @@ use crate::lab::{Lab, Witness};
 use crate::observation::Observation;
 use crate::trial::Trial;
 use base::{Generation, HaltReason, Notice, ResourceState};
+use std::time::Duration;
 
 pub(super) fn cases() -> Vec<Case> {
     vec![
@@ -303,7 +304,7 @@ fn the_heartbeat_ladder() -> Case {
             trial.between(
                 "the first rung",
                 lost.saturating_sub(start),
-                (secs(2), secs(4)),
+                (secs(1), Duration::from_millis(2_500)),
             )?;
             trial.check("they come in this order", lost < removed && removed < back)
         }),

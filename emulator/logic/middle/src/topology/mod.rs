@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{
-    InterfaceState, Manager, NetworkId, NetworkState, NodeId, NodeSet, Notice, Outbox,
+    Feature, InterfaceState, Manager, NetworkId, NetworkState, NodeId, NodeSet, Notice, Outbox,
     ServiceEvent, Timers, Timestamp, ViewId,
 };
 use bottom::netft::{Network, Peer};
@@ -136,13 +136,16 @@ impl Topology {
     fn configure(&self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let settings = &cx.facts.neighbourhood();
         let interface_threshold = settings.generation.defaults().interface_threshold;
+        // netft gives up one period after the last request that it counts.
+        let early = u32::from(settings.generation.has(Feature::HeartbeatDueAtOnce));
+        let counted = |threshold: u32| threshold.saturating_sub(early).max(1);
         let peer = |node: NodeId| {
             let beat = settings.heartbeat(cx.facts.me, node);
             Peer {
                 node,
                 delay: beat.delay,
-                threshold: beat.threshold,
-                interface_threshold,
+                threshold: counted(beat.threshold),
+                interface_threshold: interface_threshold.map(counted),
             }
         };
         let used = settings.networks.iter().filter(|(network, known)| {
