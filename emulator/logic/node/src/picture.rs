@@ -33,6 +33,8 @@ pub struct Picture {
     /// Nodes that are isolated or quarantined, as all members have it; this node itself, if it was
     /// not let in because of that.
     pub standings: BTreeMap<NodeId, NodeStanding>,
+    /// The nodes that answer its heartbeats, and itself.
+    pub reachable: NodeSet,
     /// The view it is in.
     pub view: Option<(ViewId, NodeSet)>,
     /// Whether that view has quorum.

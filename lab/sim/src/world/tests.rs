@@ -136,6 +136,7 @@ impl Service for Beater {
             interfaces: BTreeMap::new(),
             volumes: BTreeMap::new(),
             witness_hive: false,
+            reachable: NodeSet::EMPTY,
         }
     }
 }

@@ -26,6 +26,6 @@ wire::codec!(enum Payload {
 wire::codec!(struct GroupPicture { owner });
 wire::codec!(struct Picture {
     node, incarnation, version, state, standings, view, quorum, tally, ready, lock_owner, tag,
-    applied, hive, groups, running, events, disks, witness_held, witness_hive, networks, interfaces,
-    volumes,
+    applied, hive, groups, running, events, disks, witness_held, witness_hive, reachable, networks,
+    interfaces, volumes,
 });

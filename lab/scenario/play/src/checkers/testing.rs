@@ -108,6 +108,7 @@ pub(super) fn active(by: u8, epoch: u64, members: &[u8]) -> Picture {
         interfaces: BTreeMap::new(),
         volumes: BTreeMap::new(),
         witness_hive: false,
+        reachable: NodeSet::EMPTY,
     }
 }
 

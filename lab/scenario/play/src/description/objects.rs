@@ -64,9 +64,11 @@ pub(super) fn node<W: Stage>(world: &W, described: &Described) -> Option<NodeInf
     let Object::Node { node } = described.entry.object else {
         return None;
     };
+    // Members know nothing of a node that is cut off from them.
+    let is_member = |other| world.picture(other).is_some_and(crate::checkers::is_active);
     let joins = world
         .picture(node)
-        .is_some_and(|it| it.state == NodeState::Joining);
+        .is_some_and(|it| it.state == NodeState::Joining && it.reachable.iter().any(is_member));
     let state = match described.entry.state.as_str() {
         "Down" if joins => "Joining",
         other => other,

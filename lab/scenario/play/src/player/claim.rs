@@ -255,6 +255,7 @@ impl<W: Stage> Judge<'_, W> {
                 let standing = picture.standings.get(node).copied().unwrap_or_default();
                 let own = self.seen.nodes.get(node).map(|seen| seen.state);
                 let state = match own {
+                    Some(NodeState::Joining) if *node == by => NodeState::Joining,
                     _ if !view => NodeState::Down,
                     Some(NodeState::Paused) => NodeState::Paused,
                     _ => NodeState::Up,
