@@ -203,11 +203,6 @@ impl Machine for Processes {
         Ok(())
     }
 
-    fn hang(&mut self) -> Option<Result<(), LabError>> {
-        self.programs.signal_part(Signal::STOP);
-        self.process().map(|_| Ok(()))
-    }
-
     fn process(&self) -> Option<u32> {
         self.programs.part.as_ref().map(Child::id)
     }

@@ -1,6 +1,6 @@
 //! Resource hosts as processes: apart from the service, started by it, and started again.
 
-use super::{ALL, EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, SINCE_2016, enters, secs};
+use super::{ALL, EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, SINCE_2008R2, SINCE_2016, enters, secs};
 use crate::case::{Case, Mark};
 use crate::lab::Lab;
 use crate::observation::{Observation, Service};
@@ -18,6 +18,8 @@ pub(super) fn cases() -> Vec<Case> {
         nobody_watches_calls_in_2003(),
         a_service_that_hangs_is_ended_after_its_timeout(),
         a_service_that_hangs_takes_its_machine_along_up_to_2016(),
+        a_hung_service_stays_a_member(),
+        a_deadlock_spares_the_core_group(),
     ]
 }
 
@@ -272,6 +274,56 @@ fn a_service_that_hangs_takes_its_machine_along_up_to_2016() -> Case {
                 trial.equal("whether the virtual machine goes on", goes, goes_on)?;
             }
             Ok(())
+        }),
+    }
+}
+
+fn a_hung_service_stays_a_member() -> Case {
+    Case {
+        id: "monitor/a-hung-service-stays-a-member".into(),
+        title: "The network driver answers heartbeats while the service hangs, and its watchdog \
+                logs 4869"
+            .into(),
+        clauses: &["BOT-3"],
+        source: &[("13", Mark::Excerpt), ("9", Mark::Stated)],
+        generations: SINCE_2008,
+        run: Box::new(|trial| {
+            trial.form(&Lab::of(3))?;
+            trial.act("{ do: set, property: HangRecoveryAction, value: 1 }")?;
+            trial.run(secs(5));
+            let mark = trial.mark();
+            trial.fault("{ node: n3, do: hang }")?;
+            trial.stays(secs(65), "n3 is in the view of n1", |seen| {
+                seen.nodes
+                    .get("n1")
+                    .is_some_and(|it| it.view.contains("n3"))
+            })?;
+            let logged = trial.logged(mark, 4869) == ["n3"];
+            trial.check("n3 logs 4869", logged)
+        }),
+    }
+}
+
+fn a_deadlock_spares_the_core_group() -> Case {
+    Case {
+        id: "monitor/a-deadlock-spares-the-core-group".into(),
+        title: "From 2008 R2 the core group has a resource host of its own, which a role's \
+                deadlock does not end"
+            .into(),
+        clauses: &["MON-2"],
+        source: &[("13", Mark::Secondary)],
+        generations: SINCE_2008R2,
+        run: Box::new(|trial| {
+            trial.form(&Lab::of(1).program(""))?;
+            trial.owner("app")?;
+            trial.run(secs(5));
+            let mark = trial.mark();
+            trial.fault(format!("{{ resource: {PROGRAM}, do: hang }}"))?;
+            trial.run(secs(400));
+            let failures = trial.logged(mark, 1069).len();
+            trial.equal("the number of resources that fail", failures, 1)?;
+            let deadlocks = trial.logged(mark, 1230).len();
+            trial.equal("the number of deadlocks", deadlocks, 1)
         }),
     }
 }

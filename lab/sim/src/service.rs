@@ -35,6 +35,16 @@ pub trait Service: Sized {
     fn routine(&mut self, _: Timestamp, _: NetworkId, _: NodeId, _: Heartbeat) -> Option<Routine> {
         None
     }
+    /// The reply of its network driver to a frame while it hangs.
+    fn answer_while_hung(
+        &mut self,
+        _: Timestamp,
+        _: NetworkId,
+        _: NodeId,
+        _: &Frame,
+    ) -> Option<Frame> {
+        None
+    }
     /// What bytes from a network are.
     fn unseal(&mut self, _network: NetworkId, _bytes: &[u8]) -> Option<Event> {
         None
@@ -61,6 +71,16 @@ impl Service for Node {
         heartbeat: Heartbeat,
     ) -> Option<Routine> {
         self.routine(now, network, from, heartbeat)
+    }
+
+    fn answer_while_hung(
+        &mut self,
+        now: Timestamp,
+        network: NetworkId,
+        from: NodeId,
+        frame: &Frame,
+    ) -> Option<Frame> {
+        self.answer_while_hung(now, network, from, frame)
     }
 
     fn advance(&mut self, now: Now) {

@@ -113,6 +113,13 @@ impl Machines for Live {
         launched.map_err(|error| self.complain(&error)).is_ok()
     }
 
+    fn log_event(&mut self, node: NodeId, event: base::ServiceEvent) {
+        self.changes += 1;
+        let now = self.clock.mono();
+        self.log
+            .notice(now, node, base::Notice::OfService { event });
+    }
+
     fn keep_for_later(&mut self, node: NodeId, what: Due) {
         if let Some(seat) = self.seat_mut(node) {
             seat.kept.push(what);
@@ -123,18 +130,19 @@ impl Machines for Live {
         let Some(seat) = self.seat_mut(node) else {
             return Ok(());
         };
-        let done = if frozen && alone {
-            seat.hang()
-        } else {
-            Some(seat.set_frozen(frozen))
+        let done = match alone {
+            true => {
+                seat.set_hung(frozen);
+                Ok(())
+            }
+            false => seat.set_frozen(frozen),
         };
         let kept = if frozen {
             Vec::new()
         } else {
             std::mem::take(&mut seat.kept)
         };
-        done.ok_or_else(|| self.unable("let the cluster service of a machine hang alone"))?
-            .map_err(|why| self.unable(&why.to_string()))?;
+        done.map_err(|why| self.unable(&why.to_string()))?;
         if !alone {
             self.freeze_nic(node, frozen);
         }

@@ -220,9 +220,9 @@ impl Seat {
         self.machine.set_frozen(frozen)
     }
 
-    /// The process of the service does nothing any more, everything else goes on.
-    pub(super) fn hang(&mut self) -> Option<Result<(), LabError>> {
-        self.machine.hang()
+    /// The service does nothing but answer heartbeats, or goes on.
+    pub(super) fn set_hung(&self, hung: bool) {
+        self.tell(Request::Hang(hung));
     }
 
     /// From now on its service sees these disks like this.

@@ -122,6 +122,10 @@ events! {
         NobodyReached = 1653, "no cluster could be joined, no other node is reached";
         /// An administrator's wish to raise the functional level was refused.
         FunctionalLevelKept = 1664, "the functional level of the cluster could not be raised";
+        /// The network driver's watchdog: the service has hung for ClusSvcHangTimeout.
+        ServiceHung = 4869, "the watchdog finds that the cluster service does not respond";
+        /// The same, where HangRecoveryAction does more than log it.
+        HangRecovery = 4870, "the cluster service does not respond, the watchdog takes action";
     }
 }
 

@@ -61,6 +61,8 @@ features! {
     DefaultOwner: V2008R2..,
     /// Cluster Shared Volumes.
     SharedVolumes: V2008R2..,
+    /// The core group runs in a resource host of its own.
+    CoreResourceHost: V2008R2..,
     /// ShutdownTimeoutInMinutes and AddEvictDelay.
     ServiceDelays: V2008R2..,
     /// DisableGroupPreferredOwnerRandomization.

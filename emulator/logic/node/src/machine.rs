@@ -166,6 +166,26 @@ impl Node {
         }
     }
 
+    /// The network driver's reply to a frame while the service hangs: it goes on answering
+    /// heartbeats (reference section 13). Any other frame has to wait for the service.
+    pub fn answer_while_hung(
+        &mut self,
+        now: Timestamp,
+        network: NetworkId,
+        from: NodeId,
+        frame: &Frame,
+    ) -> Option<Frame> {
+        match frame {
+            Frame::Heartbeat(request) if !request.reply => {
+                match self.routine(now, network, from, *request)? {
+                    Routine::Reply(reply) => Some(Frame::Heartbeat(reply)),
+                    Routine::Noted => None,
+                }
+            }
+            _ => None,
+        }
+    }
+
     /// Runs everything that is due at `now`; calling it early or twice does nothing.
     pub fn advance(&mut self, now: Now) {
         if self.halted.is_some() {

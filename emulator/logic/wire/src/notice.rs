@@ -40,6 +40,7 @@ codec!(enum ServiceEvent {
     8 = WitnessUnhealthy, 9 = WitnessNotArbitrated, 10 = OnlyRestrictedNetwork,
     11 = WitnessUnreachable, 12 = NotAllReached, 13 = NobodyReached, 14 = VersionsMixed,
     15 = FunctionalLevelRaised, 16 = FunctionalLevelKept, 17 = QuorumLogCorrupt,
+    18 = ServiceHung, 19 = HangRecovery,
 });
 codec!(enum Notice {
     0 = ServiceStarted { incarnation },

@@ -29,6 +29,8 @@ pub enum Request {
     EndHosts,
     /// How many reports it has made on its standard output.
     CountReports,
+    /// From now on the service hangs and only heartbeats are answered, or it goes on.
+    Hang(bool),
 }
 
 /// How a clustered disk is, as this node sees it.
@@ -62,6 +64,7 @@ wire::codec!(enum Request {
     2 = OwnDiskFails(fails),
     3 = EndHosts,
     4 = CountReports,
+    5 = Hang(hung),
 });
 wire::codec!(enum DiskCondition { 0 = Unreachable, 1 = Silent, 2 = Broken, 3 = Through(address) });
 wire::codec!(enum Answer { 0 = Admin(reply), 1 = Done, 2 = Reports(count) });

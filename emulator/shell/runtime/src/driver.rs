@@ -76,7 +76,8 @@ pub async fn run_behind(options: Options, between: Box<dyn Between>) -> io::Resu
             driver.end().await;
             return Ok(reason);
         }
-        let due = driver.node.deadline().map(|at| driver.clock.instant(at));
+        let due = driver.node.deadline().filter(|_| driver.held.is_none());
+        let due = due.map(|at| driver.clock.instant(at));
         let sleep = async {
             match due {
                 Some(due) => sleep_until(due).await,
@@ -117,6 +118,8 @@ struct Driver {
     /// Something happened that may have changed the picture.
     touched: bool,
     halted: Option<HaltReason>,
+    /// While the service hangs: the events that wait for it.
+    held: Option<Vec<Event>>,
 }
 
 impl Driver {
@@ -167,6 +170,7 @@ impl Driver {
             shown: None,
             touched: true,
             halted: None,
+            held: None,
         })
     }
 
@@ -206,6 +210,10 @@ impl Driver {
                 self.database.set_failing(fails);
                 let _gone = answer.send(Answer::Done);
             }
+            Input::Asked(Request::Hang(hung), answer) => {
+                self.set_hung(hung);
+                let _gone = answer.send(Answer::Done);
+            }
             Input::Asked(Request::EndHosts, answer) => {
                 self.hosts.end_all();
                 let _gone = answer.send(Answer::Done);
@@ -225,7 +233,42 @@ impl Driver {
         Ok(())
     }
 
+    fn set_hung(&mut self, hung: bool) {
+        if hung {
+            self.held.get_or_insert_default();
+        } else {
+            let held = self.held.take().unwrap_or_default();
+            held.into_iter().for_each(|event| self.give(event));
+        }
+    }
+
+    /// Frames beyond the bound are lost, as in a full socket. Every other event answers something
+    /// that the node or the lab has asked for.
+    fn hold(&mut self, event: Event) {
+        let is_frame = matches!(event, Event::Frame { .. });
+        if let Event::Frame {
+            network,
+            from,
+            frame,
+        } = &event
+            && let Some(reply) =
+                self.node
+                    .answer_while_hung(self.clock.now().mono, *network, *from, frame)
+        {
+            self.send(*network, NodeSet::one(*from), &reply);
+        } else if let Some(held) = self
+            .held
+            .as_mut()
+            .filter(|it| !is_frame || it.len() < INBOX_MAX)
+        {
+            held.push(event);
+        }
+    }
+
     fn give(&mut self, event: Event) {
+        if self.held.is_some() {
+            return self.hold(event);
+        }
         let heartbeat = matches!(
             event,
             Event::Frame {
@@ -245,7 +288,9 @@ impl Driver {
     }
 
     fn advance(&mut self) {
-        self.node.advance(self.clock.now());
+        if self.held.is_none() {
+            self.node.advance(self.clock.now());
+        }
     }
 
     /// Carries out what the node wants, and shows what it has become.

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use base::{Generation, HaltReason, NodeId, NodeSet, StartMode};
+use base::{Generation, HaltReason, NodeId, NodeSet, ServiceEvent, StartMode};
 use middle::database::Hive;
 use surroundings::Life;
 use top::api::{HangPolicy, HangRecovery};
@@ -56,6 +56,9 @@ pub trait Machines: Stage {
     fn schedule(&mut self, after: Duration, node: NodeId, what: Due);
     /// Notes what has happened to a machine.
     fn say(&mut self, event: WorldEvent);
+
+    /// Logs an event of a node's machine that its cluster service cannot log itself.
+    fn log_event(&mut self, node: NodeId, event: ServiceEvent);
     /// Shows a change to the checkers.
     fn judge(&mut self, change: &Change<'_>);
     /// Power, processes or networks changed: sessions of shared disks and of the witness share may
@@ -194,8 +197,8 @@ pub trait Machines: Stage {
         }
     }
 
-    /// The process of the cluster service hangs; everything else on the machine goes on. After
-    /// ClusSvcHangTimeout the machine acts.
+    /// The process of the cluster service hangs; everything else on the machine goes on, and its
+    /// network driver answers heartbeats. After ClusSvcHangTimeout the machine acts.
     ///
     /// # Errors
     /// The backend has no way to do it.
@@ -260,8 +263,13 @@ pub trait Machines: Stage {
         }
         match self.hang_policy(node).recovery {
             HangRecovery::Nothing => {}
-            HangRecovery::StopMachine => self.crash(node),
+            HangRecovery::Log => self.log_event(node, ServiceEvent::ServiceHung),
+            HangRecovery::StopMachine => {
+                self.log_event(node, ServiceEvent::HangRecovery);
+                self.crash(node);
+            }
             HangRecovery::KillService => {
+                self.log_event(node, ServiceEvent::HangRecovery);
                 self.thaw(node)?;
                 self.kill_service(node);
             }

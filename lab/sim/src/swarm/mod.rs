@@ -3,6 +3,7 @@
 
 mod draw;
 mod exempted;
+mod hangs;
 mod operations;
 mod outline;
 mod phases;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use base::{NodeId, NodeSet, StartMode, Timestamp};
+use base::{NetworkId, NodeId, NodeSet, Notice, ServiceEvent, StartMode, Timestamp};
 use bottom::txlog::FileName;
 use file::model::DatabaseDamage;
 use node::{Event, NodeConfig};
@@ -36,6 +36,11 @@ impl<S: Service> Machines for World<S> {
         self.trace.world(self.now, &format!("{event:?}"));
         self.changes += 1;
         self.log.world(self.now, event);
+    }
+
+    fn log_event(&mut self, node: NodeId, event: ServiceEvent) {
+        self.changes += 1;
+        self.log.notice(self.now, node, Notice::OfService { event });
     }
 
     fn judge(&mut self, change: &Change<'_>) {

@@ -96,6 +96,31 @@ impl<S: Service> World<S> {
         }
     }
 
+    /// A frame waits for a frozen machine or a hung service, whose network driver still answers.
+    pub(super) fn hold_frame(
+        &mut self,
+        network: NetworkId,
+        from: NodeId,
+        node: NodeId,
+        frame: &Frame,
+    ) {
+        let seat = &mut self.seats[node.index()];
+        let (now, driver) = (seat.clock.mono(self.now), seat.service.as_mut());
+        let driver = driver.filter(|_| seat.machine.hung);
+        if let Some(reply) = driver.and_then(|it| it.answer_while_hung(now, network, from, frame)) {
+            self.send_frame(network, node, NodeSet::one(from), reply);
+        } else if seat.frames_held < FRAMES_HELD_MAX {
+            seat.frames_held += 1;
+            let (to, frame) = (NodeSet::one(node), frame.clone());
+            seat.held.push(Happening::Frames {
+                network,
+                from,
+                to,
+                frame,
+            });
+        }
+    }
+
     fn deliver(&mut self, network: NetworkId, from: NodeId, to: NodeSet, frame: Frame) {
         self.deliveries += u64::from(to.len());
         let is_segment = matches!(frame, Frame::Segment(_));
@@ -104,16 +129,7 @@ impl<S: Service> World<S> {
                 continue;
             };
             if seat.machine.frozen {
-                if seat.frames_held < FRAMES_HELD_MAX {
-                    seat.frames_held += 1;
-                    let frame = frame.clone();
-                    seat.held.push(Happening::Frames {
-                        network,
-                        from,
-                        to: NodeSet::one(node),
-                        frame,
-                    });
-                }
+                self.hold_frame(network, from, node, &frame);
                 continue;
             }
             let Some(service) = &mut seat.service else {

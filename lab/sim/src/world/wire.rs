@@ -74,7 +74,7 @@ impl<S: Service> World<S> {
         let Some(seat) = self.seats.get_mut(to.index()) else {
             return;
         };
-        if seat.machine.frozen {
+        if seat.machine.frozen && !seat.machine.hung {
             if seat.frames_held < FRAMES_HELD_MAX {
                 seat.frames_held += 1;
                 seat.held.push(Happening::Bytes { network, to, bytes });
@@ -84,6 +84,12 @@ impl<S: Service> World<S> {
         let Some(service) = &mut seat.service else {
             return;
         };
+        if seat.machine.hung {
+            if let Some(Event::Frame { from, frame, .. }) = service.unseal(network, &bytes) {
+                self.hold_frame(network, from, to, &frame);
+            }
+            return;
+        }
         if let Some(event) = service.unseal(network, &bytes) {
             let is_segment = matches!(
                 &event,

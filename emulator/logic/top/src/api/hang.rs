@@ -34,8 +34,10 @@ pub(super) const fn recovery(max: u32) -> Property {
 /// What is done about it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HangRecovery {
-    /// Nothing, or a line in a log (0 and 1), or a debugger that nobody continues (5).
+    /// Nothing (0), or a debugger that nobody continues (5).
     Nothing,
+    /// An event is logged (1).
+    Log,
     /// The process is killed (2), maybe after a dump (6).
     KillService,
     /// The machine stops with a bug check (3 and 4).
@@ -66,6 +68,7 @@ impl HangPolicy {
         Self {
             timeout: Duration::from_secs(seconds.into()),
             recovery: match action.unwrap_or(generation.defaults().hang_recovery_action) {
+                1 => HangRecovery::Log,
                 2 | 6 => HangRecovery::KillService,
                 3 | 4 => HangRecovery::StopMachine,
                 _ => HangRecovery::Nothing,

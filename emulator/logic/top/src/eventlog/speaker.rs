@@ -258,6 +258,7 @@ fn of_service(event: ServiceEvent) -> Component {
         ServiceEvent::NoConnectivity
         | ServiceEvent::ConnectivityLost
         | ServiceEvent::OnlyRestrictedNetwork => Component::Nm,
+        ServiceEvent::ServiceHung | ServiceEvent::HangRecovery => Component::Netftapi,
         ServiceEvent::ConfigurationOutdated
         | ServiceEvent::WitnessUnhealthy
         | ServiceEvent::WitnessNotArbitrated

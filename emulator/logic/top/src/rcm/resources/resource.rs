@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use base::{
-    CallId, DiskId, EntryName, GroupId, HostId, Notice, ResourceId, ResourceState,
+    CallId, DiskId, EntryName, Feature, GroupId, HostId, Notice, ResourceId, ResourceState,
     StateChangeCause, Timers, Timestamp,
 };
 
@@ -15,7 +15,7 @@ use super::scripts::longest_call;
 use super::state::{self, Cause};
 use crate::rcm::Rcm;
 use crate::rcm::deadlines::Due;
-use crate::rcm::model::{Model, ResourceSettings, TypeSettings};
+use crate::rcm::model::{CORE_GROUP, Model, ResourceSettings, TypeSettings};
 use crate::rcm::requests::control::Control;
 use crate::rcm::turn::Turn;
 use crate::restype::{ResourceParameters, Runner};
@@ -200,6 +200,10 @@ pub(crate) fn own_host(resource: ResourceId) -> HostId {
 /// The host that all resources share by default.
 pub(crate) const SHARED_HOST: HostId = HostId(0);
 
+/// The host of the core group, so that a role's deadlock does not fail the cluster's own name
+/// (reference section 13). No resource's own host has this number.
+const CORE_HOST: HostId = HostId(u16::MAX);
+
 fn place(resource: ResourceId, settings: &ResourceSettings, isolated: bool) -> Place {
     match (settings.parameters.runner(), &settings.parameters) {
         (Runner::Disk, ResourceParameters::PhysicalDisk { disk, .. }) => Place::Disk(*disk),
@@ -271,7 +275,13 @@ impl Rcm {
         else {
             return;
         };
-        let before = std::mem::replace(&mut resource.place, place(id, settings, resource.isolated));
+        let generation = turn.middle().settings.generation;
+        let is_core = settings.group == CORE_GROUP && generation.has(Feature::CoreResourceHost);
+        let place = match place(id, settings, resource.isolated) {
+            Place::Host(SHARED_HOST) if is_core => Place::Host(CORE_HOST),
+            other => other,
+        };
+        let before = std::mem::replace(&mut resource.place, place);
         if let Place::Host(host) = before
             && before != resource.place
         {
