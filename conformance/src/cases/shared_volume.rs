@@ -16,6 +16,7 @@ pub(super) fn cases() -> Vec<Case> {
         a_move_of_the_coordinator_is_an_expected_pause(),
         the_loss_of_the_coordinator_pauses_and_loses_nothing(),
         in_maintenance_mode_only_the_coordinator_writes(),
+        a_coordinator_without_paths_queues_its_writes(),
     ]
 }
 
@@ -200,6 +201,26 @@ fn in_maintenance_mode_only_the_coordinator_writes() -> Case {
             trial.act("{ do: maintenance, resource: vol/csv, value: false }")?;
             trial.run(secs(5));
             read(trial, "n2", "alone")
+        }),
+    }
+}
+
+fn a_coordinator_without_paths_queues_its_writes() -> Case {
+    Case {
+        id: "shared-volume/a-coordinator-without-paths-queues-its-writes".into(),
+        title: "A coordinator that loses the disk logs 5120, and its write waits for the next one"
+            .into(),
+        clauses: &["BOT-4"],
+        source: &[("16", Mark::Stated)],
+        generations: SINCE_2008R2,
+        run: Box::new(|trial| {
+            formed(trial)?;
+            let mark = trial.mark();
+            trial.fault("{ path: { array: san, from: n1 }, do: drop }")?;
+            write(trial, "n1", "queued")?;
+            read(trial, "n3", "queued")?;
+            let paused = trial.logged(mark, 5120).contains(&"n1".to_owned());
+            trial.check("n1 logs 5120", paused)
         }),
     }
 }

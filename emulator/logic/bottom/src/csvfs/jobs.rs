@@ -213,10 +213,11 @@ impl Volume {
         let directly = self.is_coordinator || self.state == VolumeState::Direct;
         let owner = self.role.owner.filter(|owner| *owner != cx.me);
         match self.state {
-            VolumeState::Offline | VolumeState::Inaccessible | VolumeState::DiskFailed => {
+            VolumeState::Offline | VolumeState::Inaccessible => {
                 self.refuse_waiting(IoRefusal::NotOnline, out);
             }
-            VolumeState::Paused { .. } => {}
+            // A coordinator that has lost the disk waits for the next one like everybody else.
+            VolumeState::Paused { .. } | VolumeState::DiskFailed => {}
             VolumeState::Maintenance if !self.is_coordinator => {
                 self.refuse_waiting(IoRefusal::Maintenance, out);
             }

@@ -135,6 +135,15 @@ impl Csvfs {
         if online {
             volume.last_owner = volume.role.owner;
         }
+        if state::pauses_between(volume.state, state) {
+            volume.enter(
+                cx,
+                disk,
+                VolumeState::Paused { expected: false },
+                false,
+                out,
+            );
+        }
         volume.enter(cx, disk, state, is_coordinator, out);
         volume.run(cx, disk, &mut self.requests, out);
     }

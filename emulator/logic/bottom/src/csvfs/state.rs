@@ -33,6 +33,16 @@ pub(super) fn state(known: &Known) -> VolumeState {
     }
 }
 
+/// A volume pauses whenever its I/O fails, before another way is tried (event 5120; reference
+/// section 16).
+pub(super) fn pauses_between(before: VolumeState, after: VolumeState) -> bool {
+    match after {
+        VolumeState::DiskFailed => before.is_usable(),
+        VolumeState::BlockRedirected => before == VolumeState::Direct,
+        _ => false,
+    }
+}
+
 fn online(known: &Known, owner: NodeId) -> VolumeState {
     let Known { role, before, .. } = *known;
     match known.path {

@@ -207,7 +207,7 @@ fn a_node_without_a_way_to_the_disk_writes_through_the_coordinator() {
     let mut bench = Bench::member();
     bench.disk(Report::Attached { ok: false });
     assert_eq!(bench.state(), VolumeState::BlockRedirected);
-    assert_eq!(bench.events(), [Some(5121)]);
+    assert_eq!(bench.events(), [Some(5120), Some(5121)]);
     bench.writes(1);
     assert!(bench.at_disk().is_empty());
     let [Message::Request { id, io, .. }] = bench.sent()[..] else {
@@ -271,7 +271,7 @@ fn without_a_coordinator_writes_wait_for_the_next_one() {
     gone.owner = None;
     bench.becomes(gone);
     assert_eq!(bench.state(), VolumeState::Paused { expected: false });
-    assert_eq!(bench.events(), [Some(5121), Some(5120)]);
+    assert_eq!(bench.events(), [Some(5120), Some(5121), Some(5120)]);
     bench.writes(1);
     assert!(bench.sent().is_empty() && bench.done().is_empty());
     bench.becomes(online(3));
@@ -369,7 +369,7 @@ fn a_failed_disk_is_told_apart_on_its_owner() {
     let mut owner = Bench::coordinator();
     owner.becomes(failed);
     assert_eq!(owner.state(), VolumeState::DiskFailed);
-    assert_eq!(owner.events(), [Some(5150)]);
+    assert_eq!(owner.events(), [Some(5120), Some(5150)]);
     let mut other = Bench::member();
     other.becomes(failed);
     assert_eq!(other.state(), VolumeState::Paused { expected: false });
