@@ -1,6 +1,6 @@
 //! Network names and the directory: what becomes of a name that cannot be registered.
 
-use super::{ALL, EVENTUALLY, SINCE_2008, secs};
+use super::{ALL, EVENTUALLY, SINCE_2008, SINCE_2012, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
 use crate::trial::Trial;
@@ -15,6 +15,8 @@ pub(super) fn cases() -> Vec<Case> {
         records_are_sent_again_once_a_day(),
         a_lost_record_is_back_after_a_day(),
         a_name_has_service_principal_names(),
+        a_refused_registration_is_tried_again(),
+        a_distributed_name_has_the_addresses_of_the_nodes(),
     ]
 }
 
@@ -228,6 +230,48 @@ fn a_name_has_service_principal_names() -> Case {
             trial.has_service("HOST/FS1", Some("FS1$"))?;
             trial.has_service("HOST/fs1.corp.example", Some("FS1$"))?;
             trial.has_service("HOST/FS2", None)
+        }),
+    }
+}
+
+fn a_refused_registration_is_tried_again() -> Case {
+    Case {
+        id: "names/a-refused-registration-is-tried-again".into(),
+        title: "A registration that DNS refuses is tried and logged again every 15 minutes".into(),
+        clauses: &["OS-3"],
+        source: &[("16", Mark::Secondary)],
+        generations: SINCE_2012,
+        run: Box::new(|trial| {
+            let ip = format!("ip: {{ type: ip-address, address: {ADDRESS} }}");
+            let name = "name: { type: network-name, name: FS1, depends: ip }";
+            let group = format!("{{ start: false, resources: {{ {ip}, {name} }} }}");
+            trial.form(&Lab::of(3).domain().group("fs", &group))?;
+            let mark = come_online_while(trial, "refuse-updates")?;
+            trial.run(secs(16 * 60));
+            let attempts = trial.events(mark, not_registered).len();
+            trial.equal("the number of failed registrations", attempts, 2)?;
+            trial.act("{ do: heal }")?;
+            trial.resolves("FS1", &[])?;
+            trial.run(secs(15 * 60));
+            trial.resolves("FS1", &[ADDRESS])
+        }),
+    }
+}
+
+fn a_distributed_name_has_the_addresses_of_the_nodes() -> Case {
+    Case {
+        id: "names/a-distributed-name-has-the-addresses-of-the-nodes".into(),
+        title:
+            "A distributed network name has a record for every node's address on the client network"
+                .into(),
+        clauses: &["OS-3"],
+        source: &[("16", Mark::Stated)],
+        generations: SINCE_2012,
+        run: Box::new(|trial| {
+            let group = "{ resources: { name: { type: distributed-network-name, name: DB1 } } }";
+            trial.form(&Lab::of(2).second_network().domain().group("db", group))?;
+            trial.within(EVENTUALLY, "the name is online", |seen| seen.online("db"))?;
+            trial.resolves("DB1", &["10.10.1.1", "10.10.1.2"])
         }),
     }
 }

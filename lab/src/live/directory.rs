@@ -287,6 +287,7 @@ impl Live {
         resource: ResourceId,
         serves: &mut Option<ResourceParameters>,
     ) {
+        let again = self.outside.registered_again_after(resource);
         let Some(outcome) = self.outside.take_report(resource) else {
             return;
         };
@@ -309,7 +310,7 @@ impl Live {
         }
         let waits = |(_, later): &(Timestamp, Later)| *later != Later::Register(connection);
         self.later.retain(waits);
-        if let Some(after) = self.outside.names().registered_again_after() {
+        if let Some(after) = again {
             self.do_later(after, Later::Register(connection));
         }
     }

@@ -134,7 +134,11 @@ impl Published {
     /// number.
     pub(crate) fn acquire(&mut self, parameters: &ResourceParameters) -> Result<(), u32> {
         let is_met = match parameters {
-            ResourceParameters::NetworkName { addresses, .. } => !addresses.is_empty(),
+            ResourceParameters::NetworkName {
+                addresses,
+                settings,
+                ..
+            } => !addresses.is_empty() && !settings.distributed,
             ResourceParameters::FileShare { server, .. } => !server.is_empty(),
             _ => false,
         };

@@ -87,8 +87,8 @@ pub(super) fn registered(
     instance: &mut Instance,
     outside: &mut Outside,
 ) -> Steps {
+    let again = outside.registered_again_after(resource);
     let mut steps = told(resource, instance, outside);
-    let again = outside.names().registered_again_after();
     let attempt = instance.attempt;
     let is_name = matches!(
         instance.spec.parameters,

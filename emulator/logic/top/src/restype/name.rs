@@ -38,6 +38,8 @@ pub struct NameSettings {
     /// The addresses of all its providers, where it has several and its records follow those that
     /// are online. Known when it comes online.
     pub alternatives: Vec<String>,
+    /// It is a distributed network name: its addresses are those of the nodes, not of its group.
+    pub distributed: bool,
     /// The name's computer object, as far as there is one.
     pub account: NameAccount,
 }
@@ -58,6 +60,7 @@ impl Default for NameSettings {
             delete_object: false,
             netbios: false,
             alternatives: Vec::new(),
+            distributed: false,
             account: NameAccount::default(),
         }
     }
@@ -159,7 +162,7 @@ impl NameReport {
 
 wire::codec!(struct NameSettings {
     host_record_ttl, publish_ptr, all_providers, require_dns, require_kerberos, delete_object,
-    netbios, alternatives, account,
+    netbios, alternatives, distributed, account,
 });
 wire::codec!(struct NameAccount { object_guid, creating_dc, password, changed });
 wire::codec!(struct NameEvent { number, status });

@@ -56,6 +56,9 @@ const DOMAIN: &str = "cluster.example";
 /// usual statement and not confirmed.
 pub const REGISTRATION_INTERVAL: Duration = Duration::from_secs(24 * 3600);
 
+/// When a registration that DNS refused is tried again (reference section 16).
+const RETRY_INTERVAL: Duration = Duration::from_secs(15 * 60);
+
 /// How long an answer of the name server is waited for; unsourced.
 const DNS_PATIENCE: Duration = Duration::from_secs(15);
 /// The NetBIOS name is another system's.
@@ -242,10 +245,15 @@ impl Names {
             .reached(from, networks, &self.machines_off())
     }
 
-    /// When a name that came online is registered again.
-    #[must_use]
-    pub fn registered_again_after(&self) -> Option<Duration> {
-        self.is_declared.then_some(REGISTRATION_INTERVAL)
+    /// When a name is registered again, after a registration with this outcome.
+    pub(super) fn registered_again_after(&self, last: Option<&Outcome>) -> Option<Duration> {
+        let has_failed = last.is_some_and(|it| it.report.dns.is_some_and(|status| status != 0));
+        let interval = if has_failed {
+            RETRY_INTERVAL
+        } else {
+            REGISTRATION_INTERVAL
+        };
+        self.is_declared.then_some(interval)
     }
 
     /// What a name does in the directory when it comes online: its computer object, its NetBIOS

@@ -27,6 +27,13 @@ impl Outside {
         self.names.job(asker, (name, task), services)
     }
 
+    /// When a name registers again. Call it before its report is taken.
+    #[must_use]
+    pub fn registered_again_after(&self, resource: ResourceId) -> Option<std::time::Duration> {
+        self.names
+            .registered_again_after(self.reports.get(&resource))
+    }
+
     /// A name has come online.
     pub(super) fn follow_addresses(
         &mut self,

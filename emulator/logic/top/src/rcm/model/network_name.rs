@@ -30,7 +30,7 @@ pub(super) fn label(hive: &Hive, key: &str) -> String {
 }
 
 /// What stands below a resource's `Parameters` key; what is missing has its default.
-pub(super) fn read(hive: &Hive, key: &str) -> NameSettings {
+pub(in crate::rcm) fn read(hive: &Hive, key: &str) -> NameSettings {
     let is_set = |name| hive.dword(key, name).is_some_and(|value| value != 0);
     NameSettings {
         host_record_ttl: hive
@@ -43,6 +43,7 @@ pub(super) fn read(hive: &Hive, key: &str) -> NameSettings {
         delete_object: is_set(DELETE_OBJECT),
         alternatives: Vec::new(),
         netbios: false,
+        distributed: false,
         account: account(hive, key),
     }
 }

@@ -10,6 +10,7 @@ use base::{CallId, EntryName, NetworkId, Notice, ResourceEvent, ResourceId, Reso
 use bottom::{clusdisk, share};
 
 use super::hosts;
+use super::names::with_node_addresses;
 use super::resource::{Call, Phase, Place, Resource, Restoring, Timer};
 use super::state::Cause;
 use crate::api::private;
@@ -159,7 +160,7 @@ impl Rcm {
         Some(ResourceSpec {
             name: settings.name.clone(),
             checks: Checks::of(&parameters, generation, netbios, swapped),
-            parameters,
+            parameters: with_node_addresses(turn, id, parameters),
         })
     }
 

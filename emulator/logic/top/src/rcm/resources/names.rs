@@ -6,13 +6,14 @@
 //! cannot be agreed on is lost; the next time the name comes online mends what follows from that.
 
 use base::{HostId, Notice, ResourceId};
+use middle::settings::NetworkRole;
 
 use super::resource::Place;
 use crate::rcm::model::{Model, ResourceSettings, network_name};
 use crate::rcm::report::Then;
 use crate::rcm::turn::Turn;
 use crate::rcm::{EntryPoint, HostCommand, HostReport, Output, Rcm};
-use crate::restype::{NameReport, RESOURCE_DELETE, ResourceKind};
+use crate::restype::{NameReport, RESOURCE_DELETE, ResourceKind, ResourceParameters};
 
 impl Rcm {
     /// A network name's host tells what became of it.
@@ -38,7 +39,11 @@ impl Rcm {
     pub(crate) fn delete_names(&mut self, turn: &mut Turn<'_, '_>, next: &Model) {
         let is_name = |id: &ResourceId| {
             let known = self.model.resources.get(id);
-            known.is_some_and(|it| it.kind() == ResourceKind::NetworkName)
+            let names = [
+                ResourceKind::NetworkName,
+                ResourceKind::DistributedNetworkName,
+            ];
+            known.is_some_and(|it| names.contains(&it.kind()))
         };
         let gone = self.resources.iter().filter_map(|(id, record)| {
             let is_gone = is_name(id) && !next.resources.contains_key(id);
@@ -94,6 +99,31 @@ impl Rcm {
         };
         let record = self.hosts.get_mut(&host);
         record.is_some_and(|record| record.cleaning.remove(call))
+    }
+}
+
+/// A distributed network name as its host registers it: with the address of every node on each
+/// network that clients use (reference section 16). Other resources stay as they are.
+pub(crate) fn with_node_addresses(
+    turn: &Turn<'_, '_>,
+    id: ResourceId,
+    parameters: ResourceParameters,
+) -> ResourceParameters {
+    let ResourceParameters::DistributedNetworkName { name } = parameters else {
+        return parameters;
+    };
+    let (hive, cluster) = (&turn.middle().hive, &turn.middle().settings);
+    let role = |network| cluster.networks.get(network).map(|it| it.role);
+    let interfaces = cluster.nodes.values().flat_map(|it| &it.interfaces);
+    let public = interfaces.filter(|it| role(it.0) == Some(NetworkRole::ClusterAndClient));
+    let key = format!("{}\\Parameters", ResourceSettings::key(id));
+    let mut settings = Box::new(network_name::read(hive, &key));
+    settings.distributed = true;
+    let addresses = public.map(|it| it.1.clone()).collect();
+    ResourceParameters::NetworkName {
+        name,
+        addresses,
+        settings,
     }
 }
 
