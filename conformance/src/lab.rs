@@ -146,7 +146,7 @@ impl Lab {
     }
 
     /// The first half of the nodes stands in site `east`, the rest in `west`; each site has a
-    /// subnet of its own, and a router joins them.
+    /// subnet of its own, and a router joins them. A second network stretches over both.
     #[must_use]
     pub fn two_sites(mut self) -> Self {
         self.two_sites = true;
@@ -293,11 +293,19 @@ impl Lab {
                 "  {site}-lan: {{ subnet: 10.10.{third}.0/24, site: {site}, {role} }}"
             )?;
         }
+        let mut private = "";
+        if self.networks > 1 {
+            text.push_str("  heart: { subnet: 10.10.3.0/24, role: cluster }\n");
+            private = ", heart";
+        }
         text.push_str("routers: { wan: { joins: [east-lan, west-lan] } }\nnodes:\n");
         for (index, name) in self.names().iter().enumerate() {
             let is_east = index < usize::from(self.nodes).div_ceil(2);
             let site = if is_east { "east" } else { "west" };
-            writeln!(text, "  {name}: {{ site: {site}, networks: [{site}-lan] }}")?;
+            writeln!(
+                text,
+                "  {name}: {{ site: {site}, networks: [{site}-lan{private}] }}"
+            )?;
         }
         Ok(())
     }

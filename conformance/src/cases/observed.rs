@@ -1,11 +1,12 @@
 //! What real clusters were seen to do, by logs and reports (reference section 13).
 
-use super::{EVENTUALLY, SAMPLE, SINCE_2008, SINCE_2012R2, secs};
+use super::{ALL, EVENTUALLY, SAMPLE, SINCE_2008, SINCE_2012R2, all_answer, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::{Lab, Witness};
 use crate::observation::{Observation, Votes, WitnessState};
+use crate::subject::Of;
 use crate::trial::Trial;
-use base::{Generation, InterfaceState, Notice, ResourceState};
+use base::{Generation, Notice, ResourceState};
 use std::time::Duration;
 
 pub(super) fn cases() -> Vec<Case> {
@@ -19,6 +20,7 @@ pub(super) fn cases() -> Vec<Case> {
         a_regroup_takes_ticks(),
         one_of_two_addresses_is_enough(),
         two_nodes_that_miss_each_other_both_lose_the_interface(),
+        two_nodes_on_one_subnet_ping_outside_hosts(),
         an_address_needs_a_network_for_clients(),
         any_node_forms_from_a_disk_and_none_from_a_share(),
     ]
@@ -235,22 +237,50 @@ fn one_of_two_addresses_is_enough() -> Case {
 fn two_nodes_that_miss_each_other_both_lose_the_interface() -> Case {
     Case {
         id: "observed/two-nodes-that-miss-each-other-both-lose-the-interface".into(),
-        title: "Of two nodes on a broken network nobody can tell whose side fails: both do".into(),
+        title: "Of two nodes on a broken routed network nobody can tell whose side fails: both do"
+            .into(),
         clauses: &["TM-1", "TM-5"],
         source: &[("13", Mark::Stated)],
         generations: SINCE_2012R2,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(2).second_network())?;
-            let mark = trial.mark();
-            trial.fault("{ partition: { between: [n1, n2], networks: [heart] }, for: 60s }")?;
-            trial.run(secs(30));
-            let failed = trial.events(mark, |it| {
-                let failed = InterfaceState::Failed;
-                matches!(it, Notice::InterfaceState { state, .. } if *state == failed)
-            });
-            trial.equal("what the two say of two interfaces", failed.len(), 4)
+            trial.form(&Lab::of(2).two_sites().second_network())?;
+            trial.run(secs(10));
+            trial.fault("{ nic: n2/west-lan, do: down }")?;
+            interfaces_become(trial, [("east-lan", "Failed"), ("west-lan", "Failed")])
         }),
     }
+}
+
+fn two_nodes_on_one_subnet_ping_outside_hosts() -> Case {
+    Case {
+        id: "observed/two-nodes-on-one-subnet-ping-outside-hosts".into(),
+        title:
+            "Of two nodes that lose each other on one subnet, the one that reaches an outside host \
+                keeps its interface; if neither can tell, both are Unreachable"
+                .into(),
+        clauses: &["TM-1", "TM-5"],
+        source: &[("13", Mark::Excerpt)],
+        generations: ALL,
+        run: Box::new(|trial| {
+            trial.form(&Lab::of(2).second_network().controller())?;
+            trial.fault("{ nic: n2/lan, impair: { loss: 100% } }")?;
+            interfaces_become(trial, [("lan", "Up"), ("lan", "Failed")])?;
+            trial.act("{ do: heal }")?;
+            trial.fault("{ partition: { between: [n1, n2], networks: [lan] } }")?;
+            interfaces_become(trial, [("lan", "Unreachable"), ("lan", "Unreachable")])
+        }),
+    }
+}
+
+/// The network and state of an interface of `n1` and of `n2`, once missed heartbeats have told.
+fn interfaces_become(trial: &mut Trial<'_>, expected: [(&str, &str); 2]) -> Result<(), Stop> {
+    const NODES: [&str; 2] = ["n1", "n2"];
+    trial.run(secs(40));
+    for (node, (network, state)) in NODES.into_iter().zip(expected) {
+        let interface = Of::Interface(node.into(), network.into());
+        all_answer(trial, &NODES, (&interface, "State"), state)?;
+    }
+    Ok(())
 }
 
 fn an_address_needs_a_network_for_clients() -> Case {

@@ -112,6 +112,10 @@ impl Fabric {
                 if up != before.is_linked(station, network) {
                     switch.tell(station, &FromFabric::Link { network, up });
                 }
+                let silent = switch.networks.hears_no_outside_host(station, network);
+                if silent != before.hears_no_outside_host(station, network) {
+                    switch.tell(station, &FromFabric::OutsideHosts { network, silent });
+                }
             }
         }
     }
@@ -274,13 +278,18 @@ impl Carrier {
         switch.connections += 1;
         let connection = switch.connections;
         switch.ports.insert(station, Port { connection, queue });
-        let unlinked: Vec<NetworkId> = switch
-            .networks
-            .of(station)
-            .filter(|network| !switch.networks.is_linked(station, *network))
-            .collect();
-        for network in unlinked {
-            switch.tell(station, &FromFabric::Link { network, up: false });
+        for network in switch.networks.of(station).collect::<Vec<_>>() {
+            if !switch.networks.is_linked(station, network) {
+                switch.tell(station, &FromFabric::Link { network, up: false });
+            } else if switch.networks.hears_no_outside_host(station, network) {
+                switch.tell(
+                    station,
+                    &FromFabric::OutsideHosts {
+                        network,
+                        silent: true,
+                    },
+                );
+            }
         }
         connection
     }

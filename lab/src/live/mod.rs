@@ -445,5 +445,5 @@ fn networks(plan: &Plan, seed: u64) -> Networks {
     };
     let numbers = plan.settings.networks.keys().copied();
     let routers = surroundings::net::routers(plan);
-    Networks::routed(numbers.map(segment).collect(), routers, Rng::new(seed, 1))
+    Networks::routed(numbers.map(segment).collect(), routers, Rng::new(seed, 1)).around(plan.all())
 }

@@ -27,6 +27,9 @@ pub enum Event {
     Share { io: IoId, outcome: ShareOutcome },
     /// An interface of this machine changed its link.
     Interface { network: NetworkId, up: bool },
+    /// A network has hosts outside the cluster and none answers this machine's pings (`silent`), or
+    /// one does again.
+    OutsideHosts { network: NetworkId, silent: bool },
     /// A resource host reported.
     Host { host: HostId, report: HostReport },
     /// An administrator asked for something.

@@ -207,7 +207,9 @@ impl Machine {
                 FromFabric::Ethernet { network, frame } => self.receive_frame(network, &frame.0),
                 FromFabric::Disconnect { node } => self.disconnect(node),
                 FromFabric::Link { network, up } => self.plug(network, up).await,
-                FromFabric::Share { .. } => self.tell_node(message),
+                FromFabric::Share { .. } | FromFabric::OutsideHosts { .. } => {
+                    self.tell_node(message)
+                }
                 // Said to machines without adapters of their own.
                 FromFabric::Datagram { .. } | FromFabric::Packet(_) => {}
             }

@@ -85,6 +85,13 @@ pub enum FromFabric {
         /// Whether there is one now.
         up: bool,
     },
+    /// The hosts outside the cluster have stopped or begun to answer pings.
+    OutsideHosts {
+        /// On this network.
+        network: NetworkId,
+        /// There are some, and none answers.
+        silent: bool,
+    },
     /// The answer of the file server.
     Share {
         /// To this request.
@@ -147,6 +154,7 @@ wire::codec!(enum FromFabric {
     3 = Packet(packet),
     4 = Ethernet { network, frame },
     5 = Disconnect { node },
+    6 = OutsideHosts { network, silent },
 });
 
 /// Datagrams that wait for the fabric; more are lost, as on a full network card.
@@ -213,6 +221,9 @@ fn input(message: FromFabric) -> Option<Input> {
     Some(match message {
         FromFabric::Datagram { network, bytes } => Input::Bytes(network, bytes),
         FromFabric::Link { network, up } => Input::Event(Event::Interface { network, up }),
+        FromFabric::OutsideHosts { network, silent } => {
+            Input::Event(Event::OutsideHosts { network, silent })
+        }
         FromFabric::Share { io, outcome } => Input::Event(Event::Share { io, outcome }),
         FromFabric::Packet(packet) => Input::Packet(packet),
         FromFabric::Ethernet { .. } | FromFabric::Disconnect { .. } => return None,

@@ -178,7 +178,7 @@ fn networks(plan: &Plan, rng: Rng) -> Networks {
         delay: NETWORK_DELAY,
     };
     let numbers = plan.settings.networks.keys().copied();
-    Networks::routed(numbers.map(segment).collect(), routers(plan), rng)
+    Networks::routed(numbers.map(segment).collect(), routers(plan), rng).around(plan.all())
 }
 
 fn seat<S>(member: &Member, plan: &Plan, options: Options, clocks: &mut Rng) -> Seat<S> {
@@ -194,6 +194,7 @@ fn seat<S>(member: &Member, plan: &Plan, options: Options, clocks: &mut Rng) -> 
         machine: MachineState::new(member),
         networks: member.machine.adapters.iter().map(|it| it.0).collect(),
         unlinked: Vec::new(),
+        silent: Vec::new(),
         service: None,
         incarnation: Incarnation(0),
         clock: Clock {

@@ -158,26 +158,27 @@ impl<S: Service> World<S> {
         self.holder_seen(disk, self.storage.holder(disk), true);
     }
 
-    /// The adapters of members that have a link.
-    fn links(&self) -> Vec<(NodeId, NetworkId)> {
+    /// The adapters of members that have a link, and whether outside hosts are silent there.
+    fn links(&self) -> Vec<(NodeId, NetworkId, bool)> {
         let mut links = Vec::new();
         for seat in &self.seats {
             let id = seat.machine.id;
             let linked =
                 |network: &&NetworkId| self.networks.is_linked(Station::from(id), **network);
             let of_seat = seat.networks.iter().filter(linked);
-            links.extend(of_seat.map(|network| (id, *network)));
+            let is_silent = |network| self.networks.hears_no_outside_host(id.into(), network);
+            links.extend(of_seat.map(|network| (id, *network, is_silent(*network))));
         }
         links
     }
 
     /// Nodes see the links of their own adapters come and go.
-    fn tell_links(&mut self, before: &[(NodeId, NetworkId)]) {
+    fn tell_links(&mut self, before: &[(NodeId, NetworkId, bool)]) {
         let after = self.links();
         let gone = before.iter().filter(|link| !after.contains(link));
         let come = after.iter().filter(|link| !before.contains(link));
         let changes: Vec<_> = gone.chain(come).copied().collect();
-        for (node, network) in changes {
+        for (node, network, _) in changes {
             self.send_to_node(node, Duration::ZERO, ForNode::Link { network });
         }
     }

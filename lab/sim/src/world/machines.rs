@@ -105,6 +105,7 @@ impl<S: Service> Machines for World<S> {
         seat.machine.runs = true;
         seat.machine.needs = NodeSet::EMPTY;
         seat.unlinked.clear();
+        seat.silent.clear();
         let networks = seat.networks.clone();
         self.say(WorldEvent::ServiceStarted(node));
         self.judge(&Change::Started { node, incarnation });
@@ -214,17 +215,23 @@ impl<S: Service> World<S> {
         self.touched.remove(node);
     }
 
-    /// Tells a node how the link of one of its adapters is, if it does not know.
-    pub(super) fn tell_link(&mut self, node: NodeId, network: base::NetworkId) {
+    /// Tells a node what it does not know of one of its adapters.
+    pub(super) fn tell_link(&mut self, node: NodeId, network: NetworkId) {
         let up = self.networks.is_linked(node.into(), network);
-        let seat = &mut self.seats[node.index()];
-        if up != seat.unlinked.contains(&network) {
-            return;
+        if set_listed(&mut self.seats[node.index()].unlinked, network, !up) {
+            self.give(node, Event::Interface { network, up });
         }
-        seat.unlinked.retain(|it| *it != network);
-        if !up {
-            seat.unlinked.push(network);
+        let silent = self.networks.hears_no_outside_host(node.into(), network);
+        if set_listed(&mut self.seats[node.index()].silent, network, silent) {
+            self.give(node, Event::OutsideHosts { network, silent });
         }
-        self.give(node, Event::Interface { network, up });
     }
+}
+
+/// Adds a network to a list or removes it; whether that changed the list.
+fn set_listed(list: &mut Vec<NetworkId>, network: NetworkId, listed: bool) -> bool {
+    let changes = list.contains(&network) != listed;
+    list.retain(|it| *it != network);
+    list.extend(listed.then_some(network));
+    changes
 }

@@ -19,6 +19,8 @@ pub(super) struct Seat<S> {
     pub(super) networks: Vec<NetworkId>,
     /// Adapters that the node believes to be without a link.
     pub(super) unlinked: Vec<NetworkId>,
+    /// Networks on which the service knows that no outside host answers.
+    pub(super) silent: Vec<NetworkId>,
     /// The life that runs; there is one when the machine says so.
     pub(super) service: Option<Box<S>>,
     pub(super) incarnation: Incarnation,

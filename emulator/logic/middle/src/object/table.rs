@@ -99,6 +99,8 @@ pub struct InterfaceRow {
     pub linked: bool,
     /// Members of the view that it does not reach.
     pub unreached: NodeSet,
+    /// It misses a member, and hosts outside the cluster do not answer its pings either.
+    pub cut_off: bool,
 }
 
 impl InterfaceRow {
@@ -106,6 +108,7 @@ impl InterfaceRow {
     pub const SOUND: Self = Self {
         linked: true,
         unreached: NodeSet::EMPTY,
+        cut_off: false,
     };
 }
 
@@ -266,7 +269,7 @@ wire::codec!(enum StateChange {
 wire::codec!(struct FailoverCount { count, age });
 wire::codec!(struct GroupRow { owner, cause });
 wire::codec!(struct ResourceRow { group, state });
-wire::codec!(struct InterfaceRow { linked, unreached });
+wire::codec!(struct InterfaceRow { linked, unreached, cut_off });
 wire::codec!(struct ObjectTable {
     groups, resources, paused, leaving, standings, queued, full, failovers, interfaces,
 });

@@ -93,7 +93,7 @@ impl NetworkSettings {
 /// section 6.1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum CrossSubnetRoutes {
-    /// 0: where they share no network.
+    /// 0: where they share no network of that role.
     #[default]
     WhereNoOther,
     /// 1: beside the networks that they share.
@@ -127,6 +127,10 @@ impl Settings {
     /// Whether two nodes have interfaces on one network that the cluster may use, as far as their
     /// interfaces are known.
     pub(super) fn share_network(&self, a: NodeId, b: NodeId) -> bool {
+        self.share_network_that(a, b, |role| role != NetworkRole::None)
+    }
+
+    fn share_network_that(&self, a: NodeId, b: NodeId, has: impl Fn(NetworkRole) -> bool) -> bool {
         let interfaces = |node| self.nodes.get(&node).map(|known| &known.interfaces);
         let (Some(one), Some(other)) = (interfaces(a), interfaces(b)) else {
             return true;
@@ -136,7 +140,7 @@ impl Settings {
         }
         let used = |network: &&NetworkId| {
             let known = self.networks.get(network);
-            known.is_some_and(|it| it.role != NetworkRole::None)
+            known.is_some_and(|it| has(it.role))
         };
         let mut shared = one.keys().filter(used);
         shared.any(|network| other.contains_key(network))
@@ -149,8 +153,9 @@ impl Settings {
     pub fn peers_over(&self, me: NodeId, network: NetworkId) -> NodeSet {
         let role = |network: &NetworkId| self.networks.get(network).map(|known| known.role);
         let wanted = role(&network);
+        let shares_one = |node| self.share_network_that(me, node, |role| Some(role) == wanted);
         let tried = |node| match self.cross_subnet_routes {
-            CrossSubnetRoutes::WhereNoOther => !self.share_network(me, node),
+            CrossSubnetRoutes::WhereNoOther => !shares_one(node),
             CrossSubnetRoutes::Always => true,
             CrossSubnetRoutes::Never => false,
         };

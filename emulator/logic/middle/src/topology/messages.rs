@@ -12,6 +12,9 @@ pub enum Input {
     SettingsChanged,
     /// From the shell: an interface of this node changed its link.
     Interface { network: NetworkId, up: bool },
+    /// From the shell: the network has hosts outside the cluster, and none answers a ping; or one
+    /// does again.
+    OutsideHosts { network: NetworkId, silent: bool },
     /// From netft: heartbeats of the peer are answered on the network, or no longer.
     Route {
         network: NetworkId,

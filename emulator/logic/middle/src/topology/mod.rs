@@ -68,6 +68,7 @@ pub fn states(facts: &Facts) -> States {
         let segment = Segment {
             network: *network,
             members: attached.intersection(members),
+            view: members,
             objects: &facts.objects,
         };
         // Most of the time nobody has anything to report.
@@ -100,6 +101,11 @@ struct Interface {
     works: bool,
     /// Peers whose heartbeats are answered on it.
     routes: NodeSet,
+    /// Peers that have ever answered on it. One behind a router is missed only if it is among
+    /// them, because two subnets need not be joined at all.
+    answered: NodeSet,
+    /// No host outside the cluster answers on it.
+    silent: bool,
 }
 
 /// The manager's state.
@@ -126,6 +132,8 @@ impl Topology {
             linked: true,
             works: true,
             routes: NodeSet::EMPTY,
+            answered: NodeSet::EMPTY,
+            silent: false,
         };
         Self {
             interfaces: interfaces.iter().map(|it| (*it, interface)).collect(),
@@ -238,6 +246,7 @@ impl Topology {
         if let Some(interface) = self.interfaces.get_mut(&network) {
             if up {
                 interface.routes.insert(peer);
+                interface.answered.insert(peer);
             } else {
                 interface.routes.remove(peer);
             }
@@ -255,6 +264,7 @@ impl Topology {
         used.map(move |(network, _)| Segment {
             network: *network,
             members: settings.attached(*network).intersection(members),
+            view: members,
             objects,
         })
     }
@@ -271,7 +281,11 @@ impl Topology {
             let Some(interface) = self.interfaces.get(&segment.network) else {
                 continue;
             };
-            let others = segment.members.without(me);
+            let routed = interface.answered.intersection(segment.view);
+            let others = match segment.is_routed_pair() {
+                true => routed.intersection(cx.facts.settings.peers_over(me, segment.network)),
+                false => segment.members.without(me),
+            };
             let unreached = if interface.linked {
                 let missed = others.difference(interface.routes);
                 missed.intersection(cx.bottom.reachable)
@@ -281,6 +295,7 @@ impl Topology {
             let row = InterfaceRow {
                 linked: interface.linked,
                 unreached,
+                cut_off: interface.silent && !unreached.is_empty(),
             };
             if cx.facts.objects.interface(me, segment.network) != row {
                 changes.push(Change::State(StateChange::Interface {
@@ -345,6 +360,12 @@ impl Manager for Topology {
                 self.tell_left_over(cx, out);
             }
             Input::Interface { network, up } => self.interface(cx, network, up, out),
+            Input::OutsideHosts { network, silent } => {
+                self.interfaces
+                    .entry(network)
+                    .and_modify(|it| it.silent = silent);
+                self.arm(cx, SETTLED_AFTER);
+            }
             Input::Route { network, peer, up } => self.route(cx, network, peer, up),
             Input::Opened => {
                 self.proposed = false;

@@ -3,7 +3,7 @@
 
 use base::{InterfaceState, NetworkId, NetworkState, NodeId, NodeSet};
 
-use crate::object::ObjectTable;
+use crate::object::{InterfaceRow, ObjectTable};
 
 /// One network of a view: who is attached, and what they report.
 #[derive(Clone, Copy, Debug)]
@@ -11,50 +11,60 @@ pub(super) struct Segment<'a> {
     pub(super) network: NetworkId,
     /// Members of the view with an interface on it.
     pub(super) members: NodeSet,
+    /// All members of the view.
+    pub(super) view: NodeSet,
     pub(super) objects: &'a ObjectTable,
 }
 
 impl Segment<'_> {
-    fn is_linked(self, node: NodeId) -> bool {
-        self.objects.interface(node, self.network).linked
+    fn row(self, node: NodeId) -> InterfaceRow {
+        self.objects.interface(node, self.network)
     }
 
     fn linked(self) -> NodeSet {
         let linked = self.members.iter();
-        linked.filter(|node| self.is_linked(*node)).collect()
+        linked.filter(|node| self.row(*node).linked).collect()
     }
 
     /// Whether two nodes with a link reach each other.
     fn are_joined(self, a: NodeId, b: NodeId) -> bool {
-        let misses = |from, to| {
-            let row = self.objects.interface(from, self.network);
-            row.unreached.contains(to)
-        };
+        let misses = |from, to| self.row(from).unreached.contains(to);
         !misses(a, b) && !misses(b, a)
     }
 
-    /// The state of one node's interface. Where there are just two that do not reach each other,
-    /// nobody can tell whose side is broken: both have failed (section 13).
+    /// Whether the cluster has two members, and only a router leads from here to the other.
+    pub(super) fn is_routed_pair(self) -> bool {
+        self.view.len() == 2 && self.members.len() == 1
+    }
+
+    /// The state of one node's interface (section 13). Two nodes on one subnet that lose each other
+    /// ping outside hosts to find the broken side. Across a router nobody can tell: both fail.
     pub(super) fn interface(self, node: NodeId) -> InterfaceState {
-        let others = self.linked().without(node);
-        if !self.members.contains(node) {
-            InterfaceState::Unavailable
-        } else if !self.is_linked(node) {
-            InterfaceState::Failed
-        } else if !others.is_empty() && others.iter().all(|it| !self.are_joined(node, it)) {
-            match others.len() {
-                1 if self.members.len() == 2 => InterfaceState::Failed,
-                _ => InterfaceState::Unreachable,
-            }
-        } else {
-            InterfaceState::Up
+        let (row, others) = (self.row(node), self.linked().without(node));
+        let is_alone = !others.is_empty() && others.iter().all(|it| !self.are_joined(node, it));
+        let is_pair = self.members.len() == 2;
+        let other_is_cut_off = others.iter().any(|it| self.row(it).cut_off);
+        match () {
+            () if !self.members.contains(node) => InterfaceState::Unavailable,
+            () if !row.linked => InterfaceState::Failed,
+            () if self.misses_routed_peer(node) => InterfaceState::Failed,
+            () if !is_alone => InterfaceState::Up,
+            () if is_pair && row.cut_off && !other_is_cut_off => InterfaceState::Failed,
+            () if is_pair && !row.cut_off && other_is_cut_off => InterfaceState::Up,
+            () => InterfaceState::Unreachable,
         }
+    }
+
+    fn misses_routed_peer(self, node: NodeId) -> bool {
+        self.is_routed_pair() && !self.row(node).unreached.intersection(self.view).is_empty()
     }
 
     /// The state of the network.
     pub(super) fn network(self) -> NetworkState {
         let works = |node: NodeId| self.interface(node) == InterfaceState::Up;
         let linked = self.linked();
+        let has_failed = |node: NodeId| self.interface(node) == InterfaceState::Failed;
+        let linked: NodeSet = linked.iter().filter(|it| !has_failed(*it)).collect();
         let all_joined = linked.iter().all(|a| {
             let mut others = linked.without(a).iter();
             others.all(|b| self.are_joined(a, b))

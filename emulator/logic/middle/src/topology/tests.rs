@@ -188,7 +188,7 @@ fn an_interface_with_its_link_back_works_here_at_once_and_for_all_once_its_route
     // Another one reports first, and what all know of this one is still old.
     let row = InterfaceRow {
         linked: false,
-        unreached: NodeSet::EMPTY,
+        ..InterfaceRow::SOUND
     };
     let node = node(2);
     let change = Change::State(StateChange::Interface { node, network, row });
@@ -224,31 +224,36 @@ fn a_node_that_no_network_leads_to_is_the_next_views_business() {
 }
 
 #[test]
-fn two_nodes_alone_that_miss_each_other_on_a_network_both_have_a_failed_interface_there() {
+fn of_two_nodes_that_miss_each_other_only_one_without_outside_hosts_loses_its_interface() {
     let mut bench = Bench::new();
     bench.facts.view = Some(Arc::new(view(2, nodes(&[1, 2]))));
     bench.tell(Input::Opened);
-    bench.route(2, false);
-    let said = bench.expire();
-    let told = bench.commit(&said);
-    let (network, up) = (LAN, false);
-    assert!(
-        told.contains(&Output::Interface { network, up }),
-        "{told:?}"
-    );
-    let failed = |it: u8| {
-        let (node, state) = (node(it), InterfaceState::Failed);
+    let network = LAN;
+    let agreed = |bench: &mut Bench| {
+        let said = bench.expire();
+        bench.commit(&said)
+    };
+    let is = |number, state| {
+        let node = node(number);
         Output::Notice(Notice::InterfaceState {
             node,
             network,
             state,
         })
     };
-    assert!(told.contains(&failed(1)) && told.contains(&failed(2)));
+    let [lost, back] = [false, true].map(|up| Output::Interface { network, up });
+    bench.route(2, false);
+    let told = agreed(&mut bench);
+    assert!(told.contains(&is(1, InterfaceState::Unreachable)) && !told.contains(&lost));
+    bench.tell(Input::OutsideHosts {
+        network,
+        silent: true,
+    });
+    let told = agreed(&mut bench);
+    assert!(told.contains(&is(1, InterfaceState::Failed)) && told.contains(&lost));
+    assert!(told.contains(&is(2, InterfaceState::Up)));
     bench.route(2, true);
-    let said = bench.expire();
-    let told = bench.commit(&said);
-    assert!(told.contains(&Output::Interface { network, up: true }));
+    assert!(agreed(&mut bench).contains(&back));
 }
 
 #[test]
@@ -301,12 +306,14 @@ proptest! {
             let row = InterfaceRow {
                 linked: linked & (1 << number) != 0,
                 unreached: of.map(|(_, to)| node(*to)).collect(),
+                cut_off: false,
             };
             objects.apply(&StateChange::Interface { node: node(number), network: LAN, row });
         }
         let segment = Segment {
             network: LAN,
             members: nodes(&[1, 2, 3, 4]),
+            view: nodes(&[1, 2, 3, 4]),
             objects: &objects,
         };
         prop_assert_eq!(segment.network(), naive(linked, &missed));

@@ -153,6 +153,7 @@ impl Node {
                 bottom!(self, share, handle, share::Input::Done { io, outcome });
             }
             Event::Interface { network, up } => self.interface(network, up),
+            Event::OutsideHosts { network, silent } => self.outside_hosts(network, silent),
             Event::Host { host, report } => self.host_report(host, report),
             Event::Admin { request, command } => {
                 top!(self, rcm, handle, rcm::Input::Command { request, command });

@@ -194,6 +194,11 @@ impl Node {
         middle!(self, topology, handle, input);
     }
 
+    pub(super) fn outside_hosts(&mut self, network: NetworkId, silent: bool) {
+        let input = topology::Input::OutsideHosts { network, silent };
+        middle!(self, topology, handle, input);
+    }
+
     pub(crate) fn witness_disk(&self) -> Option<DiskId> {
         match self.middle.settings.witness {
             Witness::Disk(disk) => Some(disk),

@@ -8,6 +8,7 @@ mod across;
 mod frames;
 mod impairment;
 mod lines;
+mod outside_hosts;
 mod routers;
 #[cfg(test)]
 mod tests;
@@ -151,6 +152,8 @@ pub struct Arrival {
 pub struct Networks {
     segments: Vec<Segment>,
     routers: Vec<Router>,
+    /// The machines that are not nodes of the cluster.
+    outside: Stations,
     rules: Vec<(FaultId, Rule)>,
     /// Whom each machine reaches, by network and sender.
     reach: Vec<Vec<Stations>>,
@@ -177,6 +180,7 @@ impl Networks {
         let mut networks = Self {
             segments,
             routers,
+            outside: Stations::default(),
             rules: Vec::new(),
             reach: Vec::new(),
             impaired: vec![false; count],

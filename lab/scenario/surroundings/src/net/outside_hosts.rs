@@ -1,0 +1,52 @@
+//! Pings to routers and machines outside the cluster, by which a node tells whether its own
+//! interface is broken (reference section 13).
+
+use base::{NetworkId, NodeSet};
+
+use super::{Networks, Rule, Station, Stations};
+
+/// Chances are in a million.
+const ALWAYS: u32 = 1_000_000;
+
+impl Networks {
+    /// The same networks, where all but the cluster's nodes answer pings.
+    #[must_use]
+    pub fn around(mut self, nodes: NodeSet) -> Self {
+        self.outside = Stations(!Stations::from(nodes).0);
+        self
+    }
+
+    /// Whether a node's adapter has a link and hosts to ping, and none of them answers.
+    #[must_use]
+    pub fn hears_no_outside_host(&self, station: Station, network: NetworkId) -> bool {
+        let segment = self.segments.get(usize::from(network.0));
+        let attached = segment.map_or(Stations(0), |it| it.attached);
+        let machines = attached.iter().filter(|it| self.outside.contains(*it));
+        let machines = machines.filter(|it| self.is_linked(*it, network));
+        // A router is no station: only a rule about everybody covers it.
+        let has_router = self.routers.iter().any(|it| it.joins.contains(&network));
+        let router = has_router.then_some(Stations(Stations::ALL.0 & !Stations::one(station).0));
+        let mut hosts = machines.map(Stations::one).chain(router).peekable();
+        let is_silent = |host| self.blocks(network, Stations::one(station), host);
+        let pings = !self.outside.contains(station) && self.is_linked(station, network);
+        pings && hosts.peek().is_some() && hosts.all(is_silent)
+    }
+
+    /// Whether one rule loses everything between two sets of machines, in either direction.
+    fn blocks(&self, on: NetworkId, one: Stations, other: Stations) -> bool {
+        let covers = |all: Stations, some: Stations| all.union(some) == all;
+        self.rules.iter().any(|(_, rule)| {
+            let (from, to) = match *rule {
+                Rule::Cut { from, to, network } if network == on => (from, to),
+                Rule::Impair {
+                    from,
+                    to,
+                    network,
+                    impairment,
+                } if network == on && impairment.loss >= ALWAYS => (from, to),
+                _ => return false,
+            };
+            (covers(from, one) && covers(to, other)) || (covers(from, other) && covers(to, one))
+        })
+    }
+}
