@@ -243,6 +243,17 @@ impl Lab {
         )
     }
 
+    /// For each name a group with a shared volume `csv` on a LUN of that name, and no preferred
+    /// owners.
+    #[must_use]
+    pub fn shared_volumes(mut self, names: &[&'static str]) -> Self {
+        self.disks.extend(names);
+        names.iter().fold(self, |lab, name| {
+            let csv = format!("{{ type: cluster-shared-volume, lun: san/{name} }}");
+            lab.group(name, &format!("{{ resources: {{ csv: {csv} }} }}"))
+        })
+    }
+
     /// Names of all nodes, in order.
     #[must_use]
     pub fn names(&self) -> Vec<String> {

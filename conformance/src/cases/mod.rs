@@ -5,6 +5,7 @@
 
 mod adapters;
 mod administered;
+mod balancing;
 mod checkpoint;
 mod checks;
 mod codes;
@@ -49,6 +50,7 @@ mod server_2003;
 mod settings;
 mod shared_volume;
 mod shares;
+mod sites;
 mod start_options;
 mod structure;
 mod timers;
@@ -106,6 +108,8 @@ pub fn all() -> Vec<Case> {
         structure::cases(),
         deletion::cases(),
         placement::cases(),
+        sites::cases(),
+        balancing::cases(),
         shared_volume::cases(),
         shares::cases(),
         drain::cases(),

@@ -89,6 +89,8 @@ features! {
     DynamicWitness: V2012R2..,
     /// A node that shuts down is drained first.
     DrainOnShutdown: V2012R2..,
+    /// Shared volumes are spread evenly over the nodes.
+    VolumeBalancing: V2012R2..,
     /// Resources react to a disconnected interface at once, and report it.
     NetworkHealth: V2012R2..,
     /// A cluster that cannot form logs the votes that it lacks.

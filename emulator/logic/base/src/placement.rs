@@ -38,6 +38,14 @@ pub enum PlacementRule {
     Failback,
     /// Nothing: the product picks one at random.
     Random,
+    /// A node of the site that the group was at.
+    SameSite,
+    /// A node of the group's or the cluster's PreferredSite.
+    PreferredSite,
+    /// A virtual machine goes where most memory is free.
+    FreeMemory,
+    /// A shared volume goes to the node that coordinates the fewest.
+    FewestVolumes,
 }
 
 impl PlacementRule {
@@ -55,6 +63,10 @@ impl PlacementRule {
             Self::WitnessHolder => "the node that holds the witness",
             Self::Failback => "a better preferred owner that is back",
             Self::Random => "picked at random",
+            Self::SameSite => "a node of the same site",
+            Self::PreferredSite => "a node of the preferred site",
+            Self::FreeMemory => "the node with the most free memory",
+            Self::FewestVolumes => "the node with the fewest shared volumes",
         }
     }
 }

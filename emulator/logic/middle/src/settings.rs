@@ -160,8 +160,16 @@ impl Settings {
     /// The nodes of the preferred site; nobody without one.
     #[must_use]
     pub fn preferred_nodes(&self) -> NodeSet {
-        let site = self.preferred_site.as_str();
-        let of_site = self.nodes.iter().filter(|(_, it)| it.site == site);
+        self.nodes_at(&self.preferred_site)
+    }
+
+    /// The nodes of a site, whose name is compared without case; nobody for an empty name.
+    #[must_use]
+    pub fn nodes_at(&self, site: &str) -> NodeSet {
+        let of_site = self
+            .nodes
+            .iter()
+            .filter(|(_, it)| it.site.eq_ignore_ascii_case(site));
         let nodes = of_site.map(|(node, _)| *node);
         nodes.filter(|_| !site.is_empty()).collect()
     }

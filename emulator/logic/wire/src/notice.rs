@@ -21,7 +21,8 @@ codec!(enum EntryName {
 codec!(enum EntryResult { 0 = Success, 1 = Pending, 2 = Failure { code }, 3 = Watched });
 codec!(enum PlacementRule {
     0 = OnlyOne, 1 = FirstPreferred, 2 = NextPreferred, 3 = NextByNumber, 4 = FirstByNumber,
-    5 = LastOwner, 6 = Leader, 7 = WitnessHolder, 8 = Failback, 9 = Random,
+    5 = LastOwner, 6 = Leader, 7 = WitnessHolder, 8 = Failback, 9 = Random, 10 = SameSite,
+    11 = PreferredSite, 12 = FreeMemory, 13 = FewestVolumes,
 });
 codec!(struct Placement { possible, preferred, avoided, rule });
 codec!(enum VolumeState {

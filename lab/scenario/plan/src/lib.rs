@@ -191,6 +191,8 @@ impl Plan {
             let key = format!("{}\\{}", ResourceSettings::key(*id), private::SUBKEY);
             hive.set(&key, groups::ENABLE_NETBIOS, Value::Dword(*value));
         }
+        let members = cluster::members(lab, &names, &defaults)?;
+        write_memory(&members, &grouped.memory, &mut hive);
         // What nodes will read must be what was meant.
         Model::read(&hive)?;
         let directory = |list: fn(&Directory) -> &Vec<String>| -> &[String] {
@@ -207,7 +209,7 @@ impl Plan {
             clock_source: cluster::clock_source(lab, &names)?,
             wins: cluster::controllers(lab, &names, directory(|it| &it.wins))?,
             generation: lab.cluster.generation,
-            members: cluster::members(lab, &names, &defaults)?,
+            members,
             others: cluster::others(lab, &names)?,
             routers: cluster::routers(lab, &names)?,
             programs: Programs::of(lab),
@@ -336,5 +338,16 @@ impl Plan {
     #[must_use]
     pub fn member(&self, node: NodeId) -> Option<&Member> {
         self.members.get(node.index())
+    }
+}
+
+/// Nodes place virtual machines by it.
+fn write_memory(members: &[Member], resources: &BTreeMap<ResourceId, u64>, hive: &mut Hive) {
+    let of_node = |it: &Member| Some((NodeSettings::key(it.id), it.machine.memory_bytes?));
+    let of_resources = resources
+        .iter()
+        .map(|(id, it)| (ResourceSettings::key(*id), *it));
+    for (key, bytes) in members.iter().filter_map(of_node).chain(of_resources) {
+        hive.set(&key, top::rcm::MEMORY_VALUE, Value::Qword(bytes));
     }
 }

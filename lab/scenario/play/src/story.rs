@@ -304,6 +304,10 @@ impl Story {
             PlacementRule::Leader => format!("{to} leads the cluster."),
             PlacementRule::WitnessHolder => format!("{to} holds the witness."),
             PlacementRule::Failback => format!("{to} is a better preferred owner, and is back."),
+            PlacementRule::SameSite => format!("{to} is at the same site."),
+            PlacementRule::PreferredSite => format!("{to} is at the preferred site."),
+            PlacementRule::FreeMemory => format!("{to} has the most free memory."),
+            PlacementRule::FewestVolumes => format!("{to} has the fewest shared volumes."),
             PlacementRule::Random => {
                 "It has no preferred owner, so one of the nodes that are up is picked at random."
                     .to_owned()

@@ -93,7 +93,6 @@ const GROUP: &[Property] = &[
     Property::dword("CCFEpoch", 0, NONE, 0)
         .since(V2016)
         .read_only(),
-    Property::text("PreferredSite").since(V2016),
     Property::dword("PlacementOptions", 0, 3, 0).since(V2016),
     Property::dword("GroupStartDelay", 0, NONE, 0).since(V2016),
 ];

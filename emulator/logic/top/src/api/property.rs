@@ -160,6 +160,7 @@ const GROUP: &[Property] = &[
         .since(Generation::V2008R2)
         .read_only(),
     Property::dword("ColdStartSetting", 0, 2, 0).since(Generation::V2016),
+    Property::text("PreferredSite").since(Generation::V2016),
     Property::dword("LockedFromMoving", 0, 1, 0).since(Generation::V2012),
     Property::dword("ResiliencyPeriod", 0, NONE, 0).since(Generation::V2016),
     Property::shown("StatusInformation").since(Generation::V2012),

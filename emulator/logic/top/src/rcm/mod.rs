@@ -51,6 +51,7 @@ use groups::group::{self, Group};
 use groups::servers::Server;
 use model::Model;
 use owners::arrival::Arrival;
+pub use owners::balance::MEMORY_VALUE;
 pub use owners::drain::DrainStatus;
 use report::Report;
 use requests::additions::Additions;

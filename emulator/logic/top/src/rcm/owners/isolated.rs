@@ -30,7 +30,7 @@ impl Rcm {
         (!quarantined && self.is_of_machines(group)).then_some(until)
     }
 
-    fn is_of_machines(&self, group: GroupId) -> bool {
+    pub(super) fn is_of_machines(&self, group: GroupId) -> bool {
         let mut resources = self.model.of_group(group);
         resources.any(|(_, settings)| settings.kind().is_machine())
     }

@@ -1,6 +1,7 @@
 //! Which node runs a group: finding one, moving there, waiting until it may start.
 
 pub(super) mod arrival;
+pub(super) mod balance;
 pub(super) mod drain;
 pub(super) mod failback;
 pub(super) mod failover;
@@ -10,5 +11,6 @@ pub(super) mod orphans;
 pub(super) mod owner;
 pub(super) mod placement;
 pub(super) mod preempt;
+pub(super) mod preferences;
 pub(super) mod queue;
 pub(super) mod room;

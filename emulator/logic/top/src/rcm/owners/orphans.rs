@@ -12,6 +12,7 @@ use middle::object::StateChange;
 
 use super::owner::members;
 use super::placement::{self, Question, Reason};
+use super::preferences;
 use crate::rcm::Rcm;
 use crate::rcm::deadlines::Due;
 use crate::rcm::model::{CORE_GROUP, GroupSettings};
@@ -173,6 +174,7 @@ impl Rcm {
         } else {
             settings.preferred_owners.as_slice()
         };
+        let (full, balance) = self.load(turn, group, reason);
         let question = Question {
             reason,
             preferred,
@@ -181,6 +183,9 @@ impl Rcm {
             enforced: self.model.cluster.enforced_anti_affinity,
             in_node_order: self.model.cluster.in_node_order,
             default_owner: settings.default_owner.filter(|_| keeps_default_owner(turn)),
+            full,
+            sites: preferences::sites(turn, group, reason),
+            balance,
         };
         placement::choose(&question, turn.cx.rng)
     }
@@ -217,7 +222,7 @@ impl Rcm {
     }
 
     /// At cluster start a group waits a while for its most preferred owner to join (2008 R2 and
-    /// later); `wake` becomes the time when the wait is over.
+    /// later), or for a node of its preferred site; `wake` becomes the time when the wait is over.
     fn waits_for_preferred(
         &self,
         turn: &Turn<'_, '_>,
@@ -231,9 +236,10 @@ impl Rcm {
         };
         let wait = self.model.cluster.group_wait_delay;
         let until = formed + wait.unwrap_or(self.defaults.group_wait_delay);
-        let missing = self
-            .best_preferred(turn, group)
-            .is_some_and(|best| group != CORE_GROUP && !members(turn).contains(best));
+        let home = self
+            .first_choice(turn, group)
+            .filter(|_| group != CORE_GROUP);
+        let missing = home.is_some_and(|it| it.intersection(members(turn)).is_empty());
         if !missing || turn.now() >= until {
             return false;
         }
@@ -255,15 +261,17 @@ impl Rcm {
         until.is_some()
     }
 
-    /// The first preferred owner that is a possible owner, up or not.
-    fn best_preferred(&self, turn: &Turn<'_, '_>, group: GroupId) -> Option<NodeId> {
+    /// Of the possible owners, up or not: the first preferred owner, else those at the preferred
+    /// site.
+    fn first_choice(&self, turn: &Turn<'_, '_>, group: GroupId) -> Option<NodeSet> {
         let configured: NodeSet = turn.middle().settings.nodes.keys().copied().collect();
         let possible = self.model.possible_owners(group, configured);
-        let preferred = &self.model.groups.get(&group)?.preferred_owners;
-        preferred
-            .iter()
-            .copied()
-            .find(|node| possible.contains(*node))
+        let preferred = self.model.groups.get(&group)?.preferred_owners.iter();
+        let choices = preferred.map(|it| NodeSet::one(*it));
+        let choices = choices.chain(preferences::preferred_sites(turn, group));
+        choices
+            .map(|it| it.intersection(possible))
+            .find(|it| !it.is_empty())
     }
 }
 

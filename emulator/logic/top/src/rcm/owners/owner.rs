@@ -61,6 +61,7 @@ impl Rcm {
         self.place_orphans(turn);
         self.retry_leaving();
         self.fail_back_on_join(turn);
+        self.balance_volumes(turn);
         self.spread_conflicts(turn);
         self.try_queued_moves(turn);
         for group in self.groups.keys().copied().collect::<Vec<_>>() {

@@ -1,7 +1,11 @@
 //! Choosing the node that a group goes to.
 //!
-//! Facts: reference section 3.1 (every row) and AntiAffinityClassNames in section 3. Pure: who is
-//! up, who hosts what and the randomness are arguments. Does not decide whether a group may move.
+//! Facts: reference section 3.1 (every row) and AntiAffinityClassNames in section 3; for sites and
+//! load see `preferences`. That anti-affinity comes first, then memory, preferred owners, sites and
+//! load, is unsourced. Pure: who is up, who hosts what and the randomness are arguments. Does not
+//! decide whether a group may move.
+
+use std::collections::BTreeMap;
 
 use base::{NodeId, NodeSet, Placement, PlacementRule, Rng};
 
@@ -16,6 +20,18 @@ pub(crate) enum Reason {
     NodeFailed { owner: NodeId },
     /// An administrator's move to the best possible node, or a drain.
     BestPossible { owner: NodeId },
+}
+
+impl Reason {
+    /// The node that the group leaves.
+    pub(crate) fn owner(self) -> Option<NodeId> {
+        match self {
+            Self::Start { .. } => None,
+            Self::ResourceFailed { owner }
+            | Self::NodeFailed { owner }
+            | Self::BestPossible { owner } => Some(owner),
+        }
+    }
 }
 
 /// What is known of a group and the cluster at the moment of the choice.
@@ -36,18 +52,23 @@ pub(crate) struct Question<'a> {
     pub in_node_order: bool,
     /// DefaultOwner, where the generation keeps it.
     pub default_owner: Option<NodeId>,
+    /// Nodes that are known to lack the memory for the group.
+    pub full: NodeSet,
+    /// The nodes of the sites to go to, best first.
+    pub sites: Vec<(NodeSet, PlacementRule)>,
+    /// What is evened out between the nodes.
+    pub balance: Option<Balance>,
 }
+
+/// A score for each node; the highest wins.
+pub(crate) type Balance = (BTreeMap<NodeId, i64>, PlacementRule);
 
 /// The node, if any can take the group, and why that one. Anti-affinity is soft: when every
 /// candidate is avoided, it is ignored. Where it is enforced the group rather stays where it is; a
 /// group without an owner still gets one, and stays offline there.
 pub(crate) fn choose(question: &Question<'_>, rng: &mut Rng) -> Option<(NodeId, Placement)> {
-    let possible = match question.reason {
-        Reason::Start { .. } => question.available,
-        Reason::ResourceFailed { owner }
-        | Reason::NodeFailed { owner }
-        | Reason::BestPossible { owner } => question.available.without(owner),
-    };
+    let (available, owner) = (question.available, question.reason.owner());
+    let possible = owner.map_or(available, |owner| available.without(owner));
     let free = possible.difference(question.avoided);
     let stays = matches!(
         question.reason,
@@ -57,17 +78,52 @@ pub(crate) fn choose(question: &Question<'_>, rng: &mut Rng) -> Option<(NodeId, 
         return None;
     }
     let candidates = if free.is_empty() { possible } else { free };
-    let (node, rule) = decide(question, candidates, rng)?;
+    let (best, preference) = narrow(question, candidates);
+    let (node, rule) = decide(question, best, rng)?;
     let placement = Placement {
         possible,
         preferred: question.preferred.to_vec(),
         avoided: question.avoided,
         rule: match candidates.len() {
             1 => PlacementRule::OnlyOne,
-            _ => rule,
+            _ => preference.unwrap_or(rule),
         },
     };
     Some((node, placement))
+}
+
+/// The candidates that memory, sites and load favour, and the last rule that ruled any out.
+fn narrow(question: &Question<'_>, candidates: NodeSet) -> (NodeSet, Option<PlacementRule>) {
+    let mut best = (candidates, None);
+    let mut keep = |nodes: NodeSet, rule| {
+        let left = best.0.intersection(nodes);
+        if !left.is_empty() && left != best.0 {
+            best = (left, Some(rule));
+        }
+        best.0
+    };
+    let mut left = keep(
+        candidates.difference(question.full),
+        PlacementRule::FreeMemory,
+    );
+    if question.preferred.iter().any(|node| left.contains(*node)) {
+        return (left, None);
+    }
+    for (nodes, rule) in &question.sites {
+        left = keep(*nodes, *rule);
+    }
+    if let Some((scores, rule)) = &question.balance {
+        keep(highest(scores, left), *rule);
+    }
+    best
+}
+
+/// Those with the highest score; all of them if one has none.
+fn highest(scores: &BTreeMap<NodeId, i64>, nodes: NodeSet) -> NodeSet {
+    let known: Option<Vec<i64>> = nodes.iter().map(|it| scores.get(&it).copied()).collect();
+    let top = known.and_then(|known| known.into_iter().max());
+    let is_top = |node: &NodeId| top.is_none() || scores.get(node).copied() == top;
+    nodes.iter().filter(is_top).collect()
 }
 
 /// Picks one of these nodes.
@@ -149,161 +205,4 @@ fn next_in(
 }
 
 #[cfg(test)]
-mod tests {
-    use std::collections::BTreeSet;
-
-    use super::*;
-
-    fn node(number: u8) -> NodeId {
-        NodeId::new(number).expect("1 to 64")
-    }
-
-    fn nodes(numbers: &[u8]) -> Vec<NodeId> {
-        numbers.iter().copied().map(node).collect()
-    }
-
-    fn set(numbers: &[u8]) -> NodeSet {
-        nodes(numbers).into_iter().collect()
-    }
-
-    fn chosen(reason: Reason, preferred: &[u8], available: &[u8], avoided: &[u8]) -> Option<u8> {
-        let preferred = nodes(preferred);
-        let question = Question {
-            reason,
-            preferred: &preferred,
-            available: set(available),
-            avoided: set(avoided),
-            enforced: false,
-            in_node_order: false,
-            default_owner: None,
-        };
-        choose(&question, &mut Rng::new(1, 1)).map(|(node, _)| node.number())
-    }
-
-    fn resource_failed(owner: u8) -> Reason {
-        Reason::ResourceFailed { owner: node(owner) }
-    }
-
-    fn node_failed(owner: u8) -> Reason {
-        Reason::NodeFailed { owner: node(owner) }
-    }
-
-    fn drawn(reason: Reason, available: &[u8]) -> BTreeSet<u8> {
-        let question = Question {
-            reason,
-            preferred: &[],
-            available: set(available),
-            avoided: NodeSet::EMPTY,
-            enforced: false,
-            in_node_order: false,
-            default_owner: None,
-        };
-        (0..200)
-            .filter_map(|seed| choose(&question, &mut Rng::new(seed, 1)))
-            .map(|(node, _)| node.number())
-            .collect()
-    }
-
-    #[test]
-    fn on_failure_the_next_preferred_owner_below_the_current_one_is_taken() {
-        let all = [1, 2, 3, 4];
-        assert_eq!(chosen(resource_failed(1), &[3, 1, 4], &all, &[]), Some(4));
-        assert_eq!(chosen(node_failed(1), &[3, 1, 4], &[2, 3, 4], &[]), Some(4));
-    }
-
-    #[test]
-    fn below_the_preferred_owners_all_other_nodes_follow_by_number_and_then_the_top() {
-        assert_eq!(chosen(node_failed(4), &[3, 4], &[1, 2, 3], &[]), Some(1));
-        assert_eq!(
-            chosen(resource_failed(2), &[3, 4], &[1, 3, 4], &[]),
-            Some(3)
-        );
-    }
-
-    #[test]
-    fn a_resource_failure_without_preferred_owners_takes_the_next_number_and_wraps() {
-        assert_eq!(chosen(resource_failed(2), &[], &[1, 2, 3], &[]), Some(3));
-        assert_eq!(chosen(resource_failed(3), &[], &[1, 2, 3], &[]), Some(1));
-    }
-
-    #[test]
-    fn a_node_failure_without_preferred_owners_takes_a_random_node() {
-        assert_eq!(drawn(node_failed(1), &[2, 3, 4]), BTreeSet::from([2, 3, 4]));
-    }
-
-    #[test]
-    fn a_move_to_the_best_possible_starts_at_the_top_or_is_random() {
-        let best = Reason::BestPossible { owner: node(4) };
-        assert_eq!(chosen(best, &[3, 4, 1], &[1, 3, 4], &[]), Some(3));
-        assert_eq!(drawn(best, &[1, 2, 4]), BTreeSet::from([1, 2]));
-    }
-
-    #[test]
-    fn at_start_the_first_preferred_owner_is_taken_else_the_node_that_formed() {
-        let start = Reason::Start { leader: node(2) };
-        assert_eq!(chosen(start, &[3, 1], &[1, 2, 3], &[]), Some(3));
-        assert_eq!(chosen(start, &[], &[1, 2, 3], &[]), Some(2));
-        assert_eq!(chosen(start, &[], &[1, 3], &[]), Some(3));
-    }
-
-    #[test]
-    fn nodes_that_are_not_available_are_never_chosen() {
-        assert_eq!(chosen(resource_failed(1), &[2, 3], &[1, 3], &[]), Some(3));
-        assert_eq!(chosen(resource_failed(1), &[], &[1], &[]), None);
-        assert_eq!(chosen(node_failed(1), &[], &[], &[]), None);
-    }
-
-    #[test]
-    fn anti_affinity_is_soft() {
-        assert_eq!(chosen(resource_failed(1), &[], &[1, 2, 3], &[2]), Some(3));
-        let everywhere = chosen(resource_failed(1), &[2, 3], &[1, 2, 3], &[2, 3]);
-        assert_eq!(everywhere, Some(2));
-    }
-
-    #[test]
-    fn a_choice_says_what_it_was_made_from_and_what_decided() {
-        let question = Question {
-            reason: node_failed(1),
-            preferred: &nodes(&[1, 4]),
-            available: set(&[2, 3, 4]),
-            avoided: set(&[4]),
-            enforced: false,
-            in_node_order: false,
-            default_owner: None,
-        };
-        let (node, placement) = choose(&question, &mut Rng::new(1, 1)).expect("a node");
-        assert_eq!(node.number(), 2);
-        let expected = Placement {
-            possible: set(&[2, 3, 4]),
-            preferred: nodes(&[1, 4]),
-            avoided: set(&[4]),
-            rule: PlacementRule::NextByNumber,
-        };
-        assert_eq!(placement, expected);
-    }
-
-    #[test]
-    fn where_one_node_is_left_nothing_else_decides() {
-        let question = Question {
-            reason: node_failed(1),
-            preferred: &[],
-            available: set(&[2]),
-            avoided: NodeSet::EMPTY,
-            enforced: false,
-            in_node_order: false,
-            default_owner: None,
-        };
-        let chosen = choose(&question, &mut Rng::new(1, 1));
-        let rule = chosen.map(|(_, placement)| placement.rule);
-        assert_eq!(rule, Some(PlacementRule::OnlyOne));
-    }
-
-    #[test]
-    fn failback_looks_only_above_the_owner_in_the_preferred_list() {
-        let preferred = nodes(&[3, 1, 2]);
-        let up = set(&[1, 2, 3]);
-        assert_eq!(better(&preferred, node(1), up), Some(node(3)));
-        assert_eq!(better(&preferred, node(3), up), None);
-        assert_eq!(better(&preferred, node(4), set(&[2])), Some(node(2)));
-    }
-}
+mod tests;

@@ -39,6 +39,9 @@ fn decided(case: &Case) -> BTreeSet<Option<u8>> {
         enforced: case.enforced,
         in_node_order: case.in_node_order,
         default_owner: case.last.map(node),
+        full: base::NodeSet::EMPTY,
+        sites: Vec::new(),
+        balance: None,
     };
     let draw = |seed| choose(&question, &mut Rng::new(seed, 1)).map(|(node, _)| node.number());
     (0..DRAWS).map(draw).collect()

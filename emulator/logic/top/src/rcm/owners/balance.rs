@@ -1,0 +1,170 @@
+//! Evening out load: virtual machines by free memory, shared volumes by their number.
+//!
+//! Facts: reference section 16. Windows asks each node for its free memory; here a lab's `memory`
+//! of nodes and resources is in the cluster database, so that every member can work it out.
+
+use std::collections::BTreeMap;
+
+use base::{
+    Feature, GroupId, NodeId, NodeSet, Placement, PlacementRule, ResourceState, StateChangeCause,
+};
+use middle::settings::NodeSettings;
+
+use super::orphans::tell_choice;
+use super::owner::members;
+use super::placement::{Balance, Reason};
+use crate::rcm::Rcm;
+use crate::rcm::model::ResourceSettings;
+use crate::rcm::turn::Turn;
+
+/// The value that has the memory of a node or a resource, in bytes. Our name.
+pub const MEMORY_VALUE: &str = "LabMemoryBytes";
+
+type Scores = BTreeMap<NodeId, i64>;
+
+impl Rcm {
+    /// The nodes that lack the memory for a group, and what is evened out when it is placed.
+    pub(super) fn load(
+        &self,
+        turn: &Turn<'_, '_>,
+        group: GroupId,
+        reason: Reason,
+    ) -> (NodeSet, Option<Balance>) {
+        if self.is_balanced_volume(turn, group) {
+            let scores = self.volume_scores(turn);
+            return (NodeSet::EMPTY, Some((scores, PlacementRule::FewestVolumes)));
+        }
+        // At a cold start a machine goes back to its last owner.
+        if !self.is_of_machines(group) || reason.owner().is_none() {
+            return (NodeSet::EMPTY, None);
+        }
+        let (free, needed) = (self.free_memory(turn), self.memory_of(turn, group));
+        let full = free.iter().filter(|(_, free)| **free < needed);
+        let full = full.map(|(node, _)| *node).collect();
+        (full, Some((free, PlacementRule::FreeMemory)))
+    }
+
+    /// Where a group is, or is about to be as far as this node knows.
+    fn destination(&self, turn: &Turn<'_, '_>, group: GroupId) -> Option<NodeId> {
+        let leaving = self.groups.get(&group).and_then(|it| it.leaving?.to);
+        let owner = turn.middle().objects.groups.get(&group).map(|it| it.owner);
+        self.planned.get(&group).copied().or(leaving).or(owner)
+    }
+
+    fn memory_of(&self, turn: &Turn<'_, '_>, group: GroupId) -> i64 {
+        let resources = self.model.of_group(group);
+        let sizes = resources.filter_map(|(id, _)| memory(turn, &ResourceSettings::key(id)));
+        sizes.fold(0, i64::saturating_add)
+    }
+
+    /// Of the nodes whose memory is known. A group counts unless it is kept offline or has failed.
+    fn free_memory(&self, turn: &Turn<'_, '_>) -> Scores {
+        let total = |node| Some((node, memory(turn, &NodeSettings::key(node))?));
+        let mut free: Scores = members(turn).iter().filter_map(total).collect();
+        for (id, settings) in &self.model.resources {
+            let starts = self
+                .model
+                .groups
+                .get(&settings.group)
+                .is_some_and(|it| it.persistent_state);
+            let row = turn.middle().objects.resources.get(id);
+            let has_failed = row.is_some_and(|it| it.state == ResourceState::Failed);
+            let runs = settings.persistent_state.unwrap_or(starts) && !has_failed;
+            let node = self.destination(turn, settings.group).filter(|_| runs);
+            if let Some(free) = node.and_then(|node| free.get_mut(&node)) {
+                *free = free.saturating_sub(memory(turn, &ResourceSettings::key(*id)).unwrap_or(0));
+            }
+        }
+        free
+    }
+
+    fn is_balanced_volume(&self, turn: &Turn<'_, '_>, group: GroupId) -> bool {
+        let mut resources = self.model.of_group(group);
+        turn.middle()
+            .settings
+            .generation
+            .has(Feature::VolumeBalancing)
+            && resources.any(|(_, it)| it.parameters.shared_disk().is_some())
+    }
+
+    fn volumes(&self, turn: &Turn<'_, '_>) -> Vec<GroupId> {
+        let shared = self
+            .model
+            .resources
+            .values()
+            .filter(|it| it.parameters.shared_disk().is_some());
+        let groups = shared.map(|it| it.group);
+        groups
+            .filter(|it| self.is_balanced_volume(turn, *it))
+            .collect()
+    }
+
+    /// For each member the number of volumes that it coordinates, negated.
+    fn volume_scores(&self, turn: &Turn<'_, '_>) -> Scores {
+        let mut scores: Scores = members(turn).iter().map(|node| (node, 0)).collect();
+        let owners = self
+            .volumes(turn)
+            .into_iter()
+            .filter_map(|it| self.destination(turn, it));
+        for owner in owners {
+            scores.entry(owner).and_modify(|score| *score -= 1);
+        }
+        scores
+    }
+
+    /// Nodes have joined: volumes move to them until the numbers at a site differ by one at most.
+    /// Every member works out the same moves and makes those of its own volumes.
+    pub(crate) fn balance_volumes(&mut self, turn: &mut Turn<'_, '_>) {
+        if members(turn).is_subset(self.members) {
+            return;
+        }
+        let mut scores = self.volume_scores(turn);
+        for group in self.volumes(turn) {
+            let Some((from, to)) = self.better_coordinator(turn, group, &scores) else {
+                continue;
+            };
+            scores.entry(from).and_modify(|score| *score += 1);
+            scores.entry(to).and_modify(|score| *score -= 1);
+            if self.groups.get(&group).is_some_and(|it| it.runs()) {
+                self.move_volume(turn, group, to);
+            }
+        }
+    }
+
+    /// A volume with preferred owners, or one that is locked, stays where it was put.
+    fn better_coordinator(
+        &self,
+        turn: &Turn<'_, '_>,
+        group: GroupId,
+        scores: &Scores,
+    ) -> Option<(NodeId, NodeId)> {
+        let settings = self.model.groups.get(&group)?;
+        let from = self.destination(turn, group)?;
+        let site = |node| turn.middle().settings.nodes.get(&node).map(|it| &it.site);
+        let others = self
+            .available(turn, group)
+            .difference(self.avoided(turn, group));
+        let near = others.iter().filter(|node| site(*node) == site(from));
+        let to = near.min_by_key(|node| std::cmp::Reverse(scores.get(node)))?;
+        let is_free = settings.preferred_owners.is_empty() && !settings.locked;
+        (is_free && scores.get(&to)? - scores.get(&from)? > 1).then_some((from, to))
+    }
+
+    fn move_volume(&mut self, turn: &mut Turn<'_, '_>, group: GroupId, to: NodeId) {
+        let placement = Placement {
+            possible: self.available(turn, group).without(turn.me()),
+            preferred: Vec::new(),
+            avoided: self.avoided(turn, group),
+            rule: PlacementRule::FewestVolumes,
+        };
+        tell_choice(turn, group, (to, placement));
+        self.leave(group, Some(to), StateChangeCause::Move);
+    }
+}
+
+fn memory(turn: &Turn<'_, '_>, key: &str) -> Option<i64> {
+    match turn.middle().hive.value(key, MEMORY_VALUE)? {
+        middle::database::Value::Qword(bytes) => i64::try_from(*bytes).ok(),
+        _ => None,
+    }
+}

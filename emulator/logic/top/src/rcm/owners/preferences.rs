@@ -1,0 +1,41 @@
+//! The sites that a group would rather be at (2016 and later).
+//!
+//! Facts: reference section 16. A failover or a drain stays inside the site first. Then, and at a
+//! cold start, the group's PreferredSite comes before the cluster's.
+
+use base::{Feature, GroupId, NodeSet, PlacementRule};
+
+use super::placement::Reason;
+use crate::rcm::model::GroupSettings;
+use crate::rcm::turn::Turn;
+
+/// The nodes of each site that counts for this choice, best first.
+pub(super) fn sites(
+    turn: &Turn<'_, '_>,
+    group: GroupId,
+    reason: Reason,
+) -> Vec<(NodeSet, PlacementRule)> {
+    let settings = &turn.middle().settings;
+    if !settings.generation.has(Feature::Sites) {
+        return Vec::new();
+    }
+    let owner = reason.owner().and_then(|it| settings.nodes.get(&it));
+    let same = owner.map(|it| (settings.nodes_at(&it.site), PlacementRule::SameSite));
+    let preferred = preferred_sites(turn, group).map(|it| (it, PlacementRule::PreferredSite));
+    same.into_iter().chain(preferred).collect()
+}
+
+/// The nodes of the group's PreferredSite and of the cluster's, as far as they have one.
+pub(super) fn preferred_sites(
+    turn: &Turn<'_, '_>,
+    group: GroupId,
+) -> impl Iterator<Item = NodeSet> {
+    let (hive, settings) = (&turn.middle().hive, &turn.middle().settings);
+    let own = hive.text(&GroupSettings::key(group), "PreferredSite");
+    let sites = [
+        settings.nodes_at(own.unwrap_or_default()),
+        settings.preferred_nodes(),
+    ];
+    let counts = settings.generation.has(Feature::Sites);
+    sites.into_iter().filter(move |it| counts && !it.is_empty())
+}
