@@ -146,7 +146,7 @@ impl Lab {
     }
 
     /// The first half of the nodes stands in site `east`, the rest in `west`; each site has a
-    /// subnet of its own, and a router joins them.
+    /// subnet of its own, and a router joins them. A second network stretches over both.
     #[must_use]
     pub fn two_sites(mut self) -> Self {
         self.two_sites = true;
@@ -243,6 +243,17 @@ impl Lab {
         )
     }
 
+    /// For each name a group with a shared volume `csv` on a LUN of that name, and no preferred
+    /// owners.
+    #[must_use]
+    pub fn shared_volumes(mut self, names: &[&'static str]) -> Self {
+        self.disks.extend(names);
+        names.iter().fold(self, |lab, name| {
+            let csv = format!("{{ type: cluster-shared-volume, lun: san/{name} }}");
+            lab.group(name, &format!("{{ resources: {{ csv: {csv} }} }}"))
+        })
+    }
+
     /// Names of all nodes, in order.
     #[must_use]
     pub fn names(&self) -> Vec<String> {
@@ -293,11 +304,19 @@ impl Lab {
                 "  {site}-lan: {{ subnet: 10.10.{third}.0/24, site: {site}, {role} }}"
             )?;
         }
+        let mut private = "";
+        if self.networks > 1 {
+            text.push_str("  heart: { subnet: 10.10.3.0/24, role: cluster }\n");
+            private = ", heart";
+        }
         text.push_str("routers: { wan: { joins: [east-lan, west-lan] } }\nnodes:\n");
         for (index, name) in self.names().iter().enumerate() {
             let is_east = index < usize::from(self.nodes).div_ceil(2);
             let site = if is_east { "east" } else { "west" };
-            writeln!(text, "  {name}: {{ site: {site}, networks: [{site}-lan] }}")?;
+            writeln!(
+                text,
+                "  {name}: {{ site: {site}, networks: [{site}-lan{private}] }}"
+            )?;
         }
         Ok(())
     }

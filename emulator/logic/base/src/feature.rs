@@ -39,6 +39,8 @@ features! {
     MscsStartOptions: ..=V2003,
     /// Resource properties of MSCS act: SkipChkdsk, RequireKerberos, swapped health checks.
     MscsResources: ..=V2003,
+    /// A heartbeat is missed when it is due, not when the next one is.
+    HeartbeatDueAtOnce: ..=V2003,
     /// Calls into resources are watched for deadlocks by default.
     DeadlockDetection: V2008..,
     /// A Generic Script that hangs is abandoned.
@@ -59,6 +61,8 @@ features! {
     DefaultOwner: V2008R2..,
     /// Cluster Shared Volumes.
     SharedVolumes: V2008R2..,
+    /// The core group runs in a resource host of its own.
+    CoreResourceHost: V2008R2..,
     /// ShutdownTimeoutInMinutes and AddEvictDelay.
     ServiceDelays: V2008R2..,
     /// DisableGroupPreferredOwnerRandomization.
@@ -85,6 +89,8 @@ features! {
     DynamicWitness: V2012R2..,
     /// A node that shuts down is drained first.
     DrainOnShutdown: V2012R2..,
+    /// Shared volumes are spread evenly over the nodes.
+    VolumeBalancing: V2012R2..,
     /// Resources react to a disconnected interface at once, and report it.
     NetworkHealth: V2012R2..,
     /// A cluster that cannot form logs the votes that it lacks.

@@ -21,7 +21,8 @@ codec!(enum EntryName {
 codec!(enum EntryResult { 0 = Success, 1 = Pending, 2 = Failure { code }, 3 = Watched });
 codec!(enum PlacementRule {
     0 = OnlyOne, 1 = FirstPreferred, 2 = NextPreferred, 3 = NextByNumber, 4 = FirstByNumber,
-    5 = LastOwner, 6 = Leader, 7 = WitnessHolder, 8 = Failback, 9 = Random,
+    5 = LastOwner, 6 = Leader, 7 = WitnessHolder, 8 = Failback, 9 = Random, 10 = SameSite,
+    11 = PreferredSite, 12 = FreeMemory, 13 = FewestVolumes,
 });
 codec!(struct Placement { possible, preferred, avoided, rule });
 codec!(enum VolumeState {
@@ -40,6 +41,7 @@ codec!(enum ServiceEvent {
     8 = WitnessUnhealthy, 9 = WitnessNotArbitrated, 10 = OnlyRestrictedNetwork,
     11 = WitnessUnreachable, 12 = NotAllReached, 13 = NobodyReached, 14 = VersionsMixed,
     15 = FunctionalLevelRaised, 16 = FunctionalLevelKept, 17 = QuorumLogCorrupt,
+    18 = ServiceHung, 19 = HangRecovery,
 });
 codec!(enum Notice {
     0 = ServiceStarted { incarnation },
