@@ -245,7 +245,8 @@ fn a_refused_registration_is_tried_again() -> Case {
             let ip = format!("ip: {{ type: ip-address, address: {ADDRESS} }}");
             let name = "name: { type: network-name, name: FS1, depends: ip }";
             let group = format!("{{ start: false, resources: {{ {ip}, {name} }} }}");
-            trial.form(&Lab::of(3).domain().group("fs", &group))?;
+            trial.start(&Lab::of(3).domain().group("fs", &group))?;
+            trial.run(secs(60));
             let mark = come_online_while(trial, "refuse-updates")?;
             trial.run(secs(16 * 60));
             let attempts = trial.events(mark, not_registered).len();
