@@ -11,7 +11,7 @@ use surroundings::script::Behaviour;
 use surroundings::{Fault, MachineFault, storage};
 
 use super::outline::{another_release, draw_shape};
-use super::{Act, Deed, SwarmPlan, hangs, operations, requests};
+use super::{Act, Deed, SwarmPlan, operations, requests};
 use crate::shape::Shape;
 use crate::world::Options;
 
@@ -111,7 +111,6 @@ pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
     let new = Plan::new(&lab).map(|cluster| requests::acts(seed, &cluster, length));
     let mut acts = [old, new].into_iter().flatten().flatten().collect();
     operations::draw(seed, &lab, length, &mut acts);
-    acts.extend(hangs::draw(seed, &lab, length));
     SwarmPlan {
         seed,
         lab,

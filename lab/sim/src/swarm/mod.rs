@@ -3,7 +3,6 @@
 
 mod draw;
 mod exempted;
-mod hangs;
 mod operations;
 mod outline;
 mod phases;
