@@ -52,6 +52,8 @@ pub(crate) async fn datagrams(socket: UdpSocket, service: Service) {
     loop {
         // What a peer that has gone away leaves behind is no reason to stop.
         let Ok((length, peer)) = socket.recv_from(&mut buffer).await else {
+            // While the runtime shuts down every call fails at once; only a yield lets it end this.
+            tokio::task::yield_now().await;
             continue;
         };
         // A service may write to the disk. To tell others that this thread is busy costs more than
