@@ -22,15 +22,17 @@ mod states;
 pub mod status;
 mod value;
 
-pub use operation::{FaultDomain, FaultDomainKind, Kind, Operation, StartOption, Target, Witness};
+pub use operation::{
+    FaultDomain, FaultDomainKind, Kind, MigrationType, Operation, StartOption, Target, Witness,
+};
 pub use request::Request;
 pub use response::{
     Event, ExpectationResult, LoggedEvent, ObjectEntry, Outcome, Refusal, Response,
 };
 pub use snapshot::Snapshot;
 pub use states::{
-    AccessPoint, EventLevel, GroupState, InterfaceState, MachineState, NetworkState, NodeState,
-    ResourceState, VolumeState,
+    AccessPoint, EventLevel, GroupState, GuestState, InterfaceState, MachineState, NetworkState,
+    NodeState, PoolState, ReplicaRole, ReplicaState, ResourceState, VirtualDiskState, VolumeState,
 };
 pub use status::Status;
 pub use value::{Properties, Value};

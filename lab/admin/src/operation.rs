@@ -43,6 +43,20 @@ api! {
             #[serde(default)]
             ignore_anti_affinity: bool,
         },
+        /// Moves a group's virtual machine, to the best possible node without `to`
+        /// (Move-ClusterVirtualMachineRole). Refused if the migration fails.
+        MigrateVirtualMachine { group: String, to: Option<String>, migration: MigrationType },
+        /// Makes the replica on a node the primary of a group's availability group
+        /// (Switch-SqlAvailabilityGroup).
+        FailOverAvailabilityGroup {
+            group: String,
+            to: String,
+            /// Force it if a planned failover is not possible.
+            #[serde(default)]
+            allow_data_loss: bool,
+        },
+        /// Resumes a replica that a forced failover has suspended (Resume-SqlAvailabilityDatabase).
+        ResumeReplica { group: String, node: String },
         /// Brings a group online (Start-ClusterGroup).
         OnlineGroup { group: String },
         /// Takes a group offline (Stop-ClusterGroup).
@@ -160,6 +174,11 @@ api! {
         /// Replaces all fault domains (Set-ClusterFaultDomainXML).
         ReplaceFaultDomains { domains: Vec<FaultDomain> },
     }
+
+    /// How a virtual machine moves: running, saved and restored, or with a boot on the target.
+    #[derive(Copy, Eq)]
+    #[serde(rename_all = "kebab-case")]
+    pub enum MigrationType { Live, Quick, Shutdown, TurnOff }
 
     /// A fault domain as it is to be.
     pub struct FaultDomain {

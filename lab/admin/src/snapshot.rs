@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    AccessPoint, FaultDomainKind, GroupState, InterfaceState, MachineState, NetworkState,
-    NodeState, Properties, ResourceState, VolumeState,
+    AccessPoint, FaultDomainKind, GroupState, GuestState, InterfaceState, MachineState,
+    NetworkState, NodeState, PoolState, Properties, ReplicaRole, ReplicaState, ResourceState,
+    VirtualDiskState, VolumeState,
 };
 
 /// Version of the snapshot. It only gains keys.
@@ -49,6 +50,52 @@ api! {
         /// Its sites, racks, chassis and nodes, in that order; none before 2016.
         #[serde(default, rename = "fault-domains")]
         pub fault_domains: Vec<FaultDomainInfo>,
+        /// Its pools of Storage Spaces Direct.
+        #[serde(default)]
+        pub pools: Vec<PoolInfo>,
+    }
+
+    /// A pool of Storage Spaces Direct.
+    #[serde(rename_all = "kebab-case")]
+    pub struct PoolInfo {
+        /// Its name, which is that of an array.
+        pub name: String,
+        /// Its state.
+        pub state: PoolState,
+        /// Its virtual disks.
+        pub virtual_disks: Vec<VirtualDiskInfo>,
+    }
+
+    /// A virtual disk of a pool.
+    pub struct VirtualDiskInfo {
+        /// `ARRAY/LUN`, as among the disks.
+        pub disk: String,
+        /// How many copies of its data there are.
+        pub copies: u32,
+        /// Its state.
+        pub state: VirtualDiskState,
+    }
+
+    /// A replica of an availability group.
+    pub struct ReplicaInfo {
+        /// Its node.
+        pub node: String,
+        /// Whether it commits synchronously.
+        pub synchronous: bool,
+        /// Whether it fails over automatically.
+        pub automatic: bool,
+        /// Its role.
+        pub role: ReplicaRole,
+        /// How far it follows the primary.
+        pub state: ReplicaState,
+    }
+
+    /// What runs in a virtual machine.
+    pub struct GuestInfo {
+        /// Its state.
+        pub state: GuestState,
+        /// How often it has booted.
+        pub boots: u32,
     }
 
     /// A site, rack, chassis or node in the tree of fault domains.
@@ -153,6 +200,12 @@ api! {
         pub disk: Option<String>,
         /// Whether it is a Cluster Shared Volume.
         pub shared_volume: bool,
+        /// The replicas of an availability group.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub replicas: Option<Vec<ReplicaInfo>>,
+        /// The guest of a virtual machine.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub guest: Option<GuestInfo>,
         /// Common properties.
         pub properties: Properties,
         /// Private properties.

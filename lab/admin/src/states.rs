@@ -75,6 +75,23 @@ states! {
         BlockRedirected = "Block Redirected", Paused = "Paused", Maintenance = "In Maintenance",
         Inaccessible = "Inaccessible", DiskFailed = "Disk Failed",
     }
+    /// Role of a replica of an availability group; unknown while its SQL Server does not run.
+    ReplicaRole { Primary = "Primary", Secondary = "Secondary", Resolving = "Resolving" }
+    /// How far a replica follows the primary.
+    ReplicaState {
+        Synchronized = "Synchronized", Synchronizing = "Synchronizing",
+        NotSynchronizing = "Not Synchronizing", Suspended = "Suspended",
+    }
+    /// State of a virtual machine in Hyper-V.
+    GuestState {
+        Running = "Running", PausedCritical = "Paused-Critical", Saved = "Saved", Off = "Off",
+    }
+    /// State of a pool of Storage Spaces Direct.
+    PoolState { Healthy = "Healthy", Degraded = "Degraded", ReadOnly = "Read-only" }
+    /// State of a virtual disk of Storage Spaces Direct.
+    VirtualDiskState {
+        Healthy = "Healthy", Degraded = "Degraded", InService = "In Service", Detached = "Detached",
+    }
     /// Where the cluster's name is registered (AdministrativeAccessPoint).
     AccessPoint { ActiveDirectoryAndDns = "ActiveDirectoryAndDns", Dns = "Dns", None = "None" }
     /// Level of an event in the event log.

@@ -18,8 +18,9 @@ macro_rules! files {
 }
 
 /// The files by their paths below `topologies`; those in folders are parts of others.
-const FILES: [(&str, &str); 30] = files![
+const FILES: [(&str, &str); 33] = files![
     "array-power-loss.lab.yaml",
+    "availability-group.lab.yaml",
     "domain-troubles.lab.yaml",
     "file-server.lab.yaml",
     "five-node-dynamic-quorum.lab.yaml",
@@ -40,6 +41,7 @@ const FILES: [(&str, &str); 30] = files![
     "restart-ladder.lab.yaml",
     "rolling-upgrade.lab.yaml",
     "sixteen-nodes.lab.yaml",
+    "storage-spaces-direct.lab.yaml",
     "stretch-dev.lab.yaml",
     "three-node-disk-only.lab.yaml",
     "three-node-majority.lab.yaml",
@@ -48,6 +50,7 @@ const FILES: [(&str, &str); 30] = files![
     "two-node-2003-shared-disk.lab.yaml",
     "two-node-disk-witness.lab.yaml",
     "two-site-stretch.lab.yaml",
+    "virtual-machines.lab.yaml",
     "virtual-nics.lab.yaml",
 ];
 

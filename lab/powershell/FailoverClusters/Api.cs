@@ -276,6 +276,46 @@ internal sealed class GroupStatus(JsonNode json)
     internal GroupState? State => GroupStateLabels.Read(Json["state"]);
 }
 
+internal sealed class GuestInfo(JsonNode json)
+{
+    internal JsonNode Json { get; } = json;
+    internal static GuestInfo Read(JsonNode json) => json is null ? null : new(json);
+    internal GuestState State => GuestStateLabels.Read(Json["state"]).Value;
+    internal uint Boots => (uint)Json["boots"];
+}
+
+internal enum GuestState
+{
+    Running,
+    PausedCritical,
+    Saved,
+    Off,
+    Unknown,
+}
+
+internal static class GuestStateLabels
+{
+    internal static GuestState? Read(JsonNode json) => (string)json switch
+    {
+        "Running" => GuestState.Running,
+        "Paused-Critical" => GuestState.PausedCritical,
+        "Saved" => GuestState.Saved,
+        "Off" => GuestState.Off,
+        "Unknown" => GuestState.Unknown,
+        _ => null,
+    };
+
+    internal static string Label(this GuestState value) => value switch
+    {
+        GuestState.Running => "Running",
+        GuestState.PausedCritical => "Paused-Critical",
+        GuestState.Saved => "Saved",
+        GuestState.Off => "Off",
+        GuestState.Unknown => "Unknown",
+        _ => null,
+    };
+}
+
 internal sealed class InterfaceInfo(JsonNode json)
 {
     internal JsonNode Json { get; } = json;
@@ -400,6 +440,35 @@ internal static class MachineStateLabels
         MachineState.Running => "running",
         MachineState.Frozen => "frozen",
         MachineState.Unknown => "Unknown",
+        _ => null,
+    };
+}
+
+internal enum MigrationType
+{
+    Live,
+    Quick,
+    Shutdown,
+    TurnOff,
+}
+
+internal static class MigrationTypeLabels
+{
+    internal static MigrationType? Read(JsonNode json) => (string)json switch
+    {
+        "live" => MigrationType.Live,
+        "quick" => MigrationType.Quick,
+        "shutdown" => MigrationType.Shutdown,
+        "turn-off" => MigrationType.TurnOff,
+        _ => null,
+    };
+
+    internal static string Label(this MigrationType value) => value switch
+    {
+        MigrationType.Live => "live",
+        MigrationType.Quick => "quick",
+        MigrationType.Shutdown => "shutdown",
+        MigrationType.TurnOff => "turn-off",
         _ => null,
     };
 }
@@ -579,6 +648,32 @@ internal sealed class Operation(JsonNode json)
             ["queue"] = queue,
             ["return-on-error"] = returnOnError,
             ["to"] = to,
+        });
+
+    internal static Operation MigrateVirtualMachine(string group, MigrationType migration, string to = default) =>
+        new(new JsonObject
+        {
+            ["action"] = "migrate-virtual-machine",
+            ["group"] = group,
+            ["migration"] = migration.Label(),
+            ["to"] = to,
+        });
+
+    internal static Operation FailOverAvailabilityGroup(string group, string to, bool allowDataLoss = default) =>
+        new(new JsonObject
+        {
+            ["action"] = "fail-over-availability-group",
+            ["group"] = group,
+            ["to"] = to,
+            ["allow-data-loss"] = allowDataLoss,
+        });
+
+    internal static Operation ResumeReplica(string group, string node) =>
+        new(new JsonObject
+        {
+            ["action"] = "resume-replica",
+            ["group"] = group,
+            ["node"] = node,
         });
 
     internal static Operation OnlineGroup(string group) =>
@@ -880,12 +975,122 @@ internal static class OutcomeLabels
     };
 }
 
+internal sealed class PoolInfo(JsonNode json)
+{
+    internal JsonNode Json { get; } = json;
+    internal static PoolInfo Read(JsonNode json) => json is null ? null : new(json);
+    internal string Name => (string)Json["name"];
+    internal PoolState State => PoolStateLabels.Read(Json["state"]).Value;
+    internal IReadOnlyList<VirtualDiskInfo> VirtualDisks => Wire.List(Json["virtual-disks"], it0 => Api.VirtualDiskInfo.Read(it0));
+}
+
+internal enum PoolState
+{
+    Healthy,
+    Degraded,
+    ReadOnly,
+    Unknown,
+}
+
+internal static class PoolStateLabels
+{
+    internal static PoolState? Read(JsonNode json) => (string)json switch
+    {
+        "Healthy" => PoolState.Healthy,
+        "Degraded" => PoolState.Degraded,
+        "Read-only" => PoolState.ReadOnly,
+        "Unknown" => PoolState.Unknown,
+        _ => null,
+    };
+
+    internal static string Label(this PoolState value) => value switch
+    {
+        PoolState.Healthy => "Healthy",
+        PoolState.Degraded => "Degraded",
+        PoolState.ReadOnly => "Read-only",
+        PoolState.Unknown => "Unknown",
+        _ => null,
+    };
+}
+
 internal sealed class Refusal(JsonNode json)
 {
     internal JsonNode Json { get; } = json;
     internal static Refusal Read(JsonNode json) => json is null ? null : new(json);
     internal string Reason => (string)Json["reason"];
     internal uint? Code => (uint?)Json["code"];
+}
+
+internal sealed class ReplicaInfo(JsonNode json)
+{
+    internal JsonNode Json { get; } = json;
+    internal static ReplicaInfo Read(JsonNode json) => json is null ? null : new(json);
+    internal string Node => (string)Json["node"];
+    internal bool Synchronous => (bool?)Json["synchronous"] ?? false;
+    internal bool Automatic => (bool?)Json["automatic"] ?? false;
+    internal ReplicaRole Role => ReplicaRoleLabels.Read(Json["role"]).Value;
+    internal ReplicaState State => ReplicaStateLabels.Read(Json["state"]).Value;
+}
+
+internal enum ReplicaRole
+{
+    Primary,
+    Secondary,
+    Resolving,
+    Unknown,
+}
+
+internal static class ReplicaRoleLabels
+{
+    internal static ReplicaRole? Read(JsonNode json) => (string)json switch
+    {
+        "Primary" => ReplicaRole.Primary,
+        "Secondary" => ReplicaRole.Secondary,
+        "Resolving" => ReplicaRole.Resolving,
+        "Unknown" => ReplicaRole.Unknown,
+        _ => null,
+    };
+
+    internal static string Label(this ReplicaRole value) => value switch
+    {
+        ReplicaRole.Primary => "Primary",
+        ReplicaRole.Secondary => "Secondary",
+        ReplicaRole.Resolving => "Resolving",
+        ReplicaRole.Unknown => "Unknown",
+        _ => null,
+    };
+}
+
+internal enum ReplicaState
+{
+    Synchronized,
+    Synchronizing,
+    NotSynchronizing,
+    Suspended,
+    Unknown,
+}
+
+internal static class ReplicaStateLabels
+{
+    internal static ReplicaState? Read(JsonNode json) => (string)json switch
+    {
+        "Synchronized" => ReplicaState.Synchronized,
+        "Synchronizing" => ReplicaState.Synchronizing,
+        "Not Synchronizing" => ReplicaState.NotSynchronizing,
+        "Suspended" => ReplicaState.Suspended,
+        "Unknown" => ReplicaState.Unknown,
+        _ => null,
+    };
+
+    internal static string Label(this ReplicaState value) => value switch
+    {
+        ReplicaState.Synchronized => "Synchronized",
+        ReplicaState.Synchronizing => "Synchronizing",
+        ReplicaState.NotSynchronizing => "Not Synchronizing",
+        ReplicaState.Suspended => "Suspended",
+        ReplicaState.Unknown => "Unknown",
+        _ => null,
+    };
 }
 
 internal sealed class Request(JsonNode json)
@@ -999,7 +1204,9 @@ internal sealed class ResourceInfo(JsonNode json)
     internal Dictionary<string, JsonNode> Properties => Wire.Map(Json["properties"], it0 => it0);
     internal Dictionary<string, JsonNode> Private => Wire.Map(Json["private"], it0 => it0);
     internal string Disk => (string)Json["disk"];
+    internal GuestInfo Guest => Api.GuestInfo.Read(Json["guest"]);
     internal string Owner => (string)Json["owner"];
+    internal IReadOnlyList<ReplicaInfo> Replicas => Wire.List(Json["replicas"], it0 => Api.ReplicaInfo.Read(it0));
 }
 
 internal enum ResourceState
@@ -1088,6 +1295,7 @@ internal sealed class Snapshot(JsonNode json)
     internal IReadOnlyList<DiskInfo> Disks => Wire.List(Json["disks"], it0 => Api.DiskInfo.Read(it0));
     internal IReadOnlyList<EndpointInfo> Endpoints => Wire.List(Json["endpoints"], it0 => Api.EndpointInfo.Read(it0));
     internal IReadOnlyList<FaultDomainInfo> FaultDomains => Wire.List(Json["fault-domains"], it0 => Api.FaultDomainInfo.Read(it0));
+    internal IReadOnlyList<PoolInfo> Pools => Wire.List(Json["pools"], it0 => Api.PoolInfo.Read(it0));
 }
 
 internal enum StartOption
@@ -1174,6 +1382,47 @@ internal sealed class TypeInfo(JsonNode json)
     internal string DisplayName => (string)Json["display-name"];
     internal Dictionary<string, JsonNode> Properties => Wire.Map(Json["properties"], it0 => it0);
     internal Dictionary<string, JsonNode> Private => Wire.Map(Json["private"], it0 => it0);
+}
+
+internal sealed class VirtualDiskInfo(JsonNode json)
+{
+    internal JsonNode Json { get; } = json;
+    internal static VirtualDiskInfo Read(JsonNode json) => json is null ? null : new(json);
+    internal string Disk => (string)Json["disk"];
+    internal uint Copies => (uint)Json["copies"];
+    internal VirtualDiskState State => VirtualDiskStateLabels.Read(Json["state"]).Value;
+}
+
+internal enum VirtualDiskState
+{
+    Healthy,
+    Degraded,
+    InService,
+    Detached,
+    Unknown,
+}
+
+internal static class VirtualDiskStateLabels
+{
+    internal static VirtualDiskState? Read(JsonNode json) => (string)json switch
+    {
+        "Healthy" => VirtualDiskState.Healthy,
+        "Degraded" => VirtualDiskState.Degraded,
+        "In Service" => VirtualDiskState.InService,
+        "Detached" => VirtualDiskState.Detached,
+        "Unknown" => VirtualDiskState.Unknown,
+        _ => null,
+    };
+
+    internal static string Label(this VirtualDiskState value) => value switch
+    {
+        VirtualDiskState.Healthy => "Healthy",
+        VirtualDiskState.Degraded => "Degraded",
+        VirtualDiskState.InService => "In Service",
+        VirtualDiskState.Detached => "Detached",
+        VirtualDiskState.Unknown => "Unknown",
+        _ => null,
+    };
 }
 
 internal sealed class VolumeAccess(JsonNode json)

@@ -132,23 +132,7 @@ impl Shape {
             .into_iter()
             .chain(disks)
             .chain((1..=self.shared_volumes).map(volume_name));
-        let lun = |name| Lun {
-            name,
-            position: Position::default(),
-            size_bytes: 1 << 30,
-            block: BlockSize::B512e,
-            format: None,
-        };
-        Array {
-            name: "san".to_owned(),
-            position: Position::default(),
-            external: None,
-            portals: Vec::<Portal>::new(),
-            reservations: ReservationSupport::Scsi3,
-            chap: false,
-            cache_loss: None,
-            luns: luns.map(lun).collect(),
-        }
+        array("san", luns)
     }
 
     fn endpoint(&self) -> Option<Endpoint> {
@@ -247,13 +231,34 @@ impl Shape {
     }
 }
 
+pub(crate) fn array(name: &str, luns: impl Iterator<Item = String>) -> Array {
+    let lun = |name| Lun {
+        name,
+        position: Position::default(),
+        size_bytes: 1 << 30,
+        block: BlockSize::B512e,
+        format: None,
+    };
+    Array {
+        name: name.to_owned(),
+        position: Position::default(),
+        external: None,
+        pool: None,
+        portals: Vec::<Portal>::new(),
+        reservations: ReservationSupport::Scsi3,
+        chap: false,
+        cache_loss: None,
+        luns: luns.map(lun).collect(),
+    }
+}
+
 fn volume_group(number: u8) -> Group {
     let lun = lun(&volume_name(number));
     let volume = resource("csv", ResourceKind::ClusterSharedVolume { lun }, &[]);
     group(format!("v{number}"), vec![volume])
 }
 
-fn group(name: String, resources: Vec<Resource>) -> Group {
+pub(crate) fn group(name: String, resources: Vec<Resource>) -> Group {
     Group {
         name,
         position: Position::default(),
@@ -270,7 +275,7 @@ fn group(name: String, resources: Vec<Resource>) -> Group {
     }
 }
 
-fn resource(name: &str, kind: ResourceKind, depends: &[&str]) -> Resource {
+pub(crate) fn resource(name: &str, kind: ResourceKind, depends: &[&str]) -> Resource {
     Resource {
         name: name.to_owned(),
         position: Position::default(),

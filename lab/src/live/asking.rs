@@ -171,6 +171,8 @@ fn may_ask_again(reply: &AdminReply, command: &AdminCommand) -> bool {
         return false;
     };
     match definite {
+        // The node that is asked speaks for its own replica.
+        _ if matches!(command, AdminCommand::ReportReplicas { .. }) => false,
         true => [NO_QUORUM, CALL_FAILED].contains(code),
         false => [NO_QUORUM, CALL_FAILED, NODE_DOWN].contains(code) && !acts_each_time(command),
     }
@@ -183,6 +185,7 @@ fn acts_each_time(command: &AdminCommand) -> bool {
         AdminCommand::MoveGroup { to: None, .. }
             | AdminCommand::QueueMove { to: None, .. }
             | AdminCommand::MoveGroupBy { to: None, .. }
+            | AdminCommand::MigrateMachine { to: None, .. }
             | AdminCommand::FailResource { .. }
             | AdminCommand::ControlResource { .. }
             | AdminCommand::ControlType { .. }

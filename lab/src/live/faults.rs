@@ -155,6 +155,7 @@ impl Breakable for Live {
             | Fault::HangOnce(_)
             | Fault::WitnessUnreachable(_)
             | Fault::EndpointDown(_)
+            | Fault::Product(_)
             | Fault::Directory(_) => Ok(()),
         }
     }

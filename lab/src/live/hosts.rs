@@ -156,6 +156,7 @@ impl Live {
                 if changes_hold {
                     connection.is_broken = false;
                     self.drop_closed_connections(Some(resource), at);
+                    play::update_products(self);
                 }
                 let answer = self.serve(node, resource, parameters, request);
                 if changes_hold {
@@ -179,7 +180,7 @@ impl Live {
         request: ToLab,
     ) -> Result<FromLab, u32> {
         let (awake, clocks) = (self.awake(), self.clocks());
-        let networks = &self.networks;
+        let (networks, left_over) = (&self.networks, self.virtual_machine(resource));
         match request {
             ToLab::Acquire(parameters) => {
                 let limit = self
@@ -195,7 +196,7 @@ impl Live {
                 *serves = Some(parameters);
             }
             ToLab::Release => {
-                if let Some(parameters) = serves.take() {
+                if let Some(parameters) = serves.take().or(left_over) {
                     self.outside
                         .retire(node, resource, &parameters, networks, clocks);
                 }
@@ -285,12 +286,29 @@ impl Live {
         self.drop_connections(self.clock.mono(), |it| it.node() == Some(node));
     }
 
+    /// The guests of a machine outlive its hosts, and end with its power.
+    pub(super) fn stop_guests(&mut self, node: NodeId) {
+        let here = self.outside.running().filter(|(_, on)| on.contains(node));
+        let guests = here.filter_map(|(id, _)| Some((id, self.virtual_machine(id)?)));
+        for (resource, parameters) in guests.collect::<Vec<_>>() {
+            self.stop_serving(self.clock.mono(), (node, resource), &parameters);
+        }
+    }
+
+    fn virtual_machine(&self, resource: ResourceId) -> Option<ResourceParameters> {
+        let settings = self.plan.model.resources.get(&resource);
+        settings
+            .filter(|it| it.kind().is_machine())
+            .map(|it| it.parameters.clone())
+    }
+
     fn release(&mut self, connection: Connection, at: Timestamp) {
         if let Some(Who::Resource {
             node,
             resource,
             parameters: Some(parameters),
         }) = connection.who
+            && !parameters.kind().is_machine()
         {
             self.stop_serving(at, (node, resource), &parameters);
         }

@@ -14,9 +14,11 @@ use super::history::History;
 use super::processes::Strays;
 
 /// Invariants that hold in whatever order the nodes are heard.
-const IN_ANY_ORDER: [&str; 6] = [
+const IN_ANY_ORDER: [&str; 8] = [
     "epochs",
     "no-leaks",
+    "no-lost-commit",
+    "one-primary-replica",
     "replica-tags",
     "states",
     "view-agreement",

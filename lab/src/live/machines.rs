@@ -82,6 +82,7 @@ impl Machines for Live {
         }
         self.power_nic_off(node.index());
         self.forget_hosts(node);
+        self.stop_guests(node);
         let now = self.clock.mono();
         self.shares.abandon(now, node);
     }
@@ -113,11 +114,10 @@ impl Machines for Live {
         launched.map_err(|error| self.complain(&error)).is_ok()
     }
 
-    fn log_event(&mut self, node: NodeId, event: base::ServiceEvent) {
+    fn log_notice(&mut self, node: NodeId, notice: base::Notice) {
         self.changes += 1;
         let now = self.clock.mono();
-        self.log
-            .notice(now, node, base::Notice::OfService { event });
+        self.log.notice(now, node, notice);
     }
 
     fn keep_for_later(&mut self, node: NodeId, what: Due) {

@@ -58,11 +58,13 @@ pub(super) enum Later {
 impl Live {
     pub(super) fn run(&mut self, limit: Timestamp) -> Stop {
         let before = self.changes;
+        play::update_products(self);
         loop {
             let heard_until = self.clock.mono();
             self.take_inputs();
             self.check_history(heard_until);
             self.do_due();
+            play::update_products(self);
             if self.changes != before {
                 return Stop::Changed;
             }

@@ -117,6 +117,8 @@ codes! {
     RESOURCE_NOT_MONITORED = 5981 ERROR_CLUSTER_RESOURCE_NOT_MONITORED;
     NODE_ISOLATED = 5984 ERROR_CLUSTER_NODE_ISOLATED;
     NODE_QUARANTINED = 5985 ERROR_CLUSTER_NODE_QUARANTINED;
+    /// A virtual disk of Storage Spaces Direct lacks copies.
+    SPACE_DEGRADED = 5987 ERROR_CLUSTER_SPACE_DEGRADED;
     /// The quota of computer objects is used up.
     QUOTA_EXCEEDED = 8557 ERROR_DS_MACHINE_ACCOUNT_QUOTA_EXCEEDED;
     /// A name server knows no updates.

@@ -144,3 +144,64 @@ mod tests {
         assert_eq!(ids.len(), count);
     }
 }
+
+events! {
+    /// What SQL Server, Hyper-V or Storage Spaces Direct report about a resource on one node
+    /// (reference section 16). The number is 0 where none is sourced.
+    ProductEvent {
+        /// The replica accepts writes.
+        ReplicaPrimary = 0, "the replica is PRIMARY";
+        /// The replica follows a primary, or waits to connect to it.
+        ReplicaSecondary = 0, "the replica is SECONDARY";
+        /// There is no primary, or the replica's node has no quorum.
+        ReplicaResolving = 0, "the replica is RESOLVING";
+        /// The replica has every commit, and the cluster database says so.
+        Synchronized = 0, "the replica is SYNCHRONIZED";
+        /// The replica is connected, and catches up or is asynchronous.
+        Synchronizing = 0, "the replica is SYNCHRONIZING";
+        /// The replica has no session with a primary.
+        NotSynchronizing = 0, "the replica is NOT SYNCHRONIZING";
+        /// A forced failover has suspended the replica's databases.
+        Suspended = 0, "the replica is SUSPENDED";
+        /// Online was refused: the replica may lack commits, or fails over only by hand.
+        NotFailoverReady = 0, "the replica is not failover ready, and stays RESOLVING";
+        /// Online was refused after forced quorum.
+        NeedsForcedFailover = 0, "quorum was forced: the replica needs a forced failover";
+        /// The new primary lacks writes that were acknowledged.
+        DataLost = 0, "the failover has lost acknowledged writes";
+        /// The SQL Server service does not run.
+        ServiceDown = 0, "the SQL Server service is down";
+        /// No health report has come for too long.
+        DiagnosticsLost = 0, "SQL Server has sent no health report in time";
+        /// A health report has an error that FailureConditionLevel counts.
+        ComponentFailed = 0, "SQL Server reports an error in a component";
+        /// The guest's operating system starts: whatever it had in memory is gone.
+        GuestBooted = 0, "the guest boots";
+        /// The guest is frozen because its volume is gone.
+        GuestPausedCritical = 0, "the guest is Paused-Critical";
+        /// The guest goes on where it was paused or saved.
+        GuestResumed = 0, "the guest resumes";
+        /// The guest's memory is on its disk.
+        GuestSaved = 0, "the guest is Saved";
+        /// The guest was without its volume for too long.
+        GuestTurnedOff = 0, "the guest is turned off: its volume did not return in time";
+        /// The guest's memory is being copied to another node.
+        LiveMigrationStarted = 0, "live migration starts";
+        /// The guest runs on this node now, without an interruption.
+        LiveMigrationCompleted = 0, "live migration has completed";
+        /// All copies of the virtual disk are current.
+        SpaceHealthy = 0, "the virtual disk is Healthy";
+        /// Copies of the virtual disk are missing.
+        SpaceDegraded = 0, "the virtual disk is Degraded";
+        /// Stale copies of the virtual disk are being repaired.
+        SpaceInService = 0, "the virtual disk is In Service: it is being repaired";
+        /// Too many copies are missing or stale.
+        SpaceDetached = 0, "the virtual disk is Detached";
+        /// Too few drives of the pool are left.
+        PoolQuorumLost = 0, "the pool has lost its quorum and is Read-only";
+        /// An error of SQL Server.
+        LeaseExpired = 19407, "the lease has expired";
+        /// An event of Hyper-V-High-Availability; the guest goes on where it was.
+        MigrationFailed = 21502, "migration has failed";
+    }
+}

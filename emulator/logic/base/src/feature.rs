@@ -5,7 +5,7 @@
 
 use std::ops::RangeBounds;
 
-use crate::Generation::{self, V2003, V2008, V2008R2, V2012, V2012R2, V2016};
+use crate::Generation::{self, V2003, V2008, V2008R2, V2012, V2012R2, V2016, V2025};
 
 macro_rules! features {
     ($($(#[$doc:meta])+ $name:ident: $releases:expr,)+) => {
@@ -47,6 +47,8 @@ features! {
     ScriptTimeout: V2008..,
     /// The cluster log has levels, padded ids and long component tags.
     LogLevels: V2008..,
+    /// The cluster log has a head and sections before its rows.
+    LogSections: V2016..,
     /// The cluster has a computer object, and so has each network name; no service account.
     ClusterNameObject: V2008..,
     /// A network name checks its DNS records.
@@ -61,6 +63,8 @@ features! {
     DefaultOwner: V2008R2..,
     /// Cluster Shared Volumes.
     SharedVolumes: V2008R2..,
+    /// Virtual machines move while they run.
+    LiveMigration: V2008R2..,
     /// The core group runs in a resource host of its own.
     CoreResourceHost: V2008R2..,
     /// ShutdownTimeoutInMinutes and AddEvictDelay.
@@ -97,6 +101,10 @@ features! {
     FormationEvents: V2012R2..,
     /// Fault domains, PreferredSite and cross-site heartbeats.
     Sites: V2016..,
+    /// A virtual machine whose storage is gone is paused instead of failed.
+    StorageResiliency: V2016..,
+    /// Storage Spaces Direct keeps its copies in two racks (campus cluster).
+    CampusCluster: V2025..,
     /// A control code of a resource type that times out is logged.
     TypeControlTimeout: V2016..,
     /// A network name checks the state of its computer object.

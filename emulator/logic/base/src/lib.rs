@@ -12,6 +12,7 @@ mod generation;
 mod ids;
 pub mod limits;
 mod manager;
+pub mod migration;
 mod name_event;
 mod notice;
 mod outbox;
@@ -30,7 +31,7 @@ mod witness_log;
 
 pub use defaults::{Defaults, DiskFence};
 pub use entry_point::{EntryName, EntryResult};
-pub use event::{ResourceEvent, ServiceEvent};
+pub use event::{ProductEvent, ResourceEvent, ServiceEvent};
 pub use feature::Feature;
 pub use generation::{Generation, UnknownGeneration};
 pub use ids::{

@@ -11,8 +11,9 @@ use std::time::Duration;
 
 use crate::{
     DiskId, EntryName, EntryResult, GroupId, GroupState, HostId, Incarnation, InterfaceState,
-    NetworkId, NetworkState, NodeId, NodeSet, PaxosTag, Placement, RegroupStage, ResourceEvent,
-    ResourceId, ResourceState, ServiceEvent, StateChangeCause, Timestamp, ViewId, VolumeState,
+    NetworkId, NetworkState, NodeId, NodeSet, PaxosTag, Placement, ProductEvent, RegroupStage,
+    ResourceEvent, ResourceId, ResourceState, ServiceEvent, StateChangeCause, Timestamp, ViewId,
+    VolumeState,
 };
 
 pub use reason::{ConnectionRefusal, HaltReason, ServerChange, VolumeFault, WitnessVerdict};
@@ -311,6 +312,11 @@ pub enum Notice {
     },
     /// The cluster service has something of its own to report.
     OfService { event: ServiceEvent },
+    /// SQL Server, Hyper-V or Storage Spaces Direct report something about a resource.
+    OfProduct {
+        resource: ResourceId,
+        event: ProductEvent,
+    },
     /// A group is not wholly online, and nothing more is done about it now (event 1205).
     GroupIncomplete { group: GroupId },
     /// Communication with a member was lost and is back, and it stayed a member (event 1592).

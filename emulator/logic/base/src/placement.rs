@@ -46,6 +46,8 @@ pub enum PlacementRule {
     FreeMemory,
     /// A shared volume goes to the node that coordinates the fewest.
     FewestVolumes,
+    /// A virtual machine goes to the site of its volume's coordinator.
+    StorageSite,
 }
 
 impl PlacementRule {
@@ -67,6 +69,7 @@ impl PlacementRule {
             Self::PreferredSite => "a node of the preferred site",
             Self::FreeMemory => "the node with the most free memory",
             Self::FewestVolumes => "the node with the fewest shared volumes",
+            Self::StorageSite => "a node of the site of its storage",
         }
     }
 }

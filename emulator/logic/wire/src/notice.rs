@@ -1,9 +1,10 @@
 //! Codecs of what nodes say about themselves, for whoever watches a node in another process.
 
+use base::migration::Migration;
 use base::{
     EntryName, EntryResult, InterfaceState, NetworkState, Notice, Placement, PlacementRule,
-    RegroupStage, ResourceEvent, ServerChange, ServiceEvent, VolumeFault, VolumeState,
-    WitnessVerdict,
+    ProductEvent, RegroupStage, ResourceEvent, ServerChange, ServiceEvent, VolumeFault,
+    VolumeState, WitnessVerdict,
 };
 
 use crate::codec;
@@ -22,13 +23,23 @@ codec!(enum EntryResult { 0 = Success, 1 = Pending, 2 = Failure { code }, 3 = Wa
 codec!(enum PlacementRule {
     0 = OnlyOne, 1 = FirstPreferred, 2 = NextPreferred, 3 = NextByNumber, 4 = FirstByNumber,
     5 = LastOwner, 6 = Leader, 7 = WitnessHolder, 8 = Failback, 9 = Random, 10 = SameSite,
-    11 = PreferredSite, 12 = FreeMemory, 13 = FewestVolumes,
+    11 = PreferredSite, 12 = FreeMemory, 13 = FewestVolumes, 14 = StorageSite,
 });
 codec!(struct Placement { possible, preferred, avoided, rule });
 codec!(enum VolumeState {
     0 = Offline, 1 = Direct, 2 = FileSystemRedirected, 3 = BlockRedirected,
     4 = Paused { expected }, 5 = Maintenance, 6 = Inaccessible, 7 = DiskFailed,
 });
+codec!(enum ProductEvent {
+    0 = ReplicaPrimary, 1 = ReplicaSecondary, 2 = ReplicaResolving, 3 = Synchronized,
+    4 = Synchronizing, 5 = NotSynchronizing, 6 = Suspended, 7 = NotFailoverReady,
+    8 = NeedsForcedFailover, 9 = DataLost, 10 = ServiceDown, 11 = DiagnosticsLost,
+    12 = ComponentFailed, 13 = GuestBooted, 14 = GuestPausedCritical, 15 = GuestResumed,
+    16 = GuestSaved, 17 = GuestTurnedOff, 18 = LiveMigrationStarted, 19 = LiveMigrationCompleted,
+    20 = SpaceHealthy, 21 = SpaceDegraded, 22 = SpaceInService, 23 = SpaceDetached,
+    24 = PoolQuorumLost, 25 = LeaseExpired, 26 = MigrationFailed,
+});
+codec!(enum Migration { 0 = Live, 1 = Quick, 2 = Restart });
 codec!(enum ResourceEvent {
     0 = ProgramNotStarted, 1 = ServiceNotOpened, 2 = ServiceNotStarted, 3 = ServiceFailed,
     4 = NoInterface, 5 = AddressUnhealthy, 6 = TypeControlTimedOut, 7 = WitnessNotOnline,
@@ -137,4 +148,5 @@ codec!(enum Notice {
     122 = NodeUnreachable { node },
     123 = SponsorsAsked { nodes },
     124 = SponsorsSilent,
+    125 = OfProduct { resource, event },
 });

@@ -12,6 +12,7 @@ use std::sync::mpsc::{Receiver, Sender};
 use std::thread;
 use std::time::Duration;
 
+use base::migration::PREPARE_OFFLINE;
 use base::{CallId, ResourceId, code};
 use top::rcm::{
     EntryPoint, EntryResult, HostReport, ResourceParameters, ResourceSpec, VirtualServer,
@@ -178,6 +179,8 @@ impl Instance {
             EntryPoint::Offline => return self.offline(call),
             EntryPoint::Terminate | EntryPoint::Close => {
                 let result = self.run_script(entry.name().label());
+                // A guest may be left over from an earlier host.
+                self.online |= self.is_machine();
                 self.terminate();
                 self.shared.save(self.resource);
                 result
@@ -348,6 +351,12 @@ impl Instance {
         if let failed @ EntryResult::Failure { .. } = self.run_script("Offline") {
             return self.shared.returned(call, self.resource, failed);
         }
+        if self.is_machine() {
+            // Without the notice the guest is turned off, and the resource goes offline as well.
+            let _unheard = self
+                .hold
+                .control(PREPARE_OFFLINE, Vec::new(), &self.spec.parameters);
+        }
         let asked = self.program.as_ref().map(|it| it.ask_to_end(PENDING_FROM));
         if asked == Some(false) {
             let pending = EntryResult::Pending;
@@ -390,6 +399,10 @@ impl Instance {
         if std::mem::take(&mut self.online) {
             self.let_go();
         }
+    }
+
+    fn is_machine(&self) -> bool {
+        self.spec.parameters.kind().is_machine()
     }
 
     fn let_go(&mut self) {
@@ -447,6 +460,8 @@ impl Instance {
 impl Drop for Instance {
     fn drop(&mut self) {
         self.end_plug_in();
+        // A guest outlives its host.
+        self.online &= !self.is_machine();
         self.terminate();
     }
 }

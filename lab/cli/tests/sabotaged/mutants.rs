@@ -90,6 +90,29 @@ const COMMANDS: &[Mutant] = &[
     ("exec: 'sleep 1', node: n2, timeout: 1m", "1m", "10ms"),
 ];
 
+/// Availability groups, virtual machines and pools: `db` is online on n1, and `idle` nowhere.
+const PRODUCT_LAB: &str = include_str!("products.lab.yaml");
+#[rustfmt::skip]
+const PRODUCTS: &[Mutant] = &[
+    ("replica: db/ag, node: n1, role: primary", "db/ag", "idle/other"),
+    ("replica: db/ag, node: n1, role: primary", "n1", "n2"),
+    ("replica: db/ag, node: n1, role: primary", "primary", "resolving"),
+    ("replica: db/ag, node: n3, is: synchronizing", "synchronizing", "synchronized"),
+    ("vm: db/vm, is: running", "db/vm", "idle/spare"),
+    ("vm: db/vm, is: running", "running", "saved"),
+    ("vm: db/vm, boots: 1", "1", "2"),
+    ("pool: good, is: healthy", "good", "worn"),
+    ("pool: good, is: healthy", "healthy", "read-only"),
+    ("virtual-disk: good/data, is: healthy", "good", "worn"),
+    ("virtual-disk: worn/data, is: degraded", "degraded", "detached"),
+    ("workload: commits, pause: { at-most: 5m }", "5m", "1s"),
+];
+/// The planned failover at the end of [`PRODUCT_LAB`], and a forced one in its place.
+const FORCED: [(&str, &str); 2] = [
+    ("to: n2 }", "to: n3, allow-data-loss: true }"),
+    ("primary, node: n2", "primary, node: n3"),
+];
+
 /// Limits that hold in [`LAB`], and values that do not.
 const LIMITS: [(&str, &str, &str); 2] = [
     ("failover-p99", "failover-p99: 5m", "failover-p99: 1s"),
@@ -123,11 +146,21 @@ const COMMAND_CHECKS: [Mutant; 2] = [
 ];
 
 pub(crate) fn trials() -> Vec<Trial> {
-    let tests: [(&str, fn()); 9] = [
+    let tests: [(&str, fn()); 12] = [
         ("all hold unmutated on sim", || all_hold(On::Sim)),
         ("all hold unmutated on local", || all_hold(On::Local)),
         ("each fails the run on sim", each_fails_on_sim),
         ("each fails on local", each_fails_on_local),
+        ("products hold or fail on sim", || {
+            products_hold_or_fail(On::Sim)
+        }),
+        ("products hold or fail on local", || {
+            products_hold_or_fail(On::Local)
+        }),
+        (
+            "a step that is not refused as it says fails",
+            refusals_are_checked,
+        ),
         ("each check of a command fails", each_command_check_fails),
         ("each check of a share fails on sim", each_share_check_fails),
         (
@@ -159,9 +192,13 @@ fn mutated((holds, part, other): &Mutant) -> String {
 }
 
 fn lab_with(expectations: impl IntoIterator<Item = String>) -> String {
+    testing(LAB, expectations)
+}
+
+fn testing(lab: &str, expectations: impl IntoIterator<Item = String>) -> String {
     let listed = expectations.into_iter().map(|it| format!("{{ {it} }}"));
     let listed: Vec<String> = listed.collect();
-    LAB.replace("{ cluster: quorate, for: 1ms }", &listed.join(", "))
+    lab.replace("{ cluster: quorate, for: 1ms }", &listed.join(", "))
 }
 
 /// The verdicts of the expectations under test.
@@ -217,6 +254,37 @@ fn each_fails_on_local() {
     assert_eq!(run.verdict, Verdict::Failed);
 }
 
+fn products_hold_or_fail(on: On) {
+    let run = play(
+        on,
+        "honest",
+        &testing(PRODUCT_LAB, PRODUCTS.iter().map(original)),
+    );
+    assert_eq!(run.verdict, Verdict::Passed, "{}", findings(&run));
+    let run = play(
+        on,
+        "honest",
+        &testing(PRODUCT_LAB, PRODUCTS.iter().map(mutated)),
+    );
+    let own: Vec<Verdict> = verdicts(&run).iter().map(|it| it.1).collect();
+    assert_eq!(own, [Verdict::Failed; PRODUCTS.len()], "{}", findings(&run));
+    let forced = FORCED
+        .iter()
+        .fold(PRODUCT_LAB.to_owned(), |text, it| text.replace(it.0, it.1));
+    fails_by("no-lost-ack", &play(on, "honest", &forced));
+}
+
+fn refusals_are_checked() {
+    for other in ["to: n3, refused: 5987", "to: n2, refused: 5023"] {
+        let text = PRODUCT_LAB.replace("to: n3, refused: 5023", other);
+        assert_eq!(
+            play(On::Sim, "honest", &text).verdict,
+            Verdict::Failed,
+            "{other}"
+        );
+    }
+}
+
 fn each_share_check_fails() {
     for (check, other) in SHARE_CHECKS {
         let text = SHARE_LAB.replace("[no-lost-ack, no-stale-read]", check);
@@ -264,7 +332,10 @@ fn every_keyword_is_mutated() {
         .flat_map(keys)
     {
         let has_key = |it: &Mutant| format!(" {}", it.0).contains(&format!(" {key}: "));
-        assert!(mutants(On::Local).any(has_key), "`{key}` has no mutant");
+        assert!(
+            mutants(On::Local).chain(PRODUCTS).any(has_key),
+            "`{key}` has no mutant"
+        );
     }
     let limits: Vec<&String> = keys("LimitsSpec").collect();
     assert_eq!(limits, LIMITS.map(|it| it.0));
@@ -273,14 +344,17 @@ fn every_keyword_is_mutated() {
         checks,
         [SHARE_CHECKS[0].0, SHARE_CHECKS[1].0, "linearizable"]
     );
-    let workloads = [LAB, SHARE_LAB, COMMAND_LAB]
+    let workloads = [LAB, SHARE_LAB, COMMAND_LAB, PRODUCT_LAB]
         .map(|it| read(it).workloads)
         .concat();
     for kind in words("WorkloadKind") {
         let is_mutated = |name: &str| {
             let own = format!("workload: {name},");
             [SHARE_LAB, COMMAND_LAB].iter().any(|it| it.contains(&own))
-                || EXPECTATIONS.iter().any(|it| it.0.starts_with(&own))
+                || EXPECTATIONS
+                    .iter()
+                    .chain(PRODUCTS)
+                    .any(|it| it.0.starts_with(&own))
         };
         let mut of_kind = workloads.iter().filter(|it| it.kind.label() == kind);
         assert!(
@@ -291,10 +365,14 @@ fn every_keyword_is_mutated() {
 }
 
 fn every_field_is_mutated() {
-    let of = |text: String| fields(tested(&read(&lab_with([text])).scenario).unwrap());
+    let of = |lab, text: String| fields(tested(&read(&testing(lab, [text])).scenario).unwrap());
     let (mut all, mut changed) = (BTreeSet::new(), BTreeSet::new());
-    for mutant in mutants(On::Local) {
-        for (one, other) in of(original(mutant)).into_iter().zip(of(mutated(mutant))) {
+    let products = PRODUCTS.iter().map(|it| (PRODUCT_LAB, it));
+    for (lab, mutant) in mutants(On::Local).map(|it| (LAB, it)).chain(products) {
+        for (one, other) in of(lab, original(mutant))
+            .into_iter()
+            .zip(of(lab, mutated(mutant)))
+        {
             all.insert(one.0);
             changed.extend((one != other).then_some(one.0));
         }
@@ -330,6 +408,11 @@ fn fields(expectation: &Expectation) -> Vec<(&'static str, String)> {
             named!("resource": group, resource, is, status_contains),
         Claim::Volume { group, resource, nodes, is } =>
             named!("volume": group, resource, nodes, is),
+        Claim::Replica { group, resource, nodes, role, is } =>
+            named!("replica": group, resource, nodes, role, is),
+        Claim::Guest { group, resource, is, boots } => named!("vm": group, resource, is, boots),
+        Claim::Pool { array, is } => named!("pool": array, is),
+        Claim::VirtualDisk { lun, is } => named!("virtual-disk": lun, is),
         Claim::Network { networks, is } => named!("network": networks, is),
         Claim::Nic { nics, is } => named!("nic": nics, is),
         Claim::Node { nodes, is, at } => named!("node": nodes, is, at),

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
+use base::restype::Hosted;
 use base::{Defaults, GroupId, NetworkId, NodeSet, ResourceId, limits};
 use file::model::core::{CLUSTER_NAME, cluster_address};
 use file::model::{self, Lab, OnFailure};
@@ -16,7 +17,7 @@ use top::rcm::model::{
 use top::rcm::{Dependencies, NameSettings, ResourceParameters};
 use top::restype::{CheckpointKey, CheckpointKind, SharePlace};
 
-use crate::{Names, Plan, PlanError};
+use crate::{Names, Plan, PlanError, products};
 
 /// The property of an address by which it has a NetBT device.
 pub(crate) const ENABLE_NETBIOS: &str = "EnableNetBIOS";
@@ -58,6 +59,7 @@ pub(crate) fn plan(
     for (place, group) in (1_u16..).zip(&lab.cluster.groups) {
         planner.group(GroupId(place), group)?;
     }
+    products::set_owners(&mut planner.model, &planner.names);
     let Planner {
         model,
         names,
@@ -88,6 +90,7 @@ pub(crate) fn later_group(
     let id = GroupId(u16::try_from(place).unwrap_or(u16::MAX));
     planner.names.groups.push(group.name.clone());
     planner.group(id, group)?;
+    products::set_owners(&mut planner.model, &planner.names);
     let settings = planner.model.groups.remove(&id);
     let settings = settings.ok_or_else(|| PlanError::unknown("group", &group.name))?;
     Ok((settings, planner.model.resources))
@@ -313,8 +316,23 @@ impl<'a> Planner<'a> {
             model::ResourceKind::DistributedNetworkName { name } => {
                 ResourceParameters::DistributedNetworkName { name: name.clone() }
             }
-            model::ResourceKind::Hosted(hosted) => ResourceParameters::Hosted(hosted.clone()),
+            model::ResourceKind::Hosted(hosted) => ResourceParameters::Hosted(self.hosted(hosted)?),
         })
+    }
+
+    /// A virtual machine knows its volume by the disk, which keeps its number.
+    fn hosted(&self, hosted: &Hosted) -> Result<Hosted, PlanError> {
+        let volume = hosted.value(Hosted::VOLUME);
+        let Some((group, name)) = volume.split_once('/') else {
+            return Ok(hosted.clone());
+        };
+        let found = self.lab.group(group).and_then(|it| it.resource(name));
+        let disk = found.and_then(|it| match &it.kind {
+            model::ResourceKind::ClusterSharedVolume { lun } => self.names.disk(lun),
+            _ => None,
+        });
+        let disk = disk.ok_or_else(|| PlanError::unknown("cluster shared volume", volume))?;
+        Ok(hosted.clone().with(Hosted::VOLUME, &disk.0.to_string()))
     }
 
     fn disk(&self, lun: &model::LunRef, shared: bool) -> Result<ResourceParameters, PlanError> {

@@ -10,11 +10,13 @@ mod fault_domains;
 mod files;
 mod groups;
 mod names;
+pub mod products;
 mod programs;
 mod storage;
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use base::{Defaults, Generation, NetworkId, NodeId, NodeSet, PaxosTag, ResourceId};
@@ -28,6 +30,7 @@ use top::restype::{ResourceParameters, Runner};
 pub use error::PlanError;
 pub use files::WrittenShare;
 pub use names::Names;
+pub use products::Products;
 pub use programs::Programs;
 pub use storage::{Array, Disk, Mount, ShareHost, WitnessShare};
 
@@ -126,6 +129,8 @@ pub struct Plan {
     pub witness_resource: Option<ResourceId>,
     /// Bytes of memory that resources need on their node.
     pub memory: BTreeMap<ResourceId, u64>,
+    /// SQL Server, virtual machines and pools, as the cluster has them now.
+    pub products: Arc<Products>,
     /// The cluster database as setup leaves it on every member.
     pub hive: Hive,
     /// What network names register with, if the file says so.
@@ -195,6 +200,8 @@ impl Plan {
         write_memory(&members, &grouped.memory, &mut hive);
         // What nodes will read must be what was meant.
         Model::read(&hive)?;
+        let disks = storage::disks(lab, &names);
+        let pools = products::pools(lab, &names, &disks);
         let directory = |list: fn(&Directory) -> &Vec<String>| -> &[String] {
             lab.directory.as_ref().map_or(&[], |it| list(it))
         };
@@ -216,7 +223,8 @@ impl Plan {
             needs_nics: lab.needs_nics(),
             has_narrow_lines: lab.has_narrow_lines(),
             arrays: storage::arrays(lab, &names)?,
-            disks: storage::disks(lab, &names),
+            disks,
+            products: Arc::new(Products::of(&grouped.model, &names, pools)),
             witness_shares: storage::witness_shares(lab, &names)?,
             witness_resource: grouped.witness,
             memory: grouped.memory,
@@ -272,6 +280,8 @@ impl Plan {
         // Members go on with what they had, too, where the database makes no sense.
         if let Ok(model) = Model::read(hive) {
             self.names.follow(&model);
+            let pools = self.products.pools.clone();
+            self.products = Arc::new(Products::of(&model, &self.names, pools));
             self.model = model;
             self.follow_settings(&Settings::read(hive));
         }
@@ -307,11 +317,9 @@ impl Plan {
     /// it.
     #[must_use]
     pub fn only_simulated(&self) -> Option<&'static str> {
-        let mut resources = self.model.resources.values();
         let drifts = self.members.iter().any(|it| it.clock_ppm != 0);
-        resources
-            .find_map(|it| it.kind().descriptor().only_simulated)
-            .or_else(|| drifts.then_some("a clock that drifts"))
+        drifts
+            .then_some("a clock that drifts")
             .or(self.simulated_shares)
     }
 

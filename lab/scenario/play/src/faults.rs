@@ -7,7 +7,7 @@ mod contents;
 
 use std::sync::Arc;
 
-use base::{DiskId, NodeId, NodeSet, PaxosTag, ResourceId};
+use base::{DiskId, NodeId, NodeSet, PaxosTag, ResourceId, Timestamp};
 use middle::database::Hive;
 use middle::settings::Witness;
 use surroundings::contents::Corruption;
@@ -37,6 +37,8 @@ pub struct Standing {
     corruptions: Vec<(FaultId, DiskId, Corruption)>,
     /// The newest cluster database before one was damaged.
     pub backup: Option<Backup>,
+    /// When the products are woken next.
+    pub(crate) products_wake_at: Option<Timestamp>,
 }
 
 impl Standing {
@@ -130,6 +132,7 @@ pub trait Breakable: Machines {
                 let clocks = self.clocks();
                 self.outside_mut().names_mut().add_fault(id, fault, clocks);
             }
+            Fault::Product(fault) => self.outside_mut().products_mut().add_fault(id, fault),
             Fault::VolumeCorrupted(disk) => contents::mark_corrupt(self, disk)?,
             Fault::RootCorrupted(disk) => contents::corrupt_root(self, id, disk)?,
             Fault::FirstFileCorrupted(share, disk) => {
@@ -157,6 +160,7 @@ pub trait Breakable: Machines {
         self.say(WorldEvent::Healed(id));
         let clocks = self.clocks();
         self.outside_mut().names_mut().heal(id, clocks);
+        self.outside_mut().products_mut().heal(id);
         self.heal_parts(id);
         let restored = contents::restore(self, id);
         self.admit(restored);

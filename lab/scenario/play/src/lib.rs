@@ -15,6 +15,7 @@ mod machines;
 pub mod memory;
 pub mod observation;
 mod player;
+mod products;
 pub mod report;
 pub mod session;
 pub mod shell;
@@ -32,6 +33,7 @@ pub use player::{
     Act, Acts, Answered, Asking, Attempt, Expecting, Nobody, Pupil, ahead, picture, play_in,
     play_lesson, play_watched, play_with, status_messages,
 };
+pub use products::update_products;
 pub use session::Session;
 pub use stage::{Asked, Stage, Stop, Unable};
 pub use top::api::AdminCommand;

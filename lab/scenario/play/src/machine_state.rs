@@ -31,6 +31,8 @@ pub struct MachineState {
     pub life: u32,
     /// The service was asked to stop and has not ended yet.
     pub stopping: bool,
+    /// The process of the last life of the service died.
+    pub(crate) was_killed: bool,
     pub(crate) service_restart: Duration,
     /// Which order to start or stop is the last one; earlier ones are void.
     pub(crate) order: u32,
@@ -63,6 +65,7 @@ impl MachineState {
             runs: false,
             life: 0,
             stopping: false,
+            was_killed: false,
             service_restart: member.service_restart,
             order: 0,
             start_after_stop: false,

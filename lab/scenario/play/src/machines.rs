@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use base::{Generation, HaltReason, NodeId, NodeSet, ServiceEvent, StartMode};
+use base::{Generation, HaltReason, NodeId, NodeSet, Notice, ServiceEvent, StartMode};
 use middle::database::Hive;
 use surroundings::Life;
 use top::api::{HangPolicy, HangRecovery};
@@ -41,6 +41,8 @@ pub enum Due {
     },
     /// A machine that others need has had enough time to run.
     NotHealthy,
+    /// A timer of the products ends, on any machine; see [`crate::update_products`].
+    Products,
 }
 
 /// A backend's machines. What it has to provide are its hands; how machines live follows from them.
@@ -58,7 +60,12 @@ pub trait Machines: Stage {
     fn say(&mut self, event: WorldEvent);
 
     /// Logs an event of a node's machine that its cluster service cannot log itself.
-    fn log_event(&mut self, node: NodeId, event: ServiceEvent);
+    fn log_event(&mut self, node: NodeId, event: ServiceEvent) {
+        self.log_notice(node, Notice::OfService { event });
+    }
+
+    /// Logs what a program on a node's machine says.
+    fn log_notice(&mut self, node: NodeId, notice: Notice);
     /// Shows a change to the checkers.
     fn judge(&mut self, change: &Change<'_>);
     /// Power, processes or networks changed: sessions of shared disks and of the witness share may
@@ -294,6 +301,7 @@ pub trait Machines: Stage {
         machine.end_life();
         let (restart, reboots) = (machine.service_restart, machine.reboots);
         let start_again = std::mem::take(&mut machine.start_after_stop);
+        machine.was_killed = halted.is_none();
         machine.evicted |= halted == Some(HaltReason::Evicted);
         machine.unreadable = halted == Some(HaltReason::DatabaseUnreadable);
         self.bury(node);
@@ -378,6 +386,7 @@ pub trait Machines: Stage {
             }
             Due::HungTooLong { life } => self.hung_too_long(node, life)?,
             Due::NotHealthy => self.start_without(node),
+            Due::Products => {}
         }
         Ok(())
     }

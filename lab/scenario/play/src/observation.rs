@@ -223,7 +223,10 @@ pub fn running_on<W: Stage>(world: &W, resource: ResourceId) -> NodeSet {
 fn left_alone<W: Stage>(world: &W, resource: ResourceId) -> NodeSet {
     match parameters(world, resource) {
         Some(parameters) if parameters.kind().is_machine() => {
-            let alone = |node: &NodeId| world.life(*node) == Life::Stopped;
+            let alone = |node: &NodeId| {
+                world.life(*node) == Life::Stopped
+                    && !world.outside().products().is_failing(*node, resource)
+            };
             world
                 .outside()
                 .runs(resource)
@@ -299,7 +302,7 @@ fn really_on<W: Stage>(world: &W, resource: ResourceId) -> NodeSet {
 
 /// Whether a client could use it.
 fn works<W: Stage>(world: &W, node: NodeId, resource: ResourceId) -> bool {
-    if world.is_broken(node, resource) {
+    if world.is_broken(node, resource) || world.outside().products().is_failing(node, resource) {
         return false;
     }
     match parameters(world, resource) {

@@ -10,6 +10,7 @@ mod directory;
 mod fault;
 mod lookup;
 mod operation;
+mod products;
 mod property;
 mod random;
 mod select;

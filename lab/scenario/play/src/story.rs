@@ -305,6 +305,7 @@ impl Story {
             PlacementRule::WitnessHolder => format!("{to} holds the witness."),
             PlacementRule::Failback => format!("{to} is a better preferred owner, and is back."),
             PlacementRule::SameSite => format!("{to} is at the same site."),
+            PlacementRule::StorageSite => format!("{to} is at the site of its volume."),
             PlacementRule::PreferredSite => format!("{to} is at the preferred site."),
             PlacementRule::FreeMemory => format!("{to} has the most free memory."),
             PlacementRule::FewestVolumes => format!("{to} has the fewest shared volumes."),

@@ -9,7 +9,9 @@ mod calls;
 mod command;
 mod files;
 mod history;
+mod lost;
 mod resolver;
+mod sql;
 
 use std::time::Duration;
 
@@ -17,10 +19,11 @@ use base::{NetworkId, NodeId, ResourceId, Timestamp};
 use by_name::Connector;
 use calls::Caller;
 use command::CommandClient;
-pub(crate) use command::Disruption;
 use file::model::{Verify, Workload, WorkloadKind};
 use files::Writer;
+pub(crate) use lost::Disruption;
 use plan::Plan;
+use sql::SqlClient;
 use surroundings::Life;
 use surroundings::net::Station;
 use surroundings::outside::Thing;
@@ -151,6 +154,7 @@ enum Worker {
     Writing(Box<Writer>),
     Calling(Box<Caller>),
     Commands(Box<CommandClient>),
+    Sql(Box<SqlClient>),
     /// The backend cannot run its commands.
     Unable,
 }
@@ -166,7 +170,7 @@ pub(crate) struct Record {
     silent_since: Option<Timestamp>,
     outages: Vec<(Timestamp, Duration)>,
     last: Timestamp,
-    /// What became of the writes of a `command` workload, once the run is over.
+    /// What became of its numbered writes, once the run is over.
     writes: Option<Writes>,
 }
 
@@ -188,6 +192,9 @@ impl Record {
             }
             WorkloadKind::SmbIo => {
                 Worker::Writing(Box::new(Writer::new(workload, station, target?, plan)?))
+            }
+            WorkloadKind::SqlWrites => {
+                Worker::Sql(Box::new(SqlClient::new(station, target?, workload.every)))
             }
             WorkloadKind::ManagementCalls => {
                 Worker::Calling(Box::new(Caller::new(workload, station, plan)))
@@ -224,6 +231,7 @@ impl Record {
             Worker::Looking(client) => stage.look(client),
             Worker::Connecting(client) => client.work(stage),
             Worker::Writing(writer) => writer.work(stage),
+            Worker::Sql(client) => client.work(stage),
             Worker::Calling(caller) => caller.work(stage),
             Worker::Commands(client) => match stage.shell() {
                 Some(shell) => client.work(now, shell),
@@ -259,10 +267,11 @@ impl Record {
         !matches!(&self.worker, Worker::Commands(client) if !client.is_done())
     }
 
-    /// Compares the writes of a `command` workload with its final read.
+    /// Compares the writes of a `command` or `sql-writes` workload with its final read.
     pub(crate) fn assess(&mut self, disruptions: &[Disruption], stage: &impl Stage) {
         self.writes = match &self.worker {
             Worker::Commands(client) => Some(client.assess(disruptions)),
+            Worker::Sql(client) => Some(client.assess(disruptions, stage)),
             Worker::Unable => Some(Writes {
                 inconclusive: Some(format!(
                     "backend `{}` cannot run commands; use `--backend local` or `docker`",
@@ -280,6 +289,7 @@ impl Record {
             Worker::Looking(_) | Worker::Unable => None,
             Worker::Commands(client) => client.next(),
             Worker::Connecting(client) => Some(client.next),
+            Worker::Sql(client) => Some(client.next),
             Worker::Writing(writer) => Some(writer.next),
             Worker::Calling(caller) => Some(caller.next),
         }
@@ -289,7 +299,7 @@ impl Record {
     pub(crate) fn broken(&self) -> Vec<Broken> {
         match &self.worker {
             Worker::Looking(_) | Worker::Connecting(_) | Worker::Unable => Vec::new(),
-            Worker::Commands(_) => {
+            Worker::Commands(_) | Worker::Sql(_) => {
                 let mut findings = Findings::new(Verify::NoLostAck, &self.workload);
                 if let Some(loss) = self.writes.as_ref().and_then(Writes::loss) {
                     findings.add(self.last, loss);

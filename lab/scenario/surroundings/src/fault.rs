@@ -5,6 +5,7 @@ use file::model::DatabaseDamage;
 use top::restype::Check;
 
 use crate::names::DirectoryFault;
+use crate::products::ProductFault;
 use crate::script::Behaviour;
 use crate::{net, storage};
 
@@ -82,4 +83,6 @@ pub enum Fault {
     EndpointDown(u8),
     /// With the directory.
     Directory(DirectoryFault),
+    /// With SQL Server, Hyper-V or Storage Spaces Direct.
+    Product(ProductFault),
 }

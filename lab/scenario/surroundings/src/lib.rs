@@ -14,6 +14,7 @@ mod machine;
 pub mod names;
 pub mod net;
 pub mod outside;
+pub mod products;
 pub mod script;
 pub mod share;
 pub mod storage;

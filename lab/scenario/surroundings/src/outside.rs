@@ -16,6 +16,7 @@ use top::restype::{Check, Runner};
 use crate::flags::ShareFlags;
 use crate::names::{Asker, Clocks, Names, Outcome};
 use crate::net::{Networks, Station};
+use crate::products::Products;
 pub use thing::Thing;
 
 /// A change of what really runs.
@@ -51,6 +52,7 @@ pub struct Outside {
     /// The resources that `runs` has on more than one node.
     twice: BTreeSet<ResourceId>,
     changes: Vec<RunChange>,
+    products: Products,
 }
 
 impl Outside {
@@ -91,9 +93,10 @@ impl Outside {
         let (Some(need), Some(limit)) = (needs.get(&resource), limit) else {
             return false;
         };
+        let is_here = |it| self.runs(it).contains(node) || self.products.is_arriving(node, it);
         let others = needs
             .iter()
-            .filter(|(other, _)| **other != resource && self.runs(**other).contains(node));
+            .filter(|it| *it.0 != resource && is_here(*it.0));
         let used: u64 = others.map(|(_, bytes)| bytes).sum();
         used.saturating_add(*need) > limit
     }
@@ -138,6 +141,17 @@ impl Outside {
         &mut self.names
     }
 
+    /// SQL Server, the guests of virtual machines and Storage Spaces Direct.
+    #[must_use]
+    pub fn products(&self) -> &Products {
+        &self.products
+    }
+
+    /// The products, to update or break them.
+    pub fn products_mut(&mut self) -> &mut Products {
+        &mut self.products
+    }
+
     /// What a network name's host has to report since it was asked last.
     pub fn take_report(&mut self, resource: ResourceId) -> Option<Outcome> {
         self.reports.remove(&resource)
@@ -171,6 +185,9 @@ impl Outside {
         networks: &Networks,
         clocks: Clocks,
     ) -> Result<Vec<u8>, u32> {
+        if let Some(answer) = self.products.control(resource, (code, input)) {
+            return answer.map(|()| Vec::new());
+        }
         let parameters = &*self.at_present(node, parameters);
         let asker = self.asker(node, resource, parameters, networks, clocks);
         let (answer, outcome) = self.names.control(&asker, parameters, code, input)?;
@@ -248,6 +265,7 @@ impl Outside {
         let Some(thing) = Thing::of(resource, parameters) else {
             return Ok(());
         };
+        self.products.admit(node, resource)?;
         if let Thing::Address(network, address) = &thing {
             self.check_address(node, *network, &thing, networks, awake)?;
             self.announce(node, *network, address, networks, awake);
@@ -383,7 +401,7 @@ impl Outside {
                         .is_ok()
             }
             Thing::Name(name) => served && self.names.is_kept(resource, name),
-            _ => served,
+            _ => served && !self.products.is_failing(node, resource),
         }
     }
 
@@ -439,6 +457,7 @@ impl Outside {
             0 | 1 => self.twice.remove(&resource),
             _ => self.twice.insert(resource),
         };
+        self.products.set_running(node, resource, runs);
         self.changes.push(RunChange {
             node,
             resource,

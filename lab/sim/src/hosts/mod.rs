@@ -276,10 +276,7 @@ impl Hosts {
             EntryPoint::Online(spec) => self.online(id, call, resource, spec, slowness, around),
             EntryPoint::Offline | EntryPoint::Terminate => {
                 let graceful = entry == EntryPoint::Offline;
-                let result = match self.stop(id, resource, around) {
-                    true => EntryResult::Success,
-                    false => failure(code::RESOURCE_NOT_FOUND),
-                };
+                let result = self.take_down(id, resource, graceful, around);
                 let mut steps = self.last_saves(id, resource);
                 steps.extend(returned(millis(if graceful { 30 } else { 5 }), result));
                 steps
@@ -389,6 +386,23 @@ impl Hosts {
             steps.insert(0, (millis(1), Later::Report(report)));
         }
         steps
+    }
+
+    /// Offline, if `graceful`, or else Terminate.
+    fn take_down(
+        &mut self,
+        id: HostId,
+        resource: ResourceId,
+        graceful: bool,
+        around: &mut Surroundings<'_>,
+    ) -> EntryResult {
+        if graceful {
+            around.outside.products_mut().prepare_offline(resource);
+        }
+        match self.stop(id, resource, around) {
+            true => EntryResult::Success,
+            false => failure(code::RESOURCE_NOT_FOUND),
+        }
     }
 
     fn stop(&mut self, id: HostId, resource: ResourceId, around: &mut Surroundings<'_>) -> bool {

@@ -136,6 +136,7 @@ impl<S: Service> Breakable for World<S> {
             | Fault::HangOnce(_)
             | Fault::WitnessUnreachable(_)
             | Fault::EndpointDown(_)
+            | Fault::Product(_)
             | Fault::Directory(_) => {}
         }
         Ok(())

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use base::{NetworkId, NodeId, NodeSet, Notice, ServiceEvent, StartMode, Timestamp};
+use base::{NetworkId, NodeId, NodeSet, Notice, StartMode, Timestamp};
 use bottom::txlog::FileName;
 use file::model::DatabaseDamage;
 use node::{Event, NodeConfig};
@@ -38,9 +38,9 @@ impl<S: Service> Machines for World<S> {
         self.log.world(self.now, event);
     }
 
-    fn log_event(&mut self, node: NodeId, event: ServiceEvent) {
+    fn log_notice(&mut self, node: NodeId, notice: Notice) {
         self.changes += 1;
-        self.log.notice(self.now, node, Notice::OfService { event });
+        self.log.notice(self.now, node, notice);
     }
 
     fn judge(&mut self, change: &Change<'_>) {

@@ -21,6 +21,10 @@ impl<S: Service> World<S> {
     /// Runs until something changes that could be seen, at most to `limit`.
     pub fn run_to_change(&mut self, limit: Timestamp) -> Stop {
         let before = self.changes;
+        play::update_products(self);
+        if self.changes != before {
+            return Stop::Changed;
+        }
         while let Some((at, what)) = self.queue.pop_until(limit) {
             self.now = at;
             self.happen(what);
@@ -32,6 +36,7 @@ impl<S: Service> World<S> {
             if !self.touched.is_empty() || self.outside.has_changes() {
                 self.observe();
             }
+            play::update_products(self);
             if self.changes != before || (is_review && self.stops_at_reviews) {
                 return Stop::Changed;
             }

@@ -59,6 +59,8 @@ pub(crate) const TALKS_TOO_MUCH: u8 = 18;
 
 /// A node that is registered beside the coordinator of a shared volume marks the volume as well.
 pub(crate) const WRITES_FILE_SYSTEM: u8 = 19;
+/// That a secondary is no longer synchronized is acknowledged and not recorded.
+pub(crate) const KEEPS_SYNCHRONIZED: u8 = 20;
 
 /// Where the volume of a disk with blocks of 512 bytes begins.
 const BOOT_LBA: u64 = 2_048;
@@ -297,13 +299,10 @@ impl<const WHAT: u8> Service for Cheated<WHAT> {
 
     fn handle(&mut self, now: Now, event: Event) {
         self.now = now;
-        if let Event::Admin {
-            request,
-            command: AdminCommand::PauseNode { .. },
-        } = event
-            && WHAT == EMPTY_PROMISE
+        if let Event::Admin { request, command } = &event
+            && is_only_promised::<WHAT>(command)
         {
-            let reply = AdminReply::Done;
+            let (request, reply) = (*request, AdminReply::Done);
             self.effects.push(Effect::Reply { request, reply });
             return;
         }
@@ -340,6 +339,16 @@ impl<const WHAT: u8> Service for Cheated<WHAT> {
 
     fn picture(&self) -> Picture {
         self.painted(self.node.picture())
+    }
+}
+
+fn is_only_promised<const WHAT: u8>(command: &AdminCommand) -> bool {
+    match command {
+        AdminCommand::PauseNode { .. } => WHAT == EMPTY_PROMISE,
+        AdminCommand::ReportReplicas { report, .. } => {
+            WHAT == KEEPS_SYNCHRONIZED && report.owners.is_empty() && report.synchronized.is_empty()
+        }
+        _ => false,
     }
 }
 

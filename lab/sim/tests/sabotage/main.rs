@@ -7,6 +7,7 @@
 
 mod cheat;
 mod excuses;
+mod replicas;
 
 use play::Machines;
 use play::Stage;
@@ -45,6 +46,21 @@ struct Plant {
 }
 
 const PLANTS: &[Plant] = &[
+    Plant {
+        name: "a primary replica runs on after offline",
+        checkers: &["one-primary-replica"],
+        play: replicas::primary_outlives_offline,
+    },
+    Plant {
+        name: "a lease outlasts the failover",
+        checkers: &["one-primary-replica"],
+        play: replicas::lease_is_too_long,
+    },
+    Plant {
+        name: "a secondary that is behind stays recorded as synchronized",
+        checkers: &["no-lost-commit"],
+        play: replicas::record_is_not_written,
+    },
     Plant {
         name: "a host runs on after terminate",
         checkers: &["single-owner"],

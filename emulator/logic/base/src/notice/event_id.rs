@@ -14,6 +14,7 @@ impl Notice {
             Self::VolumeFailed { fault, .. } => Some(fault.event_id()),
             Self::OfResource { event, .. } => Some(event.id()),
             Self::OfService { event } => Some(event.id()),
+            Self::OfProduct { event, .. } => Some(event.id()).filter(|id| *id != 0),
             Self::NetworkName { event, .. } => Some(*event),
             Self::InterfaceChanged { up: false, .. } => Some(1127),
             Self::InterfaceState { state, .. } => match state {

@@ -1,7 +1,10 @@
 //! The parameters of a resource whose type the cluster service need not understand: a program, a
 //! service, a script or a model. Its descriptor says what they mean.
 
+use std::time::Duration;
+
 use super::{ResourceKind, Runner};
+use crate::DiskId;
 use crate::property::Unset;
 
 /// The type and the private properties of a resource, as its host gets them.
@@ -30,6 +33,28 @@ impl Hosted {
     pub const IS_ALIVE: &'static str = "IsAliveCommand";
     /// How long these two may run, in milliseconds.
     pub const CHECK_TIMEOUT: &'static str = "CheckTimeout";
+    /// How long SQL Server may send no health report, in milliseconds.
+    pub const HEALTH_CHECK_TIMEOUT: &'static str = "HealthCheckTimeout";
+    /// Which troubles of SQL Server fail its resource.
+    pub const FAILURE_CONDITION_LEVEL: &'static str = "FailureConditionLevel";
+    /// Twice the time for which a primary replica goes on without its resource, in milliseconds.
+    pub const LEASE_TIMEOUT: &'static str = "LeaseTimeout";
+    /// The replicas of an availability group, as `NODE:COMMIT:FAILOVER` with spaces between them.
+    /// This property and those after it are ours; their times are milliseconds.
+    pub const REPLICAS: &'static str = "LabReplicas";
+    /// How long a primary replica waits for a secondary.
+    pub const SESSION_TIMEOUT: &'static str = "LabSessionTimeout";
+    /// How long a secondary replica takes to catch up.
+    pub const CATCH_UP: &'static str = "LabCatchUp";
+    /// How far an asynchronous replica is behind.
+    pub const LAG: &'static str = "LabLag";
+    /// The shared volume of a virtual machine: `GROUP/RESOURCE` in a lab file, and the number of
+    /// the disk in the cluster database.
+    pub const VOLUME: &'static str = "LabVolume";
+    /// How long a live migration copies memory.
+    pub const MIGRATION_TIME: &'static str = "LabMigrationTime";
+    /// How long a virtual machine stays Paused-Critical.
+    pub const PAUSE_TIMEOUT: &'static str = "LabPauseTimeout";
 
     /// A resource with the defaults of its type. A type that is not built in is a registered one.
     #[must_use]
@@ -80,6 +105,18 @@ impl Hosted {
     pub fn value(&self, name: &str) -> &str {
         let found = self.values.iter().find(|it| it.0 == name);
         found.map_or("", |it| &it.1)
+    }
+
+    /// The value of a property in milliseconds, if it is set.
+    #[must_use]
+    pub fn duration(&self, name: &str) -> Option<Duration> {
+        self.value(name).parse().ok().map(Duration::from_millis)
+    }
+
+    /// The disk of a virtual machine's shared volume.
+    #[must_use]
+    pub fn volume(&self) -> Option<DiskId> {
+        self.value(Self::VOLUME).parse().ok().map(DiskId)
     }
 
     /// The command line of its program, script or plug-in.

@@ -27,8 +27,8 @@ pub struct Descriptor {
     /// The first release that has it.
     pub since: Generation,
     /// The first release that lists it, where that is later than `since`: lab files of older
-    /// releases may use it as a model.
-    pub listed_since: Generation,
+    /// releases may use it as a model. `None`: it is installed with another product.
+    pub listed_since: Option<Generation>,
     /// What runs its resources.
     pub runner: Runner,
     /// Its private properties.
@@ -48,8 +48,6 @@ pub struct Descriptor {
     pub group_type: Option<(u32, u8)>,
     /// Shortest and longest time of Online in the simulator, in milliseconds; unsourced.
     pub online_ms: (u64, u64),
-    /// If only the simulator can run it: how the refusal of other backends calls its resources.
-    pub only_simulated: Option<&'static str>,
 }
 
 /// What runs the resources of a type. Fields hold the names of private properties.
@@ -81,6 +79,9 @@ pub enum Runner {
     PlugIn { command: &'static str },
     /// A virtual machine, which keeps running without the cluster service.
     Machine { id: &'static str },
+    /// The lab's model of SQL Server: a failover cluster instance, or with `replicated` an
+    /// availability group.
+    SqlServer { replicated: bool },
     /// No program: it is online from Online to Offline, and healthy unless a fault is injected.
     Model,
 }
@@ -138,13 +139,21 @@ impl ResourceKind {
     /// Whether a cluster of this release lists the type.
     #[must_use]
     pub fn is_listed_in(self, generation: Generation) -> bool {
-        generation >= self.descriptor().since.max(self.descriptor().listed_since)
+        let it = self.descriptor();
+        it.listed_since
+            .is_some_and(|listed| generation >= listed.max(it.since))
     }
 
     /// Whether its resources keep running without the cluster service.
     #[must_use]
     pub fn is_machine(self) -> bool {
         matches!(self.runner(), Runner::Machine { .. })
+    }
+
+    /// Whether its resources are availability groups.
+    #[must_use]
+    pub fn is_replicated(self) -> bool {
+        self.runner() == Runner::SqlServer { replicated: true }
     }
 
     /// Whether its resources are scripts.

@@ -18,7 +18,7 @@ const PLAIN: Descriptor = Descriptor {
     help: "",
     noun: "this resource type",
     since: V2003,
-    listed_since: V2003,
+    listed_since: Some(V2003),
     runner: Runner::Model,
     properties: &[],
     keys: &[],
@@ -28,7 +28,6 @@ const PLAIN: Descriptor = Descriptor {
     one_per_group: false,
     group_type: None,
     online_ms: (80, 200),
-    only_simulated: None,
 };
 
 const REGISTERED: Descriptor = Descriptor {
@@ -48,6 +47,9 @@ const WITH_DATABASE: &[P] = &[
     P::text("BackupPath").starts().applied(),
 ];
 
+const HEALTH_CHECK_TIMEOUT: P = P::dword(Hosted::HEALTH_CHECK_TIMEOUT, 15_000, NONE, 30_000)
+    .starts()
+    .applied();
 const GENERIC_KEYS: &[&str] = &["memory", "user", "env", "check-timeout"];
 
 /// The properties of a generic type, and ours for running and checking its program.
@@ -126,7 +128,7 @@ types! {
     FileShareWitness "File Share Witness" {
         // Source: the cmdlet reference on Get-ClusterResourceType.
         display_name: Some("File Share Quorum Witness"),
-        listed_since: V2008,
+        listed_since: Some(V2008),
         runner: Runner::Witness,
         properties: &[
             P::dword("ArbitrationDelay", 0, 60, 6),
@@ -134,7 +136,7 @@ types! {
         ],
     }
     CloudWitness "Cloud Witness" {
-        listed_since: V2016,
+        listed_since: Some(V2016),
         runner: Runner::Witness,
     }
     IpAddress "IP Address" {
@@ -206,7 +208,7 @@ types! {
     }
     FileServer "File Server" {
         help: "depends on a network-name",
-        listed_since: V2008,
+        listed_since: Some(V2008),
         runner: Runner::Server,
         looks_alive: &[Check::ServerService, Check::ScopedName],
         group_type: Some((100, 30)),
@@ -248,7 +250,7 @@ types! {
     }
     DistributedNetworkName "Distributed Network Name" {
         help: "needs `name`",
-        listed_since: V2012,
+        listed_since: Some(V2012),
         runner: Runner::Network,
         looks_alive: &[Check::RedirectorName],
         group_type: Some((114, 20)),
@@ -313,15 +315,50 @@ types! {
         ],
     }
     VirtualMachine "Virtual Machine" {
-        help: "goes on without the cluster service. Backend `sim`",
+        help: "goes on without the cluster service",
         noun: "a virtual machine",
         since: V2008,
         runner: Runner::Machine { id: "VmID" },
-        keys: &["memory"],
+        keys: &["memory", "volume", "migration-time", "pause-timeout"],
         looks_alive: &[Check::Process],
         group_type: Some((111, 10)),
-        only_simulated: Some("resources of type `virtual-machine`"),
-        properties: &[P::text("VmID").read_only().starts(), P::unmodelled("CheckHeartbeat")],
+        properties: &[
+            P::text("VmID").read_only().starts(),
+            P::unmodelled("CheckHeartbeat"),
+            P::text(Hosted::VOLUME).unlisted().starts(),
+            P::text(Hosted::MIGRATION_TIME).unlisted().starts(),
+            P::text(Hosted::PAUSE_TIMEOUT).unlisted().starts(),
+        ],
+    }
+    SqlServer "SQL Server" {
+        help: "a model of a failover cluster instance",
+        listed_since: None,
+        runner: Runner::SqlServer { replicated: false },
+        looks_alive: &[Check::OwnAnswer],
+        properties: &[
+            HEALTH_CHECK_TIMEOUT,
+            P::dword(Hosted::FAILURE_CONDITION_LEVEL, 0, 5, 3).starts().applied(),
+        ],
+    }
+    AvailabilityGroup "SQL Server Availability Group" {
+        help: "a model with `replicas`",
+        noun: "an availability group",
+        since: V2008,
+        listed_since: None,
+        runner: Runner::SqlServer { replicated: true },
+        keys: &["replicas", "session-timeout", "catch-up", "lag"],
+        looks_alive: &[Check::OwnAnswer],
+        one_per_group: true,
+        properties: &[
+            HEALTH_CHECK_TIMEOUT,
+            P::dword(Hosted::FAILURE_CONDITION_LEVEL, 1, 5, 3).starts().applied(),
+            // The lower bound is ours.
+            P::dword(Hosted::LEASE_TIMEOUT, 1_000, NONE, 20_000).starts().applied(),
+            P::text(Hosted::REPLICAS).unlisted().starts(),
+            P::text(Hosted::SESSION_TIMEOUT).unlisted().starts(),
+            P::text(Hosted::CATCH_UP).unlisted().starts(),
+            P::text(Hosted::LAG).unlisted().starts(),
+        ],
     }
     // Our name, not one of Windows Server.
     PlugIn "Plug-in" {

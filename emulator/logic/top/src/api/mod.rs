@@ -8,9 +8,11 @@ mod hang;
 mod kept;
 pub mod private;
 pub mod property;
+pub mod replicas;
 
 use std::collections::BTreeMap;
 
+use base::migration::Migration;
 use base::{DiskId, GroupId, NetworkId, NodeId, ResourceId};
 use bottom::csvfs::PageIo;
 use middle::database::Value;
@@ -21,11 +23,14 @@ pub use description::Described;
 pub use hang::{HangPolicy, HangRecovery};
 
 use fault_domains::{FaultDomain, FaultDomainChange};
+use replicas::ReplicaReport;
 
 use crate::rcm::model::{GroupSettings, ResourceSettings};
 
 /// The group of the disks that no role uses (2008 and later).
 pub const AVAILABLE_STORAGE: &str = "Available Storage";
+/// The value of the cluster's own key that is 1 while a virtual disk lacks copies. Our name.
+pub const SPACE_DEGRADED: &str = "LabSpaceDegraded";
 
 /// One request of an administrator. Any member takes it; it reaches the owner by itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -186,6 +191,28 @@ pub enum AdminCommand {
     },
     /// Unregister a resource type that no resource has (Remove-ClusterResourceType).
     DeleteResourceType { name: String },
+    /// Move a group's virtual machine (Move-ClusterVirtualMachineRole). Answered when the guest is
+    /// ready to leave its node, or has failed to.
+    MigrateMachine {
+        group: GroupId,
+        to: Option<NodeId>,
+        migration: Migration,
+    },
+    /// Make a replica of an availability group the primary (Switch-SqlAvailabilityGroup).
+    FailOverReplica {
+        resource: ResourceId,
+        to: NodeId,
+        allow_data_loss: bool,
+    },
+    /// Let a suspended replica follow the primary, which drops the writes that only it has.
+    ResumeReplica { resource: ResourceId, node: NodeId },
+    /// From SQL Server on the owner of an availability group: record the state of its replicas.
+    ReportReplicas {
+        resource: ResourceId,
+        report: ReplicaReport,
+    },
+    /// From Storage Spaces Direct: whether any virtual disk lacks copies.
+    ReportSpaces { degraded: bool },
 }
 
 impl AdminCommand {
@@ -194,7 +221,14 @@ impl AdminCommand {
     #[must_use]
     pub fn needs_lock(&self) -> bool {
         match self {
-            Self::EvictNode { .. } | Self::ChangeFaultDomains { .. } => true,
+            Self::EvictNode { .. }
+            | Self::PauseNode { .. }
+            | Self::DrainTo { .. }
+            | Self::ResumeNode { .. }
+            | Self::ChangeFaultDomains { .. }
+            | Self::FailOverReplica { .. }
+            | Self::ResumeReplica { .. }
+            | Self::ReportReplicas { .. } => true,
             other => other.changes_objects(),
         }
     }
@@ -366,6 +400,11 @@ wire::codec!(enum AdminCommand {
     48 = RemovePossibleOwner { resource, node },
     49 = CreateResourceType { name, display_name, dll },
     50 = DeleteResourceType { name },
+    60 = MigrateMachine { group, to, migration },
+    61 = FailOverReplica { resource, to, allow_data_loss },
+    62 = ResumeReplica { resource, node },
+    63 = ReportReplicas { resource, report },
+    64 = ReportSpaces { degraded },
 });
 wire::codec!(enum DrainFailback { 0 = Immediate, 1 = Policy });
 wire::codec!(struct MoveRules { ignores_lock, returns, ignores_affinity });

@@ -237,6 +237,7 @@ fn spoken(notice: &Notice) -> (Component, ClusterLogLevel) {
         | Notice::ShareNotFound { .. }
         | Notice::FailureSignalled { .. }
         | Notice::NetworkName { .. }
+        | Notice::OfProduct { .. }
         | Notice::OfResource { .. } => (Res, Info),
     }
 }

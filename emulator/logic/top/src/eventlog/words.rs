@@ -340,6 +340,10 @@ pub fn notice_words(notice: &Notice, names: &dyn Naming) -> String {
             resource: id,
             event,
         } => format!("{}: {event}", resource(id)),
+        Notice::OfProduct {
+            resource: id,
+            event,
+        } => format!("{}: {event}", resource(id)),
         Notice::OfService { event } => event.label().to_owned(),
         Notice::GroupIncomplete { group: id } => {
             format!("group {} is not completely online", group(id))

@@ -324,6 +324,7 @@ impl Message {
             AdminCommand::MoveGroup { group, .. }
             | AdminCommand::QueueMove { group, .. }
             | AdminCommand::MoveGroupBy { group, .. }
+            | AdminCommand::MigrateMachine { group, .. }
             | AdminCommand::OnlineGroup { group }
             | AdminCommand::OfflineGroup { group } => Some(Object::Group(*group)),
             AdminCommand::OnlineResource { resource }

@@ -253,6 +253,7 @@ impl Rcm {
             match timer {
                 group::Timer::Gate => self.gate_due(turn, id),
                 group::Timer::Failback => self.failback_due(turn, id),
+                group::Timer::Migration => self.migration_due(turn, id),
                 group::Timer::Dependencies => {
                     self.unsettled.insert(id);
                 }

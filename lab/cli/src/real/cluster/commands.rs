@@ -41,6 +41,33 @@ pub(super) enum Action {
         #[arg(long)]
         ignore_anti_affinity: bool,
     },
+    /// Migrate the virtual machine of a group to a node, or to the best one
+    Migrate {
+        /// The group
+        group: String,
+        /// The node
+        to: Option<String>,
+        /// What happens to the guest
+        #[arg(long, value_enum, default_value = "live")]
+        r#type: MigrationType,
+    },
+    /// Make the replica on a node the primary of an availability group
+    Failover {
+        /// The group
+        group: String,
+        /// The node
+        to: String,
+        /// Force it if the replica is not synchronized or there is no primary
+        #[arg(long)]
+        allow_data_loss: bool,
+    },
+    /// Resume a replica that a forced failover has suspended
+    ResumeReplica {
+        /// The group
+        group: String,
+        /// The node of the replica
+        node: String,
+    },
     /// List every object of the cluster with its state
     List {
         /// Only this kind
@@ -292,6 +319,26 @@ pub(super) enum FaultDomainKind {
     Site,
     Rack,
     Chassis,
+}
+
+/// Kinds of migration.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(super) enum MigrationType {
+    Live,
+    Quick,
+    Shutdown,
+    TurnOff,
+}
+
+impl From<MigrationType> for admin::MigrationType {
+    fn from(kind: MigrationType) -> Self {
+        match kind {
+            MigrationType::Live => Self::Live,
+            MigrationType::Quick => Self::Quick,
+            MigrationType::Shutdown => Self::Shutdown,
+            MigrationType::TurnOff => Self::TurnOff,
+        }
+    }
 }
 
 /// Kinds of objects.

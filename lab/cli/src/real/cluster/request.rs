@@ -63,6 +63,21 @@ fn operation(action: Action) -> Result<Operation, &'static str> {
             return_on_error,
             ignore_anti_affinity,
         },
+        Action::Migrate { group, to, r#type } => Operation::MigrateVirtualMachine {
+            group,
+            to,
+            migration: r#type.into(),
+        },
+        Action::Failover {
+            group,
+            to,
+            allow_data_loss,
+        } => Operation::FailOverAvailabilityGroup {
+            group,
+            to,
+            allow_data_loss,
+        },
+        Action::ResumeReplica { group, node } => Operation::ResumeReplica { group, node },
         Action::List { .. } => Operation::ListObjects,
         Action::Show {
             kind,

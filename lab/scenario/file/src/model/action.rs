@@ -57,6 +57,13 @@ pub enum PropertyOwner {
 pub enum Action {
     /// An operation that needs no selector.
     Operation(admin::Operation),
+    /// An action that the cluster has to refuse.
+    Refused {
+        /// The action.
+        action: Box<Self>,
+        /// The Windows error number of the refusal.
+        code: u32,
+    },
     /// Moves a group; no target: the best possible node.
     MoveGroup {
         /// The group.

@@ -5,7 +5,10 @@ use std::time::Duration;
 
 use base::{GroupState, InterfaceState, NetworkState, NodeStanding, NodeState, ResourceState};
 
-use super::{LunRef, NicSelector, Selector};
+use super::{
+    GuestState, LunRef, NicSelector, PoolState, ReplicaRole, ReplicaState, Selector,
+    VirtualDiskState,
+};
 use crate::position::Position;
 
 /// The timeout of an `exec` step that has none.
@@ -69,6 +72,44 @@ pub enum Claim {
         nodes: Option<Selector>,
         /// The way.
         is: VolumeWord,
+    },
+    /// Replicas of an availability group; everything that is given must be true of each.
+    Replica {
+        /// The group of its resource.
+        group: String,
+        /// The resource.
+        resource: String,
+        /// Their nodes.
+        nodes: Selector,
+        /// Their role.
+        role: Option<ReplicaRole>,
+        /// How far they follow the primary.
+        is: Option<ReplicaState>,
+    },
+    /// The guest of a virtual machine; everything that is given must be true.
+    Guest {
+        /// The group of its resource.
+        group: String,
+        /// The resource.
+        resource: String,
+        /// Its state.
+        is: Option<GuestState>,
+        /// How often it has booted.
+        boots: Option<Bounds>,
+    },
+    /// A pool of Storage Spaces Direct.
+    Pool {
+        /// Its array.
+        array: String,
+        /// Its state.
+        is: PoolState,
+    },
+    /// A virtual disk of such a pool.
+    VirtualDisk {
+        /// Its logical unit.
+        lun: LunRef,
+        /// Its state.
+        is: VirtualDiskState,
     },
     /// Every network picked is in the state, as the cluster has it.
     Network {

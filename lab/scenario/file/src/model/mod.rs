@@ -11,6 +11,7 @@ pub mod core;
 mod directory;
 mod machines;
 mod nics;
+mod products;
 mod programs;
 mod random;
 mod report;
@@ -36,6 +37,10 @@ pub use directory::{
 };
 pub use machines::{
     Adapter, Health, HealthProbe, Link, Network, NetworkRole, Node, NodeKind, Router, Site, Subnet,
+};
+pub use products::{
+    GuestState, Pool, PoolFaultDomain, PoolState, ProductFault, Replica, ReplicaRole, ReplicaState,
+    SqlComponent, SqlFault, VirtualDiskState,
 };
 pub use programs::WorkingDirectory;
 pub use random::{RandomFault, RandomFaults};

@@ -126,6 +126,24 @@ pub struct Fault {
 /// What goes wrong.
 #[derive(Debug, Clone, PartialEq)]
 pub enum FaultKind {
+    /// SQL Server or Hyper-V behind a resource.
+    Product {
+        /// Its group.
+        group: String,
+        /// Its name.
+        resource: String,
+        /// What.
+        fault: super::ProductFault,
+    },
+    /// Drives of a pool of Storage Spaces Direct fail.
+    Drives {
+        /// The pool.
+        array: String,
+        /// Their nodes.
+        nodes: Selector,
+        /// How many in each of them.
+        count: u32,
+    },
     /// Nodes.
     Node {
         /// Which.

@@ -30,6 +30,8 @@ pub struct Array {
     pub luns: Vec<Lun>,
     /// The target that stands in for the lab's own on the backends with a real one.
     pub external: Option<External>,
+    /// Set if it is a pool of Storage Spaces Direct.
+    pub pool: Option<super::Pool>,
 }
 
 /// An iSCSI target outside the lab.

@@ -91,6 +91,8 @@ pub enum WorkloadKind {
     ConnectByName,
     /// Writes to a share and reads from it.
     SmbIo,
+    /// Commits to the primary replica of an availability group.
+    SqlWrites,
     /// Reads and sets a property of the cluster.
     ManagementCalls,
     /// Runs a real client program for each write.
@@ -106,6 +108,7 @@ impl WorkloadKind {
             Self::Connect => "connect",
             Self::ConnectByName => "connect-by-name",
             Self::SmbIo => "smb-io",
+            Self::SqlWrites => "sql-writes",
             Self::ManagementCalls => "management-calls",
             Self::Command => "command",
         }
@@ -138,7 +141,11 @@ impl Verify {
     #[must_use]
     pub fn kinds(self) -> &'static [WorkloadKind] {
         match self {
-            Self::NoLostAck => &[WorkloadKind::SmbIo, WorkloadKind::Command],
+            Self::NoLostAck => &[
+                WorkloadKind::SmbIo,
+                WorkloadKind::SqlWrites,
+                WorkloadKind::Command,
+            ],
             Self::NoStaleRead => &[WorkloadKind::SmbIo],
             Self::Linearizable => &[WorkloadKind::ManagementCalls],
         }

@@ -2,20 +2,20 @@
 
 use std::time::Duration;
 
-use admin::FaultDomainKind;
+use admin::{FaultDomainKind, MigrationType};
 use base::Generation;
 
 use super::cluster::since;
 use super::scenario::resource;
 use super::selector::{Domain, Selecting};
-use super::{operations, start, structure};
+use super::{operations, products, start, structure};
 use crate::diagnostic::Diagnostic;
 use crate::model::{Action, MoveHow, PropertyOwner};
 use crate::rule::Rule;
 use crate::syntax::forms::forms;
 use crate::syntax::{
-    AnyScalar, At, Decoder, LunName, ModelWord, ObjectName, Objects, ResourceName, ResourceSpec,
-    SelectorSpec, StepSpec, Text, WitnessSpec,
+    AnyScalar, At, Decoder, LunName, ModelWord, Name, ObjectName, Objects, ResourceName,
+    ResourceSpec, SelectorSpec, StepSpec, Text, WitnessSpec,
 };
 
 /// What `do` and its keys say.
@@ -25,11 +25,13 @@ pub(super) fn action(
     decoder: &mut Decoder<'_>,
 ) -> Option<Action> {
     if spec.act.get("do").is_some() {
-        return Actions::read(&spec.act, selecting, decoder);
+        let action = Actions::read(&spec.act, selecting, decoder)?;
+        return operations::refused(action, spec.refused.as_ref(), decoder);
     }
-    if let Some((_, stray)) = spec.act.entries.first() {
+    let stray = spec.act.entries.first().map(|(_, it)| it.span);
+    if let Some(stray) = stray.or(spec.refused.as_ref().map(|it| it.span)) {
         let message = "this goes with `do`, which is missing";
-        let problem = Diagnostic::error(Rule::BadStep, stray.span, message);
+        let problem = Diagnostic::error(Rule::BadStep, stray, message);
         decoder.sink.report(
             problem.hint("what is broken or expected stands inside `fault: { }` or `expect: { }`"),
         );
@@ -71,6 +73,31 @@ forms! {
             let to = cx.group(&group, decoder)?;
             Some(Action::ChangeGroup { group: from, resource, to })
         };
+        /// Moves a virtual machine. Windows: Move-ClusterVirtualMachineRole.
+        "migrate" {
+            /// The group.
+            required group: At<ObjectName>,
+            /// The target node; left out: the best possible one.
+            optional to: At<Name>,
+            /// How; default live.
+            optional of_type as "type": At<MigrationType>,
+        } => products::migrate(&group, to, of_type, cx, decoder);
+        /// Makes a replica the primary of an availability group. SQL Server: FAILOVER.
+        "failover" {
+            /// The group.
+            required group: At<ObjectName>,
+            /// The node of the replica.
+            required to: At<Name>,
+            /// True forces it if need be. SQL Server: FORCE_FAILOVER_ALLOW_DATA_LOSS.
+            optional allow_data_loss: At<bool>,
+        } => products::fail_over(&group, to, is(allow_data_loss.as_ref()), cx, decoder);
+        /// Resumes a replica after a forced failover. SQL Server: SET HADR RESUME.
+        "resume-replica" {
+            /// The group.
+            required group: At<ObjectName>,
+            /// The node of the replica.
+            required node: At<Name>,
+        } => products::resume_replica(&group, node, cx, decoder);
         /// Brings a group online. Windows: Start-ClusterGroup.
         "online" {
             /// The group.

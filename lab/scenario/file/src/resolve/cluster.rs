@@ -330,6 +330,13 @@ fn check_witness_disk(lun: &LunRef, span: Span, lab: &Lab, decoder: &mut Decoder
                 .hint("a disk witness has at least 512MiB"),
         );
     }
+    if lab.array(&lun.array).is_some_and(|it| it.pool.is_some()) {
+        let message = "a virtual disk of Storage Spaces Direct cannot be the witness";
+        let problem = Diagnostic::error(Rule::BadValue, span, message);
+        decoder
+            .sink
+            .report(problem.hint("use a share or a cloud witness"));
+    }
     check_reservations(lun, span, lab, decoder);
     check_format(lun, span, lab, decoder);
 }

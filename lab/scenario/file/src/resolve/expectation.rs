@@ -3,15 +3,19 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
+use base::restype::ResourceKind as Kind;
 use base::{Generation, GroupState, InterfaceState, NetworkState, ResourceState};
 
 use super::cluster::since;
+use super::pools::check_is_pool;
+use super::products::typed;
 use super::scenario::{one_line, resource};
 use super::selector::{Domain, Selecting};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    Bounds, Claim, ClusterState, Expectation, GroupClaim, NodeChange, NodeClaim, ResourceKind,
-    Selector, Timing, VolumeWord, Witness, WitnessState,
+    Bounds, Claim, ClusterState, Expectation, GroupClaim, GuestState, NodeChange, NodeClaim,
+    PoolState, ReplicaRole, ReplicaState, ResourceKind, Selector, Timing, VirtualDiskState,
+    VolumeWord, Witness, WitnessState,
 };
 use crate::rule::Rule;
 use crate::source::Span;
@@ -190,6 +194,64 @@ forms! {
             }
             let nodes = node.map(|node| cx.check(&node, Domain::Nodes, decoder));
             Some(Claim::Volume { group, resource, nodes, is: is.value })
+        };
+        /// Replicas of an availability group.
+        "" {
+            /// The availability group, as `group/resource`.
+            required replica: At<ResourceName>,
+            /// The nodes of the replicas.
+            required node: SelectorSpec,
+            /// Their role.
+            optional role: At<ReplicaRole>,
+            /// How far they follow the primary.
+            optional is: At<ReplicaState>,
+        } => {
+            if rest.entries.len() == 2 {
+                says_nothing("role, is", rest.span, decoder);
+            }
+            let (group, resource) = typed(&replica, Kind::is_replicated, cx, decoder)?;
+            let nodes = cx.check(&node, Domain::Nodes, decoder);
+            let (role, is) = (role.map(|it| it.value), is.map(|it| it.value));
+            Some(Claim::Replica { group, resource, nodes, role, is })
+        };
+        /// The guest of a virtual machine.
+        "" {
+            /// The virtual machine, as `group/resource`.
+            required vm: At<ResourceName>,
+            /// Its state.
+            optional is: At<GuestState>,
+            /// How often it has booted since the lab began.
+            optional boots: BoundsSpec,
+        } => {
+            if rest.entries.len() == 1 {
+                says_nothing("is, boots", rest.span, decoder);
+            }
+            let (group, resource) = typed(&vm, Kind::is_machine, cx, decoder)?;
+            let boots = boots.and_then(|boots| bounds(&boots, decoder));
+            Some(Claim::Guest { group, resource, is: is.map(|it| it.value), boots })
+        };
+        /// A pool of Storage Spaces Direct.
+        "" {
+            /// The array.
+            required pool: At<Name>,
+            /// Its state.
+            required is: At<PoolState>,
+        } => {
+            cx.scope.arrays.check(&pool.value.0, pool.span, decoder);
+            check_is_pool(&pool.value.0, pool.span, cx.lab, decoder);
+            Some(Claim::Pool { array: pool.value.0, is: is.value })
+        };
+        /// A virtual disk of Storage Spaces Direct.
+        "" {
+            /// The virtual disk, as `array/lun`.
+            required virtual_disk: At<LunName>,
+            /// Its state.
+            required is: At<VirtualDiskState>,
+        } => {
+            let At { value, span } = virtual_disk;
+            let lun = super::cluster::lun(&value, span, cx.lab, &cx.scope.arrays, decoder)?;
+            check_is_pool(&lun.array, span, cx.lab, decoder);
+            Some(Claim::VirtualDisk { lun, is: is.value })
         };
         /// The witness.
         "" {

@@ -3,22 +3,24 @@
 mod sides;
 mod words;
 
+use base::restype::{ResourceKind as Kind, Runner};
+
 use super::scenario::resource;
 use super::selector::{Domain, Selecting};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    DirectoryFault, Fault, FaultKind, Lab, LunFault, NodeFault, PathEnds, Resource, ResourceFault,
-    ResourceKind, Selector, Witness,
+    DirectoryFault, Fault, FaultKind, Lab, LunFault, NodeFault, PathEnds, ProductFault, Resource,
+    ResourceFault, ResourceKind, Selector, Witness,
 };
 use crate::rule::Rule;
 use crate::syntax::{
     At, Decoder, DirectoryWord, FaultSpec, PathSpec, ResourceName, Text, WitnessFrom,
 };
-use words::OnTheWay;
 pub(crate) use words::{
     ArrayFaults, DatabaseFaults, DnsFaults, DomainFaults, LunFaults, NetbiosFaults, NodeFaults,
     PathFaults, ResourceFaults, WayFaults, WitnessFaults,
 };
+use words::{OfArray, OfResource, OnTheWay};
 
 /// Resolves a fault.
 pub(crate) fn resolve(
@@ -130,8 +132,10 @@ fn kind(spec: &FaultSpec, cx: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Opti
         return sides::partition(partition, cx, decoder).map(FaultKind::Partition);
     }
     if let Some(name) = &spec.resource {
-        let fault = ResourceFaults::read(happens, cx, decoder)?;
-        return of_resource(name, fault, cx, decoder);
+        return match ResourceFaults::read(happens, cx, decoder)? {
+            OfResource::Plain(fault) => of_resource(name, fault, cx, decoder),
+            OfResource::Product(fault) => of_product(name, fault, cx, decoder),
+        };
     }
     if let Some(service) = &spec.directory {
         let fault = match service.value {
@@ -165,7 +169,17 @@ fn of_storage(
         let known = arrays.check(&name.value.0, name.span, decoder);
         let fault = ArrayFaults::read(happens, cx, decoder)?;
         let array = name.value.0.clone();
-        return known.then_some(FaultKind::Array { array, fault });
+        return known.then(|| match fault {
+            OfArray::Whole(fault) => FaultKind::Array { array, fault },
+            OfArray::Drives(nodes, count) => {
+                super::pools::check_is_pool(&array, name.span, cx.lab, decoder);
+                FaultKind::Drives {
+                    array,
+                    nodes,
+                    count,
+                }
+            }
+        });
     }
     if let Some(nodes) = &spec.database {
         let nodes = cx.check(nodes, Domain::Nodes, decoder);
@@ -218,6 +232,24 @@ fn of_resource(
         decoder.sink.error(Rule::BadFault, name.span, message);
     }
     Some(FaultKind::Resource {
+        group,
+        resource,
+        fault,
+    })
+}
+
+fn of_product(
+    name: &At<ResourceName>,
+    fault: ProductFault,
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+) -> Option<FaultKind> {
+    let fits: fn(Kind) -> bool = match fault {
+        ProductFault::Sql(..) => |it| matches!(it.runner(), Runner::SqlServer { .. }),
+        ProductFault::MigrationFails => Kind::is_machine,
+    };
+    let (group, resource) = super::products::typed(name, fits, cx, decoder)?;
+    Some(FaultKind::Product {
         group,
         resource,
         fault,

@@ -25,6 +25,8 @@ mod mount;
 mod names;
 mod only_in;
 mod operations;
+mod pools;
+mod products;
 mod properties;
 mod publish;
 mod quorum;
@@ -123,6 +125,8 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
     lab.endpoints = storage::endpoints(file, &lab, &scope, decoder);
     cluster::resolve(file, &mut lab, &mut scope, decoder);
     undeclared(file, &mut lab, &mut scope, decoder);
+    pools::check(file, &lab, decoder);
+    products::check_volumes(file, &lab, decoder);
     controllers::finish(file, &mut lab, decoder);
     lab.workloads = workload::workloads(file, &lab, &scope, decoder);
     (lab, scope)

@@ -12,7 +12,27 @@ use crate::model::core::AVAILABLE_STORAGE;
 use crate::model::{Action, Lab, Selector, Witness};
 use crate::rule::Rule;
 use crate::source::Span;
-use crate::syntax::{AnyScalar, At, Decoder, LunName, ModelWord, ResourceName, Text, WitnessSpec};
+use crate::syntax::{
+    AnyScalar, At, Decoder, LunName, ModelWord, Natural, ResourceName, Text, WitnessSpec,
+};
+
+/// An action as one that the cluster has to refuse, if the step has `refused`.
+pub(super) fn refused(
+    action: Action,
+    code: Option<&At<Natural>>,
+    decoder: &mut Decoder<'_>,
+) -> Option<Action> {
+    let Some(code) = code else {
+        return Some(action);
+    };
+    if matches!(action, Action::Heal | Action::Exec { .. }) {
+        let message = "this step asks nothing of the cluster";
+        decoder.sink.error(Rule::BadStep, code.span, message);
+        return None;
+    }
+    let (action, code) = (Box::new(action), code.value.0);
+    Some(Action::Refused { action, code })
+}
 
 pub(super) fn resume(
     nodes: Selector,

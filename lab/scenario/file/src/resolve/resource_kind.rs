@@ -107,7 +107,8 @@ impl Place<'_> {
         decoder: &mut Decoder<'_>,
     ) -> Option<ResourceKind> {
         let hosted = self.with_keys(Hosted::new(type_name), entry, decoder)?;
-        let mut hosted = super::software::of_resource(hosted, &entry.value, decoder);
+        let hosted = super::software::of_resource(hosted, &entry.value, decoder);
+        let mut hosted = super::products::of_resource(hosted, &entry.value, self, decoder);
         let descriptor = hosted.kind().descriptor();
         for pair in entry.value.properties.iter().flat_map(|it| &it.entries) {
             let value = &pair.value.value.0;

@@ -67,6 +67,7 @@ fn array(
             .as_ref()
             .map_or(ReservationSupport::Scsi3, |support| support.value),
         portals: portals(spec, lab, scope, decoder),
+        pool: super::pools::resolve(spec, decoder),
     }
 }
 

@@ -335,6 +335,10 @@ fn untouchable(claim: &Claim, known: &Known<'_>, lab: &Lab) -> Option<String> {
         Claim::Cluster { .. }
         | Claim::Resource { .. }
         | Claim::Volume { .. }
+        | Claim::Replica { .. }
+        | Claim::Guest { .. }
+        | Claim::Pool { .. }
+        | Claim::VirtualDisk { .. }
         | Claim::Network { .. }
         | Claim::Nic { .. }
         | Claim::Witness(_)

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use base::restype::ResourceKind as Kind;
+
 use super::scenario::resource;
 use super::selector::Selecting;
 use super::{Scope, commands};
@@ -107,6 +109,11 @@ fn target(
             "file-share",
             "this client uses a share; name the resource of type file-share, or `//NAME/share`",
         ),
+        WorkloadKind::SqlWrites => (
+            resource.is_some_and(|it| super::products::is_of(it, Kind::is_replicated)),
+            "sql-server-availability-group",
+            "this client commits to an availability group; name its resource",
+        ),
         WorkloadKind::ConnectByName => (
             resource.is_some_and(|it| matches!(it.kind, ResourceKind::NetworkName { .. })),
             "network-name",
@@ -207,7 +214,7 @@ fn check_verify(spec: &WorkloadSpec, kind: WorkloadKind, decoder: &mut Decoder<'
         let kinds = word.value.kinds();
         if !kinds.contains(&kind) {
             let kinds: Vec<&str> = kinds.iter().map(|it| it.label()).collect();
-            let (word, own) = (word.value.label(), kinds.join(" and "));
+            let (word, own) = (word.value.label(), kinds.join(", "));
             let message = format!("`{word}` is about the answers to {own}");
             let span = spec.verify.as_ref().map_or(spec.span, |it| it.span);
             decoder.sink.error(Rule::NoEffect, span, message);

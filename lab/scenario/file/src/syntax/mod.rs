@@ -18,6 +18,7 @@ mod macros;
 mod number;
 mod pairs;
 mod plain;
+mod products;
 mod quantity;
 mod random;
 mod resource;
@@ -50,6 +51,7 @@ pub(crate) use number::is_number_or_boolean;
 pub(crate) use number::{Natural, VariableType};
 pub(crate) use pairs::Pairs;
 pub(crate) use plain::{AnyScalar, LunName, Name, ObjectName, ResourceName, Text};
+pub(crate) use products::{CommitMode, FailoverMode, ReplicaSpec};
 pub(crate) use quantity::ByteSize;
 pub use quantity::span_words;
 pub(crate) use random::{BetweenSpec, HealSpec, PickSpec, RandomSpec};
@@ -62,7 +64,7 @@ pub(crate) use selector::{
     GroupsSpec, SelectorSpec, is_word as is_selector, parse as selector_word,
 };
 pub(crate) use services::{BuiltInService, ServicesSpec};
-pub(crate) use storage::{ArraySpec, EndpointSpec, EndpointWord, ExternalChapSpec};
+pub(crate) use storage::{ArrayKind, ArraySpec, EndpointSpec, EndpointWord, ExternalChapSpec};
 pub(crate) use subject::SubjectFile;
 pub(crate) use words::{
     DirectoryWord, InvariantSet, ModelWord, MonitorWord, PublishWord, UpdatesWord,

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use super::macros::record;
 use super::number::Natural;
-use super::plain::{AnyScalar, Dependency, LunName, Name, ObjectName, Text};
+use super::plain::{AnyScalar, Dependency, LunName, Name, ObjectName, ResourceName, Text};
 use super::quantity::{ByteSize, Retry};
 use super::software::UserName;
 use super::words::{MonitorWord, PublishWord};
-use super::{At, OneOrMany, Pairs, ResourceType, TypeName};
+use super::{At, OneOrMany, Pairs, ReplicaSpec, ResourceType, TypeName};
 use crate::model::OnFailure;
 use crate::source::Span;
 
@@ -77,9 +77,27 @@ record! {
         /// How long the command of `looks-alive` or `is-alive` may run before it is killed and has
         /// failed; default 10s.
         optional check_timeout: At<Duration>,
-        /// For programs, services and scripts: the memory that it needs on its node; Online fails
-        /// where there is not so much left (error 1450). Backend `sim` only.
+        /// For programs, services, scripts and virtual machines: the memory that it needs on its
+        /// node; Online fails where there is not so much left (error 1450).
         optional memory: At<ByteSize>,
+        /// For virtual-machine: the cluster shared volume with its files, as `group/resource`.
+        optional volume: At<ResourceName>,
+        /// For virtual-machine: how long a live migration copies memory, at most 1m; default 0s.
+        optional migration_time: At<Duration>,
+        /// For virtual-machine: how long it stays Paused-Critical before it is turned off; default
+        /// 30m. Hyper-V: AutomaticCriticalErrorActionTimeout.
+        optional pause_timeout: At<Duration>,
+        /// For an availability group: its replicas by node, the first primary in front; default
+        /// every possible owner, synchronous and automatic.
+        optional replicas: Pairs<ReplicaSpec>,
+        /// For an availability group: how long the primary waits for a synchronized secondary
+        /// before it goes on alone; default 10s. SQL Server: SESSION_TIMEOUT.
+        optional session_timeout: At<Duration>,
+        /// For an availability group: how long a replica that is behind takes to catch up; default
+        /// 5s.
+        optional catch_up: At<Duration>,
+        /// For an availability group: how far an asynchronous replica is behind; default 1s.
+        optional lag: At<Duration>,
         /// In a range of groups: the groups that have it; left out: all of them.
         optional only_in: OneOrMany<At<ObjectName>>,
         /// Private properties by their documented names.
@@ -140,6 +158,18 @@ impl ResourceSpec {
                     .find_map(|it| Some(it.entries.first()?.span)),
             ),
             ("check-timeout", span(self.check_timeout.as_ref())),
+            ("volume", span(self.volume.as_ref())),
+            ("migration-time", span(self.migration_time.as_ref())),
+            ("pause-timeout", span(self.pause_timeout.as_ref())),
+            (
+                "replicas",
+                self.replicas
+                    .iter()
+                    .find_map(|it| Some(it.entries.first()?.span)),
+            ),
+            ("session-timeout", span(self.session_timeout.as_ref())),
+            ("catch-up", span(self.catch_up.as_ref())),
+            ("lag", span(self.lag.as_ref())),
         ];
         let others = others.into_iter().filter_map(|(key, it)| Some((key, it?)));
         others.chain(self.texts().map(|(key, it)| (key, it.span)))

@@ -40,6 +40,8 @@ record! {
         optional when: ExpectationSpec,
         /// Something that goes wrong; returns at once.
         optional fault: FaultSpec,
+        /// The cluster has to refuse `do` with this Windows error number.
+        optional refused: At<Natural>,
         /// Lets so much time pass.
         optional run: At<Duration>,
         /// What must be true; several are checked in parallel.

@@ -13,19 +13,24 @@ use super::number::Natural;
 use super::plain::{Name, Text};
 use super::quantity::ByteSize;
 use super::{At, Named, OneOrMany};
-use crate::model::{BlockSize, CacheLoss, LunFormat, Overwrite, ReservationSupport};
+use crate::model::{
+    BlockSize, CacheLoss, LunFormat, Overwrite, PoolFaultDomain, ReservationSupport,
+};
 use crate::yaml::{Node, Value};
 
 /// How an array is reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ArrayKind {
     Iscsi,
+    SpacesDirect,
 }
 
 words! {
     /// How an array is reached.
     ArrayKind {
         "iscsi" => Self::Iscsi, "iSCSI.";
+        "spaces-direct" => Self::SpacesDirect,
+            "A pool of Storage Spaces Direct on the drives of the members (2016 and later).";
     }
     later { "shared-disk", "nvme-tcp", "local" }
 }
@@ -47,6 +52,13 @@ record! {
         optional cache: CacheSpec,
         /// An iSCSI target of your own that stands in for the lab's on `local` and `docker`.
         optional external: ExternalSpec,
+        /// For spaces-direct: the drives in each node; default 4.
+        optional drives: At<Natural>,
+        /// For spaces-direct: how long the repair of a virtual disk takes; default 5m.
+        optional repair_time: At<Duration>,
+        /// For spaces-direct: what copies are spread over; default node, and rack for two racks of
+        /// Server 2025.
+        optional fault_domain: At<PoolFaultDomain>,
         /// Its logical units: a size, or more about them.
         required luns: Named<LunSpec>,
     }
@@ -134,6 +146,9 @@ record! {
         optional block: BlockWord,
         /// What it is formatted with.
         optional format: At<LunFormat>,
+        /// For spaces-direct: 2, 3 or 4 copies of its data; default 3, and 2 with two nodes or
+        /// racks. Single parity survives as much as 2, dual parity as 3.
+        optional copies: At<Natural>,
     }
     later { "replica-of", "mode", "lag" }
 }
@@ -165,6 +180,7 @@ pub(crate) struct LunSpec {
     pub(crate) number: Option<At<Natural>>,
     pub(crate) block: Option<At<BlockSize>>,
     pub(crate) format: Option<At<LunFormat>>,
+    pub(crate) copies: Option<At<Natural>>,
 }
 
 impl Decode for LunSpec {
@@ -175,6 +191,7 @@ impl Decode for LunSpec {
                 number: None,
                 block: None,
                 format: None,
+                copies: None,
             });
         }
         let map = LunMap::decode(node, decoder)?;
@@ -183,6 +200,7 @@ impl Decode for LunSpec {
             number: map.number,
             block: map.block.map(|word| word.0),
             format: map.format,
+            copies: map.copies,
         })
     }
 }

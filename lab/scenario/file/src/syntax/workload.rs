@@ -21,7 +21,7 @@ record! {
         required kind: At<WorkloadKind>,
         /// For ping and connect: the address resource that it looks at, as `group/resource`. For
         /// smb-io: the share, as `group/resource` or `//NAME/share`. For connect-by-name: the
-        /// network name, as `group/resource`.
+        /// network name, as `group/resource`. For sql-writes: the availability group.
         optional target: At<TargetWord>,
         /// Time between two probes, calls or writes; default 100 ms. For ping and connect an answer
         /// may take as long.
@@ -65,6 +65,8 @@ words! {
         "connect-by-name" => Self::ConnectByName,
             "Tries the addresses of a network name in turn, and loses 21 s at each that is dead.";
         "smb-io" => Self::SmbIo, "Writes to a share and reads from it. Backend `sim`.";
+        "sql-writes" => Self::SqlWrites,
+            "Commits to an availability group, through its listener if it has one.";
         "management-calls" => Self::ManagementCalls,
             "Reads and sets a property of the cluster, as management tools do.";
         "command" => Self::Command,
@@ -77,7 +79,7 @@ words! {
     /// What has to be true of the answers to a client.
     Verify {
         "no-lost-ack" => Self::NoLostAck,
-            "For smb-io and command: what was acknowledged stays written.";
+            "For smb-io, sql-writes and command: what was acknowledged stays written.";
         "no-stale-read" => Self::NoStaleRead,
             "For smb-io: what is read is no older than what was acknowledged before.";
         "linearizable" => Self::Linearizable,

@@ -15,7 +15,9 @@ mod isolation;
 mod local_commit;
 mod name_owned_once;
 mod no_leaks;
+mod no_lost_commit;
 mod one_primary;
+mod one_primary_replica;
 mod replica_tags;
 mod reply_truth;
 mod reservation;
@@ -103,6 +105,8 @@ pub enum Change<'a> {
     },
     /// A resource really runs somewhere, or no longer.
     Runs(RunChange),
+    /// The models of SQL Server, Hyper-V and Storage Spaces Direct were updated.
+    Products,
     /// A resource was opened in a host.
     Opened {
         /// Where.
@@ -297,6 +301,8 @@ impl Jury {
                 Box::<bounds::Bounds>::default(),
                 Box::<virtual_synchrony::VirtualSynchrony>::default(),
                 Box::<causal_order::CausalOrder>::default(),
+                Box::<one_primary_replica::OnePrimaryReplica>::default(),
+                Box::<no_lost_commit::NoLostCommit>::default(),
                 Box::<no_leaks::NoLeaks>::default(),
             ],
             violations: Vec::new(),

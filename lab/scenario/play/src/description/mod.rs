@@ -7,6 +7,7 @@
 
 mod guid;
 mod objects;
+mod products;
 mod storage;
 
 use std::collections::BTreeMap;
@@ -79,6 +80,7 @@ pub fn snapshot<W: Stage>(world: &W, lab: &Lab, told: &Told<'_>) -> Option<Snaps
         disks: storage::disks(world, &all),
         endpoints: storage::endpoints(lab),
         fault_domains: objects::fault_domains(plan, told.fault_domains),
+        pools: products::pools(world),
     })
 }
 

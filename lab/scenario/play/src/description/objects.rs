@@ -194,6 +194,8 @@ pub(super) fn resource<W: Stage>(world: &W, described: &Described) -> Option<Res
         possible_owners: possible,
         disk,
         shared_volume: shared,
+        replicas: super::products::replicas(world, resource),
+        guest: super::products::guest(world, resource),
         properties: typed(&described.common),
         private,
     })

@@ -1,6 +1,6 @@
 //! Actions in the words of the lab file.
 
-use admin::Operation;
+use admin::{MigrationType, Operation};
 use file::model::{Action, StartOption, Witness};
 
 /// An action in the words of the file, without `do:`.
@@ -50,6 +50,7 @@ pub(super) fn action_words(action: &Action) -> String {
         | Action::ChangeGroup { .. }
         | Action::Depend { .. }
         | Action::Own { .. } => structure_words(action),
+        Action::Refused { action, code } => format!("{}, refused: {code}", action_words(action)),
         Action::Heal => "heal".to_owned(),
         Action::Exec { nodes, command, .. } => {
             let command: Vec<&str> = command.split_whitespace().collect();
@@ -83,6 +84,10 @@ pub(super) fn is_disruptive(action: &Action) -> bool {
             | Action::Stop(_)
             | Action::Evict(_)
             | Action::Upgrade { .. }
+            | Action::Operation(
+                Operation::MigrateVirtualMachine { .. }
+                    | Operation::FailOverAvailabilityGroup { .. }
+            )
     )
 }
 
@@ -93,6 +98,37 @@ fn operation_words(operation: &Operation) -> String {
             .map_or(String::new(), |it| format!(", {key}: {it:?}"))
     };
     match operation {
+        Operation::MigrateVirtualMachine {
+            group,
+            to,
+            migration,
+        } => {
+            let to = to
+                .as_ref()
+                .map_or(String::new(), |it| format!(", to: {it}"));
+            let kind = match migration {
+                MigrationType::Live => "",
+                MigrationType::Quick => ", type: quick",
+                MigrationType::Shutdown => ", type: shutdown",
+                MigrationType::TurnOff => ", type: turn-off",
+            };
+            format!("migrate, group: {group}{to}{kind}")
+        }
+        Operation::FailOverAvailabilityGroup {
+            group,
+            to,
+            allow_data_loss,
+        } => {
+            let forced = if *allow_data_loss {
+                ", allow-data-loss: true"
+            } else {
+                ""
+            };
+            format!("failover, group: {group}, to: {to}{forced}")
+        }
+        Operation::ResumeReplica { group, node } => {
+            format!("resume-replica, group: {group}, node: {node}")
+        }
         Operation::AddDisk { disk } => format!("add-disk, lun: {disk}"),
         Operation::AddSharedVolume { resource } => format!("add-volume, resource: {resource}"),
         Operation::RemoveSharedVolume { resource } => {

@@ -57,18 +57,27 @@ impl<'s> Answers<'s> {
             Action::ReadVolume { value, .. } => Some(value.as_str()),
             _ => None,
         };
-        let mut refused = None;
+        let expected = match self.action {
+            Action::Refused { code, .. } => Some(*code),
+            _ => None,
+        };
+        let carried_out = expected.map(|it| format!("it was not refused with error {it}"));
+        let mut refused = carried_out.clone().filter(|_| requests.is_empty());
         requests.retain(|request| match player.session.answer(*request) {
             None => true,
             Some(AdminReply::Data { bytes }) if wanted.is_some() => {
                 refused = refused.take().or_else(|| other_than(wanted?, bytes));
                 false
             }
+            Some(AdminReply::Refused { code, .. }) if Some(*code) == expected => false,
             Some(AdminReply::Refused { code, reason, .. }) => {
                 refused = Some(format!("the cluster refused with error {code}: {reason}"));
                 false
             }
-            Some(_) => false,
+            Some(_) => {
+                refused = refused.take().or_else(|| carried_out.clone());
+                false
+            }
         });
         let (verdict, why) = if refused.is_some() {
             (Verdict::Failed, refused)

@@ -39,6 +39,21 @@ pub(super) fn judge<W: Stage>(
             nodes,
             is,
         } => judge.volume(group, resource, nodes.as_ref(), *is),
+        Claim::Replica {
+            group,
+            resource,
+            nodes,
+            role,
+            is,
+        } => judge.replicas((group, resource), nodes, *role, *is),
+        Claim::Guest {
+            group,
+            resource,
+            is,
+            boots,
+        } => judge.guest((group, resource), *is, *boots),
+        Claim::Pool { array, is } => judge.pool(array, *is),
+        Claim::VirtualDisk { lun, is } => judge.virtual_disk(lun, *is),
         Claim::Network { networks, is } => judge.networks(networks, *is),
         Claim::Nic { nics, is } => judge.nics(nics, *is),
         Claim::Node {
@@ -145,10 +160,11 @@ impl<W: Stage> Judge<'_, W> {
             };
             return Err(format!("{name} is {found}"));
         }
+        let serving = self.serving(group).unwrap_or(seen.owners);
         if let Some(owners) = claim.owners
-            && !within(owners, seen.owners.len())
+            && !within(owners, serving.len())
         {
-            let (count, on) = (seen.owners.len(), self.where_(seen.owners));
+            let (count, on) = (serving.len(), self.where_(serving));
             return Err(format!("{name} has {count} owners{on}"));
         }
         if let Some(wanted) = claim.failovers {
@@ -425,7 +441,7 @@ impl<W: Stage> Judge<'_, W> {
     }
 }
 
-fn within(bounds: Bounds, count: u32) -> bool {
+pub(super) fn within(bounds: Bounds, count: u32) -> bool {
     let Bounds { at_least, at_most } = bounds;
     count >= at_least && at_most.is_none_or(|most| count <= most)
 }

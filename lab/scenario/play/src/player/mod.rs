@@ -14,6 +14,7 @@ mod failover;
 mod lesson;
 mod limits;
 mod objects;
+mod products;
 mod status;
 mod summary;
 mod task;

@@ -1,4 +1,4 @@
-//! What became of the writes of a `command` workload.
+//! What became of the writes of a `command` or `sql-writes` workload.
 
 use std::fmt::{self, Display, Formatter};
 

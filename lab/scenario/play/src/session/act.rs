@@ -15,11 +15,17 @@ impl<W: Stage> Session<W> {
     /// # Errors
     /// It selects nothing at the moment, or no node can be asked.
     pub fn act(&mut self, action: &Action) -> Result<Vec<RequestId>, Unfit> {
-        if let Action::MoveGroup { group, .. } = action {
+        if let Action::MoveGroup { group, .. }
+        | Action::Operation(
+            Operation::MigrateVirtualMachine { group, .. }
+            | Operation::FailOverAvailabilityGroup { group, .. },
+        ) = action
+        {
             self.mark_move(group);
         }
         let mut commands = Vec::new();
         match action {
+            Action::Refused { action, .. } => return self.act(action),
             Action::Heal => self.heal(),
             Action::Exec { .. } => {
                 let why = "`do: exec` is a step of scenarios; use `looksalive exec` here";

@@ -8,6 +8,7 @@ use file::model::{
 use plan::Names;
 use surroundings::names::DirectoryFault;
 use surroundings::net::{Rule, Station, Stations};
+use surroundings::products::ProductFault;
 use surroundings::script::Behaviour;
 use surroundings::{Fault, FaultId, MachineFault, storage};
 use top::rcm::ResourceParameters;
@@ -121,6 +122,26 @@ impl<W: Stage> Session<W> {
                 vec![Made::Fault(
                     self.resource_fault(resource, *fault, stays_off)?,
                 )]
+            }
+            FaultKind::Product {
+                group,
+                resource,
+                fault,
+            } => {
+                let faults = self.product_faults(self.resource(group, resource)?, fault)?;
+                faults
+                    .into_iter()
+                    .map(|it| Made::Fault(Fault::Product(it)))
+                    .collect()
+            }
+            FaultKind::Drives {
+                array,
+                nodes,
+                count,
+            } => {
+                let (array, nodes) = (self.array(array)?, self.nodes(nodes)?.into_iter());
+                let faults = nodes.map(|node| ProductFault::Drives(array, node, *count));
+                faults.map(|it| Made::Fault(Fault::Product(it))).collect()
             }
             FaultKind::Directory(fault) => {
                 vec![Made::Fault(Fault::Directory(self.directory(fault)?))]
@@ -294,7 +315,7 @@ impl<W: Stage> Session<W> {
         providers.iter().find_map(disk).ok_or_else(missing)
     }
 
-    fn array(&self, name: &str) -> Result<usize, Unfit> {
+    pub(crate) fn array(&self, name: &str) -> Result<usize, Unfit> {
         let mut arrays = self.world.plan().arrays.iter();
         let array = arrays.position(|it| it.name == name);
         array.ok_or_else(|| Unfit::Unknown(format!("array `{name}`")))
@@ -338,12 +359,12 @@ impl<W: Stage> Session<W> {
         }))
     }
 
-    fn disk(&self, lun: &LunRef) -> Result<DiskId, Unfit> {
+    pub(crate) fn disk(&self, lun: &LunRef) -> Result<DiskId, Unfit> {
         let disk = self.world.plan().names.disk(lun);
         disk.ok_or_else(|| Unfit::Unknown(format!("logical unit `{lun}`")))
     }
 
-    pub(super) fn resource(&self, group: &str, resource: &str) -> Result<ResourceId, Unfit> {
+    pub(crate) fn resource(&self, group: &str, resource: &str) -> Result<ResourceId, Unfit> {
         let names: &Names = &self.world.plan().names;
         let found = names.resource(group, resource);
         found.ok_or_else(|| Unfit::Unknown(format!("resource `{group}/{resource}`")))

@@ -115,6 +115,24 @@ impl<W: Stage> Session<W> {
                 AdminCommand::PlaceAvailableStorage { to }
             }
             Operation::MoveGroup { .. } => self.move_group(operation)?,
+            Operation::MigrateVirtualMachine {
+                group,
+                to,
+                migration,
+            } => self.migration(group, to.as_deref(), *migration)?,
+            Operation::FailOverAvailabilityGroup {
+                group,
+                to,
+                allow_data_loss,
+            } => AdminCommand::FailOverReplica {
+                resource: self.availability_group(group)?,
+                to: self.node(to)?,
+                allow_data_loss: *allow_data_loss,
+            },
+            Operation::ResumeReplica { group, node } => AdminCommand::ResumeReplica {
+                resource: self.availability_group(group)?,
+                node: self.node(node)?,
+            },
             Operation::OnlineGroup { group } => AdminCommand::OnlineGroup {
                 group: self.group(group)?,
             },

@@ -1,5 +1,6 @@
 //! What administrators ask for, in words.
 
+use base::migration::Migration;
 use base::{GroupId, NodeId, ResourceId};
 use bottom::csvfs::PageIo;
 use middle::database::Value;
@@ -173,6 +174,40 @@ pub fn command_words(command: &AdminCommand, names: &Names) -> String {
             node: owner,
         } => format!("let {} no longer own {}", node(owner), resource(id)),
         AdminCommand::CreateResourceType { name, .. } => format!("register resource type {name}"),
+        AdminCommand::MigrateMachine {
+            group: id,
+            to,
+            migration,
+        } => {
+            let how = match migration {
+                Migration::Live => "live-migrate",
+                Migration::Quick => "quick-migrate",
+                Migration::Restart => "stop and move",
+            };
+            format!("{how} {} to {}", group(id), target(to))
+        }
+        AdminCommand::FailOverReplica {
+            resource: id,
+            to,
+            allow_data_loss,
+        } => {
+            let forced = if *allow_data_loss {
+                ", allowing data loss"
+            } else {
+                ""
+            };
+            format!("fail over {} to {}{forced}", resource(id), node(to))
+        }
+        AdminCommand::ResumeReplica {
+            resource: id,
+            node: at,
+        } => {
+            format!("resume the replica of {} on {}", resource(id), node(at))
+        }
+        AdminCommand::ReportReplicas { resource: id, .. } => {
+            format!("record the replicas of {}", resource(id))
+        }
+        AdminCommand::ReportSpaces { .. } => "record the health of virtual disks".to_owned(),
         AdminCommand::DeleteResourceType { name } => format!("unregister resource type {name}"),
     }
 }

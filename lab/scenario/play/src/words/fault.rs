@@ -1,9 +1,10 @@
 //! Faults in words with the lab's names.
 
-use file::model::DatabaseDamage;
+use file::model::{DatabaseDamage, SqlFault};
 use plan::Names;
 use surroundings::names::{AccountFault, DirectoryFault};
 use surroundings::net::{Rule, Station, Stations};
+use surroundings::products::ProductFault;
 use surroundings::script::Behaviour;
 use surroundings::{Fault, MachineFault, storage};
 use top::restype::Check;
@@ -62,9 +63,32 @@ pub fn fault_words(fault: &Fault, names: &Names) -> String {
             format!("{resource} loses {}", lost_words(*check))
         }
         Fault::Directory(fault) => directory_words(*fault, names),
+        Fault::Product(fault) => product_words(*fault, names),
         Fault::EndpointDown(_) => "a share that is not the witness is unreachable".to_owned(),
         Fault::WitnessUnreachable(from) => {
             format!("witness unreachable from {}", names.of_nodes(*from))
+        }
+    }
+}
+
+fn product_words(fault: ProductFault, names: &Names) -> String {
+    match fault {
+        ProductFault::Sql(resource, node, fault) => {
+            let what = match fault {
+                SqlFault::ServiceDown => "is down".to_owned(),
+                SqlFault::Unresponsive => "sends no health reports".to_owned(),
+                SqlFault::Stalled => "stalls".to_owned(),
+                SqlFault::Error(it) => format!("reports an error in {}", it.label()),
+            };
+            let (resource, node) = (names.of_resource(resource), names.of_node(node));
+            format!("SQL Server of {resource} on {node} {what}")
+        }
+        ProductFault::Migration(resource) => {
+            format!("live migrations of {} fail", names.of_resource(resource))
+        }
+        ProductFault::Drives(array, node, count) => {
+            let (pool, node) = (names.of_array(array), names.of_node(node));
+            format!("drives of pool {pool} fail on {node}: {count}")
         }
     }
 }

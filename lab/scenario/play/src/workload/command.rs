@@ -18,7 +18,6 @@ use surroundings::net::Station;
 
 use super::Look;
 use crate::shell::{self, Command, CommandId, Finished, Shell};
-pub(crate) use assess::Disruption;
 use numbers::Numbers;
 
 /// Time between two reads that are retried, and at most between two writes after the scenario.

@@ -21,6 +21,7 @@ use crate::rcm::Rcm;
 use crate::rcm::deadlines::Due;
 use crate::rcm::model::Model;
 use crate::rcm::owners::arrival::Arrival;
+use crate::rcm::owners::migration::Migrating;
 use crate::rcm::owners::preempt::Lacking;
 use crate::rcm::resources::resource::Resource;
 use crate::rcm::resources::state::Cause;
@@ -35,10 +36,17 @@ pub(crate) enum Timer {
     Failback,
     /// The groups that start first are online for long enough, or were waited for long enough.
     Dependencies,
+    /// A migration has copied memory, or has waited for its resource for too long.
+    Migration,
 }
 
 impl Timer {
-    pub(crate) const ALL: [Self; 3] = [Self::Gate, Self::Failback, Self::Dependencies];
+    pub(crate) const ALL: [Self; 4] = [
+        Self::Gate,
+        Self::Failback,
+        Self::Dependencies,
+        Self::Migration,
+    ];
 }
 
 /// A group on its way off this node.
@@ -65,6 +73,10 @@ pub(crate) struct Group {
     pub arrival: Arrival,
     /// It is on its way off this node.
     pub leaving: Option<Leaving>,
+    /// Its virtual machine is about to leave, and still runs.
+    pub migration: Option<Migrating>,
+    /// Its queued move has failed, and the other members are being told.
+    pub is_unqueuing: bool,
     /// Another node owns it: everything is terminated, then it is forgotten.
     pub foreign: bool,
     /// A resource has used up its restarts; the group goes elsewhere as soon as that can be
@@ -100,6 +112,8 @@ impl Group {
             arrived,
             arrival: Arrival::default(),
             leaving: None,
+            migration: None,
+            is_unqueuing: false,
             foreign: false,
             failover_wanted: false,
             gated: false,
@@ -124,6 +138,11 @@ impl Group {
     /// Whether resources may run here.
     pub(crate) fn runs(&self) -> bool {
         self.leaving.is_none() && !self.foreign
+    }
+
+    /// Whether no move of it is under way.
+    pub(crate) fn stays(&self) -> bool {
+        self.runs() && self.migration.is_none()
     }
 
     pub(crate) fn set(&mut self, timer: Timer, at: Timestamp) {
@@ -156,6 +175,7 @@ impl Rcm {
         while let Some(id) = self.next_unsettled() {
             self.unsettled.remove(&id);
             if self.groups.contains_key(&id) {
+                self.cancel_migration(turn, id);
                 self.look_for_room(turn, id);
                 self.settle_group(turn, id);
                 self.tell_state(turn, id);

@@ -76,7 +76,16 @@ impl Rcm {
         }
         self.conflict(id)
             .map(|with| Hold::AntiAffinity { with })
+            .or_else(|| self.waits_for_volume(turn, id))
             .or_else(|| self.waits_for(turn, id))
+    }
+
+    /// A virtual machine cannot start before its shared volume is online.
+    fn waits_for_volume(&self, turn: &Turn<'_, '_>, id: GroupId) -> Option<Hold> {
+        let (volume, on) = self.volume_of(id)?;
+        let row = turn.middle().objects.resources.get(&volume);
+        let is_online = row.is_some_and(|it| it.state == ResourceState::Online);
+        (!is_online).then_some(Hold::Dependency { on })
     }
 
     /// Whether something of it runs or is on its way.
@@ -170,7 +179,9 @@ impl Rcm {
     pub(crate) fn wake_dependents(&mut self, provider: GroupId) {
         let waits = |id: &GroupId| {
             let settings = self.model.groups.get(id);
-            settings.is_some_and(|it| it.after.iter().any(|after| after.group == provider))
+            let hold = self.groups.get(id).and_then(|group| group.hold);
+            hold == Some(Hold::Dependency { on: provider })
+                || settings.is_some_and(|it| it.after.iter().any(|after| after.group == provider))
         };
         let waiting: Vec<GroupId> = self.groups.keys().copied().filter(waits).collect();
         self.unsettled.extend(waiting);

@@ -14,6 +14,7 @@ use super::orphans::tell_choice;
 use super::owner::members;
 use super::placement::{Balance, Reason};
 use crate::rcm::Rcm;
+use crate::rcm::groups::group::Group;
 use crate::rcm::model::ResourceSettings;
 use crate::rcm::turn::Turn;
 
@@ -45,8 +46,9 @@ impl Rcm {
     }
 
     /// Where a group is, or is about to be as far as this node knows.
-    fn destination(&self, turn: &Turn<'_, '_>, group: GroupId) -> Option<NodeId> {
-        let leaving = self.groups.get(&group).and_then(|it| it.leaving?.to);
+    pub(super) fn destination(&self, turn: &Turn<'_, '_>, group: GroupId) -> Option<NodeId> {
+        let target = |it: &Group| it.leaving.map_or(it.migration.map(|it| it.to), |it| it.to);
+        let leaving = self.groups.get(&group).and_then(target);
         let owner = turn.middle().objects.groups.get(&group).map(|it| it.owner);
         self.planned.get(&group).copied().or(leaving).or(owner)
     }
@@ -61,6 +63,9 @@ impl Rcm {
     fn free_memory(&self, turn: &Turn<'_, '_>) -> Scores {
         let total = |node| Some((node, memory(turn, &NodeSettings::key(node))?));
         let mut free: Scores = members(turn).iter().filter_map(total).collect();
+        if free.is_empty() {
+            return free;
+        }
         for (id, settings) in &self.model.resources {
             let starts = self
                 .model

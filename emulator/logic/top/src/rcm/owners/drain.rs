@@ -5,11 +5,11 @@
 //! Drained groups are marked in the cluster database, so they return after a reboot too. That
 //! `Policy` does not wait for a failback window that opens later is unsourced.
 
-use base::{GroupId, NodeId, NodeSet, Notice};
+use base::{GroupId, NodeId, NodeSet, Notice, StateChangeCause};
 use middle::database::{Change, HiveChange, Value};
 use middle::object::StateChange;
 
-use crate::api::{DrainFailback, code};
+use crate::api::{DrainFailback, SPACE_DEGRADED, code};
 use crate::rcm::Rcm;
 use crate::rcm::model::GroupSettings;
 use crate::rcm::requests::commands::Refusal;
@@ -61,9 +61,14 @@ pub(crate) fn drained_from(node: NodeId) -> String {
 
 impl Rcm {
     /// The update that pauses this node, and for a drain marks the groups that it owns.
-    pub(crate) fn pause_changes(&self, turn: &Turn<'_, '_>, drain: bool) -> Vec<Change> {
+    pub(crate) fn pause_changes(
+        &self,
+        turn: &Turn<'_, '_>,
+        drain: bool,
+    ) -> Result<Vec<Change>, Refusal> {
         let (node, mut changes) = (turn.me(), Vec::new());
         if !turn.middle().objects.paused.contains(node) {
+            refuse_degraded(turn)?;
             // Marks outlast a restart of the whole cluster, which ends all pauses.
             changes.extend(self.drained(turn).map(|it| unmark(it, node)));
             changes.push(Change::State(StateChange::NodePaused {
@@ -77,7 +82,7 @@ impl Rcm {
             let value = Value::Dword(1);
             Change::Hive(HiveChange::Set { key, name, value })
         }));
-        changes
+        Ok(changes)
     }
 
     /// The update that resumes this node. Failback queues moves, which the owners carry out.
@@ -131,7 +136,9 @@ impl Rcm {
                 Some(_) if self.judge_target(turn, group, target).is_err() => {
                     self.drain_failed(turn, group);
                 }
-                _ => self.act_move(turn, group, target),
+                Some(to) if to == turn.me() => {}
+                Some(to) => self.depart(turn, group, to, StateChangeCause::Move),
+                None => self.send_away(turn, group),
             }
         }
     }
@@ -154,7 +161,7 @@ impl Rcm {
         let DrainStatus::InProgress { failed } = self.drain else {
             return;
         };
-        if self.groups.values().any(|group| !group.runs()) {
+        if self.groups.values().any(|group| !group.stays()) {
             return;
         }
         let completed = !failed && self.groups.is_empty();
@@ -165,6 +172,22 @@ impl Rcm {
         };
         turn.notice(Notice::DrainEnded { completed });
     }
+}
+
+/// The change by which all members learn whether a virtual disk lacks copies.
+pub(crate) fn space_degraded(degraded: bool) -> Change {
+    let (key, name) = (String::new(), SPACE_DEGRADED.to_owned());
+    let value = Value::Dword(degraded.into());
+    Change::Hive(HiveChange::Set { key, name, value })
+}
+
+/// The node may hold the last current copy of a virtual disk (reference section 16).
+fn refuse_degraded(turn: &Turn<'_, '_>) -> Result<(), Refusal> {
+    if turn.middle().hive.dword("", SPACE_DEGRADED) != Some(1) {
+        return Ok(());
+    }
+    let reason = "a virtual disk is degraded; pause the node when its repair has ended".to_owned();
+    Err(Refusal(code::SPACE_DEGRADED, reason))
 }
 
 fn unmark(group: GroupId, node: NodeId) -> Change {

@@ -80,7 +80,7 @@ impl Rcm {
         let runs = self
             .groups
             .get(&id)
-            .is_some_and(crate::rcm::groups::group::Group::runs);
+            .is_some_and(crate::rcm::groups::group::Group::stays);
         let preferred = self.model.groups.get(&id).map(|it| &it.preferred_owners);
         let preferred = preferred.cloned().unwrap_or_default();
         if let Some(home) = self.home(turn, id).filter(|_| runs) {
@@ -91,7 +91,7 @@ impl Rcm {
                 rule: PlacementRule::Failback,
             };
             let home = tell_choice(turn, id, (home, placement));
-            self.leave(id, Some(home), StateChangeCause::Move);
+            self.depart(turn, id, home, StateChangeCause::Move);
         }
     }
 }

@@ -7,6 +7,7 @@ pub(super) mod failback;
 pub(super) mod failover;
 pub(super) mod gate;
 pub(super) mod isolated;
+pub(super) mod migration;
 pub(super) mod orphans;
 pub(super) mod owner;
 pub(super) mod placement;

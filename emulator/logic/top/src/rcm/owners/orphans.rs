@@ -28,7 +28,9 @@ impl Rcm {
             return;
         }
         let mut groups: Vec<GroupId> = self.model.groups.keys().copied().collect();
-        groups.sort_by_key(|id| self.model.start_order(*id));
+        // Virtual machines follow their volumes, which are therefore placed first.
+        groups
+            .sort_by_cached_key(|id| (self.volume_of(*id).is_some(), self.model.start_order(*id)));
         let mut changes = Vec::new();
         let mut wake = None;
         for group in groups {
@@ -175,6 +177,8 @@ impl Rcm {
             settings.preferred_owners.as_slice()
         };
         let (full, balance) = self.load(turn, group, reason);
+        let volume = self.volume_of(group);
+        let storage = volume.and_then(|(_, of)| self.destination(turn, of));
         let question = Question {
             reason,
             preferred,
@@ -184,7 +188,7 @@ impl Rcm {
             in_node_order: self.model.cluster.in_node_order,
             default_owner: settings.default_owner.filter(|_| keeps_default_owner(turn)),
             full,
-            sites: preferences::sites(turn, group, reason),
+            sites: preferences::sites(turn, group, reason, storage),
             balance,
         };
         placement::choose(&question, turn.cx.rng)

@@ -6,7 +6,7 @@
 //! finds owners for groups that never had one and for those of nodes outside the view.
 
 use base::{Feature, GroupId, NodeId, NodeSet, Notice, QuorumModel, ResourceId, StateChangeCause};
-use middle::database::{Change, Update};
+use middle::database::{Change, HiveChange, Update};
 use middle::object::{FailoverCount, GroupRow, StateChange};
 
 use super::arrival::Arrival;
@@ -111,7 +111,6 @@ impl Rcm {
                 StateChange::Interface { .. }
                 | StateChange::NodeLeaving { .. }
                 | StateChange::MoveQueued { .. }
-                | StateChange::MoveUnqueued { .. }
                 | StateChange::Barrier
                 | StateChange::ResourceDeleted { .. },
             ) => {}
@@ -163,6 +162,9 @@ impl Rcm {
             Change::State(StateChange::NoRoom { group, node }) => {
                 self.no_room(turn, *group, *node);
             }
+            Change::State(StateChange::MoveUnqueued { group }) => self.unqueued(*group),
+            // A group without an owner may have a possible one now.
+            Change::Hive(HiveChange::Set { name, .. }) => return name == "PossibleOwners",
             Change::Hive(_) => {}
         }
         false
@@ -403,30 +405,36 @@ impl Rcm {
     /// Moves a group to the best possible node; if there is none, it stays, or goes offline when
     /// the service stops.
     pub(crate) fn send_away(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
+        if !self.stopping {
+            if let Some(to) = self.best_target(turn, id) {
+                self.depart(turn, id, to, StateChangeCause::Move);
+            }
+            return;
+        }
+        let (owner, drains) = (turn.me(), self.model.cluster.drain_on_shutdown);
+        let to = drains.then(|| self.choose(turn, id, Reason::BestPossible { owner }));
+        match to.flatten().filter(|_| self.open) {
+            Some(to) => self.depart(turn, id, to, StateChangeCause::Shutdown),
+            None => self.leave(id, None, StateChangeCause::Shutdown),
+        }
+    }
+
+    /// The best other node for a group; says so if there is none.
+    pub(crate) fn best_target(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) -> Option<NodeId> {
         let owner = turn.me();
-        let stays = self.stopping && !self.model.cluster.drain_on_shutdown;
-        let to = if stays {
-            None
-        } else {
-            self.choose(turn, id, Reason::BestPossible { owner })
-        };
-        let cause = if self.stopping {
-            StateChangeCause::Shutdown
-        } else {
-            StateChangeCause::Move
-        };
-        if to.is_some() || self.stopping {
-            self.leave(id, to.filter(|_| self.open), cause);
-        } else {
+        let to = self.choose(turn, id, Reason::BestPossible { owner });
+        if to.is_none() {
             turn.notice(Notice::NoOwnerAvailable { group: id });
             self.drain_failed(turn, id);
         }
+        to
     }
 
     /// Proposals of the old view have ended one way or the other; what is still ours to give away
     /// is proposed again.
     pub(crate) fn retry_leaving(&mut self) {
         for (id, group) in &mut self.groups {
+            group.is_unqueuing = false;
             if let Some(leaving) = &mut group.leaving {
                 leaving.proposed = false;
                 self.unsettled.insert(*id);

@@ -1,28 +1,35 @@
 //! The sites that a group would rather be at (2016 and later).
 //!
-//! Facts: reference section 16. A failover or a drain stays inside the site first. Then, and at a
-//! cold start, the group's PreferredSite comes before the cluster's.
+//! Facts: reference section 16. A virtual machine goes to the site of its storage first. A failover
+//! or a drain stays inside the site next. Then, and at a cold start, the group's PreferredSite
+//! comes before the cluster's.
 
-use base::{Feature, GroupId, NodeSet, PlacementRule};
+use base::{Feature, GroupId, NodeId, NodeSet, PlacementRule};
 
 use super::placement::Reason;
 use crate::rcm::model::GroupSettings;
 use crate::rcm::turn::Turn;
 
-/// The nodes of each site that counts for this choice, best first.
+/// The nodes of each site that counts for this choice, best first. `storage` coordinates the
+/// group's shared volume.
 pub(super) fn sites(
     turn: &Turn<'_, '_>,
     group: GroupId,
     reason: Reason,
+    storage: Option<NodeId>,
 ) -> Vec<(NodeSet, PlacementRule)> {
     let settings = &turn.middle().settings;
     if !settings.generation.has(Feature::Sites) {
         return Vec::new();
     }
-    let owner = reason.owner().and_then(|it| settings.nodes.get(&it));
-    let same = owner.map(|it| (settings.nodes_at(&it.site), PlacementRule::SameSite));
+    let site_of = |node: Option<NodeId>, rule| {
+        let site = &settings.nodes.get(&node?)?.site;
+        Some((settings.nodes_at(site), rule))
+    };
+    let storage = site_of(storage, PlacementRule::StorageSite);
+    let same = site_of(reason.owner(), PlacementRule::SameSite);
     let preferred = preferred_sites(turn, group).map(|it| (it, PlacementRule::PreferredSite));
-    same.into_iter().chain(preferred).collect()
+    storage.into_iter().chain(same).chain(preferred).collect()
 }
 
 /// The nodes of the group's PreferredSite and of the cluster's, as far as they have one.

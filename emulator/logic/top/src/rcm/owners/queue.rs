@@ -94,15 +94,34 @@ impl Rcm {
         if !self.open {
             return;
         }
-        let here = |group: &GroupId| self.groups.get(group).is_some_and(Group::runs);
+        let is_free = |group: &Group| group.stays() && !group.is_unqueuing;
+        let here = |group: &GroupId| self.groups.get(group).is_some_and(is_free);
         let queued = turn.middle().objects.queued.iter();
         let queued = queued.map(|(group, to)| (*group, *to));
         let queued: Vec<_> = queued.filter(|(group, _)| here(group)).collect();
         let me = Some(turn.me());
         for (group, to) in queued.into_iter().filter(|(_, to)| *to != me) {
             if let Some(to) = self.target(turn, group, to) {
-                self.leave(group, Some(to), StateChangeCause::Move);
+                self.depart(turn, group, to, StateChangeCause::Move);
             }
+        }
+    }
+
+    /// A migration has failed: a move that was queued is not tried again and again.
+    pub(super) fn give_up_queued_move(&mut self, turn: &mut Turn<'_, '_>, group: GroupId) {
+        let record = self.groups.get_mut(&group);
+        if let Some(record) = record.filter(|_| queued(turn, group).is_some()) {
+            record.is_unqueuing = true;
+            turn.notice(Notice::QueuedMoveFailed { group });
+            let change = Change::State(StateChange::MoveUnqueued { group });
+            self.report.push(vec![change], Then::Nothing);
+        }
+    }
+
+    /// All members know that a group has no queued move.
+    pub(super) fn unqueued(&mut self, group: GroupId) {
+        if let Some(record) = self.groups.get_mut(&group) {
+            record.is_unqueuing = false;
         }
     }
 

@@ -18,6 +18,11 @@ impl Rcm {
                 self.act_move(turn, *group, *to);
                 self.move_by(*group, *rules);
             }
+            AdminCommand::FailOverReplica { resource, .. } => {
+                if let Ok(group) = self.group_of(*resource) {
+                    self.want_group(group, true);
+                }
+            }
             AdminCommand::OnlineGroup { group } => self.want_group(*group, true),
             AdminCommand::OfflineGroup { group } => self.want_group(*group, false),
             AdminCommand::OnlineResource { resource } => {
@@ -42,6 +47,10 @@ impl Rcm {
                 }
             }
             AdminCommand::PauseNode { drain: false, .. }
+            | AdminCommand::MigrateMachine { .. }
+            | AdminCommand::ResumeReplica { .. }
+            | AdminCommand::ReportReplicas { .. }
+            | AdminCommand::ReportSpaces { .. }
             | AdminCommand::VolumeIo { .. }
             | AdminCommand::ControlResource { .. }
             | AdminCommand::ControlType { .. }
@@ -82,7 +91,11 @@ impl Rcm {
 
     pub(crate) fn act_move(&mut self, turn: &mut Turn<'_, '_>, group: GroupId, to: Option<NodeId>) {
         match to {
-            None => self.send_away(turn, group),
+            None => {
+                if let Some(to) = self.best_target(turn, group) {
+                    self.leave(group, Some(to), base::StateChangeCause::Move);
+                }
+            }
             Some(to) if to != turn.me() => {
                 self.leave(group, Some(to), base::StateChangeCause::Move);
             }

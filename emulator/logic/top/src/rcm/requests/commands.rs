@@ -96,6 +96,7 @@ impl Rcm {
             AdminCommand::MoveGroup { group, .. }
             | AdminCommand::QueueMove { group, .. }
             | AdminCommand::MoveGroupBy { group, .. }
+            | AdminCommand::MigrateMachine { group, .. }
             | AdminCommand::OnlineGroup { group }
             | AdminCommand::OfflineGroup { group }
             | AdminCommand::DeleteGroup { group, .. } => self.owner_of(turn, *group),
@@ -109,6 +110,7 @@ impl Rcm {
             AdminCommand::PauseNode { node, .. }
             | AdminCommand::DrainTo { node, .. }
             | AdminCommand::ResumeNode { node, .. }
+            | AdminCommand::FailOverReplica { to: node, .. }
             | AdminCommand::VolumeIo { at: node, .. } => self.live_member(turn, *node),
             // What only the owner, or the node itself, knows.
             AdminCommand::GetProperty {
@@ -165,6 +167,9 @@ impl Rcm {
             | AdminCommand::CreateResourceType { .. }
             | AdminCommand::DeleteResourceType { .. }
             | AdminCommand::SetPrivate { .. }
+            | AdminCommand::ResumeReplica { .. }
+            | AdminCommand::ReportReplicas { .. }
+            | AdminCommand::ReportSpaces { .. }
             | AdminCommand::SetProperty { .. } => Ok(turn.me()),
         }
     }
@@ -269,6 +274,11 @@ impl Rcm {
             AdminCommand::VolumeIo { resource, io, .. } => {
                 self.volume_io(turn, origin, resource, io);
             }
+            AdminCommand::MigrateMachine {
+                group,
+                to,
+                migration,
+            } => self.migrate_for(turn, origin, group, to, migration),
             AdminCommand::ControlType { label, code, input } => match self.of_type(turn, &label) {
                 Some(resource) => self.control(turn, origin, resource, code, input),
                 None => {

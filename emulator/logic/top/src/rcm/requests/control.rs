@@ -5,9 +5,10 @@
 //! are those of the product's metadata (source RS). Numbers in answers are little-endian DWORDs and
 //! texts UTF-16 with a final zero, as in the product; property lists are not built.
 
+use base::migration::PREPARE_MOVE;
 use base::{CallId, NodeId, ResourceId};
 
-use super::commands::{Origin, Refusal};
+use super::commands::{INTERNAL, Origin, Refusal};
 use crate::api::{AdminReply, code};
 use crate::rcm::resources::resource::{Place, Timer};
 use crate::rcm::turn::Turn;
@@ -42,6 +43,12 @@ pub(crate) struct Control {
     pub input: Vec<u8>,
     /// The entry point was called.
     pub called: bool,
+}
+
+impl Control {
+    fn is_of_migration(&self) -> bool {
+        self.code == PREPARE_MOVE && self.origin.request == INTERNAL
+    }
 }
 
 impl Rcm {
@@ -150,6 +157,10 @@ impl Rcm {
             return;
         };
         match result {
+            EntryResult::Failure { code } if control.is_of_migration() => {
+                self.migration_answered(turn, id, Err(code));
+            }
+            _ if control.is_of_migration() => self.migration_answered(turn, id, Ok(())),
             EntryResult::Failure {
                 code: code::INVALID_FUNCTION,
             } => self.answer_by_default(turn, id, &control),
@@ -171,6 +182,9 @@ impl Rcm {
             let reason = format!("the call to resource {id} timed out or its host ended");
             let refusal = Refusal(code::RESOURCE_CALL_TIMED_OUT, reason);
             self.refuse(turn, control.origin, refusal);
+            if control.is_of_migration() {
+                self.migration_answered(turn, id, Err(code::RESOURCE_CALL_TIMED_OUT));
+            }
         }
     }
 

@@ -13,6 +13,7 @@ use super::fault_domains;
 use crate::api::{AdminCommand, code};
 use crate::rcm::Rcm;
 use crate::rcm::groups::persist;
+use crate::rcm::owners::drain::space_degraded;
 use crate::rcm::owners::placement::Reason;
 use crate::rcm::turn::Turn;
 use crate::restype::ResourceKind;
@@ -26,8 +27,8 @@ impl Rcm {
         command: &AdminCommand,
     ) -> Result<Vec<Change>, Refusal> {
         match command {
-            AdminCommand::PauseNode { drain, .. } => Ok(self.pause_changes(turn, *drain)),
-            AdminCommand::DrainTo { .. } => Ok(self.pause_changes(turn, true)),
+            AdminCommand::PauseNode { drain, .. } => self.pause_changes(turn, *drain),
+            AdminCommand::DrainTo { .. } => self.pause_changes(turn, true),
             AdminCommand::ResumeNode { failback, .. } => self.resume_changes(turn, *failback),
             AdminCommand::MoveGroup { group, to } => {
                 self.stays_put(*group)?;
@@ -41,6 +42,23 @@ impl Rcm {
                 self.stays_put(*group)?;
                 self.judge_ruled_move(turn, *group, *to, *rules)
             }
+            AdminCommand::MigrateMachine {
+                group,
+                to,
+                migration,
+            } => self.judge_migration(turn, *group, *to, *migration),
+            AdminCommand::FailOverReplica {
+                resource,
+                allow_data_loss,
+                ..
+            } => self.judge_replica_failover(turn, *resource, *allow_data_loss),
+            AdminCommand::ResumeReplica { resource, node } => {
+                self.judge_resumed_replica(turn, *resource, *node)
+            }
+            AdminCommand::ReportReplicas { resource, report } => {
+                self.judge_replica_report(turn, *resource, report)
+            }
+            AdminCommand::ReportSpaces { degraded } => Ok(vec![space_degraded(*degraded)]),
             AdminCommand::OnlineGroup { group } => self.judge_group(turn, *group, true),
             AdminCommand::OfflineGroup { group } => self.judge_group(turn, *group, false),
             AdminCommand::OnlineResource { resource } => {
@@ -165,7 +183,7 @@ impl Rcm {
         let known = self.groups.get(&group);
         let group = self.model.group_name(group);
         match known {
-            Some(known) if known.runs() => Ok(()),
+            Some(known) if known.stays() => Ok(()),
             Some(_) => {
                 let reason = format!("group {group} is moving");
                 Err(Refusal(code::GROUP_MOVING, reason))

@@ -19,6 +19,7 @@ pub(super) mod judge;
 pub(super) mod possible;
 pub(super) mod private;
 pub(super) mod properties;
+pub(super) mod replicas;
 pub(super) mod types;
 pub(super) mod versions;
 

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use base::{DiskId, NodeId, ResourceId, ResourceState, StateChangeCause};
+use base::{DiskId, GroupId, NodeId, ResourceId, ResourceState, StateChangeCause};
 use bottom::clusdisk::PAGE_BYTES;
 use bottom::csvfs::{IoRefusal, IoResult, PageIo, Phase, Role};
 use middle::database::{Change, HiveChange, Value};
@@ -68,6 +68,15 @@ impl Rcm {
             self.volumes.told.clone_from(&roles);
             turn.say(Output::Roles { roles });
         }
+    }
+
+    /// The resource and the group of the shared volume that a group's virtual machine is on.
+    pub(crate) fn volume_of(&self, group: GroupId) -> Option<(ResourceId, GroupId)> {
+        let mut resources = self.model.of_group(group);
+        let wanted = resources.find_map(|(_, it)| it.parameters.hosted()?.volume())?;
+        let (id, _) = self.volumes.disks.iter().find(|(_, it)| *it == wanted)?;
+        let of = self.model.resources.get(id)?.group;
+        (of != group).then_some((*id, of))
     }
 
     /// Tells the partition manager which disks belong to the cluster, if that has changed.

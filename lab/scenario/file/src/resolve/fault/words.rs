@@ -6,9 +6,9 @@ use super::super::impairment::impairment;
 use super::network_name;
 use crate::model::{
     AccountFault, ArrayFault, DatabaseDamage, DirectoryFault, DnsFault, Impairment, LunFault,
-    NodeFault, ResourceFault, Selector, UpDown,
+    NodeFault, ProductFault, ResourceFault, Selector, SqlComponent, SqlFault, UpDown,
 };
-use crate::resolve::selector::Domain;
+use crate::resolve::selector::{Domain, Selecting};
 use crate::rule::Rule;
 use crate::syntax::forms::forms;
 use crate::syntax::{At, Decoder, Drift, ImpairmentSpec, Natural, SelectorSpec, Text};
@@ -51,6 +51,21 @@ forms! {
         /// Node: its cluster service hangs.
         "hang" {} => Some(NodeFault::Hang);
     }
+}
+
+/// What happens to an array.
+#[derive(Debug, Clone)]
+pub(crate) enum OfArray {
+    Whole(ArrayFault),
+    /// So many drives fail in each of these nodes.
+    Drives(Selector, u32),
+}
+
+/// What happens to a resource.
+#[derive(Debug, Clone)]
+pub(crate) enum OfResource {
+    Plain(ResourceFault),
+    Product(ProductFault),
 }
 
 /// What happens on the way from one machine to another.
@@ -106,16 +121,26 @@ forms! {
 
 forms! {
     /// What goes wrong with a whole array.
-    ArrayFaults("happen to an array", BadFault, rest, cx, decoder) -> ArrayFault {
+    ArrayFaults("happen to an array", BadFault, rest, cx, decoder) -> OfArray {
         /// Array: the power goes; `for` brings it back.
-        "power-off" {} => Some(ArrayFault::PowerOff);
+        "power-off" {} => Some(OfArray::Whole(ArrayFault::PowerOff));
         /// Array: the power goes and comes back at once.
-        "restart" {} => Some(ArrayFault::Restart);
+        "restart" {} => Some(OfArray::Whole(ArrayFault::Restart));
         /// Logical unit, array, name server: answers late.
         "slow" {
             /// Added to every answer.
             required latency: At<Duration>,
-        } => Some(ArrayFault::Slow { latency: latency.value });
+        } => Some(OfArray::Whole(ArrayFault::Slow { latency: latency.value }));
+        /// Pool of Storage Spaces Direct: drives fail, until they are healed.
+        "fail-drives" {
+            /// The nodes that they are in.
+            required on: SelectorSpec,
+            /// How many in each node; default 1.
+            optional count: At<Natural>,
+        } => {
+            let count = count.map_or(1, |it| it.value.0);
+            Some(OfArray::Drives(cx.check(&on, Domain::Nodes, decoder), count))
+        };
     }
 }
 
@@ -141,15 +166,39 @@ forms! {
 
 forms! {
     /// What goes wrong with a resource.
-    ResourceFaults("happen to a resource", BadFault, rest, cx, decoder) -> ResourceFault {
+    ResourceFaults("happen to a resource", BadFault, rest, cx, decoder) -> OfResource {
         /// Resource: stops working, its checks answer false.
-        "fail" {} => Some(ResourceFault::Fail);
+        "fail" {} => Some(OfResource::Plain(ResourceFault::Fail));
         /// Resource: its entry points do not return.
-        "hang" {} => Some(ResourceFault::Hang);
+        "hang" {} => Some(OfResource::Plain(ResourceFault::Hang));
         /// File share: somebody removes the share; its restart brings it back.
-        "remove-share" {} => Some(ResourceFault::RemoveShare);
+        "remove-share" {} => Some(OfResource::Plain(ResourceFault::RemoveShare));
         /// File share on a clustered disk: its first file cannot be read, until it is healed.
-        "corrupt-first-file" {} => Some(ResourceFault::CorruptFirstFile);
+        "corrupt-first-file" {} => Some(OfResource::Plain(ResourceFault::CorruptFirstFile));
+        /// SQL Server: its service is down on a node, until it is healed.
+        "service-down" {
+            /// The nodes; left out: where the resource runs.
+            optional on: SelectorSpec,
+        } => Some(sql(SqlFault::ServiceDown, on, cx, decoder));
+        /// SQL Server: it sends no health reports on a node, until it is healed.
+        "unresponsive" {
+            /// The nodes; left out: where the resource runs.
+            optional on: SelectorSpec,
+        } => Some(sql(SqlFault::Unresponsive, on, cx, decoder));
+        /// SQL Server: it stands still on a node, as during a dump, until it is healed.
+        "stall" {
+            /// The nodes; left out: where the resource runs.
+            optional on: SelectorSpec,
+        } => Some(sql(SqlFault::Stalled, on, cx, decoder));
+        /// SQL Server: its health reports on a node have an error, until it is healed.
+        "health-error" {
+            /// Where the error is.
+            required component: At<SqlComponent>,
+            /// The nodes; left out: where the resource runs.
+            optional on: SelectorSpec,
+        } => Some(sql(SqlFault::Error(component.value), on, cx, decoder));
+        /// Virtual machine: its live migrations fail, until it is healed.
+        "fail-migration" {} => Some(OfResource::Product(ProductFault::MigrationFails));
     }
 }
 
@@ -236,6 +285,16 @@ forms! {
             required account: At<Text>,
         } => of_account(&account, AccountFault::Taken, cx.lab, decoder);
     }
+}
+
+fn sql(
+    fault: SqlFault,
+    on: Option<SelectorSpec>,
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+) -> OfResource {
+    let on = on.map(|it| cx.check(&it, Domain::Nodes, decoder));
+    OfResource::Product(ProductFault::Sql(fault, on))
 }
 
 fn of_account(

@@ -4,15 +4,8 @@ use base::Timestamp;
 
 use super::numbers::Numbers;
 use super::{CommandClient, Write};
-use crate::report::writes::{LostWrites, StepRef, Writes};
-
-/// A step that may cost writes: a fault, or an action that stops or moves something.
-#[derive(Clone, Debug)]
-pub(crate) struct Disruption {
-    pub(crate) at: Timestamp,
-    pub(crate) is_fault: bool,
-    pub(crate) step: StepRef,
-}
+use crate::report::writes::{LostWrites, Writes};
+use crate::workload::lost::{self, Disruption, Lost};
 
 impl CommandClient {
     /// The result; `disruptions` are in the order of their times.
@@ -42,31 +35,21 @@ impl CommandClient {
         writes.filter_map(|it| Some((it, it.acknowledged.as_ref()?.0)))
     }
 
-    /// Ranges of consecutive numbers; a disruption begins a new one.
     fn lost(&self, stored: &Numbers, disruptions: &[Disruption]) -> Vec<LostWrites> {
-        let before = |write: &Write| disruptions.partition_point(|it| it.at < write.started);
-        let lost = self.acknowledged();
-        let lost: Vec<_> = lost
-            .filter(|(it, _)| !stored.all.contains(&it.number))
-            .collect();
-        let ranges = lost.chunk_by(|(one, _), (next, _)| {
-            one.number + 1 == next.number && before(one) == before(next)
-        });
-        let range = |range: &[(&Write, Timestamp)]| {
-            let ((first, from), (last, until)) = (range.first()?, range.last()?);
-            let (earlier, later) = disruptions.split_at(before(first));
-            Some(LostWrites {
-                first: first.number,
-                last: last.number,
-                count: range.len(),
-                acknowledged_from: (*from).into(),
-                acknowledged_until: (*until).into(),
-                output: first.acknowledged.as_ref()?.1.clone(),
-                previous_fault: earlier.last().map(|it| it.step.clone()),
-                next_fault: later.first().map(|it| it.step.clone()),
+        let missing = self
+            .writes
+            .iter()
+            .filter(|it| !stored.all.contains(&it.number));
+        let lost = missing.filter_map(|write| {
+            let (acknowledged, output) = write.acknowledged.as_ref()?;
+            Some(Lost {
+                number: write.number,
+                started: write.started,
+                acknowledged: *acknowledged,
+                output,
             })
-        };
-        ranges.filter_map(range).collect()
+        });
+        lost::ranges(&lost.collect::<Vec<_>>(), disruptions)
     }
 
     /// Why the absence of lost writes proves nothing.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::*;
 use crate::report::writes::{StepRef, Writes};
 use crate::shell::End;
+use crate::workload::Disruption;
 
 /// Each command takes this long, unless the server is slow.
 const LATENCY: Duration = Duration::from_millis(10);

@@ -1,0 +1,37 @@
+//! How a virtual machine moves, and the control codes by which its host learns of it.
+//!
+//! Facts: reference section 16 (kinds of move). The control codes are our own.
+
+use crate::NodeId;
+
+/// Asks a virtual machine's resource whether it can move now; the input is [`Migration::input`].
+pub const PREPARE_MOVE: u32 = 0x0160_1004;
+/// Announces Offline, as opposed to Terminate or the end of the host.
+pub const PREPARE_OFFLINE: u32 = 0x0160_1008;
+
+/// What happens to the guest when its virtual machine moves (-MigrationType).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Migration {
+    /// It keeps running.
+    Live,
+    /// It is saved and restored.
+    Quick,
+    /// It is shut down or turned off, and boots on the target.
+    Restart,
+}
+
+impl Migration {
+    /// The input of [`PREPARE_MOVE`].
+    #[must_use]
+    pub fn input(self, to: NodeId) -> Vec<u8> {
+        vec![self as u8, to.number()]
+    }
+
+    /// Reads the input of [`PREPARE_MOVE`].
+    #[must_use]
+    pub fn from_input(input: &[u8]) -> Option<(Self, NodeId)> {
+        let [kind, to] = *input else { return None };
+        let mut all = [Self::Live, Self::Quick, Self::Restart].into_iter();
+        Some((all.find(|it| *it as u8 == kind)?, NodeId::new(to)?))
+    }
+}

@@ -1,0 +1,178 @@
+//! Availability groups, SQL Server instances and virtual machines: their keys, and what steps do to
+//! them.
+
+use std::time::Duration;
+
+use admin::{MigrationType, Operation};
+use base::restype::{Hosted, ResourceKind as Kind, keyword};
+
+use super::Names;
+use super::resource_kind::Place;
+use super::selector::Selecting;
+use crate::diagnostic::Diagnostic;
+use crate::model::{Action, Lab, Replica, Resource, ResourceKind};
+use crate::rule::Rule;
+use crate::source::Span;
+use crate::syntax::{
+    At, CommitMode, Decoder, Entry, FailoverMode, LabFile, Name, ObjectName, ReplicaSpec,
+    ResourceName, ResourceSpec,
+};
+
+/// A step waits for the end of a migration, and gives up after 90 s.
+const MIGRATION_TIME_MAX: Duration = Duration::from_secs(60);
+
+/// Adds the keys of a resource that only these types have.
+pub(super) fn of_resource(
+    mut hosted: Hosted,
+    spec: &ResourceSpec,
+    place: &Place<'_>,
+    decoder: &mut Decoder<'_>,
+) -> Hosted {
+    let times = [
+        (Hosted::MIGRATION_TIME, &spec.migration_time),
+        (Hosted::PAUSE_TIMEOUT, &spec.pause_timeout),
+        (Hosted::SESSION_TIMEOUT, &spec.session_timeout),
+        (Hosted::CATCH_UP, &spec.catch_up),
+        (Hosted::LAG, &spec.lag),
+    ];
+    for (name, time) in times
+        .iter()
+        .filter_map(|(name, it)| Some((name, it.as_ref()?)))
+    {
+        hosted = hosted.with(name, &time.value.as_millis().to_string());
+    }
+    if let Some(time) = spec
+        .migration_time
+        .as_ref()
+        .filter(|it| it.value > MIGRATION_TIME_MAX)
+    {
+        decoder
+            .sink
+            .error(Rule::BadNumber, time.span, "this is at most 1m");
+    }
+    if let Some(ResourceName { group, resource }) = spec.volume.as_ref().map(|it| &it.value) {
+        let group = group.as_deref().unwrap_or_default();
+        hosted = hosted.with(Hosted::VOLUME, &format!("{group}/{resource}"));
+    }
+    let replicas = spec.replicas.iter().flat_map(|it| &it.entries);
+    let replicas: Vec<String> = replicas
+        .map(|it| replica(it, place, decoder).to_string())
+        .collect();
+    hosted.with(Hosted::REPLICAS, &replicas.join(" "))
+}
+
+fn replica(entry: &Entry<ReplicaSpec>, place: &Place<'_>, decoder: &mut Decoder<'_>) -> Replica {
+    let owners = place
+        .owners
+        .possible
+        .as_ref()
+        .unwrap_or(&place.lab.cluster.members);
+    Names::of("possible owner", owners.iter().cloned()).check(&entry.name, entry.span, decoder);
+    let ReplicaSpec {
+        commit, failover, ..
+    } = &entry.value;
+    let is_synchronous = commit
+        .as_ref()
+        .is_none_or(|it| it.value == CommitMode::Synchronous);
+    let automatic = failover
+        .as_ref()
+        .filter(|it| it.value == FailoverMode::Automatic);
+    if let Some(automatic) = automatic.filter(|_| !is_synchronous) {
+        let message = "automatic failover needs synchronous commit";
+        decoder.sink.error(Rule::BadValue, automatic.span, message);
+    }
+    Replica {
+        node: entry.name.clone(),
+        is_synchronous,
+        is_automatic: is_synchronous && (failover.is_none() || automatic.is_some()),
+    }
+}
+
+/// Reports a `volume` that is not a shared volume in another group; all groups are known by now.
+pub(super) fn check_volumes(file: &LabFile, lab: &Lab, decoder: &mut Decoder<'_>) {
+    let groups = file.cluster.iter().flat_map(|it| &it.groups);
+    for group in groups.flat_map(|named| &named.entries) {
+        let resources = group.value.resources.iter().flat_map(|it| &it.entries);
+        for volume in resources.filter_map(|it| it.value.volume.as_ref()) {
+            let other = volume.value.group.as_ref().filter(|it| **it != group.name);
+            let found = other.and_then(|it| lab.group(it)?.resource(&volume.value.resource));
+            if !found.is_some_and(|it| matches!(it.kind, ResourceKind::ClusterSharedVolume { .. }))
+            {
+                let message = "this is no cluster-shared-volume of another group";
+                let problem = Diagnostic::error(Rule::UnknownName, volume.span, message);
+                decoder
+                    .sink
+                    .report(problem.hint("name one as `group/resource`"));
+            }
+        }
+    }
+}
+
+/// Whether a resource is of a type that `fits`.
+pub(super) fn is_of(resource: &Resource, fits: fn(Kind) -> bool) -> bool {
+    matches!(&resource.kind, ResourceKind::Hosted(it) if fits(it.kind()))
+}
+
+/// The group and name of a resource that has to be of a type that `fits`. What a step creates is
+/// checked when the lab runs.
+pub(super) fn typed(
+    name: &At<ResourceName>,
+    fits: fn(Kind) -> bool,
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+) -> Option<(String, String)> {
+    let (group, resource) = super::scenario::resource(name, cx, decoder)?;
+    let known = cx.lab.group(&group).and_then(|it| it.resource(&resource));
+    if known.is_some_and(|it| !is_of(it, fits)) {
+        let kinds = Kind::ALL.iter().filter(|it| fits(**it));
+        let kinds: Vec<String> = kinds.map(|it| keyword(it.label())).collect();
+        let message = format!("`{group}/{resource}` is not of type {}", kinds.join(" or "));
+        decoder.sink.error(Rule::BadValue, name.span, message);
+    }
+    Some((group, resource))
+}
+
+pub(super) fn migrate(
+    group: &At<ObjectName>,
+    to: Option<At<Name>>,
+    kind: Option<At<MigrationType>>,
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+) -> Option<Action> {
+    Some(Action::Operation(Operation::MigrateVirtualMachine {
+        group: cx.group(group, decoder)?,
+        to: to.map(|it| node(it.value.0, it.span, cx, decoder)),
+        migration: kind.map_or(MigrationType::Live, |it| it.value),
+    }))
+}
+
+pub(super) fn fail_over(
+    group: &At<ObjectName>,
+    to: At<Name>,
+    allow_data_loss: bool,
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+) -> Option<Action> {
+    Some(Action::Operation(Operation::FailOverAvailabilityGroup {
+        group: cx.group(group, decoder)?,
+        to: node(to.value.0, to.span, cx, decoder),
+        allow_data_loss,
+    }))
+}
+
+pub(super) fn resume_replica(
+    group: &At<ObjectName>,
+    on: At<Name>,
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+) -> Option<Action> {
+    Some(Action::Operation(Operation::ResumeReplica {
+        group: cx.group(group, decoder)?,
+        node: node(on.value.0, on.span, cx, decoder),
+    }))
+}
+
+fn node(name: String, span: Span, cx: &Selecting<'_>, decoder: &mut Decoder<'_>) -> String {
+    cx.scope.nodes.check(&name, span, decoder);
+    name
+}

@@ -1,0 +1,278 @@
+//! The settings of the models of SQL Server, Hyper-V and Storage Spaces Direct.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use base::restype::{Hosted, Runner};
+use base::{DiskId, Feature, NodeId, NodeSet, ResourceId};
+use file::model::{self, Lab, PoolFaultDomain};
+use top::rcm::model::{Model, ResourceSettings};
+
+use crate::{Disk, Names};
+
+/// Documented defaults (reference section 16).
+const SESSION_TIMEOUT: Duration = Duration::from_secs(10);
+const PAUSE_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+/// Defaults of this emulator; in life they depend on the load.
+const CATCH_UP: Duration = Duration::from_secs(5);
+const LAG: Duration = Duration::from_secs(1);
+
+/// A replica of an availability group.
+pub type Replica = model::Replica<NodeId>;
+
+/// What runs on a cluster besides the cluster service.
+#[derive(Clone, Debug, Default)]
+pub struct Products {
+    /// Availability groups and failover cluster instances.
+    pub sql: BTreeMap<ResourceId, SqlServer>,
+    /// Virtual machines.
+    pub machines: BTreeMap<ResourceId, VirtualMachine>,
+    /// Pools of Storage Spaces Direct.
+    pub pools: Vec<Pool>,
+}
+
+/// An availability group or a failover cluster instance.
+#[derive(Clone, Debug)]
+pub struct SqlServer {
+    /// HealthCheckTimeout.
+    pub health_check_timeout: Duration,
+    /// FailureConditionLevel.
+    pub failure_condition_level: u32,
+    /// The replicas in the order in which they were added; none for an instance.
+    pub replicas: Vec<Replica>,
+    /// LeaseTimeout.
+    pub lease_timeout: Duration,
+    /// How long a primary waits for a secondary.
+    pub session_timeout: Duration,
+    /// How long a secondary that is behind takes to catch up.
+    pub catch_up: Duration,
+    /// How far an asynchronous secondary is behind.
+    pub lag: Duration,
+}
+
+/// A virtual machine.
+#[derive(Clone, Copy, Debug)]
+pub struct VirtualMachine {
+    /// The shared volume with its files.
+    pub volume: Option<DiskId>,
+    /// How long it stays Paused-Critical.
+    pub pause_timeout: Duration,
+}
+
+/// A pool of Storage Spaces Direct, on the drives of the nodes that the cluster starts with.
+#[derive(Clone, Debug)]
+pub struct Pool {
+    /// Its array, by place.
+    pub array: usize,
+    /// The nodes of each fault domain.
+    pub domains: Vec<NodeSet>,
+    /// Drives in each node.
+    pub drives: u32,
+    /// How long the repair of a virtual disk takes.
+    pub repair_time: Duration,
+    /// Its virtual disks, with the number of their copies.
+    pub disks: BTreeMap<DiskId, u32>,
+}
+
+impl Products {
+    pub(crate) fn of(model: &Model, names: &Names, pools: Vec<Pool>) -> Self {
+        let mut products = Self {
+            pools,
+            ..Self::default()
+        };
+        let resources = model.resources.iter();
+        for (id, it, hosted) in
+            resources.filter_map(|(id, it)| Some((id, it, it.parameters.hosted()?)))
+        {
+            match hosted.runner() {
+                Runner::SqlServer { replicated } => {
+                    let replicas = replicated.then(|| replicas(it, model, names));
+                    products
+                        .sql
+                        .insert(*id, SqlServer::of(hosted, replicas.unwrap_or_default()));
+                }
+                Runner::Machine { .. } => drop(products.machines.insert(*id, machine(hosted))),
+                _ => {}
+            }
+        }
+        products
+    }
+
+    /// Whether the lab has none of them.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.sql.is_empty() && self.machines.is_empty() && self.pools.is_empty()
+    }
+}
+
+impl SqlServer {
+    fn of(hosted: &Hosted, replicas: Vec<Replica>) -> Self {
+        let time = |name, default| hosted.duration(name).unwrap_or(default);
+        let level = hosted.value(Hosted::FAILURE_CONDITION_LEVEL).parse();
+        Self {
+            health_check_timeout: time(Hosted::HEALTH_CHECK_TIMEOUT, Duration::ZERO),
+            failure_condition_level: level.unwrap_or_default(),
+            replicas,
+            lease_timeout: time(Hosted::LEASE_TIMEOUT, Duration::ZERO),
+            session_timeout: time(Hosted::SESSION_TIMEOUT, SESSION_TIMEOUT),
+            catch_up: time(Hosted::CATCH_UP, CATCH_UP),
+            lag: time(Hosted::LAG, LAG),
+        }
+    }
+
+    /// The replica on a node.
+    #[must_use]
+    pub fn replica(&self, node: NodeId) -> Option<&Replica> {
+        self.replicas.iter().find(|it| it.node == node)
+    }
+
+    /// The nodes that have a replica.
+    #[must_use]
+    pub fn nodes(&self) -> NodeSet {
+        self.replicas.iter().map(|it| it.node).collect()
+    }
+
+    /// Whether commits on one replica wait for another: both have to be synchronous.
+    #[must_use]
+    pub fn is_synchronous(&self, one: NodeId, other: NodeId) -> bool {
+        let is_synchronous = |node| self.replica(node).is_some_and(|it| it.is_synchronous);
+        is_synchronous(one) && is_synchronous(other)
+    }
+
+    /// A primary and its automatic failover partners, in the order in which they are tried.
+    #[must_use]
+    pub fn owners(&self, primary: NodeId) -> Vec<NodeId> {
+        owners(&self.replicas, primary)
+    }
+}
+
+impl Pool {
+    /// The nodes that have its drives.
+    #[must_use]
+    pub fn nodes(&self) -> NodeSet {
+        self.domains
+            .iter()
+            .copied()
+            .fold(NodeSet::EMPTY, NodeSet::union)
+    }
+}
+
+fn owners(replicas: &[Replica], primary: NodeId) -> Vec<NodeId> {
+    let automatic = || {
+        replicas
+            .iter()
+            .filter(|it| it.is_automatic)
+            .map(|it| it.node)
+    };
+    let has_partners = automatic().any(|it| it == primary);
+    let partners = automatic().filter(|it| has_partners && *it != primary);
+    [primary].into_iter().chain(partners).collect()
+}
+
+fn machine(hosted: &Hosted) -> VirtualMachine {
+    VirtualMachine {
+        volume: hosted.volume(),
+        pause_timeout: hosted
+            .duration(Hosted::PAUSE_TIMEOUT)
+            .unwrap_or(PAUSE_TIMEOUT),
+    }
+}
+
+/// The replicas that the lab file lists.
+fn listed(settings: &ResourceSettings, names: &Names) -> Vec<Replica> {
+    let text = settings
+        .parameters
+        .hosted()
+        .map_or("", |it| it.value(Hosted::REPLICAS));
+    let by_number = |it: model::Replica| {
+        Some(Replica {
+            node: names.node(&it.node)?,
+            is_synchronous: it.is_synchronous,
+            is_automatic: it.is_automatic,
+        })
+    };
+    model::Replica::all_of(text).filter_map(by_number).collect()
+}
+
+/// Without a list, every possible owner is a synchronous and automatic replica.
+fn replicas(settings: &ResourceSettings, model: &Model, names: &Names) -> Vec<Replica> {
+    let mut replicas = listed(settings, names);
+    if replicas.is_empty() {
+        let all = names.nodes.iter().filter_map(|it| names.node(it)).collect();
+        let mut nodes: Vec<NodeId> = model.possible_owners(settings.group, all).iter().collect();
+        let preferred = model
+            .groups
+            .get(&settings.group)
+            .map_or(&[][..], |it| &it.preferred_owners);
+        nodes.sort_by_key(|node| {
+            preferred
+                .iter()
+                .position(|it| it == node)
+                .unwrap_or(usize::MAX)
+        });
+        replicas.extend(nodes.into_iter().map(|node| Replica {
+            node,
+            is_synchronous: true,
+            is_automatic: true,
+        }));
+    }
+    replicas
+}
+
+/// Gives availability groups with listed replicas the owners that SQL Server gives them. The first
+/// primary is the first preferred owner that has a replica, or else the first replica.
+pub(crate) fn set_owners(model: &mut Model, names: &Names) {
+    for settings in model.resources.values_mut() {
+        let replicas = listed(settings, names);
+        let Some(group) = model.groups.get_mut(&settings.group) else {
+            continue;
+        };
+        let nodes = || replicas.iter().map(|it| it.node);
+        let preferred = group.preferred_owners.iter().copied();
+        if let Some(primary) = preferred
+            .chain(nodes())
+            .find(|node| nodes().any(|it| it == *node))
+        {
+            group.preferred_owners = owners(&replicas, primary);
+            settings.possible_owners = Some(group.preferred_owners.iter().copied().collect());
+        }
+    }
+}
+
+/// The pools of a lab.
+pub(crate) fn pools(lab: &Lab, names: &Names, disks: &[Disk]) -> Vec<Pool> {
+    let pool = |(array, shelf): (usize, &model::Array)| {
+        let given = shelf.pool.as_ref()?;
+        let domains = domains(lab, names, given.fault_domain);
+        let usual = if domains.len() < 3 { 2 } else { 3 };
+        let copies = |it: &Disk| given.copies.get(usize::from(it.lun)).copied().flatten();
+        let own = disks.iter().filter(|it| it.array == array);
+        Some(Pool {
+            array,
+            drives: given.drives,
+            repair_time: given.repair_time,
+            disks: own.map(|it| (it.id, copies(it).unwrap_or(usual))).collect(),
+            domains,
+        })
+    };
+    lab.storage.iter().enumerate().filter_map(pool).collect()
+}
+
+fn domains(lab: &Lab, names: &Names, given: Option<PoolFaultDomain>) -> Vec<NodeSet> {
+    let members = lab.cluster.members.iter();
+    let members = members.filter_map(|it| Some((names.node(it)?, lab.node(it)?)));
+    let mut racks: BTreeMap<_, NodeSet> = BTreeMap::new();
+    for (id, node) in members.clone() {
+        racks
+            .entry((&node.site, &node.rack))
+            .or_default()
+            .insert(id);
+    }
+    let is_campus = lab.cluster.generation.has(Feature::CampusCluster)
+        && racks.len() == 2
+        && racks.keys().all(|(_, rack)| rack.is_some());
+    match given.map_or(is_campus, |it| it == PoolFaultDomain::Rack) {
+        true => racks.into_values().collect(),
+        false => members.map(|(id, _)| NodeSet::one(id)).collect(),
+    }
+}

@@ -1,0 +1,33 @@
+//! Only a forced failover of an availability group loses acknowledged writes (reference section
+//! 16).
+
+use super::{Change, Checker, Scene};
+
+/// See the module.
+#[derive(Debug, Default)]
+pub(super) struct NoLostCommit;
+
+impl Checker for NoLostCommit {
+    fn name(&self) -> &'static str {
+        "no-lost-commit"
+    }
+
+    fn clause(&self) -> &'static str {
+        "reference section 16"
+    }
+
+    fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
+        let Change::Products = change else {
+            return Ok(());
+        };
+        let mut groups = scene.outside.products().availability_groups();
+        let lost = groups.find_map(|(id, it)| Some((id, it.primary_that_lost_writes()?)));
+        lost.map_or(Ok(()), |(resource, node)| {
+            let (name, node) = (scene.plan.names.of_resource(resource), scene.node(node));
+            Err(format!(
+                "{node} is the primary of {name} without a forced failover, and lacks \
+                 acknowledged writes"
+            ))
+        })
+    }
+}

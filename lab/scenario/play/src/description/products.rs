@@ -1,0 +1,51 @@
+//! Replicas, guests and pools in a snapshot.
+
+use admin::snapshot::{GuestInfo, PoolInfo, ReplicaInfo, VirtualDiskInfo};
+use base::ResourceId;
+use plan::products::{Pool, Replica};
+
+use crate::stage::Stage;
+
+pub(super) fn replicas(world: &impl Stage, resource: ResourceId) -> Option<Vec<ReplicaInfo>> {
+    let (plan, products) = (world.plan(), world.outside().products());
+    let model = products.availability_group(resource)?;
+    let info = |it: &Replica| ReplicaInfo {
+        node: plan.names.of_node(it.node),
+        synchronous: it.is_synchronous,
+        automatic: it.is_automatic,
+        role: model.role(it.node),
+        state: model.state(it.node),
+    };
+    Some(
+        plan.products
+            .sql
+            .get(&resource)?
+            .replicas
+            .iter()
+            .map(info)
+            .collect(),
+    )
+}
+
+pub(super) fn guest(world: &impl Stage, resource: ResourceId) -> Option<GuestInfo> {
+    let guest = world.outside().products().guest(resource)?;
+    Some(GuestInfo {
+        state: guest.state(),
+        boots: guest.boots(),
+    })
+}
+
+pub(super) fn pools(world: &impl Stage) -> Vec<PoolInfo> {
+    let (plan, spaces) = (world.plan(), world.outside().products().spaces());
+    let disk = |(id, copies): (&_, &u32)| VirtualDiskInfo {
+        disk: plan.names.of_disk(*id),
+        copies: *copies,
+        state: spaces.disk(*id),
+    };
+    let pool = |it: &Pool| PoolInfo {
+        name: plan.names.of_array(it.array),
+        state: spaces.pool(it.array),
+        virtual_disks: it.disks.iter().map(disk).collect(),
+    };
+    plan.products.pools.iter().map(pool).collect()
+}

@@ -1,0 +1,98 @@
+//! Claims about availability groups, guests of virtual machines and Storage Spaces Direct.
+
+use base::{GroupId, NodeId, NodeSet};
+use file::model::{
+    Bounds, GuestState, LunRef, PoolState, ReplicaRole, ReplicaState, Selector, VirtualDiskState,
+};
+use surroundings::Life;
+
+use super::claim::{Found, Judge, text, within};
+use crate::stage::Stage;
+
+impl<W: Stage> Judge<'_, W> {
+    /// The owners of a group with an availability group are its primaries: a replica that stays
+    /// RESOLVING serves nobody.
+    pub(super) fn serving(&self, group: GroupId) -> Option<NodeSet> {
+        let world = self.session.world();
+        let mut resources = world.plan().model.of_group(group);
+        let model =
+            resources.find_map(|(id, _)| world.outside().products().availability_group(id))?;
+        let awake = |it: &NodeId| matches!(world.life(*it), Life::Running | Life::Stopped);
+        Some(model.primaries().iter().filter(awake).collect())
+    }
+
+    pub(super) fn replicas(
+        &mut self,
+        (group, resource): (&str, &str),
+        nodes: &Selector,
+        role: Option<ReplicaRole>,
+        is: Option<ReplicaState>,
+    ) -> Found {
+        let id = self.session.resource(group, resource).map_err(text)?;
+        let nodes = self.session.judged_nodes(nodes).map_err(text)?;
+        let (world, plan) = (self.session.world(), self.session.world().plan());
+        let model = world.outside().products().availability_group(id);
+        nodes.into_iter().try_for_each(|node| {
+            let name = plan.names.of_node(node);
+            let replica = plan.products.sql.get(&id).and_then(|it| it.replica(node));
+            let model = replica.and(model);
+            let model =
+                model.ok_or_else(|| format!("{group}/{resource} has no replica on {name}"))?;
+            let found = (model.role(node), model.state(node));
+            if role.is_none_or(|it| it == found.0) && is.is_none_or(|it| it == found.1) {
+                return Ok(());
+            }
+            Err(match found {
+                (ReplicaRole::Unknown, _) => format!("SQL Server does not run on {name}"),
+                (role, state) => format!("the replica on {name} is {role}, {state}"),
+            })
+        })
+    }
+
+    pub(super) fn guest(
+        &self,
+        (group, resource): (&str, &str),
+        is: Option<GuestState>,
+        boots: Option<Bounds>,
+    ) -> Found {
+        let id = self.session.resource(group, resource).map_err(text)?;
+        let guest = self.session.world().outside().products().guest(id);
+        let (state, count) = guest.map_or((GuestState::Off, 0), |it| (it.state(), it.boots()));
+        if is.is_none_or(|it| it == state) && boots.is_none_or(|it| within(it, count)) {
+            return Ok(());
+        }
+        Err(format!(
+            "the guest of {group}/{resource} is {state}; boots: {count}"
+        ))
+    }
+
+    pub(super) fn pool(&self, array: &str, is: PoolState) -> Found {
+        let place = self.session.array(array).map_err(text)?;
+        match self
+            .session
+            .world()
+            .outside()
+            .products()
+            .spaces()
+            .pool(place)
+        {
+            state if state == is => Ok(()),
+            state => Err(format!("pool {array} is {state}")),
+        }
+    }
+
+    pub(super) fn virtual_disk(&self, lun: &LunRef, is: VirtualDiskState) -> Found {
+        let disk = self.session.disk(lun).map_err(text)?;
+        match self
+            .session
+            .world()
+            .outside()
+            .products()
+            .spaces()
+            .disk(disk)
+        {
+            state if state == is => Ok(()),
+            state => Err(format!("virtual disk {lun} is {state}")),
+        }
+    }
+}

@@ -1,0 +1,69 @@
+//! Faults and operations of availability groups, virtual machines and Storage Spaces Direct.
+
+use admin::MigrationType;
+use base::migration::Migration;
+use base::{NodeId, ResourceId};
+use file::model::{self, Selector};
+use surroundings::products::ProductFault;
+use top::api::AdminCommand;
+
+use super::{Session, Unfit};
+use crate::stage::Stage;
+
+impl<W: Stage> Session<W> {
+    pub(super) fn product_faults(
+        &mut self,
+        resource: ResourceId,
+        fault: &model::ProductFault,
+    ) -> Result<Vec<ProductFault>, Unfit> {
+        let model::ProductFault::Sql(fault, on) = fault else {
+            return Ok(vec![ProductFault::Migration(resource)]);
+        };
+        let nodes = self.server_nodes(resource, on.as_ref())?.into_iter();
+        Ok(nodes
+            .map(|node| ProductFault::Sql(resource, node, *fault))
+            .collect())
+    }
+
+    /// The nodes that a fault names, or else those where its resource runs.
+    fn server_nodes(
+        &mut self,
+        of: ResourceId,
+        on: Option<&Selector>,
+    ) -> Result<Vec<NodeId>, Unfit> {
+        let runs = self.world.outside().runs(of);
+        match on {
+            Some(nodes) => self.nodes(nodes),
+            None if runs.is_empty() => {
+                let name = self.world.plan().names.of_resource(of);
+                Err(Unfit::Unknown(format!("node on which {name} runs")))
+            }
+            None => Ok(runs.iter().collect()),
+        }
+    }
+
+    pub(super) fn migration(
+        &self,
+        group: &str,
+        to: Option<&str>,
+        kind: MigrationType,
+    ) -> Result<AdminCommand, Unfit> {
+        Ok(AdminCommand::MigrateMachine {
+            group: self.group(group)?,
+            to: to.map(|it| self.node(it)).transpose()?,
+            migration: match kind {
+                MigrationType::Live => Migration::Live,
+                MigrationType::Quick => Migration::Quick,
+                MigrationType::Shutdown | MigrationType::TurnOff => Migration::Restart,
+            },
+        })
+    }
+
+    /// The availability group in a group.
+    pub(super) fn availability_group(&self, group: &str) -> Result<ResourceId, Unfit> {
+        let mut resources = self.world.plan().model.of_group(self.group(group)?);
+        let found = resources.find(|(_, it)| it.kind().is_replicated());
+        let missing = || Unfit::Unknown(format!("availability group in group `{group}`"));
+        found.map(|(id, _)| id).ok_or_else(missing)
+    }
+}

@@ -1,0 +1,106 @@
+//! A client that commits numbered writes to the primary replica of an availability group.
+
+use std::time::Duration;
+
+use base::{NodeId, ResourceId, Timestamp};
+use plan::Plan;
+use surroundings::net::Station;
+use surroundings::products::Commit;
+use top::rcm::ResourceParameters;
+
+use super::lost::{self, Disruption, Lost};
+use super::{Look, answering};
+use crate::report::writes::{LostWrites, Writes};
+use crate::stage::Stage;
+
+/// See the module. Each write is acknowledged at once, or not stored at all.
+#[derive(Clone, Debug)]
+pub(super) struct SqlClient {
+    station: Station,
+    group: ResourceId,
+    every: Duration,
+    pub(super) next: Timestamp,
+    /// The acknowledged writes; their numbers begin at 1.
+    commits: Vec<Commit>,
+}
+
+impl SqlClient {
+    pub(super) fn new(station: Station, group: ResourceId, every: Duration) -> Self {
+        Self {
+            station,
+            group,
+            every,
+            next: Timestamp::ZERO,
+            commits: Vec::new(),
+        }
+    }
+
+    pub(super) fn work(&mut self, stage: &impl Stage) -> Vec<Look> {
+        let now = stage.now();
+        if now < self.next {
+            return Vec::new();
+        }
+        self.next = now + self.every;
+        let model = stage.outside().products().availability_group(self.group);
+        let commit = self.server(stage).and_then(|node| model?.commit(node, now));
+        self.commits.extend(commit);
+        vec![(now, commit.is_some())]
+    }
+
+    /// The primary that the client reaches: at an address of the listener, if there is one.
+    fn server(&self, stage: &impl Stage) -> Option<NodeId> {
+        let model = stage.outside().products().availability_group(self.group)?;
+        let addresses = listener(stage.plan(), self.group);
+        model.primaries().iter().find(|node| {
+            let answers = |(network, address): &(_, &str)| {
+                answering(stage, self.station, *network, address) == Some(*node)
+            };
+            match addresses.is_empty() {
+                true => stage.networks().exchange(self.station, (*node).into()),
+                false => addresses.iter().any(answers),
+            }
+        })
+    }
+
+    /// Reads all writes back; `disruptions` are in the order of their times.
+    pub(super) fn assess(&self, disruptions: &[Disruption], stage: &impl Stage) -> Writes {
+        let model = stage.outside().products().availability_group(self.group);
+        let read = model.zip(self.server(stage));
+        let lost = read.map(|(model, node)| self.lost(|it| model.has(node, it), disruptions));
+        let why = match (self.commits.is_empty(), &lost) {
+            (true, _) => Some("no write was acknowledged"),
+            (_, None) => Some("no primary replica answered at the end, so nothing was read back"),
+            _ => None,
+        };
+        Writes {
+            acknowledged: self.commits.len(),
+            lost: lost.as_ref().map(|all| all.iter().map(|it| it.count).sum()),
+            lost_writes: lost.unwrap_or_default(),
+            inconclusive: why.map(str::to_owned),
+            ..Writes::default()
+        }
+    }
+
+    fn lost(&self, is_stored: impl Fn(Commit) -> bool, steps: &[Disruption]) -> Vec<LostWrites> {
+        let lost = (1..).zip(&self.commits).filter(|it| !is_stored(*it.1));
+        let lost = lost.map(|(number, commit)| Lost {
+            number,
+            started: commit.at,
+            acknowledged: commit.at,
+            output: "",
+        });
+        lost::ranges(&lost.collect::<Vec<_>>(), steps)
+    }
+}
+
+/// The addresses in the group of an availability group.
+fn listener(plan: &Plan, resource: ResourceId) -> Vec<(base::NetworkId, &str)> {
+    let group = plan.model.resources.get(&resource).map(|it| it.group);
+    let resources = group.into_iter().flat_map(|it| plan.model.of_group(it));
+    let addresses = resources.filter_map(|(_, it)| match &it.parameters {
+        ResourceParameters::IpAddress { network, address }
+        | ResourceParameters::Ipv6Address { network, address } => Some((*network, &address[..])),
+        _ => None,
+    });
+    addresses.collect()
+}

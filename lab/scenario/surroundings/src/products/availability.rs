@@ -1,0 +1,338 @@
+//! An availability group: which replica may become primary, and which writes each one has.
+//!
+//! Facts: reference section 16. A replica decides by its own node's copy of the cluster database.
+//! What the lab knows beyond that, such as the acknowledged writes, serves only to judge it.
+
+use std::collections::BTreeMap;
+
+use base::{NodeId, NodeSet, ProductEvent, RequestId, ResourceId, Timestamp};
+use file::model::{ReplicaRole, ReplicaState, SqlFault};
+use plan::products::SqlServer;
+use top::api::replicas::ReplicaRecord;
+
+use super::log::{Commit, Log};
+use super::primary::{Primary, Session};
+use super::sight::Turn;
+
+/// See the module.
+#[derive(Debug, Default)]
+pub struct AvailabilityGroup {
+    replicas: BTreeMap<NodeId, Replica>,
+    primaries: BTreeMap<NodeId, Primary>,
+    /// The latest term.
+    term: u32,
+    /// By the forced start that a cluster descends from: each side of a split brain has its own.
+    promised: BTreeMap<u64, Promised>,
+}
+
+#[derive(Debug, Default)]
+struct Replica {
+    log: Log,
+    /// Its node's copy, as last seen, and the forced start that the node descends from.
+    record: ReplicaRecord,
+    authority: u64,
+    /// Its SQL Server runs and answers.
+    works: bool,
+    /// Why it would not come online.
+    refusal: Option<ProductEvent>,
+    /// Its resource has come online since the last update.
+    starts: bool,
+    has_lost_lease: bool,
+    role: Option<ReplicaRole>,
+    state: Option<ReplicaState>,
+}
+
+/// The acknowledged writes that no forced failover has given up.
+#[derive(Debug, Default)]
+struct Promised {
+    log: Log,
+    /// The term of the last forced failover: what older primaries still acknowledge is given up.
+    since: u32,
+}
+
+impl AvailabilityGroup {
+    /// The replicas that are primary.
+    #[must_use]
+    pub fn primaries(&self) -> NodeSet {
+        self.primaries.keys().copied().collect()
+    }
+
+    /// The role of a replica; `Unknown` while its SQL Server does not run.
+    #[must_use]
+    pub fn role(&self, node: NodeId) -> ReplicaRole {
+        let role = self.replicas.get(&node).and_then(|it| it.role);
+        role.unwrap_or(ReplicaRole::Unknown)
+    }
+
+    /// How far a replica follows the primary.
+    #[must_use]
+    pub fn state(&self, node: NodeId) -> ReplicaState {
+        let state = self.replicas.get(&node).and_then(|it| it.state);
+        state.unwrap_or(ReplicaState::NotSynchronizing)
+    }
+
+    /// A client's write to a replica; `None` if it is not acknowledged.
+    #[must_use]
+    pub fn commit(&self, node: NodeId, at: Timestamp) -> Option<Commit> {
+        let term = self
+            .primaries
+            .get(&node)
+            .filter(|it| it.is_committing)?
+            .term;
+        Some(Commit { term, at })
+    }
+
+    /// Whether a replica has a write.
+    #[must_use]
+    pub fn has(&self, node: NodeId, commit: Commit) -> bool {
+        let is_own = self
+            .primaries
+            .get(&node)
+            .is_some_and(|it| it.term == commit.term);
+        is_own
+            || self
+                .replicas
+                .get(&node)
+                .is_some_and(|it| it.log.has(commit))
+    }
+
+    /// The latest primary, if it lacks acknowledged writes that no forced failover has given up.
+    #[must_use]
+    pub fn primary_that_lost_writes(&self) -> Option<NodeId> {
+        let (node, latest) = self.primaries.iter().find(|it| it.1.term == self.term)?;
+        let promised = &self.promised.get(&latest.authority)?.log;
+        (!self.replicas.get(node)?.log.includes(promised)).then_some(*node)
+    }
+
+    pub(super) fn has_lost_lease(&self, node: NodeId) -> bool {
+        self.replicas.get(&node).is_some_and(|it| it.has_lost_lease)
+    }
+
+    pub(super) fn refusal(&self, node: NodeId) -> Option<ProductEvent> {
+        let replica = self.replicas.get(&node);
+        replica.map_or(Some(ProductEvent::NotFailoverReady), |it| it.refusal)
+    }
+
+    pub(super) fn set_hosted(&mut self, node: NodeId, runs: bool) {
+        if let Some(replica) = self.replicas.get_mut(&node) {
+            (replica.starts, replica.has_lost_lease) = (runs, false);
+        }
+        if let Some(primary) = self.primaries.get_mut(&node) {
+            primary.has_host = false;
+        }
+    }
+
+    pub(super) fn called(&mut self, request: RequestId) {
+        self.primaries
+            .values_mut()
+            .any(|it| it.request.called(request));
+    }
+
+    pub(super) fn update(&mut self, id: ResourceId, of: &SqlServer, turn: &mut Turn<'_>) {
+        self.replicate(of, turn.now);
+        for node in of.nodes().iter() {
+            self.replicas
+                .entry(node)
+                .or_default()
+                .look(id, node, of, turn);
+            self.update_role(id, node, of, turn);
+        }
+        for node in self.primaries().iter() {
+            self.update_primary(id, node, of, turn);
+        }
+        self.replicate(of, turn.now);
+        for node in of.nodes().iter() {
+            self.show(id, node, turn);
+        }
+    }
+
+    /// Primaries that commit have done so until now, and their secondaries have followed.
+    fn replicate(&mut self, of: &SqlServer, now: Timestamp) {
+        for (node, primary) in &self.primaries {
+            let Some(mut log) = self.replicas.get(node).map(|it| it.log.clone()) else {
+                continue;
+            };
+            if let Some(commit) = self.commit(*node, now) {
+                log.append(commit);
+                let promised = self.promised.entry(primary.authority).or_default();
+                if commit.term >= promised.since {
+                    promised.log.append(commit);
+                }
+            }
+            for (other, replica) in &mut self.replicas {
+                match primary.sessions.get(other) {
+                    None if other == node => replica.log.clone_from(&log),
+                    Some(Session::Current) if of.is_synchronous(*node, *other) => {
+                        replica.log.clone_from(&log);
+                    }
+                    Some(Session::Current) => replica.log.follow(&log, now - of.lag),
+                    _ => {}
+                }
+            }
+        }
+    }
+
+    /// A term ends with its resource or its lease, and begins when the resource comes online.
+    fn update_role(&mut self, id: ResourceId, node: NodeId, of: &SqlServer, turn: &mut Turn<'_>) {
+        let Some(replica) = self.replicas.get_mut(&node) else {
+            return;
+        };
+        if let Some(mut primary) = self.primaries.remove(&node) {
+            // Nobody tells SQL Server that the cluster service was killed.
+            let goes_on = primary.has_host || turn.sight.killed.contains(node);
+            if !goes_on || !is_up(id, node, turn) {
+                replica.has_lost_lease = primary.has_host;
+            } else if primary.keeps_lease(replica.works, of, turn) {
+                self.primaries.insert(node, primary);
+            } else {
+                replica.has_lost_lease = primary.has_host;
+                turn.log(node, id, ProductEvent::LeaseExpired);
+            }
+        }
+        if std::mem::take(&mut replica.starts) {
+            self.term += 1;
+            let promised = self.promised.entry(replica.authority).or_default();
+            if !replica.log.includes(&promised.log) {
+                turn.log(node, id, ProductEvent::DataLost);
+            }
+            if replica.is_forced_on(node) {
+                promised.log.truncate_to(&replica.log);
+                promised.since = self.term;
+            }
+            let primary = Primary::new(self.term, replica.authority, turn.now);
+            self.primaries.insert(node, primary);
+        }
+    }
+
+    fn update_primary(&mut self, id: ResourceId, me: NodeId, of: &SqlServer, turn: &mut Turn<'_>) {
+        let link = |node| {
+            let (own, other) = (self.replicas.get(&me)?, self.replicas.get(&node)?);
+            (self.followed_by(node, turn) == Some(me)).then(|| other.log.includes(&own.log))
+        };
+        let links: Vec<_> = of
+            .nodes()
+            .without(me)
+            .iter()
+            .map(|it| (it, link(it)))
+            .collect();
+        let works = self.replicas.get(&me).is_some_and(|it| it.works);
+        if let Some(primary) = self.primaries.get_mut(&me) {
+            for link in links {
+                primary.update_session(link, of, turn);
+            }
+            primary.update_record((id, me), works, of, turn);
+        }
+    }
+
+    /// The latest primary of its own cluster that a secondary gets its log from.
+    fn followed_by(&self, node: NodeId, turn: &Turn<'_>) -> Option<NodeId> {
+        let secondary = self.replicas.get(&node).filter(|it| it.works)?;
+        turn.sight
+            .member(node)
+            .filter(|_| !self.primaries.contains_key(&node))?;
+        let (at, _) = self.latest_for(secondary)?;
+        let own = self.replicas.get(&at)?;
+        let is_suspended = own.record.suspended.contains(node) || own.is_forced_on(at);
+        (own.works && !is_suspended && turn.sight.are_connected(at, node)).then_some(at)
+    }
+
+    fn latest_for(&self, replica: &Replica) -> Option<(NodeId, &Primary)> {
+        let all = self.primaries.iter().map(|(node, it)| (*node, it));
+        let own = all.filter(|it| it.1.authority == replica.authority);
+        own.max_by_key(|it| it.1.term)
+    }
+
+    /// The role and the state of a replica whose SQL Server runs.
+    fn standing(&self, node: NodeId, turn: &Turn<'_>) -> (ReplicaRole, ReplicaState) {
+        if self.primaries.contains_key(&node) {
+            return (ReplicaRole::Primary, ReplicaState::Synchronized);
+        }
+        let replica = self
+            .replicas
+            .get(&node)
+            .filter(|_| turn.sight.member(node).is_some());
+        let primary = replica.and_then(|it| self.latest_for(it)).map(|it| it.1);
+        let is_recorded = primary
+            .and_then(|it| it.synchronized)
+            .is_some_and(|it| it.contains(node));
+        let state = match primary.and_then(|it| it.sessions.get(&node)) {
+            _ if replica.is_some_and(|it| it.record.suspended.contains(node)) => {
+                ReplicaState::Suspended
+            }
+            Some(Session::Current | Session::Silent(_)) if is_recorded => {
+                ReplicaState::Synchronized
+            }
+            Some(_) => ReplicaState::Synchronizing,
+            None => ReplicaState::NotSynchronizing,
+        };
+        (
+            primary.map_or(ReplicaRole::Resolving, |_| ReplicaRole::Secondary),
+            state,
+        )
+    }
+
+    fn show(&mut self, id: ResourceId, node: NodeId, turn: &mut Turn<'_>) {
+        let (role, state) = is_up(id, node, turn)
+            .then(|| self.standing(node, turn))
+            .unzip();
+        let Some(replica) = self.replicas.get_mut(&node) else {
+            return;
+        };
+        let was = (replica.role, replica.state);
+        (replica.role, replica.state) = (role, state);
+        let role = role.filter(|_| role != was.0).map(role_event);
+        let is_secondary = replica.role == Some(ReplicaRole::Secondary);
+        let state = state.filter(|_| is_secondary && (state != was.1 || role.is_some()));
+        for event in role.into_iter().chain(state.map(state_event)) {
+            turn.log(node, id, event);
+        }
+    }
+}
+
+impl Replica {
+    fn look(&mut self, id: ResourceId, node: NodeId, of: &SqlServer, turn: &Turn<'_>) {
+        if let Some(picture) = (turn.sight.picture)(node) {
+            self.record = ReplicaRecord::read(&picture.hive, id);
+            self.authority = picture.tag.authority();
+        }
+        let runs = turn.sight.awake.contains(node) && !turn.has(id, node, SqlFault::Stalled);
+        self.works = runs && is_up(id, node, turn);
+        self.refusal = self.why_not_primary(node, of);
+    }
+
+    fn is_forced_on(&self, node: NodeId) -> bool {
+        self.record.is_forced && self.record.target == Some(node)
+    }
+
+    fn why_not_primary(&self, node: NodeId, of: &SqlServer) -> Option<ProductEvent> {
+        let record = &self.record;
+        let last = record.primary.filter(|_| !self.is_forced_on(node))?;
+        let is_allowed = record.target == Some(node) || of.owners(last).contains(&node);
+        if record.authority != self.authority {
+            return Some(ProductEvent::NeedsForcedFailover);
+        }
+        (!is_allowed || !record.is_failover_ready(node)).then_some(ProductEvent::NotFailoverReady)
+    }
+}
+
+/// Whether the service of SQL Server is started on a node.
+fn is_up(id: ResourceId, node: NodeId, turn: &Turn<'_>) -> bool {
+    turn.sight.powered.contains(node) && !turn.has(id, node, SqlFault::ServiceDown)
+}
+
+fn role_event(role: ReplicaRole) -> ProductEvent {
+    match role {
+        ReplicaRole::Primary => ProductEvent::ReplicaPrimary,
+        ReplicaRole::Secondary => ProductEvent::ReplicaSecondary,
+        ReplicaRole::Resolving | ReplicaRole::Unknown => ProductEvent::ReplicaResolving,
+    }
+}
+
+fn state_event(state: ReplicaState) -> ProductEvent {
+    match state {
+        ReplicaState::Synchronized => ProductEvent::Synchronized,
+        ReplicaState::Synchronizing => ProductEvent::Synchronizing,
+        ReplicaState::Suspended => ProductEvent::Suspended,
+        ReplicaState::NotSynchronizing | ReplicaState::Unknown => ProductEvent::NotSynchronizing,
+    }
+}

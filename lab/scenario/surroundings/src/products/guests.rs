@@ -1,0 +1,251 @@
+//! The guests of virtual machines: what a move, a failure and a lost volume do to them.
+//!
+//! Facts: reference section 16.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use base::migration::Migration;
+use base::{Feature, NodeId, NodeSet, ProductEvent, ResourceId, Timestamp, code};
+use file::model::GuestState;
+use plan::products::VirtualMachine;
+
+use super::sight::{Sight, Turn};
+
+/// How long a guest waits for I/O that is queued. Unsourced.
+const IO_TIMEOUT: Duration = Duration::from_secs(60);
+/// How long the target of a migration waits for the cluster to move the group. Our choice.
+const HANDOVER_TIMEOUT: Duration = Duration::from_secs(60);
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Phase {
+    #[default]
+    Off,
+    /// It is off, and its resource does not know yet.
+    Failed,
+    Saved,
+    Running(NodeId),
+    Paused(NodeId),
+    /// It runs on the target of its live migration, where its resource is not online yet.
+    Migrated(NodeId),
+}
+
+/// A move that the host has agreed to.
+#[derive(Clone, Copy, Debug)]
+struct Handover {
+    kind: Migration,
+    to: NodeId,
+    until: Option<Timestamp>,
+}
+
+/// The guest of one virtual machine.
+#[derive(Debug, Default)]
+pub struct Guest {
+    phase: Phase,
+    boots: u32,
+    handover: Option<Handover>,
+    /// Offline was announced.
+    stops_in_order: bool,
+    /// Since when it lacks its volume, or is paused for that.
+    waits_since: Option<Timestamp>,
+    /// Bytes that it needs.
+    memory: u64,
+    /// The nodes that it could migrate to, with their free bytes.
+    targets: BTreeMap<NodeId, u64>,
+    unlogged: Vec<(NodeId, ProductEvent)>,
+}
+
+impl Guest {
+    /// Its state in Hyper-V.
+    #[must_use]
+    pub fn state(&self) -> GuestState {
+        match self.phase {
+            Phase::Off | Phase::Failed => GuestState::Off,
+            Phase::Saved => GuestState::Saved,
+            Phase::Running(_) | Phase::Migrated(_) => GuestState::Running,
+            Phase::Paused(_) => GuestState::PausedCritical,
+        }
+    }
+
+    /// How often it has booted.
+    #[must_use]
+    pub fn boots(&self) -> u32 {
+        self.boots
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        self.phase == Phase::Failed
+    }
+
+    pub(super) fn target(&self) -> Option<NodeId> {
+        self.handover.map(|it| it.to)
+    }
+
+    pub(super) fn prepare_offline(&mut self) {
+        self.stops_in_order = true;
+    }
+
+    pub(super) fn set_running(&mut self, node: NodeId, runs: bool) {
+        let in_order = std::mem::take(&mut self.stops_in_order);
+        self.waits_since = None;
+        match runs {
+            true => self.start(node),
+            false => self.stop(node, in_order),
+        }
+    }
+
+    fn start(&mut self, node: NodeId) {
+        let event = match self.phase {
+            Phase::Migrated(at) if at == node => ProductEvent::LiveMigrationCompleted,
+            Phase::Saved => ProductEvent::GuestResumed,
+            _ => ProductEvent::GuestBooted,
+        };
+        self.boots += u32::from(event == ProductEvent::GuestBooted);
+        self.unlogged.push((node, event));
+        (self.phase, self.handover) = (Phase::Running(node), None);
+    }
+
+    fn stop(&mut self, node: NodeId, in_order: bool) {
+        let keeps_memory = in_order && self.phase == Phase::Running(node);
+        self.phase = match self.handover.map(|it| (it.kind, it.to)) {
+            Some((Migration::Live, to)) if keeps_memory => Phase::Migrated(to),
+            None if keeps_memory => Phase::Saved,
+            _ => Phase::Off,
+        };
+        if self.phase == Phase::Saved {
+            self.unlogged.push((node, ProductEvent::GuestSaved));
+        }
+    }
+
+    fn update(&mut self, id: ResourceId, of: &VirtualMachine, turn: &mut Turn<'_>) {
+        self.update_handover(turn);
+        if let Phase::Running(node) | Phase::Paused(node) = self.phase
+            && turn.sight.awake.contains(node)
+        {
+            self.update_storage(node, of, turn);
+        }
+        for (node, event) in self.unlogged.drain(..) {
+            turn.log(node, id, event);
+        }
+    }
+
+    fn update_handover(&mut self, turn: &mut Turn<'_>) {
+        let Some(handover) = &mut self.handover else {
+            return;
+        };
+        let until = *handover.until.get_or_insert(turn.now + HANDOVER_TIMEOUT);
+        if turn.has_reached(until) || !turn.sight.powered.contains(handover.to) {
+            self.handover = None;
+            if let Phase::Migrated(_) = self.phase {
+                self.phase = Phase::Off;
+            }
+        }
+    }
+
+    fn update_storage(&mut self, node: NodeId, of: &VirtualMachine, turn: &mut Turn<'_>) {
+        let is_paused = self.phase == Phase::Paused(node);
+        if has_volume(node, of, &turn.sight) {
+            self.waits_since = None;
+            if is_paused {
+                self.enter(Phase::Running(node), node, ProductEvent::GuestResumed);
+            }
+            return;
+        }
+        // Without the cluster service nothing queues the I/O.
+        let queued = turn
+            .sight
+            .member(node)
+            .map_or(Duration::ZERO, |_| IO_TIMEOUT);
+        let patience = if is_paused { of.pause_timeout } else { queued };
+        if !turn.has_reached(*self.waits_since.get_or_insert(turn.now) + patience) {
+            return;
+        }
+        let release =
+            (turn.sight.picture)(node).map_or(turn.sight.plan.generation, |it| it.version);
+        if is_paused || !release.has(Feature::StorageResiliency) {
+            return self.enter(Phase::Failed, node, ProductEvent::GuestTurnedOff);
+        }
+        self.waits_since = Some(turn.now);
+        self.enter(Phase::Paused(node), node, ProductEvent::GuestPausedCritical);
+        self.update_storage(node, of, turn);
+    }
+
+    fn enter(&mut self, phase: Phase, node: NodeId, event: ProductEvent) {
+        self.phase = phase;
+        self.unlogged.push((node, event));
+    }
+
+    /// The nodes that its host could send it to.
+    fn reachable(&self, of: &VirtualMachine, sight: &Sight<'_>) -> NodeSet {
+        let Phase::Running(node) = self.phase else {
+            return NodeSet::EMPTY;
+        };
+        let fits = |it: &NodeId| sight.are_connected(node, *it) && has_volume(*it, of, sight);
+        sight.awake.without(node).iter().filter(fits).collect()
+    }
+}
+
+pub(super) fn update(guests: &mut BTreeMap<ResourceId, Guest>, turn: &mut Turn<'_>) {
+    let sight = turn.sight;
+    let machines = &sight.plan.products.machines;
+    guests.retain(|id, _| machines.contains_key(id));
+    let free = free_memory(&sight);
+    for (id, machine) in machines {
+        let guest = guests.entry(*id).or_default();
+        guest.update(*id, machine, turn);
+        guest.memory = sight.plan.memory.get(id).copied().unwrap_or_default();
+        let targets = guest.reachable(machine, &sight).iter();
+        guest.targets = targets
+            .map(|it| (it, free.get(&it).copied().unwrap_or(u64::MAX)))
+            .collect();
+    }
+}
+
+/// The bytes that no resource uses, on the nodes that have a limit.
+fn free_memory(sight: &Sight<'_>) -> BTreeMap<NodeId, u64> {
+    let members = sight.plan.members.iter();
+    let limits = members.filter_map(|it| Some((it.id, it.machine.memory_bytes?)));
+    let mut free: BTreeMap<NodeId, u64> = limits.collect();
+    for (resource, bytes) in &sight.plan.memory {
+        for node in sight.outside.runs(*resource).iter() {
+            free.entry(node)
+                .and_modify(|it| *it = it.saturating_sub(*bytes));
+        }
+    }
+    free
+}
+
+fn has_volume(node: NodeId, of: &VirtualMachine, sight: &Sight<'_>) -> bool {
+    of.volume.is_none_or(|disk| {
+        let known = sight.member(node).and_then(|it| it.volumes.get(&disk));
+        known.is_some_and(|it| it.state.is_usable())
+    })
+}
+
+/// Whether a guest can move; with `fails`, a fault keeps it from migrating live.
+pub(super) fn prepare_move(
+    guests: &mut BTreeMap<ResourceId, Guest>,
+    resource: ResourceId,
+    (kind, to): (Migration, NodeId),
+    fails: bool,
+) -> Result<(), u32> {
+    let arriving = guests
+        .iter()
+        .filter(|(id, it)| **id != resource && it.target() == Some(to));
+    let reserved: u64 = arriving.map(|(_, it)| it.memory).sum();
+    let guest = guests.get_mut(&resource).ok_or(code::RESOURCE_NOT_FOUND)?;
+    let answer = match guest.targets.get(&to) {
+        _ if kind != Migration::Live => Ok(()),
+        Some(free) if free.saturating_sub(reserved) < guest.memory => {
+            Err(code::NO_SYSTEM_RESOURCES)
+        }
+        Some(_) if !fails => Ok(()),
+        _ => Err(code::RESOURCE_FAILED),
+    };
+    guest.handover = answer.is_ok().then_some(Handover {
+        kind,
+        to,
+        until: None,
+    });
+    answer
+}

@@ -1,0 +1,146 @@
+//! A replica while it is primary: its lease, its sessions, and whether it acknowledges writes.
+//!
+//! Facts: reference section 16. A commit waits for every secondary that the cluster database may
+//! list as synchronized. The primary therefore goes on without one only after the cluster has
+//! recorded that, which a primary that was replaced cannot get done.
+
+use std::collections::BTreeMap;
+
+use base::{NodeId, NodeSet, ResourceId, Timestamp};
+use plan::products::SqlServer;
+use top::api::AdminCommand;
+use top::api::replicas::ReplicaReport;
+
+use super::request::Request;
+use super::sight::Turn;
+
+/// The connection to a secondary.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Session {
+    /// It has all commits at this time.
+    CatchingUp(Timestamp),
+    /// It gets each commit.
+    Current,
+    /// It does not answer; the session times out at this time.
+    Silent(Timestamp),
+}
+
+/// One term of a primary.
+#[derive(Clone, Debug)]
+pub(super) struct Primary {
+    pub term: u32,
+    /// The forced start that its cluster descends from.
+    pub authority: u64,
+    /// Its resource runs in a resource host.
+    pub has_host: bool,
+    pub is_committing: bool,
+    pub sessions: BTreeMap<NodeId, Session>,
+    /// What the cluster has confirmed last; `None` before the first time.
+    pub synchronized: Option<NodeSet>,
+    /// That, and every secondary in a report since.
+    awaited: NodeSet,
+    reported: NodeSet,
+    pub request: Request,
+    started: Timestamp,
+    /// When the lease expires, while it is not being renewed.
+    lease_ends: Option<Timestamp>,
+}
+
+impl Primary {
+    pub(super) fn new(term: u32, authority: u64, started: Timestamp) -> Self {
+        Self {
+            term,
+            authority,
+            has_host: true,
+            is_committing: false,
+            sessions: BTreeMap::new(),
+            synchronized: None,
+            awaited: NodeSet::EMPTY,
+            reported: NodeSet::EMPTY,
+            request: Request::default(),
+            started,
+            lease_ends: None,
+        }
+    }
+
+    /// Whether the lease holds. It is renewed every quarter of LeaseTimeout, for half of it.
+    pub(super) fn keeps_lease(&mut self, works: bool, of: &SqlServer, turn: &mut Turn<'_>) -> bool {
+        if self.lease_ends.is_some_and(|it| it <= turn.now) {
+            return false;
+        }
+        let expiry = turn.last_tick(self.started, of.lease_timeout / 4) + of.lease_timeout / 2;
+        let is_renewed = works && self.has_host;
+        self.lease_ends = (!is_renewed).then(|| self.lease_ends.unwrap_or(expiry));
+        self.lease_ends.is_none_or(|it| !turn.has_reached(it))
+    }
+
+    /// `link` is `None` for a secondary that does not answer, or else whether it has all commits.
+    pub(super) fn update_session(
+        &mut self,
+        (node, link): (NodeId, Option<bool>),
+        of: &SqlServer,
+        turn: &mut Turn<'_>,
+    ) {
+        let session = match (self.sessions.remove(&node), link) {
+            (Some(Session::Current), Some(_)) | (_, Some(true)) => Session::Current,
+            (Some(it @ Session::CatchingUp(_)), Some(false)) => it,
+            (_, Some(false)) => Session::CatchingUp(turn.now + of.catch_up),
+            (Some(Session::Current), None) => Session::Silent(turn.now + of.session_timeout),
+            (Some(it @ Session::Silent(_)), None) => it,
+            (_, None) => return,
+        };
+        let session = match session {
+            Session::CatchingUp(at) if turn.has_reached(at) => Session::Current,
+            Session::Silent(at) if turn.has_reached(at) => return,
+            it => it,
+        };
+        self.sessions.insert(node, session);
+    }
+
+    /// Keeps the cluster's record up to date, and finds out whether commits go through.
+    pub(super) fn update_record(
+        &mut self,
+        (resource, me): (ResourceId, NodeId),
+        works: bool,
+        of: &SqlServer,
+        turn: &mut Turn<'_>,
+    ) {
+        if self.request.poll(turn) {
+            (self.synchronized, self.awaited) = (Some(self.reported), self.reported);
+        }
+        let wanted = self.wanted(me, of);
+        let is_recorded = self.synchronized == Some(wanted) && self.awaited == wanted;
+        if !is_recorded && works && self.has_host && self.request.is_idle() {
+            (self.reported, self.awaited) = (wanted, self.awaited.union(wanted));
+            let report = self.report(me, of);
+            self.request
+                .send(me, AdminCommand::ReportReplicas { resource, report }, turn);
+        }
+        let answers = |node| self.sessions.get(&node) == Some(&Session::Current);
+        self.is_committing =
+            works && self.synchronized.is_some() && self.awaited.iter().all(answers);
+    }
+
+    /// The secondaries that have every acknowledged write and are to get all further ones.
+    fn wanted(&self, me: NodeId, of: &SqlServer) -> NodeSet {
+        let sessions = self.sessions.iter();
+        let complete = sessions.filter(|(node, session)| match session {
+            Session::Current => true,
+            Session::Silent(_) => self.awaited.contains(**node),
+            Session::CatchingUp(_) => false,
+        });
+        let nodes = complete.map(|(node, _)| *node);
+        nodes.filter(|it| of.is_synchronous(me, *it)).collect()
+    }
+
+    fn report(&self, me: NodeId, of: &SqlServer) -> ReplicaReport {
+        ReplicaReport {
+            replicas: of.nodes(),
+            synchronized: self.reported,
+            authority: self.authority,
+            owners: self
+                .synchronized
+                .map_or_else(|| of.owners(me), |_| Vec::new()),
+        }
+    }
+}

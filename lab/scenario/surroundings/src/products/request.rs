@@ -1,0 +1,76 @@
+//! A request of a model to the cluster service, made again until it is done.
+
+use std::time::Duration;
+
+use base::{NodeId, RequestId, Timestamp};
+use top::api::{AdminCommand, AdminReply};
+
+use super::Call;
+use super::sight::Turn;
+
+/// The pause after a refusal, and how long a reply may take. Both are our choice.
+const RETRY: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// At most one request at a time.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) enum Request {
+    #[default]
+    Idle,
+    /// The backend is about to make it.
+    Unnumbered {
+        until: Timestamp,
+    },
+    Pending {
+        id: RequestId,
+        until: Timestamp,
+    },
+    Refused {
+        retry_at: Timestamp,
+    },
+}
+
+impl Request {
+    pub(super) fn is_idle(self) -> bool {
+        matches!(self, Self::Idle)
+    }
+
+    pub(super) fn send(&mut self, node: NodeId, command: AdminCommand, turn: &mut Turn<'_>) {
+        let until = turn.now + TIMEOUT;
+        turn.has_reached(until);
+        turn.effects.calls.push(Call { node, command });
+        *self = Self::Unnumbered { until };
+    }
+
+    /// Takes its number, if it waits for one.
+    pub(super) fn called(&mut self, id: RequestId) -> bool {
+        let Self::Unnumbered { until } = *self else {
+            return false;
+        };
+        *self = Self::Pending { id, until };
+        true
+    }
+
+    /// Whether the cluster has just carried it out.
+    pub(super) fn poll(&mut self, turn: &mut Turn<'_>) -> bool {
+        let reply = match *self {
+            Self::Pending { id, .. } => (turn.sight.reply)(id),
+            _ => None,
+        };
+        match reply {
+            Some(AdminReply::Done) => *self = Self::Idle,
+            Some(_) => {
+                *self = Self::Refused {
+                    retry_at: turn.now + RETRY,
+                }
+            }
+            None => {}
+        }
+        if let Self::Pending { until: at, .. } | Self::Refused { retry_at: at } = *self
+            && turn.has_reached(at)
+        {
+            *self = Self::Idle;
+        }
+        reply == Some(&AdminReply::Done)
+    }
+}

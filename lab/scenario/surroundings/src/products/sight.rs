@@ -1,0 +1,109 @@
+//! What the models see of a lab in one update, and what they want done after it.
+
+use std::time::Duration;
+
+use base::{NodeId, NodeSet, NodeState, ProductEvent, RequestId, ResourceId, Timestamp};
+use file::model::SqlFault;
+use node::Picture;
+use plan::Plan;
+use top::api::AdminReply;
+
+use super::{Effects, ProductFault};
+use crate::net::Networks;
+use crate::outside::Outside;
+
+/// A lab at one moment.
+#[derive(Clone, Copy)]
+pub struct Sight<'a> {
+    /// When.
+    pub now: Timestamp,
+    /// The backend's count of changes.
+    pub changes: u64,
+    /// The lab's plan.
+    pub plan: &'a Plan,
+    /// Its networks.
+    pub networks: &'a Networks,
+    /// What runs where.
+    pub outside: &'a Outside,
+    /// Machines with power.
+    pub powered: NodeSet,
+    /// Those of them that are not frozen.
+    pub awake: NodeSet,
+    /// Machines whose cluster service was killed and has not started again.
+    pub killed: NodeSet,
+    /// Active members of a view with quorum, whose service neither hangs nor is frozen.
+    pub active: NodeSet,
+    /// What a node's cluster service shows.
+    pub picture: &'a dyn Fn(NodeId) -> Option<&'a Picture>,
+    /// The reply to a request, once there is one.
+    pub reply: &'a dyn Fn(RequestId) -> Option<&'a AdminReply>,
+}
+
+impl std::fmt::Debug for Sight<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "Sight at {:?}", self.now)
+    }
+}
+
+impl<'a> Sight<'a> {
+    /// What a node shows while it is a member of a cluster, a regroup included.
+    pub(super) fn member(&self, node: NodeId) -> Option<&'a Picture> {
+        (self.picture)(node).filter(|it| it.state != NodeState::Joining)
+    }
+
+    pub(super) fn are_connected(&self, one: NodeId, other: NodeId) -> bool {
+        self.networks.exchange(one.into(), other.into())
+    }
+}
+
+/// One update.
+pub(super) struct Turn<'a> {
+    pub sight: Sight<'a>,
+    pub now: Timestamp,
+    pub faults: Vec<ProductFault>,
+    pub effects: Effects,
+    pub deadline: Option<Timestamp>,
+}
+
+impl<'a> Turn<'a> {
+    pub(super) fn new(
+        sight: Sight<'a>,
+        faults: Vec<ProductFault>,
+        events: Vec<(NodeId, ResourceId, ProductEvent)>,
+    ) -> Self {
+        let effects = Effects {
+            events,
+            ..Effects::default()
+        };
+        Self {
+            sight,
+            now: sight.now,
+            faults,
+            effects,
+            deadline: None,
+        }
+    }
+
+    pub(super) fn log(&mut self, node: NodeId, resource: ResourceId, event: ProductEvent) {
+        self.effects.events.push((node, resource, event));
+    }
+
+    /// Whether a time has come. If not, there will be an update at it.
+    pub(super) fn has_reached(&mut self, at: Timestamp) -> bool {
+        if at > self.now {
+            self.deadline = Some(self.deadline.map_or(at, |it| it.min(at)));
+        }
+        at <= self.now
+    }
+
+    pub(super) fn has(&self, resource: ResourceId, node: NodeId, fault: SqlFault) -> bool {
+        self.faults
+            .contains(&ProductFault::Sql(resource, node, fault))
+    }
+
+    /// The latest time until now of those that follow `start` at an interval.
+    pub(super) fn last_tick(&self, start: Timestamp, interval: Duration) -> Timestamp {
+        let past = self.now.since(start).as_nanos() % interval.as_nanos().max(1);
+        self.now - Duration::from_nanos(u64::try_from(past).unwrap_or_default())
+    }
+}

@@ -1,0 +1,251 @@
+//! Storage Spaces Direct: the quorum of a pool, and which virtual disks have a current copy.
+//!
+//! Facts: reference section 16. A node's drives count while it is a member of the cluster. Copies
+//! that miss writes are stale until a repair has ended.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use base::{DiskId, NodeId, NodeSet, ProductEvent, RequestId, Timestamp};
+use file::model::{PoolState, VirtualDiskState};
+use middle::settings::Witness;
+use plan::products::Pool;
+use top::api::{AdminCommand, SPACE_DEGRADED};
+use top::rcm::ResourceParameters;
+
+use super::ProductFault;
+use super::request::Request;
+use super::sight::{Sight, Turn};
+
+/// A lab begins with a cluster that has been running, so nodes that join this soon missed nothing.
+const FIRST_START: Duration = Duration::from_secs(30);
+
+/// All pools of a lab.
+#[derive(Debug, Default)]
+pub struct Spaces {
+    /// The members of the cluster, and the nodes that have ever been one.
+    present: NodeSet,
+    joined: NodeSet,
+    copies: BTreeMap<DiskId, Copies>,
+    detached: BTreeSet<DiskId>,
+    shown: States,
+    request: Request,
+}
+
+#[derive(Debug, Default)]
+struct States {
+    /// By the place of their arrays.
+    pools: BTreeMap<usize, PoolState>,
+    disks: BTreeMap<DiskId, VirtualDiskState>,
+}
+
+/// Of one virtual disk.
+#[derive(Debug, Default)]
+struct Copies {
+    stale: NodeSet,
+    /// The nodes that are being repaired, and when that ends.
+    repair: Option<(NodeSet, Timestamp)>,
+}
+
+impl Spaces {
+    /// The state of the pool that an array is.
+    #[must_use]
+    pub fn pool(&self, array: usize) -> PoolState {
+        let state = self.shown.pools.get(&array).copied();
+        state.unwrap_or(PoolState::Unknown)
+    }
+
+    /// The state of a virtual disk.
+    #[must_use]
+    pub fn disk(&self, disk: DiskId) -> VirtualDiskState {
+        let state = self.shown.disks.get(&disk).copied();
+        state.unwrap_or(VirtualDiskState::Unknown)
+    }
+
+    pub(super) fn called(&mut self, request: RequestId) {
+        self.request.called(request);
+    }
+
+    pub(super) fn update(&mut self, turn: &mut Turn<'_>) {
+        let pools = &turn.sight.plan.products.pools;
+        if pools.is_empty() {
+            return;
+        }
+        self.update_members(turn);
+        let mut states = States::default();
+        for pool in pools {
+            self.update_pool(pool, &mut states, turn);
+        }
+        self.detach(&states, turn);
+        // Whoever has seen a virtual disk degraded must find the cluster refusing a pause.
+        if self.is_recorded(&states, turn) {
+            log_changes(&self.shown, &states, turn);
+            self.shown = states;
+        }
+    }
+
+    /// During a regroup the members stay as they were.
+    fn update_members(&mut self, turn: &mut Turn<'_>) {
+        let sight = turn.sight;
+        let views = sight
+            .active
+            .iter()
+            .filter_map(|it| (sight.picture)(it)?.view);
+        match views.max_by_key(|(view, _)| view.epoch) {
+            Some((_, members)) => self.present = members,
+            None if self.present.iter().any(|it| sight.member(it).is_some()) => {}
+            None => self.present = NodeSet::EMPTY,
+        }
+        self.joined = self.joined.union(self.present);
+    }
+
+    fn update_pool(&mut self, pool: &Pool, states: &mut States, turn: &mut Turn<'_>) {
+        let late = pool.nodes().difference(self.joined);
+        let is_early = !late.is_empty() && !turn.has_reached(Timestamp::ZERO + FIRST_START);
+        let present = if is_early { pool.nodes() } else { self.present };
+        let drives = |node| match present.contains(node) {
+            true => pool
+                .drives
+                .saturating_sub(failed_drives(pool, node, &turn.faults)),
+            false => 0,
+        };
+        let failed: NodeSet = pool
+            .nodes()
+            .iter()
+            .filter(|it| drives(*it) < pool.drives)
+            .collect();
+        let state = match has_quorum(pool, &drives, &turn.sight) {
+            false => PoolState::ReadOnly,
+            true if failed.is_empty() => PoolState::Healthy,
+            true => PoolState::Degraded,
+        };
+        states.pools.insert(pool.array, state);
+        for (disk, count) in &pool.disks {
+            let survives = |failed| state != PoolState::ReadOnly && survives(pool, *count, failed);
+            let copies = self.copies.entry(*disk).or_default();
+            states.disks.insert(
+                *disk,
+                copies.update(failed, survives, pool.repair_time, turn),
+            );
+        }
+    }
+
+    /// While there is no cluster nobody asks for the disks, and the next one must find them.
+    fn detach(&mut self, states: &States, turn: &mut Turn<'_>) {
+        let disks = states.disks.iter().filter(|_| !self.present.is_empty());
+        let detached = disks.filter(|it| *it.1 == VirtualDiskState::Detached);
+        let detached: BTreeSet<DiskId> = detached.map(|it| *it.0).collect();
+        if detached != self.detached {
+            self.detached.clone_from(&detached);
+            turn.effects.detached = Some(detached);
+        }
+    }
+
+    /// Whether the cluster knows that a disk lacks copies, or that none does; if not, it is told.
+    fn is_recorded(&mut self, states: &States, turn: &mut Turn<'_>) -> bool {
+        self.request.poll(turn);
+        let degraded = states
+            .disks
+            .values()
+            .any(|it| *it != VirtualDiskState::Healthy);
+        let Some(member) = turn.sight.active.first().and_then(turn.sight.picture) else {
+            return true;
+        };
+        let is_recorded = (member.hive.dword("", SPACE_DEGRADED) == Some(1)) == degraded;
+        if !is_recorded && self.request.is_idle() {
+            self.request
+                .send(member.node, AdminCommand::ReportSpaces { degraded }, turn);
+        }
+        is_recorded
+    }
+}
+
+impl Copies {
+    fn update(
+        &mut self,
+        failed: NodeSet,
+        survives: impl Fn(NodeSet) -> bool,
+        repair_time: Duration,
+        turn: &mut Turn<'_>,
+    ) -> VirtualDiskState {
+        if let Some((nodes, _)) = self.repair.take_if(|it| it.1 <= turn.now) {
+            self.stale = self.stale.difference(nodes);
+        }
+        if !survives(failed.union(self.stale)) {
+            self.repair = None;
+            return VirtualDiskState::Detached;
+        }
+        self.stale = self.stale.union(failed);
+        let returned = self.stale.difference(failed);
+        let going_on = self.repair.filter(|it| it.0 == returned);
+        let repair = going_on.unwrap_or((returned, turn.now + repair_time));
+        self.repair = Some(repair).filter(|it| !it.0.is_empty() && !turn.has_reached(it.1));
+        if self.repair.is_some() {
+            return VirtualDiskState::InService;
+        }
+        self.stale = failed;
+        match failed.is_empty() {
+            true => VirtualDiskState::Healthy,
+            false => VirtualDiskState::Degraded,
+        }
+    }
+}
+
+fn failed_drives(pool: &Pool, node: NodeId, faults: &[ProductFault]) -> u32 {
+    let counts = faults.iter().map(|fault| match *fault {
+        ProductFault::Drives(array, at, count) if (array, at) == (pool.array, node) => count,
+        _ => 0,
+    });
+    counts.fold(0, u32::saturating_add)
+}
+
+/// Drives vote, and a tie needs a witness: that gives Microsoft's table of outcomes. The racks of a
+/// campus cluster have one vote each, since it outlives the loss of a rack and one more node.
+fn has_quorum(pool: &Pool, drives: &dyn Fn(NodeId) -> u32, sight: &Sight<'_>) -> bool {
+    let working = |nodes: NodeSet| nodes.iter().map(drives).sum::<u32>();
+    let (have, total) = match pool.domains[..] {
+        [one, other] if pool.nodes().len() > 2 => (working(one).min(1) + working(other).min(1), 2),
+        _ => (working(pool.nodes()), pool.drives * pool.nodes().len()),
+    };
+    2 * have + u32::from(sight.plan.settings.witness != Witness::None) > total
+}
+
+/// Whether all data of a disk with so many copies has one outside the `failed` nodes. Data is
+/// spread over all of them, so some of it meets the worst case.
+fn survives(pool: &Pool, copies: u32, failed: NodeSet) -> bool {
+    let domains = u32::try_from(pool.domains.len()).unwrap_or(u32::MAX).max(1);
+    let in_each = (copies / domains).max(1);
+    let is_broken = |it: &&NodeSet| it.intersection(failed).len() >= in_each.min(it.len());
+    let broken = pool.domains.iter().filter(is_broken).count();
+    u32::try_from(broken).is_ok_and(|it| it < copies.min(domains))
+}
+
+/// The events are about the resources of the disks; the lowest member logs them.
+fn log_changes(old: &States, new: &States, turn: &mut Turn<'_>) {
+    let plan = turn.sight.plan;
+    let Some(node) = turn.sight.active.first().or(turn.sight.awake.first()) else {
+        return;
+    };
+    for (id, resource) in &plan.model.resources {
+        let ResourceParameters::PhysicalDisk { disk, .. } = resource.parameters else {
+            continue;
+        };
+        let was = old.disks.get(&disk).unwrap_or(&VirtualDiskState::Healthy);
+        let event = match new.disks.get(&disk).filter(|it| *it != was) {
+            Some(VirtualDiskState::Healthy) => ProductEvent::SpaceHealthy,
+            Some(VirtualDiskState::Degraded) => ProductEvent::SpaceDegraded,
+            Some(VirtualDiskState::InService) => ProductEvent::SpaceInService,
+            Some(VirtualDiskState::Detached) => ProductEvent::SpaceDetached,
+            Some(VirtualDiskState::Unknown) | None => continue,
+        };
+        let pool = plan
+            .products
+            .pools
+            .iter()
+            .find(|it| it.disks.contains_key(&disk));
+        if pool.and_then(|it| new.pools.get(&it.array)) == Some(&PoolState::ReadOnly) {
+            turn.log(node, *id, ProductEvent::PoolQuorumLost);
+        }
+        turn.log(node, *id, event);
+    }
+}
