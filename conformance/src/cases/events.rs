@@ -214,7 +214,8 @@ const SPEAKERS: &[(&str, &str)] = &[
     ("n1", "[RHS] "),
     ("n1", "[RES] Generic Application <prog>: "),
     ("n1", "[DM] "),
-    ("n1", "[QUORUM] lost quorum (status = 5925)"),
+    ("n1", "[QUORUM] Node 1: Lost quorum (1)"),
+    ("n1", " lost quorum (status = 5925)"),
     ("n1", "[CORE] "),
 ];
 

@@ -64,9 +64,12 @@ it 'has the events of the cluster' {
 it 'writes cluster logs in the format of the product' {
     $folder = (New-Item -ItemType Directory "$([IO.Path]::GetTempPath())/$([guid]::NewGuid())").FullName
     $logs = Get-ClusterLog -Destination $folder -TimeSpan 30
-    $line = $logs[0] | Get-Content -TotalCount 1
+    $lines = [IO.File]::ReadAllLines($logs[0], [Text.Encoding]::Unicode)
+    $line = $lines[$lines.IndexOf('[=== Cluster Logs ===]') + 1]
+    $mark = [IO.File]::ReadAllBytes($logs[0])[0..1]
     Remove-Item $folder -Recurse
     "$($logs.Name)" -eq 'n1_cluster.log n2_cluster.log n3_cluster.log' -and
+    "$mark" -eq '255 254' -and $lines -contains 'Current node: name (n1) id (1)' -and
     $line -match '^[0-9a-f]{8}\.[0-9a-f]{8}::\d{4}/\d\d/\d\d-\d\d:\d\d:\d\d\.\d{3} \w+ '
 }
 it 'validates the cluster and reports it as a page' {

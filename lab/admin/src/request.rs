@@ -57,6 +57,9 @@ api! {
             node: Option<String>,
             /// Only the last minutes.
             minutes: Option<u32>,
+            /// With the head and the sections that Get-ClusterLog writes before the rows.
+            #[serde(default)]
+            sections: bool,
         },
         /// What the live page draws. Answered by `recording`.
         Recording {

@@ -70,6 +70,10 @@ pub(crate) struct Run {
     /// `report`, into this folder
     #[arg(long, value_name = "DIR")]
     report: Option<PathBuf>,
+    /// Write the cluster logs into the report folder as Get-ClusterLog does: NODE_cluster.log, in
+    /// UTF-16, with sections
+    #[arg(long, requires = "report")]
+    windows_logs: bool,
 }
 
 impl Run {
@@ -102,6 +106,7 @@ impl Run {
         let filmed = self.html.is_some() || in_folder;
         let mut wanted = folder::Wanted {
             report: lab.report.clone(),
+            windows_logs: self.windows_logs,
             page: None,
             capture: None,
             lab: (format!("{}.lab.yaml", lab.name), lab.text.clone()),

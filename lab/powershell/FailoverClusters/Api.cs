@@ -1166,12 +1166,13 @@ internal sealed class Request(JsonNode json)
             ["node"] = node,
         });
 
-    internal static Request ClusterLog(uint? minutes = default, string node = default) =>
+    internal static Request ClusterLog(uint? minutes = default, string node = default, bool sections = default) =>
         new(new JsonObject
         {
             ["do"] = "cluster-log",
             ["minutes"] = minutes,
             ["node"] = node,
+            ["sections"] = sections,
         });
 
     internal static Request Recording(double since) =>

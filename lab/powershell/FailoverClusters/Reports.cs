@@ -6,6 +6,7 @@ using System.Globalization;
 using System.IO;
 using System.Linq;
 using System.Management.Automation;
+using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Microsoft.FailoverClusters.PowerShell;
@@ -33,7 +34,6 @@ public class GetClusterLogCommand : ClusterCommand
 
     [Parameter]
     [Alias("scs")]
-    [NoEffect("the log has no section on the cluster state")]
     public SwitchParameter SkipClusterState { get; set; }
 
     [Parameter]
@@ -43,7 +43,8 @@ public class GetClusterLogCommand : ClusterCommand
     protected override void Run()
     {
         var lab = Input is ClusterObject known ? known.Seen.Lab : Lab.OfNodes(Cluster);
-        var logs = lab.Send(Request.ClusterLog(minutes: TimeSpan > 0 ? TimeSpan : null)).Logs;
+        uint? minutes = TimeSpan > 0 ? TimeSpan : null;
+        var logs = lab.Send(Request.ClusterLog(minutes: minutes, sections: !SkipClusterState)).Logs;
         var wanted = Given<ClusterNode>(Node);
         foreach (var name in wanted ?? logs.Select(it => it.Key).ToArray())
         {
@@ -56,7 +57,8 @@ public class GetClusterLogCommand : ClusterCommand
                 continue;
             }
             var path = At(lab, text.Key);
-            File.WriteAllText(path, UseLocalTime ? Local(text.Value) : text.Value);
+            var log = UseLocalTime ? Local(text.Value) : text.Value;
+            File.WriteAllText(path, log.Replace("\n", "\r\n"), Encoding.Unicode);
             // As Get-Item has it, so that it can be piped into Get-Content or Copy-Item.
             WriteObject(InvokeProvider.Item.Get(new[] { path }, true, true), true);
         }
@@ -73,8 +75,15 @@ public class GetClusterLogCommand : ClusterCommand
         return Path.Combine(SystemDrive.Create(lab, node), "Windows/Cluster/Reports/Cluster.log");
     }
 
+    static string LocalHead(string text)
+    {
+        var offset = -TimeZoneInfo.Local.GetUtcOffset(DateTime.UtcNow).TotalMinutes;
+        return text.Replace("this machine is 0 minutes", $"this machine is {offset} minutes")
+            .Replace("using Coordinated Universal Time (UTC)", "using local time");
+    }
+
     static string Local(string text) => Regex.Replace(
-        text, @"(?<=::)\d{4}/\d\d/\d\d-\d\d:\d\d:\d\d\.\d{3}", stamp => DateTime
+        LocalHead(text), @"(?<=::|The current time is )\d{4}/\d\d/\d\d-\d\d:\d\d:\d\d\.\d{3}", stamp => DateTime
             .ParseExact(stamp.Value, Stamp, CultureInfo.InvariantCulture,
                 DateTimeStyles.AssumeUniversal)
             .ToString(Stamp, CultureInfo.InvariantCulture));

@@ -47,7 +47,12 @@ pub(super) fn events<W: Stage>(world: &W, node: Option<&str>) -> Response {
 }
 
 /// The cluster log of each node, as Windows Server writes it; with `minutes` only the last ones.
-pub(super) fn cluster<W: Stage>(world: &W, wanted: Option<&str>, minutes: Option<u32>) -> Response {
+pub(super) fn cluster<W: Stage>(
+    world: &W,
+    wanted: Option<&str>,
+    minutes: Option<u32>,
+    with_sections: bool,
+) -> Response {
     if let Some(name) = wanted.filter(|it| world.plan().names.node(it).is_none()) {
         return Response::refused(format!("there is no node `{name}`"));
     }
@@ -60,7 +65,13 @@ pub(super) fn cluster<W: Stage>(world: &W, wanted: Option<&str>, minutes: Option
     let logs = cluster_log::of_all(world.plan(), recent, start);
     let logs = logs
         .into_iter()
-        .filter(|(node, _)| wanted.is_none_or(|it| it == node));
+        .zip(&world.plan().members)
+        .map(|((name, rows), member)| {
+            let head = with_sections
+                .then(|| cluster_log::sections(world.plan(), member.id, recent, start));
+            (name, head.unwrap_or_default() + &rows)
+        });
+    let logs = logs.filter(|(node, _)| wanted.is_none_or(|it| it == node));
     Response::ClusterLog {
         logs: logs.collect(),
     }

@@ -211,9 +211,11 @@ impl Daemon {
                 mending::machine(self.session.world_mut(), node).map(|()| Response::Done)?
             }
             Request::EventLog { node } => logs::events(world, node.as_deref()),
-            Request::ClusterLog { node, minutes } => {
-                logs::cluster(world, node.as_deref(), *minutes)
-            }
+            Request::ClusterLog {
+                node,
+                minutes,
+                sections,
+            } => logs::cluster(world, node.as_deref(), *minutes, *sections),
             Request::Recording { since } => Response::Recording {
                 recording: self.recorder.recording(&self.session, *since),
             },

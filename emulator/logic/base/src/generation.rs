@@ -134,6 +134,12 @@ impl Generation {
     pub fn forest_level(self) -> u8 {
         self.release().forest_level
     }
+
+    /// The build number of its first edition.
+    #[must_use]
+    pub fn build(self) -> u32 {
+        self.release().build
+    }
 }
 
 impl Default for Generation {

@@ -6,7 +6,10 @@ mod request;
 use std::collections::BTreeMap;
 
 use admin::{ObjectEntry, Response};
+use anyhow::Context as _;
 use clap::Args;
+use std::fs;
+use std::path::Path;
 
 use commands::Action;
 
@@ -52,12 +55,40 @@ impl Cluster {
                 output::error("it has not settled in time, and may still go on");
                 return Ok(Exit::Inconclusive);
             }
+            (
+                Response::ClusterLog { logs },
+                Action::Log {
+                    destination: Some(folder),
+                    ..
+                },
+            ) => {
+                return self.write_logs(folder, logs);
+            }
             (Response::Objects { objects }, Action::List { kind: Some(kind) }) => {
                 objects.retain(|it| it.kind == (*kind).into());
             }
             _ => {}
         }
         output::print(&self.render(response)?)?;
+        Ok(Exit::Good)
+    }
+
+    /// Prints the paths of the files.
+    fn write_logs(&self, folder: &Path, logs: &BTreeMap<String, String>) -> anyhow::Result<Exit> {
+        let mut paths = Vec::new();
+        for (name, bytes) in logs
+            .iter()
+            .map(|(node, it)| play::cluster_log::windows_file(node, it))
+        {
+            let path = folder.join(name);
+            let written = fs::create_dir_all(folder).and_then(|()| fs::write(&path, bytes));
+            written.with_context(|| format!("cannot write {}", path.display()))?;
+            paths.push(path.display().to_string());
+        }
+        output::print(&match self.format {
+            Format::Json => output::json(paths)?,
+            _ => paths.join("\n") + "\n",
+        })?;
         Ok(Exit::Good)
     }
 

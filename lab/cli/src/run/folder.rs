@@ -6,6 +6,7 @@ use std::path::Path;
 
 use anyhow::{Context, bail};
 use file::model::{Keep, ReportFormat};
+use play::cluster_log::windows_file;
 use play::report::{RunReport, Verdict};
 
 use super::{json, junit, libtest, tap};
@@ -22,6 +23,8 @@ const BUNDLE_FILE: &str = "bundle.tar";
 /// What the lab file says of its report, and what only the run could tell.
 pub(super) struct Wanted {
     pub(super) report: file::model::Report,
+    /// Cluster logs as Get-ClusterLog writes them, whatever the verdict.
+    pub(super) windows_logs: bool,
     /// The run as a web page, if one is wanted.
     pub(super) page: Option<String>,
     /// The frames of the virtual NICs, if they were recorded.
@@ -76,6 +79,12 @@ pub(super) fn write(folder: &Path, report: &RunReport, wanted: &Wanted) -> anyho
         .map(|(name, it)| (name.as_str(), it.as_bytes()));
     let capture = wanted.capture.as_deref();
     let capture = capture.filter(|_| keeps(wanted.report.keep_capture));
+    let logs = report.cluster_logs.iter().zip(&report.cluster_log_sections);
+    let logs = logs.filter(|_| wanted.windows_logs);
+    let logs: Vec<_> = logs
+        .map(|((node, rows), head)| windows_file(node, &format!("{head}{rows}")))
+        .collect();
+    let texts = texts.chain(logs.iter().map(|(name, it)| (name.as_str(), it.as_slice())));
     let mut files: Vec<_> = texts.chain(capture.map(|it| (CAPTURE_FILE, it))).collect();
     for (name, bytes) in &files {
         fs::write(folder.join(name), bytes)?;

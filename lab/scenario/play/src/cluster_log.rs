@@ -6,13 +6,17 @@
 //! process, with a thread per component or resource. Times are the lab's, not the nodes' own
 //! drifting clocks. Not done here: sizes and levels that a cluster may be told.
 
+mod phrases;
+mod sections;
+
 use std::collections::BTreeMap;
 
 use base::{
-    DiskId, Feature, GroupId, HaltReason, HostId, NetworkId, NodeId, Notice, ResourceId,
-    ResourceState, StateChangeCause, Timestamp, WallTime, code,
+    DiskId, Feature, GroupId, HostId, NetworkId, NodeId, Notice, ResourceId, Timestamp, WallTime,
 };
+use phrases::Phrases;
 use plan::Plan;
+pub use sections::sections;
 use top::eventlog::{ClusterLogRow, Component, Naming, notice_words, speaker};
 use top::rcm::ResourceParameters;
 
@@ -28,7 +32,7 @@ const RESOURCES: u32 = 0x1000;
 #[must_use]
 pub fn of_all(plan: &Plan, entries: &[Entry], start: WallTime) -> Vec<(String, String)> {
     let of_node = |node: NodeId| {
-        let mut log = NodeLog::new(plan, start);
+        let mut log = NodeLog::new(plan, start, node);
         for entry in entries {
             match &entry.what {
                 What::Notice(by, notice) if *by == node => log.add(entry.at, notice),
@@ -40,10 +44,20 @@ pub fn of_all(plan: &Plan, entries: &[Entry], start: WallTime) -> Vec<(String, S
     plan.members.iter().map(|it| of_node(it.id)).collect()
 }
 
+/// The name and the bytes of the file that Get-ClusterLog makes of a node's log: UTF-16LE with a
+/// byte order mark, and CRLF.
+#[must_use]
+pub fn windows_file(node: &str, text: &str) -> (String, Vec<u8>) {
+    let text = format!("\u{feff}{}", text.replace('\n', "\r\n"));
+    let bytes = text.encode_utf16().flat_map(u16::to_le_bytes);
+    (format!("{node}_cluster.log"), bytes.collect())
+}
+
 /// The log of one node while it is written.
 struct NodeLog<'a> {
     plan: &'a Plan,
     start: WallTime,
+    phrases: Phrases<'a>,
     /// Processes so far.
     processes: u32,
     service: u32,
@@ -54,10 +68,11 @@ struct NodeLog<'a> {
 }
 
 impl<'a> NodeLog<'a> {
-    fn new(plan: &'a Plan, start: WallTime) -> Self {
+    fn new(plan: &'a Plan, start: WallTime, node: NodeId) -> Self {
         Self {
             plan,
             start,
+            phrases: Phrases::new(plan, start, node),
             processes: 0,
             service: PROCESSES,
             hosts: BTreeMap::new(),
@@ -74,15 +89,17 @@ impl<'a> NodeLog<'a> {
             Some(subject) => self.own_words(notice, subject),
             None => notice_words(notice, &self.plan.names),
         };
-        // The product's documents have them for 2008 and later.
-        let documented = self
-            .documented(notice)
-            .filter(|_| self.plan.generation.has(Feature::LogLevels));
-        for (component, text) in documented.into_iter().chain([(component, words)]) {
-            let of_host = matches!(component, Component::Rhs | Component::Res);
+        let has_phrases = self.plan.generation.has(Feature::LogLevels);
+        let phrases = has_phrases.then(|| self.phrases.of(notice));
+        for (component, text) in phrases
+            .into_iter()
+            .flatten()
+            .chain([(Some(component), words)])
+        {
+            let of_host = matches!(component, Some(Component::Rhs | Component::Res));
             let thread = match subject.filter(|_| of_host) {
                 Some(resource) => RESOURCES + 4 * u32::from(resource.0),
-                None => COMPONENTS + 4 * component as u32,
+                None => COMPONENTS + 4 * component.map_or(0, |it| it as u32),
             };
             let row = ClusterLogRow {
                 process: if of_host {
@@ -153,6 +170,7 @@ impl<'a> NodeLog<'a> {
             | Notice::ShareNotFound { resource }
             | Notice::FailureSignalled { resource }
             | Notice::NetworkName { resource, .. }
+            | Notice::OfProduct { resource, .. }
             | Notice::OfResource { resource, .. } => Some(*resource),
             Notice::DiskAppeared { disk, .. }
             | Notice::DiskChallenged { disk }
@@ -184,73 +202,6 @@ impl<'a> NodeLog<'a> {
         let words = notice_words(notice, &OfDll(self.plan, subject));
         let words = words.strip_prefix("the resource: ").unwrap_or(&words);
         format!("{} <{}>: {words}", known.type_name(), known.name)
-    }
-
-    /// The rows that the product's own documents tell people to look for (reference sections 1.2,
-    /// 4.2, 9 and 13).
-    fn documented(&self, notice: &Notice) -> Option<(Component, String)> {
-        let names = &self.plan.names;
-        let resource = |id: &ResourceId| match self.plan.model.resources.get(id) {
-            Some(known) => known.name.clone(),
-            None => names.of_resource(*id),
-        };
-        match notice {
-            Notice::ResourceState {
-                resource: id,
-                to: ResourceState::Online,
-                ..
-            } => {
-                let text = format!("Resource {} has come online", resource(id));
-                Some((Component::Rhs, text))
-            }
-            Notice::ResourceState {
-                resource: id,
-                from: ResourceState::OnlinePending,
-                to: ResourceState::Failed,
-                ..
-            } => {
-                let text = format!("Online for resource {} failed", resource(id));
-                Some((Component::Rhs, text))
-            }
-            Notice::IsAliveFailed { resource: id } => {
-                let text = format!("Resource {} IsAlive has indicated failure", resource(id));
-                Some((Component::Rhs, text))
-            }
-            Notice::GroupMoved {
-                group,
-                cause: StateChangeCause::Move,
-                ..
-            } => {
-                let text = format!("Group move for {} has completed", names.of_group(*group));
-                Some((Component::Rcm, text))
-            }
-            Notice::Halted {
-                reason: HaltReason::QuorumLost,
-            } => {
-                let text = format!("lost quorum (status = {})", code::NO_QUORUM);
-                Some((Component::Quorum, text))
-            }
-            Notice::RouteDown {
-                network,
-                peer,
-                last_heard,
-                missed,
-            } => {
-                let (peer, network) = (names.of_node(*peer), names.of_network(*network));
-                let heard = self.wall(*last_heard);
-                let text = format!(
-                    "remote {peer} is unreachable over {network}: last reply at {heard}, then \
-                     {missed} heartbeats without one"
-                );
-                Some((Component::Netftapi, text))
-            }
-            Notice::RouteUp { network, peer } => {
-                let (peer, network) = (names.of_node(*peer), names.of_network(*network));
-                let text = format!("remote {peer} is reachable over {network}");
-                Some((Component::Netftapi, text))
-            }
-            _ => None,
-        }
     }
 }
 

@@ -373,6 +373,9 @@ pub struct RunReport {
     /// The cluster log of each node, by its name; written beside the report, not into it.
     #[serde(skip)]
     pub cluster_logs: Vec<(String, String)>,
+    /// What Get-ClusterLog writes before each of them.
+    #[serde(skip)]
+    pub cluster_log_sections: Vec<String>,
     /// The cluster database of each node that ran at the end, by its name, if the lab file asks for
     /// it; written like the logs.
     #[serde(skip)]

@@ -19,8 +19,8 @@ pub struct ClusterLogRow {
     pub at: WallTime,
     /// How loud.
     pub level: ClusterLogLevel,
-    /// Who.
-    pub component: Component,
+    /// Who; some rows do not say.
+    pub component: Option<Component>,
     /// What.
     pub text: String,
 }
@@ -32,7 +32,7 @@ impl ClusterLogRow {
         let (process, thread) = (self.process, self.thread);
         let when = self.at;
         let text = self.text.replace(['\r', '\n'], " ");
-        let tag = self.component.tag(generation);
+        let tag = self.component.and_then(|it| it.tag(generation));
         let tag = tag.map(|tag| format!("[{tag}] ")).unwrap_or_default();
         if !generation.has(Feature::LogLevels) {
             return format!("{process:x}.{thread:x}::{when} {tag}{text}");
@@ -52,7 +52,7 @@ mod tests {
             thread: 0x9f0,
             at: WallTime(1_456_704_000_007),
             level: ClusterLogLevel::Error,
-            component,
+            component: Some(component),
             text: text.to_owned(),
         }
     }

@@ -18,6 +18,9 @@ pub(super) enum Action {
         /// Only the last minutes
         #[arg(long)]
         minutes: Option<u32>,
+        /// Write NODE_cluster.log into this folder as Get-ClusterLog does: UTF-16, with sections
+        #[arg(long, value_name = "DIR")]
+        destination: Option<std::path::PathBuf>,
     },
     /// Move a group to a node, or to the best one; or a resource to another group
     Move {

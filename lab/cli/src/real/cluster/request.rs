@@ -9,7 +9,15 @@ pub(super) fn request(action: Action, wait: Option<u32>) -> Result<Request, &'st
     Ok(match action {
         Action::Get | Action::Quorum => Request::Show,
         Action::Snapshot => Request::Snapshot,
-        Action::Log { node, minutes } => Request::ClusterLog { node, minutes },
+        Action::Log {
+            node,
+            minutes,
+            destination,
+        } => Request::ClusterLog {
+            node,
+            minutes,
+            sections: destination.is_some(),
+        },
         Action::Create { what, r#as } => Request::Step {
             step: creation(&what, r#as)?,
         },

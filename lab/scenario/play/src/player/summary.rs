@@ -168,6 +168,11 @@ impl<W: Stage> Player<'_, W> {
             violations,
             events: events.map(|it| words::event(it, &plan.names)).collect(),
             cluster_logs: cluster_log::of_all(plan, entries, world.wall_start()),
+            cluster_log_sections: plan
+                .members
+                .iter()
+                .map(|it| cluster_log::sections(plan, it.id, entries, world.wall_start()))
+                .collect(),
             databases: match lab.report.keep_database {
                 Some(_) => databases(world),
                 None => Vec::new(),
