@@ -35,6 +35,9 @@ cd "$here/powershell"
 for script in [0-9]*.ps1; do
     timeout 300 "$program" pwsh -- -NoProfile -NonInteractive -File "$script" || outcome=1
 done
+"$program" down >/dev/null 2>&1 || true
+"$program" up products.lab.yaml --backend local >/dev/null
+timeout 300 "$program" pwsh -- -NoProfile -NonInteractive -File products.ps1 || outcome=1
 if [ -e "$folder/called" ]; then
     echo "FAILED: programs of the host were called: $(cat "$folder/called")"
     outcome=1

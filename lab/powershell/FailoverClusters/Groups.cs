@@ -36,10 +36,11 @@ public class MoveClusterGroupCommand : SettlingCommand
         // What is moved has come through the pipeline, so a first word says where to.
         var node = Node ?? (Input is ClusterGroup or ManagedResource or string ? Name : null);
         var to = node == null ? null : seen.Node(node).Name;
-        var now = Settle(
-            seen.Lab, Operation.MoveGroup(group.Name, ignoreLock: IgnoreLocked, to: to));
-        WriteObject(Result(now, group));
+        WriteObject(Result(Settle(seen.Lab, Move(seen, group, to)), group));
     }
+
+    private protected virtual Operation Move(Snapshot seen, ClusterGroup group, string to) =>
+        Operation.MoveGroup(group.Name, ignoreLock: IgnoreLocked, to: to);
 
     internal virtual ClusterObject Result(Snapshot now, ClusterGroup group) =>
         now.Group(group.Id);
@@ -53,11 +54,28 @@ public class MoveClusterVirtualMachineRoleCommand : MoveClusterGroupCommand
     public Guid VMId { get; set; }
 
     [Parameter]
-    [NoEffect("a virtual machine moves like any other group")]
     public VmMigrationType MigrationType { get; set; } = VmMigrationType.Live;
 
     [Parameter]
     public SwitchParameter Cancel { get; set; }
+
+    /// A guest that does not run, or one of 2008, cannot migrate live, and moves like any group.
+    private protected override Operation Move(Snapshot seen, ClusterGroup group, string to)
+    {
+        var runs = seen.Info.Resources.Any(
+            it => it.Group == group.Name && it.Guest?.State == GuestState.Running);
+        Api.MigrationType? kind = MigrationType switch
+        {
+            VmMigrationType.Quick => null,
+            VmMigrationType.Live when seen.Info.Generation == "2008" => null,
+            VmMigrationType.Live => Api.MigrationType.Live,
+            VmMigrationType.TurnOff => Api.MigrationType.TurnOff,
+            _ => Api.MigrationType.Shutdown,
+        };
+        return runs && !IgnoreLocked && kind is { } known
+            ? Operation.MigrateVirtualMachine(group.Name, known, to)
+            : base.Move(seen, group, to);
+    }
 
     internal override ClusterGroup Chosen(Snapshot seen)
     {

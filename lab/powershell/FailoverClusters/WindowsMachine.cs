@@ -160,7 +160,7 @@ public class GetNetIPAddressCommand : ListClassCommand
 }
 
 /// Maintenance scripts list these before they restart a node. A lab has none of them.
-[Cmdlet("Get", "StorageJob"), Alias("Get-VirtualDisk", "Get-StoragePool", "Get-HotFix")]
+[Cmdlet("Get", "HotFix")]
 public class GetNothingCommand : CimCommand { }
 
 /// Answers from the state of the lab, and sends nothing.

@@ -23,11 +23,13 @@
         'Invoke-CimMethod', 'Invoke-Command', 'Invoke-WmiMethod', 'New-CimSession',
         'New-CimSessionOption', 'New-PSSession', 'Remove-CimSession', 'Remove-PSSession',
         'Restart-Service', 'Set-CimInstance', 'Set-Service', 'Start-Service', 'Stop-Service',
-        'Test-NetConnection', 'Test-WSMan'
+        'Test-NetConnection', 'Test-WSMan', 'Get-HotFix', 'Get-LabAvailabilityReplica',
+        'Get-StoragePool', 'Get-VM', 'Get-VirtualDisk', 'Resume-SqlAvailabilityDatabase',
+        'Switch-SqlAvailabilityGroup'
     )
     VariablesToExport = @()
     AliasesToExport = @(
-        'Add-WindowsFeature', 'Get-HotFix', 'Get-StoragePool', 'Get-VirtualDisk',
+        'Add-WindowsFeature',
         'New-PSSessionOption', 'Set-WmiInstance', 'gcai', 'gcim', 'gcls', 'gcms', 'gsv', 'gwmi',
         'icim', 'iwmi', 'ncms', 'rcms', 'sasv', 'scim', 'sleep', 'sort', 'spsv', 'tnc'
     )

@@ -38,7 +38,14 @@ impl Goal {
     /// What an operation leads to from the status before it; nothing if it takes effect at once.
     pub(super) fn of(operation: &Operation, before: &Status) -> Option<Self> {
         Some(match operation.clone() {
-            Operation::MoveGroup { group, to, .. } => {
+            Operation::FailOverAvailabilityGroup { group, to, .. } => Self::Moved {
+                group,
+                from: None,
+                to: Some(to),
+                was_offline: false,
+            },
+            Operation::MoveGroup { group, to, .. }
+            | Operation::MigrateVirtualMachine { group, to, .. } => {
                 // Available Storage is missing until it is first used.
                 let known = before.groups.iter().find(|it| it.name == group);
                 let from = known.and_then(|it| it.owner.clone());

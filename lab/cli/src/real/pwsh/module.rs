@@ -30,11 +30,13 @@ const SHADOWED: [&str; 7] = [
 ];
 
 /// Modules of Windows that scripts import by name. LabWindows has their commands.
-const EMPTY_MODULES: [&str; 5] = [
+const EMPTY_MODULES: [&str; 7] = [
     "CimCmdlets",
+    "Hyper-V",
     "NetAdapter",
     "NetTCPIP",
     "ServerManager",
+    "SqlServer",
     "Storage",
 ];
 
@@ -91,6 +93,7 @@ const FILES: &[(&str, &str)] = &[
     file!("FailoverClusters/Validation.cs"),
     file!("FailoverClusters/WindowsEvents.cs"),
     file!("FailoverClusters/WindowsMachine.cs"),
+    file!("FailoverClusters/WindowsProducts.cs"),
     file!("FailoverClusters/WindowsPrograms.cs"),
     file!("FailoverClusters/WindowsRemoting.cs"),
     file!("FailoverClusters/WindowsServices.cs"),
