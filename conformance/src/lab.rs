@@ -61,6 +61,9 @@ pub struct Lab {
     restricted: bool,
     /// Machines have adapters of their own where the backend can give them some.
     adapters: bool,
+    /// The disks are virtual disks of Storage Spaces Direct.
+    spaces_direct: bool,
+    campus: bool,
 }
 
 impl Lab {
@@ -86,6 +89,8 @@ impl Lab {
             controller: false,
             restricted: false,
             adapters: false,
+            spaces_direct: false,
+            campus: false,
         }
     }
 
@@ -224,6 +229,20 @@ impl Lab {
         self.group("fs", &format!("{{ resources: {{ {resources} }} }}"))
     }
 
+    /// `san` is a pool of Storage Spaces Direct.
+    #[must_use]
+    pub fn spaces_direct(mut self) -> Self {
+        self.spaces_direct = true;
+        self
+    }
+
+    /// The nodes stand in racks of two, and virtual disks have four copies.
+    #[must_use]
+    pub fn campus(mut self) -> Self {
+        self.campus = true;
+        self
+    }
+
     /// With a disk `san/spare` that nothing uses.
     #[must_use]
     pub fn spare_disk(mut self) -> Self {
@@ -346,7 +365,9 @@ impl Lab {
             networks.push("aside".to_owned());
         }
         text.push_str("nodes:\n");
-        for name in self.names() {
+        for (index, name) in self.names().into_iter().enumerate() {
+            let rack = self.campus.then(|| format!(", rack: r{}", index / 2));
+            let rack = rack.unwrap_or_default();
             let votes = if self.voteless.contains(&name) {
                 ", votes: 0"
             } else {
@@ -361,7 +382,7 @@ impl Lab {
             };
             writeln!(
                 text,
-                "  {name}: {{ networks: [{}]{votes}{memory}{services} }}",
+                "  {name}: {{ networks: [{}]{votes}{memory}{services}{rack} }}",
                 networks.join(", ")
             )?;
         }
@@ -388,18 +409,28 @@ impl Lab {
     fn write_storage(&self, text: &mut String) -> std::fmt::Result {
         let witness =
             matches!(self.witness, Witness::Disk | Witness::DiskOnly).then_some("witness");
+        let kind = if self.spaces_direct {
+            "spaces-direct"
+        } else {
+            "iscsi"
+        };
+        let unit = if self.campus {
+            "{ size: 1GiB, copies: 4 }"
+        } else {
+            "1GiB"
+        };
         let luns: Vec<String> = self
             .disks
             .iter()
             .copied()
             .chain(witness)
-            .map(|lun| format!("{lun}: 1GiB"))
+            .map(|lun| format!("{lun}: {unit}"))
             .collect();
         if !luns.is_empty() {
             let luns = luns.join(", ");
             writeln!(
                 text,
-                "storage:\n  san: {{ kind: iscsi, luns: {{ {luns} }} }}"
+                "storage:\n  san: {{ kind: {kind}, luns: {{ {luns} }} }}"
             )?;
         }
         if self.witness == Witness::Cloud {

@@ -1,5 +1,6 @@
 //! The event log and the cluster log: which number says what, and how a line looks.
 
+mod phrases;
 mod resources;
 mod service;
 
@@ -17,6 +18,7 @@ pub(super) fn cases() -> Vec<Case> {
         the_cluster_log_of_2003_has_short_tags_and_no_levels(),
         the_cluster_log_says_what_tests_look_for(),
         the_cluster_log_tells_who_speaks(),
+        phrases::the_cluster_log_has_the_usual_phrases(),
         an_address_of_another_subnet_is_told(),
     ]);
     cases

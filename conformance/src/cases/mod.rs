@@ -5,6 +5,7 @@
 
 mod adapters;
 mod administered;
+mod availability_groups;
 mod balancing;
 mod checkpoint;
 mod checks;
@@ -37,6 +38,7 @@ mod names;
 mod observed;
 mod placement;
 mod plug_ins;
+mod products;
 mod properties;
 mod quorum;
 mod quorum_arithmetic;
@@ -51,12 +53,14 @@ mod settings;
 mod shared_volume;
 mod shares;
 mod sites;
+mod spaces_direct;
 mod start_options;
 mod structure;
 mod timers;
 mod topology;
 mod updates;
 mod versions;
+mod virtual_machines;
 mod voters;
 mod votes;
 mod witness;
@@ -143,6 +147,9 @@ pub fn all() -> Vec<Case> {
         server_2003::cases(),
         observed::cases(),
         start_options::cases(),
+        availability_groups::cases(),
+        virtual_machines::cases(),
+        spaces_direct::cases(),
     ];
     components.into_iter().flatten().collect()
 }

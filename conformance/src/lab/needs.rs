@@ -49,6 +49,7 @@ impl Lab {
     /// This lab with the shape and settings of a cluster, or what the cluster lacks.
     pub(crate) fn fitted(&self, shape: &Shape) -> Result<Self, String> {
         let lacks = match &self.needs {
+            _ if self.spaces_direct => Some("the emulator's Storage Spaces Direct".to_owned()),
             _ if self.heartbeat.is_some() => Some("heartbeat settings of its own".to_owned()),
             _ if shape.is_pacemaker() && self.witness != Witness::None => {
                 Some("a witness, which only Windows has".to_owned())
