@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use base::Notice;
+
 use super::Trial;
 use crate::case::Stop;
 use crate::observation::Observation;
@@ -47,8 +49,13 @@ impl Trial<'_> {
         &mut self,
         watch: &mut Stopwatch,
         (what, bound): (&str, &Bound),
-        until: impl FnMut(&Observation) -> bool,
+        mut until: impl FnMut(&Observation) -> bool,
     ) -> Result<(), Stop> {
+        let (fault, mut wait) = (watch.fault.0, Duration::ZERO);
+        let until = |seen: &Observation| {
+            wait = emulator_wait(seen, fault);
+            until(seen)
+        };
         let (earliest, latest) = bound.range();
         let expected = format!("{what} after {} to {}", earliest.words(), latest.words());
         let expected = format!("{expected} ({})", bound.from);
@@ -57,6 +64,7 @@ impl Trial<'_> {
         };
         self.times.push(Timed {
             bound: Some(bound.clone()),
+            emulator_wait_ms: u64::try_from(wait.as_millis()).unwrap_or(u64::MAX),
             ..Timed::between(what, (least, most))
         });
         let found = format!("it took {} to {}", least.words(), most.words());
@@ -94,4 +102,14 @@ impl Trial<'_> {
         watch.reached = watch.reached.max(least);
         Some((watch.reached, most))
     }
+}
+
+/// How long the emulator has waited for a lost owner since a fault.
+fn emulator_wait(seen: &Observation, fault: Duration) -> Duration {
+    let recent = seen.events.iter().rev().take_while(|it| it.at >= fault);
+    let waits = recent.filter_map(|it| match it.notice {
+        Notice::LostOwnerAwaited { span, .. } if it.at + span <= seen.at => Some(span),
+        _ => None,
+    });
+    waits.max().unwrap_or_default()
 }

@@ -1,6 +1,8 @@
 // The tables of a report: steps with their verdicts, failovers by phase, clients, broken rules.
 
-const PHASES = ["detection", "regroup", "quorum", "placement", "arbitration", "online"];
+const PHASES = [
+  "detection", "regroup", "quorum", "placement", "arbitration", "emulator-wait", "online",
+];
 const SIGNS = { passed: "✓", failed: "✕", inconclusive: "?", "not-applicable": "–" };
 
 const table = (head, rows) => el("div", { class: "scroll" }, el("table", {},
@@ -34,8 +36,9 @@ function drawReport(film) {
     style: `width: ${((100 * it.phases[phase]) / longest).toFixed(2)}%`,
     title: `${phase} ${seconds(it.phases[phase], 3)}`,
   }));
-  const inWords = ({ phases }) => el("p", { class: "small" },
-    PHASES.filter((it) => phases[it] >= 50).map((it) => `${it} ${seconds(phases[it])}`).join(", "));
+  const inWords = ({ phases, predicted }) => el("p", { class: "small" },
+    PHASES.filter((it) => phases[it] >= 50).map((it) => `${it} ${seconds(phases[it])}`).join(", "),
+    predicted && `. Windows has no such wait: ${seconds(predicted)} without it`);
   const failovers = report.failovers.map((it) => el("tr", {},
     el("td", {}, it.group), el("td", {}, `${it.from} → ${it.to}, ${it.cause}`),
     number(it.at), number(it.total), el("td", { class: "phases" }, bar(it), inWords(it))));

@@ -146,6 +146,7 @@ fn phases(failover: &Failover) -> String {
         at,
         phases,
         total,
+        predicted,
     } = failover;
     let mut text = format!(
         "  {group}: {from} -> {to} ({cause}), begun at {:.3}\n",
@@ -157,12 +158,19 @@ fn phases(failover: &Failover) -> String {
         ("quorum", phases.quorum),
         ("placement", phases.placement),
         ("arbitration", phases.arbitration),
+        ("emulator-wait", phases.emulator_wait),
         ("online", phases.online),
         ("total", *total),
+        ("predicted", *predicted),
     ];
     for (name, span) in rows {
+        let note = match name {
+            "emulator-wait" => "  for the lost owner to stop; not in Windows",
+            "predicted" => "  for Windows: the total without that wait",
+            _ => "",
+        };
         if let Some(Millis(span)) = span {
-            let _ = writeln!(text, "    {name:<12} {span:>12.3}");
+            let _ = writeln!(text, "    {name:<13}{span:>12.3}{note}");
         }
     }
     text

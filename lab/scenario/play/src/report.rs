@@ -170,6 +170,10 @@ pub struct Phases {
     /// Until the new owner held the group's disks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub arbitration: Option<Millis>,
+    /// While the new owner waited until the lost one had certainly stopped. That is a safety
+    /// measure of the emulator and has no source in Windows.
+    #[serde(rename = "emulator-wait", skip_serializing_if = "Option::is_none")]
+    pub emulator_wait: Option<Millis>,
     /// Until every resource of the group was online.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub online: Option<Millis>,
@@ -193,6 +197,9 @@ pub struct Failover {
     /// From the fault until the group was online; absent when it never was.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub total: Option<Millis>,
+    /// `total` without [`Phases::emulator_wait`], if there was one: what to expect of Windows.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub predicted: Option<Millis>,
 }
 
 /// A time without an answer, as a client saw it.

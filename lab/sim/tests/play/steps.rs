@@ -258,6 +258,20 @@ fn the_phases_of_a_failover_add_up_to_its_total() {
 }
 
 #[test]
+fn the_wait_for_a_lost_owner_is_a_phase_that_the_prediction_leaves_out() {
+    let text = include_str!("../../../../topologies/two-node-disk-witness.lab.yaml");
+    let lab = file::check("first", text.as_bytes()).lab.unwrap();
+    let report = play(&lab, Options::new(1)).unwrap();
+    let core = &report.failovers[0];
+    let wait = core.phases.emulator_wait.unwrap().0;
+    assert!(
+        wait > 8_000.0 && core.phases.online.unwrap().0 < 2_000.0,
+        "{core:?}"
+    );
+    assert!((core.total.unwrap().0 - wait - core.predicted.unwrap().0).abs() < 0.01);
+}
+
+#[test]
 fn a_log_line_counts_only_since_the_latest_fault() {
     let before = "  - expect: { log: \"forms the cluster\" }\n";
     assert_eq!(last(before).0, Verdict::Passed);

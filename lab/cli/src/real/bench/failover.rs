@@ -45,12 +45,13 @@ pub(crate) struct Failover {
 }
 
 /// The phases, in their order, and the total.
-const PHASES: [&str; 7] = [
+const PHASES: [&str; 8] = [
     "detection",
     "regroup",
     "quorum",
     "placement",
     "arbitration",
+    "emulator-wait",
     "online",
     "total",
 ];
@@ -186,6 +187,7 @@ fn note(times: &mut Times, found: &Found) {
         quorum,
         placement,
         arbitration,
+        emulator_wait,
         online,
     } = &found.phases;
     let laps = [
@@ -194,6 +196,7 @@ fn note(times: &mut Times, found: &Found) {
         *quorum,
         *placement,
         *arbitration,
+        *emulator_wait,
         *online,
         Some(total),
     ];

@@ -9,7 +9,7 @@ use plan::Plan;
 use top::rcm::ResourceParameters;
 
 use crate::log::{Entry, What, WorldEvent};
-use crate::report::{Failover, Phases};
+use crate::report::{Failover, Millis, Phases};
 
 /// Every move of a group from one node to another, with its place in the log.
 fn moves(
@@ -85,24 +85,49 @@ impl Move<'_> {
         let until = online.unwrap_or(next);
         let disks = last(before, |entry| self.is_disk(entry));
         let disks = last(after, |entry| entry.at <= until && self.is_disk(entry)).or(disks);
+        let waited = self.wait_end(began, until);
         let mut clock = PhaseClock(start);
-        let names = &self.plan.names;
+        let phases = Phases {
+            detection: clock.lap(detected),
+            regroup: clock.lap(viewed),
+            quorum: clock.lap(held),
+            placement: clock.lap(Some(committed)),
+            arbitration: clock.lap(disks),
+            emulator_wait: clock.lap(waited),
+            online: clock.lap(online),
+        };
+        let (names, total) = (
+            &self.plan.names,
+            online.map(|at| Millis::from(at.since(start))),
+        );
         Failover {
             group: names.of_group(self.group),
             from: names.of_node(self.from),
             to: names.of_node(self.to),
             cause,
             at: start.into(),
-            phases: Phases {
-                detection: clock.lap(detected),
-                regroup: clock.lap(viewed),
-                quorum: clock.lap(held),
-                placement: clock.lap(Some(committed)),
-                arbitration: clock.lap(disks),
-                online: clock.lap(online),
-            },
-            total: online.map(|at| at.since(start).into()),
+            phases,
+            total,
+            predicted: total
+                .zip(phases.emulator_wait)
+                .map(|(all, wait)| Millis(((all.0 - wait.0) * 1e3).round() / 1e3)),
         }
+    }
+
+    /// When the wait for the lost owner ended, if the group had to wait that long.
+    fn wait_end(&self, began: usize, until: Timestamp) -> Option<Timestamp> {
+        let entries = self.entries[began..].iter().take_while(|it| it.at <= until);
+        let own = entries.filter_map(|entry| match &entry.what {
+            What::Notice(node, notice) if *node == self.to => Some((entry.at, notice)),
+            _ => None,
+        });
+        let ends = own.filter_map(|(at, notice)| match notice {
+            Notice::LostOwnerAwaited { group, span, .. } if *group == self.group => {
+                Some(at + *span)
+            }
+            _ => None,
+        });
+        ends.last().filter(|it| *it <= until)
     }
 
     /// What led to the move: the latest fault, healing or step before it, else the first symptom.

@@ -85,6 +85,7 @@ mod tests {
             cause,
             at: Millis(at),
             phases: Phases::default(),
+            predicted: None,
             total: total.map(Millis),
         }
     }
