@@ -13,6 +13,9 @@ use super::reserve::Spc2;
 /// How soon an unanswered look is repeated. Look, repeat and loss fit well inside the time that a
 /// challenger waits.
 const REPEAT: Duration = Duration::from_secs(1);
+/// A look is repeated only up to this long, plus two intervals, after the last proof. Slow answers
+/// before it must not put off the loss: one unanswered command takes five seconds.
+const UNPROVEN_MAX: Duration = Duration::from_millis(4_950);
 
 impl Disk {
     /// The look at a reservation that is held is due.
@@ -104,7 +107,8 @@ impl Disk {
     pub(super) fn unanswered(&mut self, now: Timestamp, end: &Outcome) {
         self.generation = None;
         let since = *self.doubted.get_or_insert(now);
-        let patient = now.since(since) < REPEAT;
+        let is_recent = now.since(self.renewal.proven) <= self.timing.interval * 2 + UNPROVEN_MAX;
+        let patient = now.since(since) < REPEAT && is_recent;
         if matches!(end, Outcome::ReservationConflict) || !patient {
             self.lose();
         } else {

@@ -44,7 +44,7 @@ pub(super) struct Renewal {
     /// When the current one was sent.
     pub(super) sent: Timestamp,
     /// When the last one was sent that was answered.
-    proven: Timestamp,
+    pub(super) proven: Timestamp,
     /// The unit has told since of a reset or of new power.
     pub(super) disturbed: bool,
 }
