@@ -11,7 +11,7 @@ use surroundings::script::Behaviour;
 use surroundings::{Fault, MachineFault, storage};
 
 use super::outline::{another_release, draw_shape};
-use super::{Act, Deed, SwarmPlan, operations, requests};
+use super::{Act, Deed, SwarmPlan, hangs, operations, products, requests};
 use crate::shape::Shape;
 use crate::world::Options;
 
@@ -74,7 +74,8 @@ const CLASSES: [Class; 18] = [
 #[must_use]
 pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
     let mut rng = Rng::new(seed, STREAM);
-    let (plain, lab) = match lab {
+    let is_generated = lab.is_none();
+    let (plain, mut lab) = match lab {
         Some(lab) => (lab.clone(), lab.clone()),
         None => {
             let shape = another_release(seed, draw_shape(&mut rng));
@@ -109,9 +110,19 @@ pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
     // `run` says why a lab cannot be built.
     let old = Plan::new(&plain).map(|cluster| Drawer::new(&cluster, &mut rng).acts(length));
     let new = Plan::new(&lab).map(|cluster| requests::acts(seed, &cluster, length));
-    let mut acts = [old, new].into_iter().flatten().flatten().collect();
+    let mut acts: Vec<_> = [old, new].into_iter().flatten().flatten().collect();
     operations::draw(seed, &lab, length, &mut acts);
+    acts.extend(hangs::draw(seed, &lab, length));
+    let products = is_generated
+        .then(|| products::draw(seed, &lab, length))
+        .flatten();
+    let without_products = products.map(|(with_products, own)| {
+        let count = acts.len();
+        acts.extend(own);
+        (std::mem::replace(&mut lab, with_products), count)
+    });
     SwarmPlan {
+        without_products,
         seed,
         lab,
         options,

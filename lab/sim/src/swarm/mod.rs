@@ -3,9 +3,11 @@
 
 mod draw;
 mod exempted;
+mod hangs;
 mod operations;
 mod outline;
 mod phases;
+mod products;
 mod recovery;
 mod requests;
 mod shrink;
@@ -81,6 +83,12 @@ pub enum Deed {
     UseVolume(base::ResourceId, base::NodeId, Option<u64>),
     /// Changes the use of a disk, the witness or the fault domains, or fails groups back.
     Operate(Operation),
+    /// Makes the replica on a node the primary of an availability group, by force or not.
+    FailOver(base::ResourceId, base::NodeId, bool),
+    /// Resumes the replica of an availability group on a node.
+    ResumeReplica(base::ResourceId, base::NodeId),
+    /// Migrates the virtual machine of a group to the best node.
+    Migrate(base::GroupId, base::migration::Migration),
 }
 
 impl Deed {
@@ -100,6 +108,17 @@ impl Deed {
                 witness,
                 endpoint: 0,
                 disk_only,
+            },
+            Self::FailOver(resource, to, allow_data_loss) => AdminCommand::FailOverReplica {
+                resource,
+                to,
+                allow_data_loss,
+            },
+            Self::ResumeReplica(resource, node) => AdminCommand::ResumeReplica { resource, node },
+            Self::Migrate(group, migration) => AdminCommand::MigrateMachine {
+                group,
+                to: None,
+                migration,
             },
             Self::Evict(node) => AdminCommand::EvictNode { node },
             Self::UpdateFunctionalLevel => AdminCommand::UpdateFunctionalLevel,
@@ -150,6 +169,9 @@ pub struct SwarmPlan {
     pub length: Duration,
     /// What happens in it: acts that a seed always had, by time, then those of newer kinds.
     pub acts: Vec<(Duration, Act)>,
+    /// If the seed has added products to `lab`: the lab without them, and how many of the acts
+    /// are not about them.
+    pub without_products: Option<(Lab, usize)>,
 }
 
 impl SwarmPlan {
@@ -158,9 +180,12 @@ impl SwarmPlan {
     pub fn only(&self, acts: &[usize]) -> Self {
         let numbered = (1..).zip(&self.acts);
         let kept = numbered.filter(|(number, _)| acts.contains(number));
+        let plain = self.without_products.as_ref();
+        let plain = plain.filter(|(_, count)| acts.iter().all(|it| it <= count));
         Self {
             acts: kept.map(|(_, act)| act.clone()).collect(),
-            lab: self.lab.clone(),
+            lab: plain.map_or(&self.lab, |it| &it.0).clone(),
+            without_products: None,
             ..*self
         }
     }

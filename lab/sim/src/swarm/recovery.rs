@@ -4,10 +4,12 @@
 use play::{Breakable, Machines};
 use std::time::Duration;
 
-use base::{GroupState, NodeId, NodeSet, NodeStanding, NodeState, PaxosTag, StartMode};
+use base::{
+    GroupState, NodeId, NodeSet, NodeStanding, NodeState, PaxosTag, ResourceState, StartMode,
+};
 use middle::settings::NodeSettings;
-use plan::Names;
-use play::observation::Observation;
+use plan::{Names, Plan};
+use play::observation::{Observation, ResourceSeen};
 use play::report::FailureKind;
 use surroundings::Life;
 use top::api::AdminCommand;
@@ -124,6 +126,7 @@ impl Run<'_> {
         let online = broken.map(|(group, _)| AdminCommand::OnlineGroup { group: *group });
         let mut commands: Vec<AdminCommand> = out.chain(resume).chain(online).collect();
         let plan = self.world.plan();
+        commands.extend(forced_failovers(seen, plan, unknown));
         let quorum = self.another_quorum.then(|| planned_quorum(plan));
         commands.extend(quorum.and_then(Deed::command));
         for command in commands {
@@ -149,6 +152,21 @@ impl Run<'_> {
             self.world.start_with(node, StartMode::Normal);
         }
     }
+}
+
+/// An availability group without a primary may have no replica that could take over by itself.
+fn forced_failovers(seen: &Observation, plan: &Plan, unknown: NodeSet) -> Vec<AdminCommand> {
+    let is_online =
+        |id| seen.resources.get(id).and_then(ResourceSeen::state) == Some(ResourceState::Online);
+    let down = plan.products.sql.iter().filter(|(id, _)| !is_online(*id));
+    let deeds = down.filter_map(|(id, it)| {
+        Some(Deed::FailOver(
+            *id,
+            it.nodes().difference(unknown).first()?,
+            true,
+        ))
+    });
+    deeds.filter_map(Deed::command).collect()
 }
 
 /// What keeps the cluster from being whole; nothing when it is.
