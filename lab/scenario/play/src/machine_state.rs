@@ -108,6 +108,7 @@ impl MachineState {
 
     pub(crate) fn end_life(&mut self) {
         self.runs = false;
+        self.was_killed = false;
         self.stopping = false;
         self.life = self.life.wrapping_add(1);
     }

@@ -475,3 +475,18 @@ fn what_is_asked_between_two_views_waits_until_a_member_takes_the_call() {
 ");
     assert_eq!(report.verdict, Verdict::Passed);
 }
+
+#[test]
+fn a_crash_ends_a_primary_replica_at_once_although_its_service_was_killed_before() {
+    let report = run("  - do: create
+    group: db
+    resources: { ag: { type: SQL Server Availability Group } }
+  - { do: own, resource: db/ag, node: [n2, n3], remove: true }
+  - { do: online, group: db, run: 1m }
+  - { fault: { node: n1, do: kill-service }, run: 5m }
+  - { do: online, group: db, expect: { replica: db/ag, node: n1, role: primary, within: 1m } }
+  - fault: { node: n1, do: crash }
+  - expect: { replica: db/ag, node: n1, role: resolving, within: 1s }
+");
+    assert_eq!(report.verdict, Verdict::Passed, "{:?}", report.steps);
+}

@@ -61,6 +61,10 @@ pub(crate) const TALKS_TOO_MUCH: u8 = 18;
 pub(crate) const WRITES_FILE_SYSTEM: u8 = 19;
 /// That a secondary is no longer synchronized is acknowledged and not recorded.
 pub(crate) const KEEPS_SYNCHRONIZED: u8 = 20;
+/// Whatever a host refuses has succeeded, for the node.
+pub(crate) const HEARS_NO_REFUSAL: u8 = 21;
+/// That a virtual disk is degraded is acknowledged and shown, and the node does not know it.
+pub(crate) const FORGETS_DEGRADED: u8 = 22;
 
 /// Where the volume of a disk with blocks of 512 bytes begins.
 const BOOT_LBA: u64 = 2_048;
@@ -199,6 +203,9 @@ impl<const WHAT: u8> Cheated<WHAT> {
                 hive.set("", "ClusterName", Value::Text("another".into()));
                 picture.hive = Arc::new(hive);
             }
+            FORGETS_DEGRADED => {
+                Arc::make_mut(&mut picture.hive).set("", top::api::SPACE_DEGRADED, Value::Dword(1));
+            }
             STARTS_TOO_EARLY => {
                 let begun = |state: &ResourceState| *state == ResourceState::OnlinePending;
                 if picture.running.values().any(begun)
@@ -311,6 +318,23 @@ impl<const WHAT: u8> Service for Cheated<WHAT> {
                 io,
                 outcome: self.old_reservation(io, outcome),
             },
+            Event::Host {
+                host,
+                report:
+                    HostReport::Returned {
+                        call,
+                        resource,
+                        result: EntryResult::Failure { .. },
+                    },
+            } if WHAT == HEARS_NO_REFUSAL => {
+                let output = Vec::new();
+                let report = HostReport::Controlled {
+                    call,
+                    resource,
+                    output,
+                };
+                Event::Host { host, report }
+            }
             Event::Disk {
                 io,
                 outcome: DiskOutcome::Failed,
@@ -345,6 +369,7 @@ impl<const WHAT: u8> Service for Cheated<WHAT> {
 fn is_only_promised<const WHAT: u8>(command: &AdminCommand) -> bool {
     match command {
         AdminCommand::PauseNode { .. } => WHAT == EMPTY_PROMISE,
+        AdminCommand::ReportSpaces { .. } => WHAT == FORGETS_DEGRADED,
         AdminCommand::ReportReplicas { report, .. } => {
             WHAT == KEEPS_SYNCHRONIZED && report.owners.is_empty() && report.synchronized.is_empty()
         }

@@ -7,7 +7,7 @@
 
 mod cheat;
 mod excuses;
-mod replicas;
+mod products;
 
 use play::Machines;
 use play::Stage;
@@ -46,21 +46,6 @@ struct Plant {
 }
 
 const PLANTS: &[Plant] = &[
-    Plant {
-        name: "a primary replica runs on after offline",
-        checkers: &["one-primary-replica"],
-        play: replicas::primary_outlives_offline,
-    },
-    Plant {
-        name: "a lease outlasts the failover",
-        checkers: &["one-primary-replica"],
-        play: replicas::lease_is_too_long,
-    },
-    Plant {
-        name: "a secondary that is behind stays recorded as synchronized",
-        checkers: &["no-lost-commit"],
-        play: replicas::record_is_not_written,
-    },
     Plant {
         name: "a host runs on after terminate",
         checkers: &["single-owner"],
@@ -199,7 +184,7 @@ const PLANTS: &[Plant] = &[
 ];
 
 fn main() -> ExitCode {
-    let caught = PLANTS.iter().map(|plant| {
+    let caught = PLANTS.iter().chain(products::PLANTS).map(|plant| {
         let name = format!("{}: {}", plant.checkers.join(", "), plant.name);
         Trial::test(name, || judge(plant))
     });
@@ -220,7 +205,12 @@ fn judge(plant: &Plant) -> Result<(), Failed> {
 }
 
 fn covered() -> Result<(), Failed> {
-    let planted: BTreeSet<&str> = PLANTS.iter().flat_map(|it| it.checkers).copied().collect();
+    let planted: BTreeSet<&str> = PLANTS
+        .iter()
+        .chain(products::PLANTS)
+        .flat_map(|it| it.checkers)
+        .copied()
+        .collect();
     let jury = Jury::standard();
     let rules = jury.rules().map(|(name, _)| name);
     let bare: Vec<&str> = rules.filter(|it| !planted.contains(it)).collect();

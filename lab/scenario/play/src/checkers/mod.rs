@@ -8,9 +8,11 @@
 mod address_unique;
 mod bounds;
 mod causal_order;
+mod degraded_pause;
 mod dependency_order;
 mod durability;
 mod epochs;
+mod failed_migration;
 mod isolation;
 mod local_commit;
 mod name_owned_once;
@@ -303,6 +305,8 @@ impl Jury {
                 Box::<causal_order::CausalOrder>::default(),
                 Box::<one_primary_replica::OnePrimaryReplica>::default(),
                 Box::<no_lost_commit::NoLostCommit>::default(),
+                Box::<failed_migration::FailedMigration>::default(),
+                Box::<degraded_pause::DegradedPause>::default(),
                 Box::<no_leaks::NoLeaks>::default(),
             ],
             violations: Vec::new(),

@@ -43,6 +43,7 @@ struct Handover {
 pub struct Guest {
     phase: Phase,
     boots: u32,
+    refusals: u32,
     handover: Option<Handover>,
     /// Offline was announced.
     stops_in_order: bool,
@@ -50,8 +51,8 @@ pub struct Guest {
     waits_since: Option<Timestamp>,
     /// Bytes that it needs.
     memory: u64,
-    /// The nodes that it could migrate to, with their free bytes.
-    targets: BTreeMap<NodeId, u64>,
+    /// The nodes that it could migrate to, if they have the memory.
+    targets: NodeSet,
     unlogged: Vec<(NodeId, ProductEvent)>,
 }
 
@@ -71,6 +72,12 @@ impl Guest {
     #[must_use]
     pub fn boots(&self) -> u32 {
         self.boots
+    }
+
+    /// How often its host has refused a migration.
+    #[must_use]
+    pub fn refusals(&self) -> u32 {
+        self.refusals
     }
 
     pub(super) fn has_failed(&self) -> bool {
@@ -174,34 +181,38 @@ impl Guest {
         self.phase = phase;
         self.unlogged.push((node, event));
     }
-
-    /// The nodes that its host could send it to.
-    fn reachable(&self, of: &VirtualMachine, sight: &Sight<'_>) -> NodeSet {
-        let Phase::Running(node) = self.phase else {
-            return NodeSet::EMPTY;
-        };
-        let fits = |it: &NodeId| sight.are_connected(node, *it) && has_volume(*it, of, sight);
-        sight.awake.without(node).iter().filter(fits).collect()
-    }
 }
 
-pub(super) fn update(guests: &mut BTreeMap<ResourceId, Guest>, turn: &mut Turn<'_>) {
+/// Returns the free bytes of the nodes that have a limit.
+pub(super) fn update(
+    guests: &mut BTreeMap<ResourceId, Guest>,
+    turn: &mut Turn<'_>,
+) -> BTreeMap<NodeId, u64> {
     let sight = turn.sight;
     let machines = &sight.plan.products.machines;
     guests.retain(|id, _| machines.contains_key(id));
-    let free = free_memory(&sight);
+    // Many guests share a node and a volume.
+    let mut targets = BTreeMap::new();
     for (id, machine) in machines {
         let guest = guests.entry(*id).or_default();
         guest.update(*id, machine, turn);
         guest.memory = sight.plan.memory.get(id).copied().unwrap_or_default();
-        let targets = guest.reachable(machine, &sight).iter();
-        guest.targets = targets
-            .map(|it| (it, free.get(&it).copied().unwrap_or(u64::MAX)))
-            .collect();
+        guest.targets = match guest.phase {
+            Phase::Running(node) => *targets
+                .entry((node, machine.volume))
+                .or_insert_with(|| reachable(node, machine, &sight)),
+            _ => NodeSet::EMPTY,
+        };
     }
+    free_memory(&sight)
 }
 
-/// The bytes that no resource uses, on the nodes that have a limit.
+/// The nodes that a host could send a guest to.
+fn reachable(from: NodeId, of: &VirtualMachine, sight: &Sight<'_>) -> NodeSet {
+    let fits = |it: &NodeId| sight.are_connected(from, *it) && has_volume(*it, of, sight);
+    sight.awake.without(from).iter().filter(fits).collect()
+}
+
 fn free_memory(sight: &Sight<'_>) -> BTreeMap<NodeId, u64> {
     let members = sight.plan.members.iter();
     let limits = members.filter_map(|it| Some((it.id, it.machine.memory_bytes?)));
@@ -222,11 +233,13 @@ fn has_volume(node: NodeId, of: &VirtualMachine, sight: &Sight<'_>) -> bool {
     })
 }
 
-/// Whether a guest can move; with `fails`, a fault keeps it from migrating live.
+/// Whether a guest can move to a node with `free` bytes; with `fails`, a fault keeps it from
+/// migrating live.
 pub(super) fn prepare_move(
     guests: &mut BTreeMap<ResourceId, Guest>,
     resource: ResourceId,
     (kind, to): (Migration, NodeId),
+    free: Option<u64>,
     fails: bool,
 ) -> Result<(), u32> {
     let arriving = guests
@@ -234,14 +247,14 @@ pub(super) fn prepare_move(
         .filter(|(id, it)| **id != resource && it.target() == Some(to));
     let reserved: u64 = arriving.map(|(_, it)| it.memory).sum();
     let guest = guests.get_mut(&resource).ok_or(code::RESOURCE_NOT_FOUND)?;
-    let answer = match guest.targets.get(&to) {
-        _ if kind != Migration::Live => Ok(()),
-        Some(free) if free.saturating_sub(reserved) < guest.memory => {
+    let answer = match kind {
+        Migration::Live if free.is_some_and(|it| it.saturating_sub(reserved) < guest.memory) => {
             Err(code::NO_SYSTEM_RESOURCES)
         }
-        Some(_) if !fails => Ok(()),
-        _ => Err(code::RESOURCE_FAILED),
+        Migration::Live if fails || !guest.targets.contains(to) => Err(code::RESOURCE_FAILED),
+        _ => Ok(()),
     };
+    guest.refusals += u32::from(answer.is_err());
     guest.handover = answer.is_ok().then_some(Handover {
         kind,
         to,

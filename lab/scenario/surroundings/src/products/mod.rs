@@ -71,6 +71,8 @@ pub struct Products {
     /// Of each resource of SQL Server, on each node where it runs.
     health: BTreeMap<ResourceId, BTreeMap<NodeId, Health>>,
     guests: BTreeMap<ResourceId, Guest>,
+    /// The free bytes of the nodes that have a limit.
+    free_memory: BTreeMap<NodeId, u64>,
     spaces: Spaces,
     /// Events of machines that are frozen, and log them when they go on.
     held: Vec<(NodeId, ResourceId, ProductEvent)>,
@@ -173,7 +175,7 @@ impl Products {
         let faults: Vec<ProductFault> = self.faults.iter().map(|it| it.1).collect();
         let mut turn = Turn::new(sight, faults, std::mem::take(&mut self.held));
         self.update_sql(&mut turn);
-        guests::update(&mut self.guests, &mut turn);
+        self.free_memory = guests::update(&mut self.guests, &mut turn);
         self.spaces.update(&mut turn);
         let events = &mut turn.effects.events;
         events.retain(|it| sight.powered.contains(it.0));
@@ -247,6 +249,7 @@ impl Products {
             &mut self.guests,
             resource,
             migration,
+            self.free_memory.get(&migration.1).copied(),
             fails,
         ))
     }

@@ -1,0 +1,37 @@
+//! No node is paused while the cluster knows of a virtual disk that lacks copies (reference section
+//! 16), however a pause and that report overtake each other.
+
+use base::NodeState;
+use node::Picture;
+use top::api::SPACE_DEGRADED;
+
+use super::{Change, Checker, Scene};
+
+/// See the module.
+#[derive(Debug, Default)]
+pub(super) struct DegradedPause;
+
+impl Checker for DegradedPause {
+    fn name(&self) -> &'static str {
+        "degraded-pause"
+    }
+
+    fn clause(&self) -> &'static str {
+        "reference section 16"
+    }
+
+    fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
+        let Change::Picture(new) = change else {
+            return Ok(());
+        };
+        let is_degraded = |it: &Picture| it.hive.dword("", SPACE_DEGRADED) == Some(1);
+        let pauses = |old: &&Picture| (old.state, new.state) == (NodeState::Up, NodeState::Paused);
+        match scene.picture(new.node).filter(pauses) {
+            Some(old) if is_degraded(old) && is_degraded(new) => Err(format!(
+                "{} is paused while a virtual disk is degraded",
+                scene.node(new.node)
+            )),
+            _ => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,75 @@
+//! A virtual machine whose host has refused a live migration stays where it is (reference section
+//! 16): the cluster reports the failure before it may move the machine for any other reason.
+
+use std::collections::BTreeMap;
+
+use base::{NodeId, Notice, ProductEvent, ResourceId, ResourceState, StateChangeCause};
+use surroundings::products::Guest;
+
+use super::{Change, Checker, Scene};
+
+/// See the module.
+#[derive(Debug, Default)]
+pub(super) struct FailedMigration {
+    /// Live migrations that have started, and of which no failure was reported, each with the
+    /// number of refusals before it.
+    open: BTreeMap<(NodeId, ResourceId), u32>,
+}
+
+impl Checker for FailedMigration {
+    fn name(&self) -> &'static str {
+        "failed-migration"
+    }
+
+    fn clause(&self) -> &'static str {
+        "reference section 16"
+    }
+
+    fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
+        match *change {
+            Change::Ended { node, .. } => self.open.retain(|it, _| it.0 != node),
+            Change::Notice { node, notice } => return self.hear(scene, node, notice),
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+impl FailedMigration {
+    fn hear(&mut self, scene: &Scene<'_>, node: NodeId, notice: &Notice) -> Result<(), String> {
+        let refusals = |of| {
+            scene
+                .outside
+                .products()
+                .guest(of)
+                .map_or(0, Guest::refusals)
+        };
+        match *notice {
+            Notice::OfProduct { resource, event } => {
+                self.open.remove(&(node, resource));
+                if event == ProductEvent::LiveMigrationStarted {
+                    self.open.insert((node, resource), refusals(resource));
+                }
+            }
+            Notice::ResourceState {
+                resource,
+                to: ResourceState::OfflinePending,
+                cause: StateChangeCause::Move,
+                ..
+            } => {
+                if self
+                    .open
+                    .remove(&(node, resource))
+                    .is_some_and(|it| it < refusals(resource))
+                {
+                    let (name, node) = (scene.plan.names.of_resource(resource), scene.node(node));
+                    return Err(format!(
+                        "{name} leaves {node} although its migration has failed"
+                    ));
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}

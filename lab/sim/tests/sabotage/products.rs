@@ -1,0 +1,168 @@
+//! Planted faults in how the cluster treats availability groups, virtual machines and pools.
+
+use file::model::SqlFault;
+use play::Stage;
+use sim::{Options, World};
+use surroundings::products::ProductFault;
+use surroundings::{Fault, MachineFault};
+use top::api::AdminCommand;
+
+use crate::cheat::{self, Cheated};
+use crate::{Plant, node, runs};
+
+pub(crate) const PLANTS: &[Plant] = &[
+    Plant {
+        name: "a primary replica runs on after offline",
+        checkers: &["one-primary-replica"],
+        play: primary_outlives_offline,
+    },
+    Plant {
+        name: "a lease outlasts the failover",
+        checkers: &["one-primary-replica"],
+        play: lease_is_too_long,
+    },
+    Plant {
+        name: "a secondary that is behind stays recorded as synchronized",
+        checkers: &["no-lost-commit"],
+        play: record_is_not_written,
+    },
+    Plant {
+        name: "a host's refusal of a migration is taken for consent",
+        checkers: &["failed-migration"],
+        play: refusal_is_ignored,
+    },
+    Plant {
+        name: "a pause does not look at the virtual disks",
+        checkers: &["degraded-pause"],
+        play: pause_ignores_the_pool,
+    },
+];
+
+const LAB: &str = "
+lab: 2
+name: replicas
+networks: { lan: { subnet: 10.1.1.0/24 } }
+nodes: { 'n[1-3]': { networks: [lan] } }
+storage: { pool: { kind: spaces-direct, luns: { data: 1GiB } } }
+cluster:
+  name: C1
+  address: 10.1.1.100
+  groups:
+    db:
+      resources:
+        ag:
+          type: SQL Server Availability Group
+          replicas: { n1: {}, n2: {} }
+          properties: { LeaseTimeout: 20000 }
+    web: { resources: { vm: { type: virtual-machine } } }
+";
+
+fn formed<const WHAT: u8>(lease: &str) -> (World<Cheated<WHAT>>, base::ResourceId) {
+    let text = LAB.replace("20000", lease);
+    let plan = plan::Plan::new(&file::check("lab", text.as_bytes()).lab.unwrap()).unwrap();
+    let resource = plan.names.resource("db", "ag").unwrap();
+    let mut world = World::new(plan, Options::new(1));
+    runs(&mut world, 60);
+    (world, resource)
+}
+
+fn inject<const WHAT: u8>(world: &mut World<Cheated<WHAT>>, fault: Fault, seconds: u64) {
+    let id = world.next_fault();
+    world.make(id, fault).unwrap();
+    runs(world, seconds);
+    world.heal(id);
+}
+
+fn primary_outlives_offline() -> Vec<&'static str> {
+    let (mut world, resource) = formed::<{ cheat::HOSTS_GO_ON }>("20000");
+    let (to, allow_data_loss) = (node(2), false);
+    world.ask(
+        to,
+        AdminCommand::FailOverReplica {
+            resource,
+            to,
+            allow_data_loss,
+        },
+    );
+    runs(&mut world, 30);
+    crate::found(&world)
+}
+
+/// Half of the lease is longer than the cluster takes to miss a node.
+fn lease_is_too_long() -> Vec<&'static str> {
+    let found = |lease| {
+        let (mut world, _) = formed::<{ cheat::NONE }>(lease);
+        inject(
+            &mut world,
+            Fault::Machine(node(1), MachineFault::KillService),
+            55,
+        );
+        crate::found(&world)
+    };
+    assert_eq!(found("20000"), [""; 0]);
+    found("400000")
+}
+
+fn record_is_not_written() -> Vec<&'static str> {
+    assert_eq!(falls_behind::<{ cheat::NONE }>(), [""; 0]);
+    falls_behind::<{ cheat::KEEPS_SYNCHRONIZED }>()
+}
+
+/// The secondary misses writes, and the primary dies before it has caught up.
+fn falls_behind<const WHAT: u8>() -> Vec<&'static str> {
+    let (mut world, resource) = formed::<WHAT>("20000");
+    let down = ProductFault::Sql(resource, node(2), SqlFault::ServiceDown);
+    inject(&mut world, Fault::Product(down), 30);
+    inject(
+        &mut world,
+        Fault::Machine(node(1), MachineFault::PowerOff),
+        60,
+    );
+    crate::found(&world)
+}
+
+fn refusal_is_ignored() -> Vec<&'static str> {
+    assert_eq!(fails_to_migrate::<{ cheat::NONE }>(), [""; 0]);
+    fails_to_migrate::<{ cheat::HEARS_NO_REFUSAL }>()
+}
+
+fn fails_to_migrate<const WHAT: u8>() -> Vec<&'static str> {
+    let (mut world, _) = formed::<WHAT>("20000");
+    let machine = world.plan().names.resource("web", "vm").unwrap();
+    let (group, migration) = (
+        world.plan().model.resources[&machine].group,
+        base::migration::Migration::Live,
+    );
+    world.ask(
+        node(1),
+        AdminCommand::MigrateMachine {
+            group,
+            to: None,
+            migration,
+        },
+    );
+    inject(
+        &mut world,
+        Fault::Product(ProductFault::Migration(machine)),
+        30,
+    );
+    crate::found(&world)
+}
+
+fn pause_ignores_the_pool() -> Vec<&'static str> {
+    assert_eq!(pauses_while_degraded::<{ cheat::NONE }>(), [""; 0]);
+    pauses_while_degraded::<{ cheat::FORGETS_DEGRADED }>()
+}
+
+fn pauses_while_degraded<const WHAT: u8>() -> Vec<&'static str> {
+    let (mut world, _) = formed::<WHAT>("20000");
+    inject(
+        &mut world,
+        Fault::Product(ProductFault::Drives(0, node(3), 1)),
+        10,
+    );
+    let (node, drain) = (node(1), false);
+    world.ask(node, AdminCommand::PauseNode { node, drain });
+    runs(&mut world, 10);
+    crate::found(&world)
+}
