@@ -17,6 +17,7 @@ pub(super) fn cases() -> Vec<Case> {
         the_loss_of_the_coordinator_pauses_and_loses_nothing(),
         in_maintenance_mode_only_the_coordinator_writes(),
         a_coordinator_without_paths_queues_its_writes(),
+        a_volume_that_does_not_recover_is_inaccessible(),
     ]
 }
 
@@ -221,6 +222,28 @@ fn a_coordinator_without_paths_queues_its_writes() -> Case {
             read(trial, "n3", "queued")?;
             let paused = trial.logged(mark, 5120).contains(&"n1".to_owned());
             trial.check("n1 logs 5120", paused)
+        }),
+    }
+}
+
+fn a_volume_that_does_not_recover_is_inaccessible() -> Case {
+    Case {
+        id: "shared-volume/a-volume-that-does-not-recover-is-inaccessible".into(),
+        title: "When no node reaches the disk, the volume pauses (5120) and then fails (5142)"
+            .into(),
+        clauses: &["BOT-4"],
+        source: &[("16", Mark::Stated)],
+        generations: SINCE_2008R2,
+        run: Box::new(|trial| {
+            formed(trial)?;
+            let mark = trial.mark();
+            trial.fault("{ array: san, do: power-off }")?;
+            trial.within(EVENTUALLY, "the volume is down", |seen| !seen.online("vol"))?;
+            trial.run(EVENTUALLY);
+            [5120, 5142].into_iter().try_for_each(|id| {
+                let nodes = trial.logged(mark, id);
+                trial.check(&format!("event {id} is logged"), !nodes.is_empty())
+            })
         }),
     }
 }

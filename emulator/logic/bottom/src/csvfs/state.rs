@@ -26,6 +26,10 @@ pub(super) fn state(known: &Known) -> VolumeState {
     match (role.phase, role.owner) {
         (Phase::Failed, Some(owner)) if owner == known.me => VolumeState::DiskFailed,
         (Phase::Online, Some(owner)) => online(known, owner),
+        // A former coordinator waits like any other node, and gives up like it (event 5142).
+        (_, Some(owner)) if owner != known.me && before == VolumeState::DiskFailed => {
+            VolumeState::Paused { expected: false }
+        }
         _ if before.is_usable() => VolumeState::Paused {
             expected: is_expected(known),
         },
