@@ -384,7 +384,9 @@ impl Manager for Quorum {
             Input::Message { from, message } => self.message(cx, from, message, out),
             Input::WitnessHeld => self.arbitrated(cx, WitnessVerdict::Won, out),
             Input::WitnessReconciled { tag } => {
-                self.answer(cx, Message::WitnessWon { tag }, out);
+                // The copy on a former witness names its successor, and then has no vote.
+                let won = self.witness_held.then_some(Message::WitnessWon { tag });
+                self.answer(cx, won.unwrap_or(Message::WitnessLost), out);
                 self.unforce(cx, out);
                 self.doubt(cx, out);
                 if self.state == State::Held {
