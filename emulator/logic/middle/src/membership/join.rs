@@ -131,7 +131,12 @@ impl Membership {
                 authority,
             } if self.active => {
                 // Views that this node has tried since without quorum say nothing.
-                let left_out = self.opened < view.epoch && !members.contains(cx.facts.me);
+                let is_newer = self.opened < view.epoch;
+                // A cluster that formed from the witness's copy shares the forced start of the one
+                // that wrote it, but not its epochs. The one that still lacks votes gives way.
+                let yields = cx.facts.settings.fix_quorum
+                    && members.intersection(Self::members(cx)).is_empty();
+                let left_out = (is_newer || yields) && !members.contains(cx.facts.me);
                 match authority.cmp(&cx.facts.tag.authority()) {
                     Ordering::Greater => out.push(Output::Superseded),
                     Ordering::Equal if left_out => out.push(Output::Excluded),
