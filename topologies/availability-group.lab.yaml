@@ -64,7 +64,7 @@ scenario:
     steps:
       - { do: failover, group: orders, to: n3, allow-data-loss: true }
       - expect: { replica: orders/ag, node: n3, role: primary, within: 1m }
-      - expect: { log: has lost acknowledged writes }
+      - expect: { log: has lost acknowledged writes, within: 10s }
       - expect: { replica: orders/ag, node: n2, is: suspended, within: 30s }
       - { do: resume-replica, group: orders, node: n2 }
       - expect: { replica: orders/ag, node: n2, is: synchronizing, within: 30s }

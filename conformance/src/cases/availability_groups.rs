@@ -125,6 +125,7 @@ fn loss_of_the_primary(pair: &'static Pair) -> Case {
             }
             runs_on(trial, "db", "n2")?;
             reports(trial, mark, ReplicaPrimary)?;
+            trial.run(secs(5));
             count_is(trial, mark, DataLost, usize::from(!pair.planned))
         },
     )

@@ -21,6 +21,9 @@ pub struct AvailabilityGroup {
     primaries: BTreeMap<NodeId, Primary>,
     /// The latest term.
     term: u32,
+    /// The latest one that the cluster has recorded. A node that was frozen can start the resource
+    /// by an outdated database, and gets no further than that.
+    confirmed_term: u32,
     /// By the forced start that a cluster descends from: each side of a split brain has its own.
     promised: BTreeMap<u64, Promised>,
 }
@@ -38,6 +41,8 @@ struct Replica {
     /// Its resource has come online since the last update.
     starts: bool,
     has_lost_lease: bool,
+    /// It began its term without all acknowledged writes, which is still to be logged.
+    lacks_writes: bool,
     role: Option<ReplicaRole>,
     state: Option<ReplicaState>,
 }
@@ -99,7 +104,10 @@ impl AvailabilityGroup {
     /// The latest primary, if it lacks acknowledged writes that no forced failover has given up.
     #[must_use]
     pub fn primary_that_lost_writes(&self) -> Option<NodeId> {
-        let (node, latest) = self.primaries.iter().find(|it| it.1.term == self.term)?;
+        let (node, latest) = self
+            .primaries
+            .iter()
+            .find(|it| it.1.term == self.confirmed_term)?;
         let promised = &self.promised.get(&latest.authority)?.log;
         (!self.replicas.get(node)?.log.includes(promised)).then_some(*node)
     }
@@ -182,7 +190,7 @@ impl AvailabilityGroup {
             let goes_on = primary.has_host || turn.sight.killed.contains(node);
             if !goes_on || !is_up(id, node, turn) {
                 replica.has_lost_lease = primary.has_host;
-            } else if primary.keeps_lease(replica.works, of, turn) {
+            } else if primary.keeps_lease(replica.works && !turn.sight.is_removed(node), of, turn) {
                 self.primaries.insert(node, primary);
             } else {
                 replica.has_lost_lease = primary.has_host;
@@ -192,9 +200,7 @@ impl AvailabilityGroup {
         if std::mem::take(&mut replica.starts) {
             self.term += 1;
             let promised = self.promised.entry(replica.authority).or_default();
-            if !replica.log.includes(&promised.log) {
-                turn.log(node, id, ProductEvent::DataLost);
-            }
+            replica.lacks_writes = !replica.log.includes(&promised.log);
             if replica.is_forced_on(node) {
                 promised.log.truncate_to(&replica.log);
                 promised.since = self.term;
@@ -222,6 +228,17 @@ impl AvailabilityGroup {
             }
             primary.update_record((id, me), works, of, turn);
         }
+        self.note_confirmation(id, me, turn);
+    }
+
+    fn note_confirmation(&mut self, id: ResourceId, node: NodeId, turn: &mut Turn<'_>) {
+        let primary = self.primaries.get(&node).filter(|it| it.is_confirmed());
+        if let Some((primary, replica)) = primary.zip(self.replicas.get_mut(&node)) {
+            self.confirmed_term = self.confirmed_term.max(primary.term);
+            if std::mem::take(&mut replica.lacks_writes) {
+                turn.log(node, id, ProductEvent::DataLost);
+            }
+        }
     }
 
     /// The latest primary of its own cluster that a secondary gets its log from.
@@ -230,8 +247,10 @@ impl AvailabilityGroup {
         turn.sight
             .member(node)
             .filter(|_| !self.primaries.contains_key(&node))?;
-        let (at, _) = self.latest_for(secondary)?;
-        let own = self.replicas.get(&at)?;
+        let (at, primary) = self.latest_for(secondary)?;
+        // No writes are dropped for a primary that the cluster may never record.
+        let is_safe = |it: &&Replica| primary.is_confirmed() || it.log == secondary.log;
+        let own = self.replicas.get(&at).filter(is_safe)?;
         let is_suspended = own.record.suspended.contains(node) || own.is_forced_on(at);
         (own.works && !is_suspended && turn.sight.are_connected(at, node)).then_some(at)
     }
@@ -239,7 +258,7 @@ impl AvailabilityGroup {
     fn latest_for(&self, replica: &Replica) -> Option<(NodeId, &Primary)> {
         let all = self.primaries.iter().map(|(node, it)| (*node, it));
         let own = all.filter(|it| it.1.authority == replica.authority);
-        own.max_by_key(|it| it.1.term)
+        own.max_by_key(|it| (it.1.is_confirmed(), it.1.term))
     }
 
     /// The role and the state of a replica whose SQL Server runs.

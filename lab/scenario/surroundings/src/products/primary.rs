@@ -63,6 +63,11 @@ impl Primary {
         }
     }
 
+    /// Whether the cluster has recorded this term.
+    pub(super) fn is_confirmed(&self) -> bool {
+        self.synchronized.is_some()
+    }
+
     /// Whether the lease holds. It is renewed every quarter of LeaseTimeout, for half of it.
     pub(super) fn keeps_lease(&mut self, works: bool, of: &SqlServer, turn: &mut Turn<'_>) -> bool {
         if self.lease_ends.is_some_and(|it| it <= turn.now) {
@@ -117,8 +122,7 @@ impl Primary {
                 .send(me, AdminCommand::ReportReplicas { resource, report }, turn);
         }
         let answers = |node| self.sessions.get(&node) == Some(&Session::Current);
-        self.is_committing =
-            works && self.synchronized.is_some() && self.awaited.iter().all(answers);
+        self.is_committing = works && self.is_confirmed() && self.awaited.iter().all(answers);
     }
 
     /// The secondaries that have every acknowledged write and are to get all further ones.
