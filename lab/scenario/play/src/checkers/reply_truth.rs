@@ -24,6 +24,8 @@ struct Promise {
 #[derive(Debug, Default)]
 pub(super) struct ReplyTruth {
     promises: Vec<Promise>,
+    /// The latest acknowledged command: when, for which node, and whether it pauses.
+    done: Option<(Timestamp, NodeId, bool)>,
 }
 
 impl Checker for ReplyTruth {
@@ -59,6 +61,12 @@ impl ReplyTruth {
         else {
             return;
         };
+        // A node shows its state after all replies of one instant.
+        let just_done = self.done.filter(|it| (it.0, it.1) == (scene.now, node));
+        if *reply == AdminReply::Done {
+            self.done = Some((scene.now, node, wanted));
+        }
+        let present = shown(scene, node).map(|it| just_done.map_or(it, |done| done.2));
         // Which of two that are under way together comes first is not decided by their replies.
         let open = |(other, asked): (&RequestId, &crate::stage::Asked)| {
             *other != request
@@ -70,7 +78,7 @@ impl ReplyTruth {
         }
         let paused = match reply {
             AdminReply::Done => wanted,
-            AdminReply::Refused { definite: true, .. } => match shown(scene, node) {
+            AdminReply::Refused { definite: true, .. } => match present {
                 Some(paused) => paused,
                 None => return,
             },
