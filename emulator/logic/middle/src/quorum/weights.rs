@@ -69,7 +69,7 @@ pub fn adjust(
 pub(super) struct Basis {
     pub(super) witness: Witness,
     pub(super) endpoint: u8,
-    model: QuorumModel,
+    pub(super) model: QuorumModel,
     votes: BTreeMap<NodeId, u32>,
     dynamic: bool,
     lower_priority: Option<NodeId>,

@@ -25,6 +25,13 @@ impl Quorum {
         }
         if (before.witness, before.endpoint) != (now.witness, now.endpoint) {
             self.replace_witness(cx, before.witness, out);
+        } else if before.model != now.model && self.is_vacant(cx) {
+            // It was given back before the view needed it, so nobody watches its return.
+            let first = Self::view(cx).and_then(|view| view.members.first());
+            if first == Some(cx.facts.me) {
+                self.timers
+                    .set(Timer::Vacancy as usize, cx.now.mono + VACANCY);
+            }
         }
     }
 
