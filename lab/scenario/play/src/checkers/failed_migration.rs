@@ -57,11 +57,8 @@ impl FailedMigration {
                 cause: StateChangeCause::Move,
                 ..
             } => {
-                if self
-                    .open
-                    .remove(&(node, resource))
-                    .is_some_and(|it| it < refusals(resource))
-                {
+                let before = self.open.remove(&(node, resource));
+                if before.is_some_and(|it| it < refusals(resource)) {
                     let (name, node) = (scene.plan.names.of_resource(resource), scene.node(node));
                     return Err(format!(
                         "{name} leaves {node} although its migration has failed"
