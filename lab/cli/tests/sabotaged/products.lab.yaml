@@ -28,7 +28,7 @@ workload:
 scenario:
   - expect: [{ node: all, is: up, within: 3m }, { group: db, is: online, within: 3m }]
   - expect: { replica: db/ag, node: n2, is: synchronized, within: 3m }
-  - { do: failover, group: db, to: n3, refused: 5023 }
+  - { do: failover, group: db, to: n3, refused: 5023, run: 2s }
   - { fault: { resource: db/ag, do: stall, on: n2, for: 2s }, run: 5s }
   - fault: { array: worn, do: fail-drives, on: n1 }
   - expect: { pool: worn, is: degraded, within: 1m }
