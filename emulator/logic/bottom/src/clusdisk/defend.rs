@@ -107,13 +107,22 @@ impl Disk {
     pub(super) fn unanswered(&mut self, now: Timestamp, end: &Outcome) {
         self.generation = None;
         let since = *self.doubted.get_or_insert(now);
-        let is_recent = now.since(self.renewal.proven) <= self.timing.interval * 2 + UNPROVEN_MAX;
+        let is_recent = now.since(self.renewal.proven) <= self.unproven_max();
         let patient = now.since(since) < REPEAT && is_recent;
         if matches!(end, Outcome::ReservationConflict) || !patient {
             self.lose();
         } else {
             self.healthy = false;
             self.defend_at = since + REPEAT;
+        }
+    }
+
+    /// How old the last proof may be for one more check. The array refuses the writes of an owner
+    /// that was preempted, but nothing keeps it from counting the vote of the witness.
+    fn unproven_max(&self) -> Duration {
+        match self.is_witness {
+            true => self.timing.challenge_wait,
+            false => self.timing.interval * 2 + UNPROVEN_MAX,
         }
     }
 

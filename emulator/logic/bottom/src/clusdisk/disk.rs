@@ -58,6 +58,8 @@ pub(super) struct Disk {
     pub(super) timing: Timing,
     pub(super) phase: Phase,
     pub(super) healthy: bool,
+    /// It was arbitrated for as the witness, so a view may rest on it.
+    pub(super) is_witness: bool,
     /// The holder that is being challenged.
     pub(super) challenged: Option<ReservationKey>,
     /// The disk was held, the target forgot it, and it is being reserved again.
@@ -104,6 +106,7 @@ impl Disk {
             timing,
             phase: Phase::Idle,
             healthy: false,
+            is_witness: false,
             challenged: None,
             retaking: false,
             generation: None,
@@ -230,6 +233,7 @@ impl Disk {
 
     fn begin(&mut self, request: Request) {
         let spc2 = self.timing.fence == DiskFence::ReserveRelease;
+        self.is_witness |= request == Request::Arbitrate { for_quorum: true };
         match request {
             Request::Release if self.phase == Phase::Idle => self.report(Report::Released),
             Request::Arbitrate { .. } | Request::Release if spc2 => self.begin_spc2(&request),
@@ -362,6 +366,7 @@ impl Disk {
         self.abort_file_system();
         self.phase = Phase::Idle;
         self.retaking = false;
+        self.is_witness = false;
         self.healthy = false;
         self.doubted = None;
         self.generation = None;

@@ -101,7 +101,11 @@ impl Bench {
 
     /// Takes the free disk.
     fn hold(&mut self) {
-        self.ask(ARBITRATE);
+        self.hold_by(ARBITRATE);
+    }
+
+    fn hold_by(&mut self, request: Request) {
+        self.ask(request);
         self.answer(good());
         self.answer(reservation(1, None));
         self.answer(good());
@@ -269,6 +273,18 @@ fn an_owner_without_an_answer_doubts_once_and_then_gives_up() {
         Timestamp::ZERO + Duration::from_secs(4),
         "well before a challenge ends"
     );
+}
+
+#[test]
+fn a_witness_whose_check_times_out_after_a_challenge_could_have_ended_is_lost_at_once() {
+    for (for_quorum, reports) in [(true, vec![Report::Lost]), (false, vec![])] {
+        let mut bench = Bench::new();
+        bench.hold_by(Request::Arbitrate { for_quorum });
+        bench.sleep();
+        bench.now = bench.now + Duration::from_secs(5);
+        bench.answer(Outcome::PathLost);
+        assert_eq!(bench.reports(), reports);
+    }
 }
 
 #[test]
