@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 
 use base::{NodeId, Notice, ProductEvent, ResourceId, ResourceState, StateChangeCause};
-use surroundings::products::Guest;
 
 use super::{Change, Checker, Scene};
 
@@ -42,7 +41,7 @@ impl FailedMigration {
                 .outside
                 .products()
                 .guest(of)
-                .map_or(0, Guest::refusals)
+                .map_or(0, |guest| guest.refusals(node))
         };
         match *notice {
             Notice::OfProduct { resource, event } => {

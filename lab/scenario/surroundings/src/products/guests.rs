@@ -43,7 +43,7 @@ struct Handover {
 pub struct Guest {
     phase: Phase,
     boots: u32,
-    refusals: u32,
+    refusals: BTreeMap<NodeId, u32>,
     handover: Option<Handover>,
     /// Offline was announced.
     stops_in_order: bool,
@@ -74,10 +74,10 @@ impl Guest {
         self.boots
     }
 
-    /// How often its host has refused a migration.
+    /// How often it was refused a migration while it ran on `host`.
     #[must_use]
-    pub fn refusals(&self) -> u32 {
-        self.refusals
+    pub fn refusals(&self, host: NodeId) -> u32 {
+        self.refusals.get(&host).copied().unwrap_or_default()
     }
 
     pub(super) fn has_failed(&self) -> bool {
@@ -254,7 +254,9 @@ pub(super) fn prepare_move(
         Migration::Live if fails || !guest.targets.contains(to) => Err(code::RESOURCE_FAILED),
         _ => Ok(()),
     };
-    guest.refusals += u32::from(answer.is_err());
+    if let (Err(_), Phase::Running(host) | Phase::Paused(host)) = (answer, guest.phase) {
+        *guest.refusals.entry(host).or_default() += 1;
+    }
     guest.handover = answer.is_ok().then_some(Handover {
         kind,
         to,
