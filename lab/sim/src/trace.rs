@@ -1,6 +1,7 @@
 //! The trace: what two runs of one seed must have in common, and the short lines that people read.
 
 use std::fmt::{self, Write};
+use std::hash::Hash;
 
 use base::{NodeId, Notice, QuorumState, ResourceState, Timestamp};
 use node::Picture;
@@ -16,6 +17,21 @@ impl Hasher {
         for byte in bytes {
             self.0 = (self.0 ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3);
         }
+    }
+}
+
+/// Alike on every platform that is little-endian, whatever the width of its pointers.
+impl std::hash::Hasher for Hasher {
+    fn finish(&self) -> u64 {
+        self.0
+    }
+
+    fn write(&mut self, bytes: &[u8]) {
+        self.bytes(bytes);
+    }
+
+    fn write_usize(&mut self, number: usize) {
+        self.write_u64(number as u64);
     }
 }
 
@@ -112,12 +128,17 @@ impl Trace {
     }
 
     /// A node's state changed.
-    pub fn state(&mut self, at: Timestamp, picture: &Picture) {
-        let line = Line::of(at, picture);
-        self.hash.bytes(line.0.as_bytes());
-        if self.keep {
-            self.lines.push(line);
+    pub fn state(&mut self, at: Timestamp, before: Option<&Picture>, picture: &Picture) {
+        let Picture { node, state, view, quorum, ready, lock_owner, tag, .. } = picture;
+        (at, node, state, view, quorum, ready, lock_owner, tag).hash(&mut self.hash);
+        let (groups, running) = before.map(|it| (it.groups.clone(), it.running.clone())).unwrap_or_default();
+        for (group, _, row) in groups.diff(&picture.groups) {
+            (group, row.map(|it| it.owner)).hash(&mut self.hash);
         }
+        for (resource, _, state) in running.diff(&picture.running) {
+            (resource, state).hash(&mut self.hash);
+        }
+        self.lines.extend(self.keep.then(|| Line::of(at, picture)));
     }
 
     /// The hash so far, as 16 hexadecimal digits.

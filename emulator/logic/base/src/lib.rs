@@ -21,6 +21,7 @@ pub mod property;
 mod regroup;
 pub mod restype;
 mod rng;
+pub mod shared_map;
 mod shared_volume;
 mod start;
 mod states;
@@ -47,6 +48,7 @@ pub use outbox::Outbox;
 pub use placement::{Placement, PlacementRule};
 pub use regroup::RegroupStage;
 pub use rng::Rng;
+pub use shared_map::SharedMap;
 pub use shared_volume::VolumeState;
 pub use start::StartMode;
 pub use states::{

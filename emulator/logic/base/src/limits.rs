@@ -4,14 +4,14 @@
 pub const NODES_MAX: usize = 64;
 /// Most networks of a lab.
 pub const NETWORKS_MAX: usize = 32;
-/// Most outputs of one manager in one call.
-pub const OUTBOX_MAX: usize = 16_384;
+/// Most outputs of one manager in one call, which may be about every group and resource.
+pub const OUTBOX_MAX: usize = 8 * (GROUPS_MAX + RESOURCES_MAX);
 /// Most hops the router makes for one event before it calls itself broken.
-pub const HOPS_MAX: usize = 65_536;
-/// Most groups of a cluster.
-pub const GROUPS_MAX: usize = 1_024;
+pub const HOPS_MAX: usize = 4 * OUTBOX_MAX;
+/// Most groups of a cluster: the 8,000 roles of Windows, and room for those of its volumes.
+pub const GROUPS_MAX: usize = 8_192;
 /// Most resources of a cluster.
-pub const RESOURCES_MAX: usize = 8_192;
+pub const RESOURCES_MAX: usize = 32_768;
 /// Most changes that one global update carries.
 pub const CHANGES_MAX: usize = 4_096;
 /// Unacknowledged messages per peer, and the default of MessageBufferLength (reference section

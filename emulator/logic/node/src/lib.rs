@@ -19,4 +19,4 @@ pub use effect::Effect;
 pub use event::Event;
 pub use frame::{Frame, Payload};
 pub use machine::Node;
-pub use picture::{GroupPicture, Picture};
+pub use picture::Picture;

@@ -30,7 +30,7 @@ use top::eventlog::EventLog;
 use top::rcm::Rcm;
 
 use crate::route::Hop;
-use crate::{Effect, Event, Frame, GroupPicture, NodeConfig, Payload, Picture};
+use crate::{Effect, Event, Frame, NodeConfig, Payload, Picture};
 
 /// A manager together with its reusable outbox.
 #[derive(Debug)]
@@ -235,7 +235,6 @@ impl Node {
     #[must_use]
     pub fn picture(&self) -> Picture {
         let facts = &self.middle;
-        let owners = facts.objects.groups.iter();
         let topology = middle::topology::states(facts);
         Picture {
             node: facts.me,
@@ -251,9 +250,7 @@ impl Node {
             tag: facts.tag,
             applied: facts.applied,
             hive: Arc::clone(&facts.hive),
-            groups: owners
-                .map(|(id, row)| (*id, GroupPicture { owner: row.owner }))
-                .collect(),
+            groups: facts.objects.groups.clone(),
             running: self.top.running.clone(),
             events: Arc::clone(&self.top.events),
             disks: self.held_disks(),

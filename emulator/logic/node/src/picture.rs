@@ -5,19 +5,13 @@ use std::sync::Arc;
 
 use base::{
     DiskId, Generation, GroupId, Incarnation, InterfaceState, NetworkId, NetworkState, NodeId,
-    NodeSet, NodeStanding, NodeState, PaxosTag, QuorumState, ResourceId, ResourceState, ViewId,
+    NodeSet, NodeStanding, NodeState, PaxosTag, QuorumState, ResourceId, ResourceState, SharedMap, ViewId,
 };
 use bottom::csvfs::VolumeFact;
 use middle::database::Hive;
+use middle::object::GroupRow;
 use middle::quorum::Tally;
 use top::eventlog::EventRecord;
-
-/// A group as this node's committed table shows it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct GroupPicture {
-    /// Its owner in the table.
-    pub owner: NodeId,
-}
 
 /// What a node is and knows, at one instant.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,9 +46,9 @@ pub struct Picture {
     /// The committed hive, shared.
     pub hive: Arc<Hive>,
     /// Owners by the committed table.
-    pub groups: BTreeMap<GroupId, GroupPicture>,
+    pub groups: SharedMap<GroupId, GroupRow>,
     /// What this node's own resource control manager runs.
-    pub running: BTreeMap<ResourceId, ResourceState>,
+    pub running: SharedMap<ResourceId, ResourceState>,
     /// Its event log, other members' events included; oldest first.
     pub events: Arc<Vec<EventRecord>>,
     /// Disks whose reservation this node believes to hold.

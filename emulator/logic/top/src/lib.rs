@@ -33,7 +33,7 @@ pub struct Context<'a> {
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Facts {
     /// State of every resource of the groups that this node owns.
-    pub running: BTreeMap<ResourceId, ResourceState>,
+    pub running: base::SharedMap<ResourceId, ResourceState>,
     /// The event log of this node, other members' events included; oldest first.
     pub events: Arc<Vec<eventlog::EventRecord>>,
 }

@@ -6,6 +6,8 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 use std::sync::Arc;
 use std::time::Duration;
 
+use base::SharedMap;
+
 use crate::{Codec, DecodeError, Reader, Sample, Source, Writer};
 
 macro_rules! number {
@@ -93,16 +95,11 @@ impl Sample for Duration {
 
 impl Codec for String {
     fn encode(&self, writer: &mut Writer) {
-        writer.count(self.len());
-        writer.put(self.as_bytes());
+        encode_text(self, writer);
     }
 
     fn decode(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        let len = reader.count()?;
-        let bytes = reader.take(len)?;
-        std::str::from_utf8(bytes)
-            .map(Self::from)
-            .map_err(|_| DecodeError::NotText)
+        decode_text(reader).map(Self::from)
     }
 }
 
@@ -143,23 +140,11 @@ impl<T: Sample> Sample for Vec<T> {
 /// In ascending order of the keys; any other order is refused.
 impl<K: Codec + Ord, V: Codec> Codec for BTreeMap<K, V> {
     fn encode(&self, writer: &mut Writer) {
-        writer.count(self.len());
-        for (key, value) in self {
-            key.encode(writer);
-            value.encode(writer);
-        }
+        encode_map(self.len(), self, writer);
     }
 
     fn decode(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        let mut map = Self::new();
-        for _ in 0..reader.count()? {
-            let key = K::decode(reader)?;
-            if map.last_key_value().is_some_and(|(last, _)| *last >= key) {
-                return Err(DecodeError::Unordered);
-            }
-            map.insert(key, V::decode(reader)?);
-        }
-        Ok(map)
+        decode_map(reader)
     }
 }
 
@@ -167,6 +152,72 @@ impl<K: Sample + Ord, V: Sample> Sample for BTreeMap<K, V> {
     fn sample(source: &mut Source<'_>) -> Self {
         source.items().collect()
     }
+}
+
+/// As a `BTreeMap`.
+impl<K: Codec + Ord + Clone, V: Codec + Clone> Codec for SharedMap<K, V> {
+    fn encode(&self, writer: &mut Writer) {
+        encode_map(self.len(), self, writer);
+    }
+
+    fn decode(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        decode_map(reader)
+    }
+}
+
+impl<K: Sample + Ord + Clone, V: Sample + Clone> Sample for SharedMap<K, V> {
+    fn sample(source: &mut Source<'_>) -> Self {
+        source.items().collect()
+    }
+}
+
+fn encode_map<'a, K: Codec + 'a, V: Codec + 'a>(
+    len: usize,
+    entries: impl IntoIterator<Item = (&'a K, &'a V)>,
+    writer: &mut Writer,
+) {
+    writer.count(len);
+    for (key, value) in entries {
+        key.encode(writer);
+        value.encode(writer);
+    }
+}
+
+fn decode_map<K: Codec + Ord, V: Codec, M: FromIterator<(K, V)>>(
+    reader: &mut Reader<'_>,
+) -> Result<M, DecodeError> {
+    let entries = Vec::<(K, V)>::decode(reader)?;
+    match entries.is_sorted_by(|one, next| one.0 < next.0) {
+        true => Ok(entries.into_iter().collect()),
+        false => Err(DecodeError::Unordered),
+    }
+}
+
+/// As a `String`.
+impl Codec for Arc<str> {
+    fn encode(&self, writer: &mut Writer) {
+        encode_text(self, writer);
+    }
+
+    fn decode(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        decode_text(reader).map(Self::from)
+    }
+}
+
+impl Sample for Arc<str> {
+    fn sample(source: &mut Source<'_>) -> Self {
+        String::sample(source).into()
+    }
+}
+
+fn encode_text(text: &str, writer: &mut Writer) {
+    writer.count(text.len());
+    writer.put(text.as_bytes());
+}
+
+fn decode_text<'a>(reader: &mut Reader<'a>) -> Result<&'a str, DecodeError> {
+    let len = reader.count()?;
+    std::str::from_utf8(reader.take(len)?).map_err(|_| DecodeError::NotText)
 }
 
 impl<A: Codec, B: Codec> Codec for (A, B) {

@@ -92,27 +92,13 @@ impl Observation {
     /// Looks at the world.
     #[must_use]
     pub fn of<W: Stage>(world: &W) -> Self {
-        let live = world.live();
-        let pictures: Vec<&Picture> = live.iter().filter_map(|it| world.picture(it)).collect();
-        let resources: BTreeMap<ResourceId, ResourceSeen> = world
-            .plan()
-            .model
-            .resources
-            .keys()
-            .map(|resource| (*resource, see_resource(world, &pictures, *resource)))
-            .collect();
-        let groups = world.plan().model.groups.keys();
-        let groups = groups
-            .map(|group| (*group, see_group(world, &pictures, &resources, *group)))
-            .collect();
-        let members = world.plan().all().iter();
+        let (observer, plan) = (Observer::of(world), world.plan());
+        let (groups, resources) = (plan.model.groups.keys(), plan.model.resources.keys());
         Self {
             at: world.now(),
-            nodes: members
-                .map(|node| (node, see_node(world, &pictures, node)))
-                .collect(),
-            groups,
-            resources,
+            nodes: plan.all().iter().map(|it| (it, observer.node(it))).collect(),
+            groups: groups.map(|it| (*it, observer.group(*it))).collect(),
+            resources: resources.map(|it| (*it, observer.resource(*it))).collect(),
             holders: world
                 .plan()
                 .disks
@@ -135,29 +121,74 @@ impl Observation {
     /// The one node that owns a group: by what runs, or by the table when nothing does.
     #[must_use]
     pub fn owner(&self, group: GroupId) -> Option<NodeId> {
-        let seen = self.groups.get(&group)?;
-        match seen.owners.len() {
-            0 => seen.table_owner,
-            1 => seen.owners.first(),
+        self.groups.get(&group)?.owner()
+    }
+}
+
+impl GroupSeen {
+    /// The one node that owns it: by what runs, or by the table when nothing does.
+    #[must_use]
+    pub fn owner(&self) -> Option<NodeId> {
+        match self.owners.len() {
+            0 => self.table_owner,
+            1 => self.owners.first(),
             _ => None,
         }
     }
 }
 
+/// Looks at single objects of the world, at a cost that does not grow with their number.
+#[derive(Debug)]
+pub struct Observer<'a, W> {
+    world: &'a W,
+    /// Of the live nodes.
+    pictures: Vec<&'a Picture>,
+    authority: Option<&'a Picture>,
+}
+
+impl<'a, W: Stage> Observer<'a, W> {
+    /// An observer of the world as it is now.
+    #[must_use]
+    pub fn of(world: &'a W) -> Self {
+        let pictures: Vec<&Picture> = world.live().iter().filter_map(|it| world.picture(it)).collect();
+        let active = pictures.iter().copied().filter(|it| is_active(it));
+        let authority = active.max_by_key(|it| it.view.map(|(view, _)| view.epoch));
+        Self { world, pictures, authority }
+    }
+
+    /// Nodes that are active members of a view with quorum.
+    #[must_use]
+    pub fn quorate(&self) -> NodeSet {
+        let active = self.pictures.iter().filter(|it| is_active(it));
+        active.map(|it| it.node).collect::<NodeSet>().intersection(self.world.plan().all())
+    }
+
+    /// A member.
+    #[must_use]
+    pub fn node(&self, node: NodeId) -> NodeSeen {
+        see_node(self, node)
+    }
+
+    /// A group; one that does not exist is offline and has no owner.
+    #[must_use]
+    pub fn group(&self, group: GroupId) -> GroupSeen {
+        see_group(self, group)
+    }
+
+    /// A resource.
+    #[must_use]
+    pub fn resource(&self, resource: ResourceId) -> ResourceSeen {
+        see_resource(self.world, &self.pictures, resource)
+    }
+}
+
 /// The node whose tables count: a live active member of the newest view.
 pub fn authority<W: Stage>(world: &W) -> Option<&Picture> {
-    let live = world.live();
-    let pictures: Vec<&Picture> = live.iter().filter_map(|it| world.picture(it)).collect();
-    newest(&pictures)
+    Observer::of(world).authority
 }
 
-fn newest<'a>(pictures: &[&'a Picture]) -> Option<&'a Picture> {
-    let active = pictures.iter().copied().filter(|it| is_active(it));
-    active.max_by_key(|it| it.view.map(|(view, _)| view.epoch))
-}
-
-fn see_node<W: Stage>(world: &W, pictures: &[&Picture], node: NodeId) -> NodeSeen {
-    let life = world.life(node);
+fn see_node<W: Stage>(observer: &Observer<'_, W>, node: NodeId) -> NodeSeen {
+    let (life, pictures) = (observer.world.life(node), &observer.pictures);
     let picture = pictures.iter().find(|picture| picture.node == node);
     let counted_in = |it: &&&Picture| {
         is_active(it) && it.view.is_some_and(|(_, members)| members.contains(node))
@@ -168,7 +199,7 @@ fn see_node<W: Stage>(world: &W, pictures: &[&Picture], node: NodeId) -> NodeSee
         None if pictures.iter().any(|it| counted_in(&it)) => NodeState::Up,
         None => NodeState::Down,
     };
-    let judge = newest(pictures).or(picture.copied());
+    let judge = observer.authority.or(picture.copied());
     NodeSeen {
         life,
         state,
@@ -238,24 +269,15 @@ fn left_alone<W: Stage>(world: &W, resource: ResourceId) -> NodeSet {
     }
 }
 
-fn see_group<W: Stage>(
-    world: &W,
-    pictures: &[&Picture],
-    resources: &BTreeMap<ResourceId, ResourceSeen>,
-    group: GroupId,
-) -> GroupSeen {
-    let members = || {
-        let of_group = world.plan().model.of_group(group);
-        of_group.filter_map(|(resource, _)| resources.get(&resource))
-    };
-    let owners: NodeSet = members().flat_map(|seen| seen.on.keys().copied()).collect();
-    let model = &world.plan().model;
+fn see_group<W: Stage>(observer: &Observer<'_, W>, group: GroupId) -> GroupSeen {
+    let (world, model) = (observer.world, &observer.world.plan().model);
+    let members = model.of_group(group).map(|(id, _)| (id, observer.resource(id)));
+    let members: Vec<(ResourceId, ResourceSeen)> = members.collect();
+    let owners: NodeSet = members.iter().flat_map(|it| it.1.on.keys().copied()).collect();
     let on = |node: NodeId| {
         let plugged = |network| world.networks().of(node.into()).any(|it| it == network);
-        let here = model.of_group(group).map(|(resource, _)| resource);
-        let here = here.filter(|it| !is_elsewhere(model, *it, plugged));
-        let seen = here.filter_map(|resource| resources.get(&resource));
-        GroupState::derive(seen.map(|seen| seen.on.get(&node).copied().unwrap_or_default()))
+        let here = members.iter().filter(|it| !is_elsewhere(model, it.0, plugged));
+        GroupState::derive(here.map(|it| it.1.on.get(&node).copied().unwrap_or_default()))
     };
     let state = match owners.len() {
         0 => Some(GroupState::Offline),
@@ -264,11 +286,11 @@ fn see_group<W: Stage>(
     };
     GroupSeen {
         owners,
-        table_owner: newest(pictures)
+        table_owner: observer.authority
             .and_then(|it| it.groups.get(&group))
             .map(|row| row.owner),
         state,
-        resources: members().count(),
+        resources: members.len(),
     }
 }
 

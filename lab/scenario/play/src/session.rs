@@ -28,7 +28,7 @@ pub use random::{Drawing, Drawn};
 pub use sides::Cut;
 use top::restype::Check;
 
-use crate::observation::Observation;
+use crate::observation::{Observation, Observer};
 use crate::stage::Stop;
 use crate::stage::{Stage, Unable};
 use surroundings::Fault;
@@ -145,6 +145,12 @@ impl<W: Stage> Session<W> {
     #[must_use]
     pub fn observe(&self) -> Observation {
         Observation::of(&self.world)
+    }
+
+    /// Looks at single objects, which is quicker than [`Self::observe`].
+    #[must_use]
+    pub fn observer(&self) -> Observer<'_, W> {
+        Observer::of(&self.world)
     }
 
     /// What was so when the latest fault began.
@@ -271,9 +277,9 @@ impl<W: Stage> Session<W> {
 
     /// Remembers what is so now, because a fault begins.
     fn set_mark(&mut self) {
-        let seen = self.observe();
+        let seen = self.observer();
         let groups = self.world.plan().model.groups.keys();
-        let owners = groups.filter_map(|group| Some((*group, seen.owner(*group)?)));
+        let owners = groups.filter_map(|group| Some((*group, seen.group(*group).owner()?)));
         self.mark = Mark {
             at: self.world.now(),
             entry: self.world.log().entries().len(),
@@ -285,7 +291,7 @@ impl<W: Stage> Session<W> {
     /// Remembers the owner of a group, because a step moves it.
     fn mark_move(&mut self, group: &str) {
         if let Ok(group) = self.group(group)
-            && let Some(owner) = self.observe().owner(group)
+            && let Some(owner) = self.observer().group(group).owner()
         {
             self.mark.moved_from.insert(group, owner);
         }

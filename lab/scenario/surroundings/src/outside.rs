@@ -8,7 +8,8 @@ mod thing;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
-use base::{NodeId, NodeSet, ResourceId, code};
+use base::limits::NETWORKS_MAX;
+use base::{NetworkId, NodeId, NodeSet, ResourceId, code};
 use plan::Plan;
 use top::rcm::ResourceParameters;
 use top::restype::{Check, Runner};
@@ -34,6 +35,8 @@ pub struct RunChange {
 #[derive(Debug, Default)]
 pub struct Outside {
     served: BTreeMap<Thing, NodeSet>,
+    /// The things that more than one node has ever served at once; nearly always none.
+    contested: BTreeSet<Thing>,
     /// The addresses that machines have of their own, with the members among those.
     machines: BTreeMap<Thing, (Station, Option<NodeId>)>,
     /// Whom each machine has last heard announce an address.
@@ -242,10 +245,8 @@ impl Outside {
 
     /// Things that more than one node serves.
     pub fn shared(&self) -> impl Iterator<Item = (&Thing, NodeSet)> {
-        self.served
-            .iter()
-            .filter(|(_, nodes)| nodes.len() > 1)
-            .map(|(thing, nodes)| (thing, *nodes))
+        let things = self.contested.iter().map(|it| (it, self.served(it)));
+        things.filter(|(_, nodes)| nodes.len() > 1)
     }
 
     /// The resource starts to run on the node, or the code of the error that keeps it from it.
@@ -304,6 +305,9 @@ impl Outside {
             if let Thing::Share(..) = thing {
                 self.shares.insert(resource, thing.clone());
                 self.flags.insert(thing.clone(), 0);
+            }
+            if !self.served(&thing).without(node).is_empty() {
+                self.contested.insert(thing.clone());
             }
             self.served.entry(thing).or_default().insert(node);
         }
@@ -428,9 +432,9 @@ impl Outside {
     }
 
     fn has_address(&self, node: NodeId, address: &str) -> bool {
-        let is_it = |thing: &Thing| matches!(thing, Thing::Address(_, it) if it == address);
-        let mut things = self.served.iter();
-        things.any(|(thing, nodes)| is_it(thing) && nodes.contains(node))
+        let networks = (0..=u8::MAX).take(NETWORKS_MAX).map(NetworkId);
+        let mut things = networks.map(|it| Thing::Address(it, address.to_owned()));
+        things.any(|it| self.served(&it).contains(node))
     }
 
     /// Takes out what has changed since the last call.

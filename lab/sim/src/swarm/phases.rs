@@ -254,7 +254,7 @@ impl Run<'_> {
         let member = seen.quorate().first();
         let picture = member.and_then(|member| self.world.picture(member));
         let key = NodeSettings::key(node);
-        picture.is_some_and(|it| !it.hive.keys().contains_key(&key))
+        picture.is_some_and(|it| !it.hive.keys().contains_key(key.as_str()))
     }
 
     pub(super) fn is_active(&self, node: NodeId) -> bool {

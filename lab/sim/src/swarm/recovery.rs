@@ -143,7 +143,7 @@ impl Run<'_> {
     /// ended before it was set up. It has to be evicted before it can be added.
     fn is_half_added(&self, node: NodeId) -> bool {
         let picture = self.world.picture(node);
-        picture.is_some_and(|it| !it.hive.keys().contains_key(&NodeSettings::key(node)))
+        picture.is_some_and(|it| !it.hive.keys().contains_key(&*NodeSettings::key(node)))
     }
 
     /// A node that was told to join only would wait for ever where all were.

@@ -31,7 +31,7 @@ impl<S: Service> World<S> {
             return;
         }
         self.outside.names_mut().follow(&picture.hive);
-        self.trace.state(self.now, &picture);
+        self.trace.state(self.now, shown.as_ref(), &picture);
         self.changes += 1;
         if is_active(&picture) {
             self.plan.follow(&picture.hive, picture.tag);

@@ -197,7 +197,7 @@ impl<const WHAT: u8> Cheated<WHAT> {
                 picture.quorum = QuorumState::Held;
                 picture.ready = true;
             }
-            OTHER_OWNERS if self.is_second() => picture.groups.clear(),
+            OTHER_OWNERS if self.is_second() => picture.groups = Default::default(),
             OTHER_CONTENT if self.is_second() => {
                 let mut hive = Hive::default();
                 hive.set("", "ClusterName", Value::Text("another".into()));
@@ -209,9 +209,9 @@ impl<const WHAT: u8> Cheated<WHAT> {
             STARTS_TOO_EARLY => {
                 let begun = |state: &ResourceState| *state == ResourceState::OnlinePending;
                 if picture.running.values().any(begun)
-                    && let Some(mut last) = picture.running.last_entry()
+                    && let Some(last) = picture.running.keys().copied().last()
                 {
-                    last.insert(ResourceState::Online);
+                    picture.running.insert(last, ResourceState::Online);
                 }
             }
             _ => {}

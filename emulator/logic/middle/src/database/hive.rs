@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use base::SharedMap;
+
 /// A value, by registry type.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Value {
@@ -42,7 +44,7 @@ pub enum HiveChange {
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Hive {
     /// Every update makes a copy, which shares the keys that it leaves alone.
-    keys: BTreeMap<String, Arc<BTreeMap<String, Value>>>,
+    keys: SharedMap<Arc<str>, Arc<BTreeMap<String, Value>>>,
 }
 
 impl Hive {
@@ -86,9 +88,8 @@ impl Hive {
         } else {
             format!("{key}\\")
         };
-        let start = prefix.clone();
         self.keys
-            .range(start..)
+            .iter_from(prefix.as_str())
             .map_while(move |(path, _)| {
                 path.strip_prefix(prefix.as_str())
                     .map(|rest| &path[path.len() - rest.len()..])
@@ -107,8 +108,10 @@ impl Hive {
 
     /// Sets a value, making its key where it is missing.
     pub fn set(&mut self, key: &str, name: &str, value: Value) {
-        let values = self.keys.entry(key.to_owned()).or_default();
-        Arc::make_mut(values).insert(name.to_owned(), value);
+        self.create(key);
+        if let Some(values) = self.keys.get_mut(key) {
+            Arc::make_mut(values).insert(name.to_owned(), value);
+        }
     }
 
     /// Removes a value, if it is there; its key stays.
@@ -120,7 +123,9 @@ impl Hive {
 
     /// Makes a key without values.
     pub fn create(&mut self, key: &str) {
-        self.keys.entry(key.to_owned()).or_default();
+        if !self.keys.contains_key(key) {
+            self.keys.insert(key.into(), Arc::default());
+        }
     }
 
     /// Applies one change.
@@ -130,11 +135,15 @@ impl Hive {
             HiveChange::Set { key, .. } if self.is_deleted(key) => {}
             HiveChange::Set { key, name, value } => self.set(key, name, value.clone()),
             HiveChange::Unset { key, name } => self.unset(key, name),
-            HiveChange::DeleteKey { key } => {
-                let below = format!("{key}\\");
-                self.keys
-                    .retain(|path, _| path != key && !path.starts_with(&below));
-            }
+            HiveChange::DeleteKey { key } => self.delete(key),
+        }
+    }
+
+    fn delete(&mut self, key: &str) {
+        let (before, below) = (self.keys.clone(), format!("{key}\\"));
+        let paths = before.iter_from(below.as_str()).map(|(path, _)| &**path);
+        for path in paths.take_while(|it| it.starts_with(&below)).chain([key]) {
+            self.keys.remove(path);
         }
     }
 
@@ -150,11 +159,9 @@ impl Hive {
 
     /// The keys whose values are others than `before`; nothing if keys have come or gone.
     #[must_use]
-    pub fn touched_since(&self, before: &Self) -> Option<Vec<&str>> {
-        let pairs = self.keys.iter().zip(before.keys.values());
-        let touched = pairs.filter(|((_, now), then)| now != then);
-        let same_keys = self.keys.keys().eq(before.keys.keys());
-        same_keys.then(|| touched.map(|((key, _), _)| key.as_str()).collect())
+    pub fn touched_since<'a>(&'a self, before: &'a Self) -> Option<Vec<&'a str>> {
+        let touched = before.keys.diff(&self.keys);
+        touched.map(|(key, then, now)| then.and(now).map(|_| &**key)).collect()
     }
 
     /// Whether nothing but values of groups, resources and their types are others than `before`.
@@ -173,10 +180,10 @@ impl Hive {
                 .keys()
                 .filter(move |name| kept.is_some_and(|kept| !kept.contains_key(*name)));
             let lost = lost.map(|name| HiveChange::Unset {
-                key: key.clone(),
+                key: key.to_string(),
                 name: name.clone(),
             });
-            let key = key.clone();
+            let key = key.to_string();
             let deleted = kept.is_none().then_some(HiveChange::DeleteKey { key });
             deleted.into_iter().chain(lost)
         });
@@ -186,11 +193,11 @@ impl Hive {
                 known.and_then(|known| known.get(*name)) != Some(*value)
             });
             let new = new.map(|(name, value)| HiveChange::Set {
-                key: key.clone(),
+                key: key.to_string(),
                 name: name.clone(),
                 value: value.clone(),
             });
-            let key = key.clone();
+            let key = key.to_string();
             let made = known.is_none().then_some(HiveChange::Create { key });
             made.into_iter().chain(new)
         });
@@ -199,7 +206,7 @@ impl Hive {
 
     /// Every key with its values, in order, for encoding and comparison.
     #[must_use]
-    pub fn keys(&self) -> &BTreeMap<String, Arc<BTreeMap<String, Value>>> {
+    pub fn keys(&self) -> &SharedMap<Arc<str>, Arc<BTreeMap<String, Value>>> {
         &self.keys
     }
 }

@@ -106,14 +106,8 @@ impl Database {
                 return (replica, with_states(snapshot.objects, update));
             }
         }
-        let same = snapshot.hive == ours.hive;
-        let hive = if same {
-            Arc::clone(&ours.hive)
-        } else {
-            snapshot.hive
-        };
         let replica = Replica {
-            hive,
+            hive: snapshot.hive,
             tag: snapshot.tag,
             applied: snapshot.applied,
             prepared: snapshot.prepared,

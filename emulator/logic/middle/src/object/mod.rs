@@ -6,6 +6,7 @@
 //! Publishes the object table. Deliberately not done here: what is persistent (database).
 
 mod owner;
+mod resource_rows;
 mod table;
 #[cfg(test)]
 mod tests;
@@ -15,7 +16,8 @@ use std::sync::Arc;
 use base::{Manager, Outbox, Timestamp};
 
 pub use owner::Object;
-pub use table::{FailoverCount, GroupRow, InterfaceRow, ObjectTable, ResourceRow, StateChange};
+pub use table::{FailoverCount, GroupRow, InterfaceRow, ObjectTable, StateChange};
+pub use resource_rows::{ResourceRow, ResourceRows};
 
 use crate::Context;
 use crate::database::{Change, Update};

@@ -5,8 +5,10 @@ use std::time::Duration;
 
 use base::{
     GroupId, Incarnation, NetworkId, NodeId, NodeSet, NodeStanding, ResourceId, ResourceState,
-    StateChangeCause,
+    SharedMap, StateChangeCause,
 };
+
+use super::resource_rows::{ResourceRow, ResourceRows};
 
 /// One change of the volatile tables; travels in a global update.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -83,15 +85,6 @@ pub struct GroupRow {
     pub cause: StateChangeCause,
 }
 
-/// A resource as all members know it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ResourceRow {
-    /// Its group.
-    pub group: GroupId,
-    /// Its state as last reported by the owner.
-    pub state: ResourceState,
-}
-
 /// An interface as its own node reports it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct InterfaceRow {
@@ -116,9 +109,9 @@ impl InterfaceRow {
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct ObjectTable {
     /// Groups that ever had an owner since the cluster formed.
-    pub groups: BTreeMap<GroupId, GroupRow>,
+    pub groups: SharedMap<GroupId, GroupRow>,
     /// Resources that ever reported a state since the cluster formed.
-    pub resources: BTreeMap<ResourceId, ResourceRow>,
+    pub resources: ResourceRows,
     /// Nodes that take no new groups.
     pub paused: NodeSet,
     /// Lives of members that are stopping in order.
@@ -200,7 +193,7 @@ impl ObjectTable {
             StateChange::Barrier | StateChange::MoveRuled { .. } => {}
             StateChange::GroupDeleted { group } => self.forget(*group),
             StateChange::ResourceDeleted { resource } => {
-                self.resources.remove(resource);
+                self.resources.remove(*resource);
             }
             StateChange::NodeStanding { node, standing } => self.stand(*node, *standing),
             StateChange::NodeLeaving { node, life } => {
@@ -215,21 +208,23 @@ impl ObjectTable {
     }
 
     fn change_owner(&mut self, group: GroupId, row: GroupRow) {
-        let online = |row: &ResourceRow| row.group == group && row.state == ResourceState::Online;
-        let ran = self.resources.values().any(online);
+        let mut ran = false;
+        let state = ResourceState::Offline;
+        for id in self.resources.of_group(group) {
+            let before = self.resources.insert(id, ResourceRow { group, state });
+            ran |= before.is_some_and(|it| it.state == ResourceState::Online);
+        }
         let before = self.groups.insert(group, row);
         if let Some(before) = before.filter(|_| ran) {
             self.ended_on(before.owner, group);
         }
-        let resources = self.resources.values_mut();
-        resources
-            .filter(|row| row.group == group)
-            .for_each(|row| row.state = ResourceState::Offline);
     }
 
     fn forget(&mut self, group: GroupId) {
         self.groups.remove(&group);
-        self.resources.retain(|_, row| row.group != group);
+        for id in self.resources.of_group(group) {
+            self.resources.remove(id);
+        }
         self.queued.remove(&group);
         self.full.remove(&group);
         self.failovers.remove(&group);
@@ -268,7 +263,6 @@ wire::codec!(enum StateChange {
 });
 wire::codec!(struct FailoverCount { count, age });
 wire::codec!(struct GroupRow { owner, cause });
-wire::codec!(struct ResourceRow { group, state });
 wire::codec!(struct InterfaceRow { linked, unreached, cut_off });
 wire::codec!(struct ObjectTable {
     groups, resources, paused, leaving, standings, queued, full, failovers, interfaces,

@@ -266,7 +266,7 @@ pub enum Output {
     },
     /// To the facts: the state of every resource of the groups owned here, after any change.
     Publish {
-        running: BTreeMap<ResourceId, ResourceState>,
+        running: base::SharedMap<ResourceId, ResourceState>,
     },
     /// To quorum: the witness resource is online again, or has failed or is kept offline.
     WitnessServes { serves: bool },

@@ -32,7 +32,7 @@ use std::sync::Arc;
 
 use base::{
     Defaults, GroupId, Manager, NetworkId, NodeId, NodeSet, Outbox, RequestId, ResourceId,
-    Timestamp,
+    ResourceState, SharedMap, Timestamp,
 };
 use middle::settings::Settings;
 
@@ -113,6 +113,10 @@ pub struct Rcm {
     groups: BTreeMap<GroupId, Group>,
     /// Their resources.
     resources: BTreeMap<ResourceId, Resource>,
+    /// The states of those resources, as they are published.
+    running: SharedMap<ResourceId, ResourceState>,
+    /// Groups that have been held by others or lacked room since they came; nearly always none.
+    contended: BTreeSet<GroupId>,
     /// Groups to look at before the call ends.
     unsettled: BTreeSet<GroupId>,
     hosts: Hosts,
@@ -180,6 +184,8 @@ impl Rcm {
             placement_armed: Timestamp::NEVER,
             groups: BTreeMap::new(),
             resources: BTreeMap::new(),
+            running: SharedMap::default(),
+            contended: BTreeSet::new(),
             unsettled: BTreeSet::new(),
             hosts: Hosts::new(),
             calls: 0,
@@ -224,11 +230,7 @@ impl Rcm {
         self.stop_if_done(turn);
         self.tell_roles(turn);
         if std::mem::take(&mut self.changed) {
-            let running = self
-                .resources
-                .iter()
-                .map(|(id, record)| (*id, record.state));
-            let running = running.collect();
+            let running = self.running.clone();
             turn.say(Output::Publish { running });
         }
     }

@@ -8,7 +8,7 @@ use base::{GroupId, Notice, ResourceId, ResourceState};
 use middle::database::{Change, Hive, HiveChange};
 
 use super::Rcm;
-use super::model::Model;
+use super::model::{Model, default_owners};
 use super::turn::Turn;
 use crate::rcm::groups::group::Group;
 use crate::rcm::requests::disks::disk_in;
@@ -17,8 +17,14 @@ use crate::rcm::resources::state::Cause;
 
 impl Rcm {
     /// Reads groups and resources anew; a hive that makes no sense leaves the old ones in force.
-    pub(crate) fn reload_model(&mut self, turn: &mut Turn<'_, '_>) {
+    /// Returns whether more has changed than where groups were last.
+    pub(crate) fn reload_model(&mut self, turn: &mut Turn<'_, '_>) -> bool {
         let hive = &turn.middle().hive;
+        if let Some(owners) = default_owners(&self.model_source, hive) {
+            Arc::make_mut(&mut self.model).set_default_owners(owners);
+            self.model_source = Arc::clone(hive);
+            return false;
+        }
         let read = self.model.reread(&self.model_source, hive);
         let old_witness = witness_disk(&self.model_source);
         if read.is_ok() {
@@ -35,6 +41,7 @@ impl Rcm {
                 what: format!("groups and resources of the cluster database: {error}"),
             }),
         }
+        true
     }
 
     fn adopt(&mut self, turn: &mut Turn<'_, '_>, model: Model) {
@@ -47,7 +54,7 @@ impl Rcm {
         // The object table also has a group that the same update creates.
         let rows = &turn.middle().objects.groups;
         let me = turn.me();
-        let is_own = |id| groups.contains(id) || rows.get(id).is_some_and(|it| it.owner == me);
+        let is_own = |id| groups.binary_search(id).is_ok() || rows.get(id).is_some_and(|it| it.owner == me);
         for id in &groups {
             let Some(group) = self.groups.get_mut(id) else {
                 continue;

@@ -1,15 +1,15 @@
 //! A resource comes online after what it depends on, and what it depends on goes offline after it
 //! (RCM-10, RCM-11). A provider that fails is gone at once; its dependents follow in their order.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
-use base::{ResourceId, ResourceState};
+use base::{GroupId, ResourceId, ResourceState, SharedMap};
 use node::Picture;
 use plan::Plan;
 
 use super::{Change, Checker, Scene};
 
-type States = BTreeMap<ResourceId, ResourceState>;
+type States = SharedMap<ResourceId, ResourceState>;
 
 /// See the module.
 #[derive(Debug, Default)]
@@ -28,7 +28,7 @@ impl Checker for DependencyOrder {
         let Change::Picture(new) = change else {
             return Ok(());
         };
-        let nothing = States::new();
+        let nothing = States::default();
         let old = scene.pictures.get(new.node.index());
         let old = old.and_then(Option::as_ref).map(|old| &old.running);
         check(scene.plan, old.unwrap_or(&nothing), new)
@@ -41,12 +41,13 @@ fn check(plan: &Plan, old: &States, new: &Picture) -> Result<(), String> {
     let is = |id: ResourceId| new.running.get(&id).copied().unwrap_or_default();
     // Not gone in an orderly way; what had failed before may go offline at any time.
     let stays = |id: ResourceId| was(id) != Online || !matches!(is(id), OfflinePending | Offline);
-    for (resource, now) in &new.running {
-        let Some(settings) = plan.model.resources.get(resource) else {
-            continue;
-        };
+    // Dependencies stay within a group, and one in which nothing changes breaks no order.
+    let group = |(id, ..): (&ResourceId, _, _)| Some(plan.model.resources.get(id)?.group);
+    let groups: BTreeSet<GroupId> = old.diff(&new.running).filter_map(group).collect();
+    for (resource, settings) in groups.into_iter().flat_map(|it| plan.model.of_group(it)) {
+        let now = is(resource);
         let needs = &settings.dependencies;
-        let fine = match (was(*resource), *now) {
+        let fine = match (was(resource), now) {
             (Offline | Failed, OnlinePending | Online) => needs.satisfied(|id| is(id) == Online),
             (OnlinePending, Online) => needs.satisfied(|id| matches!(is(id), Online | Failed)),
             (_, Online | OnlinePending) => needs.satisfied(stays),
@@ -56,7 +57,7 @@ fn check(plan: &Plan, old: &States, new: &Picture) -> Result<(), String> {
             return Err(format!(
                 "on {} {} is {now} without what it depends on",
                 plan.names.of_node(new.node),
-                plan.names.of_resource(*resource)
+                plan.names.of_resource(resource)
             ));
         }
     }

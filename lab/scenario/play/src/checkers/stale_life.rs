@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use base::{NodeId, Timestamp, ViewId};
+use base::{NodeId, NodeSet, Timestamp, ViewId};
 use node::Picture;
 
 use super::grace::{Grace, stop_bound};
@@ -41,6 +41,9 @@ impl Checker for StaleLife {
             }
             _ => {}
         }
+        if are_in_all_views(scene, change) && self.outside_since.is_empty() {
+            return Ok(());
+        }
         let judged = |it: &&Picture| is_active(it) && self.grace.paused(scene, it.node).is_none();
         let shown: Vec<&Picture> = scene.shown(change).filter(judged).collect();
         for picture in &shown {
@@ -60,6 +63,16 @@ impl Checker for StaleLife {
         }
         Ok(())
     }
+}
+
+/// Whether no active node is missing from the view of another, as nearly always.
+fn are_in_all_views(scene: &Scene<'_>, change: &Change<'_>) -> bool {
+    let (mut active, mut common) = (NodeSet::EMPTY, NodeSet(u64::MAX));
+    for picture in scene.shown(change).filter(|it| is_active(it)) {
+        active.insert(picture.node);
+        common = picture.view.map_or(common, |it| common.intersection(it.1));
+    }
+    active.is_subset(common)
 }
 
 impl StaleLife {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use ResourceState::{Failed, Offline, OfflinePending, Online, OnlinePending};
 use base::{NodeId, Notice, ResourceId, ResourceState};
+use node::Picture;
 
 use super::{Change, Checker, Scene};
 
@@ -12,6 +13,8 @@ use super::{Change, Checker, Scene};
 #[derive(Debug, Default)]
 pub(super) struct States {
     last: BTreeMap<(NodeId, ResourceId), ResourceState>,
+    /// The resources that each node has logged since its latest picture.
+    logged: BTreeMap<NodeId, Vec<ResourceId>>,
 }
 
 impl Checker for States {
@@ -26,10 +29,7 @@ impl Checker for States {
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
         match change {
             Change::Started { node, .. } => self.last.retain(|(it, _), _| it != node),
-            // One that was deleted may come back under its number.
-            Change::Picture(picture) => self.last.retain(|(node, resource), _| {
-                *node != picture.node || picture.running.contains_key(resource)
-            }),
+            Change::Picture(picture) => self.forget_gone(scene.picture(picture.node), picture),
             Change::Notice {
                 node,
                 notice: Notice::GroupMoved { group, .. },
@@ -47,6 +47,7 @@ impl Checker for States {
                         resource, from, to, ..
                     },
             } => {
+                self.logged.entry(*node).or_default().push(*resource);
                 let before = self.last.insert((*node, *resource), *to);
                 let continues = before.is_none_or(|before| before == *from);
                 if !continues || !allowed(*from, *to) {
@@ -61,6 +62,18 @@ impl Checker for States {
             _ => {}
         }
         Ok(())
+    }
+}
+
+impl States {
+    /// A resource that was deleted may come back under its number.
+    fn forget_gone(&mut self, old: Option<&Picture>, new: &Picture) {
+        let changed = old.into_iter().flat_map(|it| it.running.diff(&new.running));
+        let logged = self.logged.remove(&new.node).unwrap_or_default();
+        let known = changed.map(|(id, ..)| *id).chain(logged);
+        for resource in known.filter(|it| !new.running.contains_key(it)) {
+            self.last.remove(&(new.node, resource));
+        }
     }
 }
 

@@ -5,7 +5,9 @@
 
 use std::collections::BTreeMap;
 
-use base::{GroupId, NodeId, PaxosTag, ViewId};
+use base::{GroupId, PaxosTag, SharedMap, ViewId};
+use middle::object::GroupRow;
+use node::Picture;
 
 use super::{Change, Checker, Scene, is_active};
 
@@ -16,7 +18,7 @@ const REMEMBERED_MAX: usize = 256;
 #[derive(Debug, PartialEq, Eq)]
 struct State {
     tag: PaxosTag,
-    owners: Vec<(GroupId, NodeId)>,
+    owners: SharedMap<GroupId, GroupRow>,
 }
 
 /// See the module.
@@ -42,10 +44,16 @@ impl Checker for UpdateOrder {
         let Some((view, _)) = picture.view.filter(|_| is_active(picture)) else {
             return Ok(());
         };
-        let owners = picture.groups.iter();
+        let is_known = |old: &Picture| {
+            let place = |it: &Picture| (it.view, it.applied, it.tag);
+            is_active(old) && place(old) == place(picture) && old.groups == picture.groups
+        };
+        if scene.picture(picture.node).is_some_and(is_known) {
+            return Ok(());
+        }
         let state = State {
             tag: picture.tag,
-            owners: owners.map(|(group, row)| (*group, row.owner)).collect(),
+            owners: picture.groups.clone(),
         };
         let place = (view, picture.applied);
         match self.states.get(&place) {
@@ -72,7 +80,6 @@ impl Checker for UpdateOrder {
 mod tests {
     use super::super::testing::{Stage, active, node};
     use super::*;
-    use node::GroupPicture;
 
     #[test]
     fn two_nodes_with_different_owners_after_the_same_update_are_found() {
@@ -81,7 +88,8 @@ mod tests {
             let mut picture = active(by, 5, &[1, 2]);
             picture.applied = 7;
             let owner = node(owner);
-            picture.groups.insert(GroupId(1), GroupPicture { owner });
+            let cause = base::StateChangeCause::Unknown;
+            picture.groups.insert(GroupId(1), GroupRow { owner, cause });
             picture
         };
         stage.shows(owned(1, 1));

@@ -10,23 +10,20 @@ use file::model::{
 use surroundings::Life;
 
 use super::{failover, status};
-use crate::observation::Observation;
+use crate::observation::NodeSeen;
 use crate::session::{Session, Unfit};
 use crate::stage::Stage;
 use crate::words;
 
 pub(super) type Found = Result<(), String>;
 
-/// Judges a claim.
-pub(super) fn judge<W: Stage>(
-    claim: &Claim,
-    seen: &Observation,
-    session: &mut Session<W>,
-) -> Found {
-    let mut judge = Judge { seen, session };
+/// Judges a claim. One about several groups begins with `blocker`, and leaves the group there that
+/// it fails on: while thousands come online one by one, each look then ends at once.
+pub(super) fn judge<W: Stage>(claim: &Claim, session: &mut Session<W>, blocker: &mut GroupId) -> Found {
+    let mut judge = Judge { session };
     match claim {
         Claim::Cluster { is, at } => judge.cluster(*is, at.as_ref()),
-        Claim::Group(claim) => judge.groups(claim),
+        Claim::Group(claim) => judge.groups(claim, blocker),
         Claim::Resource {
             group,
             resource,
@@ -88,14 +85,13 @@ pub(super) fn judge<W: Stage>(
 }
 
 pub(super) struct Judge<'a, W: Stage> {
-    seen: &'a Observation,
     pub(super) session: &'a mut Session<W>,
 }
 
 impl<W: Stage> Judge<'_, W> {
     fn cluster(&mut self, is: ClusterState, at: Option<&Selector>) -> Found {
         let asked = self.asked(at)?;
-        let quorate = self.seen.quorate().intersection(asked);
+        let quorate = self.session.observer().quorate().intersection(asked);
         match is {
             ClusterState::Quorate if quorate.is_empty() => {
                 Err("no running node belongs to a view with quorum".to_owned())
@@ -117,7 +113,7 @@ impl<W: Stage> Judge<'_, W> {
     /// Members that count votes at the moment: they have quorum again or end.
     fn regrouping(&self, asked: NodeSet) -> NodeSet {
         let active = |node: &NodeId| {
-            self.seen.nodes.get(node).is_some_and(|seen| {
+            self.node(*node).is_some_and(|seen| {
                 let member = matches!(seen.state, NodeState::Up | NodeState::Paused);
                 seen.life == Life::Running && member && !seen.quorate
             })
@@ -127,7 +123,7 @@ impl<W: Stage> Judge<'_, W> {
 
     /// Whether active members run more than one release.
     fn versions(&self, members: NodeSet, mixed: bool) -> Found {
-        let seen = members.iter().filter_map(|node| self.seen.nodes.get(&node));
+        let seen = members.iter().filter_map(|node| self.node(node));
         let releases: BTreeSet<Generation> = seen.filter_map(|it| it.version).collect();
         if !releases.is_empty() && (releases.len() > 1) == mixed {
             return Ok(());
@@ -139,18 +135,26 @@ impl<W: Stage> Judge<'_, W> {
         })
     }
 
-    fn groups(&mut self, claim: &GroupClaim) -> Found {
+    /// A member; `None` for a spare server.
+    fn node(&self, node: NodeId) -> Option<NodeSeen> {
+        let is_member = self.session.world().plan().all().contains(node);
+        is_member.then(|| self.session.observer().node(node))
+    }
+
+    fn groups(&mut self, claim: &GroupClaim, blocker: &mut GroupId) -> Found {
+        let first = self.session.groups_from(&claim.groups, *blocker).next();
+        first.map_or(Ok(()), |it| self.group(it, claim))?;
         let groups = self.session.groups(&claim.groups).map_err(text)?;
-        groups
-            .into_iter()
-            .try_for_each(|group| self.group(group, claim))
+        let (before, after) = groups.split_at(groups.partition_point(|it| it < blocker));
+        for group in after.iter().chain(before).skip(1) {
+            self.group(*group, claim).inspect_err(|_| *blocker = *group)?;
+        }
+        Ok(())
     }
 
     fn group(&mut self, group: GroupId, claim: &GroupClaim) -> Found {
         let name = self.session.world().plan().names.of_group(group);
-        let Some(seen) = self.seen.groups.get(&group) else {
-            return Err(format!("there is no group {name}"));
-        };
+        let seen = self.session.observer().group(group);
         if let Some(is) = claim.is
             && seen.state != Some(is)
         {
@@ -173,7 +177,7 @@ impl<W: Stage> Judge<'_, W> {
                 return Err(format!("{name} has failed over {count} times"));
             }
         }
-        let owner = self.seen.owner(group);
+        let owner = seen.owner();
         if let Some(change) = &claim.node {
             self.change(group, &name, owner, change)?;
         }
@@ -231,7 +235,8 @@ impl<W: Stage> Judge<'_, W> {
         let names = &self.session.world().plan().names;
         let id = names.resource(group, resource);
         let id = id.ok_or_else(|| format!("there is no resource {group}/{resource}"))?;
-        let state = self.seen.resources.get(&id).and_then(|seen| seen.state());
+        let exists = self.session.world().plan().model.resources.contains_key(&id);
+        let state = self.session.observer().resource(id).state().filter(|_| exists);
         let label = state.map_or("on several nodes", ResourceState::label);
         if is.is_some() && state != is {
             return Err(format!("{group}/{resource} is {label}"));
@@ -269,7 +274,7 @@ impl<W: Stage> Judge<'_, W> {
                     .view
                     .is_some_and(|(_, members)| members.contains(*node));
                 let standing = picture.standings.get(node).copied().unwrap_or_default();
-                let own = self.seen.nodes.get(node).map(|seen| seen.state);
+                let own = self.node(*node).map(|seen| seen.state);
                 let state = match own {
                     Some(NodeState::Joining) if *node == by => NodeState::Joining,
                     _ if !view => NodeState::Down,
@@ -291,7 +296,7 @@ impl<W: Stage> Judge<'_, W> {
 
     fn standings(&mut self, nodes: &Selector, is: NodeStanding) -> Found {
         for node in self.session.judged_nodes(nodes).map_err(text)? {
-            let seen = self.seen.nodes.get(&node);
+            let seen = self.node(node);
             let standing = seen.map_or(NodeStanding::Normal, |seen| seen.standing);
             if standing != is {
                 let name = self.session.world().plan().names.of_node(node);
@@ -305,7 +310,7 @@ impl<W: Stage> Judge<'_, W> {
     fn node_states(&mut self, nodes: &Selector, is: NodeState) -> Found {
         for node in self.session.judged_nodes(nodes).map_err(text)? {
             let name = self.session.world().plan().names.of_node(node);
-            let Some(seen) = self.seen.nodes.get(&node) else {
+            let Some(seen) = self.node(node) else {
                 return Err(format!("there is no node {name}"));
             };
             let runs = seen.life == Life::Running;
@@ -331,8 +336,7 @@ impl<W: Stage> Judge<'_, W> {
     fn witness(&self, is: WitnessState) -> Found {
         let resource = self.session.world().plan().witness_resource;
         let resource = resource.ok_or_else(|| "the cluster has no witness".to_owned())?;
-        let seen = self.seen.resources.get(&resource);
-        let state = seen.and_then(|seen| seen.state());
+        let state = self.session.observer().resource(resource).state();
         let wanted = match is {
             WitnessState::Online => ResourceState::Online,
             WitnessState::Offline => ResourceState::Offline,
@@ -346,8 +350,8 @@ impl<W: Stage> Judge<'_, W> {
     }
 
     fn votes(&self, total: Option<u32>, have: Option<u32>, need: Option<u32>) -> Found {
-        let quorate = |seen: &&crate::observation::NodeSeen| seen.quorate;
-        let nodes = || self.seen.nodes.values();
+        let quorate = |seen: &NodeSeen| seen.quorate;
+        let nodes = || self.session.world().plan().all().iter().filter_map(|it| self.node(it));
         let votes = nodes()
             .filter(quorate)
             .find_map(|seen| seen.votes)
@@ -368,7 +372,7 @@ impl<W: Stage> Judge<'_, W> {
     fn holder(&mut self, lun: &LunRef, holder: Option<&Selector>) -> Found {
         let disk = self.session.world().plan().names.disk(lun);
         let disk = disk.ok_or_else(|| format!("there is no logical unit {lun}"))?;
-        let held = self.seen.holders.get(&disk).copied().flatten();
+        let held = self.session.world().holder(disk);
         let fits = match (holder, held) {
             (None, held) => held.is_none(),
             (Some(_), None) => false,

@@ -40,11 +40,10 @@ impl Expecting {
     /// Checks those that are still open; returns the verdict once all are decided.
     pub fn poll<W: Stage>(&mut self, session: &mut Session<W>) -> Option<Response> {
         let took = Millis::from(session.world().now().since(self.began));
-        let (clients, seen) = (&[], &mut None);
+        let clients = &[];
         let mut facts = Facts {
             session,
             clients,
-            seen,
         };
         for (result, watch) in &mut self.all {
             if let Some(found) = watch.as_mut().and_then(|it| it.poll(&mut facts)) {

@@ -26,7 +26,6 @@ use base::Timestamp;
 use file::model::{Claim, Lab};
 use file::position::Position;
 
-use crate::observation::Observation;
 use crate::report::{RunReport, Step, StepWord, Verdict};
 use crate::session::Session;
 use crate::stage::{Stage, Stop, Unable};
@@ -112,7 +111,6 @@ fn play_all<W: Stage>(
         always: Vec::new(),
         disruptions: Vec::new(),
         clients: Vec::new(),
-        seen: None,
         taken_over: false,
         progress,
         watch,
@@ -132,8 +130,6 @@ struct Player<'p, W: Stage> {
     /// The rows of faults and disruptive actions, with the times at which they began.
     disruptions: Vec<(usize, Timestamp)>,
     clients: Vec<Record>,
-    /// What could be seen after so many changes.
-    seen: Option<(u64, Observation)>,
     /// Somebody goes on by hand: the scenario is over.
     taken_over: bool,
     progress: &'p mut dyn FnMut(&Step),
@@ -269,7 +265,6 @@ impl<W: Stage> Player<'_, W> {
         Facts {
             session: &mut self.session,
             clients: &self.clients,
-            seen: &mut self.seen,
         }
     }
 

@@ -2,12 +2,11 @@
 
 use std::time::Duration;
 
-use base::Timestamp;
+use base::{GroupId, Timestamp};
 use file::model::{Claim, Expectation};
 
 use super::claim::{self, Found};
 use super::exec::{Probe, Schedule};
-use crate::observation::Observation;
 use crate::session::Session;
 use crate::stage::Stage;
 use crate::workload::Record;
@@ -16,24 +15,15 @@ use crate::workload::Record;
 pub(super) struct Facts<'a, W: Stage> {
     pub(super) session: &'a mut Session<W>,
     pub(super) clients: &'a [Record],
-    /// The observation after so many changes, which all expectations share.
-    pub(super) seen: &'a mut Option<(u64, Observation)>,
 }
 
 impl<W: Stage> Facts<'_, W> {
     /// Whether a claim holds now, and what was found instead.
-    fn check(&mut self, claim: &Claim) -> Found {
+    fn check(&mut self, claim: &Claim, blocker: &mut GroupId) -> Found {
         if let Claim::Workload { name, pause_max } = claim {
             return self.check_client(name, *pause_max);
         }
-        let changes = self.session.world().changes();
-        let seen = match self.seen.take() {
-            Some((at, seen)) if at == changes => seen,
-            _ => self.session.observe(),
-        };
-        let found = claim::judge(claim, &seen, self.session);
-        *self.seen = Some((changes, seen));
-        found
+        claim::judge(claim, self.session, blocker)
     }
 
     fn check_client(&self, name: &str, pause_max: Duration) -> Found {
@@ -61,6 +51,8 @@ pub(super) struct Watch {
     probe: Option<Probe>,
     /// It holds so far, but its workload may be in an outage that has not ended.
     awaits_write: bool,
+    /// The group at which the next check begins.
+    blocker: GroupId,
 }
 
 impl Watch {
@@ -80,6 +72,7 @@ impl Watch {
             holds_since: None,
             probe,
             awaits_write: false,
+            blocker: GroupId(0),
         }
     }
 
@@ -122,9 +115,13 @@ impl Watch {
     /// As [`Self::poll`], but starts no command.
     pub(super) fn collect<W: Stage>(&mut self, facts: &mut Facts<'_, W>) -> Option<Found> {
         let now = facts.session.world().now();
+        if self.holds() || now >= self.first_by() {
+            // A failure may be final now, and names the first group that it is true of.
+            self.blocker = GroupId(0);
+        }
         let found = match &mut self.probe {
             Some(probe) => probe.result(facts.session.world_mut().shell()?)?,
-            None => facts.check(&self.expectation.claim),
+            None => facts.check(&self.expectation.claim, &mut self.blocker),
         };
         let is_new = found.is_ok() && !self.holds();
         let client = self.client(facts.clients).filter(|_| is_new);

@@ -65,7 +65,7 @@ impl<W: Stage> Session<W> {
             Some(node) => self.node(node)?,
             None => {
                 self.await_member();
-                self.observe().quorate().first().ok_or(Unfit::NobodyToAsk)?
+                self.observer().quorate().first().ok_or(Unfit::NobodyToAsk)?
             }
         };
         let request = self
@@ -103,7 +103,7 @@ impl<W: Stage> Session<W> {
 
     fn await_member(&mut self) {
         self.run_until(MEMBER_PATIENCE, |session| {
-            session.observe().quorate().first().is_some()
+            session.observer().quorate().first().is_some()
         });
     }
 
@@ -147,7 +147,7 @@ impl<W: Stage> Session<W> {
     /// # Errors
     /// Nobody can be asked.
     pub fn request(&mut self, command: AdminCommand) -> Result<RequestId, Unfit> {
-        let at = self.observe().quorate().first();
+        let at = self.observer().quorate().first();
         Ok(self.world.ask(at.ok_or(Unfit::NobodyToAsk)?, command))
     }
 
@@ -156,7 +156,7 @@ impl<W: Stage> Session<W> {
     /// # Errors
     /// Nobody can be asked.
     pub(super) fn read(&mut self, command: AdminCommand) -> Result<RequestId, Unfit> {
-        let at = self.observe().quorate().first();
+        let at = self.observer().quorate().first();
         Ok(self.world.call(at.ok_or(Unfit::NobodyToAsk)?, command))
     }
 

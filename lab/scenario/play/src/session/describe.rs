@@ -18,7 +18,7 @@ impl<W: Stage> Session<W> {
     /// # Errors
     /// Nobody can be asked.
     pub fn inquire(&mut self) -> Result<Inquiry, Unfit> {
-        let members = self.observe().quorate();
+        let members = self.observer().quorate();
         let first = members.first().ok_or(Unfit::NobodyToAsk)?;
         let mut asked = Vec::new();
         for node in members.iter() {

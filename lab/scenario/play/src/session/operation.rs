@@ -33,7 +33,7 @@ impl<W: Stage> Session<W> {
         if commands.is_empty() {
             return Ok(Vec::new());
         }
-        let quorate = self.observe().quorate();
+        let quorate = self.observer().quorate();
         let leaving = commands.iter().filter_map(|command| match command {
             AdminCommand::EvictNode { node } => Some(*node),
             _ => None,

@@ -150,23 +150,25 @@ impl<W: Stage> Session<W> {
     /// # Errors
     /// It picks none.
     pub fn groups(&self, selector: &Selector) -> Result<Vec<GroupId>, Unfit> {
-        let plan = self.world.plan();
-        let own = plan.names.groups.iter().enumerate();
-        let picks = |(place, name): &(usize, &String)| {
-            let by_name = matches!(selector, Selector::Name(wanted) if wanted == *name);
-            // Patterns mean the groups of the lab file.
-            let undeclared = *place == 0 || *name == AVAILABLE_STORAGE;
-            by_name || (!undeclared && selector.picks(name, None, None) == Some(true))
-        };
-        let picked: Vec<GroupId> = own
-            .filter(picks)
-            .filter_map(|(place, _)| u16::try_from(place).ok().map(GroupId))
-            .filter(|id| plan.model.groups.contains_key(id))
-            .collect();
+        let picked: Vec<GroupId> = self.groups_from(selector, GroupId(0)).collect();
         if picked.is_empty() {
             return Err(Unfit::PicksNothing(selector.to_string()));
         }
         Ok(picked)
+    }
+
+    /// The groups that a selector picks: from `first` on, and then those before it.
+    pub(crate) fn groups_from(&self, selector: &Selector, first: GroupId) -> impl Iterator<Item = GroupId> {
+        let plan = self.world.plan();
+        let picks = move |id: &GroupId| {
+            plan.names.groups.get(usize::from(id.0)).is_some_and(|name| {
+                let by_name = matches!(selector, Selector::Name(wanted) if wanted == name);
+                let undeclared = id.0 == 0 || name == AVAILABLE_STORAGE;
+                by_name || (!undeclared && selector.picks(name, None, None) == Some(true))
+            })
+        };
+        let all = plan.model.groups.range(first..).chain(plan.model.groups.range(..first));
+        all.map(|(id, _)| *id).filter(picks)
     }
 
     pub(super) fn pick_nodes(&mut self, selector: &Selector) -> Result<NodeSet, Unfit> {
@@ -233,7 +235,7 @@ impl<W: Stage> Session<W> {
     }
 
     fn owner(&self, group: GroupId) -> Option<NodeSet> {
-        self.observe().owner(group).map(NodeSet::one)
+        self.observer().group(group).owner().map(NodeSet::one)
     }
 
     /// Draws so many of these, and remembers them for the expectations that follow.

@@ -172,8 +172,13 @@ impl Rcm {
         if !self.unsettled.is_empty() {
             self.learn_networks(turn);
         }
-        while let Some(id) = self.next_unsettled() {
-            self.unsettled.remove(&id);
+        let mut queue = BTreeSet::new();
+        loop {
+            let news = std::mem::take(&mut self.unsettled).into_iter();
+            queue.extend(news.map(|id| self.model.start_order(id)));
+            let Some((.., id)) = queue.pop_first() else {
+                return;
+            };
             if self.groups.contains_key(&id) {
                 self.cancel_migration(turn, id);
                 self.look_for_room(turn, id);
@@ -183,12 +188,6 @@ impl Rcm {
                 self.leave_when_down(turn, id);
             }
         }
-    }
-
-    /// The core group first, then by priority (reference section 3).
-    fn next_unsettled(&self) -> Option<GroupId> {
-        let order = |id: &GroupId| self.model.start_order(*id);
-        self.unsettled.iter().copied().min_by_key(order)
     }
 
     fn settle_group(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {

@@ -5,6 +5,8 @@
 //! GroupDependencyTimeout, the bits of StatusInformation). A hold only ever keeps a group from
 //! starting; nothing that runs is taken offline by it.
 
+use std::collections::BTreeSet;
+
 use base::{
     Feature, GroupId, GroupState, NodeId, Notice, ResourceState, StateChangeCause, Timestamp,
 };
@@ -49,6 +51,9 @@ impl Rcm {
             return;
         }
         group.hold = hold;
+        if is_by_others(hold) {
+            self.contended.insert(id);
+        }
         match hold {
             Some(Hold::AntiAffinity { with }) => {
                 turn.notice(Notice::AntiAffinityConflict { group: id, with });
@@ -176,12 +181,12 @@ impl Rcm {
     }
 
     /// A group's states changed: those that wait for it look again.
-    pub(crate) fn wake_dependents(&mut self, provider: GroupId) {
+    pub(crate) fn wake_dependents(&mut self, providers: &BTreeSet<GroupId>) {
         let waits = |id: &GroupId| {
-            let settings = self.model.groups.get(id);
+            let after = self.model.groups.get(id).into_iter().flat_map(|it| &it.after);
             let hold = self.groups.get(id).and_then(|group| group.hold);
-            hold == Some(Hold::Dependency { on: provider })
-                || settings.is_some_and(|it| it.after.iter().any(|after| after.group == provider))
+            matches!(hold, Some(Hold::Dependency { on }) if providers.contains(&on))
+                || after.map(|it| it.group).any(|it| providers.contains(&it))
         };
         let waiting: Vec<GroupId> = self.groups.keys().copied().filter(waits).collect();
         self.unsettled.extend(waiting);
@@ -209,10 +214,14 @@ impl Rcm {
 
     /// A group changed its state or left: those that it kept offline look again.
     pub(crate) fn wake_conflicts(&mut self) {
-        let held = |group: &Group| is_by_others(group.hold) || group.lacking.is_some();
-        let groups = self.groups.iter().filter(|(_, group)| held(group));
-        let groups: Vec<GroupId> = groups.map(|(id, _)| *id).collect();
-        self.unsettled.extend(groups);
+        self.wake_contended(|group| is_by_others(group.hold) || group.lacking.is_some());
+    }
+
+    /// Looks again at those groups that `wanted` picks of the ones that are held by others, lack
+    /// room or were preempted.
+    pub(crate) fn wake_contended(&mut self, wanted: impl Fn(&Group) -> bool) {
+        let is_wanted = |id: &&GroupId| self.groups.get(id).is_some_and(&wanted);
+        self.unsettled.extend(self.contended.iter().filter(is_wanted));
     }
 
     /// Bits of a group's StatusInformation that this node knows as its owner (reference section 3):

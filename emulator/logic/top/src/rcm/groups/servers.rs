@@ -35,11 +35,7 @@ impl Rcm {
                 ) => {
                     groups.insert(*group);
                 }
-                Change::State(_) => {}
-                Change::Hive(_) if crate::rcm::reload::is_ours(change) => {
-                    return self.look_at_servers(turn);
-                }
-                Change::Hive(_) => {}
+                _ => {}
             }
         }
         for group in groups {

@@ -24,6 +24,7 @@ use middle::database::Hive;
 
 pub use cluster::ClusterPolicy;
 pub use group::{ColdStart, Failback, GroupDependency, GroupSettings, Priority};
+pub(crate) use reread::default_owners;
 pub use resource::{ResourceSettings, RestartAction};
 pub use types::{Registration, TypeSettings};
 

@@ -1,11 +1,33 @@
 //! Reading the model again after an update, which mostly touches one group or resource of many.
 
-use base::{GroupId, ResourceId};
-use middle::database::Hive;
+use base::{GroupId, NodeId, ResourceId};
+use middle::database::{Hive, Value};
 
 use super::{GroupSettings, Model, ModelError, ResourceSettings, generation};
 
+const DEFAULT_OWNER: &str = "DefaultOwner";
+
+/// The DefaultOwner of the groups that differ, if nothing else does. Every move changes it, and it
+/// cannot make a model invalid.
+pub(crate) fn default_owners(before: &Hive, hive: &Hive) -> Option<Vec<(GroupId, NodeId)>> {
+    let is_other = |it: &(&str, &Value)| it.0 != DEFAULT_OWNER;
+    let owner = |key: &str| {
+        let group = GroupId(key.strip_prefix("Groups\\")?.parse().ok()?);
+        let node = NodeId::new(hive.dword(key, DEFAULT_OWNER)?.try_into().ok()?)?;
+        let (then, now) = (before.values(key), hive.values(key));
+        then.filter(is_other).eq(now.filter(is_other)).then_some((group, node))
+    };
+    hive.touched_since(before)?.into_iter().map(owner).collect()
+}
+
 impl Model {
+    /// Takes over what [`default_owners`] has found.
+    pub(crate) fn set_default_owners(&mut self, owners: Vec<(GroupId, NodeId)>) {
+        for (id, owner) in owners {
+            self.groups.entry(id).and_modify(|it| it.default_owner = Some(owner));
+        }
+    }
+
     /// What [`Self::read`] makes of `hive`, given that this model was read from `before`.
     pub(crate) fn reread(&self, before: &Hive, hive: &Hive) -> Result<Self, ModelError> {
         let touched = hive.touched_since(before);

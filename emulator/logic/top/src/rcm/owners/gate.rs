@@ -44,17 +44,15 @@ impl Rcm {
     /// this node does not know of one, for any that is missing.
     pub(crate) fn haunt(&mut self, turn: &Turn<'_, '_>, group: GroupId, previous: Option<NodeId>) {
         let now = turn.now();
-        for nodes in self.haunted.values_mut() {
-            nodes.retain(|_, until| *until > now);
-        }
-        self.haunted.retain(|_, nodes| !nodes.is_empty());
+        let mut known = self.haunted.remove(&group).unwrap_or_default();
+        known.retain(|_, until| *until > now);
         let lost = self.lost.iter().map(|(node, until)| (*node, *until));
         let lost = lost.filter(|(_, until)| *until > now);
         for (node, until) in lost.filter(|(node, _)| previous.is_none_or(|it| it == *node)) {
-            let known = self.haunted.entry(group).or_default();
             let known = known.entry(node).or_insert(until);
             *known = until.max(*known);
         }
+        self.haunted.extend((!known.is_empty()).then_some((group, known)));
     }
 
     /// The last node to stop that may still run a group, and when it certainly has.

@@ -3,6 +3,7 @@
 //! Facts: reference section 3.1, and section 3 for ClusterGroupWaitDelay and the core group. The
 //! view's leader decides for groups without a living owner; an owner decides for its own.
 
+use base::limits::CHANGES_MAX;
 use base::{
     Feature, GroupId, NodeId, NodeSet, Notice, Placement, PlacementRule, StateChangeCause,
     Timestamp,
@@ -19,6 +20,9 @@ use crate::rcm::model::{CORE_GROUP, GroupSettings};
 use crate::rcm::report::Then;
 use crate::rcm::turn::Turn;
 
+/// Most changes that the placement of one group makes.
+const CHANGES_OF_GROUP: usize = 3;
+
 impl Rcm {
     /// As the leader: finds owners for groups that never had one and for those of lost nodes.
     pub(crate) fn place_orphans(&mut self, turn: &mut Turn<'_, '_>) {
@@ -34,6 +38,10 @@ impl Rcm {
         let mut changes = Vec::new();
         let mut wake = None;
         for group in groups {
+            // The others follow when this update is through.
+            if changes.len() + CHANGES_OF_GROUP > CHANGES_MAX {
+                break;
+            }
             match self.orphan(turn, group) {
                 Some(_) if self.waits_for_preferred(turn, group, &mut wake) => {}
                 Some(_) if self.waits_for_isolated(turn, group, &mut wake) => {}
@@ -212,6 +220,9 @@ impl Rcm {
 
     /// Nodes that own a group which shares an anti-affinity class with this one.
     pub(crate) fn avoided(&self, turn: &Turn<'_, '_>, group: GroupId) -> NodeSet {
+        if self.model.groups.get(&group).is_none_or(|it| it.anti_affinity.is_empty()) {
+            return NodeSet::EMPTY;
+        }
         let rows = turn
             .middle()
             .objects

@@ -5,6 +5,8 @@
 //! owns a group; an owner leaves a group only after everything in it is offline. The view's leader
 //! finds owners for groups that never had one and for those of nodes outside the view.
 
+use std::collections::BTreeSet;
+
 use base::{Feature, GroupId, NodeId, NodeSet, Notice, QuorumModel, ResourceId, StateChangeCause};
 use middle::database::{Change, HiveChange, Update};
 use middle::object::{FailoverCount, GroupRow, StateChange};
@@ -35,17 +37,11 @@ impl Rcm {
         }
         self.learn_failovers(turn);
         self.try_for_room_again();
-        let rows: Vec<(GroupId, GroupRow)> = turn
-            .middle()
-            .objects
-            .groups
-            .iter()
-            .map(|(id, row)| (*id, *row))
-            .collect();
+        let rows = turn.middle().objects.groups.clone();
         for (group, row) in &rows {
             self.owner_is(turn, *group, *row);
         }
-        let known = |id: &GroupId| rows.iter().any(|(group, _)| group == id);
+        let known = |id: &GroupId| rows.contains_key(id);
         let strays: Vec<GroupId> = self
             .groups
             .keys()
@@ -84,16 +80,18 @@ impl Rcm {
 
     /// An update was applied; the facts already show it.
     pub(crate) fn applied(&mut self, turn: &mut Turn<'_, '_>, update: &Update) {
-        if update.changes.iter().any(is_ours) {
-            self.reload_model(turn);
-        }
+        let is_reconfigured = update.changes.iter().any(is_ours) && self.reload_model(turn);
         self.hear_level(turn, update);
         self.hear_eviction(turn, update);
-        self.servers_touched(turn, update);
+        match is_reconfigured {
+            true => self.look_at_servers(turn),
+            false => self.servers_touched(turn, update),
+        }
         let mut place = false;
         for change in update.changes.iter() {
             place |= self.changed(turn, change);
         }
+        self.wake_dependents(&reporting(update));
         if place {
             self.place_orphans(turn);
             self.spread_conflicts(turn);
@@ -155,10 +153,7 @@ impl Rcm {
                 resource,
                 group,
                 state,
-            }) => {
-                self.state_applied(*resource, *group, *state);
-                self.wake_dependents(*group);
-            }
+            }) => self.state_applied(*resource, *group, *state),
             Change::State(StateChange::NoRoom { group, node }) => {
                 self.no_room(turn, *group, *node);
             }
@@ -377,6 +372,7 @@ impl Rcm {
 
     pub(crate) fn forget(&mut self, id: GroupId) {
         if let Some(mut group) = self.groups.remove(&id) {
+            self.contended.remove(&id);
             self.wake_preempted(id);
             self.deadlines.arm(Due::Group(id), &mut group.armed, None);
             for resource in group.order {
@@ -441,6 +437,15 @@ impl Rcm {
             }
         }
     }
+}
+
+/// The groups of which an update reports the state of a resource.
+fn reporting(update: &Update) -> BTreeSet<GroupId> {
+    let group = |change: &Change| match change {
+        Change::State(StateChange::Resource { group, .. }) => Some(*group),
+        _ => None,
+    };
+    update.changes.iter().filter_map(group).collect()
 }
 
 /// Whether the view goes on without its quorum disk (FixQuorum of 2003; reference section 4.3).

@@ -70,6 +70,7 @@ impl Rcm {
             Some(record) => record.preempted_by = Some(group),
             None => self.tell_no_room(turn, group),
         }
+        self.contended.extend(from.into_iter().chain([group]));
         self.unsettled.extend(from.into_iter().chain([group]));
         true
     }
@@ -157,9 +158,6 @@ impl Rcm {
 
     /// A group is gone: those that made room for it look again.
     pub(crate) fn wake_preempted(&mut self, by: GroupId) {
-        let made_room = |(_, group): &(&GroupId, &Group)| group.preempted_by == Some(by);
-        let groups = self.groups.iter().filter(made_room);
-        let groups: Vec<GroupId> = groups.map(|(id, _)| *id).collect();
-        self.unsettled.extend(groups);
+        self.wake_contended(|group| group.preempted_by == Some(by));
     }
 }

@@ -48,10 +48,7 @@ impl Rcm {
     /// Something may have ended somewhere.
     pub(crate) fn wake_waiting_for_room(&mut self) {
         let waits = |lacking: Lacking| lacking.from.is_none();
-        let groups = self.groups.iter();
-        let groups = groups.filter(|(_, record)| record.lacking.is_some_and(waits));
-        let groups: Vec<GroupId> = groups.map(|(id, _)| *id).collect();
-        self.unsettled.extend(groups);
+        self.wake_contended(|record| record.lacking.is_some_and(waits));
     }
 
     /// Whether a group that waits may be tried here once more. Where it is another node's turn it

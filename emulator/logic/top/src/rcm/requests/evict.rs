@@ -112,13 +112,13 @@ impl Rcm {
 
     fn forget_owner(&self, hive: &mut Hive, node: NodeId) {
         let (gone, drained) = (node.to_string(), drained_from(node));
-        for (key, values) in hive.keys().clone() {
+        for (key, values) in &hive.keys().clone() {
             for (name, value) in values.iter() {
                 let list = matches!(name.as_str(), "PossibleOwners" | "PreferredOwners");
                 match value {
                     Value::Texts(owners) if list && owners.contains(&gone) => {
                         let others = owners.iter().filter(|it| **it != gone).cloned();
-                        hive.set(&key, name, Value::Texts(others.collect()));
+                        hive.set(key, name, Value::Texts(others.collect()));
                     }
                     Value::Dword(owner)
                         if name == "DefaultOwner" && *owner == u32::from(node.number()) =>

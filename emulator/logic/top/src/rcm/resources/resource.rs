@@ -252,7 +252,7 @@ impl Rcm {
         };
         self.resources.insert(id, resource);
         self.report.touch(id);
-        self.changed = true;
+        self.publish_state(id);
     }
 
     /// Takes new settings over. A change of the monitor applies when the resource is next down.
@@ -294,7 +294,7 @@ impl Rcm {
         if let Some(mut resource) = self.resources.remove(&id) {
             self.deadlines
                 .arm(Due::Resource(id), &mut resource.armed, None);
-            self.changed = true;
+            self.publish_state(id);
         }
     }
 
@@ -369,6 +369,14 @@ impl Rcm {
         self.arm_resource(id);
         self.report.touch(id);
         self.unsettled.insert(group);
+        self.publish_state(id);
+    }
+
+    fn publish_state(&mut self, id: ResourceId) {
+        match self.resources.get(&id) {
+            Some(record) => self.running.insert(id, record.state),
+            None => self.running.remove(&id),
+        };
         self.changed = true;
     }
 

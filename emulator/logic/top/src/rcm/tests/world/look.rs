@@ -28,7 +28,7 @@ impl World {
         GroupState::derive(resources.map(|id| self.state(*id)))
     }
 
-    pub(crate) fn running_on(&self, number: u8) -> &BTreeMap<ResourceId, ResourceState> {
+    pub(crate) fn running_on(&self, number: u8) -> &base::SharedMap<ResourceId, ResourceState> {
         &self.lives[&node(number)].running
     }
 

@@ -47,7 +47,7 @@ struct Live {
     bottom: bottom::Facts,
     /// Life of each host process.
     hosts: BTreeMap<HostId, u64>,
-    running: BTreeMap<ResourceId, ResourceState>,
+    running: base::SharedMap<ResourceId, ResourceState>,
     stopped: bool,
 }
 
@@ -232,7 +232,7 @@ impl World {
             facts,
             bottom: bottom::Facts::default(),
             hosts: BTreeMap::new(),
-            running: BTreeMap::new(),
+            running: base::SharedMap::default(),
             stopped: false,
         };
         self.lives.insert(me, live);
