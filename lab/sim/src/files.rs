@@ -42,7 +42,7 @@ pub(crate) struct Memory {
 }
 
 /// The files of all shares that clients write to.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Files {
     /// Where each disk has its file, and the length of its blocks.
     pub(crate) places: BTreeMap<DiskId, SharedFile>,

@@ -11,7 +11,7 @@ use std::collections::{BinaryHeap, VecDeque};
 use base::{Rng, Timestamp};
 
 /// An entry with its place in the order.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Entry<T> {
     at: u64,
     tie: u64,
@@ -52,7 +52,7 @@ enum Place {
 }
 
 /// The event queue of the world.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Queue<T> {
     heap: BinaryHeap<Reverse<Entry<T>>>,
     lanes: Vec<VecDeque<Entry<T>>>,

@@ -129,9 +129,20 @@ impl Trace {
 
     /// A node's state changed.
     pub fn state(&mut self, at: Timestamp, before: Option<&Picture>, picture: &Picture) {
-        let Picture { node, state, view, quorum, ready, lock_owner, tag, .. } = picture;
+        let Picture {
+            node,
+            state,
+            view,
+            quorum,
+            ready,
+            lock_owner,
+            tag,
+            ..
+        } = picture;
         (at, node, state, view, quorum, ready, lock_owner, tag).hash(&mut self.hash);
-        let (groups, running) = before.map(|it| (it.groups.clone(), it.running.clone())).unwrap_or_default();
+        let (groups, running) = before
+            .map(|it| (it.groups.clone(), it.running.clone()))
+            .unwrap_or_default();
         for (group, _, row) in groups.diff(&picture.groups) {
             (group, row.map(|it| it.owner)).hash(&mut self.hash);
         }

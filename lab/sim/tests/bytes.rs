@@ -38,6 +38,7 @@ fn run_for<S: Service>(world: &mut World<S>, seconds: u64) {
 fn history(by_bytes: bool) -> World {
     let options = Options {
         by_bytes,
+        keep_states: true,
         ..Options::new(3)
     };
     let mut world: World = World::new(plan(), options);

@@ -13,7 +13,11 @@ fn seconds(count: u64) -> Timestamp {
 }
 
 fn world(shape: &Shape, seed: u64) -> World {
-    World::new(Plan::new(&shape.lab()).unwrap(), Options::new(seed))
+    let options = Options {
+        keep_states: true,
+        ..Options::new(seed)
+    };
+    World::new(Plan::new(&shape.lab()).unwrap(), options)
 }
 
 /// Every group is online on exactly one node, by the nodes' own states.

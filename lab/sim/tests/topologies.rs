@@ -27,7 +27,7 @@ fn lab(path: &Path) -> Lab {
 
 fn show(report: &RunReport) -> String {
     let mut text = String::new();
-    for event in &report.events {
+    for event in &report.log.events() {
         let node = event.node.as_deref().unwrap_or("");
         text += &format!("{:>12.3} {node:<4} {}\n", event.at.0, event.text);
     }

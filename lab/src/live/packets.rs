@@ -32,6 +32,7 @@ const WAIT: u8 = 7;
 #[derive(Debug)]
 pub(super) struct Packets {
     running: Running,
+    domain: String,
     remote: Remote,
     sockets: Sockets,
     /// Otherwise a fault decides the answer, and the handler of the name server is called.
@@ -46,10 +47,19 @@ struct Sockets {
     host: Weak<()>,
 }
 
+/// A clone makes connections of its own.
+impl Clone for Packets {
+    fn clone(&self) -> Self {
+        let host = self.sockets.host.clone();
+        Self::new(self.running.clone(), &self.domain, self.sends_netbios, host)
+    }
+}
+
 impl Packets {
     /// The directory of `domain` for a resource host that exists as long as `host` does.
     pub(super) fn new(running: Running, domain: &str, sends_netbios: bool, host: Weak<()>) -> Self {
         Self {
+            domain: domain.to_owned(),
             remote: Remote::new(domain, &format!("{HOST}.{domain}")),
             sockets: Sockets {
                 services: running.addresses(),

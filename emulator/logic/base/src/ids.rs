@@ -54,81 +54,95 @@ impl NodeSet {
 
     /// Just `node`.
     #[must_use]
+    #[inline]
     pub const fn one(node: NodeId) -> Self {
         Self(1 << (node.0 - 1))
     }
 
     /// Whether `node` is in it.
     #[must_use]
+    #[inline]
     pub const fn contains(self, node: NodeId) -> bool {
         self.0 & (1 << (node.0 - 1)) != 0
     }
 
     /// With `node` as well.
     #[must_use]
+    #[inline]
     pub const fn with(self, node: NodeId) -> Self {
         Self(self.0 | (1 << (node.0 - 1)))
     }
 
     /// Without `node`.
     #[must_use]
+    #[inline]
     pub const fn without(self, node: NodeId) -> Self {
         Self(self.0 & !(1 << (node.0 - 1)))
     }
 
     /// Adds `node`.
+    #[inline]
     pub fn insert(&mut self, node: NodeId) {
         *self = self.with(node);
     }
 
     /// Takes `node` out.
+    #[inline]
     pub fn remove(&mut self, node: NodeId) {
         *self = self.without(node);
     }
 
     /// Nodes in either.
     #[must_use]
+    #[inline]
     pub const fn union(self, other: Self) -> Self {
         Self(self.0 | other.0)
     }
 
     /// Nodes in both.
     #[must_use]
+    #[inline]
     pub const fn intersection(self, other: Self) -> Self {
         Self(self.0 & other.0)
     }
 
     /// Nodes in this and not in `other`.
     #[must_use]
+    #[inline]
     pub const fn difference(self, other: Self) -> Self {
         Self(self.0 & !other.0)
     }
 
     /// Whether all of this is in `other`.
     #[must_use]
+    #[inline]
     pub const fn is_subset(self, other: Self) -> bool {
         self.0 & !other.0 == 0
     }
 
     /// How many nodes.
     #[must_use]
+    #[inline]
     pub const fn len(self) -> u32 {
         self.0.count_ones()
     }
 
     /// Whether there is none.
     #[must_use]
+    #[inline]
     pub const fn is_empty(self) -> bool {
         self.0 == 0
     }
 
     /// The lowest node.
     #[must_use]
+    #[inline]
     pub fn first(self) -> Option<NodeId> {
         self.iter().next()
     }
 
     /// The nodes in ascending order.
+    #[inline]
     pub fn iter(self) -> impl Iterator<Item = NodeId> {
         let mut rest = self.0;
         std::iter::from_fn(move || {
@@ -255,6 +269,7 @@ impl PaxosTag {
     /// node instead of a small number, so that it is above every epoch that counted up and above
     /// whatever this replica has seen (reference section 4.3).
     #[must_use]
+    #[inline]
     pub fn forced_epoch(self, wall: WallTime, node: NodeId) -> u64 {
         let stamp = |millis: u64| {
             let millis = millis & (FORCED_EPOCHS - 1) >> STAMP_SHIFT;
@@ -271,6 +286,7 @@ impl PaxosTag {
     /// The time stamp and node of the administrator's word that this replica descends from; 0
     /// where there never was one. Of two replicas the one with the later word counts.
     #[must_use]
+    #[inline]
     pub fn authority(self) -> u64 {
         let epoch = self.next_epoch.max(self.last_epoch);
         if epoch < FORCED_EPOCHS {

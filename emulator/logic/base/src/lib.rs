@@ -24,6 +24,7 @@ mod rng;
 pub mod shared_map;
 mod shared_volume;
 mod start;
+mod start_order;
 mod states;
 mod time;
 mod timers;
@@ -51,6 +52,7 @@ pub use rng::Rng;
 pub use shared_map::SharedMap;
 pub use shared_volume::VolumeState;
 pub use start::StartMode;
+pub use start_order::startable;
 pub use states::{
     GroupState, InterfaceState, NetworkState, NodeClusterState, NodeStanding, NodeState,
     QuorumModel, QuorumState, ResourceState, StateChangeCause,

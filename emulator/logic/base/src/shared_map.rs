@@ -299,7 +299,10 @@ mod tests {
             let from = rng.below(600);
             assert!(before.0.iter().eq(&before.1) && now.0.iter().eq(&now.1));
             assert!(now.0.iter_from(&from).eq(now.1.range(from..)));
-            assert_eq!((now.0.get(&from), now.0.len()), (now.1.get(&from), now.1.len()));
+            assert_eq!(
+                (now.0.get(&from), now.0.len()),
+                (now.1.get(&from), now.1.len())
+            );
             let keys: BTreeSet<&u64> = before.1.keys().chain(now.1.keys()).collect();
             let all = keys.iter().map(|it| (*it, before.1.get(it), now.1.get(it)));
             assert!(before.0.diff(&now.0).eq(all.filter(|it| it.1 != it.2)));

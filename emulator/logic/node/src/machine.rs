@@ -33,7 +33,7 @@ use crate::route::Hop;
 use crate::{Effect, Event, Frame, NodeConfig, Payload, Picture};
 
 /// A manager together with its reusable outbox.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Slot<M: Manager> {
     pub(crate) manager: M,
     pub(crate) out: Outbox<M::Output>,
@@ -49,7 +49,7 @@ impl<M: Manager> Slot<M> {
 }
 
 /// One cluster node.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Node {
     pub(crate) config: NodeConfig,
     pub(crate) now: Now,

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use base::{
     DiskId, Generation, GroupId, Incarnation, InterfaceState, NetworkId, NetworkState, NodeId,
-    NodeSet, NodeStanding, NodeState, PaxosTag, QuorumState, ResourceId, ResourceState, SharedMap, ViewId,
+    NodeSet, NodeStanding, NodeState, PaxosTag, QuorumState, ResourceId, ResourceState, SharedMap,
+    ViewId,
 };
 use bottom::csvfs::VolumeFact;
 use middle::database::Hive;

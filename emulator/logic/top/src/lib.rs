@@ -9,7 +9,6 @@ pub mod restype;
 #[cfg(test)]
 mod testing;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use base::{NodeId, Now, ResourceId, ResourceState, Rng};

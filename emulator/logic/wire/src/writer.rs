@@ -3,13 +3,22 @@
 use crate::ITEMS_MAX;
 
 /// Collects bytes.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct Writer {
     bytes: Vec<u8>,
 }
 
+impl Default for Writer {
+    fn default() -> Self {
+        // Room for most frames, which otherwise grow four times each.
+        let bytes = Vec::with_capacity(128);
+        Self { bytes }
+    }
+}
+
 impl Writer {
     /// Appends bytes as they are.
+    #[inline]
     pub fn put(&mut self, bytes: &[u8]) {
         self.bytes.extend_from_slice(bytes);
     }

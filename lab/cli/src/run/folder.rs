@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::{Context, bail};
 use file::model::{Keep, ReportFormat};
 use play::cluster_log::windows_file;
-use play::report::{RunReport, Verdict};
+use play::report::{RunLog, RunReport, Verdict};
 
 use super::{json, junit, libtest, tap};
 
@@ -65,8 +65,8 @@ pub(super) fn write(folder: &Path, report: &RunReport, wanted: &Wanted) -> anyho
         fs::remove_file(folder.join(EVENTS_FILE))?;
     }
     if keeps(wanted.report.keep_logs) {
-        let logs = report.cluster_logs.iter();
-        files.extend(logs.map(|(node, log)| (format!("cluster-{node}.log"), log.clone())));
+        let logs = report.log.cluster_logs().into_iter();
+        files.extend(logs.map(|(node, log)| (format!("cluster-{node}.log"), log)));
     }
     if wanted.report.keep_database.is_some_and(keeps) {
         let databases = report.databases.iter();
@@ -79,11 +79,8 @@ pub(super) fn write(folder: &Path, report: &RunReport, wanted: &Wanted) -> anyho
         .map(|(name, it)| (name.as_str(), it.as_bytes()));
     let capture = wanted.capture.as_deref();
     let capture = capture.filter(|_| keeps(wanted.report.keep_capture));
-    let logs = report.cluster_logs.iter().zip(&report.cluster_log_sections);
-    let logs = logs.filter(|_| wanted.windows_logs);
-    let logs: Vec<_> = logs
-        .map(|((node, rows), head)| windows_file(node, &format!("{head}{rows}")))
-        .collect();
+    let logs = wanted.windows_logs.then(|| windows_files(&report.log));
+    let logs = logs.unwrap_or_default();
     let texts = texts.chain(logs.iter().map(|(name, it)| (name.as_str(), it.as_slice())));
     let mut files: Vec<_> = texts.chain(capture.map(|it| (CAPTURE_FILE, it))).collect();
     for (name, bytes) in &files {
@@ -96,9 +93,18 @@ pub(super) fn write(folder: &Path, report: &RunReport, wanted: &Wanted) -> anyho
     Ok(())
 }
 
+fn windows_files(log: &RunLog) -> Vec<(String, Vec<u8>)> {
+    let logs = log
+        .cluster_logs()
+        .into_iter()
+        .zip(log.cluster_log_sections());
+    logs.map(|((node, rows), head)| windows_file(&node, &format!("{head}{rows}")))
+        .collect()
+}
+
 fn events(report: &RunReport) -> serde_json::Result<String> {
     let mut lines = String::new();
-    for event in &report.events {
+    for event in &report.log.events() {
         lines.push_str(&serde_json::to_string(event)?);
         lines.push('\n');
     }

@@ -13,7 +13,8 @@ const OVERLAPS_MAX: usize = 5;
 /// The text.
 pub(super) fn render(run: &RunReport, colour: bool) -> String {
     let mut text = format!("{}, seed {}\n\n", run.lab, run.seed);
-    let told: Vec<_> = run.story.iter().filter(|(_, it)| is_worth(it)).collect();
+    let story = run.log.story();
+    let told: Vec<_> = story.iter().filter(|(_, it)| is_worth(it)).collect();
     let left_out = told.len().saturating_sub(SENTENCES_MAX);
     let first = if left_out == 0 {
         told.len()

@@ -12,13 +12,13 @@ pub(super) fn render(run: &RunReport) -> String {
     );
     let virtual_ = if run.backend == "sim" { "virtual " } else { "" };
     let _ = writeln!(text, "timeline, {virtual_}milliseconds");
-    let width = run
-        .events
+    let events = run.log.events();
+    let width = events
         .iter()
         .filter_map(|event| event.node.as_ref())
         .map(String::len);
     let width = width.max().unwrap_or_default();
-    run.events
+    events
         .iter()
         .for_each(|event| text.push_str(&timeline(event, width)));
     text.push_str("\nsteps\n");

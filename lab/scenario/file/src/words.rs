@@ -43,7 +43,7 @@ const EXAMPLE: &str = "{lun: 0, do: offline}";
 ///
 /// In each method `known` are the groups and resources that the cluster has by now. An error says
 /// what is wrong, where and why, ready to print.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Context {
     root: Node,
     /// Absent if the file is not a lab; then nothing resolves.

@@ -96,7 +96,11 @@ impl Observation {
         let (groups, resources) = (plan.model.groups.keys(), plan.model.resources.keys());
         Self {
             at: world.now(),
-            nodes: plan.all().iter().map(|it| (it, observer.node(it))).collect(),
+            nodes: plan
+                .all()
+                .iter()
+                .map(|it| (it, observer.node(it)))
+                .collect(),
             groups: groups.map(|it| (*it, observer.group(*it))).collect(),
             resources: resources.map(|it| (*it, observer.resource(*it))).collect(),
             holders: world
@@ -150,17 +154,28 @@ impl<'a, W: Stage> Observer<'a, W> {
     /// An observer of the world as it is now.
     #[must_use]
     pub fn of(world: &'a W) -> Self {
-        let pictures: Vec<&Picture> = world.live().iter().filter_map(|it| world.picture(it)).collect();
+        let pictures: Vec<&Picture> = world
+            .live()
+            .iter()
+            .filter_map(|it| world.picture(it))
+            .collect();
         let active = pictures.iter().copied().filter(|it| is_active(it));
         let authority = active.max_by_key(|it| it.view.map(|(view, _)| view.epoch));
-        Self { world, pictures, authority }
+        Self {
+            world,
+            pictures,
+            authority,
+        }
     }
 
     /// Nodes that are active members of a view with quorum.
     #[must_use]
     pub fn quorate(&self) -> NodeSet {
         let active = self.pictures.iter().filter(|it| is_active(it));
-        active.map(|it| it.node).collect::<NodeSet>().intersection(self.world.plan().all())
+        active
+            .map(|it| it.node)
+            .collect::<NodeSet>()
+            .intersection(self.world.plan().all())
     }
 
     /// A member.
@@ -271,12 +286,19 @@ fn left_alone<W: Stage>(world: &W, resource: ResourceId) -> NodeSet {
 
 fn see_group<W: Stage>(observer: &Observer<'_, W>, group: GroupId) -> GroupSeen {
     let (world, model) = (observer.world, &observer.world.plan().model);
-    let members = model.of_group(group).map(|(id, _)| (id, observer.resource(id)));
+    let members = model
+        .of_group(group)
+        .map(|(id, _)| (id, observer.resource(id)));
     let members: Vec<(ResourceId, ResourceSeen)> = members.collect();
-    let owners: NodeSet = members.iter().flat_map(|it| it.1.on.keys().copied()).collect();
+    let owners: NodeSet = members
+        .iter()
+        .flat_map(|it| it.1.on.keys().copied())
+        .collect();
     let on = |node: NodeId| {
         let plugged = |network| world.networks().of(node.into()).any(|it| it == network);
-        let here = members.iter().filter(|it| !is_elsewhere(model, it.0, plugged));
+        let here = members
+            .iter()
+            .filter(|it| !is_elsewhere(model, it.0, plugged));
         GroupState::derive(here.map(|it| it.1.on.get(&node).copied().unwrap_or_default()))
     };
     let state = match owners.len() {
@@ -286,7 +308,8 @@ fn see_group<W: Stage>(observer: &Observer<'_, W>, group: GroupId) -> GroupSeen 
     };
     GroupSeen {
         owners,
-        table_owner: observer.authority
+        table_owner: observer
+            .authority
             .and_then(|it| it.groups.get(&group))
             .map(|row| row.owner),
         state,

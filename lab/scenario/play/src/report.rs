@@ -2,12 +2,14 @@
 //!
 //! Times are milliseconds of virtual time with three decimals.
 
+mod run_log;
 pub mod writes;
 
 use base::{Generation, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use crate::checkers::Reason;
+pub use run_log::RunLog;
 
 /// Version of the JSON document.
 pub const VERSION: u32 = 1;
@@ -377,12 +379,9 @@ pub struct RunReport {
     pub trace: String,
     /// How much virtual time passed.
     pub elapsed: Millis,
-    /// The cluster log of each node, by its name; written beside the report, not into it.
+    /// What was logged; written beside the report, not into it.
     #[serde(skip)]
-    pub cluster_logs: Vec<(String, String)>,
-    /// What Get-ClusterLog writes before each of them.
-    #[serde(skip)]
-    pub cluster_log_sections: Vec<String>,
+    pub log: RunLog,
     /// The cluster database of each node that ran at the end, by its name, if the lab file asks for
     /// it; written like the logs.
     #[serde(skip)]
@@ -400,12 +399,6 @@ pub struct RunReport {
     pub unchecked_invariants: Vec<Unchecked>,
     /// Overlaps that were exempt from a rule, in the order in which they began.
     pub exempted_overlaps: Vec<Exempted>,
-    /// The timeline; a file of its own in reports.
-    #[serde(skip)]
-    pub events: Vec<Event>,
-    /// The same as a story, with the times of its sentences.
-    #[serde(skip)]
-    pub story: Vec<(Millis, crate::story::Sentence)>,
 }
 
 impl RunReport {

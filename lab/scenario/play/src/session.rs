@@ -91,7 +91,7 @@ struct Open {
 }
 
 /// A lab with its world.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Session<W: Stage> {
     lab: Lab,
     /// The lab file as typed faults and steps refer to it; read when the first one comes.

@@ -32,7 +32,7 @@ pub struct RunChange {
 }
 
 /// Everything that resources have put into the world.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Outside {
     served: BTreeMap<Thing, NodeSet>,
     /// The things that more than one node has ever served at once; nearly always none.

@@ -30,7 +30,7 @@ pub enum Behaviour {
 }
 
 /// Scripts by the fault that made them.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Scripts {
     scripts: Vec<(FaultId, ResourceId, Behaviour)>,
 }

@@ -21,7 +21,7 @@ pub const SHARE_TIMEOUT: Duration = Duration::from_secs(2);
 const SESSION_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The servers of all endpoints that can be the witness.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Shares {
     servers: Vec<Share>,
     /// The endpoint that each node has last tried to lock.
@@ -104,7 +104,7 @@ impl Shares {
 }
 
 /// The file server of the witness share, with its one file.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Share {
     host: ShareHost,
     latency: Duration,

@@ -57,7 +57,7 @@ pub struct FrameSeen {
 }
 
 /// Remembers frames.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Tap {
     frames: Vec<FrameSeen>,
 }

@@ -84,7 +84,7 @@ struct Host {
 }
 
 /// The resource hosts of one node.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Hosts {
     node: NodeId,
     hosts: BTreeMap<HostId, Host>,

@@ -33,7 +33,7 @@ fn is_persistent_reserve(command: &Command) -> bool {
 const NODE_NAME: &str = "iqn.2026-01.example.looksalive:node-";
 
 /// An array as the world holds it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Shelf {
     array: Array,
     /// The network of each portal; none at all: one path that crosses no network.
@@ -57,7 +57,7 @@ pub(crate) struct Executed {
 }
 
 /// All arrays of the world.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Storage {
     shelves: Vec<Shelf>,
     disks: BTreeMap<DiskId, (usize, Lun)>,

@@ -61,8 +61,10 @@ pub struct Options {
     pub shuffle_ties: bool,
     /// Clocks run up to so many parts in a million too fast or too slow, and start apart.
     pub drift_ppm_max: u32,
-    /// Remember every notice and state line, for reports; otherwise only what judging needs.
+    /// Remember every notice, for reports; otherwise only what judging needs.
     pub keep: bool,
+    /// Remember a line for each state of each node, which names all of its groups.
+    pub keep_states: bool,
     /// Nodes note every health check.
     pub trace_polls: bool,
     /// Datagrams travel as bytes, signed or encrypted, where the cluster has at most eight nodes.
@@ -83,6 +85,7 @@ impl Options {
             shuffle_ties: false,
             drift_ppm_max: 0,
             keep: true,
+            keep_states: false,
             trace_polls: false,
             by_bytes: true,
             record_frames: false,
@@ -133,7 +136,7 @@ impl<S: Service> World<S> {
             jury: Jury::standard(),
             review_at: Timestamp::ZERO,
             stops_at_reviews: false,
-            trace: Trace::new(options.keep),
+            trace: Trace::new(options.keep_states),
             log: Log::new(options.keep),
             effects: Vec::new(),
             arrivals: Vec::new(),

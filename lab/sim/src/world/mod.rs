@@ -54,7 +54,7 @@ pub use build::Options;
 use seat::Seat;
 
 /// Something that will happen.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) enum Happening {
     /// A datagram arrives.
     Frames {
@@ -104,7 +104,7 @@ pub(crate) enum Happening {
 }
 
 /// Something for one life of a node.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) enum ForNode {
     /// An event as it is.
     Event(Event),
@@ -119,7 +119,7 @@ pub(crate) enum ForNode {
 }
 
 /// The world.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct World<S: Service = Node> {
     plan: Plan,
     now: Timestamp,

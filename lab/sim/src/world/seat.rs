@@ -13,7 +13,7 @@ use crate::world::Happening;
 pub(super) const FRAMES_HELD_MAX: usize = 1_024;
 
 /// One member's machine.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Seat<S> {
     pub(super) machine: MachineState,
     pub(super) networks: Vec<NetworkId>,

@@ -224,7 +224,7 @@ fn a_lab_without_a_scenario_runs_and_proves_nothing() {
     let report = play(&lab, Options::new(1)).unwrap();
     assert_eq!(report.verdict, Verdict::Inconclusive);
     assert!(report.elapsed.0 >= 300.0);
-    assert!(report.events.len() > 20);
+    assert!(report.log.events().len() > 20);
 }
 
 #[test]
@@ -310,15 +310,15 @@ fn timelines_have_no_debug_text_and_no_numbers_for_names() {
   - fault: { nic: n2/lan, impair: { loss: 5%, delay: 3ms }, for: 20s }
   - run: 3m
 ");
-    assert!(report.events.len() > 60, "{}", report.events.len());
-    for event in &report.events {
+    assert!(report.log.events().len() > 60, "{}", report.events.len());
+    for event in &report.log.events() {
         let text = event.text.as_str();
         let code = ["{ ", "::", "Id(", "Rule", "no words"];
         let step = event.node.is_none() && text.contains(": {");
         assert!(step || !code.iter().any(|it| text.contains(it)), "{text}");
         assert!(!text.contains("(unknown)"), "{text}");
     }
-    let text: Vec<&str> = report.events.iter().map(|it| it.text.as_str()).collect();
+    let text: Vec<String> = report.log.events().into_iter().map(|it| it.text).collect();
     let text = text.join("\n");
     for words in [
         "san/data answers nothing",
@@ -441,12 +441,12 @@ fn a_machine_that_needs_others_starts_after_them() {
     let checked = file::check("small.lab.yaml", text.as_bytes());
     let report = play(&checked.lab.unwrap(), Options::new(1)).unwrap();
     assert_eq!(report.verdict, Verdict::Passed, "{:?}", report.steps);
-    let started = report
-        .events
+    let events = report.log.events();
+    let started = events
         .iter()
         .filter(|it| it.text.starts_with("cluster service starts"));
     let started: Vec<_> = started.filter_map(|it| it.node.as_deref()).collect();
-    assert_eq!(started, ["n3", "n1", "n2"], "{:?}", report.events);
+    assert_eq!(started, ["n3", "n1", "n2"], "{:?}", report.log.events());
 }
 
 #[test]

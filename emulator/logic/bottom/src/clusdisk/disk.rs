@@ -43,7 +43,7 @@ pub(super) enum Phase {
     Attached { until: Timestamp },
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Flight {
     purpose: Purpose,
     order: Order,
@@ -51,7 +51,7 @@ pub(super) struct Flight {
 }
 
 /// One disk of this node.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Disk {
     pub(super) id: DiskId,
     pub(super) key: ReservationKey,

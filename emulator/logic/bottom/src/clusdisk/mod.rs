@@ -56,7 +56,7 @@ struct Timing {
 }
 
 /// The driver's state.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Clusdisk {
     key: ReservationKey,
     timing: Timing,

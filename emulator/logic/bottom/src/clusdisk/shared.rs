@@ -15,7 +15,7 @@ use super::disk::{Disk, Phase, Purpose, read};
 use super::{PAGE_BYTES, Report, node_of};
 
 /// What is so of a disk because it carries a cluster shared volume.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Sharing {
     /// Who may be registered beside the owner.
     with: NodeSet,
@@ -27,7 +27,7 @@ pub(super) struct Sharing {
     told: Option<bool>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Boot {
     lba: u64,
     clean: Vec<u8>,

@@ -32,7 +32,7 @@ struct Job {
 }
 
 /// All of one volume.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Jobs {
     file: Option<SharedFile>,
     waiting: VecDeque<Job>,

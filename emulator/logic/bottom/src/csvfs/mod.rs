@@ -36,7 +36,7 @@ pub const PAUSE_MAX: Duration = Duration::from_secs(60);
 const RETRY: Duration = Duration::from_millis(500);
 
 /// One volume.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Volume {
     role: Role,
     state: VolumeState,
@@ -74,7 +74,7 @@ impl Volume {
 }
 
 /// The file system's state.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Csvfs {
     volumes: BTreeMap<DiskId, Volume>,
     requests: u64,

@@ -50,7 +50,7 @@ struct Rhythm {
 }
 
 /// The driver's state.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Netft {
     incarnation: Incarnation,
     rhythms: Vec<Rhythm>,

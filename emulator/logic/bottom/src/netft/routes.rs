@@ -25,7 +25,7 @@ pub(super) struct Route {
 }
 
 /// This node's interface on one network.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Link {
     pub(super) network: NetworkId,
     pub(super) metric: u32,

@@ -21,7 +21,7 @@ use crate::Context;
 use crate::clusdisk::{DiskReport, Report, Request};
 
 /// The partition manager of one machine.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Partmgr {
     disks: BTreeMap<DiskId, DiskLook>,
 }

@@ -43,7 +43,7 @@ struct Handshake {
 }
 
 /// The manager's state.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Security {
     entropy: [u8; 32],
     drawn: u64,

@@ -42,7 +42,7 @@ enum Timer {
 }
 
 /// The client's state.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Share {
     state: State,
     endpoint: u8,

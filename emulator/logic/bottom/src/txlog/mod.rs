@@ -67,7 +67,7 @@ enum Purpose {
 }
 
 /// The log's state.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Txlog {
     state: State,
     /// Serial of the checkpoint on disk or on its way there; 0 on a blank disk.

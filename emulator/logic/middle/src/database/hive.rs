@@ -20,6 +20,9 @@ pub enum Value {
     Binary(Vec<u8>),
 }
 
+/// The values of a key by their names.
+type Values = Arc<BTreeMap<String, Value>>;
+
 /// One change of the hive; travels in a global update.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HiveChange {
@@ -44,7 +47,7 @@ pub enum HiveChange {
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Hive {
     /// Every update makes a copy, which shares the keys that it leaves alone.
-    keys: SharedMap<Arc<str>, Arc<BTreeMap<String, Value>>>,
+    keys: SharedMap<Arc<str>, Values>,
 }
 
 impl Hive {
@@ -106,6 +109,26 @@ impl Hive {
             .map(|(name, value)| (name.as_str(), value))
     }
 
+    /// A hive of these keys and all below them. Many values of one object are read much faster
+    /// there than among thousands of keys.
+    #[must_use]
+    pub fn extract(&self, keys: &[&str]) -> Self {
+        let entries = keys.iter().flat_map(|key| self.subtree(key));
+        let keys = entries
+            .map(|(path, values)| (Arc::clone(path), Arc::clone(values)))
+            .collect();
+        Self { keys }
+    }
+
+    /// A key and all below it.
+    fn subtree<'a>(&'a self, key: &'a str) -> impl Iterator<Item = (&'a Arc<str>, &'a Values)> {
+        let below = format!("{key}\\");
+        let own = self.keys.iter_from(key).next().filter(|it| **it.0 == *key);
+        let others = self.keys.iter_from(below.as_str());
+        own.into_iter()
+            .chain(others.take_while(move |it| it.0.starts_with(&below)))
+    }
+
     /// Sets a value, making its key where it is missing.
     pub fn set(&mut self, key: &str, name: &str, value: Value) {
         self.create(key);
@@ -140,9 +163,7 @@ impl Hive {
     }
 
     fn delete(&mut self, key: &str) {
-        let (before, below) = (self.keys.clone(), format!("{key}\\"));
-        let paths = before.iter_from(below.as_str()).map(|(path, _)| &**path);
-        for path in paths.take_while(|it| it.starts_with(&below)).chain([key]) {
+        for (path, _) in self.clone().subtree(key) {
             self.keys.remove(path);
         }
     }
@@ -161,7 +182,9 @@ impl Hive {
     #[must_use]
     pub fn touched_since<'a>(&'a self, before: &'a Self) -> Option<Vec<&'a str>> {
         let touched = before.keys.diff(&self.keys);
-        touched.map(|(key, then, now)| then.and(now).map(|_| &**key)).collect()
+        touched
+            .map(|(key, then, now)| then.and(now).map(|_| &**key))
+            .collect()
     }
 
     /// Whether nothing but values of groups, resources and their types are others than `before`.
@@ -206,7 +229,7 @@ impl Hive {
 
     /// Every key with its values, in order, for encoding and comparison.
     #[must_use]
-    pub fn keys(&self) -> &SharedMap<Arc<str>, Arc<BTreeMap<String, Value>>> {
+    pub fn keys(&self) -> &SharedMap<Arc<str>, Values> {
         &self.keys
     }
 }

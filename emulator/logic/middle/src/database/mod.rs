@@ -94,7 +94,7 @@ struct Unanswered {
 }
 
 /// The manager's state.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Database {
     state: State,
     replica: Replica,

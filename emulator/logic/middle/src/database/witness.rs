@@ -130,7 +130,7 @@ pub(super) enum Progress {
 }
 
 /// The copy on the witness disk that this node holds.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct WitnessCopy {
     disk: Option<DiskId>,
     step: Step,

@@ -66,7 +66,7 @@ enum Timer {
 }
 
 /// The manager's state.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Gum {
     phase: Phase,
     source: Option<NodeId>,

@@ -63,7 +63,7 @@ enum State {
 }
 
 /// The manager's state.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Host {
     peers: BTreeMap<NodeId, Peer>,
     /// It was said in this life that the cluster does not know this node.

@@ -75,7 +75,7 @@ enum Timer {
 }
 
 /// The manager's state.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Membership {
     state: State,
     /// The highest epoch seen.

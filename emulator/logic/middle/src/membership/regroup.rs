@@ -109,8 +109,8 @@ impl Membership {
     /// cluster itself: it has to speak first, because it is the one that looks for others.
     fn welcome(&self, cx: &Context<'_>, nodes: NodeSet) -> NodeSet {
         let over = |at| !self.active && is_over(cx, at);
-        let welcome = |node: &NodeId| self.removed.get(node).is_none_or(|(_, at)| over(*at));
-        nodes.iter().filter(welcome).collect()
+        let barred = self.removed.iter().filter(|(_, (_, at))| !over(*at));
+        nodes.difference(barred.map(|(node, _)| *node).collect())
     }
 
     fn own_gossip(&mut self, cx: &Context<'_>) -> Message {
@@ -177,8 +177,8 @@ impl Membership {
         self.assess(cx, out);
         // The others wait for this very word, and the next tick is far away. Where the stage lasts
         // its time anyhow, as while nodes start one after the other, a tick is soon enough.
-        let hurries = self.state == State::ExpectGossip && self.may_end_early(cx);
-        if hurries && !knew && self.has_heard_all(cx) {
+        let is_news = !knew && self.state == State::ExpectGossip && self.has_heard_all(cx);
+        if is_news && self.may_end_early(cx) {
             let to = clique::component(cx.facts.me, &self.gossip).without(cx.facts.me);
             out.push(Output::Send { to, message });
         }
@@ -232,9 +232,9 @@ impl Membership {
     /// Whether the opening stage need not last its time. Without an active member this is a cluster
     /// about to form: whoever else is configured gets the whole stage to show up.
     pub(super) fn may_end_early(&self, cx: &Context<'_>) -> bool {
-        let everybody = cx.facts.settings.nodes.keys().copied().collect::<NodeSet>();
+        let everybody = || cx.facts.settings.nodes.keys().copied().collect::<NodeSet>();
         let running = self.gossip.values().any(|row| row.active);
-        running || everybody.is_subset(clique::component(cx.facts.me, &self.gossip))
+        running || everybody().is_subset(clique::component(cx.facts.me, &self.gossip))
     }
 
     /// The closing stage: propose, or wait for the proposal.

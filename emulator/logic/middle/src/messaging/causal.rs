@@ -13,7 +13,7 @@ use base::limits::MESSAGES_BACKLOG_MAX;
 use super::messages::{Multicast, Stamp};
 
 /// What was delivered in one view, and what waits.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Causal<P> {
     delivered: BTreeMap<NodeId, u64>,
     held: BTreeMap<NodeId, VecDeque<Arc<Multicast<P>>>>,

@@ -15,7 +15,7 @@ use base::{NodeId, NodeSet};
 use super::messages::{Multicast, Round, Stamp};
 
 /// What was received of one member, this node included.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Stream<P> {
     /// Everything up to this number was received.
     received: u64,
@@ -24,7 +24,7 @@ struct Stream<P> {
 }
 
 /// A multicast without its number.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Draft<P> {
     pub(super) to: NodeSet,
     pub(super) after: Option<Stamp>,
@@ -33,7 +33,7 @@ pub(super) struct Draft<P> {
 }
 
 /// Multicasts of one view.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Gem<P> {
     streams: BTreeMap<NodeId, Stream<P>>,
     /// How far each other member has acknowledged this node's multicasts.

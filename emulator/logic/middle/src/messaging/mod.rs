@@ -55,7 +55,7 @@ enum Timer {
 }
 
 /// The manager's state. `P` is what it carries.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Messaging<P> {
     /// The view that all of this belongs to.
     view: Option<ViewId>,

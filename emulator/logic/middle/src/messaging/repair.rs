@@ -14,7 +14,7 @@ use super::{Messaging, Timer};
 use crate::Context;
 
 /// One repair.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Repair {
     /// The view that will follow.
     pub(super) next: ViewId,

@@ -18,7 +18,7 @@ use super::messages::Round;
 const REPAIR_AFTER: Duration = Duration::from_millis(250);
 
 /// A request of this node.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Open<P> {
     payload: Arc<P>,
     to: NodeSet,
@@ -28,14 +28,14 @@ struct Open<P> {
 }
 
 /// Requests of another node.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Heard {
     oldest: u64,
     requests: BTreeSet<u64>,
 }
 
 /// Rounds of one view.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Rounds<P> {
     open: BTreeMap<u64, Open<P>>,
     heard: BTreeMap<NodeId, Heard>,

@@ -28,7 +28,7 @@ pub(super) struct Progress<P> {
 }
 
 /// The state towards one member of the view.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Conversation<P> {
     view: ViewId,
     /// Number of the last message that was sent.

@@ -16,8 +16,8 @@ use std::sync::Arc;
 use base::{Manager, Outbox, Timestamp};
 
 pub use owner::Object;
-pub use table::{FailoverCount, GroupRow, InterfaceRow, ObjectTable, StateChange};
 pub use resource_rows::{ResourceRow, ResourceRows};
+pub use table::{FailoverCount, GroupRow, InterfaceRow, ObjectTable, StateChange};
 
 use crate::Context;
 use crate::database::{Change, Update};
@@ -39,7 +39,7 @@ pub enum Output {
 }
 
 /// The manager's state: the tables.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Objects {
     table: Arc<ObjectTable>,
 }

@@ -44,11 +44,15 @@ impl ResourceRows {
 
     pub(super) fn of_group(&self, group: GroupId) -> Vec<ResourceId> {
         let from = self.by_group.iter_from(&(group, ResourceId(0)));
-        from.map_while(|(key, ())| (key.0 == group).then_some(key.1)).collect()
+        from.map_while(|(key, ())| (key.0 == group).then_some(key.1))
+            .collect()
     }
 
     fn indexed(rows: SharedMap<ResourceId, ResourceRow>) -> Self {
-        let by_group = rows.iter().map(|(id, row)| ((row.group, *id), ())).collect();
+        let by_group = rows
+            .iter()
+            .map(|(id, row)| ((row.group, *id), ()))
+            .collect();
         Self { rows, by_group }
     }
 }

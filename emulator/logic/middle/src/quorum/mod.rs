@@ -77,7 +77,7 @@ enum Timer {
 }
 
 /// The manager's state.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Quorum {
     state: State,
     /// This node was asked to arbitrate and has not answered.

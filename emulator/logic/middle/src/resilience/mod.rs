@@ -41,7 +41,7 @@ const GROUP_PERIOD: &str = "ResiliencyPeriod";
 const DUE: usize = 0;
 
 /// The manager's state.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Resilience {
     /// Lives of the members of the last view that was open here, less those that have left since.
     known: BTreeMap<NodeId, Incarnation>,

@@ -109,7 +109,7 @@ struct Interface {
 }
 
 /// The manager's state.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Topology {
     interfaces: BTreeMap<NetworkId, Interface>,
     /// A report is on its way.

@@ -132,7 +132,7 @@ impl Answer {
 }
 
 /// The zones, by apex.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Zones(BTreeMap<Name, Zone>);
 
 impl Zones {
@@ -143,7 +143,7 @@ impl Zones {
 }
 
 /// The domain name server.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Server {
     zones: Zones,
     keys: Keys,

@@ -41,6 +41,20 @@ pub(super) struct Keys {
     half_open: BTreeMap<Name, Box<dyn GssAcceptor>>,
 }
 
+/// A clone has the shared secrets. Security contexts cannot be copied, so clients negotiate their
+/// keys again, as after a restart of the server.
+impl Clone for Keys {
+    fn clone(&self) -> Self {
+        let mut keys = Self::default();
+        for (name, held) in &self.held {
+            if let Key::Shared { algorithm, secret } = &held.key {
+                keys.share(name, *algorithm, secret.clone());
+            }
+        }
+        keys
+    }
+}
+
 impl Keys {
     pub(super) fn share(&mut self, name: &Name, algorithm: Algorithm, secret: Vec<u8>) {
         let held = Held {

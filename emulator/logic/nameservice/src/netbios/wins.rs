@@ -32,7 +32,7 @@ struct Challenge {
 }
 
 /// The name server of a subnet.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Server {
     /// Names that the server itself answers for, with their flags and addresses: those of its own
     /// host, and of virtual servers beside it.

@@ -76,7 +76,7 @@ pub(crate) use {bottom, call, middle, top};
 macro_rules! hops {
     ($($variant:ident($output:ty)),* $(,)?) => {
         /// One output on its way.
-        #[derive(Debug)]
+        #[derive(Clone, Debug)]
         pub(crate) enum Hop {
             $($variant($output),)*
         }

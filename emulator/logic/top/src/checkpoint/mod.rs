@@ -39,7 +39,7 @@ struct Save {
 }
 
 /// The checkpoint manager of one node.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Checkpoints {
     /// Saves on their way through the cluster.
     proposed: BTreeMap<Ticket, Save>,

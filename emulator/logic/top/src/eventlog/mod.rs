@@ -31,7 +31,7 @@ use crate::Context;
 pub const EVENTS_MAX: usize = 512;
 
 /// The event-log replication manager of one node.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct EventLog {
     events: Arc<Vec<EventRecord>>,
     numbers: u64,

@@ -22,7 +22,11 @@ impl Rcm {
                     .is_some_and(|group| group.order.contains(id)),
                 "resource {id} has a record and is in no group of this node"
             );
-            assert_eq!(self.running.get(id), Some(&record.state), "its state is published");
+            assert_eq!(
+                self.running.get(id),
+                Some(&record.state),
+                "its state is published"
+            );
             self.assert_timers(record);
         }
         let armed = self.resources.values().map(|record| record.armed);

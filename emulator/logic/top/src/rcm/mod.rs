@@ -63,7 +63,7 @@ pub use storage::witness::witness_in;
 use turn::Turn;
 
 /// The resource control manager of one node.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Rcm {
     defaults: Defaults,
     trace_polls: bool,

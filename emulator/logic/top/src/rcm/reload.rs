@@ -54,7 +54,8 @@ impl Rcm {
         // The object table also has a group that the same update creates.
         let rows = &turn.middle().objects.groups;
         let me = turn.me();
-        let is_own = |id| groups.binary_search(id).is_ok() || rows.get(id).is_some_and(|it| it.owner == me);
+        let is_own =
+            |id| groups.binary_search(id).is_ok() || rows.get(id).is_some_and(|it| it.owner == me);
         for id in &groups {
             let Some(group) = self.groups.get_mut(id) else {
                 continue;

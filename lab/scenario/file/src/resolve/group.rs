@@ -1,9 +1,9 @@
 //! Groups: owners, policies, and what must hold between groups.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use base::Generation;
+use base::{Generation, startable};
 
 use super::cluster::since;
 use super::{Names, name_list, resource};
@@ -202,29 +202,14 @@ fn after(spec: &AfterSpec) -> Option<(String, Duration)> {
 fn check_order(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) {
     let entries = || spec.groups.iter().flat_map(|named| &named.entries);
     let names = Names::of("group", entries().map(|entry| entry.name.clone()));
-    let waits = |entry: &Entry<GroupSpec>| -> Vec<String> {
-        let after = entry.value.after.iter().flatten();
-        after
-            .filter_map(|it| Some(it.group.as_ref()?.value.0.clone()))
-            .collect()
-    };
     for after in entries().flat_map(|entry| entry.value.after.iter().flatten()) {
         since(Generation::V2016, "`after`", after.span, lab, decoder);
         if let Some(group) = &after.group {
             names.check(&group.value.0, group.span, decoder);
         }
     }
-    let mut placed: Vec<&str> = Vec::new();
-    loop {
-        let known = |name: &String| {
-            placed.contains(&name.as_str()) || entries().all(|entry| entry.name != *name)
-        };
-        let next = entries()
-            .find(|entry| !placed.contains(&entry.name.as_str()) && waits(entry).iter().all(known));
-        let Some(next) = next else { break };
-        placed.push(&next.name);
-    }
-    if let Some(stuck) = entries().find(|entry| !placed.contains(&entry.name.as_str())) {
+    let placed = startable(entries().map(|it| (it.name.as_str(), providers(it, &names))));
+    if let Some(stuck) = entries().find(|entry| !placed.contains(entry.name.as_str())) {
         let message = format!("group `{}` waits for itself to be online", stuck.name);
         decoder
             .sink
@@ -319,4 +304,11 @@ fn failback_mode(
             Failback::Never
         }
     }
+}
+
+/// The declared groups that a group starts after.
+fn providers<'a>(entry: &'a Entry<GroupSpec>, names: &Names) -> BTreeSet<&'a str> {
+    let after = entry.value.after.iter().flatten();
+    let after = after.filter_map(|it| Some(it.group.as_ref()?.value.0.as_str()));
+    after.filter(|it| names.has(it)).collect()
 }

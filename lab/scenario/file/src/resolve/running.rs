@@ -11,7 +11,7 @@ use crate::syntax::{
 };
 
 /// A resolved lab with the names that it declares.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Resolved {
     lab: Lab,
     scope: Scope,

@@ -9,7 +9,7 @@ const WAITING_BASE: usize = 20_000;
 const WAITING_PER_PAIR: usize = 200;
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Bounds;
 
 impl Checker for Bounds {

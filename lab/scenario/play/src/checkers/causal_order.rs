@@ -7,7 +7,7 @@ use base::{NodeId, Notice, ViewId};
 use super::{Change, Checker, Scene};
 
 /// What one node delivered in one view.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Seen {
     view: ViewId,
     /// The last causal multicast of each sender.
@@ -17,7 +17,7 @@ struct Seen {
 }
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct CausalOrder {
     nodes: BTreeMap<NodeId, Seen>,
 }

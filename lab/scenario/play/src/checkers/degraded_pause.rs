@@ -8,7 +8,7 @@ use top::api::SPACE_DEGRADED;
 use super::{Change, Checker, Scene};
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct DegradedPause;
 
 impl Checker for DegradedPause {

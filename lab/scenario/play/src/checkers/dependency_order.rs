@@ -12,7 +12,7 @@ use super::{Change, Checker, Scene};
 type States = SharedMap<ResourceId, ResourceState>;
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct DependencyOrder;
 
 impl Checker for DependencyOrder {

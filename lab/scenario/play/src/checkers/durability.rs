@@ -18,7 +18,7 @@ use super::{Change, Checker, Scene, is_active};
 const REMEMBERED_MAX: usize = 256;
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Durability {
     newest: PaxosTag,
     /// Views that some node has shown, newest first.

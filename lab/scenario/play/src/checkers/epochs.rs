@@ -7,7 +7,7 @@ use base::{NodeId, Notice};
 use super::{Change, Checker, Scene};
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Epochs {
     last: BTreeMap<NodeId, u64>,
 }

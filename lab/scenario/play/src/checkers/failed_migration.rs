@@ -8,7 +8,7 @@ use base::{NodeId, Notice, ProductEvent, ResourceId, ResourceState, StateChangeC
 use super::{Change, Checker, Scene};
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct FailedMigration {
     /// Live migrations that have started, and of which no failure was reported, each with the
     /// number of refusals before it.

@@ -14,7 +14,7 @@ use super::pauses::Pauses;
 use super::{Change, Exempt, Reason, Scene, is_active};
 
 /// Who is exempt.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Grace {
     pauses: Pauses,
     /// The sides that each node has been on.
@@ -125,7 +125,7 @@ impl Grace {
 }
 
 /// Checks that only one node at a time does a thing, but for the exemptions of [`Grace`].
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Exclusive {
     grace: Grace,
     exempt: Vec<Exempt>,

@@ -10,7 +10,7 @@ use base::{HostId, NodeId, Notice, ResourceId, ResourceState, Timestamp};
 use super::{Change, Checker, Scene};
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Isolation {
     opened: BTreeMap<(NodeId, HostId), BTreeSet<ResourceId>>,
     /// The hosts that ended at this instant.

@@ -11,7 +11,7 @@ use super::{Change, Checker, Scene};
 const STOP_MAX: Duration = Duration::from_secs(1);
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct LocalCommit {
     failed: BTreeMap<NodeId, Timestamp>,
 }

@@ -47,6 +47,7 @@ use base::{
     DiskId, HaltReason, HostId, Incarnation, NodeId, NodeSet, Notice, QuorumState, RequestId,
     ResourceId, Timestamp,
 };
+use dyn_clone::DynClone;
 use node::Picture;
 use plan::Plan;
 use surroundings::outside::{Outside, RunChange};
@@ -234,7 +235,7 @@ pub fn is_active(picture: &Picture) -> bool {
 }
 
 /// One rule that must hold at all times.
-pub trait Checker: fmt::Debug {
+pub trait Checker: fmt::Debug + DynClone + Send {
     /// Its name in reports and lab files.
     fn name(&self) -> &'static str;
 
@@ -253,6 +254,8 @@ pub trait Checker: fmt::Debug {
     }
 }
 
+dyn_clone::clone_trait_object!(Checker);
+
 /// A rule that did not hold.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
@@ -267,7 +270,7 @@ pub struct Violation {
 }
 
 /// All checkers, and what they have found.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Jury {
     checkers: Vec<Box<dyn Checker>>,
     violations: Vec<Violation>,

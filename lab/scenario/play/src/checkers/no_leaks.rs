@@ -6,7 +6,7 @@ use base::{NodeId, ResourceId, ResourceState};
 use super::{Change, Checker, Scene};
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct NoLeaks;
 
 impl Checker for NoLeaks {

@@ -4,7 +4,7 @@
 use super::{Change, Checker, Scene};
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct NoLostCommit;
 
 impl Checker for NoLostCommit {

@@ -23,7 +23,7 @@ use super::grace::{Grace, stop_bound};
 use super::{Change, Checker, Exempt, Reason, Scene, is_active};
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct OnePrimary {
     grace: Grace,
     exempt: Vec<Exempt>,

@@ -7,7 +7,7 @@ use super::grace::Exclusive;
 use super::{Change, Checker, Exempt, Scene};
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct OnePrimaryReplica {
     exclusive: Exclusive,
 }

@@ -72,7 +72,7 @@ impl Overlap {
 }
 
 /// The exempted overlaps of a run.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Overlaps {
     open: Vec<Overlap>,
     closed: Vec<Overlap>,

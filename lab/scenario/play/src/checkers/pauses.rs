@@ -15,7 +15,7 @@ use node::Picture;
 use super::{Change, Reason, Scene};
 
 /// See the module. It describes the time since the last change that it was shown.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Pauses {
     frozen: NodeSet,
     hung: NodeSet,

@@ -15,7 +15,7 @@ use super::{Change, Checker, Scene, is_active};
 const REMEMBERED_MAX: usize = 64;
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct ReplicaTags {
     contents: BTreeMap<PaxosTag, Arc<Hive>>,
     last: BTreeMap<NodeId, (PaxosTag, Arc<Hive>)>,

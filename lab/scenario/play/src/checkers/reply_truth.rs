@@ -12,7 +12,7 @@ use super::{Change, Checker, Scene, is_active};
 const EFFECT_MAX: Duration = Duration::from_secs(10);
 
 /// A promise that will be looked at.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Promise {
     request: RequestId,
     node: NodeId,
@@ -21,7 +21,7 @@ struct Promise {
 }
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct ReplyTruth {
     promises: Vec<Promise>,
     /// The latest acknowledged command: when, for which node, and whether it pauses.

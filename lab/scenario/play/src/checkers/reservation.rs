@@ -12,7 +12,7 @@ use surroundings::storage::ANSWER_DEADLINE;
 use super::{Change, Checker, Exempt, Reason, Scene};
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Reservation {
     exempt: Vec<Exempt>,
     holders: BTreeMap<DiskId, NodeId>,

@@ -7,7 +7,7 @@ use base::{DiskId, NodeId};
 use super::{Change, Checker, Scene, is_active};
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct SharedVolume;
 
 impl Checker for SharedVolume {

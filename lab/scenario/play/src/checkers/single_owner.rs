@@ -8,7 +8,7 @@ use super::grace::Exclusive;
 use super::{Change, Checker, Exempt, Scene};
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct SingleOwner {
     exclusive: Exclusive,
 }

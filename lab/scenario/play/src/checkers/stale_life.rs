@@ -10,7 +10,7 @@ use super::grace::{Grace, stop_bound};
 use super::{Change, Checker, Scene, is_active};
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct StaleLife {
     grace: Grace,
     /// The active view of each node, and since when it has it.

@@ -10,7 +10,7 @@ use node::Picture;
 use super::{Change, Checker, Scene};
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct States {
     last: BTreeMap<(NodeId, ResourceId), ResourceState>,
     /// The resources that each node has logged since its latest picture.

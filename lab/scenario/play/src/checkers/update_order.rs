@@ -15,14 +15,14 @@ use super::{Change, Checker, Scene, is_active};
 const REMEMBERED_MAX: usize = 256;
 
 /// What one place in the sequence looks like.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 struct State {
     tag: PaxosTag,
     owners: SharedMap<GroupId, GroupRow>,
 }
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct UpdateOrder {
     /// By view and number of the last update.
     states: BTreeMap<(ViewId, u64), State>,

@@ -7,7 +7,7 @@ use base::{NodeSet, Notice, ViewId};
 use super::{Change, Checker, Scene};
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct ViewAgreement {
     views: BTreeMap<ViewId, NodeSet>,
 }

@@ -7,7 +7,7 @@ use base::{NodeId, Notice, ViewId};
 use super::{Change, Checker, Scene};
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct VirtualSynchrony {
     /// By the view that ended and the one that followed: who said first what was delivered.
     closed: BTreeMap<(ViewId, ViewId), (NodeId, BTreeMap<NodeId, u64>)>,

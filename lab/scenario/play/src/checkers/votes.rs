@@ -6,7 +6,7 @@ use base::{Notice, QuorumModel};
 use super::{Change, Checker, Scene};
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Votes;
 
 impl Checker for Votes {

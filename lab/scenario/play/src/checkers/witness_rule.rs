@@ -7,7 +7,7 @@ use base::Notice;
 use super::{Change, Checker, Scene};
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct WitnessRule;
 
 impl Checker for WitnessRule {

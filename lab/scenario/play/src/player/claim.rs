@@ -19,7 +19,11 @@ pub(super) type Found = Result<(), String>;
 
 /// Judges a claim. One about several groups begins with `blocker`, and leaves the group there that
 /// it fails on: while thousands come online one by one, each look then ends at once.
-pub(super) fn judge<W: Stage>(claim: &Claim, session: &mut Session<W>, blocker: &mut GroupId) -> Found {
+pub(super) fn judge<W: Stage>(
+    claim: &Claim,
+    session: &mut Session<W>,
+    blocker: &mut GroupId,
+) -> Found {
     let mut judge = Judge { session };
     match claim {
         Claim::Cluster { is, at } => judge.cluster(*is, at.as_ref()),
@@ -147,7 +151,8 @@ impl<W: Stage> Judge<'_, W> {
         let groups = self.session.groups(&claim.groups).map_err(text)?;
         let (before, after) = groups.split_at(groups.partition_point(|it| it < blocker));
         for group in after.iter().chain(before).skip(1) {
-            self.group(*group, claim).inspect_err(|_| *blocker = *group)?;
+            self.group(*group, claim)
+                .inspect_err(|_| *blocker = *group)?;
         }
         Ok(())
     }
@@ -235,8 +240,19 @@ impl<W: Stage> Judge<'_, W> {
         let names = &self.session.world().plan().names;
         let id = names.resource(group, resource);
         let id = id.ok_or_else(|| format!("there is no resource {group}/{resource}"))?;
-        let exists = self.session.world().plan().model.resources.contains_key(&id);
-        let state = self.session.observer().resource(id).state().filter(|_| exists);
+        let exists = self
+            .session
+            .world()
+            .plan()
+            .model
+            .resources
+            .contains_key(&id);
+        let state = self
+            .session
+            .observer()
+            .resource(id)
+            .state()
+            .filter(|_| exists);
         let label = state.map_or("on several nodes", ResourceState::label);
         if is.is_some() && state != is {
             return Err(format!("{group}/{resource} is {label}"));
@@ -351,7 +367,14 @@ impl<W: Stage> Judge<'_, W> {
 
     fn votes(&self, total: Option<u32>, have: Option<u32>, need: Option<u32>) -> Found {
         let quorate = |seen: &NodeSeen| seen.quorate;
-        let nodes = || self.session.world().plan().all().iter().filter_map(|it| self.node(it));
+        let nodes = || {
+            self.session
+                .world()
+                .plan()
+                .all()
+                .iter()
+                .filter_map(|it| self.node(it))
+        };
         let votes = nodes()
             .filter(quorate)
             .find_map(|seen| seen.votes)

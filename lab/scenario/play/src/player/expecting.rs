@@ -41,10 +41,7 @@ impl Expecting {
     pub fn poll<W: Stage>(&mut self, session: &mut Session<W>) -> Option<Response> {
         let took = Millis::from(session.world().now().since(self.began));
         let clients = &[];
-        let mut facts = Facts {
-            session,
-            clients,
-        };
+        let mut facts = Facts { session, clients };
         for (result, watch) in &mut self.all {
             if let Some(found) = watch.as_mut().and_then(|it| it.poll(&mut facts)) {
                 result.verdict = found.as_ref().map_or(Outcome::Failed, |()| Outcome::Passed);

@@ -7,6 +7,7 @@ use base::{
 };
 use plan::Plan;
 use top::rcm::ResourceParameters;
+use top::rcm::model::ResourceSettings;
 
 use crate::log::{Entry, What, WorldEvent};
 use crate::report::{Failover, Millis, Phases};
@@ -46,11 +47,13 @@ pub(super) fn count(entries: &[Entry], of: GroupId) -> u32 {
 
 /// How each move of a group went.
 pub(super) fn breakdown(entries: &[Entry], plan: &Plan) -> Vec<Failover> {
+    let index = Index::of(entries, plan);
     let describe = |(place, group, (from, to), cause): (_, _, _, StateChangeCause)| {
+        let places = index.about(group, to);
         let moved = Move {
-            entries,
+            entries: &places.iter().map(|it| &entries[*it]).collect::<Vec<_>>(),
             plan,
-            place,
+            place: places.partition_point(|it| *it < place),
             group,
             from,
             to,
@@ -60,10 +63,79 @@ pub(super) fn breakdown(entries: &[Entry], plan: &Plan) -> Vec<Failover> {
     moves(entries).map(describe).collect()
 }
 
+/// What an entry of the log can say something about.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Topic {
+    /// Any move.
+    All,
+    Group(GroupId),
+    /// Any move to this node.
+    Target(NodeId),
+}
+
+/// Places in the log by topic, so that a move reads only what can concern it.
+struct Index(BTreeMap<Topic, Vec<usize>>);
+
+impl Index {
+    fn of(entries: &[Entry], plan: &Plan) -> Self {
+        let disk = |it: &ResourceSettings| Some((disk_of(it)?, it.group));
+        let disks: BTreeMap<DiskId, GroupId> =
+            plan.model.resources.values().filter_map(disk).collect();
+        let mut places: BTreeMap<Topic, Vec<usize>> = BTreeMap::new();
+        for (place, entry) in entries.iter().enumerate() {
+            if let Some(topic) = topic(entry, plan, &disks) {
+                places.entry(topic).or_default().push(place);
+            }
+        }
+        Self(places)
+    }
+
+    fn about(&self, group: GroupId, to: NodeId) -> Vec<usize> {
+        let topics = [Topic::All, Topic::Group(group), Topic::Target(to)];
+        let mut places: Vec<usize> = topics
+            .iter()
+            .filter_map(|it| self.0.get(it))
+            .flatten()
+            .copied()
+            .collect();
+        places.sort();
+        places
+    }
+}
+
+fn topic(entry: &Entry, plan: &Plan, disks: &BTreeMap<DiskId, GroupId>) -> Option<Topic> {
+    let What::Notice(node, notice) = &entry.what else {
+        return Some(Topic::All);
+    };
+    Some(match notice {
+        Notice::PeerLost { .. } => Topic::All,
+        Notice::ViewInstalled { .. } | Notice::QuorumCounted { .. } => Topic::Target(*node),
+        Notice::GroupMoved { group, .. }
+        | Notice::GroupState { group, .. }
+        | Notice::LostOwnerAwaited { group, .. } => Topic::Group(*group),
+        Notice::LooksAliveFailed { resource }
+        | Notice::IsAliveFailed { resource }
+        | Notice::EntryPointTimedOut { resource, .. }
+        | Notice::ResourceState { resource, .. } => {
+            Topic::Group(plan.model.resources.get(resource)?.group)
+        }
+        Notice::DiskLost { disk } | Notice::DiskHeld { disk } => Topic::Group(*disks.get(disk)?),
+        _ => return None,
+    })
+}
+
+fn disk_of(settings: &ResourceSettings) -> Option<DiskId> {
+    match settings.parameters {
+        ResourceParameters::PhysicalDisk { disk, .. } => Some(disk),
+        _ => None,
+    }
+}
+
 struct Move<'a> {
-    entries: &'a [Entry],
+    /// Those that can concern it.
+    entries: &'a [&'a Entry],
     plan: &'a Plan,
-    /// Where the log has it.
+    /// Where they have it.
     place: usize,
     group: GroupId,
     from: NodeId,
@@ -132,7 +204,7 @@ impl Move<'_> {
 
     /// What led to the move: the latest fault, healing or step before it, else the first symptom.
     fn trigger(&self) -> usize {
-        let caused = |entry: &Entry| {
+        let caused = |entry: &&Entry| {
             matches!(
                 entry.what,
                 What::World(WorldEvent::Fault(..) | WorldEvent::Healed(_) | WorldEvent::Asked(..))
@@ -148,7 +220,7 @@ impl Move<'_> {
 
     /// When the group moves again.
     fn next_move(&self) -> Timestamp {
-        let again = |entry: &&Entry| {
+        let again = |entry: &&&Entry| {
             matches!(&entry.what, What::Notice(_, Notice::GroupMoved { group, from, .. })
                 if *group == self.group && *from == Some(self.to))
         };
@@ -205,10 +277,7 @@ impl Move<'_> {
 
     fn disks(&self) -> impl Iterator<Item = DiskId> + '_ {
         let of_group = self.plan.model.of_group(self.group);
-        of_group.filter_map(|(_, settings)| match settings.parameters {
-            ResourceParameters::PhysicalDisk { disk, .. } => Some(disk),
-            _ => None,
-        })
+        of_group.filter_map(|(_, settings)| disk_of(settings))
     }
 }
 
@@ -224,11 +293,11 @@ impl PhaseClock {
     }
 }
 
-fn first(entries: &[Entry], is: impl Fn(&Entry) -> bool) -> Option<Timestamp> {
+fn first(entries: &[&Entry], is: impl Fn(&Entry) -> bool) -> Option<Timestamp> {
     entries.iter().find(|entry| is(entry)).map(|entry| entry.at)
 }
 
-fn last(entries: &[Entry], is: impl Fn(&Entry) -> bool) -> Option<Timestamp> {
+fn last(entries: &[&Entry], is: impl Fn(&Entry) -> bool) -> Option<Timestamp> {
     entries
         .iter()
         .rfind(|entry| is(entry))

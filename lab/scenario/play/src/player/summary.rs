@@ -5,16 +5,14 @@ use file::model::{Invariant, Lab, Skipped};
 
 use super::{Player, failover, limits};
 use crate::checkers::{Overlap, Violation};
-use crate::log::Entry;
+use crate::database_text;
 use crate::report::writes::StepRef;
 use crate::report::{
-    Broken, Exempted, Failover, FailureKind, RunReport, Step, StepWord, Unchecked, VERSION,
+    Broken, Exempted, Failover, FailureKind, RunLog, RunReport, Step, StepWord, Unchecked, VERSION,
     Verdict, WorkloadSeen,
 };
 use crate::stage::Stage;
-use crate::story::Story;
 use crate::workload::{Disruption, Record};
-use crate::{cluster_log, database_text, words};
 
 /// Whether a checker runs when these rules are in force; checkers without a rule of their own
 /// always do.
@@ -145,11 +143,7 @@ impl<W: Stage> Player<'_, W> {
         let failovers = failover::breakdown(entries, plan);
         let mut violations = limits::exceeded(lab, &failovers, world);
         violations.extend(self.clients.iter().flat_map(Record::broken));
-        let mut story = Story::default();
-        let told = |entry: &Entry| Some((entry.at.into(), story.tell(entry, plan)?));
-        let events = entries.iter().filter(|entry| !entry.is_routine());
         RunReport {
-            story: entries.iter().filter_map(told).collect(),
             version: VERSION,
             lab: lab.name.clone(),
             seed,
@@ -166,13 +160,7 @@ impl<W: Stage> Player<'_, W> {
             failovers,
             workloads: self.clients.iter().map(Record::seen).collect(),
             violations,
-            events: events.map(|it| words::event(it, &plan.names)).collect(),
-            cluster_logs: cluster_log::of_all(plan, entries, world.wall_start()),
-            cluster_log_sections: plan
-                .members
-                .iter()
-                .map(|it| cluster_log::sections(plan, it.id, entries, world.wall_start()))
-                .collect(),
+            log: RunLog::of(world),
             databases: match lab.report.keep_database {
                 Some(_) => databases(world),
                 None => Vec::new(),

@@ -65,7 +65,10 @@ impl<W: Stage> Session<W> {
             Some(node) => self.node(node)?,
             None => {
                 self.await_member();
-                self.observer().quorate().first().ok_or(Unfit::NobodyToAsk)?
+                self.observer()
+                    .quorate()
+                    .first()
+                    .ok_or(Unfit::NobodyToAsk)?
             }
         };
         let request = self
@@ -207,9 +210,12 @@ impl<W: Stage> Session<W> {
     pub fn database(&self, node: &str) -> Option<BTreeMap<String, BTreeMap<String, String>>> {
         let node = self.world.plan().names.node(node)?;
         let picture = self.world.picture(node)?;
-        let shown = |(key, values): (&String, &std::sync::Arc<BTreeMap<String, Value>>)| {
+        let shown = |(key, values): (
+            &std::sync::Arc<str>,
+            &std::sync::Arc<BTreeMap<String, Value>>,
+        )| {
             let values = values.iter().map(|(name, it)| (name.clone(), text(it)));
-            (key.clone(), values.collect())
+            (key.to_string(), values.collect())
         };
         Some(picture.hive.keys().iter().map(shown).collect())
     }

@@ -158,16 +158,27 @@ impl<W: Stage> Session<W> {
     }
 
     /// The groups that a selector picks: from `first` on, and then those before it.
-    pub(crate) fn groups_from(&self, selector: &Selector, first: GroupId) -> impl Iterator<Item = GroupId> {
+    pub(crate) fn groups_from(
+        &self,
+        selector: &Selector,
+        first: GroupId,
+    ) -> impl Iterator<Item = GroupId> {
         let plan = self.world.plan();
         let picks = move |id: &GroupId| {
-            plan.names.groups.get(usize::from(id.0)).is_some_and(|name| {
-                let by_name = matches!(selector, Selector::Name(wanted) if wanted == name);
-                let undeclared = id.0 == 0 || name == AVAILABLE_STORAGE;
-                by_name || (!undeclared && selector.picks(name, None, None) == Some(true))
-            })
+            plan.names
+                .groups
+                .get(usize::from(id.0))
+                .is_some_and(|name| {
+                    let by_name = matches!(selector, Selector::Name(wanted) if wanted == name);
+                    let undeclared = id.0 == 0 || name == AVAILABLE_STORAGE;
+                    by_name || (!undeclared && selector.picks(name, None, None) == Some(true))
+                })
         };
-        let all = plan.model.groups.range(first..).chain(plan.model.groups.range(..first));
+        let all = plan
+            .model
+            .groups
+            .range(first..)
+            .chain(plan.model.groups.range(..first));
         all.map(|(id, _)| *id).filter(picks)
     }
 

@@ -40,7 +40,7 @@ pub struct Job {
 }
 
 /// A job that has run.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Done {
     names: Names,
     resource: ResourceId,

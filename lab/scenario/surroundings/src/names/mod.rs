@@ -115,7 +115,7 @@ pub struct Outcome {
 }
 
 /// The directory of the world.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Names {
     services: Box<dyn Services>,
     domain: String,

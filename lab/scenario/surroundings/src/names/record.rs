@@ -72,7 +72,7 @@ impl std::fmt::Debug for Signer {
 }
 
 /// The initiator's context as the name services take it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Context(Initiator);
 
 impl GssContext for Context {

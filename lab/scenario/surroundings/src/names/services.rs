@@ -18,8 +18,11 @@ use nameservice::{GssAcceptor, GssContext, GssStep};
 use super::Clocks;
 use crate::net::Station;
 
-/// The services of one domain.
-pub trait Services: fmt::Debug + Send {
+dyn_clone::clone_trait_object!(Services);
+
+/// The services of one domain. A clone of those in memory is independent; a clone of real ones
+/// talks to the same servers.
+pub trait Services: fmt::Debug + Send + dyn_clone::DynClone {
     /// Carries a message to the name server and brings its answer, if there is one.
     fn dns(&mut self, now: WallTime, message: &[u8]) -> Option<Vec<u8>>;
     /// What the name server answers a client's question.
@@ -88,7 +91,7 @@ const CONTROLLER: Ipv4Addr = Ipv4Addr::LOCALHOST;
 const SEED: u64 = 0x6469_7265_6374;
 
 /// The handlers themselves, without sockets or files.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct InMemory {
     dns: dns::Server,
     netbios: netbios::Server,
@@ -96,7 +99,7 @@ pub(super) struct InMemory {
     accounts: Option<Arc<Mutex<Accounts>>>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Accounts {
     store: Store,
     rng: Rng,
@@ -197,7 +200,7 @@ impl Services for InMemory {
 }
 
 /// Judges the token of a client that wants to sign updates.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Tokens(Arc<Mutex<Accounts>>);
 
 impl GssAcceptor for Tokens {

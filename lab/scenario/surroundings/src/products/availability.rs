@@ -15,7 +15,7 @@ use super::primary::{Primary, Session};
 use super::sight::Turn;
 
 /// See the module.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct AvailabilityGroup {
     replicas: BTreeMap<NodeId, Replica>,
     primaries: BTreeMap<NodeId, Primary>,
@@ -28,7 +28,7 @@ pub struct AvailabilityGroup {
     promised: BTreeMap<u64, Promised>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Replica {
     log: Log,
     /// Its node's copy, as last seen, and the forced start that the node descends from.
@@ -48,7 +48,7 @@ struct Replica {
 }
 
 /// The acknowledged writes that no forced failover has given up.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Promised {
     log: Log,
     /// The term of the last forced failover: what older primaries still acknowledge is given up.

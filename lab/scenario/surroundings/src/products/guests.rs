@@ -39,7 +39,7 @@ struct Handover {
 }
 
 /// The guest of one virtual machine.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Guest {
     phase: Phase,
     boots: u32,

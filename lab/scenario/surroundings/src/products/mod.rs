@@ -64,7 +64,7 @@ pub struct Effects {
 }
 
 /// The state of all products of a lab.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Products {
     faults: Vec<(FaultId, ProductFault)>,
     groups: BTreeMap<ResourceId, AvailabilityGroup>,

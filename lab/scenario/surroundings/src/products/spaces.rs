@@ -21,7 +21,7 @@ use super::sight::{Sight, Turn};
 const FIRST_START: Duration = Duration::from_secs(30);
 
 /// All pools of a lab.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Spaces {
     /// The members of the cluster, and the nodes that have ever been one.
     present: NodeSet,
@@ -32,7 +32,7 @@ pub struct Spaces {
     request: Request,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct States {
     /// By the place of their arrays.
     pools: BTreeMap<usize, PoolState>,
@@ -40,7 +40,7 @@ struct States {
 }
 
 /// Of one virtual disk.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Copies {
     stale: NodeSet,
     /// The nodes that are being repaired, and when that ends.

@@ -183,7 +183,12 @@ impl Rcm {
     /// A group's states changed: those that wait for it look again.
     pub(crate) fn wake_dependents(&mut self, providers: &BTreeSet<GroupId>) {
         let waits = |id: &GroupId| {
-            let after = self.model.groups.get(id).into_iter().flat_map(|it| &it.after);
+            let after = self
+                .model
+                .groups
+                .get(id)
+                .into_iter()
+                .flat_map(|it| &it.after);
             let hold = self.groups.get(id).and_then(|group| group.hold);
             matches!(hold, Some(Hold::Dependency { on }) if providers.contains(&on))
                 || after.map(|it| it.group).any(|it| providers.contains(&it))
@@ -221,7 +226,8 @@ impl Rcm {
     /// room or were preempted.
     pub(crate) fn wake_contended(&mut self, wanted: impl Fn(&Group) -> bool) {
         let is_wanted = |id: &&GroupId| self.groups.get(id).is_some_and(&wanted);
-        self.unsettled.extend(self.contended.iter().filter(is_wanted));
+        self.unsettled
+            .extend(self.contended.iter().filter(is_wanted));
     }
 
     /// Bits of a group's StatusInformation that this node knows as its owner (reference section 3):

@@ -165,6 +165,7 @@ impl GroupSettings {
     #[must_use]
     pub fn read(hive: &Hive, group: GroupId, defaults: &Defaults) -> Self {
         let key = Self::key(group);
+        let hive = &hive.extract(&[&key]);
         let mut settings = Self::new(hive.text(&key, "Name").unwrap_or_default(), defaults);
         settings.resources = numbers(hive.texts(&key, "Contains"))
             .map(ResourceId)

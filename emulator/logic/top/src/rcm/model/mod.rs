@@ -218,18 +218,8 @@ impl Model {
 
     /// Groups that start one after the other exist and do not wait for each other in a circle.
     fn validate_start_order(&self) -> Result<(), ModelError> {
-        let mut known: std::collections::BTreeSet<GroupId> = std::collections::BTreeSet::new();
-        loop {
-            let before = known.len();
-            for (group, settings) in &self.groups {
-                if settings.after.iter().all(|it| known.contains(&it.group)) {
-                    known.insert(*group);
-                }
-            }
-            if known.len() == before {
-                break;
-            }
-        }
+        let providers = |it: &GroupSettings| it.after.iter().map(|it| it.group).collect();
+        let known = base::startable(self.groups.iter().map(|(id, it)| (*id, providers(it))));
         let stuck = self.groups.keys().find(|group| !known.contains(group));
         stuck.map_or(Ok(()), |group| {
             Err(ModelError::StartOrder { group: *group })

@@ -15,7 +15,9 @@ pub(crate) fn default_owners(before: &Hive, hive: &Hive) -> Option<Vec<(GroupId,
         let group = GroupId(key.strip_prefix("Groups\\")?.parse().ok()?);
         let node = NodeId::new(hive.dword(key, DEFAULT_OWNER)?.try_into().ok()?)?;
         let (then, now) = (before.values(key), hive.values(key));
-        then.filter(is_other).eq(now.filter(is_other)).then_some((group, node))
+        then.filter(is_other)
+            .eq(now.filter(is_other))
+            .then_some((group, node))
     };
     hive.touched_since(before)?.into_iter().map(owner).collect()
 }
@@ -24,7 +26,9 @@ impl Model {
     /// Takes over what [`default_owners`] has found.
     pub(crate) fn set_default_owners(&mut self, owners: Vec<(GroupId, NodeId)>) {
         for (id, owner) in owners {
-            self.groups.entry(id).and_modify(|it| it.default_owner = Some(owner));
+            self.groups
+                .entry(id)
+                .and_modify(|it| it.default_owner = Some(owner));
         }
     }
 

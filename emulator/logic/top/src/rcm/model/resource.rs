@@ -137,6 +137,7 @@ impl ResourceSettings {
     ) -> Result<Self, ModelError> {
         let key = Self::key(resource);
         let label = hive.text(&key, "Type").unwrap_or_default();
+        let hive = &hive.extract(&[&key, &super::types::key(label)]);
         if ResourceKind::from_label(label).is_none() && Registration::read(hive, label).is_none() {
             let label = label.to_owned();
             return Err(ModelError::UnknownType { resource, label });

@@ -79,6 +79,9 @@ impl TypeSettings {
 
     pub(super) fn read(hive: &Hive, name: &str, defaults: &Defaults) -> Self {
         let key = key(name);
+        if hive.values(&key).next().is_none() {
+            return Self::of(defaults);
+        }
         // 0 is forbidden: polling can never be switched off.
         let span = |name, default| {
             hive.dword(&key, name)

@@ -52,7 +52,8 @@ impl Rcm {
             let known = known.entry(node).or_insert(until);
             *known = until.max(*known);
         }
-        self.haunted.extend((!known.is_empty()).then_some((group, known)));
+        self.haunted
+            .extend((!known.is_empty()).then_some((group, known)));
     }
 
     /// The last node to stop that may still run a group, and when it certainly has.

@@ -220,7 +220,12 @@ impl Rcm {
 
     /// Nodes that own a group which shares an anti-affinity class with this one.
     pub(crate) fn avoided(&self, turn: &Turn<'_, '_>, group: GroupId) -> NodeSet {
-        if self.model.groups.get(&group).is_none_or(|it| it.anti_affinity.is_empty()) {
+        if self
+            .model
+            .groups
+            .get(&group)
+            .is_none_or(|it| it.anti_affinity.is_empty())
+        {
             return NodeSet::EMPTY;
         }
         let rows = turn
