@@ -87,7 +87,7 @@ rules! {
     BadRange = "bad-range",
     /// A name range runs forwards.
     RangeBackwards = "range-backwards",
-    /// A name range stands for no more than 64 names.
+    /// A name range stands for no more than 8,192 names.
     RangeTooWide = "range-too-wide",
     /// A lab has no more nodes, networks, groups and resources than a cluster may have.
     TooMany = "too-many",

@@ -8,8 +8,8 @@ use crate::source::Span;
 use crate::syntax::Decoder;
 use crate::yaml::{Key, Node, VALUES_MAX, Value};
 
-/// Names that one range may stand for, as many as a cluster may have nodes.
-pub(crate) const RANGE_NAMES_MAX: u32 = 64;
+/// Names that one range may stand for, as many as a cluster may have groups.
+pub(crate) const RANGE_NAMES_MAX: u32 = 8_192;
 /// What a name or a name range looks like, as a regular expression.
 pub(crate) const NAME_OR_RANGE_PATTERN: &str =
     r"^[A-Za-z](?:[A-Za-z0-9_-]|\[[^\]]*\]|\$\{[^}]*\})*$";

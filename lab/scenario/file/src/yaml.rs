@@ -15,11 +15,11 @@ use crate::source::{Source, Span};
 /// Lists and mappings inside each other.
 pub const DEPTH_MAX: usize = 48;
 /// Values of a file, each alias counted with everything that it stands for.
-pub const VALUES_MAX: usize = 100_000;
+pub const VALUES_MAX: usize = 400_000;
 
 /// Values that are held while a lab is read: copies kept for anchors, and all that included files
 /// have before they are merged.
-pub(crate) const HELD_VALUES_MAX: usize = 4 * VALUES_MAX;
+pub(crate) const HELD_VALUES_MAX: usize = 2 * VALUES_MAX;
 
 /// Long text counts as several values, one for so many bytes.
 const BYTES_PER_VALUE: usize = 32;
