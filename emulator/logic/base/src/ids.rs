@@ -9,6 +9,9 @@ use crate::WallTime;
 pub struct NodeId(u8);
 
 impl NodeId {
+    /// Node 1.
+    pub const FIRST: Self = Self(1);
+
     /// Node number `number`, if it is 1 to 64.
     #[must_use]
     pub const fn new(number: u8) -> Option<Self> {

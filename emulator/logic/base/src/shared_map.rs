@@ -2,7 +2,8 @@
 //!
 //! Nodes publish their tables after every change, and checkers compare each version with the one
 //! before. With 8,000 groups both have to cost what has changed, not what there is. The persistent
-//! collections on crates.io either cannot compare versions or depend on `rand`, which logic may not.
+//! collections on crates.io either cannot compare versions or depend on `rand`, which logic may
+//! not.
 
 use std::borrow::Borrow;
 use std::cmp::Ordering;

@@ -37,6 +37,7 @@ pub use rule::Rule;
 pub use source::{Source, Span};
 pub use subject::{ClusterKind, Hooks, May, RealCluster, real_cluster};
 pub use syntax::span_words;
+pub use template::{is_name, is_object_name};
 pub use variables::Overrides;
 pub use yaml::{DEPTH_MAX, VALUES_MAX};
 
@@ -44,6 +45,12 @@ use include::Home;
 use model::Lab;
 use model::core::AVAILABLE_STORAGE;
 use syntax::{Decode, Decoder, LabFile};
+
+/// Whether a word selects machines or groups, such as `all`, and so cannot be a name.
+#[must_use]
+pub fn is_selector(word: &str) -> bool {
+    syntax::is_selector(word)
+}
 
 /// What [`check`] found.
 #[derive(Debug)]

@@ -69,14 +69,16 @@ pub(crate) fn expand_word(word: &str) -> Result<Vec<String>, (Rule, String)> {
 
 /// Whether a text may be the name of a group or resource, as administrators give them: spaces and
 /// parentheses are fine, `/` stands between a group and its resource.
-pub(crate) fn is_object_name(text: &str) -> bool {
+#[must_use]
+pub fn is_object_name(text: &str) -> bool {
     let strange = |c: char| c.is_control() || "/[]{}*?\"".contains(c);
     let fits = (1..=OBJECT_NAME_BYTES_MAX).contains(&text.len());
     fits && text.trim() == text && !text.contains(strange)
 }
 
 /// Whether a text may be a name.
-pub(crate) fn is_name(text: &str) -> bool {
+#[must_use]
+pub fn is_name(text: &str) -> bool {
     let starts_well = text.starts_with(|first: char| first.is_ascii_alphabetic());
     let goes_well = text
         .chars()
@@ -102,13 +104,27 @@ pub(crate) const OBJECT_NAMES: &str = "the name of a group or resource has none 
                                        and quotes, and 255 characters at most";
 
 fn affordable(span: Span, node: &Node, range: &Range<'_>, decoder: &mut Decoder<'_>) -> bool {
+    let inner = nested_values(node).saturating_mul(range.width());
     decoder.expanded += node.weight() * range.width();
-    if decoder.expanded > VALUES_MAX {
+    if decoder.expanded.saturating_add(inner) > VALUES_MAX {
         let message = format!("the name ranges expand to more than {VALUES_MAX} values");
         decoder.sink.error(Rule::TooManyValues, span, message);
         return false;
     }
     true
+}
+
+/// At least how many values the ranges inside of `node` will add, so that too many are refused
+/// before any is made.
+fn nested_values(node: &Node) -> usize {
+    let Value::Map(entries) = &node.value else {
+        return 0;
+    };
+    let values = |(key, node): &(Key, Node)| match parse_range(&key.text) {
+        Ok(Some(range)) => node.weight().saturating_mul(range.width()),
+        _ => nested_values(node),
+    };
+    entries.iter().map(values).fold(0, usize::saturating_add)
 }
 
 struct Range<'t> {

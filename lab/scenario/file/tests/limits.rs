@@ -60,8 +60,8 @@ fn random_faults_count_as_steps() {
 #[test]
 fn a_range_counts_long_keys_and_has_no_long_name() {
     let long = "x".repeat(100_000);
-    let keys = format!("  groups:\n    g[1-64]:\n      ? {long}\n      : 1");
-    assert_refused(&keys, "more than 100000 values");
+    let keys = format!("  groups:\n    g[1-256]:\n      ? {long}\n      : 1");
+    assert_refused(&keys, "more than 400000 values");
     assert_refused(&format!("  members: [n1, \"{long}[1-64]\"]"), "512 bytes");
 }
 

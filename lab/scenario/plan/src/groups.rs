@@ -178,6 +178,7 @@ impl<'a> Planner<'a> {
     fn group(&mut self, id: GroupId, group: &model::Group) -> Result<(), PlanError> {
         let mut settings = GroupSettings::new(group.name.clone(), self.defaults);
         settings.preferred_owners = self.nodes(&group.owners.preferred)?;
+        settings.default_owner = self.nodes(group.owners.last.as_slice())?.pop();
         settings.anti_affinity.clone_from(&group.anti_affinity);
         settings.priority = match group.priority {
             model::Priority::High => Priority::High,

@@ -31,7 +31,7 @@ pub use machines::{Due, Machines};
 pub use node::Picture;
 pub use player::{
     Act, Acts, Answered, Asking, Attempt, Expecting, Nobody, Pupil, ahead, picture, play_in,
-    play_lesson, play_watched, play_with, status_messages,
+    play_lesson, play_watched, play_with, prepare, status_messages,
 };
 pub use products::update_products;
 pub use session::Session;

@@ -50,15 +50,9 @@ impl<S: Service> World<S> {
         to: NodeSet,
         frame: Frame,
     ) {
-        let clear_way = self.networks.clear_way(network, from, to);
-        // Nearly all frames are heartbeats, whose bytes matter only where they can be damaged or
-        // are counted.
-        let is_plain = matches!(frame, Frame::Heartbeat(_))
-            && clear_way.is_some()
-            && !self.plan.has_narrow_lines;
-        if (self.by_bytes && !is_plain) || self.tap.is_some() {
+        if self.by_bytes || self.tap.is_some() {
             self.send_watched(network, from, to, &frame);
-        } else if let Some(delay) = clear_way {
+        } else if let Some(delay) = self.networks.clear_way(network, from, to) {
             let frames = Happening::Frames {
                 network,
                 from,

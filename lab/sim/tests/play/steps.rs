@@ -310,7 +310,11 @@ fn timelines_have_no_debug_text_and_no_numbers_for_names() {
   - fault: { nic: n2/lan, impair: { loss: 5%, delay: 3ms }, for: 20s }
   - run: 3m
 ");
-    assert!(report.log.events().len() > 60, "{}", report.log.events().len());
+    assert!(
+        report.log.events().len() > 60,
+        "{}",
+        report.log.events().len()
+    );
     for event in &report.log.events() {
         let text = event.text.as_str();
         let code = ["{ ", "::", "Id(", "Rule", "no words"];

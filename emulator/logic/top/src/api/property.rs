@@ -256,6 +256,12 @@ const INTERFACE: &[Property] = &[
 ];
 
 impl Object {
+    /// Whether a common property is only stored: nothing in the cluster goes by it.
+    #[must_use]
+    pub fn only_keeps(&self, name: &str) -> bool {
+        kept::common(self).iter().any(|it| it.name == name)
+    }
+
     /// The key of the object in the cluster database.
     #[must_use]
     pub fn key(&self) -> String {

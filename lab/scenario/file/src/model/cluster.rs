@@ -261,6 +261,8 @@ pub struct Owners {
     pub preferred: Vec<String>,
     /// Possible owners; `None`: every member.
     pub possible: Option<Vec<String>>,
+    /// Its owner before the cluster started.
+    pub last: Option<String>,
 }
 
 /// How often a group may fail over.

@@ -248,7 +248,19 @@ fn owners(spec: &GroupSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Owners {
     Owners {
         preferred: preferred.map(names).unwrap_or_default(),
         possible: possible.map(names),
+        last: given
+            .last
+            .as_ref()
+            .and_then(|it| last_owner(it, lab, decoder)),
     }
+}
+
+fn last_owner(name: &At<Name>, lab: &Lab, decoder: &mut Decoder<'_>) -> Option<String> {
+    since(Generation::V2008R2, "`last`", name.span, lab, decoder);
+    let members = || Names::of("member", lab.cluster.members.iter().cloned());
+    let is_member = lab.cluster.members.contains(&name.value.0)
+        || members().check(&name.value.0, name.span, decoder);
+    is_member.then(|| name.value.0.clone())
 }
 
 fn members(

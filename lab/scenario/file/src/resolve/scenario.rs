@@ -8,7 +8,7 @@ use crate::model::{Action, BackendKind, Backends, Expectation, Lab, Question, St
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{
-    At, Decoder, HealSpec, LabFile, ObjectName, RepeatSpec, ResourceName, StepSpec,
+    At, Decoder, ExpectationSpec, HealSpec, LabFile, ObjectName, RepeatSpec, ResourceName, StepSpec,
 };
 
 /// Most rounds of a `repeat`.
@@ -53,7 +53,7 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
         backends: Backends::All,
         kind,
     };
-    let condition = condition(spec, selecting, decoder);
+    let conditions = conditions(spec, selecting, decoder);
     let mut parts: Vec<Step> = Vec::new();
     if let Some(fault) = &spec.fault
         && let Some(resolved) = fault::resolve(fault, selecting, decoder)
@@ -81,21 +81,39 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
     }
     let question = spec.ask.as_ref();
     let question = question.and_then(|ask| ask::question(ask, selecting, decoder));
-    whole(spec, condition, question, parts, decoder)
+    whole(spec, conditions, question, parts, decoder)
 }
 
-/// The condition of a step; one that must always hold is none.
-fn condition(
+/// Most conditions of one step.
+const CONDITIONS_MAX: usize = 256;
+
+fn conditions(
     spec: &StepSpec,
     selecting: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
+) -> Vec<Expectation> {
+    let all = spec.when.as_ref().map_or(&[][..], |it| &it.items);
+    if let Some(beyond) = all.get(CONDITIONS_MAX) {
+        let message = format!("`when` has more than {CONDITIONS_MAX} conditions");
+        decoder.sink.error(Rule::TooMany, beyond.span, message);
+    }
+    all.iter()
+        .take(CONDITIONS_MAX)
+        .filter_map(|it| condition(it, selecting, decoder))
+        .collect()
+}
+
+/// A condition of a step; one that must always hold is none.
+fn condition(
+    spec: &ExpectationSpec,
+    selecting: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
 ) -> Option<Expectation> {
-    let condition = expectation::resolve(spec.when.as_ref()?, selecting, decoder)?;
+    let condition = expectation::resolve(spec, selecting, decoder)?;
     if condition.timing.always {
         let message = "a condition holds at some moment, not always";
-        let span = spec.when.as_ref().map_or(spec.span, |when| when.span);
         decoder.sink.report(
-            Diagnostic::error(Rule::BadTiming, span, message).hint("take `within` or `for`"),
+            Diagnostic::error(Rule::BadTiming, spec.span, message).hint("take `within` or `for`"),
         );
     }
     Some(condition)
@@ -104,7 +122,7 @@ fn condition(
 /// One step out of the parts of a step of the file.
 fn whole(
     spec: &StepSpec,
-    condition: Option<Expectation>,
+    conditions: Vec<Expectation>,
     question: Option<Question>,
     mut parts: Vec<Step>,
     decoder: &mut Decoder<'_>,
@@ -137,7 +155,7 @@ fn whole(
         let steps = parts;
         parts = around(StepKind::Ask { question, steps });
     }
-    if let Some(condition) = condition {
+    for condition in conditions.into_iter().rev() {
         let (condition, steps) = (Box::new(condition), parts);
         parts = around(StepKind::When { condition, steps });
     }

@@ -328,6 +328,9 @@ record! {
         optional preferred: OneOrMany<At<Name>>,
         /// Possible owners; left out: every member. Windows: PossibleOwners of its resources.
         optional possible: OneOrMany<At<Name>>,
+        /// Where it starts with the cluster if it has no preferred owners (2008 R2 and later);
+        /// left out: on the node that forms the cluster. Windows: DefaultOwner.
+        optional last: At<Name>,
     }
     later {}
 }

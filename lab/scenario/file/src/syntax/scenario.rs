@@ -35,9 +35,9 @@ record! {
         /// The backends that the step is for; the others leave it out, which does not make the run
         /// inconclusive. Left out: all.
         optional backends: OneOrMany<At<BackendKind>>,
-        /// The rest of the step waits for this, by its own `within` and `for`, and is left out if
-        /// it does not come true.
-        optional when: ExpectationSpec,
+        /// The rest of the step waits for this, or for each of a list in turn, by its own `within`
+        /// and `for`, and is left out if it does not come true.
+        optional when: OneOrMany<ExpectationSpec>,
         /// Something that goes wrong; returns at once.
         optional fault: FaultSpec,
         /// The cluster has to refuse `do` with this Windows error number.

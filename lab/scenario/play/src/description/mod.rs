@@ -62,7 +62,7 @@ pub fn snapshot<W: Stage>(world: &W, lab: &Lab, told: &Told<'_>) -> Option<Snaps
     if has_storage && !groups.iter().any(|it| it.name == AVAILABLE_STORAGE) {
         groups.push(objects::available_storage(world, &all));
     }
-    Some(Snapshot {
+    let mut snapshot = Snapshot {
         version: admin::snapshot::VERSION,
         lab: plan.lab.clone(),
         backend: world.backend().to_owned(),
@@ -81,7 +81,10 @@ pub fn snapshot<W: Stage>(world: &W, lab: &Lab, told: &Told<'_>) -> Option<Snaps
         endpoints: storage::endpoints(lab),
         fault_domains: objects::fault_domains(plan, told.fault_domains),
         pools: products::pools(world),
-    })
+        advice: Vec::new(),
+    };
+    snapshot.advice = admin::advice(&snapshot);
+    Some(snapshot)
 }
 
 fn each<T>(all: &[&Described], info: impl Fn(&Described) -> Option<T>) -> Vec<T> {

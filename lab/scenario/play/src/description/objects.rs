@@ -190,7 +190,7 @@ pub(super) fn resource<W: Stage>(world: &W, described: &Described) -> Option<Res
         state: ResourceState::from_label(&described.entry.state),
         resource_type: text(described, "Type"),
         core: group == plan.names.of_group(CORE_GROUP),
-        depends: providers(&text(described, "DependencyExpression")),
+        depends: admin::snapshot::providers(&text(described, "DependencyExpression")),
         possible_owners: possible,
         disk,
         shared_volume: shared,
@@ -214,21 +214,6 @@ fn share_path(plan: &Plan) -> Option<String> {
     };
     let host = host.unwrap_or_else(|| share.endpoint.clone());
     Some(unc(&host, &share.path))
-}
-
-/// What a dependency expression asks for: of each list one at least.
-fn providers(expression: &str) -> Vec<Vec<String>> {
-    let mut all: Vec<Vec<String>> = Vec::new();
-    let mut rest = expression;
-    while let Some((before, after)) = rest.split_once('[') {
-        let (name, after) = after.split_once(']').unwrap_or((after, ""));
-        match all.last_mut() {
-            Some(alternatives) if before.trim() == "or" => alternatives.push(name.to_owned()),
-            _ => all.push(vec![name.to_owned()]),
-        }
-        rest = after;
-    }
-    all
 }
 
 pub(super) fn network<W: Stage>(world: &W, described: &Described) -> Option<NetworkInfo> {
@@ -289,17 +274,4 @@ pub(super) fn fault_domains(plan: &Plan, all: &[(u32, FaultDomain)]) -> Vec<Faul
         crate::fault_domains::info(id(plan, kind, &number.to_string()), domain)
     };
     all.into_iter().map(info).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_expression_becomes_lists_of_alternatives() {
-        assert!(providers("").is_empty());
-        assert_eq!(providers("[a]"), [["a"]]);
-        let both = providers("([ip 1] or [ip 2]) and [disk and more]");
-        assert_eq!(both, [vec!["ip 1", "ip 2"], vec!["disk and more"]]);
-    }
 }

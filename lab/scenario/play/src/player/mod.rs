@@ -93,7 +93,7 @@ pub fn play_lesson<W: Stage>(session: Session<W>, seed: u64, pupil: &mut dyn Pup
 }
 
 fn play_all<W: Stage>(
-    mut session: Session<W>,
+    session: Session<W>,
     seed: u64,
     acts: &Acts,
     progress: &mut dyn FnMut(&Step),
@@ -101,26 +101,30 @@ fn play_all<W: Stage>(
     pupil: &mut dyn Pupil,
 ) -> (RunReport, Session<W>) {
     let lab = session.lab().clone();
-    let rules = lab.invariants.rules.clone();
-    session
-        .world_mut()
-        .keep_checkers(&|name| is_wanted(name, &rules));
-    let mut player = Player {
-        session,
-        rows: Vec::new(),
-        always: Vec::new(),
-        disruptions: Vec::new(),
-        clients: Vec::new(),
-        taken_over: false,
-        progress,
-        watch,
-        pupil,
-    };
+    let mut player = Player::new(session, (progress, watch, pupil));
     player.send_clients(&lab);
     player.play(&lab, acts);
     let report = player.report(&lab, seed);
     (report, player.session)
 }
+
+/// Plays the scenario of a session's lab without its workloads, and leaves the lab running. Returns
+/// the steps as a report has them.
+#[must_use]
+pub fn prepare<W: Stage>(session: Session<W>) -> (Vec<Step>, Session<W>) {
+    let (lab, mut progress, mut watch) = (session.lab().clone(), |_: &Step| {}, |_: &W| true);
+    let mut pupil = Nobody;
+    let mut player = Player::new(session, (&mut progress, &mut watch, &mut pupil));
+    player.play(&lab, &Acts::default());
+    (player.rows, player.session)
+}
+
+/// Who hears of each step, who looks at each change, and who answers questions.
+type Audience<'p, W> = (
+    &'p mut dyn FnMut(&Step),
+    &'p mut dyn FnMut(&W) -> bool,
+    &'p mut dyn Pupil,
+);
 
 /// Plays one scenario.
 struct Player<'p, W: Stage> {
@@ -137,7 +141,25 @@ struct Player<'p, W: Stage> {
     pupil: &'p mut dyn Pupil,
 }
 
-impl<W: Stage> Player<'_, W> {
+impl<'p, W: Stage> Player<'p, W> {
+    fn new(mut session: Session<W>, (progress, watch, pupil): Audience<'p, W>) -> Self {
+        let rules = session.lab().invariants.rules.clone();
+        session
+            .world_mut()
+            .keep_checkers(&|name| is_wanted(name, &rules));
+        Self {
+            session,
+            rows: Vec::new(),
+            always: Vec::new(),
+            disruptions: Vec::new(),
+            clients: Vec::new(),
+            taken_over: false,
+            progress,
+            watch,
+            pupil,
+        }
+    }
+
     fn play(&mut self, lab: &Lab, acts: &Acts) {
         if lab.scenario.is_empty() && acts.list.is_empty() {
             let until = acts.until.max(self.now() + WITHOUT_SCENARIO);

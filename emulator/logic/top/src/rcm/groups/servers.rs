@@ -27,17 +27,13 @@ pub(crate) struct Server {
 impl Rcm {
     /// An update may have changed virtual servers.
     pub(crate) fn servers_touched(&mut self, turn: &mut Turn<'_, '_>, update: &Update) {
-        let mut groups = BTreeSet::new();
-        for change in update.changes.iter() {
-            match change {
-                Change::State(
-                    StateChange::GroupOwner { group, .. } | StateChange::Resource { group, .. },
-                ) => {
-                    groups.insert(*group);
-                }
-                _ => {}
-            }
-        }
+        let group = |change: &Change| match change {
+            Change::State(
+                StateChange::GroupOwner { group, .. } | StateChange::Resource { group, .. },
+            ) => Some(*group),
+            _ => None,
+        };
+        let groups: BTreeSet<GroupId> = update.changes.iter().filter_map(group).collect();
         for group in groups {
             self.look_at_servers_of(turn, group);
         }

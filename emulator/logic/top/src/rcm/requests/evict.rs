@@ -123,9 +123,9 @@ impl Rcm {
                     Value::Dword(owner)
                         if name == "DefaultOwner" && *owner == u32::from(node.number()) =>
                     {
-                        hive.unset(&key, name);
+                        hive.unset(key, name);
                     }
-                    _ if *name == drained => hive.unset(&key, name),
+                    _ if *name == drained => hive.unset(key, name),
                     _ => {}
                 }
             }

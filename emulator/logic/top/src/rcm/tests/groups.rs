@@ -251,11 +251,7 @@ fn a_node_that_learns_that_another_owns_its_group_terminates_it_at_once() {
     let mut world = World::formed(2, build);
     // The change of owner went past this node: it was in no view.
     world.checks = false;
-    world
-        .objects
-        .groups
-        .entry(group)
-        .and_modify(|row| row.owner = node(2));
+    world.objects.groups.get_mut(&group).unwrap().owner = node(2);
     world.install(&[1, 2], false);
     world.run(seconds(1));
     assert!(world.calls_of(one, "Offline").is_empty());

@@ -1,7 +1,5 @@
 //! What tests look at in the small world.
 
-use std::collections::BTreeMap;
-
 use base::{GroupId, GroupState, Notice, ResourceId, ResourceState, StateChangeCause, Timestamp};
 
 use super::{World, node};
