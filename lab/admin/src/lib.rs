@@ -14,6 +14,7 @@ macro_rules! api {
     )+};
 }
 
+mod advice;
 mod operation;
 mod request;
 mod response;
@@ -22,6 +23,7 @@ mod states;
 pub mod status;
 mod value;
 
+pub use advice::{Advice, advice};
 pub use operation::{
     FaultDomain, FaultDomainKind, Kind, MigrationType, Operation, StartOption, Target, Witness,
 };

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    AccessPoint, FaultDomainKind, GroupState, GuestState, InterfaceState, MachineState,
+    AccessPoint, Advice, FaultDomainKind, GroupState, GuestState, InterfaceState, MachineState,
     NetworkState, NodeState, PoolState, Properties, ReplicaRole, ReplicaState, ResourceState,
     VirtualDiskState, VolumeState,
 };
@@ -53,6 +53,9 @@ api! {
         /// Its pools of Storage Spaces Direct.
         #[serde(default)]
         pub pools: Vec<PoolInfo>,
+        /// What published advice warns of in all this.
+        #[serde(default)]
+        pub advice: Vec<Advice>,
     }
 
     /// A pool of Storage Spaces Direct.
@@ -322,5 +325,80 @@ impl Snapshot {
     #[must_use]
     pub fn group(&self, name: &str) -> Option<&GroupInfo> {
         self.groups.iter().find(|it| it.name == name)
+    }
+
+    /// The witness: the resource that the property QuorumResource names, or else a share or cloud
+    /// account of the core group, or else its disk.
+    #[must_use]
+    pub fn witness(&self) -> Option<&ResourceInfo> {
+        let mut core = self.resources.iter().filter(|it| it.core);
+        if let Some(name) = self.cluster.properties.get("QuorumResource") {
+            return core.find(|it| it.name == name.to_string());
+        }
+        // Storage Spaces Direct keeps a disk of its own there.
+        let is_disk =
+            |it: &&ResourceInfo| it.disk.is_some() && !it.name.contains("PerformanceHistory");
+        core.clone()
+            .find(|it| it.resource_type.ends_with(" Witness"))
+            .or_else(|| core.find(is_disk))
+    }
+
+    /// Whether the witness disk alone decides about quorum, by either spelling of QuorumType.
+    #[must_use]
+    pub fn is_disk_only(&self) -> bool {
+        let model = self
+            .cluster
+            .properties
+            .get("QuorumType")
+            .map(ToString::to_string);
+        model.is_some_and(|it| it == "DiskOnly" || it.starts_with("No Majority"))
+    }
+
+    /// The node or clustered name that serves the witness share, if it is one of this cluster.
+    #[must_use]
+    pub fn witness_server(&self) -> Option<&str> {
+        let path = self.witness()?.private.get("SharePath")?.to_string();
+        let server = path.trim_start_matches('\\').split(['\\', '.']).next()?;
+        let names = self
+            .resources
+            .iter()
+            .filter_map(|it| match it.private.get("Name")? {
+                crate::Value::Text(name) => Some(name),
+                _ => None,
+            });
+        let mut own = self.nodes.iter().map(|it| &it.name).chain(names);
+        own.find(|it| it.eq_ignore_ascii_case(server))
+            .map(String::as_str)
+    }
+}
+
+/// What a DependencyExpression asks for: of each list one at least.
+#[must_use]
+pub fn providers(expression: &str) -> Vec<Vec<String>> {
+    let mut all: Vec<Vec<String>> = Vec::new();
+    let mut rest = expression;
+    while let Some((before, after)) = rest.split_once('[') {
+        let (name, after) = after.split_once(']').unwrap_or((after, ""));
+        match all.last_mut() {
+            Some(alternatives) if before.to_lowercase().contains("or") => {
+                alternatives.push(name.to_owned())
+            }
+            _ => all.push(vec![name.to_owned()]),
+        }
+        rest = after;
+    }
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_expression_becomes_lists_of_alternatives() {
+        assert!(providers("").is_empty());
+        assert_eq!(providers("[a]"), [["a"]]);
+        let both = providers("([ip 1] or [ip 2]) and [disk and more]");
+        assert_eq!(both, [vec!["ip 1", "ip 2"], vec!["disk and more"]]);
     }
 }

@@ -57,6 +57,17 @@ internal sealed class AdapterStatus(JsonNode json)
     internal bool Linked => (bool?)Json["linked"] ?? false;
 }
 
+internal sealed class Advice(JsonNode json)
+{
+    internal JsonNode Json { get; } = json;
+    internal static Advice Read(JsonNode json) => json is null ? null : new(json);
+    internal string Check => (string)Json["check"];
+    internal bool Error => (bool?)Json["error"] ?? false;
+    internal string Text => (string)Json["text"];
+    internal IReadOnlyList<string> Objects => Wire.List(Json["objects"], it0 => (string)it0);
+    internal string Source => (string)Json["source"];
+}
+
 internal sealed class ClusterInfo(JsonNode json)
 {
     internal JsonNode Json { get; } = json;
@@ -1295,6 +1306,7 @@ internal sealed class Snapshot(JsonNode json)
     internal IReadOnlyList<TypeInfo> Types => Wire.List(Json["types"], it0 => Api.TypeInfo.Read(it0));
     internal IReadOnlyList<DiskInfo> Disks => Wire.List(Json["disks"], it0 => Api.DiskInfo.Read(it0));
     internal IReadOnlyList<EndpointInfo> Endpoints => Wire.List(Json["endpoints"], it0 => Api.EndpointInfo.Read(it0));
+    internal IReadOnlyList<Advice> Advice => Wire.List(Json["advice"], it0 => Api.Advice.Read(it0));
     internal IReadOnlyList<FaultDomainInfo> FaultDomains => Wire.List(Json["fault-domains"], it0 => Api.FaultDomainInfo.Read(it0));
     internal IReadOnlyList<PoolInfo> Pools => Wire.List(Json["pools"], it0 => Api.PoolInfo.Read(it0));
 }

@@ -1,5 +1,6 @@
 // Test-Cluster: validates a cluster and writes a report. Tests have the names that Windows Server
-// gives them. Those of hardware and of Windows itself do not apply to a lab and are left out.
+// gives them, but for Validate Recommended Settings. Those of hardware and of Windows itself
+// do not apply to a lab and are left out.
 using System;
 using System.Collections.Generic;
 using System.Collections.Specialized;
@@ -37,6 +38,7 @@ internal sealed record Test(
         List(Configuration, "List Clustered Roles", seen => seen.Groups
             .Where(it => !it.IsCoreGroup).Select(it => $"{it.Name}: {it.State} on {it.OwnerNode}")),
         new(Configuration, "Validate Quorum Configuration", Quorum),
+        new(Configuration, "Validate Recommended Settings", seen => Advice(seen, ofQuorum: false)),
         new(Configuration, "Validate Resource Status", seen => seen.Resources.Select(it => Judge(
             it.State == ClusterResourceState.Online, $"{it.OwnerGroup}/{it.Name} is {it.State}",
             it.State == ClusterResourceState.Offline ? Odd : Bad))),
@@ -69,10 +71,15 @@ internal sealed record Test(
     {
         var votes = seen.Nodes.Sum(it => (int)(it.NodeWeight ?? 1));
         var witness = new ClusterQuorumSettings(seen).QuorumResource;
-        var text = $"{votes} nodes vote, and the witness is {witness?.Name ?? "not configured"}";
-        // An even number of votes can be halved.
-        yield return Judge((votes + (witness == null ? 0 : 1)) % 2 == 1, text, Odd);
+        return Advice(seen, ofQuorum: true).Prepend(
+            (Good, $"{votes} nodes vote, and the witness is {witness?.Name ?? "not configured"}"));
     }
+
+    /// What `looksalive audit` reports too.
+    static IEnumerable<(string, string)> Advice(Snapshot seen, bool ofQuorum) => seen.Info.Advice
+        .Where(it => (it.Check.Contains("witness") || it.Check.Contains("votes")) == ofQuorum)
+        .Select(it => (Odd, string.Join(": ", it.Objects.Count == 0
+            ? [it.Text] : new[] { it.Text, string.Join(", ", it.Objects) }) + $" ({it.Source})"));
 
     internal bool IsMeant(string[] names) => names.Any(name =>
         Lab.Same(name, Name) || Lab.Same(name, Category));

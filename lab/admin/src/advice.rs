@@ -1,0 +1,450 @@
+//! Checks of a cluster's settings against published advice. `looksalive audit` and `Test-Cluster`
+//! both report them. A check whose data the snapshot lacks says nothing.
+
+use crate::snapshot::{NetworkInfo, ResourceInfo};
+use crate::{
+    FaultDomainKind, GroupState, NetworkState, NodeState, Properties, ResourceState, Snapshot,
+    Value,
+};
+
+api! {
+    /// A setting or state that published advice warns of.
+    pub struct Advice {
+        /// The name of the check, such as `no-witness`.
+        pub check: String,
+        /// Whether the cluster is at risk now, as opposed to set up unwisely.
+        pub error: bool,
+        /// What was found.
+        pub text: String,
+        /// The objects that it is true of; none if it is true of the cluster.
+        pub objects: Vec<String>,
+        /// Where the advice is published.
+        pub source: String,
+    }
+}
+
+const HADR: &str = "https://learn.microsoft.com/en-us/azure/azure-sql/virtual-machines/windows/\
+                    hadr-cluster-best-practices";
+const DELL: &str = "https://github.com/DellProSupportGse/source";
+const DBA: &str = "https://github.com/dataplat/dbachecks";
+const OWNERS: &str = "https://learn.microsoft.com/en-us/archive/blogs/alwaysonpro/\
+                      sql-server-manages-preferred-and-possible-owner-properties-for-\
+                      alwayson-availability-grouprole";
+const BOOK: &str = "https://issuhub.com/view/index?id=6089&pageIndex=441";
+const ICINGA: &str = "https://github.com/Icinga/icinga-powershell-cluster";
+const BLOG: &str = "https://github.com/jadarnel27/joshthecoder.com";
+
+/// The objects that a check is true of: `None` if it finds nothing, empty for the cluster itself.
+type Found = Option<Vec<String>>;
+
+/// Name, whether it is an error, text, source, and the check.
+type Check = (
+    &'static str,
+    bool,
+    &'static str,
+    &'static str,
+    fn(&Snapshot) -> Found,
+);
+
+const CHECKS: [Check; 23] = [
+    (
+        "no-witness",
+        true,
+        "two nodes have no witness",
+        DELL,
+        |it| when(it.witness().is_none() && it.nodes.len() == 2),
+    ),
+    (
+        "no-witness",
+        false,
+        "fewer than five nodes have no witness",
+        HADR,
+        |it| when(it.witness().is_none() && (3..5).contains(&it.nodes.len())),
+    ),
+    (
+        "witness-not-online",
+        true,
+        "the witness is not online",
+        DBA,
+        |it| names(it.witness().into_iter().filter(|it| is_down(it))),
+    ),
+    (
+        "witness-inside",
+        true,
+        "the witness share is served by the cluster itself",
+        BOOK,
+        |it| it.witness_server().map(|it| vec![it.to_owned()]),
+    ),
+    (
+        "few-votes",
+        false,
+        "fewer than three votes are configured",
+        HADR,
+        few_votes,
+    ),
+    ("node-not-up", true, "nodes are not up", DBA, |it| {
+        some(
+            it.nodes
+                .iter()
+                .filter(|it| it.state != NodeState::Up)
+                .map(|it| &it.name),
+        )
+    }),
+    (
+        "role-not-online",
+        false,
+        "roles are not fully online",
+        DELL,
+        roles_not_online,
+    ),
+    (
+        "one-possible-owner",
+        false,
+        "resources have only one possible owner",
+        OWNERS,
+        |it| {
+            names(
+                it.resources
+                    .iter()
+                    .filter(|one| one.possible_owners.len() == 1 && it.nodes.len() > 1),
+            )
+        },
+    ),
+    (
+        "few-failovers",
+        false,
+        "SQL Server roles may fail over fewer than 6 times (FailoverThreshold)",
+        HADR,
+        few_failovers,
+    ),
+    (
+        "strict-heartbeats",
+        false,
+        "fewer than 20 heartbeats may be missed between sites; 40 are advised in Azure",
+        HADR,
+        strict_heartbeats,
+    ),
+    (
+        "heartbeats-reversed",
+        false,
+        "a heartbeat setting within a subnet is above that across subnets",
+        HADR,
+        heartbeats_reversed,
+    ),
+    (
+        "long-lease",
+        true,
+        "LeaseTimeout is not below twice SameSubnetThreshold times SameSubnetDelay",
+        HADR,
+        long_lease,
+    ),
+    (
+        "health-check",
+        false,
+        "HealthCheckTimeout or FailureConditionLevel is stricter than the default",
+        DBA,
+        strict_health_check,
+    ),
+    (
+        "slow-listener",
+        false,
+        "older clients wait long for a name in several subnets; RegisterAllProvidersIP 0 and \
+         HostRecordTTL 300 are advised for them",
+        HADR,
+        slow_listeners,
+    ),
+    (
+        "name-unwell",
+        true,
+        "names are not registered (StatusDNS, StatusKerberos)",
+        DBA,
+        unwell_names,
+    ),
+    (
+        "one-network",
+        false,
+        "the cluster has only one network; in Azure that is as advised",
+        DBA,
+        |it| when(it.nodes.len() > 1 && it.networks.iter().filter(|it| role(it) != 0).count() == 1),
+    ),
+    (
+        "network-not-up",
+        true,
+        "networks are down or partitioned",
+        DBA,
+        |it| {
+            some(
+                it.networks
+                    .iter()
+                    .filter(|it| matches!(it.state, NetworkState::Down | NetworkState::Partitioned))
+                    .map(|it| &it.name),
+            )
+        },
+    ),
+    (
+        "network-role",
+        false,
+        "networks have Role None, and Storage Spaces Direct cannot use them",
+        DELL,
+        |it| {
+            some(
+                it.networks
+                    .iter()
+                    .filter(|one| role(one) == 0 && !it.pools.is_empty())
+                    .map(|it| &it.name),
+            )
+        },
+    ),
+    (
+        "migration-network",
+        false,
+        "live migrations may use a network of clients",
+        DELL,
+        migration_networks,
+    ),
+    (
+        "volume-unwell",
+        false,
+        "shared volumes are redirected, or less than 10% free",
+        ICINGA,
+        unwell_volumes,
+    ),
+    (
+        "functional-level",
+        false,
+        "all nodes run a newer release than the functional level",
+        DELL,
+        low_functional_level,
+    ),
+    (
+        "out-of-support",
+        false,
+        "the release is out of support",
+        DELL,
+        |it| when(("2003".."2016").contains(&it.generation.as_str())),
+    ),
+    (
+        "shared-monitor",
+        false,
+        "the witness shares its resource host with a listener (SeparateMonitor)",
+        BLOG,
+        shared_monitor,
+    ),
+];
+
+/// What the checks find, errors first.
+#[must_use]
+pub fn advice(snapshot: &Snapshot) -> Vec<Advice> {
+    let run = |(check, error, text, source, run): Check| {
+        let (check, text, source) = (check.to_owned(), text.to_owned(), source.to_owned());
+        Some(Advice {
+            objects: run(snapshot)?,
+            check,
+            error,
+            text,
+            source,
+        })
+    };
+    let mut found: Vec<Advice> = CHECKS.into_iter().filter_map(run).collect();
+    found.sort_by_key(|it| !it.error);
+    found
+}
+
+fn when(is_so: bool) -> Found {
+    is_so.then(Vec::new)
+}
+
+fn some<'a>(names: impl Iterator<Item = &'a String>) -> Found {
+    Some(names.cloned().collect()).filter(|it: &Vec<String>| !it.is_empty())
+}
+
+fn names<'a>(resources: impl Iterator<Item = &'a ResourceInfo>) -> Found {
+    some(resources.map(|it| &it.name))
+}
+
+fn number(properties: &Properties, name: &str) -> Option<u64> {
+    properties.get(name)?.number()
+}
+
+fn role(network: &NetworkInfo) -> u64 {
+    number(&network.properties, "Role").unwrap_or(3)
+}
+
+fn is_down(resource: &ResourceInfo) -> bool {
+    matches!(
+        resource.state,
+        ResourceState::Offline | ResourceState::Failed
+    )
+}
+
+fn sql_servers(snapshot: &Snapshot) -> impl Iterator<Item = &ResourceInfo> {
+    snapshot
+        .resources
+        .iter()
+        .filter(|it| it.resource_type.starts_with("SQL Server"))
+}
+
+fn few_votes(snapshot: &Snapshot) -> Found {
+    let silent = || {
+        snapshot
+            .nodes
+            .iter()
+            .filter(|it| number(&it.properties, "NodeWeight") == Some(0))
+    };
+    let votes = snapshot.nodes.len() - silent().count() + usize::from(snapshot.witness().is_some());
+    some(silent().filter(|_| votes < 3).map(|it| &it.name))
+}
+
+fn roles_not_online(snapshot: &Snapshot) -> Found {
+    let states = [
+        GroupState::Offline,
+        GroupState::Failed,
+        GroupState::PartialOnline,
+    ];
+    some(
+        snapshot
+            .groups
+            .iter()
+            .filter(|it| !it.core && states.contains(&it.state))
+            .map(|it| &it.name),
+    )
+}
+
+fn few_failovers(snapshot: &Snapshot) -> Found {
+    let by_default = snapshot.nodes.len().saturating_sub(1) as u64;
+    let is_low = |name: &&String| {
+        let given = snapshot
+            .group(name)
+            .and_then(|it| number(&it.properties, "FailoverThreshold"));
+        given.is_some_and(|it| {
+            if it == u64::from(u32::MAX) {
+                by_default < 6
+            } else {
+                it < 6
+            }
+        })
+    };
+    let mut groups: Vec<&String> = sql_servers(snapshot)
+        .map(|it| &it.group)
+        .filter(is_low)
+        .collect();
+    groups.dedup();
+    some(groups.into_iter())
+}
+
+fn strict_heartbeats(snapshot: &Snapshot) -> Found {
+    let sites = snapshot
+        .fault_domains
+        .iter()
+        .filter(|it| it.kind == FaultDomainKind::Site);
+    let missed = number(&snapshot.cluster.properties, "CrossSiteThreshold")?;
+    when(sites.count() > 1 && missed < 20)
+}
+
+fn heartbeats_reversed(snapshot: &Snapshot) -> Found {
+    let of = |name: String| number(&snapshot.cluster.properties, &name);
+    let is_above = |it: &&str| {
+        of(format!("SameSubnet{it}"))
+            .zip(of(format!("CrossSubnet{it}")))
+            .is_some_and(|(same, cross)| same > cross)
+    };
+    when(["Delay", "Threshold"].iter().any(is_above))
+}
+
+fn long_lease(snapshot: &Snapshot) -> Found {
+    let of = |name| number(&snapshot.cluster.properties, name);
+    let limit = of("SameSubnetThreshold")?
+        .saturating_mul(of("SameSubnetDelay")?)
+        .saturating_mul(2);
+    names(sql_servers(snapshot).filter(|it| number(&it.private, "LeaseTimeout") >= Some(limit)))
+}
+
+fn strict_health_check(snapshot: &Snapshot) -> Found {
+    let is_short =
+        |it: &ResourceInfo| number(&it.private, "HealthCheckTimeout").is_some_and(|it| it < 30_000);
+    names(
+        sql_servers(snapshot)
+            .filter(|it| is_short(it) || number(&it.private, "FailureConditionLevel") > Some(3)),
+    )
+}
+
+fn slow_listeners(snapshot: &Snapshot) -> Found {
+    let is_slow = |it: &Properties| {
+        number(it, "RegisterAllProvidersIP") == Some(1) || number(it, "HostRecordTTL") > Some(300)
+    };
+    let has_choice = |it: &ResourceInfo| it.depends.iter().any(|it| it.len() > 1);
+    names(
+        snapshot
+            .resources
+            .iter()
+            .filter(|it| !it.core && has_choice(it) && is_slow(&it.private)),
+    )
+}
+
+fn unwell_names(snapshot: &Snapshot) -> Found {
+    let is_error = |it: Option<u64>| it.is_some_and(|it| it != 0 && it != u64::from(u32::MAX));
+    let is_unwell = |it: &&ResourceInfo| {
+        ["StatusDNS", "StatusKerberos"]
+            .iter()
+            .any(|name| is_error(number(&it.private, name)))
+    };
+    names(snapshot.resources.iter().filter(is_unwell))
+}
+
+fn migration_networks(snapshot: &Snapshot) -> Found {
+    let excluded = snapshot
+        .types
+        .iter()
+        .find_map(|it| it.private.get("MigrationExcludeNetworks"))?;
+    let excluded = excluded.to_string().to_lowercase();
+    let has_other = snapshot.networks.iter().any(|it| role(it) == 1);
+    let is_used =
+        |it: &&NetworkInfo| has_other && role(it) == 3 && !excluded.contains(&it.id.to_lowercase());
+    some(snapshot.networks.iter().filter(is_used).map(|it| &it.name))
+}
+
+fn unwell_volumes(snapshot: &Snapshot) -> Found {
+    let percent = |it: &Value| it.to_string().split(['.', ',']).next()?.parse::<u32>().ok();
+    let is_full = |it: &ResourceInfo| {
+        it.private
+            .get("PercentFree")
+            .and_then(percent)
+            .is_some_and(|it| it < 10)
+    };
+    let is_redirected = |it: &ResourceInfo| {
+        it.private.contains_key("StateInfo")
+            || number(&it.properties, "RedirectedAccess") == Some(1)
+    };
+    names(
+        snapshot
+            .resources
+            .iter()
+            .filter(|it| it.shared_volume && (is_full(it) || is_redirected(it))),
+    )
+}
+
+/// The upper half of NodeHighestVersion is the functional level that a node could have.
+fn low_functional_level(snapshot: &Snapshot) -> Found {
+    let level = number(&snapshot.cluster.properties, "ClusterFunctionalLevel")?;
+    when(
+        snapshot.nodes.iter().all(|it| {
+            number(&it.properties, "NodeHighestVersion").is_some_and(|it| it >> 16 > level)
+        }),
+    )
+}
+
+fn shared_monitor(snapshot: &Snapshot) -> Found {
+    let shares = |it: &ResourceInfo| number(&it.properties, "SeparateMonitor") == Some(0);
+    snapshot
+        .witness()
+        .filter(|it| shares(it) && it.disk.is_none())?;
+    let groups = sql_servers(snapshot)
+        .filter(|it| it.private.contains_key("LeaseTimeout") || it.replicas.is_some());
+    let listeners = groups.flat_map(|of| {
+        let is_listener = move |it: &&ResourceInfo| {
+            it.group == of.group && of.depends.iter().any(|names| names.contains(&it.name))
+        };
+        snapshot.resources.iter().filter(is_listener)
+    });
+    names(listeners.filter(|it| shares(it)))
+}
