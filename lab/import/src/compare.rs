@@ -1,0 +1,259 @@
+//! Whether a running lab is the cluster that was listed.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Debug;
+
+use admin::snapshot::{GroupInfo, ResourceInfo};
+use admin::{
+    FaultDomainKind, GroupState, InterfaceState, NetworkState, Properties, Snapshot, Value,
+};
+use base::restype::Hosted;
+
+use crate::model::Model;
+
+/// Collects differences, each as a sentence.
+#[derive(Default)]
+struct Differences(Vec<String>);
+
+impl Differences {
+    fn check<T: PartialEq + Debug>(
+        &mut self,
+        (object, what): (&str, &str),
+        listed: T,
+        simulated: T,
+    ) {
+        if listed != simulated {
+            let values =
+                format!("listed as {listed:?}, but is {simulated:?} in the lab").replace('"', "");
+            self.0.push(format!("{what} of {object} is {values}"));
+        }
+    }
+
+    fn properties(&mut self, object: &str, listed: &Properties, simulated: &Properties) {
+        let shown =
+            |it: Option<&Value>| it.map_or("absent".to_owned(), |it| it.to_string().to_lowercase());
+        // A lab does not show these as they are given, and they follow from what is compared.
+        for (name, value) in listed
+            .iter()
+            .filter(|it| it.0 != Hosted::VOLUME && it.0 != "Network")
+        {
+            if !value.to_string().is_empty() || simulated.contains_key(name) {
+                self.check(
+                    (object, name),
+                    shown(Some(value)).as_str(),
+                    &shown(simulated.get(name)),
+                );
+            }
+        }
+    }
+
+    /// Compares each listed object with the simulated one of its name.
+    fn each<T>(
+        &mut self,
+        (listed, simulated): (&[T], &[T]),
+        name: fn(&T) -> String,
+        compare: impl Fn(&mut Self, &str, &T, &T),
+    ) {
+        let simulated: BTreeMap<String, &T> = simulated.iter().map(|it| (name(it), it)).collect();
+        for (name, object) in listed.iter().map(|it| (name(it), it)) {
+            match simulated.get(&name) {
+                Some(other) => compare(self, &name, object, other),
+                None => self.0.push(format!("{name} is not in the lab")),
+            }
+        }
+    }
+
+    fn topology(&mut self, listed: &Snapshot, simulated: &Snapshot) {
+        self.each(
+            (&listed.nodes, &simulated.nodes),
+            |it| it.name.clone(),
+            |all, name, one, other| {
+                all.check((name, "the state"), one.state, other.state);
+                all.properties(name, &one.properties, &other.properties);
+            },
+        );
+        self.each(
+            (&listed.networks, &simulated.networks),
+            |it| it.name.clone(),
+            |all, name, one, other| {
+                all.check(
+                    (name, "the subnet"),
+                    (&one.address, one.prefix_length),
+                    (&other.address, other.prefix_length),
+                );
+                all.check(
+                    (name, "the state"),
+                    one.state,
+                    if one.state == NetworkState::Unknown {
+                        one.state
+                    } else {
+                        other.state
+                    },
+                );
+                all.properties(name, &one.properties, &other.properties);
+            },
+        );
+        self.each(
+            (&listed.interfaces, &simulated.interfaces),
+            |it| format!("{}/{}", it.node, it.network),
+            |all, name, one, other| {
+                all.check((name, "the address"), &one.address, &other.address);
+                all.check(
+                    (name, "the state"),
+                    one.state,
+                    if one.state == InterfaceState::Unknown {
+                        one.state
+                    } else {
+                        other.state
+                    },
+                );
+            },
+        );
+        let nodes = |it: &Snapshot| {
+            it.fault_domains
+                .iter()
+                .filter(|it| it.kind == FaultDomainKind::Node)
+                .cloned()
+                .collect::<Vec<_>>()
+        };
+        self.each(
+            (&nodes(listed), &nodes(simulated)),
+            |it| it.name.clone(),
+            |all, name, one, other| {
+                all.check((name, "the fault domain"), &one.parent, &other.parent);
+            },
+        );
+    }
+
+    fn group(
+        &mut self,
+        name: &str,
+        (listed, simulated): (&GroupInfo, &GroupInfo),
+        is_managed: bool,
+    ) {
+        if listed.state != GroupState::Unknown {
+            self.check((name, "the state"), listed.state, simulated.state);
+        }
+        if let Some(owner) = listed
+            .owner
+            .as_deref()
+            .filter(|_| listed.state != GroupState::Offline)
+        {
+            self.check(
+                (name, "the owner"),
+                owner,
+                simulated.owner.as_deref().unwrap_or("nobody"),
+            );
+        }
+        if !is_managed {
+            self.check(
+                (name, "the list of preferred owners"),
+                &listed.preferred_owners,
+                &simulated.preferred_owners,
+            );
+        }
+        self.properties(name, &listed.properties, &simulated.properties);
+    }
+
+    fn resource(&mut self, name: &str, listed: &ResourceInfo, simulated: &ResourceInfo) {
+        let set = |names: &Vec<String>| names.iter().cloned().collect::<BTreeSet<_>>();
+        let depends = |it: &ResourceInfo| {
+            it.depends
+                .iter()
+                .filter(|_| !listed.core)
+                .map(set)
+                .collect::<BTreeSet<_>>()
+        };
+        let replicas = |it: &ResourceInfo| {
+            let all = it.replicas.iter().flatten();
+            all.map(|it| {
+                (
+                    it.node.clone(),
+                    it.synchronous,
+                    it.synchronous && it.automatic,
+                )
+            })
+            .collect::<BTreeSet<_>>()
+        };
+        self.check((name, "the state"), listed.state, simulated.state);
+        self.check(
+            (name, "the type"),
+            (&listed.resource_type, listed.shared_volume),
+            (&simulated.resource_type, simulated.shared_volume),
+        );
+        self.check(
+            (name, "the dependency"),
+            depends(listed),
+            depends(simulated),
+        );
+        self.check(
+            (name, "the set of replicas"),
+            replicas(listed),
+            replicas(simulated),
+        );
+        if !listed.possible_owners.is_empty() {
+            self.check(
+                (name, "the set of possible owners"),
+                set(&listed.possible_owners),
+                set(&simulated.possible_owners),
+            );
+        }
+        self.properties(name, &listed.properties, &simulated.properties);
+        self.properties(name, &listed.private, &simulated.private);
+    }
+}
+
+impl Model {
+    /// Where the snapshot of a lab differs from this model, a sentence for each difference.
+    #[must_use]
+    pub fn differences(&self, simulated: &Snapshot) -> Vec<String> {
+        let (listed, mut all) = (&self.snapshot, Differences::default());
+        all.check(
+            ("the cluster", "the release"),
+            self.generation.label(),
+            &simulated.generation,
+        );
+        all.check(
+            ("the cluster", "disk-only quorum"),
+            self.is_disk_only,
+            simulated.is_disk_only(),
+        );
+        all.properties(
+            "the cluster",
+            &listed.cluster.properties,
+            &simulated.cluster.properties,
+        );
+        all.topology(listed, simulated);
+        let managed: BTreeSet<&str> = listed
+            .resources
+            .iter()
+            .filter(|it| it.replicas.is_some())
+            .map(|it| it.group.as_str())
+            .collect();
+        // A witness that fails takes the core group from node to node.
+        let wanders = listed
+            .witness()
+            .is_some_and(|it| it.state == admin::ResourceState::Failed);
+        all.each(
+            (&listed.groups, &simulated.groups),
+            |it| it.name.clone(),
+            |all, name, one, other| {
+                if !(one.core && wanders) {
+                    all.group(name, (one, other), managed.contains(name));
+                }
+            },
+        );
+        let resources: Vec<ResourceInfo> = listed
+            .resources
+            .iter()
+            .filter(|it| !(it.core && wanders) || listed.witness() == Some(it))
+            .cloned()
+            .collect();
+        all.each(
+            (&resources, &simulated.resources),
+            |it| format!("{}/{}", it.group, it.name),
+            Differences::resource,
+        );
+        all.0
+    }
+}

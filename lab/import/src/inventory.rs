@@ -1,0 +1,234 @@
+//! All listed objects by kind. An object that was listed twice is one.
+
+use std::collections::BTreeMap;
+
+use admin::Value;
+
+use crate::kind::Kind;
+use crate::notes::Notes;
+use crate::record::{Listing, Place, Problem, Record, USE_COLLECTOR, cut, may_be_same};
+
+/// Where a resource names its group; older releases call that otherwise.
+pub(crate) const OWNER_GROUP: &[&str] = &["OwnerGroup", "Group"];
+
+/// Listings without which there is no lab.
+const NEEDED: [Kind; 4] = [Kind::Node, Kind::Network, Kind::Group, Kind::Resource];
+
+/// Properties on which two listings of one object have to agree.
+const DECISIVE: [&str; 5] = [
+    "State",
+    "OwnerNode",
+    "NodeWeight",
+    "DynamicWeight",
+    "QuorumResource",
+];
+
+/// Names with the positions of their objects; a reference may be cut, and so may a name.
+#[derive(Debug, Default)]
+pub(crate) struct Index {
+    /// By lower-case name.
+    positions: BTreeMap<String, Vec<usize>>,
+    /// The beginnings of the names that are cut, by their lengths.
+    cut_lengths: Vec<usize>,
+}
+
+impl Index {
+    pub(crate) fn of<'a>(names: impl Iterator<Item = &'a str>) -> Self {
+        let mut index = Self::default();
+        names.enumerate().for_each(|(at, name)| index.add(name, at));
+        index
+    }
+
+    fn add(&mut self, name: &str, at: usize) {
+        let name = normal(name);
+        let length = cut(&name)
+            .map(str::len)
+            .filter(|it| !self.cut_lengths.contains(it));
+        self.cut_lengths.extend(length);
+        self.positions.entry(name).or_default().push(at);
+    }
+
+    /// The objects that a name may stand for.
+    pub(crate) fn find(&self, name: &str) -> Vec<usize> {
+        let name = normal(name);
+        let Some(beginning) = cut(&name) else {
+            return self
+                .positions
+                .get(&name)
+                .cloned()
+                .unwrap_or_else(|| self.cut_from(&name));
+        };
+        let longer = self.positions.range(beginning.to_owned()..);
+        let longer = longer.take_while(|it| it.0.starts_with(beginning));
+        let mut found: Vec<usize> = longer
+            .flat_map(|it| it.1)
+            .copied()
+            .chain(self.cut_from(beginning))
+            .collect();
+        found.sort_unstable();
+        found.dedup();
+        found
+    }
+
+    /// The objects whose names may be this one, cut.
+    fn cut_from(&self, name: &str) -> Vec<usize> {
+        let beginnings = self.cut_lengths.iter().filter_map(|it| name.get(..*it));
+        beginnings
+            .filter_map(|it| self.positions.get(&format!("{it}...")))
+            .flatten()
+            .copied()
+            .collect()
+    }
+}
+
+fn normal(name: &str) -> String {
+    name.to_lowercase().replace('\u{2026}', "...")
+}
+
+/// The one object that a name stands for, if any.
+pub(crate) fn only(
+    found: &[usize],
+    what: &str,
+    name: &str,
+    place: &Place,
+) -> Result<Option<usize>, Problem> {
+    let cause = match (found, cut(name)) {
+        ([] | [_], _) => return Ok(found.first().copied()),
+        (_, Some(_)) => "the window was too narrow: ",
+        (_, None) => "",
+    };
+    Err(place.problem(
+        format!("{cause}`{name}` fits {} {what}s", found.len()),
+        USE_COLLECTOR,
+    ))
+}
+
+/// Everything that was listed.
+#[derive(Debug, Default)]
+pub(crate) struct Inventory(BTreeMap<Kind, (Vec<Record>, Index)>);
+
+impl Inventory {
+    pub(crate) fn of(listings: Vec<Listing>, notes: &mut Notes) -> Result<Self, Problem> {
+        let (mut inventory, kinds) = (Self::default(), kinds(&listings));
+        let first = listings
+            .iter()
+            .find_map(|it| Some(it.records.first()?.place.file.to_string()));
+        for (listing, kind) in listings.into_iter().zip(kinds) {
+            match (kind, listing.records.first()) {
+                (Some(kind), _) => inventory.add(kind, listing.records)?,
+                (None, Some(it)) => notes.omit("output that was not read", &it.place.to_string()),
+                (None, None) => {}
+            }
+        }
+        let missing: Vec<String> = NEEDED
+            .iter()
+            .filter(|it| inventory.all(**it).is_empty())
+            .map(|it| it.command())
+            .collect();
+        if missing.is_empty() {
+            return Ok(inventory);
+        }
+        let message = format!(
+            "nothing here was printed by {}; it is needed",
+            missing.join(", ")
+        );
+        let hint = "add it with the names of its columns, or run the script of \
+                    `looksalive import --commands`";
+        Err(Problem::new(
+            first.unwrap_or_else(|| "the input".to_owned()),
+            message,
+            hint,
+        ))
+    }
+
+    pub(crate) fn all(&self, kind: Kind) -> &[Record] {
+        self.0.get(&kind).map_or(&[], |it| &it.0)
+    }
+
+    fn add(&mut self, kind: Kind, records: Vec<Record>) -> Result<(), Problem> {
+        let (known, index) = self.0.entry(kind).or_default();
+        let earlier = known.len();
+        for mut record in records {
+            kind.spell(&mut record);
+            let key = key(kind, &record).unwrap_or_default();
+            // Names that were cut alike in one listing are of different objects.
+            let is_whole = cut(&key).is_none() && record.any(OWNER_GROUP).and_then(cut).is_none();
+            let mut same = if key.is_empty() {
+                Vec::new()
+            } else {
+                index.find(&key)
+            };
+            same.retain(|at| (*at < earlier || is_whole) && is_in_same_group(&known[*at], &record));
+            match only(&same, "object", &key, &record.place)? {
+                Some(at) => merge(&mut known[at], record)?,
+                None => {
+                    index.add(&key, known.len());
+                    known.push(record);
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Of two listings that only look like nodes, the one that names no owner is of networks.
+fn kinds(listings: &[Listing]) -> Vec<Option<Kind>> {
+    let mut kinds: Vec<Option<Kind>> = listings.iter().map(Kind::of).collect();
+    let records = listings.iter().flat_map(|it| &it.records);
+    let owners = Index::of(records.filter_map(|it| it.get("OwnerNode")));
+    let owns = |it: &Listing| {
+        it.records
+            .iter()
+            .any(|it| !owners.find(it.name()).is_empty())
+    };
+    let is_bare =
+        |it: &Listing| it.origin.is_none() && it.records.iter().all(|it| it.fields.len() <= 2);
+    for (kind, listing) in kinds.iter_mut().zip(listings) {
+        if *kind == Some(Kind::Node) && is_bare(listing) && !owns(listing) {
+            *kind = Some(Kind::Network);
+        }
+    }
+    kinds
+}
+
+/// What tells an object from the others of its kind; `None` for rows that only refer to objects.
+fn key(kind: Kind, record: &Record) -> Option<String> {
+    match kind {
+        Kind::Cluster | Kind::Quorum => Some("the cluster".to_owned()),
+        Kind::Interface => Some(format!(
+            "{}/{}",
+            record.get("Node")?,
+            record.get("Network")?
+        )),
+        Kind::Node => record.any(&["Name", "NodeName"]).map(str::to_owned),
+        Kind::Network | Kind::Group | Kind::Resource | Kind::Volume | Kind::FaultDomain => {
+            Some(record.name().to_owned())
+        }
+        _ => None,
+    }
+}
+
+fn is_in_same_group(one: &Record, other: &Record) -> bool {
+    let groups = one.any(OWNER_GROUP).zip(other.any(OWNER_GROUP));
+    groups.is_none_or(|(one, other)| may_be_same(one, other))
+}
+
+fn merge(known: &mut Record, record: Record) -> Result<(), Problem> {
+    for (name, value) in record.fields {
+        let (old, new) = (known.get(&name), value.to_string());
+        let is_decisive = name == "Name" || DECISIVE.contains(&name.as_str());
+        if let Some(old) =
+            old.filter(|old| is_decisive && !new.is_empty() && !may_be_same(old, &new))
+        {
+            let message = format!("{name} is {new} here, and {old} in {}", known.place);
+            return Err(record
+                .place
+                .problem(message, "keep only the listings of one cluster at one time"));
+        }
+        let is_poorer = cut(&new).is_some() || value == Value::Text(String::new());
+        if !is_poorer || !known.has(&name) {
+            known.set(&name, value);
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,243 @@
+//! Which command a listing is the output of, and the words for the numbers in it.
+
+use admin::Value;
+
+use crate::record::{Listing, Record, may_be_same};
+
+/// What a listing is of.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Kind {
+    Cluster,
+    Quorum,
+    Node,
+    Network,
+    Interface,
+    FaultDomain,
+    Group,
+    Resource,
+    Volume,
+    VolumeState,
+    Dependency,
+    Parameter,
+    /// Of groups or of resources.
+    Owners,
+    PreferredOwners,
+    PossibleOwners,
+    VirtualDisk,
+    Replica,
+    AffinityRule,
+}
+
+/// Nouns of commands, names of types and sections of the collector.
+const NOUNS: [(&str, Kind); 21] = [
+    ("Cluster", Kind::Cluster),
+    ("ClusterQuorum", Kind::Quorum),
+    ("ClusterQuorumSettings", Kind::Quorum),
+    ("ClusterNode", Kind::Node),
+    ("ClusterNetwork", Kind::Network),
+    ("ClusterNetworkInterface", Kind::Interface),
+    ("ClusterFaultDomain", Kind::FaultDomain),
+    ("ClusterGroup", Kind::Group),
+    ("ClusterResource", Kind::Resource),
+    ("ClusterSharedVolume", Kind::Volume),
+    ("ClusterSharedVolumeState", Kind::VolumeState),
+    ("ClusterResourceDependency", Kind::Dependency),
+    ("ClusterParameter", Kind::Parameter),
+    ("TypeParameter", Kind::Parameter),
+    ("ClusterOwnerNode", Kind::Owners),
+    ("ClusterOwnerNodeList", Kind::Owners),
+    ("PreferredOwners", Kind::PreferredOwners),
+    ("PossibleOwners", Kind::PossibleOwners),
+    ("VirtualDisk", Kind::VirtualDisk),
+    ("LabAvailabilityReplica", Kind::Replica),
+    ("ClusterAffinityRule", Kind::AffinityRule),
+];
+
+/// Properties that tell a kind if a listing has all of them; the first row that fits decides.
+const MARKS: [(&[&str], Kind); 27] = [
+    (&["SameSubnetDelay"], Kind::Cluster),
+    (&["SameSubnetThreshold"], Kind::Cluster),
+    (&["ClusterFunctionalLevel"], Kind::Cluster),
+    (&["DependencyExpression", "Resource"], Kind::Dependency),
+    (&["Object", "Name", "Value"], Kind::Parameter),
+    (&["ClusterObject", "Name", "Value"], Kind::Parameter),
+    (&["OwnerNodes"], Kind::Owners),
+    (&["QuorumResource"], Kind::Quorum),
+    (&["AvailabilityMode"], Kind::Replica),
+    (&["availability_mode_desc"], Kind::Replica),
+    (
+        &["FriendlyName", "ResiliencySettingName"],
+        Kind::VirtualDisk,
+    ),
+    (&["RuleType"], Kind::AffinityRule),
+    (&["Name", "Type", "ParentName"], Kind::FaultDomain),
+    (&["Name", "StateInfo"], Kind::VolumeState),
+    (&["Name", "ResourceType"], Kind::Resource),
+    (&["Node", "Network"], Kind::Interface),
+    (&["Name", "SharedVolumeInfo"], Kind::Volume),
+    (&["Name", "State", "Node"], Kind::Volume),
+    (&["Name", "OwnerGroup"], Kind::Resource),
+    (&["Name", "OwnerNode"], Kind::Group),
+    (&["Name", "AddressMask"], Kind::Network),
+    (&["Name", "Metric"], Kind::Network),
+    (&["Name", "State", "Role"], Kind::Network),
+    (&["Name", "NodeWeight"], Kind::Node),
+    (&["Name", "DynamicWeight"], Kind::Node),
+    (&["NodeName", "State"], Kind::Node),
+    (&["Name", "DrainStatus"], Kind::Node),
+];
+
+type Words = &'static [(u32, &'static str)];
+
+// The numbers of the enums of Microsoft.FailoverClusters.PowerShell, which JSON has for the words.
+const NODE_STATES: Words = &[(0, "Up"), (1, "Down"), (2, "Paused"), (3, "Joining")];
+const NODE_STATUS: Words = &[(0, "Normal"), (1, "Isolated"), (2, "Quarantined")];
+const GROUP_STATES: Words = &[
+    (0, "Online"),
+    (1, "Offline"),
+    (2, "Failed"),
+    (3, "Partial Online"),
+    (4, "Pending"),
+];
+const RESOURCE_STATES: Words = &[
+    (2, "Online"),
+    (3, "Offline"),
+    (4, "Failed"),
+    (129, "Online Pending"),
+    (130, "Offline Pending"),
+];
+const NETWORK_STATES: Words = &[
+    (0, "Unavailable"),
+    (1, "Down"),
+    (2, "Partitioned"),
+    (3, "Up"),
+];
+const INTERFACE_STATES: Words = &[
+    (0, "Unavailable"),
+    (1, "Failed"),
+    (2, "Unreachable"),
+    (3, "Up"),
+];
+const GROUP_TYPES: Words = &[(1, "Cluster"), (2, "AvailableStorage")];
+const QUORUM_TYPES: Words = &[(2, "DiskOnly")];
+const FAULT_DOMAINS: Words = &[
+    (1_000, "Site"),
+    (2_000, "Rack"),
+    (3_000, "Chassis"),
+    (4_000, "Node"),
+];
+const HEALTH: Words = &[(0, "Healthy")];
+
+/// Whether a word is the state of any object.
+pub(crate) fn is_state(word: &str) -> bool {
+    let all = [
+        NODE_STATES,
+        GROUP_STATES,
+        RESOURCE_STATES,
+        NETWORK_STATES,
+        INTERFACE_STATES,
+    ];
+    all.iter().any(|words| word_for(words, word).is_some())
+}
+
+/// The word for a number, or for another spelling or the beginning of only that word.
+fn word_for(words: Words, text: &str) -> Option<&'static str> {
+    let text = text.replace(' ', "");
+    let fits =
+        |it: &&(u32, &str)| text.parse() == Ok(it.0) || may_be_same(&it.1.replace(' ', ""), &text);
+    match words.iter().filter(fits).collect::<Vec<_>>()[..] {
+        [(_, word)] => Some(word),
+        _ => None,
+    }
+}
+
+impl Kind {
+    /// The kind of a listing; `None` for the output of another command.
+    pub(crate) fn of(listing: &Listing) -> Option<Self> {
+        let (first, origin) = (
+            listing.records.first()?,
+            listing.origin.as_deref().unwrap_or_default(),
+        );
+        let marked = MARKS
+            .iter()
+            .find(|(names, _)| names.iter().all(|it| first.has(it)));
+        match (Self::named(origin), marked.map(|it| it.1)) {
+            (Some(Self::Owners), Some(Self::Owners)) => Some(Self::of_owners(origin)),
+            // A shared volume can be listed with no more than a group has.
+            (
+                named @ Some(Self::PreferredOwners | Self::PossibleOwners | Self::Volume),
+                Some(Self::Owners | Self::Group),
+            ) => named,
+            (named, marked) => marked.or(named).or_else(|| Self::by_states(listing)),
+        }
+    }
+
+    /// By the last command of a pipeline; several commands do not tell which printed what.
+    fn named(origin: &str) -> Option<Self> {
+        let origin = origin.to_ascii_lowercase();
+        let noun = match origin.rsplit_once("get-") {
+            Some(_) if origin.trim_end_matches(';').contains(';') => return None,
+            Some((_, rest)) => rest.split(|c: char| !c.is_ascii_alphanumeric()).next(),
+            None => origin.rsplit('.').next(),
+        }?;
+        NOUNS
+            .iter()
+            .find(|it| it.0.eq_ignore_ascii_case(noun))
+            .map(|it| it.1)
+    }
+
+    fn of_owners(origin: &str) -> Self {
+        let origin = origin.to_ascii_lowercase();
+        match () {
+            () if origin.contains("-resource") || origin.contains("get-clusterresource") => {
+                Self::PossibleOwners
+            }
+            () if origin.contains("-group") || origin.contains("get-clustergroup") => {
+                Self::PreferredOwners
+            }
+            () => Self::Owners,
+        }
+    }
+
+    /// Nodes and networks may both show no more than a name and a state; the name of a node has no
+    /// space. The inventory sets right what is left.
+    fn by_states(listing: &Listing) -> Option<Self> {
+        let all = |words| {
+            listing
+                .records
+                .iter()
+                .all(|it| it.get("State").and_then(|it| word_for(words, it)).is_some())
+        };
+        let has_space = listing.records.iter().any(|it| it.name().contains(' '));
+        match () {
+            () if all(NODE_STATES) && !has_space => Some(Self::Node),
+            () => all(NETWORK_STATES).then_some(Self::Network),
+        }
+    }
+
+    /// The command that prints it.
+    pub(crate) fn command(self) -> String {
+        let noun = NOUNS.iter().find(|it| it.1 == self).map_or("", |it| it.0);
+        format!("Get-{noun}")
+    }
+
+    /// Gives the enums of an object one spelling, whatever the format.
+    pub(crate) fn spell(self, record: &mut Record) {
+        let enums: &[(&str, Words)] = match self {
+            Self::Node => &[("State", NODE_STATES), ("StatusInformation", NODE_STATUS)],
+            Self::Group => &[("State", GROUP_STATES), ("GroupType", GROUP_TYPES)],
+            Self::Resource | Self::Volume => &[("State", RESOURCE_STATES)],
+            Self::Network => &[("State", NETWORK_STATES)],
+            Self::Interface => &[("State", INTERFACE_STATES)],
+            Self::Quorum => &[("QuorumType", QUORUM_TYPES)],
+            Self::FaultDomain => &[("Type", FAULT_DOMAINS)],
+            Self::VirtualDisk => &[("HealthStatus", HEALTH)],
+            _ => &[],
+        };
+        for (name, words) in enums {
+            if let Some(word) = record.get(name).and_then(|it| word_for(words, it)) {
+                record.set(name, Value::Text(word.to_owned()));
+            }
+        }
+    }
+}

@@ -1,0 +1,57 @@
+//! From what PowerShell lists of a real cluster to a lab file.
+//!
+//! [`read`] makes a typed [`Snapshot`] of the listings. [`Model::of`] turns that into a snapshot
+//! that a lab can have, and every change that it makes leaves a [`Note`]. All that is left is
+//! written into the lab file, and [`Model::differences`] checks a running lab against it.
+
+mod compare;
+mod inventory;
+mod kind;
+mod model;
+mod notes;
+mod read;
+mod record;
+mod snapshot;
+mod write;
+
+use admin::Snapshot;
+
+pub use model::Model;
+pub use notes::{Note, NoteKind, Notes, some_of};
+pub use read::{INPUT_BYTES_MAX, Input, is_listing};
+pub use record::{Place, Problem};
+pub use write::{SETUP_STEP, quoted};
+
+/// A script for Windows PowerShell 5.1 that writes all that is read here into one JSON file. It
+/// changes nothing on the cluster.
+pub const COLLECTOR: &str = include_str!("collect.ps1");
+
+/// A cluster as it was listed.
+#[derive(Clone, Debug)]
+pub struct Listed {
+    /// Its objects. What was not listed is absent, empty or unknown; the `id` of an object is the
+    /// file and line that it was read from.
+    pub snapshot: Snapshot,
+    /// What had to be assumed or was not read.
+    pub notes: Notes,
+}
+
+/// Reads files of any supported format, in any order.
+///
+/// # Errors
+/// A file cannot be read, is ambiguous or contradicts another, or a necessary listing is missing.
+pub fn read(inputs: &[Input]) -> Result<Listed, Problem> {
+    let mut notes = Notes::default();
+    if let [input] = inputs
+        && let Some(snapshot) = read::snapshot(input)?
+    {
+        return Ok(Listed { snapshot, notes });
+    }
+    let mut listings = Vec::new();
+    for input in inputs {
+        listings.extend(read::listings(input, &mut notes)?);
+    }
+    let inventory = inventory::Inventory::of(listings, &mut notes)?;
+    let snapshot = snapshot::build(&inventory, &mut notes)?;
+    Ok(Listed { snapshot, notes })
+}

@@ -1,0 +1,383 @@
+//! Groups, their states and their owners as a lab can have them.
+
+use std::collections::BTreeSet;
+
+use admin::snapshot::{GroupInfo, ReplicaInfo, ResourceInfo};
+use admin::{GroupState, Properties, ReplicaRole, ReplicaState, ResourceState, Value};
+use base::restype::ResourceKind;
+use file::model::core::{CLUSTER_NAME, CORE_GROUP, cluster_address, cluster_disk};
+
+use super::{Model, is_address, kind_of};
+
+/// The type of what stands for the resources of a group that has none listed.
+const UNLISTED: &str = "Unlisted Resources";
+
+impl Model {
+    /// A lab's core group has its name, its addresses and its witness, under their English names.
+    pub(super) fn adapt_core_group(&mut self) {
+        let witness = self.snapshot.witness().cloned();
+        let listed: Vec<ResourceInfo> = self
+            .snapshot
+            .resources
+            .extract_if(.., |it| it.core)
+            .collect();
+        let of_kind = |kind| listed.iter().filter(move |it| kind_of(it) == kind);
+        let mut core: Vec<ResourceInfo> = of_kind(ResourceKind::IpAddress).cloned().collect();
+        core.extend(
+            core.is_empty()
+                .then(|| made_up(ResourceKind::IpAddress.label(), CORE_GROUP)),
+        );
+        core.extend(
+            of_kind(ResourceKind::NetworkName)
+                .take(1)
+                .chain(&witness)
+                .cloned(),
+        );
+        for other in listed
+            .iter()
+            .filter(|it| core.iter().all(|kept| kept.name != it.name))
+        {
+            self.notes
+                .omit("other resources of the core group", &other.name);
+        }
+        self.note_witness(witness.as_ref());
+        self.replace_core_group(listed.first().map(|it| it.group.as_str()));
+        self.snapshot.cluster.properties.remove("QuorumResource");
+        (0..)
+            .zip(&mut core)
+            .for_each(|(at, it)| self.name_core_resource(at, it));
+        self.snapshot.resources.splice(0..0, core);
+    }
+
+    fn note_witness(&mut self, witness: Option<&ResourceInfo>) {
+        let is_guess = !self
+            .snapshot
+            .cluster
+            .properties
+            .contains_key("QuorumResource")
+            && self.snapshot.lab.is_empty();
+        match witness {
+            Some(disk) if disk.disk.is_some() && is_guess => self
+                .notes
+                .assume("this disk is the witness (Get-ClusterQuorum)", &disk.name),
+            Some(share) if share.disk.is_none() && self.witness_node.is_none() => {
+                self.notes
+                    .assume("the witness does not fail with any node or site", "");
+            }
+            _ => {}
+        }
+        let nodes = &self.snapshot.nodes;
+        if let Some(name) = self
+            .witness_node
+            .take_if(|name| nodes.iter().all(|it| it.name != *name))
+        {
+            self.notes
+                .doubt("the witness share is on a role of this cluster", &name);
+        }
+        self.is_disk_only &= witness.is_some_and(|it| it.disk.is_some());
+    }
+
+    /// Available Storage goes, with its disks: nothing runs there.
+    fn replace_core_group(&mut self, name: Option<&str>) {
+        let (groups, resources) = (&mut self.snapshot.groups, &mut self.snapshot.resources);
+        for group in groups.extract_if(.., |it| it.core && Some(it.name.as_str()) != name) {
+            for unused in resources.extract_if(.., |it| it.group == group.name) {
+                self.notes.omit("unused disks", &unused.name);
+            }
+        }
+        for group in groups.iter_mut().filter(|it| it.core) {
+            (group.name, group.state) = (CORE_GROUP.to_owned(), GroupState::Unknown);
+            group.preferred_owners.clear();
+        }
+    }
+
+    fn name_core_resource(&mut self, at: usize, resource: &mut ResourceInfo) {
+        let name = match kind_of(resource) {
+            ResourceKind::IpAddress => cluster_address(at),
+            ResourceKind::NetworkName => CLUSTER_NAME.to_owned(),
+            ResourceKind::PhysicalDisk => cluster_disk(0),
+            witness => witness.label().to_owned(),
+        };
+        self.real_names
+            .insert(name.clone(), std::mem::replace(&mut resource.name, name));
+        (resource.group, resource.core) = (CORE_GROUP.to_owned(), true);
+        resource.depends.clear();
+    }
+
+    pub(super) fn adapt_groups(&mut self) {
+        let positions = self.positions_by_group();
+        for mut group in std::mem::take(&mut self.snapshot.groups) {
+            let own = positions.get(&group.name).map_or(&[][..], Vec::as_slice);
+            own.iter().for_each(|at| self.adapt_state(*at, &group));
+            if !group.core {
+                group.state = self.state_of(&group, own);
+            }
+            match (own, group.state) {
+                ([], GroupState::Offline) => {
+                    self.notes.omit("groups without resources", &group.name)
+                }
+                _ => self.keep(group, own.is_empty()),
+            }
+        }
+        // Without a listed core group its address has none.
+        self.snapshot
+            .resources
+            .iter_mut()
+            .filter(|it| it.state == ResourceState::Unknown)
+            .for_each(|it| it.state = ResourceState::Online);
+    }
+
+    fn keep(&mut self, group: GroupInfo, is_empty: bool) {
+        if is_empty && !group.core {
+            self.notes.assume(
+                "no resources are listed, so one that can run anywhere stands in",
+                &group.name,
+            );
+            self.snapshot.resources.push(made_up(UNLISTED, &group.name));
+        }
+        self.snapshot.groups.push(group);
+    }
+
+    /// Online or offline; only the witness stays failed, since a role would fail over again.
+    fn adapt_state(&mut self, at: usize, group: &GroupInfo) {
+        let is_witness = group.core
+            && self
+                .snapshot
+                .witness()
+                .is_some_and(|it| it.name == self.snapshot.resources[at].name);
+        let resource = &mut self.snapshot.resources[at];
+        let played = match resource.state {
+            ResourceState::Failed if is_witness => return,
+            ResourceState::OnlinePending if is_witness => ResourceState::Failed,
+            ResourceState::Unknown
+                if matches!(group.state, GroupState::Offline | GroupState::Failed) =>
+            {
+                ResourceState::Offline
+            }
+            ResourceState::Online | ResourceState::OnlinePending | ResourceState::Unknown => {
+                ResourceState::Online
+            }
+            _ => ResourceState::Offline,
+        };
+        match std::mem::replace(&mut resource.state, played) {
+            ResourceState::Unknown if is_witness => self
+                .notes
+                .doubt("the state of the witness is not listed", ""),
+            ResourceState::Unknown => self.notes.assume(
+                "resources without a listed state have that of their group",
+                "",
+            ),
+            listed if listed != played => self
+                .notes
+                .omit(&format!("{listed} is played as {played}"), &resource.name),
+            _ => {}
+        }
+    }
+
+    /// By its resources. Partly online is settled once it is known which addresses can be online.
+    fn state_of(&mut self, group: &GroupInfo, own: &[usize]) -> GroupState {
+        let is_online = |at: &usize| self.snapshot.resources[*at].state == ResourceState::Online;
+        let runs = if own.is_empty() {
+            group.state == GroupState::Online
+        } else {
+            own.iter().any(is_online)
+        };
+        match (runs, group.state) {
+            (true, GroupState::Offline) => self
+                .notes
+                .doubt("offline groups with resources that are online", &group.name),
+            (false, GroupState::Online) => self
+                .notes
+                .doubt("online groups whose resources are not", &group.name),
+            (false, GroupState::Offline) | (true, _) => {}
+            (false, _) => self
+                .notes
+                .omit("roles that are down already are not judged", &group.name),
+        }
+        if runs {
+            GroupState::Online
+        } else {
+            GroupState::Offline
+        }
+    }
+
+    pub(super) fn adapt_owners(&mut self) {
+        let (positions, mut groups) = (
+            self.positions_by_group(),
+            std::mem::take(&mut self.snapshot.groups),
+        );
+        for group in &mut groups {
+            let own = positions.get(&group.name).map_or(&[][..], Vec::as_slice);
+            let possible = self.possible_owners(group, own);
+            self.adapt_owner(group, &possible);
+            let replicated = own
+                .iter()
+                .find(|at| kind_of(&self.snapshot.resources[**at]).is_replicated());
+            let kept = replicated.map_or(possible.clone(), |at| {
+                self.adapt_replicas(*at, group, &possible)
+            });
+            own.iter().for_each(|at| {
+                self.snapshot.resources[*at]
+                    .possible_owners
+                    .clone_from(&kept)
+            });
+            let stays_down = |at: &usize| {
+                self.is_kept_offline(&self.snapshot.resources[*at], group.owner.as_deref())
+            };
+            if group.state == GroupState::Online && own.iter().any(stays_down) {
+                group.state = GroupState::PartialOnline;
+            }
+        }
+        self.snapshot.groups = groups;
+    }
+
+    /// Whether a resource is offline for another reason than that it belongs to another subnet.
+    pub(crate) fn is_kept_offline(&self, resource: &ResourceInfo, owner: Option<&str>) -> bool {
+        let network = resource
+            .private
+            .get("Network")
+            .filter(|_| is_address(resource))
+            .map(Value::to_string);
+        let is_elsewhere = || {
+            network
+                .zip(owner)
+                .is_some_and(|(network, owner)| !self.is_attached(owner, &network))
+        };
+        resource.state == ResourceState::Offline && !is_elsewhere()
+    }
+
+    /// The nodes that may own every resource of a group (reference section 3.1).
+    fn possible_owners(&mut self, group: &GroupInfo, own: &[usize]) -> Vec<String> {
+        let lists = own
+            .iter()
+            .map(|at| &self.snapshot.resources[*at].possible_owners)
+            .filter(|it| !it.is_empty());
+        let lists: BTreeSet<&Vec<String>> = lists.collect();
+        if lists.is_empty() && group.state == GroupState::Online {
+            self.notes.assume(
+                "every node is a possible owner (Get-ClusterResource | Get-ClusterOwnerNode)",
+                &group.name,
+            );
+        }
+        let all = self.snapshot.nodes.iter().map(|it| it.name.clone());
+        let possible: Vec<String> = all
+            .clone()
+            .filter(|it| lists.iter().all(|list| list.contains(it)))
+            .collect();
+        if possible.is_empty() {
+            self.notes
+                .doubt("no node may own all resources of the group", &group.name);
+            return all.collect();
+        }
+        possible
+    }
+
+    fn adapt_owner(&mut self, group: &mut GroupInfo, possible: &[String]) {
+        if group
+            .preferred_owners
+            .extract_if(.., |it| !possible.contains(it))
+            .count()
+            > 0
+        {
+            self.notes
+                .omit("preferred owners that are not possible owners", &group.name);
+        }
+        let is_member = |name: &mut String| self.members().any(|it| it.name == *name);
+        let is_known = group.owner.as_mut().is_some_and(is_member);
+        if !is_known && group.state == GroupState::Online {
+            let what = group.owner.as_ref().map_or(
+                "the owner is not listed",
+                |_| "the role is online on a node that is not up",
+            );
+            self.notes.doubt(what, &group.name);
+        }
+        group.owner = group
+            .owner
+            .take()
+            .filter(|it| is_known && (group.state != GroupState::Offline || possible.contains(it)));
+    }
+
+    /// SQL Server makes the primary and its automatic partners the possible and preferred owners,
+    /// and so does the lab. Returns no possible owners for that reason.
+    fn adapt_replicas(
+        &mut self,
+        at: usize,
+        group: &mut GroupInfo,
+        possible: &[String],
+    ) -> Vec<String> {
+        let resource = &mut self.snapshot.resources[at];
+        let mut replicas = resource.replicas.take().unwrap_or_else(|| {
+            self.notes.assume(
+                "every possible owner has a synchronized replica that fails over automatically",
+                &resource.name,
+            );
+            possible.iter().map(|it| partner(it)).collect()
+        });
+        if let Some(owner) = group
+            .owner
+            .as_ref()
+            .filter(|owner| replicas.iter().all(|it| it.node != **owner))
+        {
+            self.notes.doubt(
+                "the primary is not among the listed replicas",
+                &resource.name,
+            );
+            replicas.push(partner(owner));
+        }
+        replicas.sort_by_key(|it| Some(&it.node) != group.owner.as_ref());
+        for replica in replicas.iter_mut().skip(1) {
+            let is_up = self
+                .snapshot
+                .nodes
+                .iter()
+                .any(|it| it.name == replica.node && it.state.is_member());
+            let is_behind = is_up
+                && !matches!(
+                    replica.state,
+                    ReplicaState::Synchronized | ReplicaState::Unknown
+                );
+            if replica.automatic
+                && (is_behind || !replica.synchronous || !possible.contains(&replica.node))
+            {
+                self.notes.omit(
+                    "replicas that cannot take over now are played with manual failover",
+                    &format!("{} on {}", resource.name, replica.node),
+                );
+                replica.automatic = false;
+            }
+        }
+        resource.replicas = Some(replicas);
+        group.preferred_owners.clear();
+        Vec::new()
+    }
+}
+
+fn partner(node: &str) -> ReplicaInfo {
+    ReplicaInfo {
+        node: node.to_owned(),
+        synchronous: true,
+        automatic: true,
+        role: ReplicaRole::Unknown,
+        state: ReplicaState::Unknown,
+    }
+}
+
+fn made_up(resource_type: &str, group: &str) -> ResourceInfo {
+    ResourceInfo {
+        name: resource_type.to_owned(),
+        id: String::new(),
+        group: group.to_owned(),
+        owner: None,
+        state: ResourceState::Online,
+        resource_type: resource_type.to_owned(),
+        core: false,
+        depends: Vec::new(),
+        possible_owners: Vec::new(),
+        disk: None,
+        shared_volume: false,
+        replicas: None,
+        guest: None,
+        properties: Properties::new(),
+        private: Properties::new(),
+    }
+}

@@ -1,0 +1,99 @@
+//! What a reader has to know before trusting a lab of a real cluster.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use serde::Serialize;
+
+/// Names that a line for people shows before it counts the rest.
+const NAMES_SHOWN: usize = 4;
+
+/// How a note limits a verdict.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NoteKind {
+    /// The lab lacks something that can take a role down, so nothing may count as passed.
+    Inconclusive,
+    /// It was not listed, and the lab has what is usual.
+    Assumed,
+    /// It was listed, and the lab does not have it.
+    NotModelled,
+}
+
+impl NoteKind {
+    /// What stands above notes of this kind.
+    #[must_use]
+    pub fn heading(self) -> &'static str {
+        match self {
+            Self::Inconclusive => "Cannot be judged",
+            Self::Assumed => "Assumed",
+            Self::NotModelled => "Not modelled",
+        }
+    }
+}
+
+/// One remark, about any number of objects.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Note {
+    /// How it limits a verdict.
+    pub kind: NoteKind,
+    /// The remark.
+    pub text: String,
+    /// The objects or properties that it is about; none if it is about the whole cluster.
+    pub about: Vec<String>,
+}
+
+impl fmt::Display for Note {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.about.as_slice() {
+            [] => f.write_str(&self.text),
+            about => write!(f, "{}: {}", self.text, some_of(about)),
+        }
+    }
+}
+
+/// The first few names, and how many more there are.
+#[must_use]
+pub fn some_of(names: &[String]) -> String {
+    match names.split_at_checked(NAMES_SHOWN) {
+        Some((shown, rest)) if rest.len() > 1 => {
+            format!("{} and {} more", shown.join(", "), rest.len())
+        }
+        _ => names.join(", "),
+    }
+}
+
+/// Notes; those with the same text are one.
+#[derive(Clone, Debug, Default)]
+pub struct Notes(BTreeMap<(NoteKind, String), BTreeSet<String>>);
+
+impl Notes {
+    /// Adds a note about an object, or about the whole cluster if `about` is empty.
+    pub fn add(&mut self, kind: NoteKind, text: &str, about: &str) {
+        let names = self.0.entry((kind, text.to_owned())).or_default();
+        if !about.is_empty() && !names.contains(about) {
+            names.insert(about.to_owned());
+        }
+    }
+
+    pub(crate) fn assume(&mut self, text: &str, about: &str) {
+        self.add(NoteKind::Assumed, text, about);
+    }
+
+    pub(crate) fn omit(&mut self, text: &str, about: &str) {
+        self.add(NoteKind::NotModelled, text, about);
+    }
+
+    pub(crate) fn doubt(&mut self, text: &str, about: &str) {
+        self.add(NoteKind::Inconclusive, text, about);
+    }
+
+    /// All notes, the gravest kind first.
+    pub fn all(&self) -> impl Iterator<Item = Note> + '_ {
+        self.0.iter().map(|((kind, text), about)| Note {
+            kind: *kind,
+            text: text.clone(),
+            about: about.iter().cloned().collect(),
+        })
+    }
+}

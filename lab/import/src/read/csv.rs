@@ -1,0 +1,81 @@
+//! Files of `Export-Csv`, also after a spreadsheet has saved them.
+
+use admin::Value;
+
+use crate::record::{Lines, Listing, Place, Problem, Record, USE_COLLECTOR};
+
+const DELIMITERS: [u8; 3] = [b',', b';', b'\t'];
+
+pub(super) fn is_csv(text: &str) -> bool {
+    let head = text.lines().next().unwrap_or_default();
+    let is_name = |it: &str| {
+        it.trim_matches('"')
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || c == '_')
+    };
+    let names: Vec<&str> = head.split(DELIMITERS.map(char::from)).collect();
+    let is_marked = head.starts_with("#TYPE") || head.starts_with("sep=");
+    is_marked || (names.len() > 1 && names.into_iter().all(is_name))
+}
+
+/// Files that were joined have a `#TYPE` line each, unless they were written without.
+pub(super) fn listings(text: &str, first: &Place) -> Result<Vec<Listing>, Problem> {
+    let (mut lines, mut found) = (Lines::new(text, first), Vec::<Listing>::new());
+    let (mut names, mut reader) = (Vec::<String>::new(), reader(text));
+    for row in reader.records() {
+        let row = row.map_err(|why| first.problem(why.to_string(), USE_COLLECTOR))?;
+        let offset = row
+            .position()
+            .and_then(|it| usize::try_from(it.byte()).ok());
+        let (place, head) = (
+            lines.place(offset.unwrap_or(0)),
+            row.get(0).unwrap_or_default(),
+        );
+        if head.starts_with("sep=") || row.iter().all(str::is_empty) {
+            continue;
+        }
+        if found.is_empty() || head.starts_with("#TYPE") {
+            let origin = head.strip_prefix("#TYPE").map(|it| it.trim().to_owned());
+            found.push(Listing {
+                origin,
+                records: Vec::new(),
+            });
+            names.clear();
+        }
+        match found.last_mut() {
+            _ if head.starts_with("#TYPE") => {}
+            _ if names.is_empty() => names = row.iter().map(str::to_owned).collect(),
+            Some(listing) if row.iter().ne(&names) => {
+                listing.records.push(record(&names, &row, place)?)
+            }
+            _ => {}
+        }
+    }
+    Ok(found)
+}
+
+fn reader(text: &str) -> csv::Reader<&[u8]> {
+    let head = text
+        .lines()
+        .find(|it| !it.trim().is_empty() && !it.starts_with("#TYPE"));
+    let delimiter = head.and_then(|it| it.bytes().find(|it| DELIMITERS.contains(it)));
+    csv::ReaderBuilder::new()
+        .has_headers(false)
+        .flexible(true)
+        .delimiter(delimiter.unwrap_or(b','))
+        .from_reader(text.as_bytes())
+}
+
+fn record(names: &[String], row: &csv::StringRecord, place: Place) -> Result<Record, Problem> {
+    if row.len() > names.len() {
+        let message = format!(
+            "this row has {} values for {} columns",
+            row.len(),
+            names.len()
+        );
+        return Err(place.problem(message, "give each command a file of its own"));
+    }
+    let values = row.iter().map(|it| Value::Text(it.trim().to_owned()));
+    let fields = names.iter().cloned().zip(values).collect();
+    Ok(Record { place, fields })
+}

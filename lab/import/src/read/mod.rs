@@ -1,0 +1,102 @@
+//! Bytes to listings: the encoding and the format of a file are told from its content.
+
+mod clixml;
+mod csv;
+mod json;
+mod table;
+mod text;
+
+use admin::Snapshot;
+
+use crate::notes::Notes;
+use crate::record::{Listing, Place, Problem};
+
+/// Largest input file in bytes. `Export-Clixml` takes about 4 KiB for each resource.
+pub const INPUT_BYTES_MAX: usize = 256 << 20;
+
+/// A file with listings.
+#[derive(Clone, Debug)]
+pub struct Input {
+    /// Its name in messages.
+    pub name: String,
+    /// Its content.
+    pub bytes: Vec<u8>,
+}
+
+/// Whether a file is meant as input here, and not as a lab file.
+#[must_use]
+pub fn is_listing(input: &Input) -> bool {
+    let is_lab_key = |line: &str| {
+        let line = line.trim_start_matches(['{', ' ', '"']);
+        let rest = line
+            .strip_prefix("lab")
+            .or_else(|| line.strip_prefix("include"));
+        rest.is_some_and(|it| it.trim_start_matches('"').starts_with(':'))
+    };
+    let text = decode(&input.bytes).0;
+    text.contains("\"told-by\"") || !text.lines().any(is_lab_key)
+}
+
+/// The document of `looksalive cluster snapshot`, if the file is one.
+pub(crate) fn snapshot(input: &Input) -> Result<Option<Snapshot>, Problem> {
+    let text = decode(&input.bytes).0;
+    if !text.trim_start().starts_with('{') || !text.contains("\"told-by\"") {
+        return Ok(None);
+    }
+    let snapshot = serde_json::from_str(&text);
+    snapshot
+        .map(Some)
+        .map_err(|why| json::broken(&start(input), &why))
+}
+
+pub(crate) fn listings(input: &Input, notes: &mut Notes) -> Result<Vec<Listing>, Problem> {
+    if input.bytes.len() > INPUT_BYTES_MAX {
+        let message = format!("the file has more than {} MiB", INPUT_BYTES_MAX >> 20);
+        return Err(Problem::new(
+            &input.name,
+            message,
+            "pass only the listings of the cluster",
+        ));
+    }
+    let ((text, is_ansi), first) = (decode(&input.bytes), start(input));
+    if is_ansi {
+        notes.assume("not Unicode, so read as Latin-1", &input.name);
+    }
+    let head = text.trim_start();
+    match () {
+        () if head.starts_with("<Objs")
+            || head.starts_with("<?xml")
+            || head.starts_with("#< CLIXML") =>
+        {
+            clixml::listings(&text, &first)
+        }
+        () if json::is_json(head) => json::listings(&text, &first),
+        () if csv::is_csv(head) => csv::listings(&text, &first),
+        () => text::listings(&text, &first),
+    }
+}
+
+fn start(input: &Input) -> Place {
+    let file = input.name.as_str().into();
+    Place { file, line: 1 }
+}
+
+/// The text with `\n` for every line end, and whether it was in a code page.
+fn decode(bytes: &[u8]) -> (String, bool) {
+    let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
+        let units: Vec<u16> = bytes.as_chunks().0.iter().copied().map(unit).collect();
+        (String::from_utf16_lossy(&units), false)
+    };
+    let (text, is_ansi) = match (bytes, std::str::from_utf8(bytes)) {
+        ([0xff, 0xfe, ..] | [1..=0xff, 0, 1..=0xff, 0, ..], _) => utf16(bytes, u16::from_le_bytes),
+        ([0xfe, 0xff, ..] | [0, 1..=0xff, 0, 1..=0xff, ..], _) => utf16(bytes, u16::from_be_bytes),
+        (_, Ok(text)) => (text.to_owned(), false),
+        (_, Err(_)) => (bytes.iter().copied().map(char::from).collect(), true),
+    };
+    // Files that were joined have a byte order mark each.
+    let text = text
+        .replace('\u{feff}', "")
+        .replace("\r\r\n", "\n")
+        .replace("\r\n", "\n");
+    (text.replace('\r', "\n"), is_ansi)
+}

@@ -1,0 +1,179 @@
+//! Objects as PowerShell prints them, with the place that they were read from.
+
+use std::fmt;
+use std::sync::Arc;
+
+use admin::Value;
+
+/// A line of an input file.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Place {
+    /// The file's name in messages.
+    pub file: Arc<str>,
+    /// Counted from 1.
+    pub line: usize,
+}
+
+impl fmt::Display for Place {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:{}:1", self.file, self.line)
+    }
+}
+
+impl Place {
+    pub(crate) fn at_line(&self, line: usize) -> Self {
+        let file = Arc::clone(&self.file);
+        Self { file, line }
+    }
+
+    pub(crate) fn problem(&self, message: impl Into<String>, hint: &str) -> Problem {
+        Problem::new(self.to_string(), message, hint)
+    }
+}
+
+/// Why input gives no lab.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{place}: {message}\n  help: {hint}")]
+pub struct Problem {
+    /// `file:line:column`, or the file alone.
+    pub place: String,
+    /// What is wrong.
+    pub message: String,
+    /// What to do about it.
+    pub hint: String,
+}
+
+impl Problem {
+    pub(crate) fn new(place: impl Into<String>, message: impl Into<String>, hint: &str) -> Self {
+        Self {
+            place: place.into(),
+            message: message.into(),
+            hint: hint.to_owned(),
+        }
+    }
+}
+
+/// The hint for whatever the collector avoids.
+pub(crate) const USE_COLLECTOR: &str =
+    "list it again with `| Format-List *`, or run the script of `looksalive import --commands`";
+
+/// What one command printed.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Listing {
+    /// What says which command that was: the line that was typed, or the type of the objects.
+    pub(crate) origin: Option<String>,
+    pub(crate) records: Vec<Record>,
+}
+
+/// The properties of one object; a value is a text or a list of texts.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Record {
+    pub(crate) place: Place,
+    pub(crate) fields: Vec<(String, Value)>,
+}
+
+impl Record {
+    /// A property; case does not count.
+    pub(crate) fn field(&self, name: &str) -> Option<&Value> {
+        let found = self
+            .fields
+            .iter()
+            .find(|it| it.0.eq_ignore_ascii_case(name));
+        found.map(|(_, value)| value)
+    }
+
+    pub(crate) fn has(&self, name: &str) -> bool {
+        self.field(name).is_some()
+    }
+
+    /// A property that is a text, and not an empty one.
+    pub(crate) fn get(&self, name: &str) -> Option<&str> {
+        match self.field(name)? {
+            Value::Text(text) if !text.is_empty() => Some(text),
+            _ => None,
+        }
+    }
+
+    /// The first of these that is there: releases call some properties differently.
+    pub(crate) fn any(&self, names: &[&str]) -> Option<&str> {
+        names.iter().find_map(|name| self.get(name))
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        self.get("Name").unwrap_or_default()
+    }
+
+    /// As [`Self::any`], for a property that the object is of no use without.
+    pub(crate) fn need(&self, names: &[&str]) -> Result<&str, Problem> {
+        let message = || format!("this object has no {}", names.join(" or "));
+        self.any(names)
+            .ok_or_else(|| self.place.problem(message(), USE_COLLECTOR))
+    }
+
+    /// The items of a property; none if it is absent.
+    ///
+    /// # Errors
+    /// PowerShell has left items out.
+    pub(crate) fn list(&self, name: &str) -> Result<Vec<String>, Problem> {
+        let items = match self.field(name) {
+            Some(Value::Texts(items)) => items.clone(),
+            _ => self.get(name).map(str::to_owned).into_iter().collect(),
+        };
+        match items.last().is_some_and(|it| is_lossy(it)) {
+            true => Err(self.place.problem(
+                format!("the list {name} is not complete here"),
+                "set `$FormatEnumerationLimit = -1` and use `| Format-List *`, or run the script \
+                 of `looksalive import --commands`",
+            )),
+            false => Ok(items),
+        }
+    }
+
+    pub(crate) fn set(&mut self, name: &str, value: Value) {
+        self.fields.retain(|it| !it.0.eq_ignore_ascii_case(name));
+        self.fields.push((name.to_owned(), value));
+    }
+}
+
+/// The beginning of a value that did not fit its column.
+pub(crate) fn cut(text: &str) -> Option<&str> {
+    text.strip_suffix("...")
+        .or_else(|| text.strip_suffix('\u{2026}'))
+}
+
+/// Whether a value was cut, or is the name of a type that `Export-Csv` writes for a list.
+pub(crate) fn is_lossy(text: &str) -> bool {
+    cut(text).is_some() || text.starts_with("System.Collections.") || text.ends_with("[]")
+}
+
+/// Whether two names can be the same, if either may be cut.
+pub(crate) fn may_be_same(one: &str, other: &str) -> bool {
+    let (one, other) = (one.to_lowercase(), other.to_lowercase());
+    let begins = |whole: &str, part: &str| cut(part).is_some_and(|it| whole.starts_with(it));
+    one == other || begins(&one, &other) || begins(&other, &one)
+}
+
+/// Finds the line of byte offsets that come in ascending order.
+pub(crate) struct Lines<'a> {
+    text: &'a [u8],
+    offset: usize,
+    place: Place,
+}
+
+impl<'a> Lines<'a> {
+    pub(crate) fn new(text: &'a str, first: &Place) -> Self {
+        let (text, place) = (text.as_bytes(), first.clone());
+        Self {
+            text,
+            offset: 0,
+            place,
+        }
+    }
+
+    pub(crate) fn place(&mut self, offset: usize) -> Place {
+        let passed = self.text.get(self.offset..offset).unwrap_or_default();
+        self.place.line += passed.split(|it| *it == b'\n').count() - 1;
+        self.offset += passed.len();
+        self.place.clone()
+    }
+}

@@ -1,0 +1,134 @@
+//! From listed objects to the typed snapshot. Every reference is resolved here, or refused.
+
+mod groups;
+mod resources;
+mod storage;
+mod topology;
+mod values;
+
+use admin::snapshot::{ClusterInfo, NodeInfo, VERSION};
+use admin::{AccessPoint, Properties, Snapshot, Value};
+use base::Generation;
+
+use crate::inventory::{Index, Inventory, only};
+use crate::kind::Kind;
+use crate::notes::Notes;
+use crate::record::{Place, Problem, Record};
+
+/// Builds a snapshot step by step.
+struct Builder<'a> {
+    inventory: &'a Inventory,
+    notes: &'a mut Notes,
+    snapshot: Snapshot,
+    nodes: Index,
+    groups: Index,
+    resources: Index,
+}
+
+pub(crate) fn build(inventory: &Inventory, notes: &mut Notes) -> Result<Snapshot, Problem> {
+    let mut builder = Builder {
+        inventory,
+        notes,
+        snapshot: empty(inventory.all(Kind::Cluster).first()),
+        nodes: Index::default(),
+        groups: Index::default(),
+        resources: Index::default(),
+    };
+    builder.add_topology()?;
+    builder.add_groups()?;
+    builder.add_resources()?;
+    builder.add_volumes()?;
+    builder.add_resource_details()?;
+    builder.add_owners()?;
+    builder.find_core_group()?;
+    builder.add_storage();
+    builder.add_replicas()?;
+    builder.snapshot.generation = release(&builder.snapshot)
+        .map(|it| it.to_string())
+        .unwrap_or_default();
+    Ok(builder.snapshot)
+}
+
+impl Builder<'_> {
+    /// The name of a listed node, as that listing spells it.
+    fn node(&self, name: &str, place: &Place) -> Result<String, Problem> {
+        let found = only(&self.nodes.find(name), "node", name, place)?;
+        let missing = || {
+            place.problem(
+                format!("the node `{name}` is not listed"),
+                "list all nodes with `Get-ClusterNode`",
+            )
+        };
+        found
+            .map(|at| self.snapshot.nodes[at].name.clone())
+            .ok_or_else(missing)
+    }
+
+    /// The node that a record names as its owner, if it does.
+    fn owner(&self, record: &Record) -> Result<Option<String>, Problem> {
+        let name = record.any(&["OwnerNode", "Node"]);
+        name.map(|it| self.node(it, &record.place)).transpose()
+    }
+}
+
+fn empty(cluster: Option<&Record>) -> Snapshot {
+    let cluster = ClusterInfo {
+        name: cluster.map(Record::name).unwrap_or_default().to_owned(),
+        id: cluster.map(|it| it.place.to_string()).unwrap_or_default(),
+        domain: cluster.and_then(|it| it.get("Domain")).map(str::to_owned),
+        access_point: AccessPoint::Unknown,
+        owner: None,
+        properties: cluster.map(values::properties).unwrap_or_default(),
+        private: Properties::new(),
+    };
+    Snapshot {
+        version: VERSION,
+        lab: String::new(),
+        backend: String::new(),
+        generation: String::new(),
+        up_ms: 0,
+        time_ms: 0,
+        reported_by: String::new(),
+        cluster,
+        nodes: Vec::new(),
+        groups: Vec::new(),
+        resources: Vec::new(),
+        networks: Vec::new(),
+        interfaces: Vec::new(),
+        types: Vec::new(),
+        disks: Vec::new(),
+        endpoints: Vec::new(),
+        fault_domains: Vec::new(),
+        pools: Vec::new(),
+        advice: Vec::new(),
+    }
+}
+
+/// By the functional level, which there is from 2016 on, or else by the oldest node.
+fn release(snapshot: &Snapshot) -> Option<Generation> {
+    let level = snapshot
+        .cluster
+        .properties
+        .get("ClusterFunctionalLevel")
+        .and_then(Value::number);
+    let has_level = |it: &Generation| level == Some(it.functional_level().into());
+    let by_level = Generation::ALL.into_iter().find(has_level);
+    by_level.or_else(|| snapshot.nodes.iter().filter_map(release_of).min())
+}
+
+/// The newest release that a node's build is not older than, or the oldest of its version.
+pub(crate) fn release_of(node: &NodeInfo) -> Option<Generation> {
+    let number = |name: &str| {
+        u32::try_from(node.properties.get(name)?.number()?)
+            .ok()
+            .filter(|_| node.state.is_member())
+    };
+    let (build, version) = (
+        number("BuildNumber"),
+        number("MajorVersion").zip(number("MinorVersion")),
+    );
+    let mut all = Generation::ALL.into_iter();
+    let by_build = all.clone().rfind(|it| Some(it.build()) <= build);
+    by_build
+        .or_else(|| all.find(|it| Some((it.system_version().0, it.system_version().1)) == version))
+}

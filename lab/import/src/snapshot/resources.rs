@@ -1,0 +1,301 @@
+//! Resources with their types, dependencies, private properties and replicas.
+
+use admin::snapshot::{ReplicaInfo, ResourceInfo, TypeInfo};
+use admin::{Properties, ReplicaRole, ReplicaState, ResourceState};
+use base::restype::ResourceKind;
+
+use super::values::{properties, state, typed};
+use super::{Builder, groups};
+use crate::inventory::{Index, OWNER_GROUP, only};
+use crate::kind::Kind;
+use crate::record::{Problem, Record, USE_COLLECTOR, cut, is_lossy, may_be_same};
+
+/// Common types that labs do not have, by which a type that was cut is told from theirs.
+const OTHER_TYPES: [&str; 12] = [
+    "Distributed File System",
+    "Distributed Transaction Coordinator",
+    "Health Service",
+    "IPv6 Tunnel Address",
+    "Scale Out File Server",
+    "SQL Server Agent",
+    "Storage Pool",
+    "Storage QoS Policy Manager",
+    "Storage Replica",
+    "Virtual Machine Cluster WMI",
+    "Virtual Machine Configuration",
+    "Virtual Machine Replication Broker",
+];
+
+impl Builder<'_> {
+    pub(super) fn add_resources(&mut self) -> Result<(), Problem> {
+        let mut unlisted = std::collections::BTreeSet::new();
+        for record in self.inventory.all(Kind::Resource) {
+            let name = record.need(OWNER_GROUP)?;
+            let group = only(&self.groups.find(name), "group", name, &record.place)?;
+            // Get-ClusterGroup hides the groups of shared volumes and pools.
+            if group.is_none() && unlisted.insert(name) {
+                self.snapshot
+                    .groups
+                    .push(groups::group(name, record, self.owner(record)?));
+            }
+            let name = group.map_or(name, |at| &self.snapshot.groups[at].name);
+            let mut resource = resource(record, name, type_of(record)?)?;
+            resource.shared_volume |= group.is_none()
+                && is_id(name)
+                && resource.resource_type == ResourceKind::PhysicalDisk.label();
+            self.snapshot.resources.push(resource);
+        }
+        self.index_resources();
+        Ok(())
+    }
+
+    pub(super) fn index_resources(&mut self) {
+        self.resources = Index::of(self.snapshot.resources.iter().map(|it| it.name.as_str()));
+    }
+
+    /// The resource that a row is about. Only in labs can two groups have one of the same name.
+    pub(super) fn resource(&self, name: &str, record: &Record) -> Result<Option<usize>, Problem> {
+        let mut found = self.resources.find(name);
+        let group = record.any(OWNER_GROUP);
+        found.retain(|at| {
+            group.is_none_or(|it| may_be_same(it, &self.snapshot.resources[*at].group))
+        });
+        only(&found, "resource", name, &record.place)
+    }
+
+    pub(super) fn add_resource_details(&mut self) -> Result<(), Problem> {
+        let inventory = self.inventory;
+        inventory
+            .all(Kind::Parameter)
+            .iter()
+            .try_for_each(|it| self.add_parameter(it))?;
+        inventory
+            .all(Kind::Dependency)
+            .iter()
+            .try_for_each(|it| self.add_dependency(it))?;
+        for rule in inventory
+            .all(Kind::AffinityRule)
+            .iter()
+            .filter(|it| !matches!(it.get("Enabled"), Some("0" | "False")))
+        {
+            self.notes.doubt(
+                "affinity rules can keep a role offline, and labs have none",
+                rule.name(),
+            );
+        }
+        Ok(())
+    }
+
+    fn add_parameter(&mut self, record: &Record) -> Result<(), Problem> {
+        let (object, name) = (record.need(&["Object", "ClusterObject"])?, record.name());
+        let Some(value) = record.field("Value").map(|it| typed(name, it)) else {
+            return Ok(());
+        };
+        let properties = match self.resource(object, record)? {
+            Some(at) => &mut self.snapshot.resources[at].private,
+            None if ResourceKind::from_label(object).is_some() => self.type_parameters(object),
+            None => &mut self.snapshot.cluster.private,
+        };
+        properties.insert(name.to_owned(), value);
+        Ok(())
+    }
+
+    fn type_parameters(&mut self, name: &str) -> &mut Properties {
+        let types = &mut self.snapshot.types;
+        let at = types
+            .iter()
+            .position(|it| it.name == name)
+            .unwrap_or(types.len());
+        if at == types.len() {
+            let (name, properties, private) =
+                (name.to_owned(), Properties::new(), Properties::new());
+            types.push(TypeInfo {
+                display_name: name.clone(),
+                name,
+                properties,
+                private,
+            });
+        }
+        &mut types[at].private
+    }
+
+    fn add_dependency(&mut self, record: &Record) -> Result<(), Problem> {
+        let (name, expression) = (
+            record.need(&["Resource"])?,
+            record.get("DependencyExpression").unwrap_or_default(),
+        );
+        let Some(at) = self.resource(name, record)? else {
+            self.notes
+                .omit("dependencies of resources that are not listed", name);
+            return Ok(());
+        };
+        if is_lossy(expression) {
+            return Err(record.place.problem(
+                "the window was too narrow for this expression",
+                USE_COLLECTOR,
+            ));
+        }
+        let providers = |names: Vec<String>| {
+            names
+                .iter()
+                .map(|it| self.provider(at, it, record))
+                .collect()
+        };
+        let depends = admin::snapshot::providers(expression)
+            .into_iter()
+            .map(providers)
+            .collect::<Result<_, _>>()?;
+        let resource = &mut self.snapshot.resources[at];
+        resource.depends = depends;
+        resource.properties.insert(
+            "DependencyExpression".to_owned(),
+            admin::Value::Text(expression.to_owned()),
+        );
+        Ok(())
+    }
+
+    fn provider(&self, of: usize, name: &str, record: &Record) -> Result<String, Problem> {
+        let (all, mut found) = (&self.snapshot.resources, self.resources.find(name));
+        found.retain(|at| all[*at].group == all[of].group);
+        let missing = || {
+            record.place.problem(
+                format!("`{name}` is not listed in the group of this resource"),
+                USE_COLLECTOR,
+            )
+        };
+        only(&found, "resource", name, &record.place)?
+            .map(|at| all[at].name.clone())
+            .ok_or_else(missing)
+    }
+
+    pub(super) fn add_replicas(&mut self) -> Result<(), Problem> {
+        for record in self.inventory.all(Kind::Replica) {
+            let server = record.need(&["replica_server_name", "ComputerName", "Node", "Name"])?;
+            let node = self.node(
+                server.split(['\\', '.']).next().unwrap_or(server),
+                &record.place,
+            )?;
+            let at = self.availability_group(record)?;
+            let replicas = self.snapshot.resources[at].replicas.get_or_insert_default();
+            // A replica has a row for each database, and counts as synchronized if all are.
+            let replica = replica(record, node);
+            match replicas.iter_mut().find(|it| it.node == replica.node) {
+                Some(known) if replica.state != ReplicaState::Synchronized => {
+                    known.state = replica.state
+                }
+                Some(_) => {}
+                None => replicas.push(replica),
+            }
+        }
+        Ok(())
+    }
+
+    fn availability_group(&self, record: &Record) -> Result<usize, Problem> {
+        let name = record.any(&[
+            "AvailabilityGroup",
+            "AvailabilityGroupName",
+            "ag_name",
+            "Group",
+        ]);
+        let is_it = |it: &ResourceInfo| {
+            let is_named =
+                name.is_none_or(|name| may_be_same(name, &it.name) || may_be_same(name, &it.group));
+            is_named && it.resource_type == ResourceKind::AvailabilityGroup.label()
+        };
+        let found: Vec<usize> = (0..)
+            .zip(&self.snapshot.resources)
+            .filter(|it| is_it(it.1))
+            .map(|it| it.0)
+            .collect();
+        let hint = "list replicas with a column AvailabilityGroup that names a listed resource";
+        let unknown = || {
+            record.place.problem(
+                "it is not clear which availability group this replica is of",
+                hint,
+            )
+        };
+        found
+            .first()
+            .copied()
+            .filter(|_| found.len() == 1)
+            .ok_or_else(unknown)
+    }
+}
+
+/// From the objects of the SqlServer module, or a query of `sys.availability_replicas`.
+fn replica(record: &Record, node: String) -> ReplicaInfo {
+    let word = |names: &[&str]| record.any(names).unwrap_or_default().to_lowercase();
+    let state = word(&[
+        "synchronization_state_desc",
+        "RollupSynchronizationState",
+        "SynchronizationState",
+        "State",
+    ]);
+    ReplicaInfo {
+        node,
+        synchronous: word(&["AvailabilityMode", "availability_mode_desc"]).starts_with("sync"),
+        automatic: word(&["FailoverMode", "failover_mode_desc"]).starts_with("auto"),
+        role: ReplicaRole::Unknown,
+        state: match state.as_str() {
+            "" => ReplicaState::Unknown,
+            "synchronized" => ReplicaState::Synchronized,
+            "synchronizing" => ReplicaState::Synchronizing,
+            _ => ReplicaState::NotSynchronizing,
+        },
+    }
+}
+
+pub(super) fn resource(
+    record: &Record,
+    group: &str,
+    resource_type: String,
+) -> Result<ResourceInfo, Problem> {
+    Ok(ResourceInfo {
+        name: record.need(&["Name"])?.to_owned(),
+        id: record.place.to_string(),
+        group: group.to_owned(),
+        owner: None,
+        state: state(record, ResourceState::from_label)?,
+        resource_type,
+        core: false,
+        depends: Vec::new(),
+        possible_owners: Vec::new(),
+        disk: None,
+        shared_volume: record
+            .get("IsClusterSharedVolume")
+            .is_some_and(|it| it.eq_ignore_ascii_case("true")),
+        replicas: None,
+        guest: None,
+        properties: properties(record),
+        private: Properties::new(),
+    })
+}
+
+/// The name of a resource's type, also from its display name or its beginning.
+fn type_of(record: &Record) -> Result<String, Problem> {
+    let listed = record.need(&["ResourceType"])?;
+    let descriptors = ResourceKind::ALL.iter().map(|it| it.descriptor());
+    let Some(beginning) = cut(listed) else {
+        let shown_as = descriptors
+            .clone()
+            .find(|it| it.display_name == Some(listed));
+        return Ok(shown_as.map_or(listed, |it| it.name).to_owned());
+    };
+    let known = descriptors.map(|it| it.name).chain(OTHER_TYPES);
+    match known
+        .filter(|it| it.len() > beginning.len() && it.starts_with(beginning))
+        .collect::<Vec<_>>()[..]
+    {
+        [name] => Ok(name.to_owned()),
+        _ => Err(record.place.problem(
+            format!("the window was too narrow to tell the type `{listed}`"),
+            USE_COLLECTOR,
+        )),
+    }
+}
+
+/// Whether a name is a GUID, or the beginning of one. People give their own groups other names.
+fn is_id(name: &str) -> bool {
+    let name = cut(name).unwrap_or(name);
+    name.find('-') == Some(8) && name.chars().all(|c| c == '-' || c.is_ascii_hexdigit())
+}

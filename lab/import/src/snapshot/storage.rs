@@ -1,0 +1,144 @@
+//! Cluster Shared Volumes, and the virtual disks of Storage Spaces Direct.
+
+use admin::snapshot::{PoolInfo, ResourceInfo, VirtualDiskInfo};
+use admin::{PoolState, Value, VirtualDiskState};
+use base::restype::ResourceKind;
+
+use super::{Builder, groups, resources};
+use crate::kind::Kind;
+use crate::record::{Problem, Record};
+
+/// The names of arrays in the snapshot of a real cluster, whose listings name none.
+const ARRAY: &str = "san";
+const POOL: &str = "pool";
+
+impl Builder<'_> {
+    /// Real clusters list shared volumes only by their own command.
+    pub(super) fn add_volumes(&mut self) -> Result<(), Problem> {
+        for record in self.inventory.all(Kind::Volume) {
+            let listed = self.resource(record.need(&["Name"])?, record)?;
+            let at = listed.map_or_else(|| self.add_volume(record), Ok)?;
+            let (owner, volume) = (self.owner(record)?, &mut self.snapshot.resources[at]);
+            volume.shared_volume = true;
+            volume.private.extend(
+                ["Path", "PercentFree"]
+                    .map(|it| Some((it.to_owned(), super::values::typed(it, record.field(it)?))))
+                    .into_iter()
+                    .flatten(),
+            );
+            let group = self
+                .snapshot
+                .groups
+                .iter_mut()
+                .find(|it| it.name == volume.group);
+            group
+                .into_iter()
+                .for_each(|it| it.owner = it.owner.take().or(owner.clone()));
+        }
+        self.index_resources();
+        for record in self
+            .inventory
+            .all(Kind::VolumeState)
+            .iter()
+            .filter(|it| !matches!(it.get("StateInfo"), Some("Direct" | "2")))
+        {
+            let found = self.resources.find(record.name()).first().copied();
+            let state = Value::Text(record.get("StateInfo").unwrap_or_default().to_owned());
+            found.map(|at| {
+                self.snapshot.resources[at]
+                    .private
+                    .insert("StateInfo".to_owned(), state)
+            });
+        }
+        Ok(())
+    }
+
+    fn add_volume(&mut self, record: &Record) -> Result<usize, Problem> {
+        let is_taken = !self.groups.find(record.name()).is_empty();
+        let group = format!(
+            "{}{}",
+            record.name(),
+            if is_taken { " (volume)" } else { "" }
+        );
+        let mut volume = resources::resource(
+            record,
+            &group,
+            ResourceKind::PhysicalDisk.label().to_owned(),
+        )?;
+        volume.properties.clear();
+        self.snapshot
+            .groups
+            .push(groups::group(&group, record, None));
+        self.snapshot.resources.push(volume);
+        Ok(self.snapshot.resources.len() - 1)
+    }
+
+    /// Gives every disk its array: the pool if it is a virtual disk of Storage Spaces Direct.
+    pub(super) fn add_storage(&mut self) {
+        let is_enabled = self
+            .snapshot
+            .cluster
+            .properties
+            .get("S2DEnabled")
+            .and_then(Value::number)
+            .map(|it| it != 0);
+        let has_pool = self
+            .snapshot
+            .resources
+            .iter()
+            .any(|it| it.resource_type == "Storage Pool");
+        let mut virtual_disks = Vec::new();
+        let disks = self
+            .snapshot
+            .resources
+            .iter_mut()
+            .filter(|it| it.resource_type == ResourceKind::PhysicalDisk.label());
+        for (number, disk) in disks.enumerate() {
+            let is_virtual = disk.shared_volume && is_enabled.unwrap_or(has_pool);
+            disk.disk = Some(format!(
+                "{}/{number}",
+                if is_virtual { POOL } else { ARRAY }
+            ));
+            virtual_disks.extend(
+                is_virtual.then(|| virtual_disk(disk, self.inventory.all(Kind::VirtualDisk))),
+            );
+        }
+        if virtual_disks.is_empty() {
+            return;
+        }
+        if is_enabled.is_none() {
+            self.notes.assume(
+                "the shared volumes are on Storage Spaces Direct, as there is a pool",
+                "",
+            );
+        }
+        let (name, state) = (POOL.to_owned(), PoolState::Unknown);
+        self.snapshot.pools.push(PoolInfo {
+            name,
+            state,
+            virtual_disks,
+        });
+    }
+}
+
+/// The volume `Cluster Virtual Disk (data)` is the virtual disk `data`. Its copies are 0 if they
+/// are not listed, or if it is no mirror.
+fn virtual_disk(volume: &ResourceInfo, listed: &[Record]) -> VirtualDiskInfo {
+    let is_it = |name: &str| volume.name == name || volume.name.ends_with(&format!("({name})"));
+    let record = listed
+        .iter()
+        .find(|it| it.get("FriendlyName").is_some_and(is_it));
+    let is_mirror = |it: &&Record| it.get("ResiliencySettingName") == Some("Mirror");
+    VirtualDiskInfo {
+        disk: volume.disk.clone().unwrap_or_default(),
+        copies: record
+            .filter(is_mirror)
+            .and_then(|it| it.get("NumberOfDataCopies")?.parse().ok())
+            .unwrap_or(0),
+        state: match record.and_then(|it| it.get("HealthStatus")) {
+            None => VirtualDiskState::Unknown,
+            Some("Healthy") => VirtualDiskState::Healthy,
+            Some(_) => VirtualDiskState::Degraded,
+        },
+    }
+}

@@ -1,0 +1,58 @@
+//! Listed texts as typed values.
+
+use admin::{Properties, Value};
+
+use crate::record::{Problem, Record, USE_COLLECTOR};
+
+/// Words that PowerShell prints for the numbers of properties.
+const WORDS: [(&str, &str, u64); 10] = [
+    ("Priority", "High", 3_000),
+    ("Priority", "Medium", 2_000),
+    ("Priority", "Low", 1_000),
+    ("Priority", "NoAutoStart", 0),
+    ("Role", "None", 0),
+    ("Role", "Cluster", 1),
+    ("Role", "ClusterAndClient", 3),
+    ("ResiliencyLevel", "IsolateOnSpecialHeartbeat", 1),
+    ("ResiliencyLevel", "AlwaysIsolate", 2),
+    ("GroupType", "Cluster", 1),
+];
+
+/// Every property that has a value.
+pub(super) fn properties(record: &Record) -> Properties {
+    let given = record
+        .fields
+        .iter()
+        .filter(|it| it.1 != Value::Text(String::new()));
+    given
+        .map(|(name, it)| (name.clone(), typed(name, it)))
+        .collect()
+}
+
+pub(super) fn typed(name: &str, value: &Value) -> Value {
+    let Value::Text(text) = value else {
+        return value.clone();
+    };
+    let is_it = |it: &&(&str, &str, u64)| {
+        it.0.eq_ignore_ascii_case(name) && crate::record::may_be_same(it.1, text)
+    };
+    let number = match WORDS.iter().filter(is_it).collect::<Vec<_>>()[..] {
+        [(.., number)] => Some(*number),
+        _ if text.eq_ignore_ascii_case("true") => Some(1),
+        _ if text.eq_ignore_ascii_case("false") => Some(0),
+        _ if text == "-1" => Some(u32::MAX.into()),
+        _ => text.parse().ok(),
+    };
+    number.map_or_else(|| value.clone(), Value::Number)
+}
+
+/// The state of an object, by the parser of its kind; unknown if none was listed.
+pub(super) fn state<T: PartialEq>(record: &Record, parse: fn(&str) -> T) -> Result<T, Problem> {
+    match record.get("State") {
+        Some(word) if parse(word) == parse("") => Err(record.place.problem(
+            format!("`{word}` is not a state of this object"),
+            USE_COLLECTOR,
+        )),
+        word => Ok(parse(word.unwrap_or_default())),
+    }
+}

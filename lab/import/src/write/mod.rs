@@ -1,0 +1,336 @@
+//! The lab file of a model.
+
+mod keys;
+mod roles;
+mod scenario;
+mod yaml;
+
+use std::collections::BTreeMap;
+
+use admin::snapshot::{NodeInfo, ResourceInfo};
+use admin::{FaultDomainKind, Value};
+use base::restype::{ResourceKind, Runner};
+use top::api::Object;
+
+use crate::model::properties::{NETWORK, NODE};
+use crate::model::{Model, Subnet, kind_of};
+use crate::record::Problem;
+use keys::Setter;
+use yaml::{Yaml, list, map, raw, text};
+
+pub use scenario::SETUP_STEP;
+pub use yaml::quoted;
+
+/// The names of the endpoint of the witness and of the router.
+const WITNESS: &str = "witness";
+const ROUTER: &str = "wan";
+
+impl Model {
+    /// The lab file. Its scenario brings the cluster into the listed state, and then powers off
+    /// the node `lost` of the lab, or each in turn.
+    ///
+    /// # Errors
+    /// The listings describe something that no lab can be.
+    pub fn lab_file(&self, lost: Option<&str>) -> Result<String, Problem> {
+        self.file(self.losses(lost))
+    }
+
+    /// The lab file with no more than its first step, [`SETUP_STEP`].
+    ///
+    /// # Errors
+    /// As [`Self::lab_file`].
+    pub fn setup_file(&self) -> Result<String, Problem> {
+        self.file(Vec::new())
+    }
+
+    fn file(&self, steps: Vec<Yaml>) -> Result<String, Problem> {
+        let mut setter = Setter {
+            generation: self.generation,
+            steps: Vec::new(),
+        };
+        let mut lab = self.surroundings(&mut setter);
+        lab.put("cluster", self.cluster(&mut setter));
+        lab.put(
+            "scenario",
+            Yaml::List(
+                [self.setup(setter.steps)]
+                    .into_iter()
+                    .chain(steps)
+                    .collect(),
+            ),
+        );
+        let mut file = self.head();
+        lab.block(0, &mut file);
+        let checked = file::check("the lab", file.as_bytes());
+        match checked
+            .diagnostics
+            .iter()
+            .find(|it| it.severity == file::Severity::Error)
+        {
+            Some(error) => Err(self.blame(error, &checked.source)),
+            None => Ok(file),
+        }
+    }
+
+    /// Says at which listed object a lab file is refused, since nobody has seen that file.
+    fn blame(&self, error: &file::Diagnostic, source: &file::Source) -> Problem {
+        let (line, snapshot) = (
+            source.slice(source.line_span(error.span.start)),
+            &self.snapshot,
+        );
+        let resources = snapshot.resources.iter().map(|it| (&it.name, &it.id));
+        let groups = snapshot.groups.iter().map(|it| (&it.name, &it.id));
+        let nodes = snapshot.nodes.iter().map(|it| (&it.name, &it.instance));
+        let all = resources
+            .chain(groups)
+            .chain(nodes)
+            .filter(|it| it.1.contains(':'));
+        let named = all
+            .clone()
+            .filter(|it| line.contains(it.0) || error.message.contains(it.0))
+            .max_by_key(|it| it.0.len());
+        let place = named
+            .or(all.clone().next_back())
+            .map_or("the input", |it| it.1);
+        let message = format!("a lab cannot be this cluster: {}", error.message);
+        Problem::new(
+            place,
+            message,
+            "check that the listings are whole and of one cluster, and `--generation` \
+             if you gave it",
+        )
+    }
+
+    /// The notes, as comments.
+    fn head(&self) -> String {
+        let comment = |it: crate::Note| {
+            format!(
+                "# {}: {}\n",
+                it.kind.heading(),
+                it.to_string().replace(char::is_control, " ")
+            )
+        };
+        self.notes.all().map(comment).collect()
+    }
+
+    fn surroundings(&self, setter: &mut Setter) -> Yaml {
+        let (snapshot, name) = (&self.snapshot, &self.snapshot.cluster.name);
+        let mut lab = map([
+            ("lab", raw(2)),
+            ("name", text(&name.to_lowercase())),
+            (
+                "about",
+                text(&format!("The cluster {name} as it was listed")),
+            ),
+        ]);
+        lab.put("sites", self.sites());
+        lab.put(
+            "networks",
+            map(snapshot.networks.iter().map(|network| {
+                let mut keys = map(Subnet::of(network).map(|it| ("subnet", raw(it))));
+                setter.write(
+                    (&NETWORK, keys::NETWORK),
+                    Some(("network", &network.name)),
+                    &network.properties,
+                    &mut keys,
+                );
+                (&network.name, keys)
+            })),
+        );
+        lab.put(&format!("routers.{ROUTER}.joins"), list(&self.routed));
+        lab.put("defaults.services", self.services());
+        lab.put(
+            "nodes",
+            map(snapshot
+                .nodes
+                .iter()
+                .map(|it| (&it.name, self.node(it, setter)))),
+        );
+        lab.put("storage", self.storage());
+        lab.put(&format!("endpoints.{WITNESS}"), self.endpoint_keys());
+        lab
+    }
+
+    fn sites(&self) -> Yaml {
+        let of_kind = |kind| {
+            self.snapshot
+                .fault_domains
+                .iter()
+                .filter(move |it| it.kind == kind)
+        };
+        map(of_kind(FaultDomainKind::Site).map(|site| {
+            let racks =
+                of_kind(FaultDomainKind::Rack).filter(|it| it.parent.as_ref() == Some(&site.name));
+            let mut keys = Yaml::EMPTY;
+            keys.put("racks", list(racks.map(|it| &it.name)));
+            (&site.name, keys)
+        }))
+    }
+
+    /// Generic services only come online on nodes that have them.
+    fn services(&self) -> Yaml {
+        let service = |it: &ResourceInfo| match kind_of(it).runner() {
+            Runner::Service { name, .. } => {
+                Some((it.private.get(name)?.to_string(), text("sleep 31536000")))
+            }
+            _ => None,
+        };
+        map(self
+            .snapshot
+            .resources
+            .iter()
+            .filter_map(service)
+            .collect::<BTreeMap<_, _>>())
+    }
+
+    fn node(&self, node: &NodeInfo, setter: &mut Setter) -> Yaml {
+        let own = self
+            .snapshot
+            .interfaces
+            .iter()
+            .filter(|it| it.node == node.name);
+        let mut keys = map([
+            ("networks", list(own.clone().map(|it| &it.network))),
+            (
+                "addresses",
+                map(own.map(|it| (&it.network, raw(&it.address)))),
+            ),
+        ]);
+        let domains = &self.snapshot.fault_domains;
+        let mut below = domains
+            .iter()
+            .find(|it| it.kind == FaultDomainKind::Node && it.name == node.name);
+        while let Some(above) = below.and_then(|it| {
+            domains.iter().find(|above| {
+                Some(&above.name) == it.parent.as_ref() && (above.kind as u8) < it.kind as u8
+            })
+        }) {
+            keys.put(
+                if above.kind == FaultDomainKind::Site {
+                    "site"
+                } else {
+                    "rack"
+                },
+                text(&above.name),
+            );
+            below = Some(above);
+        }
+        node.private
+            .iter()
+            .for_each(|(key, it)| keys.put(key, raw(it)));
+        setter.write(
+            (&NODE, keys::NODE),
+            Some(("node", &node.name)),
+            &node.properties,
+            &mut keys,
+        );
+        keys
+    }
+
+    fn storage(&self) -> Yaml {
+        let mut arrays = Yaml::EMPTY;
+        for disk in self
+            .snapshot
+            .resources
+            .iter()
+            .filter_map(|it| it.disk.as_deref())
+        {
+            let (array, lun) = disk.split_once('/').unwrap_or_default();
+            let mirror = self
+                .snapshot
+                .pools
+                .iter()
+                .flat_map(|it| &it.virtual_disks)
+                .find(|it| it.disk == disk);
+            arrays.put(
+                &format!("{array}.kind"),
+                raw(mirror.map_or("iscsi", |_| "spaces-direct")),
+            );
+            let size = mirror.map_or(raw("1GiB"), |it| {
+                map([("size", raw("1GiB")), ("copies", raw(it.copies))])
+            });
+            arrays.put(&format!("{array}.luns.{lun}"), size);
+        }
+        arrays
+    }
+
+    fn endpoint_keys(&self) -> Yaml {
+        let Some((network, address)) = &self.endpoint else {
+            return Yaml::EMPTY;
+        };
+        let kind = if self.has_cloud_witness() {
+            "cloud-blob"
+        } else {
+            "smb-share"
+        };
+        let router = (!self.routed.is_empty()).then(|| ("via", raw(ROUTER)));
+        map([
+            ("kind", raw(kind)),
+            ("network", text(network)),
+            ("address", raw(address)),
+        ]
+        .into_iter()
+        .chain(router))
+    }
+
+    fn has_cloud_witness(&self) -> bool {
+        self.snapshot.witness().map(kind_of) == Some(ResourceKind::CloudWitness)
+    }
+
+    fn cluster(&self, setter: &mut Setter) -> Yaml {
+        let snapshot = &self.snapshot;
+        let mut keys = map([
+            ("name", text(&snapshot.cluster.name)),
+            ("generation", raw(self.generation)),
+        ]);
+        let addresses = snapshot
+            .resources
+            .iter()
+            .filter(|it| it.core)
+            .filter_map(|it| it.private.get("Address"));
+        match addresses.map(raw).collect::<Vec<_>>() {
+            one if one.len() == 1 => one.into_iter().for_each(|it| keys.put("address", it)),
+            several => keys.put("addresses.any-of", Yaml::List(several)),
+        }
+        self.put_quorum(&mut keys);
+        let mut properties = snapshot.cluster.properties.clone();
+        properties.remove("LowerQuorumPriorityNodeID");
+        setter.write(
+            (&Object::Cluster, keys::CLUSTER),
+            None,
+            &properties,
+            &mut keys,
+        );
+        keys.put("resource-types", self.resource_types());
+        keys.put("groups", self.groups(setter));
+        keys
+    }
+
+    fn put_quorum(&self, keys: &mut Yaml) {
+        match self.snapshot.witness().map(|it| it.disk.as_deref()) {
+            Some(Some(disk)) => keys.put("witness.disk", text(disk)),
+            Some(None) if self.has_cloud_witness() => keys.put("witness.cloud", raw(WITNESS)),
+            Some(None) => keys.put("witness.share", raw(WITNESS)),
+            None => {}
+        }
+        if self.is_disk_only {
+            keys.put("quorum.model", raw("disk-only"));
+        }
+        if let Some(node) = self.lower_priority_node() {
+            keys.put("quorum.lower-priority-node", text(&node.name));
+        }
+    }
+
+    fn lower_priority_node(&self) -> Option<&NodeInfo> {
+        let number = self
+            .snapshot
+            .cluster
+            .properties
+            .get("LowerQuorumPriorityNodeID")
+            .and_then(Value::number)?;
+        self.snapshot
+            .nodes
+            .iter()
+            .find(|it| u64::from(it.id) == number)
+    }
+}

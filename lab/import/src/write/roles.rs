@@ -1,0 +1,221 @@
+//! Groups and resources in a lab file.
+
+use std::collections::BTreeSet;
+
+use admin::snapshot::{GroupInfo, ReplicaInfo, ResourceInfo};
+use admin::{GroupState, Properties, Value};
+use base::Feature;
+use base::property::{InLab, Property};
+use base::restype::{Hosted, ResourceKind, keyword};
+
+use super::keys::{self, Setter};
+use super::yaml::{Yaml, list, map, raw, text};
+use crate::model::properties::{GROUP, RESOURCE, default_of};
+use crate::model::{Model, kind_of};
+
+impl Model {
+    pub(super) fn resource_types(&self) -> Yaml {
+        let registered = self
+            .snapshot
+            .resources
+            .iter()
+            .filter(|it| kind_of(it) == ResourceKind::Registered);
+        let names: BTreeSet<&String> = registered.map(|it| &it.resource_type).collect();
+        map(names.into_iter().map(|it| (it, Yaml::EMPTY)))
+    }
+
+    pub(super) fn groups(&self, setter: &mut Setter) -> Yaml {
+        let resources = self.resources_by_group();
+        let (core, roles): (Vec<&GroupInfo>, _) =
+            self.snapshot.groups.iter().partition(|it| it.core);
+        // The core group is not declared, so all its properties are set by steps.
+        for group in core {
+            setter.write(
+                (&GROUP, &[]),
+                Some(("group", &group.name)),
+                &group.properties,
+                &mut Yaml::EMPTY.clone(),
+            );
+        }
+        self.snapshot
+            .resources
+            .iter()
+            .filter(|it| it.core)
+            .for_each(|it| set_core_resource(it, setter));
+        map(roles.into_iter().map(|it| {
+            (
+                &it.name,
+                self.group(
+                    it,
+                    resources.get(it.name.as_str()).map_or(&[], Vec::as_slice),
+                    setter,
+                ),
+            )
+        }))
+    }
+
+    fn group(&self, group: &GroupInfo, resources: &[&ResourceInfo], setter: &mut Setter) -> Yaml {
+        let (mut keys, mut properties) = (Yaml::EMPTY, group.properties.clone());
+        if group.state == GroupState::Offline {
+            keys.put("start", raw(false));
+        }
+        if let Some(owner) = group
+            .owner
+            .as_ref()
+            .filter(|_| self.generation.has(Feature::DefaultOwner))
+        {
+            keys.put("owners.last", text(owner));
+        }
+        keys.put("owners.preferred", list(&group.preferred_owners));
+        let possible = resources.first().map(|it| &it.possible_owners);
+        keys.put(
+            "owners.possible",
+            list(
+                possible
+                    .filter(|it| it.len() < self.snapshot.nodes.len())
+                    .into_iter()
+                    .flatten(),
+            ),
+        );
+        keys.put("failback", failback(&mut properties));
+        setter.write(
+            (&GROUP, keys::GROUP),
+            Some(("group", &group.name)),
+            &properties,
+            &mut keys,
+        );
+        keys.put(
+            "resources",
+            map(resources.iter().map(|it| (&it.name, resource(it, setter)))),
+        );
+        keys
+    }
+}
+
+/// Takes the properties of a failback that is on.
+fn failback(properties: &mut Properties) -> Yaml {
+    if properties.remove("AutoFailbackType") != Some(Value::Number(1)) {
+        return Yaml::EMPTY;
+    }
+    let names = ["FailbackWindowStart", "FailbackWindowEnd"];
+    let [Some(from), Some(to)] = names.map(|it| properties.get(it)?.number().filter(|it| *it < 24))
+    else {
+        return map([("mode", raw("immediate"))]);
+    };
+    properties.retain(|name, _| !names.contains(&name.as_str()));
+    map([
+        ("mode", raw("window")),
+        ("from", raw(from)),
+        ("to", raw(to)),
+    ])
+}
+
+pub(super) fn path_of(resource: &ResourceInfo) -> String {
+    format!("{}/{}", resource.group, resource.name)
+}
+
+fn set_core_resource(resource: &ResourceInfo, setter: &mut Setter) {
+    let path = path_of(resource);
+    setter.write(
+        (&RESOURCE, &[]),
+        Some(("resource", &path)),
+        &resource.properties,
+        &mut Yaml::EMPTY.clone(),
+    );
+    let applied = kind_of(resource)
+        .descriptor()
+        .properties
+        .iter()
+        .filter(|it| it.in_lab == InLab::Applied);
+    for property in applied {
+        let value = resource
+            .private
+            .get(property.name)
+            .filter(|it| **it != default_of(property, setter.generation));
+        value
+            .into_iter()
+            .for_each(|it| setter.set(Some(("resource", &path)), property.name, it));
+    }
+}
+
+fn resource(resource: &ResourceInfo, setter: &mut Setter) -> Yaml {
+    let kind = kind_of(resource);
+    let type_name = match kind {
+        _ if resource.shared_volume && resource.disk.is_some() => {
+            "cluster-shared-volume".to_owned()
+        }
+        ResourceKind::Registered => resource.resource_type.clone(),
+        _ => keyword(kind.label()),
+    };
+    let mut keys = map([("type", text(&type_name))]
+        .into_iter()
+        .chain(resource.disk.as_deref().map(|it| ("lun", text(it)))));
+    kind.descriptor()
+        .properties
+        .iter()
+        .for_each(|it| put_private(resource, it, &mut keys));
+    keys.put(
+        "replicas",
+        map(resource
+            .replicas
+            .iter()
+            .flatten()
+            .map(|it| (&it.node, replica(it)))),
+    );
+    if !resource.depends.is_empty() {
+        keys.put("depends", text(&expression(&resource.depends)));
+    }
+    setter.write(
+        (&RESOURCE, keys::RESOURCE),
+        Some(("resource", &path_of(resource))),
+        &resource.properties,
+        &mut keys,
+    );
+    keys
+}
+
+/// A key that a type cannot do without has the name of the resource where nothing is listed.
+fn put_private(resource: &ResourceInfo, property: &Property, keys: &mut Yaml) {
+    let listed = resource
+        .private
+        .get(property.name)
+        .map(Value::to_string)
+        .filter(|it| !it.is_empty());
+    match (property.in_lab, listed) {
+        (InLab::Key { key, .. }, Some(value)) => keys.put(key, text(&value)),
+        (
+            InLab::Key {
+                key,
+                required: true,
+            },
+            None,
+        ) => keys.put(key, text(&resource.name)),
+        (InLab::Applied, Some(value)) => {
+            keys.put(&format!("properties.{}", property.name), text(&value))
+        }
+        (_, Some(value)) if property.name == Hosted::VOLUME => keys.put("volume", text(&value)),
+        _ => {}
+    }
+}
+
+fn replica(replica: &ReplicaInfo) -> Yaml {
+    let commit = if replica.synchronous {
+        "synchronous"
+    } else {
+        "asynchronous"
+    };
+    let failover = if replica.automatic && replica.synchronous {
+        "automatic"
+    } else {
+        "manual"
+    };
+    map([("commit", raw(commit)), ("failover", raw(failover))])
+}
+
+fn expression(depends: &[Vec<String>]) -> String {
+    let item = |names: &Vec<String>| match names.as_slice() {
+        [one] => format!("[{one}]"),
+        several => format!("([{}])", several.join("] or [")),
+    };
+    depends.iter().map(item).collect::<Vec<_>>().join(" and ")
+}
