@@ -32,11 +32,14 @@ PATH=$folder/host:$PATH
 outcome=0
 # By their bare names, as people start scripts.
 cd "$here/powershell"
+audit() { timeout 300 "$program" pwsh -- -NoProfile -NonInteractive -File audit.ps1 "$program"; }
+audit || outcome=1
 for script in [0-9]*.ps1; do
     timeout 300 "$program" pwsh -- -NoProfile -NonInteractive -File "$script" || outcome=1
 done
 "$program" down >/dev/null 2>&1 || true
 "$program" up products.lab.yaml --backend local >/dev/null
+audit || outcome=1
 timeout 300 "$program" pwsh -- -NoProfile -NonInteractive -File products.ps1 || outcome=1
 if [ -e "$folder/called" ]; then
     echo "FAILED: programs of the host were called: $(cat "$folder/called")"

@@ -57,7 +57,8 @@ impl Tests {
     fn group(&self) -> &'static str {
         match (self.package.to_str(), self.name.as_str()) {
             (Some("lab/cli"), "docker") => "docker",
-            (Some("lab/sim" | "conformance" | "xtask"), _) => "virtual-time",
+            (Some("lab/sim" | "lab/import" | "lab/audit"), _) => "virtual-time",
+            (Some("conformance" | "xtask"), _) => "virtual-time",
             _ if self.package.starts_with("emulator/logic") => "virtual-time",
             _ => "wall-clock",
         }

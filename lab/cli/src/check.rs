@@ -162,11 +162,7 @@ fn read(path: &Path, variables: &Variables) -> Option<Checked> {
             Some(checked)
         }
         Err(error) => {
-            let help = match error.kind() {
-                io::ErrorKind::NotFound => "; `looksalive run` lists the built-in labs",
-                _ => "",
-            };
-            output::error(&format!("cannot read {}: {error}{help}", path.display()));
+            output::error(&format!("cannot read {}: {error}", path.display()));
             None
         }
     }

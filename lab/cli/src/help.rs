@@ -15,7 +15,10 @@ const TASKS: [(&str, &[&str]); 6] = [
             "exec", "shares", "nic", "down",
         ],
     ),
-    ("Test a real cluster or array", &["conformance", "import"]),
+    (
+        "Test a real cluster or array",
+        &["audit", "conformance", "import"],
+    ),
     (
         "Search for failures",
         &[

@@ -1,6 +1,7 @@
 //! The `looksalive` program: reads the command line, runs one command, turns its outcome into an
 //! exit code. Every command is a module of its own; nothing is decided here.
 
+mod audit;
 mod backend;
 mod built_in;
 mod check;
@@ -73,6 +74,7 @@ enum Command {
     Open(open::Open),
     Lessons(lessons::Lessons),
     Import(import::Import),
+    Audit(audit::Audit),
     Swarm(swarm::Swarm),
     Replay(replay::Replay),
     Shrink(shrink::Shrink),
@@ -121,6 +123,7 @@ fn run() -> Exit {
         Command::Open(command) => command.run(),
         Command::Lessons(command) => command.run(),
         Command::Import(command) => command.run(),
+        Command::Audit(command) => command.run(),
         Command::Swarm(command) => command.run(),
         Command::Replay(command) => command.run(),
         Command::Shrink(command) => command.run(),
@@ -141,6 +144,7 @@ impl Command {
     fn end_on_interrupt(&self) {
         let ends = match self {
             Self::Run(_)
+            | Self::Audit(_)
             | Self::Open(_)
             | Self::Lessons(_)
             | Self::Swarm(_)

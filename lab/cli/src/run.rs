@@ -186,6 +186,18 @@ fn page_of(film: &Film) -> anyhow::Result<String> {
     Ok(html::page(&contents)?)
 }
 
+/// Plays a lab in the simulator, and returns the page of that run.
+pub(crate) fn filmed_page(lab: Lab) -> anyhow::Result<String> {
+    let (seed, mut recorder) = (seed(&lab, None), Recorder::default());
+    let mut watch = |world: &sim::World| {
+        recorder.look(world);
+        true
+    };
+    let session = sim::open(lab, Options::new(seed))?;
+    let (report, session) = play::play_watched(session, seed, &mut |_| {}, &mut watch);
+    page_of(&recorder.end(&session, report))
+}
+
 /// Plays a lab and puts its questions to who sits at the terminal.
 pub(crate) fn teach(lab: Lab, seed: u64) -> anyhow::Result<RunReport> {
     let mut reader = lesson::Reader::begin(lab.clone(), seed);

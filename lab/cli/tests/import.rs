@@ -1,12 +1,16 @@
-//! The lab of a real cluster, from what PowerShell lists of it.
+//! The lab and the audit of a real cluster, from what PowerShell lists of it.
 
 use std::fs;
 use std::io::Write as _;
 use std::process::{Command, Output, Stdio};
 
 fn import(text: &str, arguments: &[&str]) -> Output {
+    with_input("import", text, arguments)
+}
+
+fn with_input(name: &str, text: &str, arguments: &[&str]) -> Output {
     let mut command = Command::new(env!("CARGO_BIN_EXE_looksalive"));
-    command.arg("import").args(arguments);
+    command.arg(name).args(arguments);
     command
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
@@ -87,19 +91,18 @@ fn four_pasted_listings_become_a_lab_that_shows_the_loss_of_each_node() {
     assert_eq!(output.status.code(), Some(0), "{said}");
     let lab = text(&output.stdout);
     for part in [
-        "heartbeat: { subnet: 10.250.1.0/24, role: cluster }",
+        "Heartbeat: { subnet: 10.254.0.0/16, role: cluster }",
         "witness: { share: witness }",
-        "SQL-Server-PROD:  # SQL Server (PROD)",
-        "depends: SQL-Network-Name and Cluster-Disk-1 }  # SQL Server",
+        r#""SQL Server (PROD)":"#,
+        r#"type: sql-server, depends: "[Cluster Disk 1] and [SQL Network Name]""#,
         "start: false",
-        "{ do: move, group: Files-Berlin, to: ORI-3 }",
+        "owners: { last: ORI-3 }",
         "name: lose-ORI-2",
     ] {
         assert!(lab.contains(part), "{part}: {lab}");
     }
-    assert!(!lab.contains("Cluster-IP-Address"), "{lab}");
     assert!(
-        said.contains("a program stands for each resource: SQL Server\n"),
+        said.contains("not modelled: unused disks: Cluster Disk 9\n"),
         "{said}"
     );
     let output = run(&lab);
@@ -199,18 +202,20 @@ fn votes_policies_addresses_and_owners_are_those_of_the_listings() {
     for part in [
         "name: CLU7",
         "generation: 2016",
-        "same-subnet: { every: 2000ms, missed: 20 }",
-        "lan: { subnet: 10.4.1.0/24, role: cluster-and-client }",
-        "n2: { networks: [lan], votes: 0 }",
+        "same-subnet: { every: 2s, missed: 20 }",
+        "LAN: { subnet: 10.4.1.0/24 }",
+        "votes: 0 }",
         "priority: high",
-        "owners: { preferred: [n2, n1] }",
-        "anti-affinity: [\"web\"]",
+        "owners: { last: n1, preferred: [n2, n1] }",
+        "anti-affinity: [web]",
         "failover: { limit: 2 }",
         "failback: { mode: window, from: 22, to: 4 }",
-        "ip-one: { type: ip-address, address: 10.4.1.77 }",
-        r#"command: "C:\\web\\serve.exe -v", depends: ip-one"#,
+        r#""ip one": { type: ip-address, address: "10.4.1.77""#,
+        r#"command: "C:\\web\\serve.exe -v""#,
+        r#"depends: "[ip one]""#,
         "restart: { on-failure: restart, limit: 4, retry-after: never }",
-        "pending: 1m, monitor: separate",
+        "pending: 1m",
+        "monitor: separate",
         "{ do: pause, node: n2 }",
     ] {
         assert!(lab.contains(part), "{part}: {lab}");
@@ -237,4 +242,52 @@ fn text_that_is_not_enough_is_refused_with_what_is_missing() {
 
     let output = import(TABLES, &["--lose", "n9"]);
     assert!(text(&output.stderr).contains("there is no node n9, but ORI-1, ORI-2, ORI-3"));
+}
+
+#[test]
+fn an_audit_exits_by_what_takes_a_role_down() {
+    let code = |text: &str, arguments: &[&str]| with_input("audit", text, arguments).status.code();
+    assert_eq!(code(TABLES, &[]), Some(0));
+    assert_eq!(code(TABLES, &["--fail-on", "array"]), Some(1));
+    assert_eq!(code(LISTS, &[]), Some(1));
+    assert_eq!(
+        code(&TABLES.replace("ORI-3     Online", "ORI-9     Online"), &[]),
+        Some(2)
+    );
+    assert_eq!(code("lab: 2\nname: empty\n", &[]), Some(64));
+    assert_eq!(code(&text(&import(LISTS, &[]).stdout), &[]), Some(1));
+}
+
+#[test]
+fn an_audit_writes_json_a_page_and_replays_that_fail() {
+    let folder = tempfile::tempdir().expect("there is room");
+    let [report, page] = ["report", "my audit.html"].map(|it| folder.path().join(it));
+    let files = [
+        "--report",
+        report.to_str().unwrap(),
+        "--html",
+        page.to_str().unwrap(),
+    ];
+    let output = with_input(
+        "audit",
+        LISTS,
+        &[&files[..], &["--format", "json"]].concat(),
+    );
+    let document: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!(document["verdict"], "failed");
+    assert_eq!(
+        document["failures"][0]["outages"]["web"]["stays-down"],
+        true
+    );
+
+    let replay = fs::read_to_string(report.join("finding-1.lab.yaml")).unwrap();
+    assert_eq!(run(&replay).status.code(), Some(1));
+    let link = r#"<td class="down"><a href="my%20audit-replays/failure-1.html">down"#;
+    assert!(fs::read_to_string(page).unwrap().contains(link));
+    assert!(
+        folder
+            .path()
+            .join("my audit-replays/failure-1.html")
+            .is_file()
+    );
 }

@@ -67,7 +67,7 @@ impl<'l> Line<'l> {
             argument.get_id().as_str(),
             self.plain.as_slice(),
         ) {
-            ("image" | "import" | "grade", ..) => Vec::new(),
+            ("audit" | "image" | "import" | "grade", ..) => Vec::new(),
             ("open", "file", _) => [live::names(), built_in::names()].concat(),
             (_, "file" | "files", _) | ("new", "from", _) => built_in::names(),
             (_, "lesson", _) => course::labs().map(|it| it.name).collect(),

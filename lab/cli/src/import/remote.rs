@@ -4,29 +4,19 @@ use std::io::{Read, Write};
 use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context, bail, ensure};
-use file::{FILE_BYTES_MAX, RealCluster};
+use file::RealCluster;
+use import::INPUT_BYTES_MAX;
 
-/// Each statement is one line, since PowerShell reads them one by one.
-const COMMANDS: &str = "\
-$ProgressPreference = 'SilentlyContinue'; $FormatEnumerationLimit = -1
-[Console]::OutputEncoding = New-Object Text.UTF8Encoding $false
-function Show($of, $all) { \"> Get-Cluster$of\"; $all | Format-List * | Out-String -Width 4096 }
-$told = { 'Address', 'DnsName', 'Name', 'CommandLine', 'Path' -contains $_.Name }
-Show '' (Get-Cluster)
-Show Node (Get-ClusterNode)
-Show Network (Get-ClusterNetwork)
-Show NetworkInterface (Get-ClusterNetworkInterface)
-Show Group (Get-ClusterGroup)
-Show Resource (Get-ClusterResource)
-Show SharedVolume (Get-ClusterSharedVolume)
-Show OwnerNode (Get-ClusterGroup | Get-ClusterOwnerNode)
-Show ResourceDependency (Get-ClusterResource | Get-ClusterResourceDependency)
-Show Parameter (Get-ClusterResource | Get-ClusterParameter | Where-Object $told)
-";
-
-/// What people may paste into a PowerShell of their own.
-pub(super) fn commands() -> &'static str {
-    COMMANDS
+/// The collector, printing its document instead of saving it. PowerShell runs a statement of
+/// several lines from standard input when an empty line follows.
+fn commands() -> String {
+    let script = import::COLLECTOR
+        .rsplit_once('|')
+        .map_or("", |(script, _saving)| script);
+    format!(
+        "[Console]::OutputEncoding = New-Object Text.UTF8Encoding $false\n\
+         {script}| ForEach-Object {{ [Console]::Out.Write($_) }}\n\n"
+    )
 }
 
 /// What the first node that answers lists of its cluster, with the name of that node.
@@ -87,15 +77,15 @@ fn talk(ssh: &mut Child) -> anyhow::Result<(Vec<u8>, String)> {
         String::from_utf8_lossy(&text).into_owned()
     });
     // A client that could not connect reads nothing; its message says more than the broken pipe.
-    let _sent = input.write_all(COMMANDS.as_bytes());
+    let _sent = input.write_all(commands().as_bytes());
     drop(input);
     let mut listed = Vec::new();
-    let limit = FILE_BYTES_MAX as u64 + 1;
+    let limit = INPUT_BYTES_MAX as u64 + 1;
     output
         .take(limit)
         .read_to_end(&mut listed)
         .context("cannot read the output of ssh")?;
-    ensure!(listed.len() <= FILE_BYTES_MAX, "its listings do not end");
+    ensure!(listed.len() <= INPUT_BYTES_MAX, "its listings do not end");
     let errors = errors.join().unwrap_or_default();
     Ok((listed, errors))
 }

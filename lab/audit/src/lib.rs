@@ -1,0 +1,131 @@
+//! What will take a cluster down, and what fixes it.
+//!
+//! The cluster forms once in the simulator and is compared with its listing. Each failure is then
+//! played on a clone of it; failures of nodes that are alike are played once. The cause of an
+//! outage is named after the change that prevents it, which is found by playing that too.
+
+mod baseline;
+mod failure;
+mod findings;
+mod html;
+mod remedy;
+mod report;
+mod subject;
+mod symmetry;
+mod text;
+mod trial;
+mod workers;
+
+use baseline::Baseline;
+use findings::Diagnosis;
+use symmetry::Symmetry;
+
+pub use failure::FailureKind;
+pub use report::{Finding, Fix, Outage, Played, Report, Verdict};
+pub use subject::Subject;
+pub use workers::in_parallel;
+
+/// How to audit.
+#[derive(Clone, Debug)]
+pub struct Options {
+    /// Whether pairs of failures are played too.
+    pub pairs: bool,
+    /// The kinds of failures that fail the audit if they take a role down.
+    pub fail_on: Vec<FailureKind>,
+    /// Whether failures are played even if an equivalent one was.
+    pub exhaustive: bool,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            pairs: false,
+            fail_on: vec![FailureKind::Node, FailureKind::Witness],
+            exhaustive: false,
+        }
+    }
+}
+
+/// Why an audit could not be made.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct Error(String);
+
+/// Hears what is being done, how many runs of it have ended, and how many there are.
+pub type Progress<'a> = &'a (dyn Fn(&str, usize, usize) + Sync);
+
+/// A finished audit.
+#[derive(Debug)]
+pub struct Audit {
+    /// What it found.
+    pub report: Report,
+    baseline: Baseline,
+    /// As [`Report::failures`], each with the variant of it that was worst.
+    failures: Vec<(failure::Failure, usize)>,
+}
+
+impl Audit {
+    /// Audits a cluster, on all processors.
+    ///
+    /// # Errors
+    /// The simulator cannot build the lab.
+    pub fn of(subject: &Subject, options: &Options, progress: Progress<'_>) -> Result<Self, Error> {
+        progress("forming the cluster", 0, 1);
+        let baseline = Baseline::form(subject, &[])?;
+        let mut audit = Self {
+            report: Report::begin(subject, &baseline),
+            failures: Vec::new(),
+            baseline,
+        };
+        if audit.report.differences.is_empty() {
+            audit.play(subject, options, progress)?;
+        }
+        audit.report.conclude(&options.fail_on);
+        Ok(audit)
+    }
+
+    fn play(
+        &mut self,
+        subject: &Subject,
+        options: &Options,
+        progress: Progress<'_>,
+    ) -> Result<(), Error> {
+        let baseline = &self.baseline;
+        let all = failure::all(baseline, options.pairs);
+        let symmetry = Symmetry::of(baseline, options.exhaustive);
+        let (distinct, classes) = symmetry.classify(&all);
+        let outcomes = in_parallel(&distinct, ("playing failures", progress), |it| {
+            trial::worst(baseline, it)
+        })?;
+        let diagnosis = Diagnosis::of((subject, baseline), (&distinct, &outcomes), progress)?;
+        for (failure, class) in all.iter().zip(classes) {
+            let counterpart = symmetry.counterparts(distinct[class], failure);
+            let case = report::Case {
+                failure,
+                outcome: &outcomes[class],
+                is_played: distinct[class] == failure,
+                counterpart: &counterpart,
+            };
+            self.report
+                .add((subject, baseline), &case, &diagnosis.damages[class]);
+            self.failures
+                .push((failure.clone(), outcomes[class].variant));
+        }
+        for at in 0..self.report.findings.len() {
+            self.report.findings[at].lab = self.replay(self.report.findings[at].failures[0])?;
+        }
+        Ok(())
+    }
+
+    /// The lab file that plays an entry of [`Report::failures`], and fails if a role stays down.
+    ///
+    /// # Errors
+    /// There is no such entry.
+    pub fn replay(&self, failure: usize) -> Result<String, Error> {
+        let (found, variant) = self
+            .failures
+            .get(failure)
+            .ok_or_else(|| Error(format!("there is no failure {failure}")))?;
+        trial::lab_file(&self.baseline, found, *variant)
+    }
+}

@@ -1,0 +1,268 @@
+//! What an audit found: plain data for text, JSON and HTML.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use admin::Advice;
+use base::GroupId;
+use import::{Note, NoteKind};
+use serde::Serialize;
+
+use crate::baseline::Baseline;
+use crate::failure::{Failure, FailureKind};
+use crate::findings::Damage;
+use crate::subject::Subject;
+use crate::trial::{Downtime, Outcome};
+
+/// Version of the JSON document. It only gains keys.
+const VERSION: u32 = 1;
+
+/// How an audit ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Verdict {
+    /// No failure of the kinds that count takes a role down.
+    Passed,
+    /// One does.
+    Failed,
+    /// The input does not allow that judgement.
+    Inconclusive,
+}
+
+/// An audit.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct Report {
+    /// Version of this document.
+    pub version: u32,
+    /// The cluster's name.
+    pub cluster: String,
+    /// The release that was simulated.
+    pub generation: String,
+    /// How it ended.
+    pub verdict: Verdict,
+    /// The kinds of failures that the verdict is about.
+    pub fail_on: Vec<FailureKind>,
+    /// The roles that run now, and were judged.
+    pub roles: Vec<String>,
+    /// Where the simulated cluster is not the listed one. No failure is played if there is any.
+    pub differences: Vec<String>,
+    /// One for each cause of harm, those that decide the verdict first.
+    pub findings: Vec<Finding>,
+    /// Every failure.
+    pub failures: Vec<Played>,
+    /// Settings and states that published advice warns of.
+    pub advice: Vec<Advice>,
+    /// What was assumed, and what was not modelled.
+    pub notes: Vec<Note>,
+}
+
+/// Harm with one cause.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct Finding {
+    /// Why.
+    pub cause: String,
+    /// Whether it fails the audit.
+    pub fails: bool,
+    /// Whether any of its failures stops the cluster.
+    pub stops_cluster: bool,
+    /// Positions in [`Report::failures`].
+    pub failures: Vec<usize>,
+    /// The roles that stay down, or that a drain leaves behind.
+    pub roles: BTreeSet<String>,
+    /// What prevents it, if anything that was tried does.
+    pub fix: Option<Fix>,
+    /// A lab file that replays the first of its failures.
+    pub lab: String,
+}
+
+/// A change with which the failures of a finding were played again, and did not do its harm.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Fix {
+    /// A line for each change. Nothing runs it.
+    pub powershell: String,
+}
+
+/// A failure and its worst outcome.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct Played {
+    /// What happens, such as `node n1 fails`.
+    pub failure: String,
+    /// What fails.
+    pub kind: FailureKind,
+    /// False if it has the outcome of an equivalent failure, and was not played itself.
+    pub played: bool,
+    /// Whether no node has quorum afterwards.
+    pub stops_cluster: bool,
+    /// The roles that are down at any time.
+    pub outages: BTreeMap<String, Outage>,
+    /// The roles that a drain leaves on its node.
+    pub undrained: Vec<String>,
+    /// What has to happen for this outcome, if the failure can end better.
+    pub only_if: Option<String>,
+    /// The invariant that did not hold, which makes the audit inconclusive.
+    pub violation: Option<String>,
+}
+
+/// What a failure does to a role.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct Outage {
+    /// How long it was down in all, to a tenth of a second; until the run ends if it stays so.
+    pub seconds: f64,
+    /// Whether it is still down ten minutes after the cluster has given up the failed part.
+    pub stays_down: bool,
+}
+
+impl Played {
+    /// Whether the cluster stops, a role stays down, or a drain does not finish.
+    #[must_use]
+    pub fn does_harm(&self) -> bool {
+        self.stops_cluster
+            || !self.undrained.is_empty()
+            || self.outages.values().any(|it| it.stays_down)
+    }
+}
+
+/// A failure with the outcome of the one that was played for it.
+pub(crate) struct Case<'a> {
+    pub(crate) failure: &'a Failure,
+    pub(crate) outcome: &'a Outcome,
+    pub(crate) is_played: bool,
+    pub(crate) counterpart: &'a BTreeMap<GroupId, GroupId>,
+}
+
+impl Report {
+    pub(crate) fn begin(subject: &Subject, baseline: &Baseline) -> Self {
+        let (model, simulated) = (subject.model(), baseline.snapshot.as_ref());
+        let compared = simulated.map_or_else(
+            || vec!["the cluster has no quorum in the lab".to_owned()],
+            |it| model.map(|model| model.differences(it)).unwrap_or_default(),
+        );
+        let listed = subject.real.as_ref().map(|it| &it.0).or(simulated);
+        Self {
+            version: VERSION,
+            cluster: baseline.lab.cluster.name.clone(),
+            generation: baseline.lab.cluster.generation.to_string(),
+            verdict: Verdict::Inconclusive,
+            fail_on: Vec::new(),
+            roles: baseline
+                .roles
+                .values()
+                .map(|it| subject.name(&it.name).to_owned())
+                .collect(),
+            differences: compared
+                .into_iter()
+                .chain(baseline.troubles.iter().cloned())
+                .chain(not_running(subject, baseline))
+                .collect(),
+            findings: Vec::new(),
+            failures: Vec::new(),
+            advice: listed.map(admin::advice).unwrap_or_default(),
+            notes: model.into_iter().flat_map(|it| it.notes.all()).collect(),
+        }
+    }
+
+    pub(crate) fn add(
+        &mut self,
+        (subject, baseline): (&Subject, &Baseline),
+        case: &Case<'_>,
+        damages: &[Damage],
+    ) {
+        let name = |id: &GroupId| {
+            subject
+                .name(&baseline.roles[case.counterpart.get(id).unwrap_or(id)].name)
+                .to_owned()
+        };
+        let outage = |it: &Downtime| Outage {
+            seconds: (it.total.as_secs_f64() * 10.0).round() / 10.0,
+            stays_down: it.stays_down,
+        };
+        for (at, damage) in damages.iter().enumerate() {
+            let (failure, finding) = (self.failures.len(), self.finding_of(damage));
+            finding.stops_cluster |= case.outcome.stops && at == 0;
+            finding.failures.push(failure);
+            finding.roles.extend(damage.roles.iter().map(name));
+        }
+        self.failures.push(Played {
+            failure: case.failure.words(&|it| subject.name(it).to_owned()),
+            kind: case.failure.kind(),
+            played: case.is_played,
+            stops_cluster: case.outcome.stops,
+            outages: case
+                .outcome
+                .roles
+                .iter()
+                .map(|(id, it)| (name(id), outage(it)))
+                .collect(),
+            undrained: case.outcome.undrained.iter().map(name).collect(),
+            only_if: case.outcome.condition.map(str::to_owned),
+            violation: case.outcome.violation.clone(),
+        });
+    }
+
+    fn finding_of(&mut self, damage: &Damage) -> &mut Finding {
+        let at = self
+            .findings
+            .iter()
+            .position(|it| it.cause == damage.cause)
+            .unwrap_or(self.findings.len());
+        self.findings
+            .extend((at == self.findings.len()).then(|| Finding {
+                cause: damage.cause.clone(),
+                fails: false,
+                stops_cluster: false,
+                failures: Vec::new(),
+                roles: BTreeSet::new(),
+                fix: damage.fix.clone(),
+                lab: String::new(),
+            }));
+        &mut self.findings[at]
+    }
+
+    pub(crate) fn conclude(&mut self, fail_on: &[FailureKind]) {
+        let counts = |at: &usize| {
+            fail_on.contains(&self.failures[*at].kind) && self.failures[*at].does_harm()
+        };
+        self.findings
+            .iter_mut()
+            .for_each(|it| it.fails = it.failures.iter().any(counts));
+        self.findings.sort_by_key(|it| !it.fails);
+        let is_doubtful = self
+            .notes
+            .iter()
+            .any(|it| it.kind == NoteKind::Inconclusive)
+            || self.failures.iter().any(|it| it.violation.is_some());
+        self.fail_on = fail_on.to_vec();
+        self.verdict = match () {
+            () if self.findings.iter().any(|it| it.fails) => Verdict::Failed,
+            () if is_doubtful || !self.differences.is_empty() => Verdict::Inconclusive,
+            () => Verdict::Passed,
+        };
+    }
+}
+
+/// Roles that a lab file starts, and that do not come online.
+fn not_running<'a>(subject: &Subject, baseline: &'a Baseline) -> impl Iterator<Item = String> + 'a {
+    let (is_lab, running): (_, BTreeSet<&String>) = (
+        subject.real.is_none(),
+        baseline.roles.values().map(|it| &it.name).collect(),
+    );
+    let starts = |it: &&file::model::Group| {
+        let is_held = it.priority == file::model::Priority::NoAutoStart
+            || it.cold_start != file::model::ColdStart::Always;
+        it.start
+            && !is_held
+            && !it.resources.is_empty()
+            && it.name != file::model::core::AVAILABLE_STORAGE
+    };
+    let groups = baseline
+        .lab
+        .cluster
+        .groups
+        .iter()
+        .filter(starts)
+        .filter(move |it| is_lab && !running.contains(&it.name));
+    groups.map(|it| format!("{} does not come online", it.name))
+}

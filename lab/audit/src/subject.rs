@@ -1,0 +1,105 @@
+//! What is audited: the lab of a listed cluster, or a lab file.
+
+use admin::Snapshot;
+use base::Generation;
+use file::model::Lab;
+use import::{Listed, Model, Problem, SETUP_STEP};
+
+use crate::Error;
+
+/// How long the cluster of a lab file gets to form and start its roles.
+const FORMING: &str = "5m";
+
+/// A cluster to audit.
+#[derive(Clone, Debug)]
+pub struct Subject {
+    /// A lab file whose scenario brings the cluster into the state that is audited.
+    pub(crate) text: String,
+    /// What was listed, and what the lab makes of that.
+    pub(crate) real: Option<(Snapshot, Model)>,
+}
+
+impl Subject {
+    /// A real cluster; `generation` overrides its listed release.
+    ///
+    /// # Errors
+    /// The listings describe something that no lab can be.
+    pub fn of_listing(listed: Listed, generation: Option<Generation>) -> Result<Self, Problem> {
+        let model = Model::of(&listed, generation);
+        let text = model.setup_file()?;
+        let real = Some((listed.snapshot, model));
+        Ok(Self { text, real })
+    }
+
+    /// The cluster of a lab once it has formed. Of the scenario only a first step `as-listed` is
+    /// played, as imported labs have it.
+    ///
+    /// # Errors
+    /// The lab cannot be written without its scenario.
+    pub fn of_lab(lab: &Lab) -> Result<Self, Error> {
+        let own = file::check("the lab", lab.text.as_bytes())
+            .lab
+            .unwrap_or_else(|| lab.clone());
+        let text = match own.scenario.as_slice() {
+            [first] if first.name.as_deref() == Some(SETUP_STEP) => lab.text.clone(),
+            [first, second, ..] if first.name.as_deref() == Some(SETUP_STEP) => {
+                without_steps_from(&lab.text, second.position.line)
+            }
+            _ => {
+                extended(
+                    &lab.text,
+                    &[format!("workload: []\nscenario: [{{ run: {FORMING} }}]\n")],
+                )?
+                .text
+            }
+        };
+        Ok(Self { text, real: None })
+    }
+
+    pub(crate) fn model(&self) -> Option<&Model> {
+        self.real.as_ref().map(|it| &it.1)
+    }
+
+    /// What the real cluster calls an object of the lab.
+    pub(crate) fn name<'a>(&'a self, name: &'a str) -> &'a str {
+        self.model().map_or(name, |it| it.real_name(name))
+    }
+}
+
+/// A lab file with others laid over it, as `include` merges them.
+pub(crate) fn extended(text: &str, overlays: &[String]) -> Result<Lab, Error> {
+    let overlays = overlays
+        .iter()
+        .enumerate()
+        .map(|(at, it)| format!("include: [part{at}.yaml]\n{it}"));
+    let texts: Vec<String> = [text.to_owned()].into_iter().chain(overlays).collect();
+    let names: Vec<String> = (0..texts.len())
+        .map(|at| format!("part{at}.yaml"))
+        .collect();
+    let files: Vec<(&str, &str)> = names
+        .iter()
+        .zip(&texts)
+        .map(|(name, it)| (name.as_str(), it.as_str()))
+        .collect();
+    let checked = file::check_among(files.last().map_or("", |it| it.0), &files);
+    let error = checked
+        .diagnostics
+        .iter()
+        .find(|it| it.severity == file::Severity::Error);
+    checked
+        .lab
+        .ok_or_else(|| Error(error.map(|it| it.message.clone()).unwrap_or_default()))
+}
+
+/// Drops the lines from this one up to the next section.
+fn without_steps_from(text: &str, line: u32) -> String {
+    let mut lines = text.split_inclusive('\n');
+    let before: String = lines
+        .by_ref()
+        .take((line as usize).saturating_sub(1))
+        .collect();
+    before
+        + &lines
+            .skip_while(|it| !it.starts_with(char::is_alphabetic))
+            .collect::<String>()
+}

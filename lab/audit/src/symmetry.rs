@@ -1,0 +1,263 @@
+//! Nodes that are alike in everything that decides a failover, so that one stands for all.
+
+use std::collections::BTreeMap;
+
+use admin::Snapshot;
+use admin::snapshot::NodeInfo;
+use base::GroupId;
+use top::rcm::model::{GroupSettings, Model, ResourceSettings};
+
+use crate::baseline::Baseline;
+use crate::failure::Failure;
+
+/// Classes of nodes, and which of their roles correspond.
+#[derive(Debug, Default)]
+pub(crate) struct Symmetry {
+    /// The class of each node.
+    classes: BTreeMap<String, usize>,
+    /// The groups of each node; those of nodes of one class correspond by position.
+    groups: BTreeMap<String, Vec<GroupId>>,
+}
+
+impl Symmetry {
+    /// With `is_off`, no two nodes count as alike.
+    pub(crate) fn of(baseline: &Baseline, is_off: bool) -> Self {
+        let (mut symmetry, mut signatures) = (Self::default(), BTreeMap::new());
+        let Some(snapshot) = &baseline.snapshot else {
+            return symmetry;
+        };
+        let (mut owned, named) = (
+            groups_by_owner(baseline, snapshot),
+            named_nodes(baseline, snapshot),
+        );
+        for node in &snapshot.nodes {
+            let (shapes, groups): (Vec<String>, _) = owned
+                .remove(&node.name)
+                .unwrap_or_default()
+                .into_iter()
+                .unzip();
+            let identity = (is_off || named.contains(&node.name)).then_some(&node.name);
+            let next = signatures.len();
+            let class = signatures
+                .entry((identity, shapes, signature(node, baseline, snapshot)))
+                .or_insert(next);
+            symmetry.classes.insert(node.name.clone(), *class);
+            symmetry.groups.insert(node.name.clone(), groups);
+        }
+        symmetry
+    }
+
+    /// One failure of each class of equivalent ones, and the position of its class for each.
+    pub(crate) fn classify<'a>(&self, all: &'a [Failure]) -> (Vec<&'a Failure>, Vec<usize>) {
+        let (mut distinct, mut known) = (Vec::new(), BTreeMap::new());
+        let mut class = |failure: &'a Failure| {
+            let parts = failure.parts.iter().map(|it| {
+                (
+                    it.kind,
+                    &it.object,
+                    it.node().map(|it| self.classes.get(it)),
+                )
+            });
+            let is_one_node =
+                matches!(failure.parts.as_slice(), [one, other] if one.node() == other.node());
+            *known
+                .entry((parts.collect::<Vec<_>>(), is_one_node, failure.order))
+                .or_insert_with(|| {
+                    distinct.push(failure);
+                    distinct.len() - 1
+                })
+        };
+        let classes = all.iter().map(&mut class).collect();
+        (distinct, classes)
+    }
+
+    /// For the groups that differ: which one fares in `actual` as a group did in `played`.
+    pub(crate) fn counterparts(
+        &self,
+        played: &Failure,
+        actual: &Failure,
+    ) -> BTreeMap<GroupId, GroupId> {
+        let mut nodes = BTreeMap::<&String, &String>::new();
+        for (from, to) in played
+            .parts
+            .iter()
+            .zip(&actual.parts)
+            .filter_map(|(one, other)| one.node().zip(other.node()))
+        {
+            // Whichever node stood for `to` so far takes over what `from` stood for.
+            let displaced = nodes.iter().find(|it| *it.1 == to).map_or(to, |it| *it.0);
+            let before = nodes.get(from).copied().unwrap_or(from);
+            nodes.insert(displaced, before);
+            nodes.insert(from, to);
+        }
+        let groups = |node: &String| self.groups.get(node).into_iter().flatten().copied();
+        nodes
+            .into_iter()
+            .flat_map(|(from, to)| groups(from).zip(groups(to)))
+            .collect()
+    }
+}
+
+/// All about a node but its name and its groups.
+fn signature(node: &NodeInfo, baseline: &Baseline, snapshot: &Snapshot) -> String {
+    let adapters = snapshot
+        .interfaces
+        .iter()
+        .filter(|it| it.node == node.name)
+        .map(|it| (&it.network, it.state));
+    let machine = baseline.lab.nodes.iter().find(|it| it.name == node.name);
+    let machine = machine.map(|it| {
+        (
+            &it.site,
+            &it.rack,
+            it.version,
+            it.memory_bytes,
+            &it.services,
+            &it.name_servers,
+            it.clock_ppm,
+        )
+    });
+    let votes = ["NodeWeight", "DynamicWeight"].map(|it| node.properties.get(it));
+    format!(
+        "{:?}",
+        (node.state, votes, machine, adapters.collect::<Vec<_>>())
+    )
+}
+
+/// The nodes that something treats unlike the others.
+fn named_nodes(baseline: &Baseline, snapshot: &Snapshot) -> Vec<String> {
+    let lower = snapshot
+        .cluster
+        .properties
+        .get("LowerQuorumPriorityNodeID")
+        .and_then(admin::Value::number);
+    let lower = snapshot
+        .nodes
+        .iter()
+        .filter(|it| Some(it.id.into()) == lower);
+    // Order counts among preferred owners and links, and in who follows them.
+    let is_ordered = snapshot
+        .groups
+        .iter()
+        .any(|it| !it.preferred_owners.is_empty())
+        || !baseline.lab.links.is_empty();
+    let is_restricted = |node: &&NodeInfo| {
+        snapshot.resources.iter().any(|it| {
+            it.possible_owners.len() < snapshot.nodes.len()
+                && it.possible_owners.contains(&node.name)
+        })
+    };
+    let others = snapshot
+        .nodes
+        .iter()
+        .filter(|it| is_ordered || is_restricted(it));
+    lower
+        .chain(others)
+        .map(|it| it.name.clone())
+        .chain(baseline.witness_node.clone())
+        .collect()
+}
+
+/// The groups of each node with their shapes, sorted by those.
+fn groups_by_owner(
+    baseline: &Baseline,
+    snapshot: &Snapshot,
+) -> BTreeMap<String, Vec<(String, GroupId)>> {
+    let session = baseline.session();
+    let (plan, observer) = (session.world().plan(), session.observer());
+    let listed: BTreeMap<&String, _> = snapshot
+        .groups
+        .iter()
+        .map(|it| (&it.name, &it.properties))
+        .collect();
+    let mut owned = BTreeMap::<String, Vec<_>>::new();
+    for (id, settings) in &plan.model.groups {
+        let seen = observer.group(*id);
+        let steering = ["PreferredSite", "ResiliencyPeriod"]
+            .map(|name| listed.get(&settings.name).and_then(|it| it.get(name)));
+        let sizes = plan.model.of_group(*id).map(|(it, _)| {
+            (
+                plan.memory.get(&it),
+                plan.products.machines.get(&it),
+                observer.resource(it).state(),
+            )
+        });
+        let shape = format!(
+            "{} {:?}",
+            shape(&plan.model, *id, settings),
+            (seen.state, steering, sizes.collect::<Vec<_>>())
+        );
+        seen.owner().into_iter().for_each(|it| {
+            owned
+                .entry(plan.names.of_node(it))
+                .or_default()
+                .push((shape.clone(), *id))
+        });
+    }
+    owned.values_mut().for_each(|it| it.sort());
+    owned
+}
+
+/// All about a group but its names. Only groups of plain programs and virtual machines that have
+/// nothing to do with others can have the shape of another.
+fn shape(model: &Model, id: GroupId, group: &GroupSettings) -> String {
+    let is_plain = |it: &ResourceSettings| {
+        it.parameters.hosted().is_some()
+            && !it.kind().is_replicated()
+            && it.possible_owners.is_none()
+    };
+    let is_tied = !group.anti_affinity.is_empty()
+        || !group.after.is_empty()
+        || model
+            .groups
+            .values()
+            .any(|it| it.after.iter().any(|it| it.group == id));
+    if is_tied || !model.of_group(id).all(|it| is_plain(it.1)) {
+        return format!("{id:?}");
+    }
+    let position = |of| group.resources.iter().position(|it| *it == of);
+    let resource = |(_, it): (_, &ResourceSettings)| {
+        let providers: Vec<Vec<_>> = it
+            .dependencies
+            .0
+            .iter()
+            .map(|any| any.iter().copied().map(position).collect())
+            .collect();
+        let restart = (
+            it.restart_action,
+            it.restart_threshold,
+            it.restart_period,
+            it.restart_delay,
+            it.retry_period,
+        );
+        let checks = (
+            it.looks_alive_interval,
+            it.is_alive_interval,
+            it.pending_timeout,
+            it.deadlock_timeout,
+            it.separate_monitor,
+        );
+        format!(
+            "{:?}",
+            (
+                it.type_name(),
+                it.parameters.service(),
+                providers,
+                restart,
+                checks
+            )
+        )
+    };
+    let policy = (
+        group.priority,
+        group.failover_threshold,
+        group.failover_period,
+        &group.failback,
+        group.cold_start,
+        group.locked,
+    );
+    format!(
+        "{policy:?} {:?}",
+        model.of_group(id).map(resource).collect::<Vec<_>>()
+    )
+}

@@ -1,0 +1,331 @@
+//! Plays one failure on a copy of the cluster, and measures what it does to each role.
+
+mod steps;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use base::{GroupId, GroupState, NodeSet, RequestId, Timestamp};
+use play::{Stage, Stop};
+use sim::Session;
+use top::api::AdminReply;
+
+use crate::Error;
+use crate::baseline::Baseline;
+use crate::failure::{Failure, FailureKind};
+use crate::subject::extended;
+use steps::{Step, Variant};
+
+pub(crate) use steps::list;
+
+/// How exactly outages are measured.
+const RESOLUTION: Duration = Duration::from_millis(100);
+/// How long a failure takes to show once it can be detected: the interval of IsAlive and the wait
+/// of a guest for its storage are a minute each.
+const LATENCY: Duration = Duration::from_secs(130);
+/// How long a role gets to come back, beside the time for which a lost node keeps its machines.
+const RECOVERY_MAX: Duration = Duration::from_secs(600);
+/// How long before the end a role has to be up, and the cluster must have had quorum.
+const STABLE: Duration = Duration::from_secs(60);
+
+/// What a failure did to a role.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Downtime {
+    pub(crate) total: Duration,
+    pub(crate) stays_down: bool,
+}
+
+/// What a failure did.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Outcome {
+    /// No node has quorum in the end.
+    pub(crate) stops: bool,
+    /// The roles that were down at any time.
+    pub(crate) roles: BTreeMap<GroupId, Downtime>,
+    /// The roles that a drain has left on its node.
+    pub(crate) undrained: Vec<GroupId>,
+    /// Why the cluster refused a step.
+    pub(crate) refusal: Option<String>,
+    pub(crate) violation: Option<String>,
+    pub(crate) variant: usize,
+    /// What has to be so for this outcome, if other variants end better.
+    pub(crate) condition: Option<&'static str>,
+}
+
+impl Outcome {
+    pub(crate) fn down(&self) -> impl Iterator<Item = GroupId> + '_ {
+        self.roles
+            .iter()
+            .filter(|it| it.1.stays_down)
+            .map(|it| *it.0)
+    }
+
+    fn damage(&self) -> (bool, usize, bool, usize) {
+        (
+            self.stops,
+            self.down().count(),
+            self.violation.is_some(),
+            self.undrained.len(),
+        )
+    }
+}
+
+/// The worst outcome of all variants of a failure.
+pub(crate) fn worst(baseline: &Baseline, failure: &Failure) -> Result<Outcome, Error> {
+    let (mut worst, mut best) = (None::<Outcome>, None);
+    let rank = |it: &Outcome| {
+        (
+            it.damage(),
+            it.roles.values().map(|it| it.total.as_secs()).max(),
+        )
+    };
+    for (at, variant) in variants(baseline, failure).iter().enumerate() {
+        let outcome = Outcome {
+            variant: at,
+            condition: variant.condition,
+            ..Trial::new(baseline).play(failure, &variant.steps)?
+        };
+        best = best.into_iter().chain([outcome.damage()]).min();
+        worst = worst
+            .filter(|it| rank(it) >= rank(&outcome))
+            .or(Some(outcome));
+    }
+    let mut worst = worst.ok_or_else(|| Error("the cluster has no quorum".to_owned()))?;
+    let other = variants(baseline, failure)
+        .iter()
+        .find_map(|it| it.condition);
+    worst.condition = worst
+        .condition
+        .or(other)
+        .filter(|_| best < Some(worst.damage()));
+    Ok(worst)
+}
+
+fn variants(baseline: &Baseline, failure: &Failure) -> Vec<Variant> {
+    steps::variants(
+        baseline,
+        failure,
+        baseline.detection + baseline.isolation + LATENCY,
+    )
+}
+
+/// How long after its last step a failure is judged.
+fn horizon(baseline: &Baseline) -> Duration {
+    baseline.detection + baseline.isolation + RECOVERY_MAX
+}
+
+/// A lab file that plays a variant, and then expects all to be well.
+pub(crate) fn lab_file(
+    baseline: &Baseline,
+    failure: &Failure,
+    variant: usize,
+) -> Result<String, Error> {
+    let steps = variants(baseline, failure)
+        .into_iter()
+        .nth(variant)
+        .unwrap_or_default()
+        .steps;
+    let mut scenario: String = steps
+        .iter()
+        .chain([&Step::Run(horizon(baseline) - STABLE)])
+        .map(Step::line)
+        .collect();
+    scenario += "  - expect:\n      - { cluster: quorate, within: 1m }\n";
+    for (state, word) in [
+        (GroupState::Online, "online"),
+        (GroupState::PartialOnline, "partial-online"),
+    ] {
+        let mut roles = baseline
+            .roles
+            .values()
+            .filter(|it| it.state == state)
+            .map(|it| &it.name)
+            .peekable();
+        scenario.extend(roles.peek().is_some().then(|| {
+            format!(
+                "      - {{ group: {}, is: {word}, for: 1m }}\n",
+                list(roles)
+            )
+        }));
+    }
+    for drain in failure.parts.iter().filter(|it| {
+        it.kind == FailureKind::Drain && failure.parts.len() == 1 && !baseline.roles.is_empty()
+    }) {
+        let others = baseline
+            .lab
+            .cluster
+            .members
+            .iter()
+            .filter(|it| !drain.nodes.contains(it));
+        scenario += &format!(
+            "      - {{ group: {}, node: {} }}\n",
+            list(baseline.roles.values().map(|it| &it.name)),
+            list(others)
+        );
+    }
+    let about = import::quoted(&failure.words(&str::to_owned));
+    Ok(extended(
+        &baseline.lab.text,
+        &[format!("about: {about}\n+scenario:\n{scenario}")],
+    )?
+    .text)
+}
+
+/// One run.
+struct Trial<'a> {
+    baseline: &'a Baseline,
+    session: Session,
+    /// The roles that are down, and since when.
+    down: BTreeMap<GroupId, Timestamp>,
+    /// When each role that was down came back last.
+    back: BTreeMap<GroupId, Timestamp>,
+    /// When a role or the set of members last changed.
+    changed_at: Timestamp,
+    members: NodeSet,
+    /// When there last was a member, if there is none now.
+    quorum_lost_at: Option<Timestamp>,
+    outcome: Outcome,
+}
+
+impl<'a> Trial<'a> {
+    fn new(baseline: &'a Baseline) -> Self {
+        let session = baseline.session();
+        Self {
+            changed_at: session.world().now(),
+            members: session.observer().quorate(),
+            baseline,
+            session,
+            down: BTreeMap::new(),
+            back: BTreeMap::new(),
+            quorum_lost_at: None,
+            outcome: Outcome::default(),
+        }
+    }
+
+    fn now(&self) -> Timestamp {
+        self.session.world().now()
+    }
+
+    fn play(mut self, failure: &Failure, steps: &[Step]) -> Result<Outcome, Error> {
+        steps
+            .iter()
+            .try_for_each(|it| self.step(it))
+            .map_err(Error)?;
+        self.changed_at = self.now();
+        let end = self.now() + horizon(self.baseline);
+        // A cluster in which all is well, and has been for a while, stays so.
+        while self.now() < end && (!self.is_well() || self.now() < self.quiet_at()) {
+            self.advance(if self.is_well() {
+                self.quiet_at().min(end)
+            } else {
+                end
+            });
+        }
+        Ok(self.conclude(failure))
+    }
+
+    fn is_well(&self) -> bool {
+        self.down.is_empty() && self.quorum_lost_at.is_none()
+    }
+
+    fn quiet_at(&self) -> Timestamp {
+        self.changed_at + self.baseline.detection + LATENCY
+    }
+
+    fn step(&mut self, step: &Step) -> Result<(), String> {
+        match step {
+            Step::Fault(text) => self
+                .session
+                .fault(&self.session.parse_fault(text)?)
+                .map_err(|it| it.to_string())?,
+            Step::Do(text) => {
+                // After a first failure there may be nobody to ask.
+                let requests = self
+                    .session
+                    .act(&self.session.parse_action(text)?)
+                    .unwrap_or_default();
+                requests.into_iter().for_each(|it| self.await_answer(it));
+            }
+            Step::Run(time) => {
+                let until = self.now() + *time;
+                while self.now() < until {
+                    self.advance(until);
+                }
+            }
+        }
+        self.look();
+        Ok(())
+    }
+
+    fn await_answer(&mut self, request: RequestId) {
+        self.session
+            .run_until(STABLE, |it| it.answer(request).is_some());
+        if let Some(AdminReply::Refused { reason, .. }) = self.session.answer(request) {
+            self.outcome.refusal = Some(reason.clone());
+        }
+    }
+
+    /// Runs to the next change and a little beyond, so that one look sees many changes.
+    fn advance(&mut self, limit: Timestamp) {
+        if self.session.run_to_change(limit) == Stop::Changed {
+            self.session.run_to(limit.min(self.now() + RESOLUTION));
+            self.look();
+        }
+    }
+
+    fn look(&mut self) {
+        let (now, observer) = (self.now(), self.session.observer());
+        for (id, role) in &self.baseline.roles {
+            match (
+                role.is_up(*id, self.session.world(), &observer),
+                self.down.get(id).copied(),
+            ) {
+                (false, None) => drop(self.down.insert(*id, now)),
+                (true, Some(since)) => {
+                    self.outcome.roles.entry(*id).or_default().total += now.since(since);
+                    self.down.remove(id);
+                    self.back.insert(*id, now);
+                }
+                _ => continue,
+            }
+            self.changed_at = now;
+        }
+        let members = observer.quorate();
+        if std::mem::replace(&mut self.members, members) != members {
+            (self.changed_at, self.quorum_lost_at) = (now, members.is_empty().then_some(now));
+        }
+    }
+
+    fn conclude(mut self, failure: &Failure) -> Outcome {
+        let (now, world) = (self.now(), self.session.world());
+        let flapping = self
+            .back
+            .iter()
+            .filter(|it| now.since(*it.1) < STABLE && !self.down.contains_key(it.0))
+            .map(|it| (it.0, &now));
+        for (id, since) in self.down.iter().chain(flapping) {
+            let downtime = self.outcome.roles.entry(*id).or_default();
+            (downtime.total, downtime.stays_down) = (downtime.total + now.since(*since), true);
+        }
+        let drained = failure
+            .parts
+            .first()
+            .filter(|_| failure.kind() == FailureKind::Drain);
+        if let Some(node) = drained.and_then(|it| world.plan().names.node(it.node()?)) {
+            let (roles, observer) = (self.baseline.roles.keys().copied(), self.session.observer());
+            self.outcome.undrained = roles
+                .filter(|it| {
+                    observer.group(*it).owner() == Some(node) && !self.down.contains_key(it)
+                })
+                .collect();
+        }
+        self.outcome.stops = self
+            .quorum_lost_at
+            .is_some_and(|it| now.since(it) >= STABLE / 2);
+        self.outcome.violation = world
+            .violations()
+            .first()
+            .map(|it| format!("{}: {}", it.checker, it.what));
+        self.outcome
+    }
+}

@@ -1,0 +1,46 @@
+//! Audits of listed and of generated clusters.
+
+mod generated;
+mod listings;
+
+use audit::{Audit, Options, Played, Report, Subject};
+use import::{Input, Listed};
+use play::report::{RunReport, Verdict};
+
+fn read(text: &str) -> Listed {
+    let (name, bytes) = ("cluster.txt".to_owned(), text.into());
+    import::read(&[Input { name, bytes }]).unwrap_or_else(|why| panic!("{why}\n{text}"))
+}
+
+fn audit_with(listed: Listed, options: &Options) -> Audit {
+    let subject = Subject::of_listing(listed, None).unwrap_or_else(|why| panic!("{why}"));
+    Audit::of(&subject, options, &|_, _, _| {}).unwrap()
+}
+
+fn audit(text: &str) -> Report {
+    audit_with(read(text), &Options::default()).report
+}
+
+fn failure<'a>(report: &'a Report, words: &str) -> &'a Played {
+    let found = report.failures.iter().find(|it| it.failure == words);
+    found.unwrap_or_else(|| panic!("`{words}` was not played:\n{report}"))
+}
+
+fn lab(text: &str) -> file::model::Lab {
+    let checked = file::check("the lab", text.as_bytes());
+    let messages = file::render::render(&checked, false);
+    checked.lab.unwrap_or_else(|| panic!("{messages}\n{text}"))
+}
+
+/// Plays a lab file from its beginning, as `looksalive run` does.
+fn run(text: &str) -> RunReport {
+    sim::play(&lab(text), sim::Options::new(1)).unwrap()
+}
+
+fn verdict_of(is_harmed: bool) -> Verdict {
+    if is_harmed {
+        Verdict::Failed
+    } else {
+        Verdict::Passed
+    }
+}

@@ -1,0 +1,186 @@
+//! `looksalive audit`: what will take a cluster down, and what fixes it.
+
+mod files;
+
+use std::io::{self, IsTerminal};
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use ::audit::{FailureKind, Options, Subject, Verdict};
+use anyhow::Context;
+use base::Generation;
+use clap::Args;
+use clap::builder::PossibleValuesParser;
+
+use crate::exit::Exit;
+use crate::format::Format;
+use crate::import::{Refusal, Sources};
+use crate::variables::Variables;
+use crate::{check, output};
+
+/// How long an audit runs before it shows progress.
+const SILENCE: Duration = Duration::from_secs(1);
+
+/// Play every failure on a copy of a cluster, and say what takes it down and what fixes that
+///
+/// Takes what `import` does, or one lab file. Exits with 1 if the loss of one node or of the
+/// witness leaves a role down, with 2 if the input does not allow that judgement, and otherwise
+/// with 0. Nothing on the cluster is changed.
+#[derive(Debug, Args)]
+pub(crate) struct Audit {
+    #[command(flatten)]
+    sources: Sources,
+
+    /// 1: single failures and drains; 2: also pairs, together and in sequence
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=2))]
+    depth: u8,
+
+    /// Also exit with 1 if a failure of these kinds leaves a role down; `pair` implies --depth 2
+    #[arg(long, value_name = "KINDS", value_delimiter = ',', value_parser = kinds())]
+    fail_on: Vec<String>,
+
+    /// Play each failure, also where one of a node that is alike was played
+    #[arg(long)]
+    exhaustive: bool,
+
+    /// The release of the cluster, if the listings do not show it; default: 2022
+    #[arg(long, value_name = "GENERATION")]
+    generation: Option<Generation>,
+
+    /// Write a matrix of failures by roles to this file, and their replays into a folder beside it
+    #[arg(long, value_name = "FILE")]
+    html: Option<PathBuf>,
+
+    /// Write audit.json and a lab file for each finding into this folder
+    #[arg(long, value_name = "FOLDER")]
+    report: Option<PathBuf>,
+
+    /// How to print the audit
+    #[arg(long, value_enum, default_value_t = Format::Text)]
+    format: Format,
+}
+
+fn kinds() -> PossibleValuesParser {
+    PossibleValuesParser::new(FailureKind::ALL.iter().map(|it| it.1).chain(["all"]))
+}
+
+impl Audit {
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        let subject = match self.subject()? {
+            Ok(subject) => subject,
+            Err(exit) => return Ok(exit),
+        };
+        files::prepare(self.html.as_deref(), self.report.as_deref())?;
+        let audit =
+            with_progress(|progress| ::audit::Audit::of(&subject, &self.options(), progress))?;
+        self.print(&audit.report)?;
+        if let Some(folder) = &self.report {
+            files::report(folder, &audit.report)
+                .with_context(|| format!("cannot write to {}", folder.display()))?;
+        }
+        if let Some(path) = &self.html {
+            with_progress(|progress| files::html(path, &audit, progress))
+                .with_context(|| format!("cannot write {}", path.display()))?;
+        }
+        Ok(match audit.report.verdict {
+            Verdict::Passed => Exit::Good,
+            Verdict::Failed => Exit::Failed,
+            Verdict::Inconclusive => Exit::Inconclusive,
+        })
+    }
+
+    /// The cluster, or the exit code once it was said why there is none.
+    fn subject(&self) -> anyhow::Result<Result<Subject, Exit>> {
+        let lab = match self.sources.files.as_slice() {
+            [name] if !name.exists() && name.as_os_str() != "-" => {
+                check::load_with(name, &Variables::default())
+            }
+            files => match self.sources.inputs()? {
+                Ok(read) if read.files.len() == 1 && !import::is_listing(&read.files[0]) => {
+                    lab_of(files.first(), &read.files[0])
+                }
+                read => {
+                    let subject =
+                        read.and_then(|it| Ok(Subject::of_listing(it.listed()?, self.generation)?));
+                    return subject.map_or_else(|it| self.refuse(&it).map(Err), |it| Ok(Ok(it)));
+                }
+            },
+        };
+        Ok(lab
+            .as_ref()
+            .map(Subject::of_lab)
+            .transpose()?
+            .ok_or(Exit::Usage))
+    }
+
+    fn refuse(&self, refusal: &Refusal) -> anyhow::Result<Exit> {
+        refusal.tell();
+        if self.format == Format::Json {
+            let document =
+                serde_json::json!({ "verdict": Verdict::Inconclusive, "error": refusal.why() });
+            output::print(&format!("{document:#}\n"))?;
+        }
+        Ok(Exit::Inconclusive)
+    }
+
+    fn options(&self) -> Options {
+        let (usual, is_named) = (Options::default(), |word: &str| {
+            self.fail_on.iter().any(|it| it == word)
+        });
+        let pairs = self.depth == 2 || is_named("pair");
+        let counts = |(kind, word): &(FailureKind, &str)| {
+            usual.fail_on.contains(kind)
+                || is_named(word)
+                || (is_named("all") && (pairs || *kind != FailureKind::Pair))
+        };
+        let fail_on = FailureKind::ALL
+            .into_iter()
+            .filter(counts)
+            .map(|it| it.0)
+            .collect();
+        Options {
+            pairs,
+            fail_on,
+            exhaustive: self.exhaustive,
+        }
+    }
+
+    fn print(&self, report: &::audit::Report) -> anyhow::Result<()> {
+        let hint = match &self.report {
+            _ if report.findings.is_empty() => String::new(),
+            Some(folder) => format!(
+                "\nReplay a finding: looksalive run {}\n",
+                folder.join(files::lab_name(1)).display()
+            ),
+            None => "\n`--report FOLDER` writes a lab file that replays each finding.\n".to_owned(),
+        };
+        Ok(output::print(&match self.format {
+            Format::Text => format!("{report}{hint}"),
+            Format::Json => serde_json::to_string_pretty(report)? + "\n",
+        })?)
+    }
+}
+
+/// A lab file that was read already; says what is wrong with it.
+fn lab_of(path: Option<&PathBuf>, input: &import::Input) -> Option<file::model::Lab> {
+    let checked = file::check_at(
+        &input.name,
+        path.map_or("-".as_ref(), PathBuf::as_path),
+        &input.bytes,
+    );
+    output::error_text(&file::render::render(&checked, output::colour_on_error()));
+    checked.lab
+}
+
+/// Shows on a terminal how far long work has come.
+fn with_progress<T>(work: impl FnOnce(::audit::Progress<'_>) -> T) -> T {
+    let start = Instant::now();
+    let show = |line: &str| {
+        if start.elapsed() > SILENCE && io::stderr().is_terminal() {
+            output::error_text(&format!("\r{line:60}\r"));
+        }
+    };
+    let result = work(&|what, done, all| show(&format!("{what}: {done} of {all}")));
+    show("");
+    result
+}
