@@ -69,7 +69,8 @@ impl Rcm {
             return CORE;
         }
         let parameters = || self.model.of_group(group).map(|(_, it)| &it.parameters);
-        let has = |kind| parameters().any(|it| it.kind() == kind);
+        let name = self.model.groups.get(&group).map(|it| it.name.as_str());
+        let is_spare = name == Some(crate::api::AVAILABLE_STORAGE);
         let claims = parameters().filter_map(|it| it.kind().descriptor().group_type);
         let known = claims.min_by_key(|(_, rank)| *rank);
         let is_shared = |it| matches!(it, &ResourceParameters::PhysicalDisk { shared: true, .. });
@@ -77,7 +78,7 @@ impl Rcm {
         match known {
             Some((number, _)) => number,
             None if disks && parameters().any(is_shared) => SHARED_VOLUME,
-            None if disks && has(ResourceKind::PhysicalDisk) => AVAILABLE_STORAGE,
+            None if is_spare => AVAILABLE_STORAGE,
             None => UNKNOWN,
         }
     }
