@@ -1,6 +1,5 @@
 //! `looksalive check`: parse and validate lab files.
 
-use std::io;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
