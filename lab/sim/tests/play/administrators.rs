@@ -68,6 +68,22 @@ fn a_regroup_that_ends_with_quorum_is_no_loss_of_it() {
 }
 
 #[test]
+fn a_high_heartbeat_threshold_does_not_turn_a_lost_adapter_into_a_lost_node() {
+    let report = run("lab: 2
+name: relaxed
+networks: { lan: { subnet: 10.10.1.0/24 }, heart: { subnet: 10.10.2.0/24, role: cluster } }
+nodes: { \"n[1-3]\": { networks: [lan, heart] } }
+cluster: { name: CLU1, address: 10.10.1.100, heartbeat: { same-subnet: { missed: 40 } } }
+scenario:
+  - expect: { node: all, is: up, within: 60s }
+  - run: 60s
+  - fault: { nic: n1/heart, do: down }
+  - expect: { node: all, is: up, for: 2m }
+");
+    assert_eq!(report.verdict, Verdict::Passed, "{:#?}", report.steps);
+}
+
+#[test]
 fn nodes_can_be_asked_what_they_think_of_each_other() {
     let cut = "  - fault: { partition: { between: [n3, [n1, n2]] } }
   - run: 15s

@@ -150,10 +150,11 @@ impl<P> Messaging<P> {
         }
     }
 
-    fn retransmit(&mut self, now: Timestamp, out: &mut Outbox<Output<P>>) {
+    fn retransmit(&mut self, cx: &Context<'_>, out: &mut Outbox<Output<P>>) {
+        let now = cx.now.mono;
         let mut broken = NodeSet::EMPTY;
         for (peer, conversation) in &mut self.conversations {
-            if conversation.give_up(now) {
+            if conversation.give_up(now, &cx.facts.settings) {
                 broken.insert(*peer);
             }
             if conversation.retransmit_at().is_some_and(|at| at <= now) {
@@ -240,7 +241,7 @@ impl<P> Manager for Messaging<P> {
         const ROUND: usize = Timer::Round as usize;
         while let Some(timer) = self.timers.pop_due(cx.now.mono) {
             match timer {
-                RETRANSMIT => self.retransmit(cx.now.mono, out),
+                RETRANSMIT => self.retransmit(cx, out),
                 ACKNOWLEDGE => self.acknowledge(out),
                 ROUND => self.repair_rounds(cx, cx.now.mono, out),
                 _ => self.tick_repair(cx, out),

@@ -43,7 +43,7 @@ impl<P> Messaging<P> {
         let now = cx.now.mono;
         let conversation = self.conversation(view.id, peer);
         let segment = conversation.send(now, packet);
-        if conversation.give_up(now) {
+        if conversation.give_up(now, &cx.facts.settings) {
             self.accuse(peer, out);
         }
         transmit(peer, segment, out);

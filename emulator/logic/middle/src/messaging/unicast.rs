@@ -10,11 +10,15 @@ use base::limits::{MESSAGES_BACKLOG_MAX, MESSAGES_UNACKNOWLEDGED_MAX};
 use base::{Timestamp, ViewId};
 
 use super::messages::{Packet, Segment};
+use crate::settings::Settings;
 
 /// What is unacknowledged is sent again this often.
 pub(super) const RETRANSMIT_INTERVAL: Duration = Duration::from_millis(250);
-/// A peer that acknowledges nothing for so long does not work.
-pub(super) const UNRESPONSIVE_AFTER: Duration = Duration::from_secs(30);
+/// A peer that acknowledges nothing for so long does not work, unless heartbeats tolerate more.
+const UNRESPONSIVE_AFTER: Duration = Duration::from_secs(30);
+/// How much longer than for heartbeats a peer is waited for: it answers over a dead route until it
+/// has missed them all.
+const AFTER_DETECTION: Duration = Duration::from_secs(10);
 /// Received messages that are acknowledged without waiting for something to carry it.
 const UNACKNOWLEDGED_RECEIVED_MAX: u64 = 16;
 
@@ -186,9 +190,15 @@ impl<P> Conversation<P> {
     }
 
     /// Gives the peer up if it does not work. True once.
-    pub(super) fn give_up(&mut self, now: Timestamp) -> bool {
-        let silent =
-            !self.unacknowledged.is_empty() && now.since(self.progress) >= UNRESPONSIVE_AFTER;
+    pub(super) fn give_up(&mut self, now: Timestamp, settings: &Settings) -> bool {
+        let beats = [
+            settings.same_subnet,
+            settings.cross_subnet,
+            settings.cross_site,
+        ];
+        let timeouts = beats.map(|it| it.detection() + AFTER_DETECTION);
+        let timeout = timeouts.into_iter().fold(UNRESPONSIVE_AFTER, Duration::max);
+        let silent = !self.unacknowledged.is_empty() && now.since(self.progress) >= timeout;
         let full = self.backlog.len() >= MESSAGES_BACKLOG_MAX;
         if self.broken || !(silent || full) {
             return false;
