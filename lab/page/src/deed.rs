@@ -7,7 +7,7 @@ use play::report::{RunReport, StepWord, Verdict};
 use serde::Serialize;
 use sim::Options;
 
-use crate::ask;
+use crate::{ask, cmdlets};
 
 /// Most orders of one deed.
 const ORDERS_MAX: usize = 20;
@@ -73,12 +73,18 @@ pub(crate) fn with_orders(lab: &Lab, question: Position, orders: &str) -> Result
 }
 
 fn actions(lab: &Lab, orders: &str) -> Result<Vec<Action>, String> {
-    let orders = orders.split(';').map(str::trim).filter(|it| !it.is_empty());
+    let orders = orders
+        .split([';', '\n'])
+        .map(str::trim)
+        .filter(|it| !it.is_empty());
     if !(1..=ORDERS_MAX).contains(&orders.clone().count()) {
         return Err(format!("a task takes 1 to {ORDERS_MAX} commands"));
     }
     let context = file::words::Context::of(&lab.text)?;
-    let read = |order| context.action(&[], &braced(order));
+    let read = |order: &str| {
+        let step = cmdlets::step(lab, order).transpose()?;
+        context.action(&[], &braced(step.as_deref().unwrap_or(order)))
+    };
     orders.map(read).collect()
 }
 

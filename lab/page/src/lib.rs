@@ -5,6 +5,7 @@
 //! film has one JSON for both. Serving pages and writing them to files is for others.
 
 pub mod ask;
+mod cmdlets;
 mod copy;
 pub mod course;
 pub mod deed;

@@ -1,17 +1,26 @@
-// The way through a lesson, and the answers to all lessons, which outlive a reload of the page.
+// The way through a lesson, and the answers to all lessons, which outlive the tab.
 
 const KEPT = "looksalive answers";
 
 /** By lab: `{ seed, answers: [{ line, question, given, right }] }`. */
 const notebook = new Map();
-try {
-  for (const entry of JSON.parse(sessionStorage.getItem(KEPT)) ?? []) notebook.set(...entry);
-} catch {}
+
+function readNotebook() {
+  try {
+    const kept = localStorage.getItem(KEPT) ?? sessionStorage.getItem(KEPT);
+    const entries = JSON.parse(kept) ?? [];
+    notebook.clear();
+    for (const entry of entries) notebook.set(...entry);
+  } catch {}
+}
+readNotebook();
+// Otherwise the next answer here would overwrite those of another tab.
+addEventListener("storage", readNotebook);
 
 function keepNotebook() {
   // A browser that keeps nothing has them until the page is left.
   try {
-    sessionStorage.setItem(KEPT, JSON.stringify([...notebook]));
+    localStorage.setItem(KEPT, JSON.stringify([...notebook]));
   } catch {}
 }
 

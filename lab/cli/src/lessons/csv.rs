@@ -5,12 +5,11 @@ use csv::{QuoteStyle, ReaderBuilder, Terminator, Trim, WriterBuilder};
 /// A row with the line on which it begins.
 pub(super) type Row = (usize, Vec<String>);
 
-/// The rows that are not empty. The first comma, semicolon or tab in the text is the delimiter.
+/// The rows that are not empty.
 ///
 /// # Errors
 /// The line of a row whose quotation mark is never closed.
-pub(super) fn read(text: &str) -> Result<Vec<Row>, usize> {
-    let delimiter = text.bytes().find(|it| b",;\t".contains(it)).unwrap_or(b',');
+pub(super) fn read(text: &str, delimiter: u8) -> Result<Vec<Row>, usize> {
     // The reader accepts an open quotation mark; it then swallows this last row.
     let text = normalised(text, delimiter.into()) + "\nend";
     let mut reader = ReaderBuilder::new();
@@ -76,7 +75,7 @@ mod tests {
 
     #[test]
     fn empty_lines_count_and_a_space_may_stand_before_a_quoted_cell() {
-        let rows = read("a, b\n\n\nann, \"n1, \"\"n2\"\"\"\n\n").unwrap();
+        let rows = read("a, b\n\n\nann, \"n1, \"\"n2\"\"\"\n\n", b',').unwrap();
         assert_eq!(
             rows[1],
             (4, vec!["ann".to_owned(), "n1, \"n2\"".to_owned()])
@@ -86,9 +85,9 @@ mod tests {
     #[test]
     fn what_was_written_is_read_with_the_line_of_each_row() {
         let cells = ["a", "say \"n1\",\nn2", ""];
-        let rows = read(&(line(&cells) + ",,\r\n5\" disk")).unwrap();
+        let rows = read(&(line(&cells) + ",,\r\n5\" disk"), b',').unwrap();
         assert_eq!(rows[0].1, cells);
         assert_eq!(rows[1], (4, vec!["5\" disk".to_owned()]));
-        assert_eq!(read("a;b\n\"open;\n"), Err(2));
+        assert_eq!(read("a;b\n\"open;\n", b';'), Err(2));
     }
 }

@@ -1,18 +1,20 @@
 //! `looksalive lessons grade`: plays each lesson with the answers that were handed in for it.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use clap::Args;
 use file::Position;
 use file::model::Lab;
-use page::deed;
+use page::course;
+use page::deed::{self, Outcome};
 use play::{Answered, Asking, Attempt, Pupil};
 use serde::Serialize;
 use sim::Options;
 
 use super::csv;
-use super::hand_in::{self, Given, HandIn};
+use super::hand_in::{self, Class, Given, HandIn, folded};
 use crate::exit::Exit;
 use crate::format::Format;
 use crate::variables::Variables;
@@ -45,6 +47,8 @@ struct Row {
     given: Option<String>,
     answer: String,
     right: bool,
+    /// The answer was not understood, so the trainer has to judge it.
+    review: bool,
     reason: Option<String>,
 }
 
@@ -55,9 +59,10 @@ impl Grade {
         let Some(own) = own else {
             return Ok(Exit::Usage);
         };
-        let mut rows = Vec::new();
+        let lessons = course::labs().collect();
+        let (labs, mut rows) = (Labs { own, lessons }, Vec::new());
         for path in &self.answers {
-            if let Err(why) = grade(path, &own, &mut rows) {
+            if let Err(why) = grade(path, &labs, &mut rows) {
                 output::error(&format!("cannot grade {}: {why:#}", path.display()));
                 return Ok(Exit::Usage);
             }
@@ -71,83 +76,172 @@ impl Grade {
 }
 
 /// Adds the rows of one file, and tells each score as it is known.
-fn grade(path: &Path, own: &[Lab], rows: &mut Vec<Row>) -> anyhow::Result<()> {
-    for hand_in in hand_in::read(path)? {
-        let first = hand_in.answers.first().and_then(|it| it.row);
-        let name = hand_in.name.escape_debug().to_string();
-        let place = |row: Option<usize>| row.map_or(name.clone(), |it| format!("line {it}"));
-        let judged = judge(hand_in, own).with_context(|| place(first))?;
-        let lesson = &judged.lab.name;
-        for Given { question, row, .. } in &judged.left {
-            let (path, place) = (path.display(), place(*row));
-            let why = format!("{lesson} does not ask {question:?}, or it was answered before");
-            output::error(&format!("{path}, {place} is left out: {why}"));
-        }
-        let right = judged.rows.iter().filter(|it| it.right).count();
-        output::error_text(&format!(
-            "{name}, {lesson}: {right} of {}\n",
-            judged.rows.len()
-        ));
-        rows.extend(judged.rows);
+///
+/// # Errors
+/// Nothing in the file can be graded.
+fn grade(path: &Path, labs: &Labs, rows: &mut Vec<Row>) -> anyhow::Result<()> {
+    let Class {
+        hand_ins,
+        mut problems,
+    } = hand_in::read(path)?;
+    let students = students(hand_ins, labs, &mut problems);
+    ensure!(
+        problems.is_empty() || !students.is_empty(),
+        problems.join("; ")
+    );
+    let left_out = |why: &str| output::error(&format!("{}, {why}", path.display()));
+    problems
+        .iter()
+        .for_each(|it| left_out(&format!("{it}; it is left out")));
+    for mut student in students {
+        let session = sim::open(student.lab.clone(), Options::new(student.seed))?;
+        let _verdict_of_the_lab = play::play_lesson(session, student.seed, &mut student);
+        student.unused().for_each(|it| left_out(&it));
+        output::error_text(&student.score());
+        rows.extend(student.rows);
     }
     Ok(())
 }
 
-fn judge(hand_in: HandIn, own: &[Lab]) -> anyhow::Result<Student> {
-    let own = own.iter().find(|it| it.name == hand_in.lab).cloned();
-    let lab = own.map_or_else(|| super::named(&hand_in.lab), Ok);
-    let lab = lab.context("no --lab has its name")?;
-    let seed = hand_in.seed.map(|seed| seed.parse());
-    let seed = run::seed(&lab, seed.transpose().context("its seed is not a number")?);
-    let session = sim::open(lab.clone(), Options::new(seed))?;
-    let mut student = Student {
-        name: hand_in.name,
-        lab,
-        seed,
-        left: hand_in.answers,
-        open: Vec::new(),
-        rows: Vec::new(),
-    };
-    let _verdict_of_the_lab = play::play_lesson(session, seed, &mut student);
-    Ok(student)
+/// One for each person, lesson and seed, however the rows spell them.
+fn students<'a>(
+    hand_ins: Vec<HandIn>,
+    labs: &'a Labs,
+    problems: &mut Vec<String>,
+) -> Vec<Student<'a>> {
+    let (mut all, mut places) = (Vec::new(), BTreeMap::new());
+    for hand_in in hand_ins {
+        let place = place(&hand_in.name, hand_in.answers.first().and_then(|it| it.row));
+        let found = labs.find(&hand_in);
+        let Ok((lab, seed)) = found.inspect_err(|why| problems.push(format!("{place}: {why:#}")))
+        else {
+            continue;
+        };
+        let whose = (folded(&hand_in.name), &lab.name, seed);
+        let at = *places.entry(whose).or_insert_with(|| {
+            all.push(Student::new(hand_in.name, lab, seed));
+            all.len() - 1
+        });
+        all[at].left.extend(hand_in.answers);
+    }
+    all
+}
+
+/// The line of a table, or else whose answers they are.
+fn place(name: &str, row: Option<usize>) -> String {
+    row.map_or(name.escape_debug().to_string(), |it| format!("line {it}"))
+}
+
+/// What answers may refer to.
+struct Labs {
+    own: Vec<Lab>,
+    lessons: Vec<Lab>,
+}
+
+impl Labs {
+    /// The lab and the seed of a hand-in.
+    fn find(&self, hand_in: &HandIn) -> anyhow::Result<(&Lab, u64)> {
+        let wanted = &hand_in.lab;
+        let mut all = self.own.iter().chain(&self.lessons);
+        let numbered = || self.lessons.get(number(wanted)?.checked_sub(1)?);
+        let lab = all.find(|it| it.name.eq_ignore_ascii_case(wanted));
+        let lab = lab.or_else(numbered).with_context(|| {
+            format!("no lesson and no --lab is called {wanted:?}; `looksalive lessons` lists them")
+        })?;
+        let seed = hand_in.seed.as_deref().map(str::parse).transpose();
+        Ok((
+            lab,
+            run::seed(lab, seed.context("its seed is not a number")?),
+        ))
+    }
+}
+
+/// The number of a lesson or question, also as `Q3`, `Lesson 3`, `03` or `3.`.
+fn number(text: &str) -> Option<usize> {
+    let text = folded(text);
+    let bare = ["lesson", "question", "q"]
+        .iter()
+        .find_map(|it| text.strip_prefix(it));
+    bare.unwrap_or(&text)
+        .trim_matches([' ', '.', '#'])
+        .parse()
+        .ok()
 }
 
 /// Gives the answers that somebody has handed in, and writes down what came of them.
-struct Student {
+struct Student<'a> {
     name: String,
-    lab: Lab,
+    lab: &'a Lab,
     seed: u64,
     /// Answers whose question has not been put.
     left: Vec<Given>,
-    /// Questions whose steps are under way, each with why its deed was not done.
-    open: Vec<(String, Option<String>)>,
+    /// Questions whose steps are under way, each with what came of the commands for its task.
+    open: Vec<(String, Option<Result<Outcome, String>>)>,
     rows: Vec<Row>,
 }
 
-impl Pupil for Student {
+impl<'a> Student<'a> {
+    fn new(name: String, lab: &'a Lab, seed: u64) -> Self {
+        Self {
+            name,
+            lab,
+            seed,
+            left: Vec::new(),
+            open: Vec::new(),
+            rows: Vec::new(),
+        }
+    }
+
+    /// A message for each answer that fits no question.
+    fn unused(&self) -> impl Iterator<Item = String> {
+        self.left.iter().map(|Given { question, row, .. }| {
+            let (place, lesson) = (place(&self.name, *row), &self.lab.name);
+            format!(
+                "{place} is left out: {lesson} does not ask {question:?}, or it was answered before"
+            )
+        })
+    }
+
+    fn score(&self) -> String {
+        let count = |is: fn(&&Row) -> bool| self.rows.iter().filter(is).count();
+        let review = match count(|it| it.review) {
+            0 => String::new(),
+            open => format!(", {open} to review"),
+        };
+        let (name, right) = (self.name.escape_debug(), count(|it| it.right));
+        format!(
+            "{name}, {}: {right} of {}{review}\n",
+            self.lab.name,
+            self.rows.len()
+        )
+    }
+}
+
+impl Pupil for Student<'_> {
     fn ask(&mut self, asking: &Asking<'_>) -> Option<String> {
         self.open.push((asking.text.to_owned(), None));
-        let number = (self.rows.len() + self.open.len()).to_string();
+        let (own, text) = (self.rows.len() + self.open.len(), folded(asking.text));
         let is_meant =
-            |it: &Given| it.question.trim() == asking.text.trim() || it.question == number;
+            |it: &Given| folded(&it.question) == text || number(&it.question) == Some(own);
         let place = self.left.iter().position(is_meant)?;
         self.left.remove(place).given
     }
 
     fn attempt(&mut self, asking: &Asking<'_>, question: Position) -> Option<Attempt> {
         let orders = self.ask(asking)?;
-        let why_not = match deed::attempt(&self.lab, self.seed, question, &orders) {
-            Ok(outcome) if outcome.is_done => None,
-            Ok(outcome) => Some(outcome.why_not.join("; ")),
-            Err(why) => Some(why.lines().next().unwrap_or_default().to_owned()),
-        };
-        let is_done = why_not.is_none();
-        self.open.last_mut()?.1 = why_not;
+        let outcome = deed::attempt(self.lab, self.seed, question, &orders);
+        let is_done = outcome.as_ref().is_ok_and(|it| it.is_done);
+        self.open.last_mut()?.1 = Some(outcome);
         Some(Attempt { orders, is_done })
     }
 
     fn hear(&mut self, answered: &Answered, explain: Option<&str>) {
-        let (question, why_not) = self.open.pop().unwrap_or_default();
+        let (question, outcome) = self.open.pop().unwrap_or_default();
+        let review = answered.undecided || matches!(outcome, Some(Err(_)));
+        let why_not = outcome.and_then(|it| match it {
+            Ok(outcome) => (!outcome.is_done).then(|| outcome.why_not.join("; ")),
+            Err(why) => why.lines().next().map(str::to_owned),
+        });
         let why_not =
             why_not.map(|why| format!("Not done: {why}. {}", explain.unwrap_or_default()));
         self.rows.push(Row {
@@ -157,6 +251,7 @@ impl Pupil for Student {
             given: answered.given.clone(),
             answer: answered.answer.clone(),
             right: answered.right == Some(true),
+            review,
             reason: why_not.or(explain.map(str::to_owned)),
         });
     }
@@ -165,7 +260,11 @@ impl Pupil for Student {
 fn sheet(rows: &[Row]) -> String {
     let mut text = "name,lesson,question,given,answer,right,reason\r\n".to_owned();
     for row in rows {
-        let right = if row.right { "yes" } else { "no" };
+        let right = match (row.right, row.review) {
+            (true, _) => "yes",
+            (_, true) => "review",
+            _ => "no",
+        };
         let cells = [
             row.name.as_str(),
             row.lesson.as_str(),

@@ -3,12 +3,26 @@
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Context, anyhow, bail, ensure};
+use anyhow::{Context, bail, ensure};
 use serde::Deserialize;
 
 use super::csv;
 
 const VERSION: u32 = 1;
+const COLUMNS: [&str; 4] = ["name", "lesson", "question", "given"];
+/// The last line on which the header is looked for.
+const HEADER_LINE_MAX: usize = 50;
+/// Each costs a reading of the whole table.
+const OPEN_QUOTES_MAX: usize = 20;
+
+/// What one file has.
+#[derive(Debug, Default)]
+pub(super) struct Class {
+    /// One for each row of a table.
+    pub(super) hand_ins: Vec<HandIn>,
+    /// Why rows could not be read, each with its line.
+    pub(super) problems: Vec<String>,
+}
 
 /// Somebody's answers to one lesson.
 #[derive(Debug, Deserialize)]
@@ -32,7 +46,7 @@ pub(super) struct Given {
 }
 
 /// All that a file has.
-pub(super) fn read(path: &Path) -> anyhow::Result<Vec<HandIn>> {
+pub(super) fn read(path: &Path) -> anyhow::Result<Class> {
     let (source, problem) = file::read("", &fs::read(path)?);
     if let Some(problem) = problem {
         let line = source.position(problem.span.start).line;
@@ -48,39 +62,87 @@ pub(super) fn read(path: &Path) -> anyhow::Result<Vec<HandIn>> {
     let all = all.context("it is not what a page hands in with \"Hand in answers\"")?;
     let is_known = all.iter().all(|it| it.version == VERSION);
     ensure!(is_known, "it is of a newer version than this program");
-    Ok(all)
+    Ok(Class {
+        hand_ins: all,
+        problems: Vec::new(),
+    })
 }
 
-fn table(text: &str) -> anyhow::Result<Vec<HandIn>> {
-    let rows = csv::read(text).map_err(|line| anyhow!("line {line}: a \" is never closed"))?;
-    let ((first, head), rows) = rows.split_first().context("it is empty")?;
-    let column = |name: &str| head.iter().position(|it| it.eq_ignore_ascii_case(name));
-    let needed = ["name", "lesson", "question", "given"];
-    if let Some(missing) = needed.iter().find(|it| column(it).is_none()) {
-        bail!(
-            "line {first}: no column is called `{missing}`; begin with {}",
-            needed.join(",")
-        );
+/// Rows above the header, such as a title or `sep=;`, are skipped.
+fn table(text: &str) -> anyhow::Result<Class> {
+    let text = text.replace("\r\n", "\n").replace('\r', "\n");
+    let (first, delimiter, head) = header(&text)?;
+    let mut lines: Vec<&str> = text.lines().collect();
+    lines[..first].fill("");
+    let mut class = Class::default();
+    for (line, cells) in rows(lines, delimiter, &mut class.problems)? {
+        match of_row(line, &head, &cells) {
+            Ok(hand_in) => class.hand_ins.push(hand_in),
+            Err(why) => class.problems.push(why.to_string()),
+        }
     }
-    let mut all = Vec::new();
-    for (line, cells) in rows {
-        let fits = cells.iter().skip(head.len()).all(String::is_empty);
-        ensure!(
-            fits,
-            "line {line} has more cells than the first; put \" around its answer"
-        );
-        let cell = |name: &str| {
-            cells
-                .get(column(name)?)
-                .filter(|it| !it.is_empty())
-                .cloned()
+    Ok(class)
+}
+
+/// The line of the header, its delimiter and its cells in lower case.
+fn header(text: &str) -> anyhow::Result<(usize, u8, Vec<String>)> {
+    let lines = (1..=HEADER_LINE_MAX).zip(text.lines());
+    let rows = lines.flat_map(|(number, line)| {
+        [b',', b';', b'\t']
+            .into_iter()
+            .filter_map(move |delimiter| {
+                let (_, cells) = csv::read(&line.to_lowercase(), delimiter).ok()?.pop()?;
+                Some((number, delimiter, cells))
+            })
+    });
+    let lacks = |cells: &[String], column: &str| cells.iter().all(|it| it != column);
+    let best = rows.min_by_key(|row| COLUMNS.iter().filter(|it| lacks(&row.2, it)).count());
+    let best = best.context("it is empty")?;
+    if let Some(missing) = COLUMNS.iter().find(|it| lacks(&best.2, it)) {
+        let (line, all) = (best.0, COLUMNS.join(","));
+        bail!("line {line}: no column is called `{missing}`; begin with {all}");
+    }
+    Ok(best)
+}
+
+/// The rows, without lines that open a quotation mark and so would swallow all others.
+fn rows(
+    mut lines: Vec<&str>,
+    delimiter: u8,
+    problems: &mut Vec<String>,
+) -> anyhow::Result<Vec<csv::Row>> {
+    for _ in 0..OPEN_QUOTES_MAX {
+        let swallowing = match csv::read(&lines.join("\n"), delimiter) {
+            Ok(rows) => match rows.iter().find(|it| swallows_rows(it, delimiter)) {
+                Some((line, _)) => *line,
+                None => return Ok(rows),
+            },
+            Err(line) => line,
         };
-        add(&mut all, of_row(*line, &cell)?);
+        problems.push(format!("line {swallowing}: a \" is never closed"));
+        if let Some(line) = lines.get_mut(swallowing.saturating_sub(1)) {
+            *line = "";
+        }
     }
-    Ok(all)
+    bail!("{}", problems.join("; "))
 }
 
-fn of_row(line: usize, cell: &dyn Fn(&str) -> Option<String>) -> anyhow::Result<HandIn> {
+/// Whether a cell has a later line that looks like a row: the next quoted cell has closed it.
+fn swallows_rows((_, cells): &csv::Row, delimiter: u8) -> bool {
+    let is_row = |line: &str| line.split(char::from(delimiter)).count() >= COLUMNS.len();
+    cells.iter().any(|it| it.lines().skip(1).any(is_row))
+}
+
+fn of_row(line: usize, head: &[String], cells: &[String]) -> anyhow::Result<HandIn> {
+    let fits = cells.iter().skip(head.len()).all(String::is_empty);
+    ensure!(
+        fits,
+        "line {line} has more cells than the header; put \" around its answer"
+    );
+    let cell = |name: &str| {
+        let cell = cells.get(head.iter().position(|it| it == name)?);
+        cell.filter(|it| !it.is_empty()).cloned()
+    };
     let needed = |name| cell(name).with_context(|| format!("line {line} has no {name}"));
     Ok(HandIn {
         version: VERSION,
@@ -95,14 +157,8 @@ fn of_row(line: usize, cell: &dyn Fn(&str) -> Option<String>) -> anyhow::Result<
     })
 }
 
-/// Puts answers with the others of the same person and lesson.
-fn add(all: &mut Vec<HandIn>, new: HandIn) {
-    let whose = (&new.name, &new.lab, &new.seed);
-    match all
-        .iter_mut()
-        .find(|it| (&it.name, &it.lab, &it.seed) == whose)
-    {
-        Some(same) => same.answers.extend(new.answers),
-        None => all.push(new),
-    }
+/// Text without what people vary as they type: letter case and runs of spaces.
+pub(super) fn folded(text: &str) -> String {
+    let words: Vec<&str> = text.split_whitespace().collect();
+    words.join(" ").to_lowercase()
 }

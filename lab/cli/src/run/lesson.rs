@@ -25,7 +25,7 @@ pub(super) struct Reader {
 }
 
 /// How orders are given.
-const ORDERS: &str = "  Give orders as a lab file does, one a line; an empty line gives up.
+const ORDERS: &str = "  Type cmdlets or steps of a lab file, one a line; an empty line gives up.
   do: online, group: GROUP   also offline, and move with to: NODE
   do: start, node: NODE      also stop, drain, resume; start takes force-quorum: true
 ";
@@ -134,6 +134,7 @@ impl Pupil for Reader {
             Some(true) if self.was_deed => "Done. The lesson goes on with",
             _ if self.was_deed => "Not done. One way is",
             Some(true) => "Right",
+            _ if answered.undecided => "Not understood, the answer is",
             Some(false) => "Wrong, the answer is",
             None => "No answer",
         };
@@ -207,6 +208,7 @@ pub(super) fn line(step: &Step) -> Option<String> {
     let answered = step.answer.as_ref()?;
     let said = match (&answered.given, answered.right) {
         (Some(given), Some(true)) => format!("; `{given}` is right"),
+        (Some(given), _) if answered.undecided => format!("; `{given}` was not understood"),
         (Some(given), _) => format!("; `{given}` is wrong"),
         (None, _) => String::new(),
     };

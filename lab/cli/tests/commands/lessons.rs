@@ -41,6 +41,52 @@ fn a_table_is_graded_as_a_spreadsheet_saves_it() {
     assert!(said.contains("line 4 is left out"), "{said}");
 }
 
+/// The marks of the rows that have an answer: `+` right, `-` wrong, `?` for the trainer.
+fn marks(output: &Output) -> String {
+    assert!(output.status.success(), "{}", text(&output.stderr));
+    let rows: Vec<Json> = serde_json::from_slice(&output.stdout).unwrap();
+    let mark = |row: &Json| match (row["right"] == true, row["review"] == true) {
+        (true, false) => '+',
+        (false, false) => '-',
+        (false, true) => '?',
+        (true, true) => panic!("{row}"),
+    };
+    rows.iter()
+        .filter(|it| !it["given"].is_null())
+        .map(mark)
+        .collect()
+}
+
+#[test]
+fn answers_count_as_people_write_them_and_unclear_ones_go_to_the_trainer() {
+    let table = "name,lesson,question,given\nA,3,1,Ten seconds\nB,6,1,On n3\nB,6,2,All five\n\
+                 B,6,3,no idea\nC,10,2,Start-ClusterNode N4 -ForceQuorum\nC,10,3,n4\n\
+                 D,10,2,Start-ClusterGroup web\nE,10,2,force it\nE,10,3,the forced node's\n\
+                 F,1,3,Resume-ClusterNode n2; Move-ClusterGroup web -Node n2\n";
+    let output = grade(table.as_bytes(), &[]);
+    assert_eq!(marks(&output), "+++-++-??+");
+    assert!(text(&output.stderr).contains("0 of 3, 2 to review"));
+}
+
+#[test]
+fn titles_spelling_and_bad_rows_cost_no_other_answer() {
+    let table = "sep=;\nClass of May, room 2\n\nNAME;Lesson;Question;Given\nAda  Bo;6;1;n3\n\
+                 ;6;1;n3\nCy;66;1;n3\nCy;6;1;\"n3\nada bo;Majority;Q2;\"all five\"\nCy;6;3;a;b\n\
+                 ADA BO;Lesson 6;3.;no\n";
+    let output = grade(table.as_bytes(), &[]);
+    assert_eq!(marks(&output), "+++");
+    let said = text(&output.stderr);
+    for part in [
+        "majority: 3 of 3",
+        "line 6 has no",
+        "line 7: no lesson",
+        "line 8: a",
+        "line 10",
+    ] {
+        assert!(said.contains(part), "{part}: {said}");
+    }
+}
+
 #[test]
 fn answers_to_a_lab_of_the_trainer_need_that_lab() {
     let handed = br#"{ "version": 1, "name": "Bo", "lab": "three-node-majority",

@@ -6,8 +6,8 @@ use file::model::{Answer, Question, Selector, Step, StepKind};
 use serde::Serialize;
 use surroundings::Life;
 
-use super::Player;
 use super::action::action_words;
+use super::{Player, grading};
 use crate::observation::NodeSeen;
 use crate::session::{Session, Unfit};
 use crate::stage::Stage;
@@ -76,6 +76,9 @@ pub struct Answered {
     /// Whether that is right; absent where nothing was said.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub right: Option<bool>,
+    /// What was said was not understood, so a person has to judge it; `right` is false then.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub undecided: bool,
 }
 
 /// What steps are about to do, in the words of the file.
@@ -178,105 +181,50 @@ impl<W: Stage> Player<'_, W> {
         (given, is_done): (Option<String>, bool),
         holds: bool,
     ) -> Result<Answered, Unfit> {
+        let said = given.as_deref();
         let (answer, right) = match &question.answer {
-            Answer::Words(words) => (words.clone(), given.as_deref().map(|it| same(it, words))),
-            Answer::Deed(_) => (orders(step), given.is_some().then_some(is_done)),
+            Answer::Words(words) => {
+                let judge = |it| grading::words(it, words, &question.text, &question.options);
+                (words.clone(), said.and_then(judge))
+            }
+            Answer::Deed(_) => (orders(step), Some(is_done)),
             Answer::Holds(_) => {
-                let said = given.as_deref().map(|it| truth(it) == Some(holds));
-                ((if holds { "yes" } else { "no" }).to_owned(), said)
+                let right = said.and_then(|it| grading::truth(it, holds));
+                ((if holds { "yes" } else { "no" }).to_owned(), right)
             }
-            Answer::Nodes(selector) => {
-                let nodes = match self.session.judged_nodes(selector) {
-                    Err(Unfit::PicksNothing(_)) => Vec::new(),
-                    nodes => nodes?,
-                };
-                let names = &self.session.world().plan().names;
-                let names: Vec<String> = nodes.iter().map(|node| names.of_node(*node)).collect();
-                let said = given.as_deref().map(|it| means(it, selector, &names));
-                let none = names.is_empty();
-                (
-                    if none {
-                        "none".to_owned()
-                    } else {
-                        names.join(", ")
-                    },
-                    said,
-                )
-            }
+            Answer::Nodes(selector) => self.answered_nodes(selector, said)?,
         };
         Ok(Answered {
             answer,
+            right: said.map(|_| right == Some(true)),
+            undecided: said.is_some() && right.is_none(),
             given,
-            right,
         })
     }
-}
 
-/// Whether what was said means these nodes: their names in any order, or the file's own words.
-fn means(given: &str, selector: &Selector, names: &[String]) -> bool {
-    if same(given, &selector.to_string()) {
-        return true;
-    }
-    if let Selector::Site(site) = selector
-        && same(given, site)
-    {
-        return true;
-    }
-    let between = |it: char| !it.is_ascii_alphanumeric() && it != '-' && it != '_';
-    let said = given
-        .split(between)
-        .filter(|it| !it.is_empty() && !same(it, "and"));
-    let mut said: Vec<String> = said.map(str::to_lowercase).collect();
-    if names.is_empty() {
-        return matches!(said.as_slice(), [only] if only == "none" || only == "nobody");
-    }
-    let mut names: Vec<String> = names.iter().map(|it| it.to_lowercase()).collect();
-    said.sort_unstable();
-    said.dedup();
-    names.sort_unstable();
-    said == names
-}
-
-fn same(one: &str, other: &str) -> bool {
-    one.trim().eq_ignore_ascii_case(other.trim())
-}
-
-fn truth(given: &str) -> Option<bool> {
-    let words = given.to_lowercase();
-    // "No, they do not" is a no.
-    match words
-        .split(|it: char| !it.is_alphanumeric())
-        .find(|it| !it.is_empty())?
-    {
-        "yes" | "y" | "true" => Some(true),
-        "no" | "n" | "false" => Some(false),
-        _ => None,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn nodes_are_named_in_any_order_or_by_the_words_of_the_file() {
-        let names = ["a1".to_owned(), "a2".to_owned()];
-        let site = Selector::Site("east".to_owned());
-        for right in ["a2, A1", "a1 and a2", "east", "site(east)", " a1 a2 "] {
-            assert!(means(right, &site, &names), "{right}");
-        }
-        for wrong in ["a1", "a1, a2, b1", "west", "", "none"] {
-            assert!(!means(wrong, &site, &names), "{wrong}");
-        }
-        assert!(means("Nobody", &site, &[]));
-        assert!(!means("a1", &site, &[]));
-    }
-
-    #[test]
-    fn yes_and_no_have_few_words() {
-        assert_eq!(truth(" Y\n"), Some(true));
-        assert_eq!(truth("no"), Some(false));
-        assert_eq!(truth("No, they do not."), Some(false));
-        assert_eq!(truth("perhaps"), None);
+    /// The nodes that a selector picks now, and whether `said` names them.
+    fn answered_nodes(
+        &mut self,
+        selector: &Selector,
+        said: Option<&str>,
+    ) -> Result<(String, Option<bool>), Unfit> {
+        let nodes = match self.session.judged_nodes(selector) {
+            Err(Unfit::PicksNothing(_)) => Vec::new(),
+            nodes => nodes?,
+        };
+        let names = &self.session.world().plan().names;
+        let names: Vec<String> = nodes.iter().map(|node| names.of_node(*node)).collect();
+        let members = self.session.lab().nodes.iter().map(|it| grading::Member {
+            name: &it.name,
+            site: it.site.as_deref(),
+        });
+        let is_member = |it: &grading::Member<'_>| {
+            let mut members = self.session.lab().cluster.members.iter().chain(&names);
+            members.any(|name| name == it.name)
+        };
+        let members: Vec<_> = members.filter(is_member).collect();
+        let right = said.and_then(|it| grading::nodes(it, selector, &names, &members));
+        let answer = Some(names.join(", ")).filter(|it| !it.is_empty());
+        Ok((answer.unwrap_or_else(|| "none".to_owned()), right))
     }
 }

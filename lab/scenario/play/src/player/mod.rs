@@ -11,6 +11,7 @@ mod claim;
 mod exec;
 mod expecting;
 mod failover;
+mod grading;
 mod lesson;
 mod limits;
 mod objects;
