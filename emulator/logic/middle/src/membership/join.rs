@@ -144,10 +144,27 @@ impl Membership {
                     Ordering::Less => self.exclude_soon(cx, NodeSet::one(from)),
                 }
             }
-            Message::Excluded { .. } => {}
+            Message::Excluded { view, .. } => {
+                self.excluded_while_joining(cx, from, view.epoch, out)
+            }
             Message::Quarantined => self.told_of_quarantine(out),
             Message::Ended => out.push(Output::Ended { node: from }),
             Message::Left { life } => out.push(Output::Left { node: from, life }),
+        }
+    }
+
+    /// A member of a view that has not opened here has gone on in a later one. That view will never
+    /// open, and nothing else would end it while the member answers heartbeats.
+    fn excluded_while_joining(
+        &mut self,
+        cx: &mut Context<'_>,
+        from: NodeId,
+        epoch: u64,
+        out: &mut Outbox<Output>,
+    ) {
+        let is_outdated = |view: &View| view.members.contains(from) && view.id.epoch < epoch;
+        if self.state == State::Stable && cx.facts.view.as_deref().is_some_and(is_outdated) {
+            self.open(cx, self.epoch.max(epoch) + 1, out);
         }
     }
 
