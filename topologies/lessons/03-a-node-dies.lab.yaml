@@ -59,6 +59,6 @@ scenario:
       hint: A disk has a reservation that says who owns it. What has an address?
     explain: >-
       n2 cannot see that n1 has no power. If only the network were broken, n1 would still answer for
-      the address until it notices that it is alone and stops. n2 gives it that time. So 26 seconds
-      are 10 for heartbeats, 6 for the witness, 6 for the data disk and the rest for the address.
+      the address until it stops. This wait is a safety measure of looksalive, with no source in Windows:
+      the report shows it as emulator-wait, and leaves it out of the time that it predicts for Windows.
   - run: 10s

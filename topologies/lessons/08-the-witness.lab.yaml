@@ -24,7 +24,7 @@ scenario:
     expect: [{ cluster: quorate, within: 60s }, { group: files, is: online, node: n1, within: 60s }]
   - run: 10s
   - name: they lose each other
-    fault: { network: lan, do: down, for: 60s }
+    fault: { partition: { between: [n1, n2] }, for: 60s }
     run: 40s
     ask:
       text: The network between n1 and n2 fails. Both have power and both reach the disks. How many of them run the cluster?
@@ -34,9 +34,9 @@ scenario:
       try:
         - { name: n1 loses power, fault: { node: n1, do: power-off } }
     explain: >-
-      One. The witness disk can be reserved for one node only. Its owner defends it, the other one does
-      not get it, has one vote of three, and stops.
+      One. Only one node can reserve the witness disk. Its owner, n1, defends it; n2 has one vote of three and stops.
       https://learn.microsoft.com/en-us/windows-server/failover-clustering/what-is-quorum-witness
+    expect: [{ lun: san/quorum, holder: n1 }, { node: n2, is: down }, { group: files, is: online, node: n1 }]
   - name: together again
     run: 90s
     expect: { node: all, is: up, within: 5m }
