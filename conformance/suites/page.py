@@ -181,8 +181,11 @@ def a_deed_is_done_handed_in_and_graded(browser):
         picture(page, "done")
         button(page, "Next lesson: 2. A program fails")
         sees(page, "#ask", "Question 1 of 2")
-        for words in ["n1", "Answer: n1", "Hand in answers"]:
+        for words in ["n1", "Answer: n1"]:
             button(page, words)
+        page = browser.open(address)
+        page.until(READY)
+        button(page, "Hand in answers")
         page.run("document.querySelector('dialog input').value = 'Bo'")
         button(page, "Make the file")
         with open(f"{FOLDER}/answers.json", "w", encoding="utf-8") as file:
@@ -190,6 +193,25 @@ def a_deed_is_done_handed_in_and_graded(browser):
         rows = json.loads(looksalive("lessons", "grade", file.name, "--format", "json"))
         check([it["right"] for it in rows] == [True, False, True, True, False], rows)
         check(not page.errors(), page.errors())
+
+
+def a_role_that_runs_twice_is_drawn_twice(browser: Browser) -> None:
+    lab, path = f"{FOLDER}/twice.lab.yaml", f"{FOLDER}/twice.html"
+    with open(lab, "w", encoding="utf-8") as file:
+        file.write(looksalive("lessons", "show", "10").split("  - name: the server room")[0])
+        file.write("  - fault: { partition: { between: [[n1, n2, n3], [n4, n5]] } }\n  - run: 3m\n"
+                   "  - { do: start, node: n4, force-quorum: true }\n  - run: 3m\n")
+    subprocess.run([PROGRAM, "run", lab, "--html", path], check=False, capture_output=True)
+    page = browser.open(f"file://{path}")
+    page.until(READY)
+    check(not page.run("Boolean(document.querySelector('.alarm'))"), "the alarm comes too early")
+    page.run("go(Infinity)")
+    picture(page, "split-brain")
+    sees(page, "#lab", "Split brain: web runs on n1")
+    sees(page, ".alarm", "forced")
+    drawn = page.run("document.querySelectorAll('.card [data-key=\"group web\"]').length")
+    check(drawn == 2, f"web is drawn on {drawn} nodes")
+    check(not page.errors(), page.errors())
 
 
 def a_lab_that_is_up_is_watched_and_broken(browser):
@@ -246,6 +268,7 @@ def a_file_alone_is_enough(browser):
     else:
         said = page.run("document.querySelector('dialog').textContent")
         check("looksalive open" in said, said)
+        sees(page, ".tip", "is a recording")
     picture(page, "file")
     check(not page.errors(), page.errors())
 
@@ -254,7 +277,7 @@ def main():
     failed = 0
     cases = [breaks_undoes_and_shares, every_offer_can_be_done, a_lesson_by_keyboard,
              a_deed_is_done_handed_in_and_graded, a_lab_that_is_up_is_watched_and_broken,
-             phone_dark_and_large, a_file_alone_is_enough]
+             a_role_that_runs_twice_is_drawn_twice, phone_dark_and_large, a_file_alone_is_enough]
     browser = Browser(CHROMIUM, FOLDER)
     for case in cases:
         try:

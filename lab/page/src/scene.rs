@@ -39,6 +39,9 @@ pub struct NodeScene {
     voters: Vec<String>,
     /// It believes to have the vote of the witness.
     witness: bool,
+    /// Its cluster runs with forced quorum.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    forced: bool,
 }
 
 /// A group.
@@ -48,6 +51,12 @@ pub struct GroupScene {
     state: Option<&'static str>,
     /// By what runs, or by the cluster's table where nothing does.
     owner: Option<String>,
+    /// The nodes that have it, if there are several.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    owners: Vec<String>,
+    /// One of its resources really runs on several nodes.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    split_brain: bool,
     /// Its resources, in the product's words.
     resources: BTreeMap<String, &'static str>,
 }
@@ -109,8 +118,8 @@ pub(crate) struct Scenery {
     /// What the scene of each node was made from: most changes are of one node among many.
     sources: BTreeMap<NodeId, Source>,
     rules: Vec<(FaultId, Rule)>,
-    /// Who has a vote, by the version of the database that says so.
-    voters: BTreeMap<PaxosTag, Vec<String>>,
+    /// Who has a vote and whether quorum is forced, by the version of the database that says so.
+    voters: BTreeMap<PaxosTag, (Vec<String>, bool)>,
 }
 
 impl Scenery {
@@ -172,10 +181,11 @@ impl Scenery {
             let known = self.voters.entry(picture.tag);
             let known = known.or_insert_with(|| {
                 let settings = Settings::read(&picture.hive);
-                voters(&settings, names)
+                (voters(&settings, names), settings.fix_quorum)
             });
             known.clone()
         });
+        let (voters, forced) = voters.unwrap_or_default();
         NodeScene {
             life: match seen.life {
                 Life::Off => "off",
@@ -198,7 +208,8 @@ impl Scenery {
                 needed: votes.needed,
                 total: votes.total,
             }),
-            voters: voters.unwrap_or_default(),
+            voters,
+            forced,
             witness: picture.is_some_and(|it| it.witness_held),
         }
     }
@@ -232,7 +243,19 @@ fn group_scene<W: Stage>(world: &W, seen: &Observation, group: base::GroupId) ->
         });
         (settings.name.clone(), state)
     });
+    let owners = seen
+        .groups
+        .get(&group)
+        .map(|it| it.owners)
+        .filter(|it| it.len() > 1);
+    let owners = owners.into_iter().flat_map(NodeSet::iter);
+    let mut own = plan
+        .model
+        .of_group(group)
+        .filter_map(|it| seen.resources.get(&it.0));
     GroupScene {
+        owners: owners.map(|it| plan.names.of_node(it)).collect(),
+        split_brain: own.any(|it| it.running_on.len() > 1),
         state: seen
             .groups
             .get(&group)

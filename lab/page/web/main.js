@@ -246,6 +246,10 @@ $("lanes").addEventListener("pointermove", drag);
 addEventListener("resize", () => show.film && draw());
 new ResizeObserver(() => show.film && drawWires(show.film, show.film.states[show.at])).observe($("map"));
 
+if (!play && !data.live) {
+  document.querySelector(".tip").textContent =
+    "This page is a recording. To break things, open its lab file with `looksalive open`.";
+}
 tools();
 if (data.live) watchLive();
 else {

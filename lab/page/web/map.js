@@ -17,6 +17,7 @@ function lifeOf(scene) {
 
 function quorumWords(scene) {
   if (scene?.life !== "running") return "";
+  if (scene.forced && scene.quorum === "held") return "⚠ forced quorum";
   return { held: "✓ quorum", asking: "… asks the witness", none: "no quorum" }[scene.quorum];
 }
 
@@ -43,18 +44,29 @@ function drawMap(film, state, pick) {
       el("div", { class: "cards" }, inside.map(machine))));
   }
   const routers = topology.routers.map((it) => routerBar(film, state, it, pick));
-  const idle = Object.entries(state.groups).filter(([, it]) => it && !it.owner);
+  const idle = Object.entries(state.groups).filter(([, it]) => it && !it.owner && !it.owners);
   const nowhere = idle.length > 0 && el("div", { class: "nowhere" }, el("p", {}, "Runs nowhere"),
     idle.map(([group, it]) => groupChip(film, group, it, false, pick)));
   const held = topology.disks.map((it) => thing(film, state, it, it, "disk", pick));
   const { witness } = topology;
   if (witness) held.unshift(thing(film, state, witness.name, "witness", "witness", pick));
   $("lab").replaceChildren(
+    ...splitBrains(state),
     ...routers,
     el("div", { class: "sites" }, sites),
     el("div", { class: "shared" }, held, outside.map(machine), nowhere || []),
   );
   drawWires(film, state);
+}
+
+/** An alarm for each role that runs on several nodes. */
+function splitBrains(state) {
+  const twice = Object.entries(state.groups).filter(([, it]) => it?.split_brain && it.owners);
+  return twice.map(([name, { owners }]) => {
+    const forced = owners.filter((it) => state.nodes[it]?.forced);
+    return el("p", { class: "alarm" }, `Split brain: ${name} runs on ${listed(owners)}.`,
+      forced.length > 0 && ` Quorum was forced on ${listed(forced)}.`);
+  });
 }
 
 const ROLES = { clients: "cluster and clients", cluster: "cluster only", none: "not for the cluster" };
@@ -98,7 +110,8 @@ function nodeCard(film, state, machine, pick) {
   }
   const life = lifeOf(scene);
   const side = sideOf(state, name);
-  const groups = Object.entries(state.groups).filter(([, it]) => it?.owner === name);
+  const isHere = (group) => group?.owner === name || group?.owners?.includes(name);
+  const groups = Object.entries(state.groups).filter(([, it]) => isHere(it));
   const click = (event) => event.target.closest(".chip") || pick("node", name);
   return el("div", { class: `card ${life.is} ${tint(film, name)}`, "data-node": name, click },
     el("button", { class: "name", "data-key": `node ${name}` },

@@ -43,7 +43,7 @@ function side(film, at, names, isOneOfSeveral) {
       el("small", {}, { here: "✓", away: away(it), none: "no vote" }[kind(it)]));
   const coins = grouped(seats, (it) => (seats.length > COINS_MAX && it !== "witness" ? kind(it) : it));
   const has = scene.quorum === "held";
-  const verdict = has ? "✓ quorum" : asks
+  const verdict = has ? quorumWords(scene) : asks
     ? "… one is missing, the witness is asked" : "✕ no quorum, nothing may run";
   return el("div", { class: "side" },
     isOneOfSeveral && el("h3", {}, `Counted by ${listed(names)}`),
