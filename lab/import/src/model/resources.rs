@@ -102,11 +102,10 @@ impl Model {
                 name,
             ),
         }
-        let is_built_in = ResourceKind::ALL.iter().any(|it| {
-            base::restype::keyword(it.label()) == base::restype::keyword(&resource.resource_type)
-        });
-        resource.resource_type =
-            object(&resource.resource_type) + if is_built_in { " Model" } else { "" };
+        resource.resource_type = object(&resource.resource_type);
+        if file::is_reserved_type(&resource.resource_type) {
+            resource.resource_type += " Model";
+        }
         (resource.disk, resource.replicas) = (None, None);
     }
 

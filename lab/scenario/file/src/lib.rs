@@ -46,6 +46,12 @@ use model::Lab;
 use model::core::AVAILABLE_STORAGE;
 use syntax::{Decode, Decoder, LabFile};
 
+/// Whether lab files use a name of a resource type already, so that it cannot be registered.
+#[must_use]
+pub fn is_reserved_type(name: &str) -> bool {
+    syntax::ResourceType::is_reserved(name)
+}
+
 /// Whether a word selects machines or groups, such as `all`, and so cannot be a name.
 #[must_use]
 pub fn is_selector(word: &str) -> bool {
