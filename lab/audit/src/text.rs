@@ -24,7 +24,11 @@ impl Report {
             .join(", ");
         match self.verdict {
             Verdict::Passed => {
-                format!("passed: no failure of these kinds leaves a role down: {kinds}")
+                let impaired = self.advice.iter().find(|it| it.check == "role-not-online");
+                let impaired = impaired.map_or(String::new(), |it| {
+                    format!("; not fully online already: {}", some_of(&it.objects))
+                });
+                format!("passed: no failure of these kinds leaves a role down: {kinds}{impaired}")
             }
             Verdict::Failed => format!(
                 "failed: a failure of these kinds stops the cluster or leaves a role down: {kinds}"

@@ -208,6 +208,31 @@ fn what_cannot_be_judged_never_passes() {
 }
 
 #[test]
+fn a_type_whose_name_lab_files_reserve_is_judged_as_a_plain_resource() {
+    let listing = fixture("real-names.txt");
+    let report = audit(&listing.replace(") SQL Server\n", ") Scale Out File Server\n"));
+    assert!(
+        report
+            .to_string()
+            .contains("fail over here: Scale Out File Server"),
+        "{report}"
+    );
+    assert!(!failure(&report, "node oak fails").outages.is_empty());
+}
+
+#[test]
+fn a_pass_names_the_roles_that_are_not_online_already() {
+    let listing = fixture("real-names.txt");
+    let failed = listing.replace("(SALES) oak       Online", "(SALES) oak       Failed");
+    let failed = audit(&failed.replace("engine             Online", "engine             Failed"));
+    assert!(
+        failed.summary().contains("already: SQL Server (SALES)"),
+        "{failed}"
+    );
+    assert!(!audit(&listing).summary().contains("already"));
+}
+
+#[test]
 fn a_witness_share_on_a_node_fails_with_it() {
     let share = "\nPS> Get-ClusterResource | Get-ClusterParameter\n\n\
                  Object             Name      Value\n------             ----      -----\n\
