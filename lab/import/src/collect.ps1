@@ -34,7 +34,8 @@
     $owners = 'ClusterObject', 'OwnerNodes'
     $machines = Get-ClusterResourceType | Where-Object Name -eq 'Virtual Machine'
     $disks = if ($cluster.S2DEnabled) { Optional Get-VirtualDisk }
-    $disk = 'FriendlyName', 'HealthStatus', 'NumberOfDataCopies', 'ResiliencySettingName'
+    $disk = 'FriendlyName', 'HealthStatus', 'NumberOfDataCopies', 'PhysicalDiskRedundancy',
+        'ResiliencySettingName'
     [ordered]@{
         looksalive = 1
         Cluster = Rows $cluster

@@ -233,6 +233,19 @@ fn a_pass_names_the_roles_that_are_not_online_already() {
 }
 
 #[test]
+fn a_virtual_disk_survives_as_many_losses_as_are_listed() {
+    let with = |losses: &str| {
+        audit(&fixture("degraded-mirror.txt").replace("Mirror                1", losses)).verdict
+    };
+    assert_eq!(with("Mirror                2"), audit::Verdict::Passed);
+    assert_eq!(with("Parity                1"), audit::Verdict::Failed);
+    assert_eq!(
+        with("Simple                0"),
+        audit::Verdict::Inconclusive
+    );
+}
+
+#[test]
 fn a_witness_share_on_a_node_fails_with_it() {
     let share = "\nPS> Get-ClusterResource | Get-ClusterParameter\n\n\
                  Object             Name      Value\n------             ----      -----\n\

@@ -176,6 +176,7 @@ impl Model {
 
     /// By its resources. Partly online is settled once it is known which addresses can be online.
     fn state_of(&mut self, group: &GroupInfo, own: &[usize]) -> GroupState {
+        self.turn_off_with_machine(group, own);
         let is_online = |at: &usize| self.snapshot.resources[*at].state == ResourceState::Online;
         let runs = if own.is_empty() {
             group.state == GroupState::Online
@@ -198,6 +199,21 @@ impl Model {
             GroupState::Online
         } else {
             GroupState::Offline
+        }
+    }
+
+    /// Windows lists a virtual machine that is turned off as an offline group whose configuration
+    /// and disks stay online.
+    fn turn_off_with_machine(&mut self, group: &GroupInfo, own: &[usize]) {
+        let all = &mut self.snapshot.resources;
+        let is_off = |at: &usize| {
+            kind_of(&all[*at]).is_machine() && all[*at].state == ResourceState::Offline
+        };
+        if group.state == GroupState::Offline && own.iter().any(is_off) {
+            own.iter()
+                .for_each(|at| all[*at].state = ResourceState::Offline);
+            self.notes
+                .omit("virtual machines that are off are not judged", &group.name);
         }
     }
 

@@ -107,6 +107,13 @@ pub(super) fn short(real: &str) -> String {
     name.trim_end_matches('-').to_owned()
 }
 
+/// For nodes, which may be listed with their domain.
+fn host(real: &str) -> String {
+    let label = real.split('.').next().unwrap_or(real);
+    let name = Some(plain(label)).filter(|it| it.len() <= CLIENT_NAME_MAX);
+    name.unwrap_or_else(|| short(label))
+}
+
 impl Model {
     pub(super) fn rename(&mut self) {
         let renamed = [
@@ -133,7 +140,7 @@ impl Model {
 
     fn rename_nodes(&mut self) -> Names {
         let (mut names, snapshot) = (
-            Names::new(plain, ["changed", "unchanged", "none"]),
+            Names::new(host, ["changed", "unchanged", "none"]),
             &mut self.snapshot,
         );
         snapshot

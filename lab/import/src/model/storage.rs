@@ -39,6 +39,10 @@ impl Model {
                 .iter()
                 .find(|it| it.disk.as_ref() == Some(&disk.disk));
             let name = volume.map_or(&disk.disk, |it| &it.name);
+            if disk.copies == 1 {
+                self.notes
+                    .doubt("the virtual disk has no second copy", name);
+            }
             if !(2..=usual).contains(&disk.copies) {
                 self.notes.assume(
                     &format!("the virtual disk is a mirror of {usual} copies (Get-VirtualDisk)"),

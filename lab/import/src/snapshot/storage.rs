@@ -122,23 +122,31 @@ impl Builder<'_> {
 }
 
 /// The volume `Cluster Virtual Disk (data)` is the virtual disk `data`. Its copies are 0 if they
-/// are not listed, or if it is no mirror.
+/// are not listed.
 fn virtual_disk(volume: &ResourceInfo, listed: &[Record]) -> VirtualDiskInfo {
     let is_it = |name: &str| volume.name == name || volume.name.ends_with(&format!("({name})"));
     let record = listed
         .iter()
         .find(|it| it.get("FriendlyName").is_some_and(is_it));
-    let is_mirror = |it: &&Record| it.get("ResiliencySettingName") == Some("Mirror");
     VirtualDiskInfo {
         disk: volume.disk.clone().unwrap_or_default(),
-        copies: record
-            .filter(is_mirror)
-            .and_then(|it| it.get("NumberOfDataCopies")?.parse().ok())
-            .unwrap_or(0),
+        copies: record.and_then(copies).unwrap_or(0),
         state: match record.and_then(|it| it.get("HealthStatus")) {
             None => VirtualDiskState::Unknown,
             Some("Healthy") => VirtualDiskState::Healthy,
             Some(_) => VirtualDiskState::Degraded,
         },
     }
+}
+
+/// As many as a mirror has that survives the same number of losses.
+fn copies(record: &Record) -> Option<u32> {
+    let number = |name| record.get(name)?.parse::<u32>().ok();
+    let losses = number("FaultDomainRedundancy").or_else(|| number("PhysicalDiskRedundancy"));
+    let listed = match record.get("ResiliencySettingName") {
+        Some("Simple") => Some(1),
+        Some("Mirror") => number("NumberOfDataCopies"),
+        _ => None,
+    };
+    listed.or(losses.map(|it| it.saturating_add(1)))
 }
