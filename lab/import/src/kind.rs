@@ -54,7 +54,7 @@ const NOUNS: [(&str, Kind); 21] = [
 ];
 
 /// Properties that tell a kind if a listing has all of them; the first row that fits decides.
-const MARKS: [(&[&str], Kind); 27] = [
+const MARKS: [(&[&str], Kind); 30] = [
     (&["SameSubnetDelay"], Kind::Cluster),
     (&["SameSubnetThreshold"], Kind::Cluster),
     (&["ClusterFunctionalLevel"], Kind::Cluster),
@@ -65,6 +65,15 @@ const MARKS: [(&[&str], Kind); 27] = [
     (&["QuorumResource"], Kind::Quorum),
     (&["AvailabilityMode"], Kind::Replica),
     (&["availability_mode_desc"], Kind::Replica),
+    (
+        &["replica_server_name", "failover_mode_desc"],
+        Kind::Replica,
+    ),
+    (
+        &["replica_server_name", "synchronization_state_desc"],
+        Kind::Replica,
+    ),
+    (&["RollupSynchronizationState"], Kind::Replica),
     (
         &["FriendlyName", "ResiliencySettingName"],
         Kind::VirtualDisk,

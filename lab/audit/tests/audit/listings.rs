@@ -246,6 +246,20 @@ fn a_virtual_disk_survives_as_many_losses_as_are_listed() {
 }
 
 #[test]
+fn a_replica_that_is_listed_only_with_its_state_takes_over_only_if_it_is_synchronized() {
+    let listing =
+        fixture("real-names.txt").replace(") SQL Server\n", ") SQL Server Availability Group\n");
+    let verdict = |state: &str| {
+        let replicas = "\nPS> dir\n\nName RollupSynchronizationState\n\
+                        ---- --------------------------\n\
+                        oak  Synchronized\nelm  ";
+        audit(&format!("{listing}{replicas}{state}\n")).verdict
+    };
+    assert_eq!(verdict("Synchronized"), audit::Verdict::Passed);
+    assert_eq!(verdict("NotSynchronizing"), audit::Verdict::Failed);
+}
+
+#[test]
 fn a_witness_share_on_a_node_fails_with_it() {
     let share = "\nPS> Get-ClusterResource | Get-ClusterParameter\n\n\
                  Object             Name      Value\n------             ----      -----\n\

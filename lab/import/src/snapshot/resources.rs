@@ -10,6 +10,8 @@ use crate::inventory::{Index, OWNER_GROUP, only};
 use crate::kind::Kind;
 use crate::record::{Problem, Record, USE_COLLECTOR, cut, is_lossy, may_be_same};
 
+const COMMIT_MODE: &[&str] = &["AvailabilityMode", "availability_mode_desc"];
+const FAILOVER_MODE: &[&str] = &["FailoverMode", "failover_mode_desc"];
 /// Common types that labs do not have, by which a type that was cut is told from theirs.
 const OTHER_TYPES: [&str; 12] = [
     "Distributed File System",
@@ -176,14 +178,19 @@ impl Builder<'_> {
                 &record.place,
             )?;
             let at = self.availability_group(record)?;
+            if record
+                .any(COMMIT_MODE)
+                .and(record.any(FAILOVER_MODE))
+                .is_none()
+            {
+                let text = "replicas without a listed mode are synchronous and automatic";
+                self.notes.assume(text, &self.snapshot.resources[at].name);
+            }
             let replicas = self.snapshot.resources[at].replicas.get_or_insert_default();
             // A replica has a row for each database, and counts as synchronized if all are.
             let replica = replica(record, node);
             match replicas.iter_mut().find(|it| it.node == replica.node) {
-                Some(known) if replica.state != ReplicaState::Synchronized => {
-                    known.state = replica.state
-                }
-                Some(_) => {}
+                Some(known) => merge(known, &replica),
                 None => replicas.push(replica),
             }
         }
@@ -231,10 +238,11 @@ fn replica(record: &Record, node: String) -> ReplicaInfo {
         "SynchronizationState",
         "State",
     ]);
+    let may_be = |names, start| record.any(names).is_none() || word(names).starts_with(start);
     ReplicaInfo {
         node,
-        synchronous: word(&["AvailabilityMode", "availability_mode_desc"]).starts_with("sync"),
-        automatic: word(&["FailoverMode", "failover_mode_desc"]).starts_with("auto"),
+        synchronous: may_be(COMMIT_MODE, "sync"),
+        automatic: may_be(FAILOVER_MODE, "auto"),
         role: ReplicaRole::Unknown,
         state: match state.as_str() {
             "" => ReplicaState::Unknown,
@@ -298,4 +306,16 @@ fn type_of(record: &Record) -> Result<String, Problem> {
 fn is_id(name: &str) -> bool {
     let name = cut(name).unwrap_or(name);
     name.find('-') == Some(8) && name.chars().all(|c| c == '-' || c.is_ascii_hexdigit())
+}
+
+/// Keeps the worse of what two rows say of a replica.
+fn merge(known: &mut ReplicaInfo, other: &ReplicaInfo) {
+    known.synchronous &= other.synchronous;
+    known.automatic &= other.automatic;
+    if !matches!(
+        other.state,
+        ReplicaState::Synchronized | ReplicaState::Unknown
+    ) {
+        known.state = other.state;
+    }
 }
