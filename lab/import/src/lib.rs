@@ -1,6 +1,6 @@
 //! From what PowerShell lists of a real cluster to a lab file.
 //!
-//! [`read`] makes a typed [`Snapshot`] of the listings. [`Model::of`] turns that into a snapshot
+//! [`read()`] makes a typed [`Snapshot`] of the listings. [`Model::of`] turns that into a snapshot
 //! that a lab can have, and every change that it makes leaves a [`Note`]. All that is left is
 //! written into the lab file, and [`Model::differences`] checks a running lab against it.
 
