@@ -139,6 +139,8 @@ pub struct Rcm {
     witness_lent: bool,
     /// The view was open when quorum wanted the witness.
     lent_while_open: bool,
+    /// The core group came here while the witness was lent, and its resource has not started since.
+    witness_unclaimed: bool,
     /// A member that holds the witness has called for the core group before this one had opened
     /// the view.
     called_by: Option<NodeId>,
@@ -199,6 +201,7 @@ impl Rcm {
             witness_out: None,
             witness_lent: false,
             lent_while_open: false,
+            witness_unclaimed: false,
             called_by: None,
             servers: BTreeMap::new(),
             volumes: Volumes::default(),

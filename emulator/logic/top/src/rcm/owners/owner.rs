@@ -259,7 +259,7 @@ impl Rcm {
         }
         if group == CORE_GROUP {
             // Its witness resource takes over what was lent to quorum.
-            self.witness_lent = false;
+            self.witness_unclaimed = std::mem::take(&mut self.witness_lent);
         }
         self.groups.insert(group, record);
         self.tell_elsewhere(turn, group);

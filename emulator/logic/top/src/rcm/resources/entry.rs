@@ -53,6 +53,7 @@ impl Rcm {
         if self.refuses_script(turn, id) {
             return;
         }
+        self.witness_unclaimed = self.witness_unclaimed && self.witness_resource(turn) != Some(id);
         let interface_is_down = self.interface_is_down(id);
         let clients_are_out = self.is_not_for_clients(turn, id);
         let Some(resource) = self.resources.get_mut(&id) else {

@@ -164,6 +164,8 @@ impl Rcm {
     /// The core group got another owner: what was lent to quorum here is that node's to take.
     pub(crate) fn lend_witness_out(&mut self, turn: &mut Turn<'_, '_>, group: GroupId) {
         if group == CORE_GROUP {
+            // A resource that never started does not release it by going offline.
+            self.witness_lent |= std::mem::take(&mut self.witness_unclaimed);
             self.give_witness_back(turn);
         }
     }
