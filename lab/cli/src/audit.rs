@@ -21,7 +21,7 @@ use crate::{check, output};
 /// How long an audit runs before it shows progress.
 const SILENCE: Duration = Duration::from_secs(1);
 
-/// Play every failure on a copy of a cluster, and say what takes it down and what fixes that
+/// Play every failure on a copy of a cluster: what takes it down, and what fixes it
 ///
 /// Takes what `import` does, or one lab file. Exits with 1 if the loss of one node or of the
 /// witness leaves a role down, with 2 if the input does not allow that judgement, and otherwise
