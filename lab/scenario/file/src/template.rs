@@ -262,7 +262,7 @@ mod tests {
     fn a_range_that_cannot_be_is_refused_with_its_reason() {
         let rule = |text| expand_word(text).err().map(|(rule, _)| rule);
         assert_eq!(rule("n[4-1]"), Some(Rule::RangeBackwards));
-        assert_eq!(rule("n[1-65]"), Some(Rule::RangeTooWide));
+        assert_eq!(rule("n[1-8193]"), Some(Rule::RangeTooWide));
         assert_eq!(rule("n[0-4294967295]"), Some(Rule::RangeTooWide));
         for text in [
             "n[1-2",
@@ -274,7 +274,7 @@ mod tests {
         ] {
             assert_eq!(rule(text), Some(Rule::BadRange), "{text}");
         }
-        assert_eq!(names("n[1-64]").len(), 64);
+        assert_eq!(names("n[1-8192]").len(), 8192);
     }
 
     #[test]

@@ -80,15 +80,15 @@ fn anchors_inside_each_other_are_not_copied_without_end() {
     let open: String = (0..40).map(|it| format!("&a{it} [")).collect();
     let text = "x".repeat(1 << 20);
     let rest = format!("about: {open}{text}{}", "]".repeat(40));
-    assert_refused(&rest, "more than 400000 values");
+    assert_refused(&rest, "more than 800000 values");
 }
 
 #[test]
 fn included_files_are_counted_while_they_are_read() {
-    let part = format!("a: &a {}\nb: [{}]", "x".repeat(32_000), "*a,".repeat(90));
+    let part = format!("a: &a {}\nb: [{}]", "x".repeat(32_000), "*a,".repeat(180));
     let main = "include: [a, b, c, d, e, f]";
     let mut files = vec![("main", main)];
     files.extend(["a", "b", "c", "d", "e", "f"].map(|name| (name, part.as_str())));
     let found = check_among("main", &files).diagnostics;
-    assert!(found[0].message.contains("more than 400000 values"));
+    assert!(found[0].message.contains("more than 800000 values"));
 }
