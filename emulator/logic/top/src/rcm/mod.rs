@@ -84,6 +84,8 @@ pub struct Rcm {
     haunted: BTreeMap<GroupId, BTreeMap<NodeId, Timestamp>>,
     /// When the nodes that were outside the view as it opened have certainly stopped.
     lost: BTreeMap<NodeId, Timestamp>,
+    /// The same without the allowance for a hung witness holder, while that is made.
+    unless_hung: BTreeMap<NodeId, Timestamp>,
     /// The settings with which this node left the last open view.
     left_with: Option<Arc<Settings>>,
     /// Those that said a moment ago that they end, and when they have.
@@ -172,6 +174,7 @@ impl Rcm {
             owners: BTreeMap::new(),
             haunted: BTreeMap::new(),
             lost: BTreeMap::new(),
+            unless_hung: BTreeMap::new(),
             left_with: None,
             ended: BTreeMap::new(),
             failovers: BTreeMap::new(),

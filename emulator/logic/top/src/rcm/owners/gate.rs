@@ -26,6 +26,7 @@ use middle::quorum::{count, may_hold};
 use middle::settings::{Settings, Witness};
 
 use super::owner::members;
+use crate::api::HangPolicy;
 use crate::rcm::Rcm;
 use crate::rcm::deadlines::Due;
 use crate::rcm::groups::group::{Group, Timer};
@@ -82,7 +83,11 @@ impl Rcm {
     pub(crate) fn note_lost(&mut self, turn: &Turn<'_, '_>, formed: bool) {
         let configured: NodeSet = turn.middle().settings.nodes.keys().copied().collect();
         let present = members(turn);
-        let lost = configured.union(self.members).difference(present);
+        // A node that joins knows of one that was just evicted only as the owner of its groups.
+        let rows = turn.middle().objects.groups.values();
+        let owners = rows.filter(|_| self.left_with.is_none()).map(|it| it.owner);
+        let known = configured.union(self.members).union(owners.collect());
+        let lost = known.difference(present);
         let still =
             |node: &NodeId, until: &mut Timestamp| *until > turn.now() && !present.contains(*node);
         // One that had ended before the regroup was over has ended all the same.
@@ -102,10 +107,43 @@ impl Rcm {
         };
         let now: BTreeMap<NodeId, Timestamp> =
             lost.iter().map(|node| (node, stopped(node))).collect();
+        let alone = (lost.len() <= 1).then(|| {
+            let by = |node| (node, self.stopped_by(turn, node, lost, patience));
+            lost.first().map(by)
+        });
         // Those that were evicted before may not have stopped yet.
         self.lost.retain(still);
         self.lost.extend(now);
         self.left_with = None;
+        match alone {
+            Some(last) => self.stop_allowing_for_a_hang(last),
+            None if formed && patience.is_some() => self.allow_for_a_hang(turn),
+            None => {}
+        }
+    }
+
+    /// A cluster that forms with the witness may have taken it from a node whose service hangs.
+    /// That node answers heartbeats until its watchdog acts, and its members go on for as long.
+    fn allow_for_a_hang(&mut self, turn: &Turn<'_, '_>) {
+        let facts = turn.middle();
+        let mut reports = facts.view.iter().flat_map(|it| it.reports.values());
+        let is_forced = reports.any(|it| it.forced.is_some());
+        if !is_forced && !count(&facts.settings, members(turn), false).has_quorum() {
+            let timeout = HangPolicy::read(&facts.hive, facts.settings.generation).timeout;
+            self.unless_hung = self.lost.clone();
+            self.lost
+                .values_mut()
+                .for_each(|until| *until = *until + timeout);
+        }
+    }
+
+    /// No two nodes are missing any more, so none relies on another. `last` is one that still is,
+    /// and when it has certainly stopped.
+    fn stop_allowing_for_a_hang(&mut self, last: Option<(NodeId, Timestamp)>) {
+        for (node, usual) in std::mem::take(&mut self.unless_hung) {
+            let later = last.filter(|it| it.0 == node);
+            self.wait_at_most(node, later.map_or(usual, |it| usual.max(it.1)));
+        }
     }
 
     /// How long the nodes outside the view may be busy with the witness, if it could help them: by
@@ -123,6 +161,10 @@ impl Rcm {
     pub(crate) fn ended(&mut self, turn: &Turn<'_, '_>, node: NodeId) {
         let by = turn.now() + turn.middle().settings.regroup.halt;
         self.ended.insert(node, by);
+        self.wait_at_most(node, by);
+    }
+
+    fn wait_at_most(&mut self, node: NodeId, by: Timestamp) {
         let waits = self.haunted.values_mut();
         let waits = waits.filter_map(|nodes| nodes.get_mut(&node));
         for until in waits.chain(self.lost.get_mut(&node)) {
