@@ -156,6 +156,10 @@ impl<S: Service> Stage for World<S> {
         self.lift_network_rules(|rule| rules.contains(rule));
     }
 
+    fn switch_on(&mut self, node: NodeId) {
+        self.end_power_faults(node);
+    }
+
     fn heal(&mut self, id: FaultId) {
         self.heal_it(id);
     }

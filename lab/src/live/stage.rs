@@ -203,6 +203,10 @@ impl Stage for Live {
         self.surroundings_changed();
     }
 
+    fn switch_on(&mut self, node: NodeId) {
+        self.end_power_faults(node);
+    }
+
     fn heal(&mut self, id: FaultId) {
         self.heal_it(id);
     }

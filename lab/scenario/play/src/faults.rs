@@ -214,6 +214,13 @@ pub trait Breakable: Machines {
         Ok(())
     }
 
+    /// Ends the faults that keep one machine off, though they hit other machines as well.
+    fn end_power_faults(&mut self, node: NodeId) {
+        let faults = &mut self.standing().machines;
+        faults.retain(|(_, fault, of)| *of != node || !keeps_off(*fault));
+        self.power_on(node);
+    }
+
     /// A fault of a machine is over, unless another one does the same.
     ///
     /// # Errors
@@ -317,4 +324,9 @@ pub trait Breakable: Machines {
         let settings = self.plan().model.resources.get(&resource);
         settings.is_some_and(|it| it.kind().runner() == Runner::Witness)
     }
+}
+
+/// Whether a machine stays off until this fault ends.
+pub(crate) fn keeps_off(fault: MachineFault) -> bool {
+    matches!(fault, MachineFault::PowerOff | MachineFault::ShutDown)
 }

@@ -157,6 +157,8 @@ pub trait Stage {
     fn make_rules(&mut self, id: FaultId, rules: Vec<Rule>);
     /// Takes these network rules away, whatever fault made them.
     fn lift_network_rules(&mut self, rules: &[Rule]);
+    /// Boots a member's machine that is off, whatever fault switched it off.
+    fn switch_on(&mut self, node: NodeId);
     /// Takes everything away that faults of this number did.
     fn heal(&mut self, id: FaultId);
 

@@ -247,6 +247,8 @@ impl FaultKind {
 pub enum NodeFault {
     /// The power goes; `for` brings it back and the machine boots.
     PowerOff,
+    /// A machine that is off boots, before the fault that switched it off is healed.
+    PowerOn,
     /// The machine stops at once and boots again.
     Crash,
     /// Nothing runs on the machine; it goes on later where it was.

@@ -43,6 +43,7 @@ impl<W: Stage> Session<W> {
         match made {
             Made::Fault(fault) => return self.world.make(id, fault),
             Made::Rules(rules) => self.world.make_rules(id, rules),
+            Made::PowerOn(node) => self.world.switch_on(node),
             Made::Lift(rules) => self.world.lift_network_rules(&rules),
         }
         Ok(())
@@ -178,9 +179,13 @@ impl<W: Stage> Session<W> {
         for station in self.stations(nodes)? {
             let place = usize::from(station.0);
             match self.world.plan().members.get(place) {
-                Some(member) => {
-                    let fault = machine_fault(fault, stays_off);
-                    made.push(Made::Fault(Fault::Machine(member.id, fault)));
+                Some(member) => made.push(match machine_fault(fault, stays_off) {
+                    Some(fault) => Made::Fault(Fault::Machine(member.id, fault)),
+                    None => Made::PowerOn(member.id),
+                }),
+                None if fault == NodeFault::PowerOn => {
+                    let why = "`power-on` is for cluster nodes; use `for` or `do: heal` for others";
+                    return Err(Unfit::Unplanned(why.to_owned()));
                 }
                 // Machines outside the cluster serve the witness share and the directory.
                 None => {
@@ -377,6 +382,8 @@ enum Made {
     Rules(Vec<Rule>),
     /// Something comes up again before its fault heals.
     Lift(Vec<Rule>),
+    /// So does a member's machine.
+    PowerOn(NodeId),
 }
 
 fn down_or_up(rules: Vec<Rule>, to: UpDown) -> Made {
@@ -410,8 +417,9 @@ fn impair(
 }
 
 /// A machine that crashes boots again at once; with `for` it stays down that long.
-fn machine_fault(fault: NodeFault, stays_off: bool) -> MachineFault {
-    match fault {
+fn machine_fault(fault: NodeFault, stays_off: bool) -> Option<MachineFault> {
+    Some(match fault {
+        NodeFault::PowerOn => return None,
         NodeFault::Crash if stays_off => MachineFault::PowerOff,
         NodeFault::PowerOff => MachineFault::PowerOff,
         NodeFault::Crash => MachineFault::Crash,
@@ -427,7 +435,7 @@ fn machine_fault(fault: NodeFault, stays_off: bool) -> MachineFault {
         NodeFault::ClockJump { offset } => {
             MachineFault::ClockJumps(i64::try_from(offset.as_millis()).unwrap_or(i64::MAX))
         }
-    }
+    })
 }
 
 fn by_text(lun: &LunRef) -> String {

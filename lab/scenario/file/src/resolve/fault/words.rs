@@ -18,6 +18,8 @@ forms! {
     NodeFaults("happen to a node", BadFault, rest, cx, decoder) -> NodeFault {
         /// Node: the power goes; `for` brings it back.
         "power-off" {} => Some(NodeFault::PowerOff);
+        /// Node: is switched on again after `power-off` or `shut-down`; other faults stay.
+        "power-on" {} => Some(NodeFault::PowerOn);
         /// Node: stops at once and boots again.
         "crash" {} => Some(NodeFault::Crash);
         /// Node: nothing runs on it, `for` ends that.
