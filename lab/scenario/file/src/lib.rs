@@ -7,6 +7,7 @@
 mod advice;
 mod depends;
 pub mod diagnostic;
+pub mod edit;
 mod include;
 pub mod model;
 mod nearest;

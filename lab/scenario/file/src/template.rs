@@ -67,6 +67,26 @@ pub(crate) fn expand_word(word: &str) -> Result<Vec<String>, (Rule, String)> {
     }
 }
 
+/// The value that a range key has for one of its names; `None` if it does not stand for that name.
+pub(crate) fn value_for(key: &str, node: &Node, name: &str) -> Option<Node> {
+    let index = parse_range(key).ok()??.index_of(name)?;
+    Some(with_index(node, index))
+}
+
+/// An entry with a range key as up to three, of which one is for `name` alone.
+pub(crate) fn split(key: &str, node: &Node, name: &str) -> Option<Vec<(String, Node)>> {
+    let range = parse_range(key).ok()??;
+    let (index, Range { before, after, .. }) = (range.index_of(name)?, &range);
+    let part = |first: u32, last: u32| match first == last {
+        true => (format!("{before}{first}{after}"), with_index(node, first)),
+        false => (format!("{before}[{first}-{last}]{after}"), node.clone()),
+    };
+    let lower = (index > range.first).then(|| part(range.first, index - 1));
+    let upper = (index < range.last).then(|| part(index + 1, range.last));
+    let parts = [lower, Some(part(index, index)), upper];
+    Some(parts.into_iter().flatten().collect())
+}
+
 /// Whether a text may be the name of a group or resource, as administrators give them: spaces and
 /// parentheses are fine, `/` stands between a group and its resource.
 #[must_use]
@@ -137,6 +157,12 @@ struct Range<'t> {
 impl Range<'_> {
     fn names(&self) -> impl Iterator<Item = (String, u32)> + '_ {
         (self.first..=self.last).map(|i| (format!("{}{i}{}", self.before, self.after), i))
+    }
+
+    fn index_of(&self, name: &str) -> Option<u32> {
+        let digits = name.strip_prefix(self.before)?.strip_suffix(self.after)?;
+        let index: u32 = digits.parse().ok()?;
+        ((self.first..=self.last).contains(&index) && index.to_string() == digits).then_some(index)
     }
 
     fn width(&self) -> usize {

@@ -62,7 +62,7 @@ fn line(node: &Node) -> String {
     }
 }
 
-fn word(key: &Key) -> String {
+pub(crate) fn word(key: &Key) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '+');
     let starts = key
         .text
@@ -74,7 +74,7 @@ fn word(key: &Key) -> String {
     }
 }
 
-fn quoted(text: &str) -> String {
+pub(crate) fn quoted(text: &str) -> String {
     let mut quoted = String::from('"');
     for character in text.chars() {
         match character {

@@ -1,0 +1,209 @@
+//! Changes to the text of a lab file that keep its comments and layout.
+//!
+//! It works on the YAML alone, so the lab need not be valid; [`crate::check`] says whether it is.
+
+mod text;
+
+use std::borrow::Cow;
+
+use crate::source::{Source, Span};
+use crate::template;
+use crate::yaml::{self, Key, Node, Value};
+
+/// A lab file that is being changed.
+///
+/// A path is the keys from the top down. A name in it is also found inside a range such as
+/// `n[1-4]`, which is split when that name is changed.
+#[derive(Clone, Debug)]
+pub struct Document {
+    source: Source,
+    original: Node,
+    root: Node,
+}
+
+impl Document {
+    /// Reads the text of a lab file.
+    ///
+    /// # Errors
+    /// It is not valid YAML; the message has the line.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let (source, root) =
+            crate::parse("the lab", (text.trim_end().to_owned() + "\n").as_bytes());
+        let line = |at: Span| source.position(at.start).line;
+        let root = root.map_err(|why| format!("line {}: {}", line(why.span), why.message))?;
+        let original = root.clone();
+        Ok(Self {
+            source,
+            original,
+            root,
+        })
+    }
+
+    /// The text with all changes. Entries that did not change are as they were written.
+    #[must_use]
+    pub fn text(&self) -> String {
+        text::rewritten(self.source.text(), &self.original, &self.root)
+    }
+
+    /// Whether there is anything at a path.
+    #[must_use]
+    pub fn has(&self, path: &[&str]) -> bool {
+        find(&self.root, path).is_some()
+    }
+
+    /// The single value at a path.
+    #[must_use]
+    pub fn get(&self, path: &[&str]) -> Option<String> {
+        scalar(find(&self.root, path)?.as_ref()).map(str::to_owned)
+    }
+
+    /// The keys of a mapping, the items of a list, or a single value, with ranges expanded; the
+    /// first [`crate::VALUES_MAX`] of them.
+    #[must_use]
+    pub fn names(&self, path: &[&str]) -> Vec<String> {
+        let Some(node) = find(&self.root, path) else {
+            return Vec::new();
+        };
+        let words: Vec<&str> = match &node.value {
+            Value::Map(entries) => entries.iter().map(|it| it.0.text.as_str()).collect(),
+            Value::List(items) => items.iter().filter_map(scalar).collect(),
+            Value::Scalar { .. } => scalar(&node).into_iter().collect(),
+        };
+        let names = |it| template::expand_word(it).unwrap_or_default();
+        let names = words.into_iter().flat_map(names);
+        names.take(crate::VALUES_MAX).collect()
+    }
+
+    /// Puts a value, given as YAML, at a path; mappings on the way are created.
+    ///
+    /// # Errors
+    /// The value is not valid YAML.
+    pub fn set(&mut self, path: &[&str], value: &str) -> Result<(), String> {
+        let value = yaml::parse(&Source::new("", value)).map_err(|why| why.message)?;
+        *path.iter().fold(&mut self.root, |it, key| entry(it, key)) = value;
+        Ok(())
+    }
+
+    /// Removes the entry at a path, if there is one.
+    pub fn remove(&mut self, path: &[&str]) {
+        if let Some((name, above)) = path.split_last().filter(|_| self.has(path)) {
+            let parent = above.iter().fold(&mut self.root, |it, key| entry(it, key));
+            entries_with(parent, name).retain(|it| it.0.text != *name);
+        }
+    }
+}
+
+/// A text as a YAML value, quoted unless it is a plain name.
+#[must_use]
+pub fn quote(text: &str) -> String {
+    crate::write::word(&key(text))
+}
+
+fn key(text: &str) -> Key {
+    Key {
+        text: text.to_owned(),
+        span: Span::default(),
+    }
+}
+
+fn scalar(node: &Node) -> Option<&str> {
+    match &node.value {
+        Value::Scalar { text, .. } if !node.is_null() => Some(text),
+        _ => None,
+    }
+}
+
+fn find<'n>(node: &'n Node, path: &[&str]) -> Option<Cow<'n, Node>> {
+    let Some((name, rest)) = path.split_first() else {
+        return Some(Cow::Borrowed(node));
+    };
+    let Value::Map(entries) = &node.value else {
+        return None;
+    };
+    if let Some((_, child)) = entries.iter().find(|it| it.0.text == *name) {
+        return find(child, rest);
+    }
+    let in_range = |(key, node): &(Key, Node)| template::value_for(&key.text, node, name);
+    let child = entries.iter().find_map(in_range)?;
+    Some(Cow::Owned(find(&child, rest)?.into_owned()))
+}
+
+/// The entries of a mapping, with `name` taken out of its range. Any other value becomes a mapping.
+fn entries_with<'n>(node: &'n mut Node, name: &str) -> &'n mut Vec<(Key, Node)> {
+    match &mut node.value {
+        Value::Map(entries) => {
+            let split = |(at, (key, node)): (usize, &(Key, Node))| {
+                Some((at, template::split(&key.text, node, name)?))
+            };
+            if let Some((at, parts)) = entries.iter().enumerate().find_map(split) {
+                entries.splice(at..=at, parts.into_iter().map(|it| (key(&it.0), it.1)));
+            }
+        }
+        other => *other = Value::Map(Vec::new()),
+    }
+    let Value::Map(entries) = &mut node.value else {
+        unreachable!("it was made a mapping above");
+    };
+    entries
+}
+
+/// The value of a key, which is added if it is missing.
+fn entry<'n>(node: &'n mut Node, name: &str) -> &'n mut Node {
+    let entries = entries_with(node, name);
+    let at = entries.iter().position(|it| it.0.text == name);
+    let at = at.unwrap_or_else(|| {
+        // The scenario, and in the cluster its groups, are long and read best at the end.
+        let is_long = |it: &(Key, Node)| matches!(it.0.text.as_str(), "scenario" | "groups");
+        let at = entries.len() - usize::from(entries.last().is_some_and(is_long));
+        entries.insert(at, (key(name), Node::nothing(Span::default())));
+        at
+    });
+    &mut entries[at].1
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn edited(text: &str, change: impl FnOnce(&mut Document)) -> String {
+        let mut document = Document::parse(text).unwrap();
+        change(&mut document);
+        document.text()
+    }
+
+    #[test]
+    fn comments_and_layout_of_other_entries_stay() {
+        let text =
+            "# head\na:   1 # one\nb:\n  c: { d: 2 }  # two\n  e: >-\n    long\n\n# end\nf: 3";
+        let found = edited(text, |it| {
+            it.set(&["b", "c", "x"], "[y]").unwrap();
+            it.set(&["b", "g"], "4").unwrap();
+            it.remove(&["f"]);
+        });
+        let expected = "# head\na:   1 # one\nb:\n  c: { d: 2, x: [y] }  # two\n  e: >-\n    long\n\
+                        \x20 g: 4\n\n# end\n";
+        assert_eq!(found, expected);
+    }
+
+    #[test]
+    fn a_range_is_split_around_the_name_that_changes() {
+        let text = "nodes:\n  n[1-4]: { at: \"h{i}\" }\n";
+        let document = Document::parse(text).unwrap();
+        assert_eq!(document.get(&["nodes", "n3", "at"]).unwrap(), "h3");
+        assert!(!document.has(&["nodes", "n03"]) && !document.has(&["nodes", "n5"]));
+        assert_eq!(
+            edited(text, |it| it.remove(&["nodes", "n2"])),
+            "nodes:\n  n1: { at: h1 }\n  \"n[3-4]\": { at: \"h{i}\" }\n"
+        );
+    }
+
+    #[test]
+    fn a_value_with_an_alias_changes_in_one_place_only() {
+        let text = edited("a: &x\n  b: 1\nc: *x\n", |it| {
+            it.set(&["c", "b"], "2").unwrap();
+        });
+        let document = Document::parse(&text).unwrap();
+        let values = ["a", "c"].map(|it| document.get(&[it, "b"]).unwrap());
+        assert_eq!(values, ["1", "2"]);
+    }
+}
