@@ -150,8 +150,7 @@ pub fn picture<W: Stage>(session: &Session<W>) -> Vec<String> {
 impl<W: Stage> Player<'_, W> {
     /// Puts the question of a step: what was said, and whether that did the deed, if it is one.
     pub(super) fn put(&mut self, step: &Step, question: &Question) -> (Option<String>, bool) {
-        // Whoever watches sees the world as the question finds it, and is asked again after this.
-        self.goes_on();
+        self.show_world();
         let mut asking = Asking {
             step: step.name.as_deref(),
             ahead: Vec::new(),

@@ -222,6 +222,11 @@ impl<'p, W: Stage> Player<'p, W> {
         }
     }
 
+    /// Lets the watcher see the world as a step finds it. Whether to go on is asked again later.
+    fn show_world(&mut self) {
+        self.goes_on();
+    }
+
     fn goes_on(&mut self) -> bool {
         (self.watch)(self.session.world())
     }

@@ -174,6 +174,7 @@ pub(super) fn begin<'s, W: Stage>(step: &'s Step, player: &mut Player<'_, W>) ->
             Task::Until { at, row }
         }
         StepKind::Fault(fault) => {
+            player.show_world();
             let text = step.text.strip_prefix("fault:").unwrap_or(&step.text);
             let row = player.begin(fault.position, name, StepWord::Fault, text.trim_start());
             match player.session.fault(fault) {
@@ -188,6 +189,7 @@ pub(super) fn begin<'s, W: Stage>(step: &'s Step, player: &mut Player<'_, W>) ->
 }
 
 fn act<'s, W: Stage>(step: &Step, action: &'s Action, player: &mut Player<'_, W>) -> Task<'s> {
+    player.show_world();
     let (name, text) = (step.name.as_ref(), action_words(action));
     let row = player.begin(step.position, name, StepWord::Do, &text);
     if is_disruptive(action) {
