@@ -43,12 +43,13 @@ impl<S: Service> World<S> {
     }
 
     pub(super) fn noticed(&mut self, node: NodeId, notice: Notice) {
-        self.trace.notice(self.now, node, &notice);
         let routine = matches!(
             notice,
             Notice::LooksAliveAsked { .. } | Notice::IsAliveAsked { .. }
         );
+        // Polls are noted on request, and the run is the same with them.
         if !routine {
+            self.trace.notice(self.now, node, &notice);
             self.touched.insert(node);
             self.changes += 1;
         }
