@@ -3,19 +3,22 @@
 //! Made from what nodes and the world say, not from their words. What several nodes say at once is
 //! told once, and most of what they say is not told at all: the timeline has it.
 
+mod products;
+mod votes;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{
     GroupId, GroupState, HaltReason, NodeId, Notice, Placement, PlacementRule, ResourceId,
-    ResourceState, StateChangeCause, Timestamp, WitnessVerdict,
+    StateChangeCause, Timestamp,
 };
 use plan::{Names, Plan};
 use serde::Serialize;
 use surroundings::net::Rule;
 use surroundings::{Fault, MachineFault};
-use top::rcm::ResourceParameters;
 
+use crate::faults::keeps_off;
 use crate::log::{Entry, What, WorldEvent};
 use crate::words::{command_words, fault_words, stations_words};
 
@@ -63,8 +66,8 @@ pub struct Story {
     /// How many votes there were in all when quorum was last held.
     total: Option<u32>,
     challenged: Vec<base::DiskId>,
-    /// When a group went to another node after the loss of its own.
-    orphaned: BTreeMap<GroupId, (Timestamp, NodeId)>,
+    /// The latest fault of each machine, which says why its power goes.
+    machine_faults: BTreeMap<NodeId, MachineFault>,
 }
 
 /// A sentence without its topic.
@@ -99,15 +102,13 @@ impl Story {
         let name = |node: &NodeId| plan.names.of_node(*node);
         let (topic, said) = match event {
             WorldEvent::PowerOff(node) => {
-                let why = "There is no warning. The other nodes will miss its heartbeats.";
-                (
-                    Topic::Fault,
-                    because(format!("{} loses power.", name(node)), why),
-                )
+                let fault = self.machine_faults.get(node).copied();
+                (Topic::Fault, goes_off(&name(node), fault))
             }
             WorldEvent::PowerOn(node) => {
+                let was_off = self.machine_faults.remove(node).is_some_and(keeps_off);
                 let say = format!("{} has power again and boots.", name(node));
-                (Topic::Repair, plainly(say))
+                (Topic::Repair, plainly(say).filter(|_| was_off))
             }
             WorldEvent::ServiceEnded(node, reason) => (Topic::Node, ended(&name(node), *reason)),
             WorldEvent::ServiceKilled(node) => {
@@ -119,10 +120,7 @@ impl Story {
             }
             WorldEvent::StopAsked(node) => {
                 let say = format!("The cluster service of {} is asked to stop.", name(node));
-                (
-                    Topic::Order,
-                    because(say, "It hands its groups over first."),
-                )
+                (Topic::Order, because(say, "It moves its roles away first."))
             }
             WorldEvent::Frozen(node) => {
                 let why = "It stops responding, and does not know it.";
@@ -139,7 +137,8 @@ impl Story {
                 )
             }
             // What happens to a machine is told when it happens.
-            WorldEvent::Fault(_, Fault::Machine(_, fault)) if is_told(*fault) => {
+            WorldEvent::Fault(_, Fault::Machine(node, fault)) if is_told(*fault) => {
+                self.note_fault(*node, *fault);
                 self.broken_at = Some(at);
                 return None;
             }
@@ -161,6 +160,18 @@ impl Story {
         Some((topic, said?))
     }
 
+    fn note_fault(&mut self, node: NodeId, fault: MachineFault) {
+        // What is done to a machine that is off changes nothing.
+        if !self
+            .machine_faults
+            .get(&node)
+            .copied()
+            .is_some_and(keeps_off)
+        {
+            self.machine_faults.insert(node, fault);
+        }
+    }
+
     fn of_node(
         &mut self,
         at: Timestamp,
@@ -173,11 +184,12 @@ impl Story {
             .or_else(|| Some((Topic::Votes, self.of_count(node, notice, plan)?)))
             .or_else(|| Some((Topic::Disk, self.of_disk(node, notice, plan)?)))
             .or_else(|| Some((Topic::Group, self.of_group(at, node, notice, plan)?)))
-            .or_else(|| Some((Topic::Group, self.of_resource(at, notice, plan)?)))
+            .or_else(|| Some((Topic::Group, of_resource(notice, plan)?)))
+            .or_else(|| Some((Topic::Group, products::sentence(node, notice, plan)?)))
     }
 
     fn of_count(&mut self, node: NodeId, notice: &Notice, plan: &Plan) -> Option<Said> {
-        let (say, why) = of_votes(node, notice, plan)?;
+        let (say, why) = votes::sentence(node, notice, plan)?;
         if let Notice::QuorumCounted { total, held, .. } = *notice
             && held
             && let Some(before) = self.total.replace(total).filter(|it| *it != total)
@@ -208,9 +220,15 @@ impl Story {
                 because(say, "Nobody defended it.")
             }
             Notice::DiskArbitrationLost { disk } => {
+                let why = match self.challenged.contains(disk) {
+                    true => "Another node has defended it or taken it first.",
+                    false => "The disk does not answer, or refuses the reservation.",
+                };
                 self.challenged.retain(|it| it != disk);
-                let say = format!("{node} does not get {}.", plan.names.of_disk(*disk));
-                because(say, "Its owner is alive and defends it.")
+                because(
+                    format!("{node} does not get {}.", plan.names.of_disk(*disk)),
+                    why,
+                )
             }
             Notice::DiskLost { disk } => {
                 let say = format!("{node} has lost {}.", plan.names.of_disk(*disk));
@@ -243,15 +261,16 @@ impl Story {
                 to,
                 cause,
             } => {
-                if let (Some(from), StateChangeCause::Failover) = (from, cause) {
-                    self.orphaned.entry(*group).or_insert((at, *from));
-                }
                 let to_name = plan.names.of_node(*to);
                 let say = match from {
                     None => format!("{} starts on {to_name}.", name(group)),
                     Some(from) => {
                         let from = plan.names.of_node(*from);
-                        format!("{} goes from {from} to {to_name}.", name(group))
+                        let verb = match cause {
+                            StateChangeCause::Failover => "fails over",
+                            _ => "moves",
+                        };
+                        format!("{} {verb} from {from} to {to_name}.", name(group))
                     }
                 };
                 Some((say, self.why_there(*group, *to, plan)))
@@ -260,7 +279,6 @@ impl Story {
                 let (group_name, node) = (name(group), plan.names.of_node(node));
                 match state {
                     GroupState::Online => {
-                        self.orphaned.remove(group);
                         let since = self.broken_at.map(|broken| at.since(broken));
                         let why = since.map(|it| format!("{} after the last fault.", tenths(it)));
                         Some((format!("{group_name} is online on {node}."), why))
@@ -316,47 +334,39 @@ impl Story {
         };
         Some(format!("Why there? {why}"))
     }
+}
 
-    fn of_resource(&mut self, at: Timestamp, notice: &Notice, plan: &Plan) -> Option<Said> {
-        let name = |resource: &ResourceId| plan.names.of_resource(*resource);
-        match notice {
-            Notice::ResourceState {
-                resource,
-                to: ResourceState::OnlinePending,
-                ..
-            } => {
-                let settings = plan.model.resources.get(resource)?;
-                let is_address =
-                    matches!(settings.parameters, ResourceParameters::IpAddress { .. });
-                let (moved, from) = self.orphaned.get(&settings.group)?;
-                if !is_address || at.since(*moved) < Duration::from_secs(1) {
-                    return None;
-                }
-                let from = plan.names.of_node(*from);
-                let why = format!(
-                    "{from} might have answered for it until now. By this time it has surely \
-                     noticed that it is alone, and stopped."
-                );
-                because(format!("The address {} starts.", name(resource)), &why)
-            }
-            Notice::LooksAliveFailed { resource } => because(
-                format!("LooksAlive of {} fails.", name(resource)),
-                "LooksAlive is only a quick check. IsAlive, the thorough one, runs at once.",
-            ),
-            Notice::IsAliveFailed { resource } => because(
-                format!("IsAlive of {} fails.", name(resource)),
-                "The resource has failed and is terminated.",
-            ),
-            Notice::RestartScheduled { resource, .. } => because(
-                format!("{} is started again on the same node.", name(resource)),
-                "A restart is quicker than a move, so it is tried first.",
-            ),
-            Notice::RestartsExhausted { resource } => because(
-                format!("{} has used up its restarts.", name(resource)),
-                "Now its whole group has to try another node.",
-            ),
-            _ => None,
+fn of_resource(notice: &Notice, plan: &Plan) -> Option<Said> {
+    let name = |resource: &ResourceId| plan.names.of_resource(*resource);
+    match notice {
+        Notice::LostOwnerAwaited { group, node, span } => {
+            let (group, node) = (plan.names.of_group(*group), plan.names.of_node(*node));
+            let why = format!(
+                "{node} might still be running it. This wait is a safety measure of \
+                     looksalive; it has no source in Windows."
+            );
+            because(
+                format!("looksalive holds {group} back for {}.", seconds(*span)),
+                &why,
+            )
         }
+        Notice::LooksAliveFailed { resource } => because(
+            format!("LooksAlive of {} fails.", name(resource)),
+            "LooksAlive is only a quick check. IsAlive, the thorough one, runs at once.",
+        ),
+        Notice::IsAliveFailed { resource } => because(
+            format!("IsAlive of {} fails.", name(resource)),
+            "The resource has failed and is terminated.",
+        ),
+        Notice::RestartScheduled { resource, .. } => because(
+            format!("{} is restarted on the same node.", name(resource)),
+            "A restart is quicker than a failover, so it is tried first.",
+        ),
+        Notice::RestartsExhausted { resource } => because(
+            format!("{} has used up its restarts.", name(resource)),
+            "Now the whole role fails over.",
+        ),
+        _ => None,
     }
 }
 
@@ -389,11 +399,21 @@ fn is_told(fault: MachineFault) -> bool {
     )
 }
 
+fn goes_off(node: &str, fault: Option<MachineFault>) -> Option<Said> {
+    let unannounced = "There is no warning. The other nodes will miss its heartbeats.";
+    match fault {
+        Some(MachineFault::PowerOff) => because(format!("{node} loses power."), unannounced),
+        Some(MachineFault::ShutDown) => plainly(format!("{node} is shut down.")),
+        Some(MachineFault::Crash) => because(format!("{node} crashes and restarts."), unannounced),
+        _ => plainly(format!("{node} restarts.")),
+    }
+}
+
 fn ended(node: &str, reason: HaltReason) -> Option<Said> {
     let say = format!("{node} ends its cluster service.");
     let why = match reason {
         HaltReason::QuorumLost => {
-            "It has no majority. Another partition may run the groups by now; stopping \
+            "It has no majority. Another partition may run the roles by now; stopping \
              prevents a split brain."
         }
         HaltReason::Stopped => "An administrator stopped it.",
@@ -421,7 +441,7 @@ fn of_member(at: Timestamp, node: NodeId, notice: &Notice, plan: &Plan) -> Optio
         Notice::Joined { formed: true } => plainly("The cluster is formed.".to_owned()),
         Notice::Joined { formed: false } => because(
             format!("{me} joins the cluster."),
-            "It has the newest database now and may own groups again.",
+            "It has the newest database now and may own roles again.",
         ),
         Notice::NodeIsolated { node } => because(
             format!("{} is isolated.", name(node)),
@@ -436,48 +456,6 @@ fn of_member(at: Timestamp, node: NodeId, notice: &Notice, plan: &Plan) -> Optio
         Notice::DrainEnded { completed: false } => {
             plainly(format!("{me} could not be drained completely."))
         }
-        _ => None,
-    }
-}
-
-fn of_votes(node: NodeId, notice: &Notice, plan: &Plan) -> Option<Said> {
-    let me = plan.names.of_node(node);
-    match notice {
-        Notice::QuorumCounted {
-            have,
-            needed,
-            total,
-            held: true,
-        } => because(
-            format!("Quorum: {have} of {total} votes."),
-            &format!("{needed} would do: more than half."),
-        ),
-        Notice::QuorumCounted {
-            have,
-            needed,
-            total,
-            held: false,
-        } => because(
-            format!("{me} has no quorum: {have} of {total} votes."),
-            &format!("{needed} are needed. The other partition may have them."),
-        ),
-        Notice::QuorumForced { have, total, .. } => because(
-            format!("{me} runs with forced quorum, with {have} of {total} votes."),
-            "ForceQuorum: from now on its database is the one that counts.",
-        ),
-        Notice::WitnessNeeded { have, needed } => because(
-            format!("{me} has {have} of {needed} needed votes."),
-            "Exactly one is missing, so it tries for the vote of the witness.",
-        ),
-        Notice::WitnessArbitrated { verdict } => plainly(match verdict {
-            WitnessVerdict::Won => format!("The witness votes for {me}."),
-            WitnessVerdict::Lost => format!("The witness does not vote for {me}."),
-            WitnessVerdict::Unreachable => format!("{me} cannot reach the witness."),
-        }),
-        Notice::WitnessFailed => because(
-            "The witness has failed.".to_owned(),
-            "The cluster goes on, with one vote less to lose.",
-        ),
         _ => None,
     }
 }

@@ -1,0 +1,47 @@
+//! Sentences about availability groups and virtual machines.
+
+use base::{NodeId, Notice, ProductEvent};
+use plan::Plan;
+
+use super::{Said, because, plainly};
+
+pub(super) fn sentence(node: NodeId, notice: &Notice, plan: &Plan) -> Option<Said> {
+    let Notice::OfProduct { resource, event } = notice else {
+        return None;
+    };
+    let role = plan
+        .names
+        .of_group(plan.model.resources.get(resource)?.group);
+    let node = plan.names.of_node(node);
+    let replica = |state: &str| format!("The replica of {role} on {node} is {state}.");
+    match event {
+        ProductEvent::ReplicaPrimary => because(replica("PRIMARY"), "It accepts writes."),
+        ProductEvent::NotFailoverReady => because(
+            replica("not failover ready"),
+            "It may lack commits, or it fails over only by hand, so it stays RESOLVING.",
+        ),
+        ProductEvent::Suspended => because(
+            replica("suspended"),
+            "After a forced failover it follows only once an administrator resumes it.",
+        ),
+        ProductEvent::LeaseExpired => because(
+            format!("The lease of {role} on {node} has expired."),
+            "The replica stops accepting writes, so that there are never two primaries.",
+        ),
+        ProductEvent::DataLost => plainly(format!("{role} has lost acknowledged writes.")),
+        ProductEvent::LiveMigrationStarted => because(
+            format!("A live migration of {role} starts."),
+            "The guest keeps running while its memory is copied.",
+        ),
+        ProductEvent::MigrationFailed => because(
+            format!("The migration of {role} has failed."),
+            "The guest runs on where it was.",
+        ),
+        ProductEvent::GuestBooted => plainly(format!("The guest of {role} boots on {node}.")),
+        ProductEvent::GuestPausedCritical => because(
+            format!("The guest of {role} is Paused-Critical."),
+            "Its volume is gone. It goes on where it was when the volume is back.",
+        ),
+        _ => None,
+    }
+}
