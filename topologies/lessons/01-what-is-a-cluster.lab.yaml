@@ -4,7 +4,7 @@ name: what-is-a-cluster
 about:
   title: "1. What is a cluster?"
   level: beginner
-  objectives: [nodes own groups, a group runs on one node at a time, groups move]
+  objectives: [what a cluster is for, a role has one owner node, moving and draining roles]
 networks: { lan: { subnet: 10.30.1.0/24 } }
 nodes: { "n[1-3]": { networks: [lan] } }
 cluster:
@@ -20,39 +20,43 @@ cluster:
 scenario:
   - name: form
     expect: [{ cluster: quorate, within: 60s }, { group: web, is: online, node: n1, within: 60s }]
+    explain: >-
+      A failover cluster keeps a service available when a server fails or needs maintenance: another
+      server, a node, takes it over. https://learn.microsoft.com/en-us/windows-server/storage/storage-spaces/understand-quorum
   - run: 10s
   - name: move
     do: move
     group: web
     to: n2
     expect: { group: web, is: online, node: n2, within: 60s }
+    then:
+      expect: [{ group: web, owners: 1 }, { resource: web/name, is: online }, { resource: web/ip, is: online }]
     ask:
-      text: An administrator moves web from n1 to n2. On how many nodes does it run afterwards?
+      text: An administrator moves the role web from n1 to n2. On how many nodes does it run afterwards?
       answer: 1
       options: [1, 2, 3]
-      hint: Look at the address of web. Two machines cannot answer for the same one.
+      hint: Look at the IP address of web. Two servers cannot answer for the same one.
       try:
         - { name: n3 is chosen instead, do: move, group: web, to: n3 }
     explain: >-
-      A group is a program with all that it needs: its address, its name, its disks. It runs on one
-      node at a time and takes its name and address along, so clients need not know where it is.
-      The command is Move-ClusterGroup:
-      https://learn.microsoft.com/en-us/powershell/module/failoverclusters/
+      A role (in PowerShell a group) is a program with its resources: IP address, name and disks. It has
+      one owner node at a time and takes its name and address along, so clients need not know where it
+      is. https://learn.microsoft.com/en-us/powershell/module/failoverclusters/move-clustergroup
   - run: 10s
   - name: maintenance
     do: drain
     node: n2
     then:
-      expect: { group: web, is: online, node: [n1, n3], within: 60s }
+      expect: [{ group: web, is: online, node: n1, within: 5s }, { node: n2, is: paused, within: 5s }]
     ask:
-      text: n2 needs an update, so it is drained. Which node runs web afterwards?
+      text: n2 needs an update, so it is paused and its roles are drained. Which node owns web afterwards?
       answer: owner-of(web)
-      hint: The groups of a drained node go to their best owner. web prefers n1, then n2, then n3.
+      hint: The preferred owners of web are n1, n2 and n3, in this order.
       try:
         - { name: n2 loses power without a warning, fault: { node: n2, do: power-off } }
     explain: >-
-      Draining moves everything away first, and the node takes nothing new until it is resumed. That
-      takes a second. An outage without a warning takes much longer, as the third lesson shows.
+      n1. Draining moves every role away within seconds, and the node stays Paused until it is resumed.
+      A failure without a warning takes much longer, as lesson 3 shows. https://learn.microsoft.com/en-us/powershell/module/failoverclusters/suspend-clusternode
   - run: 10s
   - name: back
     do: resume
@@ -62,11 +66,10 @@ scenario:
       - { do: move, group: web, to: n2 }
       - expect: { group: web, is: online, node: n2, within: 60s }
     ask:
-      text: The update is done. Let web run on n2 again.
+      text: The update is done. Make n2 the owner node of web again.
       task: true
       answer: { group: web, is: online, node: n2, within: 30s }
-      hint: It takes two orders. A paused node takes no groups.
+      hint: A paused node takes no roles.
     explain: >-
-      Resume-ClusterNode lets n2 take groups again, and Move-ClusterGroup gives it one:
-      https://learn.microsoft.com/en-us/powershell/module/failoverclusters/
+      Resume-ClusterNode lets n2 own roles again, and Move-ClusterGroup gives it one. https://learn.microsoft.com/en-us/powershell/module/failoverclusters/resume-clusternode
   - run: 10s

@@ -23,25 +23,28 @@ scenario:
   - name: it fails once
     fault: { resource: web/prog, do: fail }
     run: 30s
-    expect: { group: web, is: online, within: 60s }
+    expect:
+      - { group: web, is: online, node: n1 }
+      - { group: web, failovers: 0 }
+      - { log: LooksAlive of web/prog says no, node: n1 }
+      - { log: IsAlive of web/prog says no, node: n1 }
     ask:
-      text: The program of web crashes on n1. Where does it run half a minute later?
+      text: The program of the role web crashes on n1. Which node owns web half a minute later?
       answer: owner-of(web)
-      hint: What is quicker, a restart or a move?
+      hint: What is quicker, a restart or a failover?
     explain: >-
-      On n1. The quick check, LooksAlive, comes every 5 seconds and only suspects. IsAlive, the
-      thorough one, decides. Then the resource is started again where it was, because that is quicker
-      than a move: https://learn.microsoft.com/en-us/archive/blogs/roplatforms/looksaliveisalive-pending-timeout
+      Still n1. LooksAlive, the quick check, only suspects. IsAlive, the thorough one,
+      decides. Then the resource is restarted where it was, which is quicker than a failover. https://learn.microsoft.com/en-us/archive/blogs/roplatforms/looksaliveisalive-pending-timeout
   - name: it fails again
     fault: { resource: web/prog, do: fail }
     run: 30s
-    expect: { group: web, is: online, within: 60s }
+    expect: [{ group: web, is: online, node: n2 }, { group: web, failovers: 1 }]
     ask:
-      text: It crashes again, within 15 minutes. Where does it run now?
+      text: It crashes again, within 15 minutes. Which node owns web now?
       answer: owner-of(web)
-      hint: One restart within 15 minutes is what a resource gets on one node.
+      hint: A resource gets one restart within 15 minutes on one node.
       try:
         - { name: its address fails instead, fault: { resource: web/ip, do: fail } }
     explain: >-
-      On n2. A program that fails again so soon will probably fail a third time on the same machine,
-      so its whole group tries another node. Both numbers can be set for each resource.
+      n2. The resource has used up its restarts (RestartThreshold within RestartPeriod), so the whole
+      role fails over. https://learn.microsoft.com/en-us/previous-versions/windows/desktop/mscs/resources-restartthreshold

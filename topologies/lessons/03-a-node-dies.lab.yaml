@@ -2,9 +2,9 @@
 lab: 2
 name: a-node-dies
 about:
-  title: "3. A node dies: where 26 seconds go"
+  title: "3. A node fails: where the seconds go"
   level: beginner
-  objectives: [missed heartbeats in Windows Server 2016, the vote of the witness, why a disk is waited for]
+  objectives: [SameSubnetThreshold, the vote of the witness, the disk challenge]
 networks: { lan: { subnet: 10.30.3.0/24 } }
 nodes: { "n[1-2]": { networks: [lan] } }
 storage: { san: { kind: iscsi, luns: { quorum: 1GiB, data: 10GiB } } }
@@ -22,43 +22,48 @@ cluster:
         disk: { type: physical-disk, lun: san/data }
         srv:  { type: file-server, depends: name and disk }
 scenario:
-  - { name: form, expect: [{ cluster: quorate, within: 60s }, { group: files, is: online, node: n1, within: 60s }] }
+  - name: form
+    expect: [{ cluster: quorate, within: 60s }, { group: files, is: online, node: n1, within: 60s }]
   - run: 10s
   - name: silence
     fault: { node: n1, do: power-off }
-    run: 11s
+    then:
+      - expect: { node: n1, is: up, where: n2, for: 8s }
+      - run: 3s
+      - expect: { event: 1135, node: n2 }
     ask:
-      text: n1 loses power. How many seconds pass until n2 is sure that it is gone?
+      text: n1 loses power. How many seconds pass until n2 removes it from the cluster membership?
       answer: 10
       options: [1, 5, 10, 60]
-      hint: The nodes ask each other for a heartbeat every second, and one may get lost.
+      hint: The nodes exchange a heartbeat every second, and one may get lost.
       try:
         - { name: only the cluster service of n1 dies, fault: { node: n1, do: kill-service } }
     explain: >-
-      Ten. Ten heartbeats in a row may be missed on one subnet in Windows Server 2016, which runs here.
-      Since 2019 it is 20, and before 2016 it was five: https://learn.microsoft.com/en-us/troubleshoot/windows-server/high-availability/iaas-sql-failover-cluster-network-thresholds
+      Ten. SameSubnetThreshold is 10 heartbeats in Windows Server 2016, which runs here, and
+      SameSubnetDelay one second. From 2019 the threshold is 20; before 2016 it was 5. https://learn.microsoft.com/en-us/troubleshoot/windows-server/high-availability/iaas-sql-failover-cluster-network-thresholds
   - name: the witness
-    run: 8s
-    expect: { cluster: quorate }
+    then:
+      - expect: { lun: san/quorum, holder: n1, for: 4s }
+      - run: 4s
+      - expect: [{ cluster: quorate }, { lun: san/quorum, holder: n2 }]
     ask:
-      text: n2 has one vote of three and needs two. Does it go on?
+      text: n2 has one vote of three and needs two. Does it keep the cluster running?
       answer: { cluster: quorate }
       hint: Who has the third vote?
       try:
         - { name: the witness disk fails as well, fault: { lun: san/quorum, do: offline } }
     explain: >-
-      Yes, after six seconds. The witness disk is still reserved for n1. n2 challenges it and waits: a
-      living owner would defend the disk by then, so two nodes never believe to have it both.
-      https://learn.microsoft.com/en-us/windows-server/failover-clustering/what-is-quorum-witness
+      Yes, after six seconds. n2 challenges the reservation of the disk witness and waits: a live owner
+      would defend it by then, so two nodes never both have its vote. https://learn.microsoft.com/en-us/windows-server/failover-clustering/what-is-quorum-witness
   - name: online again
-    expect: { group: files, is: online, node: n2, within: 60s }
+    expect: [{ group: files, is: online, node: n2, within: 60s }, { lun: san/data, holder: n2, within: 10s }]
     ask:
-      text: n2 takes the data disk in the same way. Then it waits again before it starts the address. Why?
+      text: n2 challenges for the data disk too. Why does looksalive also hold the IP address back?
       answer: n1 may still answer for it
       options: [n1 may still answer for it, the disk is slow, DNS needs time]
       hint: A disk has a reservation that says who owns it. What has an address?
     explain: >-
-      n2 cannot see that n1 has no power. If only the network were broken, n1 would still answer for
-      the address until it stops. This wait is a safety measure of looksalive, with no source in Windows:
-      the report shows it as emulator-wait, and leaves it out of the time that it predicts for Windows.
+      If only the network were broken, n1 would answer for the address until it stops. This wait is a
+      safety measure of looksalive with no source in Windows, and the time predicted for Windows leaves it
+      out. The disk challenge is Windows' own: https://learn.microsoft.com/en-us/troubleshoot/windows-server/high-availability/cluster-service-reserves-brings-disk
   - run: 10s

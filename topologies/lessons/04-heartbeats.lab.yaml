@@ -22,25 +22,29 @@ scenario:
   - run: 10s
   - name: a short silence
     fault: { node: n1, do: pause, for: 6s }
-    run: 30s
+    expect: { node: n1, is: up, where: [n2, n3], for: 30s }
+    then:
+      expect: [{ group: web, is: online, node: n1 }, { group: web, failovers: 0 }]
     ask:
-      text: A snapshot freezes n1 for 6 seconds. Does web move to another node?
+      text: A snapshot freezes n1 for 6 seconds. Does the role web fail over?
       answer: { group: web, node: changed }
       hint: How many heartbeats may be missed?
       try:
         - { name: it is frozen for 25 seconds, fault: { node: n1, do: pause, for: 25s } }
     explain: >-
-      No. Six heartbeats are missed, and 20 may be. Clients wait six seconds, and nothing else happens.
-      https://learn.microsoft.com/en-us/troubleshoot/windows-server/high-availability/troubleshoot-cluster-event-id-1135
+      No. Six heartbeats are missed, and SameSubnetThreshold is 20. Clients wait six seconds, and nothing
+      else happens. https://learn.microsoft.com/en-us/troubleshoot/windows-server/high-availability/troubleshoot-cluster-event-id-1135
   - name: a long silence
     fault: { node: n1, do: pause, for: 30s }
     run: 60s
-    expect: { group: web, is: online, within: 60s }
+    expect:
+      - { event: 1135, node: n2 }
+      - { group: web, is: online, node: n2 }
+      - { node: n1, is: up, within: 2m }
     ask:
-      text: Now it is frozen for 30 seconds. Does web move?
+      text: Now it is frozen for 30 seconds. Does web fail over?
       answer: { group: web, node: changed }
       hint: What do n2 and n3 know about n1 after 20 seconds?
     explain: >-
-      Yes. To the others, frozen looks like dead. They log event 1135, and web starts elsewhere. When
-      n1 goes on, it learns that the cluster has gone on without it, ends its service and joins again.
-      https://learn.microsoft.com/en-us/windows-server/failover-clustering/system-events
+      Yes. To the others, frozen looks like dead. They log event 1135, and web fails over to n2. When n1
+      runs again, it finds that it was removed, restarts its cluster service and rejoins. https://learn.microsoft.com/en-us/windows-server/failover-clustering/system-events

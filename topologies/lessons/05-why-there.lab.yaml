@@ -24,37 +24,35 @@ scenario:
   - run: 10s
   - name: the first preferred owner fails
     fault: { node: n3, do: power-off }
-    expect: { group: web, is: online, node: changed, within: 60s }
+    expect: { group: web, is: online, node: n1, within: 60s }
     ask:
-      text: web prefers n3, then n1. n3 loses power. Where does web go?
+      text: The preferred owners of web are n3, then n1. n3 loses power. To which node does web fail over?
       answer: owner-of(web)
-      hint: The list is read from the owner downwards.
+      hint: The list is read from the owner node downwards.
       try:
         - { name: n3 and n1 lose power together, fault: { node: [n1, n3], do: power-off } }
     explain: >-
-      To n1, the next one in its list that is up.
-      https://learn.microsoft.com/en-us/troubleshoot/windows-server/high-availability/groups-fail-logic-three-more-cluster-node-members
+      To n1, the next preferred owner that is up. https://learn.microsoft.com/en-us/troubleshoot/windows-server/high-availability/groups-fail-logic-three-more-cluster-node-members
   - name: the second one fails
     run: 30s
     then:
       - fault: { node: n1, do: power-off }
-      - expect: { group: web, is: online, node: changed, within: 60s }
+      - expect: { group: web, is: online, node: n2, within: 60s }
     ask:
-      text: Now n1 fails as well. n2, n4 and n5 are up, and none of them is in the list. Where does web go?
+      text: Now n1 fails as well. n2, n4 and n5 are up, and none is a preferred owner. Where does web go?
       answer: owner-of(web)
       hint: A preference is no restriction. Below the list all other nodes follow by their number.
     explain: >-
-      To n2. Preferred owners say where a group should run. Where it may run at all is said by the
-      possible owners of its resources, and here nothing is said.
+      To n2, the next node by number. Preferred owners say where a role should run. Where it may run at
+      all is set by the possible owners of its resources, by default every node. https://learn.microsoft.com/en-us/troubleshoot/windows-server/high-availability/groups-fail-logic-three-more-cluster-node-members
   - name: everybody is back
     do: heal
     then:
       - run: 2m
-      - expect: { node: all, is: up, within: 5m }
+      - expect: [{ node: all, is: up, within: 5m }, { group: web, is: online, node: n2 }]
     ask:
-      text: All nodes are up again. Does web go home to n3 by itself?
+      text: All nodes are up again. Does web fail back to n3 by itself?
       answer: { group: web, node: n3 }
       hint: Every move interrupts the clients once more.
     explain: >-
-      No. Failback is off unless a group says otherwise, and then it can be kept to the night hours.
-      https://learn.microsoft.com/en-us/previous-versions/windows/desktop/mscs/failback
+      No. Failback is prevented unless a role allows it (AutoFailbackType). https://learn.microsoft.com/en-us/previous-versions/windows/desktop/mscs/failback

@@ -25,37 +25,44 @@ scenario:
   - name: two against three
     fault: { partition: { between: [[n1, n2], [n3, n4, n5]] }, for: 2m }
     run: 60s
-    expect: { group: web, is: online, within: 60s }
+    expect:
+      - { cluster: quorate, where: [n3, n4, n5] }
+      - { cluster: not-quorate, where: [n1, n2] }
+      - { event: 1177, node: n1 }
+      - { group: web, is: online, node: n3 }
     ask:
-      text: The network breaks between n1, n2 and n3, n4, n5. All five have power, and web prefers low numbers. Which node runs web a minute later?
+      text: The network breaks between n1, n2 and n3, n4, n5. The role web prefers low numbers. Which node owns it a minute later?
       answer: owner-of(web)
-      hint: Each side sees only itself. What can it count?
+      hint: Each partition sees only itself. How many votes can it count?
       try:
         - { name: n1 alone is cut off, fault: { partition: { between: [n1, [n2, n3, n4, n5]] } } }
     explain: >-
-      n3. There are five votes, so three are needed. n3, n4 and n5 have them. n1 and n2 have two, and so
-      they stop, although nothing is wrong with them: the others may be running web by now. That is what
-      quorum is for. https://learn.microsoft.com/en-us/windows-server/storage/storage-spaces/understand-quorum
+      n3. Quorum takes three of the five votes. n1 and n2 have two, so they log event 1177 and stop their
+      cluster service, although they are healthy: the others may be running web by now. https://learn.microsoft.com/en-us/windows-server/storage/storage-spaces/understand-quorum
   - name: together again
     run: 3m
-    expect: { node: all, is: up, within: 5m }
+    expect:
+      - { node: all, is: up, within: 5m }
+      - { votes: { total: 5, have: 5 } }
+      - { group: web, is: online, node: n3 }
     ask:
       text: The network is repaired. Who runs the cluster a few minutes later?
       answer: all five together
       options: [all five together, "n3, n4 and n5 only", n1 and n2 again]
-      hint: A node that has stopped for want of votes starts its service again after a while.
+      hint: Windows restarts a cluster service that has stopped for lack of votes.
     explain: >-
-      All five. n1 and n2 started their service again and again, and joined as soon as somebody
-      answered. They take over the database of the majority, and web stays where it is.
+      All five. n1 and n2 restart their cluster service and rejoin as soon as they reach the others. The
+      role stays on its owner node. https://learn.microsoft.com/en-us/windows-server/failover-clustering/manage-cluster-quorum
   - name: three at once
     fault: { node: [n1, n2, n3], do: power-off }
     run: 60s
+    expect: [{ cluster: not-quorate }, { event: 1177, node: n4 }, { group: web, owners: 0 }]
     ask:
-      text: Three of five nodes lose power at the same moment. Do n4 and n5 go on?
+      text: Three of five nodes lose power at the same moment. Do n4 and n5 keep the cluster running?
       answer: { cluster: quorate }
       hint: Count what is left.
       try:
         - { name: only two lose power, fault: { node: [n1, n2], do: power-off } }
     explain: >-
       No. Two of five votes are no majority. n4 and n5 cannot tell whether the others are off or only
-      cut off, so they stop, and nothing runs twice.
+      cut off, so they stop, and no role runs twice. https://learn.microsoft.com/en-us/windows-server/storage/storage-spaces/understand-quorum

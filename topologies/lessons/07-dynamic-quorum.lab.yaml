@@ -24,38 +24,42 @@ scenario:
   - run: 10s
   - name: an odd number
     run: 30s
+    expect: [{ node: all, is: up }, { votes: { total: 3, need: 2 } }]
     ask:
-      text: Four nodes are up, without a witness. How many of them have a vote?
+      text: Four nodes are up, without a witness. How many of them have a current vote?
       answer: 3
       options: [2, 3, 4]
-      hint: With four votes, two against two would stop both sides.
+      hint: With four votes, two against two would stop both partitions.
     explain: >-
-      Three. One vote is taken away so that there is always a side with more than half.
-      https://learn.microsoft.com/en-us/windows-server/storage/storage-spaces/understand-quorum
+      Three. Dynamic quorum takes one node's vote (DynamicWeight 0), so that an even split still leaves
+      one partition with a majority. https://learn.microsoft.com/en-us/windows-server/storage/storage-spaces/understand-quorum
   - name: one and then another
     fault: { node: n1, do: power-off }
     run: 60s
     then:
+      - expect: { votes: { total: 3, have: 3 } }
       - fault: { node: n2, do: power-off }
       - run: 60s
+      - expect: [{ cluster: quorate }, { votes: { total: 1, have: 1 } }, { group: web, is: online }]
     ask:
-      text: n1 loses power, and n2 a minute later. Two of four nodes are left. Does the cluster go on?
+      text: n1 loses power, and n2 a minute later. Two of four nodes are left. Does the cluster keep running?
       answer: { cluster: quorate }
-      hint: How many votes are there in all after the first loss?
+      hint: How many votes are there in all after the first failure?
       try:
-        - { name: three of them at the same moment, fault: { node: [n1, n2, n3], do: power-off } }
+        - { name: three of them fail at the same moment, fault: { node: [n1, n2, n3], do: power-off } }
     explain: >-
-      Yes. After each loss the survivors prove that they are the majority, and then only they count. Of
-      four nodes the last one can still be running, as long as they go one after the other.
+      Yes. After each failure the survivors have a majority, and then the votes are dealt out again among
+      them alone. Of the last two nodes only one has a vote. https://learn.microsoft.com/en-us/windows-server/storage/storage-spaces/understand-quorum
   - name: the last one
     do: stop
     node: n3
     then:
       - run: 30s
+      - expect: [{ cluster: quorate, where: n4 }, { group: web, is: online, node: n4 }]
     ask:
-      text: n3 is shut down in order. Does n4 run the cluster alone?
+      text: The cluster service of n3 is stopped gracefully. Does n4 run the cluster alone?
       answer: { cluster: quorate }
-      hint: Who leaves in order can hand over its vote.
+      hint: A node that leaves gracefully can hand over its vote.
     explain: >-
-      Yes. A node that is stopped in order gives its vote away first. Had it lost power, the vote might
-      have been lost with it.
+      Yes. A node that is stopped gracefully gives up its vote first. A sudden failure of the node with
+      the last vote would stop the cluster. https://learn.microsoft.com/en-us/windows-server/storage/storage-spaces/understand-quorum

@@ -26,25 +26,29 @@ scenario:
   - name: they lose each other
     fault: { partition: { between: [n1, n2] }, for: 60s }
     run: 40s
+    expect:
+      - { lun: san/quorum, holder: n1 }
+      - { event: 1177, node: n2 }
+      - { group: files, is: online, node: n1 }
     ask:
-      text: The network between n1 and n2 fails. Both have power and both reach the disks. How many of them run the cluster?
+      text: The network between n1 and n2 fails. Both have power and reach the disks. How many of them run the cluster?
       answer: 1
       options: [0, 1, 2]
       hint: Each of them has its own vote. Who has the third?
       try:
         - { name: n1 loses power, fault: { node: n1, do: power-off } }
     explain: >-
-      One. Only one node can reserve the witness disk. Its owner, n1, defends it; n2 has one vote of three and stops.
-      https://learn.microsoft.com/en-us/windows-server/failover-clustering/what-is-quorum-witness
-    expect: [{ lun: san/quorum, holder: n1 }, { node: n2, is: down }, { group: files, is: online, node: n1 }]
+      One. Only one node can reserve the disk witness. Its owner node, n1, defends it; n2 has one vote of
+      three and stops. https://learn.microsoft.com/en-us/windows-server/failover-clustering/what-is-quorum-witness
   - name: together again
     run: 90s
     expect: { node: all, is: up, within: 5m }
   - name: the witness fails
     fault: { lun: san/quorum, do: offline }
     run: 60s
+    expect: [{ cluster: quorate }, { votes: { total: 1, have: 1 } }, { event: 1558 }]
     ask:
-      text: The witness disk fails. Does the cluster go on?
+      text: The disk witness fails. Does the cluster keep running?
       answer: { cluster: quorate }
       hint: Count the votes that are left.
       try:
@@ -52,6 +56,5 @@ scenario:
           fault: { lun: san/quorum, do: offline }
           then: { fault: { node: n1, do: power-off } }
     explain: >-
-      Yes: both nodes are there. A witness that has failed has no vote, and of two nodes only one keeps
-      its own then. If that one fails as well, the cluster stops, so event 1558 asks you to look after the
-      witness: https://learn.microsoft.com/en-us/windows-server/failover-clustering/system-events
+      Yes: both nodes are up. A failed witness has no vote, and then only one of the two nodes keeps its
+      own. The cluster could not survive the loss of that one, so event 1558 warns you. https://learn.microsoft.com/en-us/windows-server/failover-clustering/system-events

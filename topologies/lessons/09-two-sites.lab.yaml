@@ -39,9 +39,12 @@ scenario:
   - name: the line breaks
     fault: { partition: { between: [site(east), [site(west), files]] }, for: 3m }
     run: 100s
-    expect: { group: web, is: online, within: 60s }
+    expect:
+      - { cluster: quorate, where: site(west) }
+      - { cluster: not-quorate, where: site(east) }
+      - { group: web, is: online, site: west, within: 60s }
     ask:
-      text: The line of site east breaks. West still reaches the witness in the office. Which nodes could run web now?
+      text: Site east loses its WAN link. West still reaches the file share witness. Which nodes can own web now?
       answer: site(west)
       hint: Two nodes against two nodes. Who else has a vote?
       try:
@@ -49,14 +52,15 @@ scenario:
           fault: { partition: { between: [[site(east), site(west)], files] } }
         - { name: all of east loses power, fault: { node: site(east), do: power-off } }
     explain: >-
-      Those of west: two nodes and the witness are three of five votes. That east is preferred does not
-      help it against a majority. A witness belongs to a third place, because at one of the two sites it
-      would fall with it: https://learn.microsoft.com/en-us/windows-server/failover-clustering/deploy-cloud-witness
+      Those of west: two nodes and the witness are three of five votes. Being the preferred site does not
+      help east against a majority. A witness belongs at a third site, so that it does not fail with
+      either one. https://learn.microsoft.com/en-us/windows-server/failover-clustering/deploy-cloud-witness
   - name: the line is back
     run: 3m
-    expect: { node: ["e*", "w*"], is: up, within: 5m }
+    expect: [{ node: ["e*", "w*"], is: up, within: 5m }, { group: web, is: online, site: west }]
     ask:
-      text: The line is repaired. Is web back in the east a few minutes later?
+      text: The link is repaired. Has the role web failed back to east a few minutes later?
       answer: { group: web, site: east }
-      hint: What was so in lesson 5?
-    explain: No. It stays where it is until somebody moves it, or until its failback says so.
+      hint: What did lesson 5 show?
+    explain: >-
+      No. It stays on its owner node until somebody moves it, unless it allows failback. https://learn.microsoft.com/en-us/previous-versions/windows/desktop/mscs/failback

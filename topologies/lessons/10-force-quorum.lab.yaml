@@ -4,7 +4,7 @@ name: split-brain-and-forced-quorum
 about:
   title: "10. Split brain, and forced quorum"
   level: advanced
-  objectives: [what quorum prevents, when to overrule it, whose database counts afterwards]
+  objectives: [what quorum prevents, ForceQuorum, whose database counts afterwards, PreventQuorum]
 networks: { lan: { subnet: 10.30.10.0/24 } }
 nodes: { "n[1-5]": { networks: [lan] } }
 cluster:
@@ -25,38 +25,65 @@ scenario:
   - name: the server room burns
     fault: { node: [n1, n2, n3], do: power-off, for: 20m }
     run: 3m
+    expect: [{ cluster: not-quorate }, { group: web, owners: 0 }]
     ask:
-      text: n1, n2 and n3 are lost at once and will not be back today. Do n4 and n5 take web over?
+      text: n1, n2 and n3 are lost at once and will not be back soon. Does the role web fail over to n4 or n5?
       answer: { cluster: quorate }
       hint: What do n4 and n5 know? Could the other three be running web somewhere?
       try:
         - { name: the three are only cut off, fault: { partition: { between: [[n1, n2, n3], [n4, n5]] } } }
     explain: >-
-      No. For all they know, three nodes go on without them. If both sides ran web, clients would write
-      to two copies: a split brain. A cluster rather stands still.
+      No. For all they know, three nodes go on without them. If both partitions ran web, clients would
+      write to two copies: a split brain. The cluster stops instead. https://learn.microsoft.com/en-us/windows-server/storage/storage-spaces/understand-quorum
   - name: a person decides
     do: start
     node: n4
     force-quorum: true
     then:
-      - expect: { group: web, is: online, within: 3m }
+      - expect: [{ group: web, is: online, within: 3m }, { cluster: quorate, where: [n4, n5], within: 60s }]
     ask:
       text: You have looked, and the other three are really off. Bring web back.
       task: true
       answer: { group: web, is: online, within: 3m }
-      hint: Without quorum nobody takes orders about groups. A node can be told to go on all the same.
+      hint: Without quorum no role can be started. A node can be forced to form the cluster all the same.
     explain: >-
-      One node forms the cluster by your word, and the other joins it. Only a person can know that the
-      rest are really off, so only a person may do this: Start-ClusterNode n4 -ForceQuorum.
-      https://learn.microsoft.com/en-us/windows-server/failover-clustering/manage-cluster-quorum
+      Start-ClusterNode n4 -ForceQuorum forms the cluster without a majority, and n5 joins it. Only a
+      person can know that the others are really off. https://learn.microsoft.com/en-us/windows-server/failover-clustering/manage-cluster-quorum
   - name: the others come back
     run: 20m
-    expect: { node: all, is: up, within: 10m }
+    expect:
+      - { node: all, is: up, within: 10m }
+      - { votes: { total: 5, have: 5 } }
+      - { group: web, is: online, node: [n4, n5] }
     ask:
       text: The other three get power again. n4 was forced. Whose configuration counts, if it was changed meanwhile?
       answer: that of n4
       options: [that of n4, that of the majority, the older one]
       hint: Who was declared to be the cluster?
     explain: >-
-      That of n4. ForceQuorum marks its database as the one that counts, and whoever joins takes it over.
-      Changes that only the others had are lost, which is why this is a last resort.
+      That of n4. ForceQuorum makes its copy of the cluster database the authoritative one, and the nodes
+      that join take it over. Changes that only they had are lost. https://learn.microsoft.com/en-us/troubleshoot/windows-server/high-availability/implications-using-slash-forcequorum-switch
+  - name: the room fails again, and its network with it
+    steps:
+      - fault: { partition: { between: [[n1, n2, n3], [n4, n5]] } }
+      - fault: { node: [n1, n2, n3], do: power-off }
+      - run: 2m
+      - { do: start, node: n4, force-quorum: true }
+      - expect: { group: web, is: online, within: 3m }
+  - name: prevent quorum
+    fault: { node: [n1, n2, n3], do: power-on }
+    then:
+      - { do: start, node: [n1, n2, n3], prevent-quorum: true }
+      - expect:
+          - { cluster: not-quorate, where: [n1, n2, n3], for: 3m }
+          - { group: web, owners: 1, for: 3m }
+    ask:
+      text: It happens again, and n4 is forced again. Now n1, n2 and n3 return while their network to n4 is still down. How must they be started?
+      answer: with -PreventQuorum
+      options: [as usual, with -ForceQuorum, with -PreventQuorum]
+      hint: Three of five nodes are a majority, and they know nothing of n4.
+      try:
+        - { name: they start as usual, fault: { node: [n1, n2, n3], do: power-on } }
+    explain: >-
+      With Start-ClusterNode -PreventQuorum a node may only join a running cluster. Started as usual, the
+      three would form their own and run web a second time: a split brain. https://learn.microsoft.com/en-us/windows-server/failover-clustering/manage-cluster-quorum

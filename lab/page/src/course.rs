@@ -1,6 +1,9 @@
 //! The lessons that come with the program, in their order.
 
-use file::model::Lab;
+use std::collections::BTreeMap;
+
+use file::model::{Lab, StepKind};
+use serde::Serialize;
 
 use crate::film::Card;
 
@@ -11,7 +14,7 @@ macro_rules! lessons {
 }
 
 /// Their lab files.
-pub const LESSONS: [&str; 10] = lessons![
+pub const LESSONS: [&str; 12] = lessons![
     "01-what-is-a-cluster",
     "02-a-program-fails",
     "03-a-node-dies",
@@ -22,7 +25,52 @@ pub const LESSONS: [&str; 10] = lessons![
     "08-the-witness",
     "09-two-sites",
     "10-force-quorum",
+    "11-availability-groups",
+    "12-patching-hyper-v",
 ];
+
+/// Lesson, line and text of each question as cb1af707 asked it, in the order of the questions.
+/// Hand-ins of that release have the text, and its links the line. So a lesson may be reworded, but
+/// it keeps the numbers of its questions.
+const RELEASED: &str = include_str!("released-questions.tsv");
+
+/// A question of a lesson, for links and stored answers.
+#[derive(Debug, Serialize)]
+pub struct Question {
+    line: u32,
+    text: String,
+    /// Its line and text in cb1af707, if that release had it.
+    released: Option<(u32, &'static str)>,
+}
+
+/// The line and text that a question had in cb1af707; `number` counts from one.
+#[must_use]
+pub fn released_question(lesson: &str, number: usize) -> Option<(u32, &'static str)> {
+    let rows = RELEASED.lines().filter_map(|it| it.split_once('\t'));
+    let (_, row) = rows
+        .filter(|it| it.0 == lesson)
+        .nth(number.checked_sub(1)?)?;
+    let (line, text) = row.split_once('\t')?;
+    Some((line.parse().ok()?, text))
+}
+
+/// The questions of each lesson, by its name.
+#[must_use]
+pub fn questions() -> BTreeMap<String, Vec<Question>> {
+    let of_lab = |lab: Lab| {
+        let asked = lab.scenario.iter().filter_map(|step| match &step.kind {
+            StepKind::Ask { question, .. } => Some(question),
+            _ => None,
+        });
+        let all = (1..).zip(asked).map(|(number, it)| Question {
+            line: it.position.line,
+            text: it.text.clone(),
+            released: released_question(&lab.name, number),
+        });
+        (lab.name.clone(), all.collect())
+    };
+    labs().map(of_lab).collect()
+}
 
 /// All of them, read.
 pub fn labs() -> impl Iterator<Item = Lab> {

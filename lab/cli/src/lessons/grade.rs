@@ -221,8 +221,12 @@ impl Pupil for Student<'_> {
     fn ask(&mut self, asking: &Asking<'_>) -> Option<String> {
         self.open.push((asking.text.to_owned(), None));
         let (own, text) = (self.rows.len() + self.open.len(), folded(asking.text));
-        let is_meant =
-            |it: &Given| folded(&it.question) == text || number(&it.question) == Some(own);
+        let is_built_in = course::LESSONS.contains(&self.lab.text.as_str());
+        let released = course::released_question(&self.lab.name, own).filter(|_| is_built_in);
+        let texts = [Some(text), released.map(|it| folded(it.1))];
+        let is_meant = |it: &Given| {
+            texts.contains(&Some(folded(&it.question))) || number(&it.question) == Some(own)
+        };
         let place = self.left.iter().position(is_meant)?;
         self.left.remove(place).given
     }

@@ -33,7 +33,12 @@ const ORDERS: &str = "  Type cmdlets or steps of a lab file, one a line; an empt
 impl Reader {
     /// Tells what the lab is about.
     pub(super) fn begin(lab: Lab, seed: u64) -> Self {
-        let text = format!("{}\n{}", heading(&lab), about(&lab.about));
+        let text = format!(
+            "{}\n{}{}",
+            heading(&lab),
+            about(&lab.about),
+            introduction(&lab)
+        );
         let failure = output::print(&text).err();
         Self {
             lab,
@@ -168,6 +173,14 @@ fn about(about: &About) -> String {
         let _ = writeln!(text, "  learn: {objective}");
     }
     text
+}
+
+/// What the steps before the first question explain.
+fn introduction(lab: &Lab) -> String {
+    let steps = lab.scenario.iter();
+    let before = steps.take_while(|it| !has_question(std::slice::from_ref(it)));
+    let texts = before.filter_map(|it| it.explain.as_deref());
+    texts.flat_map(|it| ["\n", it, "\n"]).collect()
 }
 
 /// Whether a lab has a question; says so if it has none.

@@ -65,7 +65,18 @@ fn answers_count_as_people_write_them_and_unclear_ones_go_to_the_trainer() {
                  F,1,3,Resume-ClusterNode n2; Move-ClusterGroup web -Node n2\n";
     let output = grade(table.as_bytes(), &[]);
     assert_eq!(marks(&output), "+++-++-??+");
-    assert!(text(&output.stderr).contains("0 of 3, 2 to review"));
+    assert!(text(&output.stderr).contains("0 of 4, 2 to review"));
+}
+
+#[test]
+fn a_hand_in_of_the_release_is_graded_though_its_questions_are_worded_otherwise_today() {
+    let hand_in = r#"[{ "version": 1, "name": "Ada", "lab": "majority", "seed": "1", "answers": [
+      { "line": 54, "given": "no", "question":
+        "Three of five nodes lose power at the same moment. Do n4 and n5 go on?" },
+      { "line": 43, "given": "n1 and n2 again", "question":
+        "The network is repaired. Who runs the cluster a few minutes later?" }
+    ] }]"#;
+    assert_eq!(marks(&grade(hand_in.as_bytes(), &[])), "-+");
 }
 
 #[test]
