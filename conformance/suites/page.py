@@ -1,294 +1,226 @@
-"""Uses the page of `looksalive open` as people do: by clicking, by keyboard, on a phone."""
+"""page.py PROGRAM CHROMIUM FOLDER [PICTURES]: uses the page of `looksalive open` as people do."""
 
+import base64
 import json
-import os
 import re
 import subprocess
 import sys
-import traceback
+import zlib
 
-from browser import Browser, Failure
+import page_building
+import page_lessons
+from page_driver import Suite, check
 
-PROGRAM, CHROMIUM, FOLDER, PICTURES = sys.argv[1:5]
 LAB = "topologies/two-node-disk-witness.lab.yaml"
-SHOWN = "document.querySelector('#story .say')?.textContent"
-os.environ["LOOKSALIVE_STATE"] = f"{FOLDER}/labs"
-READY = f"{SHOWN} && !document.body.hasAttribute('aria-busy')"
-# The lowest contrast of any text against what is behind it, as WCAG 2 works it out.
-CONTRAST = """(() => {
-  const light = (colour) => colour.match(/[0-9.]+/g).slice(0, 3).map(it => it / 255)
-    .map(it => it <= 0.04045 ? it / 12.92 : ((it + 0.055) / 1.055) ** 2.4)
-    .reduce((sum, it, i) => sum + it * [0.2126, 0.7152, 0.0722][i], 0.05);
-  const behind = (it) => getComputedStyle(it).backgroundColor.startsWith('rgba')
-    ? behind(it.parentElement) : getComputedStyle(it).backgroundColor;
-  const texts = [...document.querySelectorAll('body *')].filter(it => it.offsetParent && it.innerText);
-  const ratios = texts.map(it => light(getComputedStyle(it).color) / light(behind(it)));
-  return Math.min(...ratios.map(it => Math.max(it, 1 / it)));
-})()"""
+STRETCH = "topologies/two-site-stretch.lab.yaml"
+SAY = "#story .say"
 
 
-class Served:
-    """`looksalive open` with a lab, or with its lessons."""
-
-    def __init__(self, *labs):
-        command = [PROGRAM, "open", "--no-browser", *labs]
-        self.process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
-        self.address = self.process.stdout.readline().strip()
-
-    def __enter__(self):
-        return self.address
-
-    def __exit__(self, *_):
-        self.process.terminate()
-        self.process.wait()
-
-
-def check(holds, what):
-    if not holds:
-        raise Failure(what)
-
-
-def picture(page, name):
-    if PICTURES:
-        page.picture(f"{PICTURES}/{name}.png")
-
-
-def click(page, selector):
-    page.run(f"document.querySelector({selector!r}).click()")
-
-
-def looksalive(*words):
-    return subprocess.run([PROGRAM, *words], check=True, stdout=subprocess.PIPE, text=True).stdout
-
-
-def sees(page, selector, words):
-    page.until(f"document.querySelector({selector!r})?.textContent.includes({words!r})")
-
-
-def button(page, words):
-    found = f"[...document.querySelectorAll('button')].find(it => it.textContent === {words!r})"
-    page.until(f"Boolean({found})")
-    page.run(f"{found}.click()")
-
-
-def choose(page, words):
-    """Takes an entry of the open menu."""
-    found = "[...document.querySelectorAll('dialog .act')].find(it => it.textContent.includes(%r))"
-    page.until(f"Boolean({found % words})")
-    page.run(f"{found % words}.click()")
-    page.until(READY)
-    trouble = page.run("document.querySelector('dialog[open]')?.textContent")
-    check(not trouble, trouble)
-
-
-def breaks_undoes_and_shares(browser):
-    with Served(LAB) as address:
-        page = browser.open(address)
-        page.until(READY)
-        check("n1 loses power" in page.run(SHOWN), "the page does not open where something breaks")
-        picture(page, "desktop")
-        click(page, "[data-key=next]")
-        check("detected as down" in page.run(SHOWN), f"the next sentence is {page.run(SHOWN)!r}")
-        click(page, "[data-node=n2] .name")
-        choose(page, "Cut its power")
-        check("n2 loses power" in page.run(SHOWN), f"after the click: {page.run(SHOWN)!r}")
-        check(page.run("document.querySelectorAll('.pale').length") > 0, "the old future is gone")
-        picture(page, "broken")
-        shared = page.run("remember().then(() => location.href)")
-        other = browser.open(shared)
-        other.until(READY)
-        check(other.run(SHOWN) == page.run(SHOWN), "the address leads to another moment")
-        check("differs" not in other.run("document.querySelector('#note').textContent"), "it warns")
-        click(page, "[data-key=undo]")
-        check("detected as down" in page.run(SHOWN), f"after the undo: {page.run(SHOWN)!r}")
-        check(page.run("document.querySelectorAll('.pale').length") == 0, "the undone future stays")
-        copied = page.run("show.film.copy")
+def breaks_undoes_and_shares(suite):
+    with suite.served(LAB) as address:
+        page = suite.open(address)
+        page.sees(SAY, "n1 loses power")
+        page.picture("desktop")
+        page.click("[data-key=next]")
+        page.sees(SAY, "detected as down")
+        page.act("node n2", "Cut its power")
+        page.sees(SAY, "n2 loses power")
+        check(page.count(".pale") > 0, "the old future is gone")
+        page.picture("broken")
+        other = suite.open(page.call("link", "it.currentLink()"))
+        other.sees(SAY, "n2 loses power")
+        check("differs" not in other.text("#note"), "it warns")
+        page.page.ask("Page.bringToFront")
+        page.click("[data-key=undo]")
+        page.sees(SAY, "detected as down")
+        check(page.count(".pale") == 0, "the undone future stays")
+        page.button("Copy as lab file")
+        copied = page.value("dialog textarea")
         check(re.search(r"fault: \{ node: owner-of\(fs1\), do: power-off \}", copied), copied)
-        check(not page.errors(), page.errors())
 
 
-def every_offer_can_be_done(browser):
-    """Whatever the menus offer is understood by the simulator, at the beginning and after a fault."""
-    offers = """(async () => {
-      const refused = [];
+def every_menu_entry_can_be_done(suite):
+    refusals = """(async () => {
+      const { request } = await import('page/backend.mjs');
       const things = [...document.querySelectorAll('#lab [data-key]')].map(it => it.dataset.key);
-      for (const thing of things) {
-        const [kind, ...name] = thing.split(' ');
-        const acts = actsFor(kind, show.film, show.film.states[show.at], name.join(' '));
-        for (const { say, shell, ...act } of acts) {
-          const at = show.film.frames[show.at].at + JUST_AFTER;
-          const film = await play({ ...show.wish, acts: [{ ...act, at }] });
-          const row = film.report?.steps.find(it => !it.line && it.verdict !== 'passed');
-          // A cluster without quorum refuses orders, or never answers them.
-          const own = /^the cluster refused|^no answer came/.test(row?.detail);
-          if (film.error || (row && !own)) refused.push([say, film.error ?? row.detail]);
+      const refused = [];
+      for (const [kind, ...name] of things.map(it => it.split(' '))) {
+        const now = state.run.snapshots[state.frame];
+        for (const { label, fault, step } of it.actionsFor(kind, state.run, now, name.join(' '))) {
+          const acts = [{ at: state.time + 0.001, fault, step }];
+          const run = await request('play', { ...state.request, acts });
+          const row = run.report?.steps.find(it => !it.line && it.verdict !== 'passed');
+          // A cluster without quorum refuses commands, or never answers them.
+          const isOwn = /^the cluster refused|^no answer came/.test(row?.detail);
+          if (run.error || (row && !isOwn)) refused.push([label, run.error ?? row.detail]);
         }
       }
       return [things.length, refused];
     })()"""
-    with Served("topologies/two-site-stretch.lab.yaml") as address:
-        page = browser.open(address)
-        page.until(READY)
-        page.run("go(momentAt(show.film, 2000))")
-        things, refused = page.run(offers)
-        check(things > 10 and not refused, f"{things} things, refused: {refused}")
-    with Served(LAB) as address:
-        page = browser.open(address)
-        page.until(READY)
-        page.run("go(momentAt(show.film, 20000))")
-        things, refused = page.run(offers)
-        check(things > 5 and not refused, f"{things} things, refused: {refused}")
+    for lab, time in [(STRETCH, 2000), (LAB, 20000), ("11", 8000), ("12", 8000)]:
+        with suite.served(lab) as address:
+            page = suite.open(address)
+            page.call("player", f"it.goToTime({time})")
+            things, refused = page.call("actions", refusals)
+            check(things > 5 and not refused, f"{lab}: {things} things, refused: {refused}")
 
 
-def a_lesson_by_keyboard(browser):
-    with Served() as address:
-        page = browser.open(address)
-        page.until(READY)
-        check(not page.run("document.querySelector('#ask').hidden"), "no question is asked")
-        picture(page, "lesson")
+def one_node_is_powered_on_again(suite):
+    with suite.served("6") as address:
+        page = suite.open(address)
+        page.button("Skip all questions")
         page.press("End")
-        page.press("ArrowRight")
-        veiled = page.run("show.at === show.film.asks[0].frame") and "move" not in page.run(SHOWN)
-        check(veiled, "the answer can be seen before the question is answered")
-        page.run("document.querySelector('#ask .option').focus()")
-        page.press("Enter")
-        said = page.until("document.querySelector('#ask .right, #ask .wrong')?.textContent")
-        check("Right" in said, said)
-        picture(page, "answered")
-        page.press("b")
-        focused = page.run("document.activeElement.dataset.key")
-        check(focused == "node n1", f"the key b leads to {focused}")
-        page.press("Enter")
-        page.until("document.querySelector('dialog').open")
-        picture(page, "menu")
-        page.press("Escape")
-        page.until("!document.querySelector('dialog').open")
-        check(not page.errors(), page.errors())
+        page.act("node n2", "Power it on")
+        page.press("End")
+        states = [page.text(f"[data-node=n{it}] .state") for it in (1, 2, 3)]
+        check(states == ["off", "Up", "off"], states)
 
 
-def a_deed_is_done_handed_in_and_graded(browser):
-    with Served() as address:
-        page = browser.open(address)
-        for words in ["1", "Next question", "n2", "Answer: n2", "Next question"]:
-            button(page, words)
-        click(page, "[data-node=n2] .name")
-        choose(page, "Resume it")
-        sees(page, "#ask", "Not yet")
-        picture(page, "deed")
-        click(page, "[data-key='group web']")
-        choose(page, "Move it to n2")
-        sees(page, "#ask", "2 of 3 right")
-        picture(page, "done")
-        button(page, "Next lesson: 2. A program fails")
-        sees(page, "#ask", "Question 1 of 2")
-        for words in ["n1", "Answer: n1"]:
-            button(page, words)
-        page = browser.open(address)
-        page.until(READY)
-        button(page, "Hand in answers")
-        page.run("document.querySelector('dialog input').value = 'Bo'")
-        button(page, "Make the file")
-        with open(f"{FOLDER}/answers.json", "w", encoding="utf-8") as file:
-            file.write(page.until("document.querySelector('textarea')?.value"))
-        rows = json.loads(looksalive("lessons", "grade", file.name, "--format", "json"))
-        check([it["right"] for it in rows] == [True, False, True, True, False], rows)
-        check(not page.errors(), page.errors())
-
-
-def a_role_that_runs_twice_is_drawn_twice(browser: Browser) -> None:
-    lab, path = f"{FOLDER}/twice.lab.yaml", f"{FOLDER}/twice.html"
-    with open(lab, "w", encoding="utf-8") as file:
-        file.write(looksalive("lessons", "show", "10").split("  - name: the server room")[0])
-        file.write("  - fault: { partition: { between: [[n1, n2, n3], [n4, n5]] } }\n  - run: 3m\n"
-                   "  - { do: start, node: n4, force-quorum: true }\n  - run: 3m\n")
-    subprocess.run([PROGRAM, "run", lab, "--html", path], check=False, capture_output=True)
-    page = browser.open(f"file://{path}")
-    page.until(READY)
-    check(not page.run("Boolean(document.querySelector('.alarm'))"), "the alarm comes too early")
-    page.run("go(Infinity)")
-    picture(page, "split-brain")
-    sees(page, "#lab", "Split brain: web runs on n1")
-    sees(page, ".alarm", "forced")
-    drawn = page.run("document.querySelectorAll('.card [data-key=\"group web\"]').length")
-    check(drawn == 2, f"web is drawn on {drawn} nodes")
-    check(not page.errors(), page.errors())
-
-
-def a_lab_that_is_up_is_watched_and_broken(browser):
-    looksalive("up", LAB)
-    try:
-        with Served("two-node-disk-witness") as address:
-            page = browser.open(address)
-            sees(page, "[data-node=n2] .state", "Up")
-            click(page, "[data-node=n2] .name")
-            choose(page, "Cut its power")
-            sees(page, "[data-node=n2] .state", "off")
-            nodes = json.loads(looksalive("inspect", "--format", "json"))["nodes"]
-            check(nodes[1]["machine"] == "off", nodes)
-            picture(page, "live")
-            looksalive("heal")
-            page.until("show.film.stops.some(it => it.event.say.includes('n2 has power again'))")
-            for asked, why in [("'/api/live', { since: 0 }", "whole address"),
-                               ("'api/live', { step: '{ do: create, group: x }' }", "not give")]:
-                said = page.run(f"post({asked})")
-                check(why in said.get("error", ""), said)
-            looksalive("down")
-            sees(page, "#transport", "Ended")
-            check(not page.errors(), page.errors())
-    finally:
-        subprocess.run([PROGRAM, "down"], check=False, capture_output=True)
-
-
-def phone_dark_and_large(browser):
-    wide = "document.documentElement.scrollWidth > innerWidth + 1"
-    with Served("topologies/two-site-stretch.lab.yaml") as address:
-        for name, size, scheme in [
-            ("phone", (390, 844), "light"), ("dark", (1366, 900), "dark"),
+def the_mechanism_is_shown(suite):
+    with suite.served("3") as address:
+        page = suite.open(address)
+        page.button("Skip all questions")
+        page.sees("#mechanism", "A client of files is served by n1")
+        check(re.search(r"LooksAlive [0-5] s ago", page.text("#mechanism")), "no poll is shown")
+        check((page.count(".beat"), page.count(".missed")) == (2, 0), "heartbeats do not arrive")
+        for _ in range(7):
+            page.press(".")
+        page.sees("#mechanism", "n2 misses n1: 7 of 10 heartbeats SameSubnetThreshold")
+        page.sees("#mechanism", "A client of files waits, for 7 s")
+        check(page.count(".missed[data-beat='n1 n2']") == 1, "the missed heartbeat is not drawn")
+        page.picture("heartbeats")
+        page.press(" ")
+        page.sees("#mechanism", "n2 challenges san/quorum")
+        page.press(" ")
+        page.press("End")
+        page.sees("#mechanism", "A client of files is served by n2")
+        for table, row in [
+            ("Roles", "filesRunningFile Servern2Medium"), ("Nodes", "n1Down1"),
+            ("Disks", "san/quorumOnlineDisk Witness in Quorumn21.00 GB"),
+            ("Networks", "lanUpCluster and Client10.30.3.0/24"),
         ]:
-            page = browser.open(address, *size, scheme)
-            page.until(READY)
-            picture(page, name)
-            check(not page.run(wide), f"the page is wider than the screen: {name}")
-            sees(page, "#votes", "e1, e2 still count on w1, w2")
-            check(page.run(CONTRAST) >= 4.5, f"contrast {page.run(CONTRAST)}: {name}")
-            check(not page.errors(), page.errors())
+            page.click(".tab", table)
+            page.sees("#tables", row)
 
 
-def a_file_alone_is_enough(browser):
-    path = f"{FOLDER}/run.html"
-    looksalive("run", LAB, "--seed", "7", "--html", path)
-    page = browser.open(f"file://{path}")
-    page.until(READY)
-    check(page.run("show.wish.seed") == "7", "it would be played on with another seed")
-    click(page, "[data-node=n2] .name")
-    page.until("document.querySelector('dialog').open")
-    if page.run("Boolean(play)"):
-        choose(page, "Cut its power")
-        sees(page, "[data-node=n2] .state", "off")
+def what_a_scenario_adds_is_drawn(suite):
+    lab = suite.write("later.lab.yaml", """lab: 2
+name: later
+networks: { lan: { subnet: 10.1.0.0/24 } }
+nodes: { "n[1-4]": { networks: [lan] } }
+storage: { san: { kind: iscsi, luns: { quorum: 1GiB } } }
+cluster: { name: C, address: 10.1.0.100, members: [n1, n2, n3] }
+scenario:
+  - run: 10s
+  - { do: add, node: n4, run: 70s }
+  - { do: quorum, witness: { disk: san/quorum }, run: 30s }
+""")
+    with suite.served(lab) as address:
+        page = suite.open(address)
+        page.sees(".thing.witness", "disk witness")
+        page.sees("#votes", "5 of 5 votes")
+        check(page.count(".card") == 4, "the new node is not drawn")
+        page.call("player", "it.goToTime(5000)")
+        check((page.count(".card"), page.count(".witness")) == (3, 0), "they are drawn too early")
+
+
+def a_link_of_the_first_version_opens(suite):
+    """As cb1af707 wrote them, with lines at which the lessons have other things today."""
+    def link(**place):
+        text = json.dumps({"seed": "1", "trace": "old", **place})
+        packed = zlib.compress(text.encode(), wbits=-9)
+        return "#" + base64.urlsafe_b64encode(packed).decode().rstrip("=")
+
+    with suite.served() as address:
+        offer = {"at": 253000, "offer": [54, 0]}
+        page = suite.open(address + link(name="majority", time=290000, acts=[offer]))
+        page.press("End")
+        states = [page.text(f"[data-node=n{it}] .state") for it in (1, 2, 3)]
+        check(states == ["off", "off", "Up"], f"'only two lose power' gives {states}")
+        deed = [44, "{ do: start, node: n5, force-quorum: true }"]
+        page = suite.open(address + link(name="split-brain-and-forced-quorum", time=9e6, deed=deed))
+        page.sees("[data-node=n5]", "forced quorum")
+
+
+def a_running_lab_is_watched_and_broken(suite):
+    suite.looksalive("up", LAB)
+    try:
+        with suite.served("two-node-disk-witness") as address:
+            page = suite.open(address)
+            page.sees("[data-node=n2] .state", "Up")
+            page.act("node n2", "Cut its power")
+            page.sees("[data-node=n2] .state", "off")
+            nodes = json.loads(suite.looksalive("inspect", "--format", "json"))["nodes"]
+            check(nodes[1]["machine"] == "off", nodes)
+            page.picture("live")
+            page.act("node n2", "Power it on")
+            page.until("!document.querySelector('[data-node=n2]').matches('.off')")
+            for request, why in [("'../../api/live', { since: 0 }", "whole address"),
+                                 ("'live', { step: '{ do: create, group: x }' }", "not give")]:
+                said = page.call("backend", f"it.post({request})")
+                check(why in said.get("error", ""), said)
+            suite.looksalive("down")
+            page.sees("#transport", "Ended")
+    finally:
+        subprocess.run([suite.program, "down"], check=False, capture_output=True)
+
+
+def a_file_alone_is_enough(suite):
+    path = f"{suite.folder}/run.html"
+    suite.looksalive("run", LAB, "--seed", "7", "--html", path)
+    page = suite.open(f"file://{path}")
+    check(page.call("store", "state.request.seed") == "7", "it would go on with another seed")
+    check(page.count("#verdict") == 0, "a run that has passed warns")
+    if page.call("backend", "it.canSimulate"):
+        page.act("node n2", "Cut its power")
+        page.sees("[data-node=n2] .state", "off")
     else:
-        said = page.run("document.querySelector('dialog').textContent")
-        check("looksalive open" in said, said)
-        sees(page, ".tip", "is a recording")
-    picture(page, "file")
-    check(not page.errors(), page.errors())
+        page.sees(".tip", "is a recording")
+        page.click("[data-key='node n2']")
+        page.sees("dialog", "looksalive open")
+    page.picture("file")
 
 
-def main():
-    failed = 0
-    cases = [breaks_undoes_and_shares, every_offer_can_be_done, a_lesson_by_keyboard,
-             a_deed_is_done_handed_in_and_graded, a_lab_that_is_up_is_watched_and_broken,
-             a_role_that_runs_twice_is_drawn_twice, phone_dark_and_large, a_file_alone_is_enough]
-    browser = Browser(CHROMIUM, FOLDER)
-    for case in cases:
-        try:
-            case(browser)
-            print(f"{case.__name__}: passed", flush=True)
-        except Exception:  # Whatever went wrong, the other cases tell more.
-            traceback.print_exc(file=sys.stdout)
-            print(f"{case.__name__}: failed", flush=True)
-            failed = 1
-    browser.close()
-    return failed
+def a_failed_run_shows_its_verdict_first(suite):
+    lab = suite.looksalive("lessons", "show", "5").replace("node: n1, within", "node: n4, within")
+    path = f"{suite.folder}/failed.html"
+    suite.looksalive("run", suite.write("failed.lab.yaml", lab), "--html", path, code=1)
+    page = suite.open(f"file://{path}")
+    first = page.text("main > :first-child")
+    check(re.search(r"failed.*line \d+, expect .*node: n4", first, re.S), first)
+    page.picture("failed", whole=False)
+    check(not page.violations(), page.violations())
 
 
-sys.exit(main())
+def every_node_has_its_cable(suite):
+    with suite.served("topologies/sixteen-nodes.lab.yaml") as address:
+        page = suite.open(address)
+        tops = "[...document.querySelectorAll('.card')].map(it => it.offsetTop)"
+        check(len(set(page.run(tops))) > 1, "the nodes stand in one row")
+        cables = "[...document.querySelectorAll('[data-cable]')].map(it => it.dataset.cable)"
+        check(len(set(page.run(cables))) == 16, page.run(cables))
+        page.picture("sixteen", whole=False)
+
+
+def a_lab_is_built_and_exported(suite):
+    with suite.served() as address:
+        page_building.two_sites_are_built_cut_and_exported(suite, address)
+
+
+def the_lab_file_is_edited(suite):
+    with suite.served() as address:
+        page_building.the_lab_file_is_edited(suite, address)
+
+
+def a_listing_is_audited(suite):
+    with suite.served() as address:
+        page_building.a_listing_is_audited(suite, address)
+
+
+Suite(*sys.argv[1:5]).run([
+    breaks_undoes_and_shares, every_menu_entry_can_be_done, one_node_is_powered_on_again,
+    the_mechanism_is_shown, what_a_scenario_adds_is_drawn, a_link_of_the_first_version_opens,
+    a_running_lab_is_watched_and_broken, a_file_alone_is_enough,
+    a_failed_run_shows_its_verdict_first, every_node_has_its_cable, a_lab_is_built_and_exported,
+    the_lab_file_is_edited, a_listing_is_audited, *page_lessons.CASES,
+])

@@ -3,9 +3,9 @@
 #
 #   conformance/suites/page.sh [PROGRAM [SCREENSHOTS]]
 #
-# Needs Chromium and Python (Debian: chromium, python3); another browser is named by CHROMIUM. With
-# a second argument screenshots go to that folder. Exit code: 0 when all is well, 1 otherwise, 77
-# when it cannot run.
+# Needs Chromium and Python (Debian: chromium, python3), and axe-core from scripts/install-tools;
+# another browser is named by CHROMIUM. With a second argument screenshots go to that folder.
+# Exit code: 0 when all is well, 1 otherwise, 77 when it cannot run.
 set -eu
 
 program=${1:-target/release/looksalive}
@@ -14,4 +14,5 @@ pictures=${2:-}
 . "$(dirname "$0")/common.sh"
 
 find_browser
+INSTALL=no "$(dirname "$0")/../../scripts/install-tools" axe-core
 timeout 1500 python3 -B "$(dirname "$0")/page.py" "$program" "$browser" "$folder" "$pictures"

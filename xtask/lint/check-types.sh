@@ -3,30 +3,25 @@
 #
 #   check-types.sh NODE_MODULES FILE...
 #
-# The scripts of a page share their globals, so each file is checked together with the scripts of
-# its folder. Errors in those are not this file's, and are left out.
+# ES modules are checked together, and strictly. Scripts would share their globals, so each is
+# checked alone.
 set -eu
 
-modules=$1
+libraries=$1
 shift
 
-# check FILE: prints the errors of the file and those of tsc itself; fails if there are any.
 check() {
-    file=$1 code=0
-    for script in "$(dirname "$file")"/*.js; do
-        [ ! -f "$script" ] || set -- "$@" "$script"
-    done
-    output=$(tsc --allowJs --checkJs --noEmit --pretty false --skipLibCheck --baseUrl "$modules" \
-        --target es2023 --module preserve --lib es2023,dom,dom.iterable "$@" 2>&1) || code=$?
-    echo "$output" | awk -v file="$file(" -v code="$code" '
-        /^[^ ]+\([0-9]+,[0-9]+\): error / { foreign = index($0, file) != 1; others += foreign }
-        /^error / { foreign = 0 }
-        NF && !foreign { print; own = 1 }
-        END { exit own || (code != 0 && !others) }'
+    tsc --allowJs --checkJs --noEmit --pretty false --skipLibCheck --baseUrl "$libraries" \
+        --target es2024 --module preserve --lib es2024,dom,dom.iterable "$@"
 }
 
 failed=0
 for file; do
-    check "$file" || failed=1
+    shift
+    case $file in
+    *.mjs) set -- "$@" "$file" ;;
+    *) check "$file" || failed=1 ;;
+    esac
 done
+[ $# = 0 ] || check --strict "$@" || failed=1
 exit "$failed"

@@ -56,6 +56,12 @@ impl Subject {
         Ok(Self { text, real: None })
     }
 
+    /// A lab file whose scenario brings the cluster into the state that is audited.
+    #[must_use]
+    pub fn lab_file(&self) -> &str {
+        &self.text
+    }
+
     pub(crate) fn model(&self) -> Option<&Model> {
         self.real.as_ref().map(|it| &it.1)
     }

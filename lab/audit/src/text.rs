@@ -43,7 +43,9 @@ impl Report {
         }
     }
 
-    pub(crate) fn headline(&self, finding: &Finding) -> String {
+    /// What a finding of this report does, and its cause.
+    #[must_use]
+    pub fn headline(&self, finding: &Finding) -> String {
         let mut failures = finding.failures.iter().map(|at| &self.failures[*at]);
         let harm = match finding.roles.len() {
             _ if finding.stops_cluster => "The cluster stops",
@@ -55,7 +57,9 @@ impl Report {
         format!("{harm}: {}", finding.cause)
     }
 
-    pub(crate) fn when(&self, finding: &Finding) -> String {
+    /// The first failures of a finding of this report, as a clause after "when".
+    #[must_use]
+    pub fn when(&self, finding: &Finding) -> String {
         let words = |at: &usize| {
             let played = &self.failures[*at];
             played.only_if.as_ref().map_or_else(

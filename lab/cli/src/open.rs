@@ -14,9 +14,9 @@ use std::sync::{Mutex, PoisonError};
 
 use anyhow::Context;
 use clap::Args;
-use page::course;
 use page::film::Card;
 use page::html::{self, Contents};
+use page::{Route, course};
 
 use crate::backend::Backend;
 use crate::exit::Exit;
@@ -155,18 +155,18 @@ impl Site {
 
     /// Answers a request whose browser `is_there` still, or not.
     fn answer(&self, request: &Request, is_there: &dyn Fn() -> bool) -> Response {
-        match (request.method.as_str(), request.path.as_str()) {
-            ("GET", "/") => Response::ok("text/html; charset=utf-8", self.page.clone()),
-            ("GET", "/api/labs") => Response::ok("application/json", self.labs.clone()),
-            ("POST", "/api/play") => {
+        let path = request.path.as_str();
+        match (request.method.as_str(), path, Route::of(path)) {
+            ("GET", "/", _) => Response::ok("text/html; charset=utf-8", self.page.clone()),
+            ("GET", "/api/labs", _) => Response::ok("application/json", self.labs.clone()),
+            ("POST", _, Some(route)) => {
                 let _turn = self.turn.lock().unwrap_or_else(PoisonError::into_inner);
-                let play = || page::answer_while(&request.body, is_there);
-                let played = catch_unwind(AssertUnwindSafe(play));
+                let answer = || route.answer(&request.body, is_there);
+                let answer = catch_unwind(AssertUnwindSafe(answer));
                 let bug = br#"{"error":"this is a bug of looksalive; its window says more"}"#;
-                let film = played.unwrap_or_else(|_| bug.to_vec());
-                Response::ok("application/json", film)
+                Response::ok("application/json", answer.unwrap_or_else(|_| bug.to_vec()))
             }
-            (_, "/" | "/api/labs" | "/api/play") => Response::refused(405, "another method"),
+            (_, "/" | "/api/labs", _) | (_, _, Some(_)) => Response::refused(405, "another method"),
             _ => Response::refused(404, "there is no such page"),
         }
     }

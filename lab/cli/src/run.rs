@@ -115,12 +115,12 @@ impl Run {
         let (report, film) = match backend {
             Backend::Sim if self.ask => {
                 // Nobody's answers change what happens, so it can be filmed by itself.
-                let session = || sim::open(lab.clone(), Options::new(seed));
+                let session = || open(lab.clone(), seed, true);
                 let film = filmed.then(session).transpose()?;
                 let film = film.and_then(|session| play_session(session, seed, true).1);
                 (teach(lab, seed)?, film)
             }
-            Backend::Sim => play_session(sim::open(lab, Options::new(seed))?, seed, filmed),
+            Backend::Sim => play_session(open(lab, seed, filmed)?, seed, filmed),
             _ => {
                 let is_kept = folder.is_some() && lab.report.keep_capture != Keep::Never;
                 let pcap = is_kept.then_some(&mut wanted.capture);
@@ -175,6 +175,15 @@ const MODULE: Option<&[u8]> = Some(include_bytes!(env!("LOOKSALIVE_MODULE")));
 #[cfg(not(has_module))]
 const MODULE: Option<&[u8]> = None;
 
+/// A lab in the simulator; one that is recorded for a page notes its polls too.
+fn open(lab: Lab, seed: u64, is_recorded: bool) -> anyhow::Result<sim::Session> {
+    let options = match is_recorded {
+        true => page::film::sim_options(&lab, seed, base::Timestamp::ZERO),
+        false => Options::new(seed),
+    };
+    Ok(sim::open(lab, options)?)
+}
+
 /// A film as one page.
 fn page_of(film: &Film) -> anyhow::Result<String> {
     let contents = Contents {
@@ -193,7 +202,7 @@ pub(crate) fn filmed_page(lab: Lab) -> anyhow::Result<String> {
         recorder.look(world);
         true
     };
-    let session = sim::open(lab, Options::new(seed))?;
+    let session = open(lab, seed, true)?;
     let (report, session) = play::play_watched(session, seed, &mut |_| {}, &mut watch);
     page_of(&recorder.end(&session, report))
 }

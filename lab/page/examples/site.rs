@@ -1,21 +1,19 @@
-//! Writes the lessons as a page for any web server; the simulator's module lies beside it.
-
-use std::path::Path;
+//! Writes the static page: the lessons, the builder and the audit in one file without a server.
 
 use page::course;
 use page::html::{Contents, page};
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let [folder, module] = arguments.as_slice() else {
-        return Err("usage: site FOLDER MODULE".into());
+    let [file, module] = arguments.as_slice() else {
+        return Err("usage: site FILE MODULE".into());
     };
+    let module = std::fs::read(module)?;
     let contents = Contents {
         labs: course::cards(),
         teach: true,
-        module: Some(module.clone()),
+        inside: Some(&module),
         ..Contents::default()
     };
-    std::fs::write(Path::new(folder).join("index.html"), page(&contents)?)?;
-    Ok(())
+    Ok(std::fs::write(file, page(&contents)?)?)
 }

@@ -51,6 +51,15 @@ pub(crate) fn lab_file(lab: &Lab, report: &RunReport, end: &Observation, names: 
         "quorate"
     };
     let _ = writeln!(text, "      - {{ cluster: {quorum} }}");
+    let out = end.nodes.iter().filter(|it| !it.1.quorate);
+    let out: Vec<String> = out.map(|it| names.of_node(*it.0)).collect();
+    if !out.is_empty() && !end.quorate().is_empty() {
+        let out = out.join(", ");
+        let _ = writeln!(
+            text,
+            "      - {{ cluster: quorate, where: [{out}], is: false }}"
+        );
+    }
     text
 }
 

@@ -1,18 +1,22 @@
 //! A run as a film: what there is, what was said at every moment, and what was not as before.
 
+use std::collections::BTreeMap;
+
 use base::Timestamp;
 use file::model::{Lab, Level};
 use play::log::{Entry, What, WorldEvent};
 use play::report::{Event, RunReport, StepWord};
-use play::story::{Sentence, Story};
+use play::story::{Sentence, Story, Topic};
 use play::{Session, Stage, words};
 use serde::Serialize;
 
 use crate::ask::{self, Ask};
-use crate::copy;
 use crate::deed::Outcome;
+use crate::logged::{News, as_it_stands};
+use crate::mechanism::{Polls, Wait};
 use crate::scene::{Changes, Scenery};
 use crate::topology::Topology;
+use crate::{copy, length};
 
 /// Version of the document.
 const VERSION: u32 = 1;
@@ -22,6 +26,23 @@ const FRAMES_MAX: usize = 20_000;
 const FINE_NODES_MAX: usize = 16;
 /// What they say within this time is one moment.
 const GRAIN_MILLIS: f64 = 50.0;
+
+/// Resources times seconds of a run beyond which polls would outweigh all the rest of its log.
+const POLLED_MAX: u64 = 500_000;
+
+/// The simulator's options for a run that is recorded, and lasts for its scenario or else `until`:
+/// those of any run, and it notes polls.
+#[must_use]
+pub fn sim_options(lab: &Lab, seed: u64, until: Timestamp) -> sim::Options {
+    let resources: usize = lab.cluster.groups.iter().map(|it| it.resources.len()).sum();
+    let length = length::at_least(lab).max(until.since(Timestamp::ZERO));
+    // Expectations may wait for any time, so a short scenario counts as an hour.
+    let polled = length.as_secs().max(3_600).saturating_mul(resources as u64);
+    sim::Options {
+        trace_polls: polled <= POLLED_MAX,
+        ..sim::Options::new(seed)
+    }
+}
 
 /// A run as a page shows it.
 #[derive(Debug, Serialize)]
@@ -38,6 +59,8 @@ pub struct Film {
     pub topology: Topology,
     /// Every moment at which something was said or changed, in order.
     pub frames: Vec<Frame>,
+    /// LooksAlive and IsAlive calls, by `group/resource`.
+    pub(crate) polls: BTreeMap<String, Polls>,
     /// Questions of the lab, with their answers.
     pub asks: Vec<Ask>,
     /// A lab file that does what was done here.
@@ -127,7 +150,24 @@ impl Frame {
         let breaks = |frame: &Self| frame.events.iter().any(|it| it.fault.is_some());
         let grain = |frame: &Self| (frame.at / GRAIN_MILLIS).floor().to_bits();
         let is_near = is_coarse && grain(self) == grain(next) && !breaks(self) && !breaks(next);
-        !self.asks && (is_near || self.at.to_bits() == next.at.to_bits())
+        // A scenario acts the moment that its expectation holds, and that moment is to be seen.
+        let is_step =
+            |it: &Said| it.fault.is_some() || it.told.iter().any(|it| it.topic == Topic::Order);
+        let acts = |frame: &Self| frame.events.iter().any(is_step);
+        let is_same = self.at.to_bits() == next.at.to_bits() && (acts(self) || !acts(next));
+        !self.asks && (is_near || is_same)
+    }
+
+    /// Takes back the sentences that a later event of this frame has made untrue.
+    fn drop_outdated(&mut self) {
+        let mut later: Vec<News> = Vec::new();
+        for event in self.events.iter_mut().rev() {
+            let Some(news) = event.news else { continue };
+            if later.iter().any(|it| it.outdates(news)) {
+                event.told = None;
+            }
+            later.push(news);
+        }
     }
 
     /// Becomes one with the frame after it.
@@ -148,6 +188,11 @@ pub struct Said {
     /// A fault that begins with it, by number, or with a sign before it one that ends.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) fault: Option<i64>,
+    /// A wait that begins with it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    wait: Option<Wait>,
+    #[serde(skip)]
+    news: Option<News>,
 }
 
 impl Film {
@@ -160,6 +205,7 @@ impl Film {
             topology: Topology::of(lab, world),
             cut_short: frames.len() >= FRAMES_MAX,
             frames,
+            polls: Polls::all(world),
             deed: None,
             asks: Vec::new(),
             copy: String::new(),
@@ -209,6 +255,7 @@ impl Recorder {
         }
         let at = millis(world.now());
         let asks = !events.is_empty() && world.log().entries().last().is_some_and(is_question);
+        let has_news = events.iter().any(|it| it.news.is_some());
         let frame = Frame {
             at,
             events,
@@ -219,6 +266,9 @@ impl Recorder {
         match self.frames.last_mut() {
             Some(last) if last.takes(&frame, is_coarse) => last.extend(frame),
             _ => self.frames.push(frame),
+        }
+        if let Some(last) = self.frames.last_mut().filter(|_| has_news) {
+            last.drop_outdated();
         }
     }
 
@@ -241,9 +291,12 @@ impl Recorder {
         let plan = world.plan();
         let said = |entry: &Entry| Said {
             event: words::event(entry, &plan.names),
-            told: self.story.tell(entry, plan),
+            told: as_it_stands(entry, world).and_then(|it| self.story.tell(&it, plan)),
+            news: News::of(entry),
             fault: fault_of(entry),
+            wait: Wait::of(entry, plan),
         };
+        new.iter().for_each(|it| self.scenery.hear(it));
         new.iter().filter(|it| !it.is_routine()).map(said).collect()
     }
 }

@@ -1,29 +1,53 @@
 //! The page itself: one file with everything inside.
 
+use std::collections::BTreeMap;
+
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::Serialize;
 
+use crate::course::{self, Question};
 use crate::film::{Card, Film};
 
 const PAGE: &str = include_str!("../web/page.html");
-const STYLE: &str = include_str!("../web/page.css");
-const SCRIPTS: &[&str] = &[
-    include_str!("../web/dom.js"),
-    include_str!("../web/engine.js"),
-    include_str!("../web/film.js"),
-    include_str!("../web/map.js"),
-    include_str!("../web/votes.js"),
-    include_str!("../web/lanes.js"),
-    include_str!("../web/acts.js"),
-    include_str!("../web/log.js"),
-    include_str!("../web/report.js"),
-    include_str!("../web/question.js"),
-    include_str!("../web/lesson.js"),
-    include_str!("../web/address.js"),
-    include_str!("../web/tools.js"),
-    include_str!("../web/live.js"),
-    include_str!("../web/main.js"),
+const STYLE: &str = concat!(
+    include_str!("../web/base.css"),
+    include_str!("../web/map.css"),
+    include_str!("../web/panels.css"),
+    include_str!("../web/layout.css"),
+);
+
+macro_rules! modules {
+    ($($name:literal),* $(,)?) => {
+        &[$(($name, include_str!(concat!("../web/", $name, ".mjs")))),*]
+    };
+}
+
+/// Our ES modules, by the names of their files.
+#[rustfmt::skip]
+const MODULES: &[(&str, &str)] = modules![
+    "actions", "audit", "backend", "builder", "cables", "dialogs", "editing", "editor", "header",
+    "keys", "lanes", "lesson", "link", "live", "main", "map", "mechanism", "menu", "notebook",
+    "player", "question", "recording", "report", "runs", "store", "story", "tables", "text",
+    "timeline", "ui", "votes",
+];
+
+macro_rules! vendored {
+    ($file:literal, $package:literal) => {
+        concat!(
+            "/*\n",
+            include_str!(concat!("../web/vendor/LICENSE-", $package)),
+            "*/\n",
+            include_str!(concat!("../web/vendor/", $file, ".mjs")),
+        )
+    };
+}
+
+/// Libraries by the names that they are imported with. Their licences go along in every page.
+const LIBRARIES: [(&str, &str); 3] = [
+    ("preact", vendored!("preact", "preact")),
+    ("preact/hooks", vendored!("hooks", "preact")),
+    ("htm", vendored!("htm", "htm")),
 ];
 
 /// What a page has and can do.
@@ -41,11 +65,36 @@ pub struct Contents<'f> {
     pub api: bool,
     /// It shows a lab that is up, which the program that serves it talks to.
     pub live: bool,
-    /// The address of the simulator's module, beside the page.
-    pub module: Option<String>,
     /// The simulator's module, packed with gzip, to be put into the page.
     #[serde(skip)]
     pub inside: Option<&'f [u8]>,
+}
+
+/// What the scripts of a page read.
+#[derive(Serialize)]
+struct Data<'c> {
+    #[serde(flatten)]
+    contents: &'c Contents<'c>,
+    /// The questions of the lessons, if it has any.
+    questions: BTreeMap<String, Vec<Question>>,
+    /// The script of `import --commands`, for those who have no program to print it.
+    collector: &'static str,
+}
+
+/// An import map that holds the modules themselves: a page that is opened as a file cannot load
+/// others. A `data:` URL has no folder, so `./name.mjs` becomes `page/name.mjs`.
+fn import_map() -> String {
+    let own = MODULES.iter().map(|(name, source)| {
+        let source = source.replace("from \"./", "from \"page/");
+        (format!("page/{name}.mjs"), source)
+    });
+    let libraries = LIBRARIES.map(|(name, source)| (name.to_owned(), source.to_owned()));
+    let entry = |(name, source): (String, String)| {
+        let code = STANDARD.encode(format!("{source}\n//# sourceURL={name}\n"));
+        (name, format!("data:text/javascript;base64,{code}"))
+    };
+    let imports: BTreeMap<String, String> = own.chain(libraries).map(entry).collect();
+    serde_json::json!({ "imports": imports }).to_string()
 }
 
 /// Writes a page.
@@ -53,17 +102,33 @@ pub struct Contents<'f> {
 /// # Errors
 /// A film that is no JSON; none is.
 pub fn page(contents: &Contents<'_>) -> serde_json::Result<String> {
+    let questions = match contents.labs.is_empty() {
+        true => BTreeMap::new(),
+        false => course::questions(),
+    };
     // Nothing in it can end the element that it stands in.
-    let data = serde_json::to_string(contents)?.replace('<', "\\u003c");
+    let data = serde_json::to_string(&Data {
+        contents,
+        questions,
+        collector: import::COLLECTOR,
+    })?
+    .replace('<', "\\u003c");
+    // Without a program behind it, the browser itself sees to it that nothing is sent anywhere.
+    let hosts = if contents.api || contents.live {
+        "'self'"
+    } else {
+        "'none'"
+    };
     let module = contents.inside.map_or(String::new(), |module| {
         let text = STANDARD.encode(module);
         format!("<script type=\"text/plain\" id=\"module\">{text}</script>")
     });
     let parts = [
+        ("/*HOSTS*/", hosts.to_owned()),
         ("/*STYLE*/", STYLE.to_owned()),
         ("<!--MODULE-->", module),
         ("/*DATA*/", data),
-        ("/*SCRIPT*/", SCRIPTS.join("\n")),
+        ("/*SCRIPT*/", import_map()),
     ];
     // One after the other from the top, so that no part is looked for in what users wrote.
     let mut page = String::new();
@@ -111,6 +176,18 @@ mod tests {
         for left in ["/*STYLE*/", "<!--MODULE-->", "/*DATA*/", "/*SCRIPT*/"] {
             assert!(!page.contains(left), "{left}");
         }
-        assert!(!page.contains("src=") && !page.contains("http://"));
+        assert!(!page.contains(" src=") && !page.contains("http://"));
+        assert!(page.contains("connect-src 'none'"));
+    }
+
+    #[test]
+    fn every_module_that_is_imported_is_in_the_page() {
+        for (name, source) in MODULES {
+            for rest in source.split("from \"./").skip(1) {
+                let wanted = rest.split('.').next().unwrap();
+                let is_there = wanted == "types" || MODULES.iter().any(|it| it.0 == wanted);
+                assert!(is_there, "{name} imports {wanted}");
+            }
+        }
     }
 }

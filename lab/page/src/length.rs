@@ -23,6 +23,14 @@ pub(crate) fn check(lab: &Lab) -> Result<(), String> {
     Ok(())
 }
 
+/// The least time that a scenario takes if it passes.
+pub(crate) fn at_least(lab: &Lab) -> Duration {
+    lab.scenario
+        .iter()
+        .map(shortest)
+        .fold(Duration::ZERO, Duration::saturating_add)
+}
+
 /// The least time that a step takes in the simulator if it passes.
 fn shortest(step: &Step) -> Duration {
     if !step.backends.includes(BackendKind::Sim.label()) {

@@ -5,6 +5,7 @@
 //! film has one JSON for both. Serving pages and writing them to files is for others.
 
 pub mod ask;
+pub mod builder;
 mod cmdlets;
 mod copy;
 pub mod course;
@@ -12,27 +13,88 @@ pub mod deed;
 pub mod film;
 pub mod html;
 mod length;
+pub mod listing;
 pub mod live;
+mod logged;
+mod mechanism;
 #[cfg(target_family = "wasm")]
 pub mod module;
 pub mod scene;
 pub mod topology;
 pub mod wish;
 
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
 pub use film::Film;
 pub use wish::{WISH_BYTES_MAX, Wish};
 
-/// Plays what a wish in JSON asks for. The answer is JSON too: a [`Film`], or `error` with what is
-/// wrong with the wish.
-#[must_use]
-pub fn answer(wish: &[u8]) -> Vec<u8> {
-    answer_while(wish, &|| true)
+/// What a page can request. Requests and answers are JSON; an answer may be `{ "error": … }`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Route {
+    /// A [`Wish`], answered with a [`Film`].
+    Play,
+    /// A [`builder::Request`].
+    Edit,
+    /// A [`listing::Request`].
+    Audit,
 }
 
-/// As [`answer`], and gives up when `is_awaited` says that nobody waits any more.
-#[must_use]
-pub fn answer_while(wish: &[u8], is_awaited: &dyn Fn() -> bool) -> Vec<u8> {
-    let film = Wish::read(wish).and_then(|wish| wish.play(is_awaited));
-    let written = film.and_then(|film| serde_json::to_vec(&film).map_err(|why| why.to_string()));
+impl Route {
+    /// The route of a path of the HTTP API.
+    #[must_use]
+    pub fn of(path: &str) -> Option<Self> {
+        match path {
+            "/api/play" => Some(Self::Play),
+            "/api/edit" => Some(Self::Edit),
+            "/api/audit" => Some(Self::Audit),
+            _ => None,
+        }
+    }
+
+    /// The longest request, in bytes.
+    #[must_use]
+    pub fn bytes_max(self) -> usize {
+        match self {
+            Self::Play | Self::Edit => WISH_BYTES_MAX,
+            Self::Audit => 32 << 20,
+        }
+    }
+
+    /// Answers a request. A run is given up when `is_awaited` says that nobody waits any more.
+    #[must_use]
+    pub fn answer(self, request: &[u8], is_awaited: &dyn Fn() -> bool) -> Vec<u8> {
+        match self {
+            Self::Play => json(Wish::read(request).and_then(|it| it.play(is_awaited))),
+            Self::Edit => json(
+                self.read(request)
+                    .and_then(|it| builder::Request::apply(&it)),
+            ),
+            Self::Audit => json(
+                self.read(request)
+                    .and_then(|it| listing::Request::audit(&it)),
+            ),
+        }
+    }
+
+    fn read<T: DeserializeOwned>(self, request: &[u8]) -> Result<T, String> {
+        if request.len() > self.bytes_max() {
+            return Err(format!(
+                "a request has at most {} MiB",
+                self.bytes_max() >> 20
+            ));
+        }
+        serde_json::from_slice(request).map_err(|why| format!("invalid request: {why}"))
+    }
+}
+
+fn json(answer: Result<impl Serialize, String>) -> Vec<u8> {
+    let written = answer.and_then(|it| serde_json::to_vec(&it).map_err(|why| why.to_string()));
     written.unwrap_or_else(|why| serde_json::json!({ "error": why }).to_string().into_bytes())
+}
+
+/// Answers a request of [`Route::Play`].
+#[must_use]
+pub fn answer(wish: &[u8]) -> Vec<u8> {
+    Route::Play.answer(wish, &|| true)
 }

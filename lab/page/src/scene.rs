@@ -2,24 +2,39 @@
 
 use std::collections::BTreeMap;
 
-use base::{GroupState, NodeId, NodeSet, NodeStanding, PaxosTag, QuorumState, ResourceState};
+use base::{
+    GroupState, NodeId, NodeSet, NodeStanding, PaxosTag, QuorumState, ResourceId, ResourceState,
+};
+use file::model::ReplicaRole;
 use middle::settings::Settings;
 use middle::settings::votes::count;
 use plan::Names;
 use play::Stage;
+use play::log::Entry;
 use play::observation::{NodeSeen, Observation};
 use serde::Serialize;
 use surroundings::net::Rule;
 use surroundings::{FaultId, Life};
 
-use crate::topology::Wounds;
+use crate::logged::Logged;
+use crate::mechanism::{Heartbeats, Silence};
+use crate::topology::{Configuration, Wounds};
 
 /// Votes as a node counts them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Votes {
-    have: u32,
-    needed: u32,
-    total: u32,
+    pub(crate) have: u32,
+    pub(crate) needed: u32,
+    pub(crate) total: u32,
+}
+
+/// The count of votes with which a node found that it has no quorum.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+struct FailedCount {
+    votes: Votes,
+    /// The nodes that were counted.
+    view: Vec<String>,
+    voters: Vec<String>,
 }
 
 /// A node.
@@ -42,6 +57,12 @@ pub struct NodeScene {
     /// Its cluster runs with forced quorum.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     forced: bool,
+    /// Members of its view that it has declared down; it has not counted votes without them yet.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    lost: Vec<String>,
+    /// Why its cluster service has stopped, if it was for lack of votes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    failed_count: Option<FailedCount>,
 }
 
 /// A group.
@@ -59,6 +80,12 @@ pub struct GroupScene {
     split_brain: bool,
     /// Its resources, in the product's words.
     resources: BTreeMap<String, &'static str>,
+    /// Of an availability group: the role of each node's replica, with the state of a secondary.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    replicas: BTreeMap<String, String>,
+    /// Of a virtual machine: the state of its guest.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    guest: Option<&'static str>,
 }
 
 /// What is not as it was. A group that is gone is nothing.
@@ -77,6 +104,12 @@ pub struct Changes {
     /// What is wrong with networks.
     #[serde(skip_serializing_if = "Option::is_none")]
     wounds: Option<Wounds>,
+    /// Members, witness and the states of networks.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cluster: Option<Configuration>,
+    /// All heartbeats that are being missed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    silences: Option<Vec<Silence>>,
 }
 
 impl Changes {
@@ -87,12 +120,16 @@ impl Changes {
             disks,
             dead,
             wounds,
+            cluster,
+            silences,
         } = self;
         nodes.is_empty()
             && groups.is_empty()
             && disks.is_empty()
             && dead.is_empty()
             && wounds.is_none()
+            && cluster.is_none()
+            && silences.is_none()
     }
 
     /// Adds what has changed since.
@@ -102,11 +139,13 @@ impl Changes {
         self.disks.extend(later.disks);
         self.dead.extend(later.dead);
         self.wounds = later.wounds.or(self.wounds.take());
+        self.cluster = later.cluster.or(self.cluster.take());
+        self.silences = later.silences.or(self.silences.take());
     }
 }
 
-/// A node as it is seen, with the replica, quorum and witness of its picture.
-type Source = (NodeSeen, Option<(PaxosTag, QuorumState, bool)>);
+/// A node as it is seen, with the replica, quorum, witness and peers of its picture.
+type Source = (NodeSeen, Option<(PaxosTag, QuorumState, bool, NodeSet)>);
 
 /// What was seen last.
 #[derive(Debug, Default)]
@@ -120,12 +159,38 @@ pub(crate) struct Scenery {
     rules: Vec<(FaultId, Rule)>,
     /// Who has a vote and whether quorum is forced, by the version of the database that says so.
     voters: BTreeMap<PaxosTag, (Vec<String>, bool)>,
+    cluster: Option<Configuration>,
+    heartbeats: Heartbeats,
+    logged: Logged,
 }
 
 impl Scenery {
+    /// Takes note of an entry of the log; call this before [`Self::look`].
+    pub(crate) fn hear(&mut self, entry: &Entry) {
+        self.heartbeats.hear(entry);
+        if let Some(node) = self.logged.hear(entry) {
+            self.sources.remove(&node);
+        }
+    }
+
+    fn failed_count(&self, node: NodeId, names: &Names) -> Option<FailedCount> {
+        let (votes, view) = self.logged.failed_count(node)?;
+        let before = self.nodes.get(&names.of_node(node))?;
+        let voters = before
+            .failed_count
+            .as_ref()
+            .map_or(&before.voters, |it| &it.voters);
+        Some(FailedCount {
+            votes,
+            view: view.iter().map(|it| names.of_node(it)).collect(),
+            voters: voters.clone(),
+        })
+    }
+
     /// Looks at the world; what is not as it was at the last look.
     pub(crate) fn look<W: Stage>(&mut self, world: &W) -> Changes {
-        let seen = Observation::of(world);
+        let mut seen = Observation::of(world);
+        self.logged.complete(&mut seen);
         let names = &world.plan().names;
         let mut nodes = BTreeMap::new();
         for (node, of_node) in &seen.nodes {
@@ -141,12 +206,14 @@ impl Scenery {
         }
         let name = |node: NodeId| names.of_node(node);
         let holders = seen.holders.iter();
-        let holders = holders.map(|(disk, holder)| (names.of_disk(*disk), holder.map(name)));
+        let is_dead = |disk| !seen.nodes.keys().any(|node| world.serves(*node, disk));
+        // A disk that nobody reaches may remember a reservation, which is of no use to its holder.
+        let holder = |disk, holder: Option<NodeId>| holder.filter(|_| !is_dead(disk)).map(name);
+        let holders = holders.map(|(disk, it)| (names.of_disk(*disk), holder(*disk, *it)));
         let share = world
             .share()
             .map(|share| ("witness".to_owned(), share.holder().map(name)));
         let disks = holders.chain(share).collect();
-        let is_dead = |disk| !seen.nodes.keys().any(|node| world.serves(*node, disk));
         let dead = seen
             .holders
             .keys()
@@ -156,7 +223,11 @@ impl Scenery {
         if is_new {
             self.rules = rules.to_vec();
         }
+        let cluster = Configuration::of(world);
         Changes {
+            cluster: (self.cluster.replace(cluster.clone()).as_ref() != Some(&cluster))
+                .then_some(cluster),
+            silences: self.heartbeats.changes(world),
             nodes: news(&mut self.nodes, nodes),
             groups: news(&mut self.groups, groups),
             disks: news(&mut self.disks, disks),
@@ -169,7 +240,7 @@ impl Scenery {
         let picture = world.picture(node);
         let source = (
             seen.clone(),
-            picture.map(|it| (it.tag, it.quorum, it.witness_held)),
+            picture.map(|it| (it.tag, it.quorum, it.witness_held, it.reachable)),
         );
         self.sources.insert(node, source.clone()) != Some(source)
     }
@@ -186,7 +257,14 @@ impl Scenery {
             known.clone()
         });
         let (voters, forced) = voters.unwrap_or_default();
+        let forced = self.logged.is_forced(node).unwrap_or(forced);
+        let is_lost = |peer: &NodeId| picture.is_some_and(|it| !it.reachable.contains(*peer));
+        let lost = seen.view.iter().filter(is_lost);
         NodeScene {
+            lost: lost.map(|it| names.of_node(it)).collect(),
+            failed_count: self
+                .failed_count(node, names)
+                .filter(|_| seen.life == Life::Stopped),
             life: match seen.life {
                 Life::Off => "off",
                 Life::Stopped => "stopped",
@@ -200,6 +278,7 @@ impl Scenery {
             quorum: match picture.map(|it| it.quorum) {
                 Some(QuorumState::Held) => "held",
                 Some(QuorumState::Arbitrating) => "asking",
+                Some(QuorumState::Absent) if self.logged.asks_witness(node) => "asking",
                 Some(QuorumState::Absent) | None => "none",
             },
             view: seen.view.iter().map(|it| names.of_node(it)).collect(),
@@ -253,7 +332,11 @@ fn group_scene<W: Stage>(world: &W, seen: &Observation, group: base::GroupId) ->
         .model
         .of_group(group)
         .filter_map(|it| seen.resources.get(&it.0));
+    let ids = || plan.model.of_group(group).map(|it| it.0);
+    let guest = ids().find_map(|it| world.outside().products().guest(it));
     GroupScene {
+        replicas: ids().flat_map(|it| replicas(world, it)).collect(),
+        guest: guest.map(|it| it.state().label()),
         owners: owners.map(|it| plan.names.of_node(it)).collect(),
         split_brain: own.any(|it| it.running_on.len() > 1),
         state: seen
@@ -264,4 +347,17 @@ fn group_scene<W: Stage>(world: &W, seen: &Observation, group: base::GroupId) ->
         owner: seen.owner(group).map(|node| plan.names.of_node(node)),
         resources: resources.collect(),
     }
+}
+
+/// The replicas of a resource that is an availability group, as SQL Server spells their states.
+fn replicas<W: Stage>(world: &W, resource: ResourceId) -> Vec<(String, String)> {
+    let Some(group) = world.outside().products().availability_group(resource) else {
+        return Vec::new();
+    };
+    let state = |node| match group.role(node) {
+        ReplicaRole::Secondary => format!("Secondary, {}", group.state(node).label()),
+        role => role.label().to_owned(),
+    };
+    let replica = |node| (world.plan().names.of_node(node), state(node).to_uppercase());
+    group.replicas().iter().map(replica).collect()
 }

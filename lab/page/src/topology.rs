@@ -2,11 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use base::NetworkId;
+use base::{NetworkId, NetworkState};
 use file::model::{Lab, NetworkRole, Witness};
+use middle::settings;
+use plan::{Plan, ShareHost};
+use play::observation::authority;
 use play::{CORE_GROUP, Stage};
 use serde::Serialize;
 use surroundings::net::{Networks, Rule, Station};
+use top::rcm::ResourceParameters;
 
 /// Everything that there is.
 #[derive(Debug, Serialize)]
@@ -19,6 +23,8 @@ pub struct Topology {
     /// Disks as `array/lun`, but for that of the witness.
     disks: Vec<String>,
     groups: Vec<Group>,
+    /// The capacity of every disk in bytes.
+    capacities: BTreeMap<String, u64>,
 }
 
 #[derive(Debug, Serialize)]
@@ -53,9 +59,11 @@ struct Machine {
     member: bool,
     /// `member`, `client` or `controller`.
     kind: &'static str,
+    /// NodeWeight, as the lab file has it.
+    votes: u8,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct WitnessPlace {
     /// `disk`, `share` or `cloud`.
     kind: &'static str,
@@ -70,6 +78,8 @@ struct Group {
     name: String,
     /// It is the cluster's own.
     core: bool,
+    /// The property Priority.
+    priority: u32,
     resources: Vec<Resource>,
 }
 
@@ -78,6 +88,60 @@ struct Resource {
     name: String,
     /// The resource type, as the product calls it.
     r#type: String,
+    /// The LUN of a disk.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    disk: Option<String>,
+}
+
+/// What a scenario can change of the cluster as a whole.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Configuration {
+    members: Vec<String>,
+    witness: Option<WitnessPlace>,
+    /// The state of each network; none while no node has quorum.
+    networks: BTreeMap<String, &'static str>,
+}
+
+impl Configuration {
+    pub(crate) fn of<W: Stage>(world: &W) -> Self {
+        let (plan, authority) = (world.plan(), authority(world));
+        let state = |(id, name): (NetworkId, &String)| {
+            let state = authority?.networks.get(&id).copied();
+            Some((name.clone(), state.unwrap_or(NetworkState::Up).label()))
+        };
+        let networks = (0..).map(NetworkId).zip(&plan.names.networks);
+        Self {
+            members: plan
+                .settings
+                .nodes
+                .keys()
+                .map(|it| plan.names.of_node(*it))
+                .collect(),
+            witness: current_witness(plan),
+            networks: networks.filter_map(state).collect(),
+        }
+    }
+}
+
+fn current_witness(plan: &Plan) -> Option<WitnessPlace> {
+    let share = plan.witness_share();
+    let (kind, name) = match plan.settings.witness {
+        settings::Witness::None => return None,
+        settings::Witness::Disk(disk) => ("disk", plan.names.of_disk(disk)),
+        settings::Witness::Share => ("share", share?.endpoint.clone()),
+        settings::Witness::Cloud => ("cloud", share?.endpoint.clone()),
+    };
+    let machine = share
+        .filter(|_| kind != "disk")
+        .and_then(|it| match it.host {
+            ShareHost::Machine(place) => Some(plan.others.get(place)?.name.clone()),
+            _ => None,
+        });
+    Some(WitnessPlace {
+        kind,
+        name,
+        machine,
+    })
 }
 
 impl Topology {
@@ -95,8 +159,17 @@ impl Topology {
             disks: disks.filter(|disk| Some(disk) != voting.as_ref()).collect(),
             witness,
             groups: groups(world),
+            capacities: capacities(world.plan()),
         }
     }
+}
+
+fn capacities(plan: &Plan) -> BTreeMap<String, u64> {
+    let bytes = |it: &plan::Disk| it.blocks.saturating_mul(it.block_bytes.into());
+    plan.disks
+        .iter()
+        .map(|it| (plan.names.of_disk(it.id), bytes(it)))
+        .collect()
 }
 
 fn site(site: &file::model::Site) -> Site {
@@ -143,6 +216,7 @@ fn machines(lab: &Lab) -> Vec<Machine> {
         networks: node.adapters.iter().map(|it| it.network.clone()).collect(),
         member: is_member(node),
         kind: node.kind.label(),
+        votes: node.votes,
     };
     members.chain(others).map(machine).collect()
 }
@@ -173,12 +247,19 @@ fn groups<W: Stage>(world: &W) -> Vec<Group> {
         let resources = resources.map(|(_, settings)| Resource {
             name: settings.name.clone(),
             r#type: settings.type_name().to_owned(),
+            disk: match settings.parameters {
+                ResourceParameters::PhysicalDisk { disk, .. } => {
+                    Some(world.plan().names.of_disk(disk))
+                }
+                _ => None,
+            },
         });
         resources.collect()
     };
     let groups = model.groups.iter().map(|(id, settings)| Group {
         name: settings.name.clone(),
         core: *id == CORE_GROUP,
+        priority: settings.priority.number(),
         resources: resources(*id),
     });
     groups.collect()
@@ -203,6 +284,12 @@ struct Wound {
     /// Packets on it are late or get lost.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     slow: bool,
+    /// Some links on it are cut, though that may leave no machines apart.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    cut: bool,
+    /// Machines whose adapter on it is down.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unplugged: Vec<String>,
     /// Machines that reach each other on it, if that is not all of them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     islands: Vec<Vec<String>>,
@@ -230,7 +317,13 @@ impl Wounds {
             let on_it = |it: &Station| networks.of(*it).any(|other| other == network);
             let attached: Vec<Station> = all.iter().copied().filter(on_it).collect();
             let reaches = |a, b| networks.reaches(network, a, b) && networks.reaches(network, b, a);
+            let unplugged = attached
+                .iter()
+                .filter(|it| !networks.is_linked(**it, network));
             let wound = Wound {
+                unplugged: unplugged
+                    .map(|it| names.of_machine(usize::from(it.0)))
+                    .collect(),
                 islands: named(islands(&attached, reaches)),
                 ..wound(networks, network)
             };
@@ -247,6 +340,7 @@ fn wound(networks: &Networks, network: NetworkId) -> Wound {
     for (_, rule) in networks.rules() {
         match rule {
             Rule::NetworkDown(it) if *it == network => wound.down = true,
+            Rule::Cut { network: it, .. } if *it == network => wound.cut = true,
             Rule::Impair { network: it, .. } if *it == network => wound.slow = true,
             _ => {}
         }

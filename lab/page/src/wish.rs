@@ -6,11 +6,11 @@ use base::Timestamp;
 use file::model::{Lab, Seed, StepKind};
 use play::{Act, Acts, play_with};
 use serde::{Deserialize, Serialize};
-use sim::{Options, Session};
+use sim::Session;
 
 use crate::ask;
 use crate::deed::{self, Outcome};
-use crate::film::{Film, Recorder};
+use crate::film::{self, Film, Recorder};
 use crate::length::{self, LENGTH_MAX};
 
 /// Longest wish in bytes: a lab file and its acts.
@@ -82,7 +82,8 @@ impl Wish {
         let seed = self.seed(&lab)?;
         let acts = self.acts(&lab)?;
         length::check(&lab)?;
-        let mut session = sim::open(lab, Options::new(seed)).map_err(|why| why.to_string())?;
+        let options = film::sim_options(&lab, seed, acts.until);
+        let mut session = sim::open(lab, options).map_err(|why| why.to_string())?;
         session.world_mut().stop_while_idle();
         let mut recorder = Recorder::default();
         let (mut looks, mut ask_at) = (0_u64, Timestamp::ZERO);

@@ -1,6 +1,7 @@
 //! The lessons: each plays as it says, and whoever answers what is marked as right is right by what
 //! the simulator plays.
 
+use file::model::{Step, StepKind};
 use page::course::LESSONS;
 use serde_json::Value;
 
@@ -52,14 +53,14 @@ fn found(film: &Value, question: &str, (from, to): (f64, f64)) -> Option<String>
     // The next step may break something at the very moment.
     let before = to - 1.0;
     let seen = |holds: bool, words: &str| holds.then(|| words.to_owned());
-    if question.starts_with("An administrator moves web") {
+    if question.starts_with("An administrator moves the role web") {
         // A group that ran on several nodes would have no state of its own.
         seen(at(film, to, "groups", "web")["state"] == "Online", "1")
     } else if question.starts_with("n1 loses power. How many seconds") {
         let after = (told(film, from, "n1 is detected as down")? - from) / 1e3;
         Some(format!("{after:.0}"))
-    } else if question.starts_with("n2 takes the data disk") {
-        let waits = told(film, from, "n1 might have answered for it until now");
+    } else if question.starts_with("n2 challenges for the data disk") {
+        let waits = told(film, 0.0, "looksalive holds files back");
         seen(waits.is_some(), "n1 may still answer for it")
     } else if question.starts_with("The network is repaired. Who") {
         seen(running(film, before, 5) == 5, "all five together")
@@ -82,6 +83,10 @@ fn found(film: &Value, question: &str, (from, to): (f64, f64)) -> Option<String>
             all.iter().all(|it| told(film, from, it).is_some()),
             "that of n4",
         )
+    } else if question.starts_with("It happens again") {
+        let alone = at(film, before, "nodes", "n1");
+        let waits = alone["life"] == "running" && running(film, before, 3) == 0;
+        seen(waits, "with -PreventQuorum")
     } else {
         None
     }
@@ -121,6 +126,79 @@ fn right_answers_are_right_by_the_simulator() {
             }
         }
     }
+}
+
+/// What an explanation lacks: a source, or an expectation in its step.
+fn unbacked(lab: &str) -> Vec<String> {
+    fn expects(step: &Step) -> bool {
+        matches!(step.kind, StepKind::Expect(_)) || step.kind.inner().iter().any(expects)
+    }
+    let lab = file::check("a lesson", lab.as_bytes()).lab.unwrap();
+    let lacks = |step: &Step| {
+        let has_source = step.explain.as_ref()?.contains("https://");
+        (!has_source || !expects(step)).then(|| format!("{}: {:?}", lab.name, step.name))
+    };
+    lab.scenario.iter().filter_map(lacks).collect()
+}
+
+#[test]
+fn every_explanation_has_a_source_and_an_expectation() {
+    assert_eq!(
+        LESSONS
+            .iter()
+            .flat_map(|it| unbacked(it))
+            .collect::<Vec<_>>(),
+        [""; 0]
+    );
+    let expectation = "    expect: [{ node: all, is: up }, { votes: { total: 3, need: 2 } }]\n";
+    assert_eq!(unbacked(&LESSONS[6].replace(expectation, "")).len(), 1);
+    assert_eq!(
+        unbacked(&LESSONS[6].replacen("https://learn", "", 1)).len(),
+        1
+    );
+}
+
+#[test]
+fn every_question_of_the_release_is_still_asked() {
+    let questions = serde_json::to_value(page::course::questions()).unwrap();
+    let all = questions.as_object().unwrap().values().flat_map(list);
+    assert_eq!(all.filter(|it| !it["released"].is_null()).count(), 26);
+}
+
+#[test]
+fn a_run_that_notes_its_polls_is_the_same_run() {
+    let (film, lab) = (film(LESSONS[1]), page::course::lesson("2").unwrap());
+    let session = sim::open(lab, sim::Options::new(1)).unwrap();
+    let (report, _) = play::play_watched(session, 1, &mut |_| {}, &mut |_| true);
+    assert_eq!(film["report"]["trace"], report.trace);
+    let polls = list(&film["polls"]["web/ip"]["looks_alive"]);
+    assert_eq!(
+        polls[1].as_u64().unwrap() - polls[0].as_u64().unwrap(),
+        5_000
+    );
+}
+
+#[test]
+fn heartbeats_are_missed_from_the_fault_until_the_node_is_declared_down() {
+    let silences = |lab: &str| {
+        let film = film(lab);
+        let frames = list(&film["frames"])
+            .iter()
+            .filter(|it| !it["silences"].is_null());
+        let silences = frames.map(|it| (it["at"].as_f64().unwrap(), list(&it["silences"]).len()));
+        silences.collect::<Vec<_>>()
+    };
+    let [(from, 1), (until, 0)] = silences(LESSONS[2])[..] else {
+        panic!("{:?}", silences(LESSONS[2]));
+    };
+    assert!((9_000.0..11_000.0).contains(&(until - from)));
+    let hung = LESSONS[3].replace("do: pause, for: 6s", "do: hang, for: 6s");
+    let hung = hung.split("  - name: a long silence").next().unwrap();
+    assert_eq!(
+        silences(hung),
+        [],
+        "the driver answers for a service that hangs"
+    );
 }
 
 fn offer_is_played(lab: &str, ask: &Value, place: usize) {

@@ -54,7 +54,7 @@ pub(super) const SHELL_SYNTAX: Check = Check {
     finding: "unexpected",
 };
 
-pub(super) const CHECKS: [Check; 10] = [
+pub(super) const CHECKS: [Check; 11] = [
     SHELL_SYNTAX,
     Check {
         name: "python syntax",
@@ -135,11 +135,29 @@ for file in sys.argv[1:]: compile(open(file, "rb").read(), file, "exec")' "$@""#
         name: "tsc",
         language: Language::JavaScript,
         scope: Scope::NewSource,
-        tool: "tsc",
+        tool: "tsc preact",
         script: r#""$ROOT/xtask/lint/check-types.sh" "$modules" "$@""#,
         sound: "console.log(Math.abs(1));\n",
         planted: "console.log(Math.abs('one'));\n",
         finding: "TS2345",
+    },
+    // Nothing of ours can hide among them: each is a file of a pinned package, byte for byte.
+    Check {
+        name: "vendored files",
+        language: Language::Vendored,
+        scope: Scope::All,
+        tool: "preact",
+        script: r#"
+            sums=$(find "$modules/preact" "$modules/htm" -type f -exec sha256sum {} +)
+            for file; do
+                case $sums in
+                *"$(sha256sum <"$file" | cut -d ' ' -f 1)"*) ;;
+                *) echo "$file is not a file of preact or htm" && exit 1 ;;
+                esac
+            done"#,
+        sound: include_str!("../../../lab/page/web/vendor/htm.mjs"),
+        planted: concat!(include_str!("../../../lab/page/web/vendor/htm.mjs"), ";"),
+        finding: "is not a file of",
     },
     // Files of a folder are one assembly, so the older ones are compiled along; they are clean.
     Check {

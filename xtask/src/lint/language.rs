@@ -8,12 +8,15 @@ pub(super) enum Language {
     JavaScript,
     PowerShell,
     CSharp,
+    /// A file of an npm package, of whatever language, that is shipped as it is.
+    Vendored,
 }
 
 impl Language {
     /// By its extension, or else by the interpreter in its first line.
     pub(super) fn of(path: &str, text: &str) -> Option<Self> {
         match path.rsplit('.').next()? {
+            _ if path.starts_with("lab/page/web/vendor/") => Some(Self::Vendored),
             "sh" | "bash" => Some(Self::Shell),
             "py" => Some(Self::Python),
             "js" | "mjs" | "cjs" => Some(Self::JavaScript),
@@ -37,7 +40,7 @@ impl Language {
         match self {
             Self::Shell => "sh",
             Self::Python => "py",
-            Self::JavaScript => "js",
+            Self::JavaScript | Self::Vendored => "mjs",
             Self::PowerShell => "ps1",
             Self::CSharp => "cs",
         }

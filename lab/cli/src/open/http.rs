@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use page::WISH_BYTES_MAX;
+use page::{Route, WISH_BYTES_MAX};
 
 /// Longest head of a request, in bytes.
 const HEAD_BYTES_MAX: u64 = 16 << 10;
@@ -64,7 +64,7 @@ impl Response {
              Connection: close\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n\
              X-Frame-Options: DENY\r\nReferrer-Policy: no-referrer\r\n\
              Cross-Origin-Resource-Policy: same-origin\r\n\
-             Content-Security-Policy: default-src 'none'; script-src 'unsafe-inline'; \
+             Content-Security-Policy: default-src 'none'; script-src 'unsafe-inline' data:; \
              style-src 'unsafe-inline'; connect-src 'self'; base-uri 'none'; form-action 'none'\
              \r\n\r\n",
             self.status,
@@ -211,8 +211,13 @@ fn body(head: &httparse::Request<'_, '_>, mut stream: impl Read) -> Result<Vec<u
     }
     let length = header(head, "content-length").map_or(Ok(0), |it| it.parse());
     let length = length.map_err(|_| MALFORMED)?;
-    if length > WISH_BYTES_MAX {
-        return Err(Refusal(413, "a request has at most 2 MiB"));
+    if length
+        > head
+            .path
+            .and_then(Route::of)
+            .map_or(WISH_BYTES_MAX, Route::bytes_max)
+    {
+        return Err(Refusal(413, "a request has at most 2 MiB, an audit 32 MiB"));
     }
     let mut body = vec![0; length];
     stream.read_exact(&mut body).map_err(|_| MALFORMED)?;

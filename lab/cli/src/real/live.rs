@@ -12,8 +12,8 @@ use super::local;
 use crate::open::Watched;
 
 /// The orders that a page offers. Others could make a resource that runs any command.
-const ORDERS: [&str; 7] = [
-    "move", "online", "offline", "start", "stop", "drain", "resume",
+const ORDERS: [&str; 9] = [
+    "move", "online", "offline", "start", "stop", "drain", "resume", "migrate", "failover",
 ];
 
 /// Records from the first request of a page on, so a lab that nobody watches pays nothing.

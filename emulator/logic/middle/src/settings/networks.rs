@@ -126,7 +126,8 @@ impl CrossSubnetRoutes {
 impl Settings {
     /// Whether two nodes have interfaces on one network that the cluster may use, as far as their
     /// interfaces are known.
-    pub(super) fn share_network(&self, a: NodeId, b: NodeId) -> bool {
+    #[must_use]
+    pub fn share_network(&self, a: NodeId, b: NodeId) -> bool {
         self.share_network_that(a, b, |role| role != NetworkRole::None)
     }
 

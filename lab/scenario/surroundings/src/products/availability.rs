@@ -56,6 +56,12 @@ struct Promised {
 }
 
 impl AvailabilityGroup {
+    /// The nodes that have a replica.
+    #[must_use]
+    pub fn replicas(&self) -> NodeSet {
+        self.replicas.keys().copied().collect()
+    }
+
     /// The replicas that are primary.
     #[must_use]
     pub fn primaries(&self) -> NodeSet {

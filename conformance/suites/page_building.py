@@ -1,0 +1,123 @@
+"""The builder, the editor and the audit, on a served page or on the static one."""
+
+import json
+import os
+import re
+
+from page_driver import check
+
+
+def add(page, kind, name="", **fields):
+    form = f"[data-add={kind}]"
+    if name:
+        page.type(f"{form} input", name)
+    for field, value in fields.items():
+        page.select(f"{form} [name={field}]", value)
+    page.click(f"{form} button")
+    check(not page.text("dialog[open]"), page.text("dialog[open]"))
+
+
+def two_sites_are_built_cut_and_exported(suite, address):
+    page = suite.open(address)
+    page.button("Build")
+    page.button("Start empty")
+    page.sees("#map", "No nodes yet")
+    for site in ["east", "west"]:
+        add(page, "site", site)
+    for site in ["east", "east", "west", "west"]:
+        add(page, "node", site=site)
+    page.select("[name=Witness]", "cloud")
+    add(page, "role", "web")
+    page.sees("#votes", "5 of 5 votes")
+    page.picture("built")
+    check(not page.violations(), page.violations())
+    page.act("router wan", "Cut the link between the sites")
+    page.call("player", "it.go(Infinity)")
+    page.sees("#votes", "✓ quorum")
+    page.picture("built-and-cut")
+    owner = page.run("document.querySelector('.chip.online:not(.core)').parentNode.dataset.node")
+    quorate = page.run("""[...document.querySelectorAll('.card')]
+      .filter(it => it.textContent.includes('✓ quorum')).map(it => it.dataset.node)""")
+    check(quorate in (["n1", "n2"], ["n3", "n4"]) and owner in quorate, (quorate, owner))
+    page.button("Copy as lab file")
+    runs_alike(suite, page, owner, quorate)
+
+
+def runs_alike(suite, page, owner, quorate):
+    """The program passes the exported lab with the page's outcome, and fails it with another."""
+    lab = page.value("dialog textarea")
+    out = ", ".join(sorted({"n1", "n2", "n3", "n4"} - set(quorate)))
+    for expectation in [f"group: web, is: online, node: {owner}", f"where: [{out}], is: false"]:
+        check(expectation in lab, f"{expectation} is not in {lab}")
+    report = suite.looksalive("run", suite.write("built.lab.yaml", lab), "--format", "json")
+    failovers = page.call("store", "state.run.report.failovers")
+    check(json.loads(report)["failovers"] == failovers, f"{failovers} are not those of {report}")
+    wrong = lab.replace(f"where: [{out}]", f"where: [{', '.join(quorate)}]")
+    suite.looksalive("run", suite.write("wrong.lab.yaml", wrong), code=1)
+
+
+def the_lab_file_is_edited(suite, address):
+    page = suite.open(address + "#build")
+    for _ in range(3):
+        add(page, "node")
+    good = page.value("#yaml")
+    page.type("#yaml", good.replace("n3: { networks", "n3: { netwroks"))
+    page.sees("#diagnostics", "netwroks")
+    line = next(at for at, it in enumerate(good.split("\n"), 1) if "n3:" in it)
+    check(page.count(f".mark.error[data-line='{line}']") > 0, page.text("#diagnostics"))
+    check(page.count(".card") == 3, "the last valid picture is gone")
+    page.picture("editor-error")
+    check(not page.violations(), page.violations())
+    page.type("#yaml", good.replace("  n3:", "  # typed by hand\n  db1:"))
+    page.sees("#lab", "db1")
+    page.wait()
+    page.click("[aria-label='Remove node n1']")
+    page.select("[name=Release]", "2016")
+    page.sees("#about", "Windows Server 2016")
+    text = page.value("#yaml")
+    check("# typed by hand" in text and "n1:" not in text and page.count(".card") == 2, text)
+    page.select("[name=Release]", "2012")
+    page.select("[name=Witness]", "cloud")
+    check(re.search(r"cloud.*2016", page.text("dialog[open]"), re.I), page.text("dialog"))
+    page.press("Escape")
+    page.until("document.querySelector('[name=Witness]').value === 'none'")
+    for _ in range(3):
+        page.click("#builder button", "Undo")
+    check(page.count(".card") == 3 and "db1" in page.value("#yaml"), page.value("#yaml"))
+
+
+def a_listing_is_audited(suite, address):
+    page = suite.open(address + "#audit")
+    page.page.ask("Network.enable")
+    page.until("document.querySelector('#listing')?.id")
+    check(not page.violations(), page.violations())
+    page.type("#listing textarea", "Get-ClusterNode\nnothing of use")
+    page.click("#listing button", "Audit")
+    page.sees("#listing [role=status]", "nothing here was printed by Get-ClusterNode")
+    path = "fixtures/listings/one-possible-owner.txt"
+    with open(path, encoding="utf-8") as file:
+        page.type("#listing textarea", file.read())
+    page.click("#listing button", "Audit")
+    report = json.loads(suite.looksalive("audit", path, "--format", "json", code=1))
+    page.sees("#audit", f"Audit of {report['cluster']}: ✕ failed")
+    page.sees("#audit", report["findings"][0]["fix"]["powershell"])
+    page.wait()
+    check(page.count(".card") > 1 and page.count(".chip.online") > 1, "there is no picture")
+    page.picture("audit")
+    check(not page.violations(), page.violations())
+    page.button("Replay it")
+    check(page.count(".card.off") == 1, "the finding's failure is not shown")
+    drop(suite, page, "fixtures/listings/real-names.txt")
+    return page
+
+
+def drop(suite, page, path):
+    """A listing as Windows PowerShell's `>` saves it, dropped on the page."""
+    with open(path, encoding="utf-8") as file:
+        text = file.read().replace("\n", "\r\n")
+    with open(f"{suite.folder}/listing.txt", "wb") as file:
+        file.write(text.encode("utf-16"))
+    data = {"items": [], "files": [os.path.abspath(file.name)], "dragOperationsMask": 1}
+    for kind in ["dragEnter", "dragOver", "drop"]:
+        page.page.ask("Input.dispatchDragEvent", type=kind, x=300, y=300, data=data)
+    page.sees("#audit", "✓ passed")

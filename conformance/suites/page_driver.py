@@ -1,0 +1,164 @@
+"""What the tests of the page do with it: real clicks and keys, and waiting for what it shows."""
+
+import contextlib
+import json
+import os
+import subprocess
+import sys
+import time
+import traceback
+
+from browser import Browser, Failure
+
+IDLE = "document.querySelector('#map') && !document.body.ariaBusy"
+SIZES = {"720p": (1280, 720), "xga": (1024, 768), "phone": (390, 844)}
+AXE = "target/tools/node/node_modules/axe-core/axe.min.js"
+
+
+def check(holds, what):
+    if not holds:
+        raise Failure(what)
+
+
+class Suite:
+    """A browser, the program, a folder for files, and perhaps one for screenshots."""
+
+    def __init__(self, program, chromium, folder, pictures=""):
+        os.environ["LOOKSALIVE_STATE"] = f"{folder}/labs"
+        self.program, self.folder, self.pictures = program, folder, pictures
+        self.browser = Browser(chromium, folder)
+        self.tabs = []
+
+    def looksalive(self, *words, code=0):
+        done = subprocess.run([self.program, *words], capture_output=True, text=True, check=False)
+        check(done.returncode == code, f"{words} ends with {done.returncode}: {done}")
+        return done.stdout
+
+    def write(self, name, text):
+        with open(f"{self.folder}/{name}", "w", encoding="utf-8") as file:
+            file.write(text)
+        return file.name
+
+    @contextlib.contextmanager
+    def served(self, *labs):
+        """The address of `looksalive open` with a lab, or with its lessons."""
+        command = [self.program, "open", "--no-browser", *labs]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
+            try:
+                yield process.stdout.readline().strip()
+            finally:
+                process.terminate()
+
+    def open(self, url, size=(1366, 900), scheme="light"):
+        self.tabs.append(Tab(self, self.browser.open(url, *size, scheme)))
+        self.tabs[-1].wait()
+        return self.tabs[-1]
+
+    def close_tabs(self):
+        tabs, self.tabs = self.tabs, []
+        errors = [error for tab in tabs for error in tab.page.errors()]
+        for tab in tabs:
+            tab.run("localStorage.clear()")
+            tab.page.ask("Page.close")
+        check(not errors, errors)
+
+    def run(self, cases):
+        """Runs cases, or those named in the variable CASES, and ends the process."""
+        failed = 0
+        wanted = os.environ.get("CASES", "").split()
+        for case in [it for it in cases if not wanted or it.__name__ in wanted]:
+            start = time.monotonic()
+            try:
+                try:
+                    case(self)
+                finally:
+                    self.close_tabs()
+                print(f"{case.__name__}: passed, {time.monotonic() - start:.0f} s", flush=True)
+            except Exception:  # Whatever went wrong, the other cases tell more.
+                traceback.print_exc(file=sys.stdout)
+                print(f"{case.__name__}: failed", flush=True)
+                failed = 1
+        self.browser.close()
+        sys.exit(failed)
+
+
+class Tab:
+    """One open page."""
+
+    def __init__(self, suite, page):
+        self.suite, self.page = suite, page
+        self.run, self.press = page.run, page.press
+
+    def until(self, script):
+        return self.page.until(script, int(os.environ.get("TIMEOUT", "180")))
+
+    def wait(self):
+        self.until(f"Boolean({IDLE})")
+
+    def call(self, module, expression):
+        """An expression with a module of the page as `it`, and the page's `state` and `data`."""
+        modules = f"Promise.all([import('page/{module}.mjs'), import('page/store.mjs')])"
+        return self.run(f"{modules}.then(async ([it, {{ state, data }}]) => ({expression}))")
+
+    def text(self, selector):
+        return self.run(f"document.querySelector({json.dumps(selector)})?.textContent") or ""
+
+    def count(self, selector):
+        return self.run(f"document.querySelectorAll({json.dumps(selector)}).length")
+
+    def sees(self, selector, words):
+        found = f"document.querySelector({json.dumps(selector)})"
+        try:
+            self.until(f"{found}?.textContent.includes({json.dumps(words)})")
+        except Failure:
+            raise Failure(f"{selector} lacks {words!r}: {self.text(selector)!r}") from None
+
+    def click(self, selector, words=""):
+        """Clicks with the mouse on the first such element whose text begins with these words."""
+        x, y = self.until(f"""(() => {{
+          const it = [...document.querySelectorAll({json.dumps(selector)})]
+            .find(it => it.textContent.trim().startsWith({json.dumps(words)}));
+          it?.scrollIntoView({{ block: 'nearest' }});
+          const box = it?.getBoundingClientRect();
+          return box && [box.x + box.width / 2, box.y + box.height / 2];
+        }})()""")
+        for kind in ["mousePressed", "mouseReleased"]:
+            self.page.ask("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left",
+                          clickCount=1)
+        self.wait()
+
+    def button(self, words):
+        self.click("button", words)
+
+    def act(self, key, words):
+        """Takes an entry of the menu of an object in the picture."""
+        self.click(f"[data-key='{key}']")
+        self.click("dialog .act", words)
+        check(not self.text("dialog[open]"), self.text("dialog[open]"))
+
+    def type(self, selector, text):
+        """Replaces the text of a field."""
+        self.run(f"(it => (it.focus(), it.select()))(document.querySelector({selector!r}))")
+        self.page.ask("Input.insertText", text=text)
+
+    def select(self, selector, value):
+        self.run(f"""(it => {{
+          it.value = {value!r};
+          it.dispatchEvent(new Event('change', {{ bubbles: true }}));
+        }})(document.querySelector({selector!r}))""")
+        self.wait()
+
+    def value(self, selector):
+        return self.until(f"document.querySelector({selector!r})?.value")
+
+    def picture(self, name, whole=True):
+        if self.suite.pictures:
+            self.page.picture(f"{self.suite.pictures}/{name}.png", whole)
+
+    def violations(self):
+        """What axe-core finds."""
+        if not self.run("'axe' in window"):
+            with open(AXE, encoding="utf-8") as file:
+                self.run(f"{file.read()}; true")
+        return self.run("""axe.run().then(all => all.violations.map(it =>
+          `${it.id}: ${it.nodes.slice(0, 3).map(node => node.html.slice(0, 120))}`))""")

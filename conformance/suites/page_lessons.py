@@ -1,0 +1,158 @@
+"""The lessons on the page: taken, handed in, true at every sentence, and whole on every screen."""
+
+import glob
+import json
+import os
+import urllib.request
+
+from page_driver import SIZES, check
+
+with open(os.path.join(os.path.dirname(__file__), "page-story.js"), encoding="utf-8") as script:
+    CONTRADICTIONS = script.read()
+
+# What does not lie wholly on the screen, or is cut off by the panel that it is in.
+OFF_SCREEN = """[...document.querySelectorAll(%r)].filter(it => {
+  const [box, panel] = [it, it.closest('section')].map(one => one.getBoundingClientRect());
+  return box.top < 0 || box.right > innerWidth || box.bottom > Math.min(innerHeight, panel.bottom);
+}).map(it => it.textContent)"""
+
+
+def a_lesson_is_taken_by_keyboard(suite):
+    with suite.served() as address:
+        page = suite.open(address)
+        page.sees("#ask", "A failover cluster keeps a service available")
+        page.picture("lesson")
+        page.press("End")
+        page.press("ArrowRight")
+        is_hidden = page.call("store", "state.frame === state.run.asks[0].frame")
+        check(is_hidden and "move" not in page.text("#story"), "the answer is given away")
+        page.run("document.querySelector('#ask .option').focus()")
+        page.press("Enter")
+        page.sees("#ask", "Right")
+        check(page.run("document.activeElement.id") == "ask", "the keyboard has lost its place")
+        page.press("b")
+        page.press("Enter")
+        page.sees("dialog[open]", "Cut its power")
+        page.picture("menu", whole=False)
+        check(not page.violations(), page.violations())
+        page.press("Escape")
+        page.until("!document.querySelector('dialog').open")
+
+
+def a_task_is_done_handed_in_and_graded(suite):
+    with suite.served() as address:
+        page = suite.open(address)
+        for words in ["1", "Next question", "n2", "Answer: n2", "Next question"]:
+            page.click("#ask button", words)
+        page.act("node n2", "Resume it")
+        page.sees("#ask", "Not yet")
+        page.act("group web", "Move it to n2")
+        page.sees("#ask", "2 of 3 right")
+        page.button("Next lesson: 2. A program fails")
+        for words in ["n1", "Answer: n1"]:
+            page.click("#ask button", words)
+        page = suite.open(address)
+        page.button("Hand in answers")
+        page.type("dialog input", "Bo")
+        page.button("Make the file")
+        path = suite.write("answers.json", page.value("dialog textarea"))
+        rows = json.loads(suite.looksalive("lessons", "grade", path, "--format", "json"))
+        check([it["right"] for it in rows] == [True, False, True, True, False], rows)
+
+
+def a_role_that_runs_twice_is_drawn_twice(suite):
+    with suite.served("10") as address:
+        page = suite.open(address)
+        page.call("notebook", "state.run.asks.forEach(one => it.record(one, one.answer, true))")
+        page.call("player", "it.go(state.run.asks.at(-1).frame)")
+        check(page.count(".alarm") == 0, "the alarm comes too early")
+        page.button("What if they start as usual?")
+        page.press("End")
+        page.picture("split-brain", whole=False)
+        page.sees("#lab", "Split brain: web runs on n1")
+        page.sees(".alarm", "forced")
+        check(page.count(".card [data-key='group web']") == 2, "web is not drawn on two nodes")
+
+
+def contradictions(page, lab, prepare=""):
+    """Opens a lab, and returns how many sentences it has and those that the page contradicts."""
+    page.call("runs", f"it.openLab({json.dumps(lab)}, {{ teach: false }})")
+    check(not page.text("dialog[open]"), page.text("dialog[open]"))
+    page.call("store", prepare or "0")
+    return page.run(CONTRADICTIONS)
+
+
+def every_sentence_is_true_of_what_is_shown(suite):
+    paths = sorted(glob.glob("topologies/*.lab.yaml") + glob.glob("topologies/lessons/*.yaml"))
+    labs = {}
+    for path in paths:
+        with suite.served(path) as address, urllib.request.urlopen(f"{address}api/labs") as answer:
+            labs[path] = json.load(answer)[0]["text"]
+    with suite.served() as address:
+        page = suite.open(address)
+        page.press("p")
+        found = {path: contradictions(page, lab) for path, lab in labs.items()}
+        wrong = [f"{path}: {it}" for path, (_, own) in found.items() for it in own]
+        check(not wrong, f"{len(wrong)} sentences:\n" + "\n".join(wrong[:60]))
+        check(all(count > 3 for count, _ in found.values()), found)
+        # The control: the picture is one sentence behind.
+        late = "state.run.sentences.forEach(one => one.frame -= 1)"
+        _, wrong = contradictions(page, labs["topologies/lessons/06-majority.lab.yaml"], late)
+        check(any("has no quorum" in it for it in wrong), wrong)
+
+
+def is_whole(page, name, selector):
+    check(not page.run("document.documentElement.scrollWidth > innerWidth"), f"{name} is too wide")
+    hidden = page.run(OFF_SCREEN % selector)
+    page.picture(name, whole=False)
+    check(not hidden, f"{name} does not show {hidden}")
+
+
+def lesson_fits(page, number, screen):
+    """Each question with its answers, and on a projector its explanation and every node too."""
+    page.call("runs", f"it.openLab(data.labs[{number - 1}].text)")
+    more = "" if screen == "phone" else ", .card, .thing, #story .say, #transport button"
+    for at in range(page.call("store", "state.run.asks.length")):
+        name = f"{screen}-{number:02}-{at + 1}"
+        page.call("lesson", "it.nextQuestion()")
+        is_whole(page, name, f"#ask h2, #ask .option{more}")
+        page.call("notebook", f"it.record(state.run.asks[{at}], 'something', false)")
+        is_whole(page, f"{name}-answered", f"#ask h2{more and ', #ask button'}{more}")
+
+
+def every_lesson_fits_projectors_and_a_phone(suite):
+    with suite.served() as address:
+        for screen, size in SIZES.items():
+            page = suite.open(address, size)
+            if screen != "phone":
+                page.press("p")
+            for number in range(1, page.call("store", "data.labs.length") + 1):
+                lesson_fits(page, number, screen)
+            page.run("document.querySelector('#ask').style.marginTop = '100vh'")
+            check(page.run(OFF_SCREEN % "#ask h2"), "a question below the screen is not noticed")
+            suite.close_tabs()
+
+
+def axe_core_finds_nothing(suite):
+    with suite.served("9") as address:
+        for size, scheme in [((1366, 900), "light"), (SIZES["phone"], "dark")]:
+            page = suite.open(address, size, scheme)
+            found = page.violations()
+            page.call("notebook", "state.run.asks.forEach(one => it.record(one, 'w1', false))")
+            page.call("player", "it.goToTime(state.run.asks[0].at + 3000)")
+            page.picture(f"partition-{scheme}")
+            found += page.violations()
+            page.press("p")
+            found += page.violations()
+            page.press("?")
+            check(not found + page.violations(), found + page.violations())
+            page.run("document.querySelector('dialog').append(document.createElement('button'))")
+            check("button-name" in str(page.violations()), "a button without a name is not found")
+            suite.close_tabs()
+
+
+CASES = [
+    a_lesson_is_taken_by_keyboard, a_task_is_done_handed_in_and_graded,
+    a_role_that_runs_twice_is_drawn_twice, every_sentence_is_true_of_what_is_shown,
+    every_lesson_fits_projectors_and_a_phone, axe_core_finds_nothing,
+]

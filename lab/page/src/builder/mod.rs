@@ -1,0 +1,309 @@
+//! Building a cluster by clicks: each change is made to the text of its lab file.
+
+mod addresses;
+mod machines;
+mod properties;
+mod roles;
+mod witness;
+
+use file::edit::{Document, quote};
+use file::{Checked, Severity};
+use serde::{Deserialize, Serialize};
+
+use properties::Object;
+pub use roles::RoleType;
+
+/// The lab that "start empty" begins with.
+pub const EMPTY: &str = "\
+lab: 2
+name: my-cluster
+networks:
+  lan: { subnet: 10.0.1.0/24 }
+nodes: {}
+cluster:
+  name: CLUSTER1
+  address: 10.0.1.100
+scenario:
+  - run: 60s
+";
+
+/// A lab file, and what is to be changed in it.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Request {
+    /// The text of a lab file, valid or not; [`EMPTY`] if it is left out.
+    pub lab: Option<String>,
+    /// Without one the file is only checked.
+    pub change: Option<Change>,
+}
+
+/// One click of the builder. An empty `name` of a new object stands for the next free one.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(tag = "do", rename_all = "kebab-case", deny_unknown_fields)]
+pub enum Change {
+    /// Adds a member, with an adapter on each network of its site.
+    AddNode {
+        /// Its name.
+        #[serde(default)]
+        name: String,
+        /// Its site; the first one if this is left out.
+        site: Option<String>,
+    },
+    /// Adds a site with a routed subnet. The first site takes what is there already.
+    AddSite {
+        /// Its name.
+        #[serde(default)]
+        name: String,
+    },
+    /// Adds a cluster-only network to all members.
+    AddNetwork {
+        /// Its name.
+        #[serde(default)]
+        name: String,
+    },
+    /// Adds a role with the resources of its type.
+    AddRole {
+        /// Its name.
+        #[serde(default)]
+        name: String,
+        /// What it runs.
+        r#type: RoleType,
+    },
+    /// Removes an object, and what refers to it.
+    Remove {
+        /// What it is.
+        kind: Kind,
+        /// Its name.
+        name: String,
+    },
+    /// Sets a property.
+    Set {
+        /// What has it.
+        kind: Kind,
+        /// The name of that.
+        #[serde(default)]
+        name: String,
+        /// As [`Edited`] lists it.
+        property: String,
+        /// Empty for the default.
+        value: String,
+    },
+    /// Replaces the scenario with a minute in which the cluster forms.
+    ClearScenario,
+}
+
+/// What an object of the builder is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Kind {
+    /// The cluster itself.
+    Cluster,
+    /// A site.
+    Site,
+    /// A member.
+    Node,
+    /// A network.
+    Network,
+    /// A group.
+    Role,
+}
+
+/// A lab file after a request.
+#[derive(Debug, Serialize)]
+pub struct Edited {
+    /// Its text.
+    pub lab: String,
+    /// Whether it can be run.
+    pub valid: bool,
+    /// What `check` finds in it.
+    diagnostics: Vec<Diagnostic>,
+    /// What it has, with the properties that can be set; nothing if it is not YAML.
+    objects: Vec<Object>,
+    /// What had to be changed besides.
+    pub note: Option<&'static str>,
+}
+
+#[derive(Debug, Serialize)]
+struct Diagnostic {
+    line: u32,
+    column: u32,
+    error: bool,
+    message: String,
+    hint: Option<String>,
+}
+
+impl Request {
+    /// Makes the change. It never turns a valid lab into an invalid one that still has nodes.
+    ///
+    /// # Errors
+    /// Why the change cannot be made, ready to print.
+    pub fn apply(&self) -> Result<Edited, String> {
+        let before = Edited::of(self.lab.as_deref().unwrap_or(EMPTY).to_owned());
+        let Some(change) = &self.change else {
+            return Ok(before);
+        };
+        let mut draft = Draft(Document::parse(&before.lab)?);
+        draft.change(change)?;
+        let after = Edited::of(draft.0.text());
+        if after.valid || !before.valid || draft.members().is_empty() {
+            return Ok(after);
+        }
+        draft.clear_scenario()?;
+        let bare = Edited::of(draft.0.text());
+        let note = Some("The scenario and its clients did not fit any more, and were removed.");
+        match bare.diagnostics.iter().find(|it| it.error) {
+            Some(why) => Err(why.message.clone()),
+            None => Ok(Edited { note, ..bare }),
+        }
+    }
+}
+
+impl Edited {
+    fn of(lab: String) -> Self {
+        let checked = file::check("the lab", lab.as_bytes());
+        let draft = Document::parse(&lab).map(Draft);
+        Self {
+            valid: checked.is_good(),
+            diagnostics: diagnostics(&checked),
+            objects: draft.map(|it| it.objects()).unwrap_or_default(),
+            note: None,
+            lab,
+        }
+    }
+}
+
+fn diagnostics(checked: &Checked) -> Vec<Diagnostic> {
+    let located = |it: &file::Diagnostic| {
+        let position = checked.source.position(it.span.start);
+        Diagnostic {
+            line: position.line,
+            column: position.column,
+            error: it.severity == Severity::Error,
+            message: it.message.clone(),
+            hint: it.hint.clone(),
+        }
+    };
+    checked.diagnostics.iter().map(located).collect()
+}
+
+/// A lab file while a change is made.
+struct Draft(Document);
+
+/// The outcome of a part of a change.
+type Done = Result<(), String>;
+
+impl Draft {
+    fn change(&mut self, change: &Change) -> Done {
+        let before = self.client_networks();
+        match change {
+            Change::AddNode { name, site } => self.add_node(name, site.as_deref()),
+            Change::AddSite { name } => self.add_site(name),
+            Change::AddNetwork { name } => self.add_network(name),
+            Change::AddRole { name, r#type } => self.add_role(name, *r#type),
+            Change::Remove { kind, name } => self.remove(*kind, name),
+            Change::Set {
+                kind,
+                name,
+                property,
+                value,
+            } => self.set_property((*kind, name), property, value.trim()),
+            Change::ClearScenario => self.clear_scenario(),
+        }?;
+        self.follow_networks(&before)
+    }
+
+    fn remove(&mut self, kind: Kind, name: &str) -> Done {
+        self.require(kind, name)?;
+        match kind {
+            Kind::Cluster => Err("the cluster cannot be removed".to_owned()),
+            Kind::Site => self.remove_site(name),
+            Kind::Node => self.remove_node(name),
+            Kind::Network => self.remove_network(name),
+            Kind::Role => {
+                self.remove_role(name);
+                Ok(())
+            }
+        }
+    }
+
+    fn require(&self, kind: Kind, name: &str) -> Done {
+        let is_there = self.0.has(&kind.path(name, &[]));
+        is_there
+            .then_some(())
+            .ok_or(format!("the lab has no `{name}`"))
+    }
+
+    fn clear_scenario(&mut self) -> Done {
+        self.0.remove(&["workload"]);
+        self.0.set(&["scenario"], "[{ run: 60s }]")
+    }
+
+    /// The name that was typed, or else `stem` with the first free number.
+    fn new_name(&self, kind: Kind, typed: &str, stem: &str) -> Result<String, String> {
+        let taken = self.0.names(kind.section());
+        let is_free = |name: &str| !taken.iter().any(|it| it.eq_ignore_ascii_case(name));
+        let mut numbered = (1..=taken.len() + 1).map(|it| format!("{stem}{it}"));
+        match typed.trim() {
+            "" => Ok(numbered.find(|it| is_free(it)).unwrap_or_default()),
+            name if !is_free(name) => Err(format!("the name `{name}` is taken")),
+            name if file::is_name(name) && !file::is_selector(name) => Ok(name.to_owned()),
+            name => Err(format!(
+                "`{name}` is not a valid name: use a letter, then letters, digits, `-` and `_`, \
+                 and no selector such as `all`"
+            )),
+        }
+    }
+
+    /// Writes a list of names; an empty one removes the key.
+    fn set_list(&mut self, path: &[&str], names: &[String]) -> Done {
+        if names.is_empty() {
+            self.remove_pruning(path, 1);
+            return Ok(());
+        }
+        self.0.set(path, &list(names))
+    }
+
+    /// Takes a name out of a list, if it is there.
+    fn remove_from(&mut self, path: &[&str], name: &str) -> Done {
+        let (gone, left): (Vec<_>, Vec<_>) =
+            self.0.names(path).into_iter().partition(|it| it == name);
+        match gone.is_empty() {
+            true => Ok(()),
+            false => self.set_list(path, &left),
+        }
+    }
+
+    /// Removes an entry, and up to `levels` mappings above it that this leaves empty.
+    fn remove_pruning(&mut self, path: &[&str], levels: usize) {
+        self.0.remove(path);
+        for length in (1..path.len()).rev().take(levels) {
+            if self.0.names(&path[..length]).is_empty() {
+                self.0.remove(&path[..length]);
+            }
+        }
+    }
+}
+
+impl Kind {
+    /// Where a lab file has the objects of this kind.
+    fn section(self) -> &'static [&'static str] {
+        match self {
+            Self::Cluster => &["cluster"],
+            Self::Site => &["sites"],
+            Self::Node => &["nodes"],
+            Self::Network => &["networks"],
+            Self::Role => &["cluster", "groups"],
+        }
+    }
+
+    /// The path to a key of one object.
+    fn path<'a>(self, name: &'a str, keys: &[&'a str]) -> Vec<&'a str> {
+        let name = (self != Self::Cluster).then_some(name);
+        [self.section(), name.as_slice(), keys].concat()
+    }
+}
+
+fn list(names: &[String]) -> String {
+    let names: Vec<String> = names.iter().map(|it| quote(it)).collect();
+    format!("[{}]", names.join(", "))
+}

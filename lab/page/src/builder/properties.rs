@@ -1,0 +1,181 @@
+//! The objects of a lab file with the properties that the builder sets, by their Windows names.
+
+use serde::Serialize;
+
+use super::{Done, Draft, Kind, witness};
+
+/// Most objects of one kind that the builder looks at; the others are changed in the text.
+pub(super) const OBJECTS_MAX: usize = 200;
+
+/// What a property takes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Takes {
+    OneOf(&'static [&'static str]),
+    Number,
+    /// A number of milliseconds, or a duration with its unit.
+    Duration,
+    Nodes,
+    Witness,
+}
+
+const RELEASES: Takes = Takes::OneOf(&[
+    "2003", "2008", "2008r2", "2012", "2012r2", "2016", "2019", "2022", "2025",
+]);
+const BOOLEAN: Takes = Takes::OneOf(&["true", "false"]);
+const NETWORK_ROLES: Takes = Takes::OneOf(&["cluster-and-client", "cluster", "none"]);
+const PRIORITIES: Takes = Takes::OneOf(&["high", "medium", "low", "no-auto-start"]);
+
+/// What has the property, its name, its keys in a lab file, and what it takes.
+#[rustfmt::skip]
+const PROPERTIES: [(Kind, &str, &str, Takes); 16] = [
+    (Kind::Cluster, "Release", "generation", RELEASES),
+    (Kind::Cluster, "Witness", "witness", Takes::Witness),
+    (Kind::Cluster, "DynamicQuorum", "quorum.dynamic", BOOLEAN),
+    (Kind::Cluster, "SameSubnetDelay", "heartbeat.same-subnet.every", Takes::Duration),
+    (Kind::Cluster, "SameSubnetThreshold", "heartbeat.same-subnet.missed", Takes::Number),
+    (Kind::Cluster, "CrossSubnetDelay", "heartbeat.cross-subnet.every", Takes::Duration),
+    (Kind::Cluster, "CrossSubnetThreshold", "heartbeat.cross-subnet.missed", Takes::Number),
+    (Kind::Cluster, "CrossSiteDelay", "heartbeat.cross-site.every", Takes::Duration),
+    (Kind::Cluster, "CrossSiteThreshold", "heartbeat.cross-site.missed", Takes::Number),
+    (Kind::Site, "Preferred", "preferred", BOOLEAN),
+    (Kind::Node, "NodeWeight", "votes", Takes::OneOf(&["1", "0"])),
+    (Kind::Network, "Role", "role", NETWORK_ROLES),
+    (Kind::Role, "Preferred owners", "owners.preferred", Takes::Nodes),
+    (Kind::Role, "Priority", "priority", PRIORITIES),
+    (Kind::Role, "FailoverThreshold", "failover.limit", Takes::Number),
+    (Kind::Role, "Failback", "failback.mode", Takes::OneOf(&["never", "immediate"])),
+];
+
+/// Something that the builder lists.
+#[derive(Debug, Serialize)]
+pub(super) struct Object {
+    kind: Kind,
+    name: String,
+    site: Option<String>,
+    properties: Vec<Property>,
+}
+
+#[derive(Debug, Serialize)]
+struct Property {
+    name: &'static str,
+    /// Empty where the file leaves it to the default.
+    value: String,
+    /// Empty where it is typed.
+    choices: &'static [&'static str],
+}
+
+impl Takes {
+    fn choices(self) -> &'static [&'static str] {
+        match self {
+            Self::OneOf(choices) => choices,
+            Self::Witness => witness::KINDS,
+            Self::Number | Self::Duration | Self::Nodes => &[],
+        }
+    }
+
+    /// What was typed as YAML, or what should have been typed.
+    fn yaml(self, value: &str) -> Result<String, String> {
+        let is_number = value.chars().all(|it| it.is_ascii_digit());
+        match self {
+            Self::Number if is_number => Ok(value.to_owned()),
+            Self::Number => Err("a whole number".to_owned()),
+            Self::Duration if is_number => Ok(format!("{value}ms")),
+            Self::Duration
+                if value
+                    .chars()
+                    .all(|it| it.is_ascii_alphanumeric() || it == '.') =>
+            {
+                Ok(value.to_owned())
+            }
+            Self::Duration => Err("milliseconds, or a duration such as 2s".to_owned()),
+            Self::Nodes => {
+                let names = value.split([',', ';', ' ']).filter(|it| !it.is_empty());
+                Ok(super::list(&names.map(str::to_owned).collect::<Vec<_>>()))
+            }
+            _ if self.choices().contains(&value) => Ok(value.to_owned()),
+            _ => Err(format!("one of {}", self.choices().join(", "))),
+        }
+    }
+}
+
+impl Draft {
+    pub(super) fn objects(&self) -> Vec<Object> {
+        let kinds = [
+            Kind::Cluster,
+            Kind::Site,
+            Kind::Node,
+            Kind::Network,
+            Kind::Role,
+        ];
+        let of_kind = |kind: Kind| {
+            let names = match kind {
+                Kind::Cluster => vec![self.0.get(&["cluster", "name"]).unwrap_or_default()],
+                Kind::Node => self.members(),
+                _ => self.0.names(kind.section()),
+            };
+            names
+                .into_iter()
+                .take(OBJECTS_MAX)
+                .map(move |it| self.object(kind, it))
+        };
+        kinds.into_iter().flat_map(of_kind).collect()
+    }
+
+    fn object(&self, kind: Kind, name: String) -> Object {
+        let own = PROPERTIES.iter().filter(|it| it.0 == kind);
+        let properties = own.map(|(_, property, keys, takes)| Property {
+            name: property,
+            value: match takes {
+                Takes::Witness => self.witness().map_or("none", |it| it.0).to_owned(),
+                _ => self.0.names(&kind.path(&name, &split(keys))).join(", "),
+            },
+            choices: takes.choices(),
+        });
+        Object {
+            kind,
+            site: self.site_of(kind, &name),
+            properties: properties.collect(),
+            name,
+        }
+    }
+
+    pub(super) fn set_property(&mut self, of: (Kind, &str), property: &str, value: &str) -> Done {
+        let (kind, name) = of;
+        self.require(kind, name)?;
+        let known = PROPERTIES
+            .iter()
+            .find(|it| (it.0, it.1) == (kind, property));
+        let (_, _, keys, takes) = known.ok_or(format!("there is no property `{property}`"))?;
+        let keys = split(keys);
+        let yaml = |value| {
+            takes
+                .yaml(value)
+                .map_err(|it| format!("{property} takes {it}"))
+        };
+        match (takes, value) {
+            (Takes::Witness, "") => self.set_witness("none"),
+            (Takes::Witness, _) => self.set_witness(&yaml(value)?),
+            (_, "") => {
+                self.remove_pruning(&kind.path(name, &keys), keys.len() - 1);
+                Ok(())
+            }
+            _ => {
+                if (kind, value) == (Kind::Site, "true") {
+                    self.prefer_no_site();
+                }
+                self.0.set(&kind.path(name, &keys), &yaml(value)?)
+            }
+        }
+    }
+
+    /// A cluster has one preferred site.
+    fn prefer_no_site(&mut self) {
+        for site in self.0.names(&["sites"]) {
+            self.0.remove(&["sites", &site, "preferred"]);
+        }
+    }
+}
+
+fn split(keys: &str) -> Vec<&str> {
+    keys.split('.').collect()
+}

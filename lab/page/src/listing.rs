@@ -1,0 +1,81 @@
+//! Listings of a real cluster, pasted or dropped on the page: their lab and its audit.
+
+use audit::{Audit, Options, Report, Subject};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use import::Input;
+use serde::{Deserialize, Serialize};
+
+/// What is to be audited.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Request {
+    /// Listings in any format that `looksalive import` reads.
+    files: Vec<File>,
+    /// The release, such as `2019`, if the listings do not show it.
+    generation: Option<String>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct File {
+    name: String,
+    /// Its bytes, because PowerShell writes UTF-16 and code pages as well as UTF-8.
+    base64: String,
+}
+
+/// A cluster as it was listed, and what takes it down.
+#[derive(Debug, Serialize)]
+pub struct Audited {
+    /// A lab file whose scenario leads to the listed state.
+    lab: String,
+    /// The document of `audit --format json`.
+    report: Report,
+    /// The verdict as a sentence.
+    summary: String,
+    /// For each finding what happens, and when.
+    headlines: Vec<(String, String)>,
+    /// What `audit` prints.
+    text: String,
+}
+
+impl Request {
+    /// Audits single failures, as `looksalive audit` does by default.
+    ///
+    /// # Errors
+    /// Why the listings give no lab, ready to print.
+    pub fn audit(&self) -> Result<Audited, String> {
+        let inputs = self.files.iter().map(File::input);
+        let listed = import::read(&inputs.collect::<Result<Vec<_>, _>>()?).map_err(text)?;
+        let generation = self.generation.as_deref().map(str::parse).transpose();
+        let generation = generation.map_err(text)?;
+        let subject = Subject::of_listing(listed, generation).map_err(text)?;
+        let audit = Audit::of(&subject, &Options::default(), &|_, _, _| {}).map_err(text)?;
+        Ok(Audited::of(subject.lab_file().to_owned(), audit.report))
+    }
+}
+
+impl File {
+    fn input(&self) -> Result<Input, String> {
+        let (name, bytes) = (self.name.clone(), STANDARD.decode(&self.base64));
+        let bytes = bytes.map_err(|why| format!("{name} is not valid base64: {why}"))?;
+        Ok(Input { name, bytes })
+    }
+}
+
+impl Audited {
+    fn of(lab: String, report: Report) -> Self {
+        let headline = |it| (report.headline(it), report.when(it));
+        Self {
+            lab,
+            summary: report.summary(),
+            headlines: report.findings.iter().map(headline).collect(),
+            text: report.to_string(),
+            report,
+        }
+    }
+}
+
+fn text(why: impl std::fmt::Display) -> String {
+    why.to_string()
+}

@@ -1,0 +1,175 @@
+//! What the log says and the nodes' snapshots lack, so that a sentence and its picture agree.
+
+use std::collections::BTreeMap;
+
+use base::{GroupId, GroupState, HaltReason, NodeId, NodeSet, Notice};
+use play::Stage;
+use play::log::{Entry, What, WorldEvent};
+use play::observation::{Observation, Observer};
+
+use crate::scene::Votes;
+
+/// How a node's last count of votes ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Count {
+    Held,
+    /// It tries for the witness, be it on behalf of another node.
+    Open,
+    /// The cluster database records this only a moment later.
+    Forced,
+    /// The service may stop before anybody can look at it.
+    Failed(Votes),
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Logged {
+    views: BTreeMap<NodeId, NodeSet>,
+    counts: BTreeMap<NodeId, Count>,
+    /// New owners that not every member has in its table yet.
+    moves: BTreeMap<GroupId, NodeId>,
+}
+
+impl Logged {
+    /// Takes note of an entry; returns the node whose count of votes it changes.
+    pub(crate) fn hear(&mut self, entry: &Entry) -> Option<NodeId> {
+        match entry.what {
+            What::Notice(node, Notice::ViewInstalled { members, .. }) => {
+                self.views.insert(node, members);
+            }
+            What::Notice(_, Notice::GroupMoved { group, to, .. }) => {
+                self.moves.insert(group, to);
+            }
+            _ => {}
+        }
+        let (node, count) = count_of(entry)?;
+        match count {
+            Some(count) => self.counts.insert(node, count),
+            None => self.counts.remove(&node),
+        };
+        Some(node)
+    }
+
+    /// The votes and the view with which a node found that it has no quorum.
+    pub(crate) fn failed_count(&self, node: NodeId) -> Option<(Votes, NodeSet)> {
+        match self.counts.get(&node)? {
+            Count::Failed(votes) => Some((*votes, *self.views.get(&node)?)),
+            Count::Held | Count::Open | Count::Forced => None,
+        }
+    }
+
+    /// Whether a node's quorum is forced, if it has counted its votes.
+    pub(crate) fn is_forced(&self, node: NodeId) -> Option<bool> {
+        Some(*self.counts.get(&node)? == Count::Forced)
+    }
+
+    pub(crate) fn asks_witness(&self, node: NodeId) -> bool {
+        self.counts.get(&node) == Some(&Count::Open)
+    }
+
+    /// Gives each group the owner that was announced for it, until the table has that one too.
+    pub(crate) fn complete(&mut self, seen: &mut Observation) {
+        let (nodes, groups) = (&seen.nodes, &mut seen.groups);
+        self.moves.retain(|group, to| {
+            let is_member = nodes.get(to).is_some_and(|it| !it.view.is_empty());
+            let group = groups.get_mut(group).filter(|_| is_member);
+            group.is_some_and(|it| it.table_owner.replace(*to) != Some(*to))
+        });
+    }
+}
+
+/// The node whose count an entry is about, and its count from then on.
+fn count_of(entry: &Entry) -> Option<(NodeId, Option<Count>)> {
+    Some(match entry.what {
+        What::Notice(node, Notice::WitnessNeeded { .. }) => (node, Some(Count::Open)),
+        What::Notice(node, Notice::QuorumForced { .. }) => (node, Some(Count::Forced)),
+        What::Notice(node, Notice::QuorumCounted { held: true, .. }) => (node, Some(Count::Held)),
+        What::Notice(
+            node,
+            Notice::QuorumCounted {
+                have,
+                needed,
+                total,
+                ..
+            },
+        ) => (
+            node,
+            Some(Count::Failed(Votes {
+                have,
+                needed,
+                total,
+            })),
+        ),
+        What::World(WorldEvent::ServiceEnded(_, HaltReason::QuorumLost)) => return None,
+        What::World(
+            WorldEvent::ServiceStarted(node)
+            | WorldEvent::ServiceEnded(node, _)
+            | WorldEvent::ServiceKilled(node)
+            | WorldEvent::PowerOff(node),
+        ) => (node, None),
+        _ => return None,
+    })
+}
+
+/// What an entry says of a node, as far as the next one can make that untrue.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum News {
+    Counted(NodeId),
+    /// Its cluster service has stopped; for lack of votes, or not.
+    Stopped(NodeId, bool),
+    Started(NodeId),
+}
+
+impl News {
+    pub(crate) fn of(entry: &Entry) -> Option<Self> {
+        Some(match entry.what {
+            What::Notice(node, Notice::QuorumCounted { .. }) => Self::Counted(node),
+            What::Notice(node, Notice::ServiceStarted { .. }) => Self::Started(node),
+            What::World(WorldEvent::ServiceEnded(node, why)) => {
+                Self::Stopped(node, why == HaltReason::QuorumLost)
+            }
+            _ => return None,
+        })
+    }
+
+    pub(crate) fn outdates(self, earlier: Self) -> bool {
+        match (earlier, self) {
+            (Self::Counted(one), Self::Counted(other) | Self::Stopped(other, false))
+            | (Self::Stopped(one, _), Self::Started(other)) => one == other,
+            _ => false,
+        }
+    }
+}
+
+/// An entry as it is true now: a count of votes gains the witness if the node has learned of that
+/// since, and a group is not online while a fault that its node has not noticed has stopped it.
+pub(crate) fn as_it_stands<W: Stage>(entry: &Entry, world: &W) -> Option<Entry> {
+    let mut entry = entry.clone();
+    match &mut entry.what {
+        What::Notice(
+            node,
+            Notice::QuorumCounted {
+                have,
+                total,
+                held: true,
+                ..
+            },
+        ) => {
+            let now = world.picture(*node).and_then(|it| it.tally);
+            *have = now
+                .filter(|it| it.total == *total)
+                .map_or(*have, |it| it.have);
+            Some(entry)
+        }
+        What::Notice(
+            _,
+            Notice::GroupState {
+                group,
+                state: GroupState::Online,
+            },
+        ) => {
+            let state = Observer::of(world).group(*group).state;
+            (state != Some(GroupState::Failed)).then_some(entry)
+        }
+        _ => Some(entry),
+    }
+}

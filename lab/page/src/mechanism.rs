@@ -1,0 +1,192 @@
+//! What the cluster does while nothing is logged: heartbeats that are missed, waits, and polls.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use base::{NodeId, NodeSet, Notice, Timestamp};
+use middle::settings::{Heartbeat, Settings};
+use plan::Plan;
+use play::Stage;
+use play::log::{Entry, What, WorldEvent};
+use serde::Serialize;
+use surroundings::{Fault, Life, MachineFault};
+
+use crate::film::millis;
+
+/// Polls that a recording has; later ones are left out.
+const POLLS_MAX: usize = 50_000;
+
+/// Members whose heartbeats do not arrive, and that have not been declared down yet.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(crate) struct Silence {
+    /// Whose heartbeats are missed.
+    of: Vec<String>,
+    /// Who misses them.
+    at: Vec<String>,
+    /// Since when, in milliseconds. The last heartbeat came up to one `delay` earlier.
+    since: f64,
+    /// Milliseconds between two heartbeats.
+    delay: f64,
+    /// How many may be missed.
+    threshold: u32,
+    /// The cluster property that says so.
+    property: &'static str,
+}
+
+/// Follows who hears whom.
+#[derive(Debug, Default)]
+pub(crate) struct Heartbeats {
+    /// Nodes whose cluster service hangs: their network driver still answers heartbeats.
+    hung: NodeSet,
+    /// By the node that listens and the one that is silent.
+    since: BTreeMap<(NodeId, NodeId), Timestamp>,
+}
+
+impl Heartbeats {
+    pub(crate) fn hear(&mut self, entry: &Entry) {
+        self.hung = match &entry.what {
+            What::World(WorldEvent::Fault(_, Fault::Machine(node, MachineFault::ServiceHangs))) => {
+                self.hung.union(NodeSet::one(*node))
+            }
+            What::World(WorldEvent::Thawed(node) | WorldEvent::ServiceStarted(node)) => {
+                self.hung.iter().filter(|it| it != node).collect()
+            }
+            _ => self.hung,
+        };
+    }
+
+    /// The silences, if they are not those of the last call.
+    pub(crate) fn changes<W: Stage>(&mut self, world: &W) -> Option<Vec<Silence>> {
+        let pairs = self.silent_pairs(world).into_iter();
+        let since = |pair| (pair, *self.since.get(&pair).unwrap_or(&world.now()));
+        let now: BTreeMap<_, _> = pairs.map(since).collect();
+        (std::mem::replace(&mut self.since, now) != self.since).then(|| self.silences(world))
+    }
+
+    fn silent_pairs<W: Stage>(&self, world: &W) -> Vec<(NodeId, NodeId)> {
+        let (live, networks) = (world.live(), world.networks());
+        let is_hung = |node| self.hung.contains(node) && world.life(node) == Life::Frozen;
+        let hears = |me: NodeId, peer: NodeId| {
+            (live.contains(peer) || is_hung(peer))
+                && (networks.rules().is_empty() || networks.exchange(me.into(), peer.into()))
+        };
+        let expected = |me| {
+            let snapshot = world.picture(me)?;
+            Some((me, snapshot.view?.1.intersection(snapshot.reachable)))
+        };
+        let pairs = live.iter().filter_map(expected);
+        let pairs = pairs.flat_map(|(me, peers)| peers.iter().map(move |peer| (me, peer)));
+        pairs
+            .filter(|(me, peer)| me != peer && !hears(*me, *peer))
+            .collect()
+    }
+
+    /// One for all nodes that miss the same peers since the same time.
+    fn silences<W: Stage>(&self, world: &W) -> Vec<Silence> {
+        let first = self.since.keys().next().and_then(|it| world.picture(it.0));
+        let Some(settings) = first.map(|it| Settings::read(&it.hive)) else {
+            return Vec::new();
+        };
+        let mut by_listener: BTreeMap<_, Vec<NodeId>> = BTreeMap::new();
+        for ((me, peer), since) in &self.since {
+            let (property, beat) = heartbeat(&settings, *me, *peer);
+            let terms = (*since, property, beat.delay, beat.threshold);
+            by_listener.entry((terms, *me)).or_default().push(*peer);
+        }
+        let mut by_peers: BTreeMap<_, Vec<NodeId>> = BTreeMap::new();
+        for ((terms, me), peers) in by_listener {
+            by_peers.entry((terms, peers)).or_default().push(me);
+        }
+        let names = |all: Vec<NodeId>| {
+            all.iter()
+                .map(|it| world.plan().names.of_node(*it))
+                .collect()
+        };
+        let silence = |(((since, property, delay, threshold), of), at)| Silence {
+            of: names(of),
+            at: names(at),
+            since: millis(since),
+            delay: span_millis(delay),
+            threshold,
+            property,
+        };
+        by_peers.into_iter().map(silence).collect()
+    }
+}
+
+/// The heartbeat between two nodes, and the property that has its threshold.
+fn heartbeat(settings: &Settings, one: NodeId, other: NodeId) -> (&'static str, Heartbeat) {
+    let site = |node| settings.nodes.get(&node).map(|it| &it.site);
+    let has_sites = settings.generation.has(base::Feature::Sites);
+    let property = match settings.share_network(one, other) {
+        _ if has_sites && site(one) != site(other) => "CrossSiteThreshold",
+        true => "SameSubnetThreshold",
+        false => "CrossSubnetThreshold",
+    };
+    (property, settings.heartbeat(one, other))
+}
+
+/// A wait that begins with an event.
+#[derive(Debug, Serialize)]
+pub(crate) struct Wait {
+    /// `challenge` of a disk, or `lost-owner` of a group, which is ours and not one of Windows.
+    kind: &'static str,
+    /// The disk or the group.
+    of: String,
+    /// Milliseconds.
+    length: f64,
+}
+
+impl Wait {
+    pub(crate) fn of(entry: &Entry, plan: &Plan) -> Option<Self> {
+        let (kind, of, length) = match &entry.what {
+            What::Notice(_, Notice::DiskChallenged { disk }) => {
+                let length = plan.settings.disk_challenge_wait;
+                ("challenge", plan.names.of_disk(*disk), length)
+            }
+            What::Notice(_, Notice::LostOwnerAwaited { group, span, .. }) => {
+                ("lost-owner", plan.names.of_group(*group), *span)
+            }
+            _ => return None,
+        };
+        let length = span_millis(length);
+        Some(Self { kind, of, length })
+    }
+}
+
+/// When a resource was polled, in whole milliseconds.
+#[derive(Debug, Default, Serialize)]
+pub(crate) struct Polls {
+    looks_alive: Vec<u64>,
+    is_alive: Vec<u64>,
+}
+
+impl Polls {
+    /// Those of a run, by `group/resource`.
+    pub(crate) fn all<W: Stage>(world: &W) -> BTreeMap<String, Self> {
+        let polls = world
+            .log()
+            .notices(0)
+            .filter_map(|(at, _, notice)| match notice {
+                Notice::LooksAliveAsked { resource } => Some((at, *resource, false)),
+                Notice::IsAliveAsked { resource, .. } => Some((at, *resource, true)),
+                _ => None,
+            });
+        let mut all: BTreeMap<_, Self> = BTreeMap::new();
+        for (at, resource, is_thorough) in polls.take(POLLS_MAX) {
+            let own = all.entry(resource).or_default();
+            let times = if is_thorough {
+                &mut own.is_alive
+            } else {
+                &mut own.looks_alive
+            };
+            times.push(at.0 / 1_000_000);
+        }
+        let named = |(id, polls)| (world.plan().names.of_resource(id), polls);
+        all.into_iter().map(named).collect()
+    }
+}
+
+fn span_millis(span: Duration) -> f64 {
+    span.as_secs_f64() * 1e3
+}

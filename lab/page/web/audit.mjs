@@ -1,0 +1,95 @@
+// Listings of a real cluster, pasted or dropped: their picture, and what takes the cluster down.
+
+/** @import { Audit, Finding } from "./types.js" */
+import { useState } from "preact/hooks";
+import { request } from "./backend.mjs";
+import { Download, closeDialog, openDialog, showError } from "./dialogs.mjs";
+import { go } from "./player.mjs";
+import { openLab } from "./runs.mjs";
+import { busy, data, state } from "./store.mjs";
+import { toBase64 } from "./text.mjs";
+import { Verdict, html, submitted } from "./ui.mjs";
+
+/** What fits into a request of 32 MiB as base64. */
+const BYTES_MAX = 23 << 20;
+const RELEASES = ["2008", "2008r2", "2012", "2012r2", "2016", "2019", "2022", "2025"];
+const COMMANDS = `Get-Cluster | fl *; Get-ClusterQuorum | fl *; Get-ClusterNode | fl *; Get-ClusterNetwork | fl *
+Get-ClusterNetworkInterface | fl *; Get-ClusterGroup | fl *; Get-ClusterResource | fl *
+Get-ClusterResource | Get-ClusterOwnerNode | fl *`;
+
+/** @param {Audit} audit */
+async function showAsListed(audit) {
+  await openLab(audit.lab, { teach: false }, { audit });
+  go(Infinity);
+}
+
+/**
+ * Audits listings and shows the result; returns why not.
+ * @type {(files: File[], generation?: string) => Promise<string | undefined>}
+ */
+const auditFiles = (files, generation) => busy("Auditing: every failure is simulated …", async () => {
+  if (!files.length) return "Paste a listing, or choose its files.";
+  if (files.reduce((sum, it) => sum + it.size, 0) > BYTES_MAX) {
+    return `The page takes listings of at most ${BYTES_MAX >> 20} MiB; \`looksalive audit\` takes larger ones.`;
+  }
+  const read = async (/** @type {File} */ it) => ({ name: it.name, base64: toBase64(new Uint8Array(await it.arrayBuffer())) });
+  const encoded = await Promise.all(files.map(read)).catch(() => undefined);
+  if (!encoded) return "This cannot be read. Drop the files themselves, not their folder.";
+  const audit = await request("audit", { files: encoded, generation: generation || undefined });
+  if ("error" in audit) return audit.error;
+  closeDialog();
+  await showAsListed(audit);
+});
+
+/** @param {DragEvent} event */
+export async function auditDropped(event) {
+  const files = [...event.dataTransfer?.files ?? []];
+  if (!files.length) return;
+  event.preventDefault();
+  const error = await auditFiles(files);
+  if (error) showError(error);
+}
+
+function AuditForm() {
+  const [said, say] = useState("");
+  const start = submitted(async ({ pasted, generation }, form) => {
+    const chosen = /** @type {HTMLInputElement} */ (form.elements.namedItem("files")).files ?? [];
+    say("Every failure is simulated …");
+    say(await auditFiles([...(pasted.trim() ? [new File([pasted], "pasted text")] : []), ...chosen], generation) ?? "");
+  });
+  return html`<form id="listing" onSubmit=${start}>
+    <p>Run this in PowerShell on a node and paste what it prints, or drop files with such output on the page.
+      ${data.api ? " Only the looksalive on this computer reads it." : " It is read inside this page, and nothing is sent anywhere."}</p>
+    <pre class="code">${COMMANDS}</pre>
+    <p>More exact is the file that this read-only script writes: <${Download} text=${data.collector} file="collect.ps1" /></p>
+    <textarea name="pasted" rows="10" wrap="off" aria-label="Output of PowerShell" />
+    <div class="options"><input name="files" type="file" multiple aria-label="Files with listings" />
+      <select name="generation" aria-label="Release"><option value="">Release as listed</option>
+        ${RELEASES.map((it) => html`<option>${it}</option>`)}</select>
+      <button class="main">Audit</button></div>
+    <pre role="status">${said}</pre>
+  </form>`;
+}
+
+export const openAuditForm = () => openDialog("Audit a real cluster", html`<${AuditForm} />`);
+
+/** @param {{ audit: Audit, finding: Finding, at: number }} props */
+function FindingItem({ audit, finding: { fails, fix, lab }, at }) {
+  const [headline, when] = audit.headlines[at];
+  return html`<li><h3 class=${fails ? "bad" : "unsure"}>${at + 1}. ${headline}</h3><p>When ${when}.</p>
+    ${fix && html`<p class="small">Fix, verified by simulation:</p><pre class="code">${fix.powershell}</pre>`}
+    <button aria-pressed=${state.request.lab === lab} onClick=${() => openLab(lab, { teach: false }, { audit })}>Replay it</button></li>`;
+}
+
+/** @param {{ audit: Audit }} props */
+export function AuditResult({ audit }) {
+  const { cluster, verdict, findings } = audit.report;
+  return html`<section id="audit" class=${verdict} aria-labelledby="audit-title" tabindex="0">
+    <h2 id="audit-title">Audit of ${cluster}: <${Verdict} is=${verdict} /></h2>
+    <p>${audit.summary.replace(/^\w+: (.)/, (_, first) => first.toUpperCase())}.</p>
+    <ol>${findings.map((finding, at) => html`<${FindingItem} audit=${audit} finding=${finding} at=${at} />`)}</ol>
+    <details open=${verdict !== "failed"}><summary>The whole audit, with what was assumed</summary><pre>${audit.text}</pre></details>
+    <div class="options"><button onClick=${() => showAsListed(audit)}>Show the cluster as listed</button>
+      <${Download} text=${audit.text} file="audit.txt" /></div>
+  </section>`;
+}

@@ -1,0 +1,64 @@
+// The title of the lab, and the tools at the top.
+
+/** @import { Card, Run } from "./types.js" */
+import { openAuditForm } from "./audit.mjs";
+import { canSimulate } from "./backend.mjs";
+import { closeDialog, exportText, openDialog } from "./dialogs.mjs";
+import { closeBuilder, openBuilder } from "./editing.mjs";
+import { showHelp, toggleProjector } from "./keys.mjs";
+import { currentLink } from "./link.mjs";
+import { answersTo, handIn, notebook } from "./notebook.mjs";
+import { openLab } from "./runs.mjs";
+import { data, state } from "./store.mjs";
+import { OneLine, html } from "./ui.mjs";
+
+const LABS = data.teach ? "Lessons" : "Labs";
+
+/** @param {{ card: Card }} props */
+function LabEntry({ card: { name, title, objectives, text } }) {
+  const answers = answersTo(name);
+  const score = answers.length > 0 && `${answers.filter((it) => it.right).length} of ${answers.length} answers right`;
+  return html`<li><button class="act" onClick=${() => (closeDialog(), openLab(text))}>${title ?? name} <small>${score}</small></button>
+    <p class="small">${objectives.join(" · ") || name}</p></li>`;
+}
+
+const chooseLab = () => openDialog(LABS, html`<ol class="acts">${data.labs.map((it) => html`<${LabEntry} card=${it} />`)}</ol>`);
+
+function handInAnswers() {
+  const save = (/** @type {string} */ name) =>
+    exportText("My answers", handIn(name), `answers-${name.replace(/[^\p{L}\p{N}]+/gu, "-")}.json`);
+  openDialog("Hand in answers", notebook.size
+    ? html`<${OneLine} label="Your name" button="Make the file" onDone=${save} />`
+    : html`<p>You have answered nothing yet.</p>`);
+}
+
+/** @type {(run?: Run) => [isThere: unknown, text: string, run: () => unknown][]} */
+const tools = (run) => [
+  [canSimulate && data.labs.length > 1, LABS, chooseLab],
+  [canSimulate && run && !state.draft, "Build", openBuilder],
+  [run && state.draft, "Close the builder", closeBuilder],
+  [canSimulate, "Audit a cluster", openAuditForm],
+  [run?.report, "Link to this moment", async () => exportText("Link to this moment", await currentLink())],
+  [run?.copy, "Copy as lab file", () => exportText("This run as a lab file", run?.copy ?? "", `${run?.lab.name}.lab.yaml`)],
+  [data.teach, "Hand in answers", handInAnswers],
+  [true, "Help", showHelp],
+];
+
+/** @param {Run} run */
+function about({ lab, report, generation, backend, seed }) {
+  const how = report ? `seed ${seed}` : `up on ${backend}`;
+  return [lab.name, `Windows Server ${report?.generation ?? generation}`, how, lab.level].filter(Boolean).join(" · ");
+}
+
+export const title = () => state.run?.lab.title ?? state.run?.lab.name ?? (state.draft ? "A new cluster" : "looksalive");
+
+export function Header() {
+  const { run, projector, note } = state;
+  const shown = projector ? [[true, "Leave projector mode", toggleProjector]] : tools(run);
+  return html`<header>
+    <div class="heading"><h1>${title()}</h1><p id="about">${run && about(run)}</p></div>
+    <nav aria-label="Tools">${shown.map(([isThere, text, onClick]) =>
+      Boolean(isThere) && html`<button key=${text} onClick=${onClick}>${text}</button>`)}</nav>
+    <p id="note" role="status">${note}</p>
+  </header>`;
+}

@@ -1,0 +1,96 @@
+// The address of the page, which holds lab, seed, actions and moment for whoever gets it.
+
+/** @import { Place, Run } from "./types.js" */
+import { openAuditForm } from "./audit.mjs";
+import { canSimulate } from "./backend.mjs";
+import { openBuilder, startEmpty } from "./editing.mjs";
+import { openLab, simulate } from "./runs.mjs";
+import { data, state, update } from "./store.mjs";
+import { fromBase64, toBase64 } from "./text.mjs";
+
+/** Version 2 refers to the questions of a lesson by their index, so that lessons can be reworded. */
+const VERSION = 2;
+
+/** @type {(input: BlobPart, how: GenericTransformStream) => Response} */
+const through = (input, how) => new Response(new Blob([input]).stream().pipeThrough(how));
+
+/**
+ * A place whose references to questions are translated.
+ * @type {(place: Place, translate: (question: number) => number) => Place}
+ */
+const withQuestions = (place, translate) => ({
+  ...place,
+  acts: place.acts?.map((it) => (it.offer ? { ...it, offer: [translate(it.offer[0]), it.offer[1]] } : it)),
+  deed: place.deed && [translate(place.deed[0]), place.deed[1]],
+});
+
+/** @type {(run: Run) => Place} */
+function currentPlace({ lab, report, seed }) {
+  const { request: { acts, deed, until }, time, frame, sentence, teach, draft } = state;
+  const place = {
+    version: VERSION, time, at: frame, stop: sentence, trace: report?.trace, seed, acts, deed, until, teach,
+    build: Boolean(draft),
+  };
+  // The lab that a page is opened with may be anybody's file, whatever its name is.
+  const isLesson = lab.name !== data.open && data.labs.some((it) => it.name === lab.name && it.text === lab.text);
+  if (!isLesson) return { ...place, lab: lab.text };
+  return withQuestions({ ...place, name: lab.name }, (line) => data.questions[lab.name].findIndex((it) => it.line === line));
+}
+
+/** Brings the address up to date, and returns it. */
+export async function currentLink() {
+  if (!state.run) return location.href;
+  const packed = through(JSON.stringify(currentPlace(state.run)), new CompressionStream("deflate-raw"));
+  const text = toBase64(new Uint8Array(await packed.arrayBuffer()));
+  history.replaceState(null, "", `#${text.replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "")}`);
+  return location.href;
+}
+
+/** @returns {Promise<Place | undefined>} */
+async function linkedPlace() {
+  try {
+    const bytes = fromBase64(location.hash.slice(1).replaceAll("-", "+").replaceAll("_", "/"));
+    return await through(bytes, new DecompressionStream("deflate-raw")).json();
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * A place in a lesson as that lesson is today: its questions may have other lines and times.
+ * @type {(place: Place, name: string, lab: string) => Promise<Place>}
+ */
+async function inLesson(linked, name, lab) {
+  const all = data.questions[name] ?? [];
+  const place = withQuestions(linked, (it) =>
+    (linked.version ? all[it] : all.find(({ released }) => released?.[0] === it))?.line ?? it);
+  const [first] = place.acts ?? [];
+  const run = first?.offer && await simulate({ lab, seed: place.seed, acts: [], until: 0 });
+  const at = run?.asks.find((it) => it.line === first.offer?.[0])?.at;
+  if (at === undefined || at === first.at) return place;
+  const moved = (/** @type {number} */ time) => time - first.at + at;
+  return { ...place, acts: place.acts?.map((it) => ({ ...it, at: moved(it.at) })), time: moved(place.time ?? 0) };
+}
+
+/** @param {Place} place */
+async function openPlace(place) {
+  const { name, build } = place;
+  const lab = place.lab ?? data.labs.find((it) => it.name === name)?.text;
+  if (!lab) return;
+  await openLab(lab, name ? await inLesson(place, name, lab) : place);
+  if (build && canSimulate) await openBuilder();
+}
+
+/** Opens what the address says, or else the first lab of the page. */
+export async function followLink() {
+  const { hash } = location;
+  if (hash === "#build" && canSimulate) return startEmpty();
+  const place = await linkedPlace();
+  if (place) await openPlace(place);
+  const first = data.film?.lab ?? data.labs.find((it) => it.name === data.open) ?? data.labs[0];
+  if (!state.run && !state.draft) await openLab(first.text);
+  if (hash === "#audit" && canSimulate) openAuditForm();
+  if (place?.name && !data.labs.some((it) => it.name === place.name)) {
+    update({ note: `The link leads to the lab ${place.name}, which this page does not have.` });
+  }
+}

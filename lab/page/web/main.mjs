@@ -1,0 +1,108 @@
+// The page: its layout, and what starts it.
+
+/** @import { Run } from "./types.js" */
+import { render } from "preact";
+import { AuditResult, auditDropped } from "./audit.mjs";
+import { canSimulate } from "./backend.mjs";
+import { Builder } from "./builder.mjs";
+import { Dialog } from "./dialogs.mjs";
+import { Editor } from "./editor.mjs";
+import { Header, title } from "./header.mjs";
+import { onKey } from "./keys.mjs";
+import { Lanes } from "./lanes.mjs";
+import { shownQuestion } from "./lesson.mjs";
+import { currentLink, followLink } from "./link.mjs";
+import { watchLive } from "./live.mjs";
+import { LabMap } from "./map.mjs";
+import { Mechanism } from "./mechanism.mjs";
+import { openQuestion } from "./notebook.mjs";
+import { QuestionBox } from "./question.mjs";
+import { RunReport, VerdictBanner } from "./report.mjs";
+import { data, state, subscribe, update } from "./store.mjs";
+import { Story, Transport } from "./story.mjs";
+import { Tables } from "./tables.mjs";
+import { Timeline } from "./timeline.mjs";
+import { html } from "./ui.mjs";
+import { Votes } from "./votes.mjs";
+
+/** Milliseconds without a change after which the address is brought up to date. */
+const LINK_DELAY = 300;
+
+const EmptyMap = () => html`<section id="map" aria-label="The lab"><p class="empty">No nodes yet. Add one under “Build the cluster”.</p></section>`;
+
+/** The picture, and beside it what has the reader's attention: a question, the lab file or an audit. */
+function Columns() {
+  const { run, frame, time, audit, projector } = state;
+  const draft = projector && run ? undefined : state.draft;
+  const question = shownQuestion();
+  const story = run && html`<${Story} run=${run} />`;
+  const votes = run && html`<${Votes} run=${run} frame=${frame} />`;
+  const isBesideTaken = Boolean(question || draft || audit);
+  return html`<div id="columns" class=${draft ? "building" : undefined}>
+    <div id="side">
+      ${question && html`<${QuestionBox} question=${question} />`}
+      ${audit && html`<${AuditResult} audit=${audit} />`}
+      ${draft && html`<${Editor} draft=${draft} />`}
+      ${!isBesideTaken && story}
+      ${draft ? html`<${Builder} draft=${draft} />` : votes}
+    </div>
+    <div id="stage">
+      ${run ? html`<${LabMap} run=${run} now=${run.snapshots[frame]} />` : draft && html`<${EmptyMap} />`}
+      ${isBesideTaken && story}
+      ${run && html`<${Mechanism} run=${run} frame=${frame} time=${time} />`}
+      ${draft && votes}
+    </div>
+  </div>`;
+}
+
+/** @param {{ run: Run }} props */
+function Details({ run }) {
+  const { frame, request, teach } = state;
+  const givesAnswerAway = request.deed || (teach && openQuestion());
+  return html`<${Lanes} run=${run} />
+    <${Tables} run=${run} now=${run.snapshots[frame]} />
+    <${Timeline} run=${run} frame=${frame} />
+    ${run.report && !givesAnswerAway && html`<${RunReport} report=${run.report} chapters=${run.chapters} />`}`;
+}
+
+function App() {
+  const { run, request, teach, audit, draft, projector } = state;
+  // After an action the scenario has ended, and its verdict says nothing.
+  const isOwnRun = run && !teach && !audit && !request.acts.length && !request.deed;
+  // A lab that is being built has no expectations yet, which is no news.
+  const hasVerdict = isOwnRun && (!draft || run.report?.verdict === "failed");
+  return html`<${Header} /><main>
+    ${hasVerdict && html`<${VerdictBanner} run=${run} />`}
+    <${Columns} />
+    ${run && html`<${Transport} run=${run} />`}
+    ${run && !projector && html`<${Details} run=${run} />`}
+  </main><${Dialog} />`;
+}
+
+function draw() {
+  document.title = title();
+  document.body.ariaBusy = state.busy ? "true" : null;
+  render(html`<${App} />`, /** @type {HTMLElement} */ (document.getElementById("app")));
+}
+
+function keepLinkCurrent() {
+  let timer = 0;
+  subscribe(() => {
+    clearTimeout(timer);
+    if (!state.busy) timer = setTimeout(currentLink, LINK_DELAY);
+  });
+  addEventListener("hashchange", followLink);
+}
+
+subscribe(draw);
+addEventListener("resize", () => update());
+document.addEventListener("keydown", onKey);
+if (canSimulate) {
+  addEventListener("dragover", (event) => event.dataTransfer?.types.includes("Files") && event.preventDefault());
+  addEventListener("drop", auditDropped);
+}
+if (data.live) watchLive();
+else {
+  keepLinkCurrent();
+  followLink();
+}

@@ -1,0 +1,60 @@
+// The menu that a click on an object opens.
+
+/** @import { Action } from "./types.js" */
+import { useState } from "preact/hooks";
+import { actionsFor } from "./actions.mjs";
+import { canSimulate } from "./backend.mjs";
+import { closeDialog, openDialog } from "./dialogs.mjs";
+import { openTask, tryCommand } from "./lesson.mjs";
+import { performLive } from "./live.mjs";
+import { pause } from "./player.mjs";
+import { actionTime, perform } from "./runs.mjs";
+import { data, state } from "./store.mjs";
+import { html } from "./ui.mjs";
+
+/** What a page says that cannot run labs. */
+export const ONLY_A_RECORDING = "This page is a recording without the simulator, so nothing can be changed. " +
+  "To break things, open its lab file with `looksalive open FILE`.";
+
+/** @param {{ before: string, text: string, copied: string }} props */
+function Code({ before, text, copied }) {
+  const [isCopied, setCopied] = useState(false);
+  const copy = () => navigator.clipboard?.writeText(copied).then(() => setCopied(true));
+  return html`<p class="code"><span>${before}${text}</span>
+    <button class="copy" aria-label="Copy ${copied}" onClick=${copy}>${isCopied ? "copied" : "copy"}</button></p>`;
+}
+
+/** @param {{ action: Action, onChoose?: (action: Action) => void }} props */
+function Entry({ action, onChoose }) {
+  const { label, fault, step, shell } = action;
+  const line = fault ? `- fault: ${fault}` : `- ${step}`;
+  const choose = () => {
+    closeDialog();
+    onChoose?.(action);
+  };
+  return html`<li><button class="act" disabled=${!onChoose} onClick=${choose}>${label}</button>
+    <${Code} before="" text=${line} copied=${line} />
+    ${shell && html`<${Code} before="PS> " text=${shell} copied=${shell} />`}</li>`;
+}
+
+/** @type {(title: string, actions: Action[], when: string, onChoose?: (action: Action) => void) => void} */
+const showMenu = (title, actions, when, onChoose) => openDialog(title, html`
+  <p>${actions.length ? when : "Nothing can be done to it now. Try another node or role."}</p>
+  <ul class="acts">${actions.map((it) => html`<${Entry} action=${it} onChoose=${onChoose} />`)}</ul>`);
+
+/** @type {(kind: string, name: string) => void} */
+export function openMenu(kind, name) {
+  const { run, frame } = state;
+  if (!run) return;
+  const [actions, task] = [actionsFor(kind, run, run.snapshots[frame], name), openTask()];
+  if (data.live) return showMenu(name, actions, "It happens now, to the running lab.", performLive);
+  pause();
+  if (!canSimulate) return showMenu(name, actions, ONLY_A_RECORDING);
+  if (task) {
+    const allowed = actions.filter(({ step }) => step && (step !== "{ do: heal }" || task.ahead.includes("do: heal")));
+    return showMenu(name, allowed, task.text, (it) => tryCommand(task, it));
+  }
+  const at = actionTime();
+  showMenu(name, actions, "It happens at the moment shown. What came before stays.",
+    ({ label, fault, step }) => perform({ at, fault, step }, label));
+}

@@ -1,0 +1,76 @@
+// Moving through the time of a run: by sentence, by second, or playing.
+
+import { openQuestion } from "./notebook.mjs";
+import { frameAt, lastIndex } from "./recording.mjs";
+import { data, state, update } from "./store.mjs";
+
+/** Milliseconds between two drawings while the clock runs. */
+const TICK = 80;
+/** The clock runs so much faster than real time, or faster where a gap would take too long. */
+const SPEED = 4;
+const SWEEP_MAX = 5000;
+
+let timer = 0;
+
+/** The last frame that may be seen while a question is open. */
+export const hiddenAfter = () => (state.teach && !state.request.deed ? openQuestion()?.frame : undefined);
+
+/**
+ * Shows a frame, with the last sentence told until then unless an earlier one is given.
+ * @param {number} wanted
+ * @param {{ sentence?: number, time?: number }} more `time` may lie between it and the next frame
+ */
+export function go(wanted, { sentence = Infinity, time = 0 } = {}) {
+  const { run } = state;
+  if (!run) return;
+  const last = hiddenAfter() ?? run.frames.length - 1;
+  const frame = data.live ? last : Math.max(0, Math.min(wanted, last));
+  update({
+    frame,
+    time: Math.max(run.frames[frame].at, Math.min(time, run.frames[Math.min(frame + 1, last)].at)),
+    sentence: Math.min(sentence, lastIndex(run.sentences, (it) => it.frame <= frame)),
+  });
+}
+
+/** @param {number} time */
+export const goToTime = (time) => state.run && go(frameAt(state.run, time), { time });
+
+/** @param {number} by sentences */
+export function step(by) {
+  const sentence = Math.max(0, state.sentence + by);
+  go(state.run?.sentences[sentence]?.frame ?? Infinity, { sentence });
+}
+
+export function pause() {
+  clearTimeout(timer);
+  update({ playing: false });
+}
+
+export function toggle() {
+  if (state.playing) return pause();
+  update({ playing: true });
+  timer = setTimeout(sweep, 200);
+}
+
+/**
+ * Lets the clock run to the next sentence, so that countdowns can be watched.
+ * @param {number} [stride] virtual milliseconds for each tick
+ */
+function sweep(stride) {
+  const { run, time, sentence } = state;
+  if (!run) return pause();
+  const next = Math.min(run.sentences[sentence + 1]?.frame ?? Infinity, hiddenAfter() ?? run.frames.length - 1);
+  const left = run.frames[next].at - time;
+  stride ??= TICK * Math.max(SPEED, left / SWEEP_MAX);
+  if (left <= stride) return tellNext();
+  goToTime(time + stride);
+  timer = setTimeout(() => sweep(stride), TICK);
+}
+
+function tellNext() {
+  const before = state.sentence;
+  step(1);
+  if (state.sentence === before) return pause();
+  const { say = "", why = "" } = state.run?.sentences[state.sentence].event ?? {};
+  timer = setTimeout(sweep, 900 + 32 * (say.length + why.length));
+}

@@ -1,0 +1,222 @@
+// A recording as a snapshot of each moment, the sentences of its story, and its time axis.
+
+/** @import { Frame, LogEvent, NodeState, Recording, Run, Sentence, Snapshot } from "./types.js" */
+
+/** @type {Snapshot} */
+const EMPTY = {
+  nodes: {}, groups: {}, disks: {}, dead: {}, wounds: {}, silences: [], faults: [],
+  cluster: { members: [], networks: {} },
+};
+/** What is said of several nodes within so many milliseconds is one sentence. */
+const SAME_TIME = 1500;
+/** Within so many milliseconds the other nodes have learned what one has announced. */
+const SETTLING = 100;
+const TINTS = 8;
+
+/**
+ * @param {Recording} recording
+ * @returns {Run}
+ */
+export function replay(recording) {
+  // It lasts to the end of its run, though nothing has happened since its last frame.
+  const end = recording.report?.elapsed ?? recording.now ?? 0;
+  const isOver = recording.cut_short || end <= (recording.frames.at(-1)?.at ?? -1);
+  const frames = isOver ? recording.frames : [...recording.frames, { at: end }];
+  let now = EMPTY;
+  const snapshots = frames.map((frame) => (now = after(now, frame)));
+  const ever = new Set(frames.flatMap((it) => it.cluster?.members ?? []));
+  const members = recording.topology.machines.filter((it) => it.member || ever.has(it.name)).map((it) => it.name);
+  const run = { ...recording, frames, snapshots, members, sentences: sentencesOf(recording, members) };
+  return { ...run, sentences: run.sentences.map((it) => ({ ...it, frame: settled(run, it) })) };
+}
+
+/**
+ * @param {Snapshot} before
+ * @param {Frame} frame
+ * @returns {Snapshot}
+ */
+function after(before, frame) {
+  /** @type {<T extends object>(old: T, changes?: T) => T} */
+  const merged = (old, changes) => (changes ? { ...old, ...changes } : old);
+  return {
+    nodes: merged(before.nodes, frame.nodes),
+    groups: merged(before.groups, frame.groups),
+    disks: merged(before.disks, frame.disks),
+    dead: merged(before.dead, frame.dead),
+    wounds: frame.wounds ?? before.wounds,
+    cluster: frame.cluster ?? before.cluster,
+    silences: frame.silences ?? before.silences,
+    faults: (frame.events ?? []).reduce(faultsAfter, before.faults),
+  };
+}
+
+/** @type {(faults: number[], event: LogEvent) => number[]} */
+function faultsAfter(faults, { fault }) {
+  if (!fault || faults.includes(fault)) return faults;
+  return fault > 0 ? [...faults, fault] : faults.filter((it) => it !== -fault);
+}
+
+/**
+ * @param {Recording} recording
+ * @param {string[]} members
+ */
+function sentencesOf({ frames, asks }, members) {
+  /** @type {Sentence[]} */
+  const sentences = [];
+  frames.forEach(({ events = [] }, frame) => {
+    for (const event of events.filter((it) => it.say)) {
+      const words = (event.say ?? "").split(" ");
+      const node = event.topic !== "group" && words.find((it) => members.includes(it));
+      const form = words.filter((it) => it !== node).join(" ");
+      const same = node && sentences.slice(-2).find((it) => it.form === form &&
+        event.at - it.event.at < SAME_TIME && !asks.some((ask) => it.frame <= ask.frame && ask.frame < frame));
+      if (!same) sentences.push({ event, form, also: [], frame });
+      else {
+        same.also.push(node);
+        // It is shown once it is true of all its nodes, and so is the sentence after it.
+        same.frame = sentences[sentences.length - 1].frame = frame;
+      }
+    }
+  });
+  return sentences;
+}
+
+/**
+ * The frame in which the other nodes know of a sentence too, but none past a question or other news.
+ * @type {(run: Run, sentence: Sentence) => number}
+ */
+function settled({ frames, snapshots, asks }, { frame: first, event }) {
+  /** @type {(now: NodeState, then?: NodeState) => boolean} */
+  const isOther = (now, then) => now.life !== then?.life || (now.lost?.length ?? 0) < (then.lost?.length ?? 0);
+  const isNews = (/** @type {Frame} */ { events = [], nodes = {} }) => events.some((it) => it.say || it.fault) ||
+    Object.entries(nodes).some(([name, it]) => isOther(it, snapshots[first].nodes[name]));
+  const isOpen = (/** @type {number} */ frame) => frames[frame + 1]?.at < frames[first].at + SETTLING &&
+    !asks.some((it) => it.frame === frame) && !isNews(frames[frame + 1]);
+  let frame = first;
+  // Dynamic quorum changes a count within milliseconds.
+  while (event.topic !== "votes" && isOpen(frame)) frame += 1;
+  return frame;
+}
+
+/**
+ * The index of the last item that `holds` in a list that begins with all of those; -1 without any.
+ * @template T
+ * @param {T[]} list
+ * @param {(item: T) => boolean} holds
+ */
+export function lastIndex(list, holds) {
+  let [low, high] = [-1, list.length - 1];
+  while (low < high) {
+    const middle = Math.ceil((low + high) / 2);
+    if (holds(list[middle])) low = middle;
+    else high = middle - 1;
+  }
+  return low;
+}
+
+/** @type {(run: Run, time: number) => number} */
+export const frameAt = (run, time) => Math.max(0, lastIndex(run.frames, (it) => it.at <= time));
+
+/**
+ * Where times lie from 0 to 1 for all of these runs: silence shrinks, bursts stretch.
+ * @param {Run[]} runs
+ */
+export function axis(runs) {
+  /** @type {Map<number, number>} */
+  const weights = new Map();
+  for (const { at, events } of runs.flatMap((it) => it.frames)) {
+    weights.set(at, Math.max(weights.get(at) ?? 0, events?.some((it) => it.say) ? 0.3 : 0.002));
+  }
+  const times = [...weights.keys()].sort((a, b) => a - b);
+  let sum = 0;
+  const places = times.map((time, at) =>
+    (sum += at && Math.log1p((time - times[at - 1]) / 150) + (weights.get(time) ?? 0)));
+  return {
+    place: (/** @type {number} */ time) => interpolate(time, times, places) / (sum || 1),
+    time: (/** @type {number} */ place) => interpolate(place * sum, places, times),
+  };
+}
+
+/** @type {(value: number, from: number[], to: number[]) => number} */
+function interpolate(value, from, to) {
+  const at = lastIndex(from, (it) => it <= value);
+  if (at < 0 || at === from.length - 1) return to[Math.max(at, 0)];
+  return to[at] + ((value - from[at]) / (from[at + 1] - from[at])) * (to[at + 1] - to[at]);
+}
+
+/**
+ * The first time after `from` at which two runs tell different things.
+ * @type {(one: Run, other: Run, from: number) => number | undefined}
+ */
+export function firstDifference(one, other, from) {
+  const story = (/** @type {Run} */ run) => run.frames.filter((it) => it.at > from).flatMap(
+    ({ at, events = [] }) => events.filter((it) => it.say).map(({ say }) => ({ at, say })));
+  const [mine, theirs] = [story(one), story(other)];
+  return mine.find((it, at) => it.say !== theirs[at]?.say)?.at ?? theirs[mine.length]?.at;
+}
+
+/**
+ * The periods in which a value stays the same.
+ * @param {Run} run
+ * @param {(snapshot: Snapshot) => string} pick
+ */
+export function periods({ frames, snapshots }, pick) {
+  const starts = snapshots.map((it, at) => ({ value: pick(it), from: frames[at].at }))
+    .filter((it, at, all) => it.value !== all[at - 1]?.value);
+  return starts.map((it, at) => ({ ...it, to: starts[at + 1]?.from ?? frames[frames.length - 1].at }));
+}
+
+/**
+ * The CSS class of a node's colour.
+ * @type {(run: Run, name?: string | null) => string}
+ */
+export const tint = ({ members }, name) =>
+  (name && members.includes(name) ? `tint${members.indexOf(name) % TINTS}` : "");
+
+/**
+ * A node's state in a word, and whether it `is` up, off, or on its way.
+ * @param {NodeState} [node]
+ */
+export function status(node) {
+  if (!node) return { word: "off", is: "off" };
+  const standing = ["Isolated", "Quarantined"].includes(node.state) ? `, ${node.state}` : "";
+  if (node.life === "off") return { word: `off${standing}`, is: "off" };
+  if (node.life === "frozen") return { word: `frozen${standing}`, is: "wait" };
+  if (node.life === "stopped") return { word: `no service${standing}`, is: "off" };
+  if (node.state === "Up" || node.state === "Paused") return { word: node.state, is: "up" };
+  return { word: node.state === "Down" ? "starting" : node.state, is: "wait" };
+}
+
+/**
+ * The letter of a machine's partition, while some machines cannot reach others.
+ * @type {(snapshot: Snapshot, name: string) => string | undefined}
+ */
+export function partitionOf({ wounds }, name) {
+  const at = wounds.islands?.findIndex((it) => it.includes(name)) ?? -1;
+  return at < 0 ? undefined : "ABCDEFGHIJKLMNOPQRSTUVWXYZ"[at] ?? `${at + 1}`;
+}
+
+/**
+ * The nodes in a node's last count of votes that are down or out of its reach by now.
+ * @type {(snapshot: Snapshot, name: string) => string[]}
+ */
+export function goneFrom(snapshot, name) {
+  const { view, lost = [] } = snapshot.nodes[name];
+  const own = partitionOf(snapshot, name);
+  return view.filter((it) =>
+    lost.includes(it) || snapshot.nodes[it]?.life !== "running" || partitionOf(snapshot, it) !== own);
+}
+
+/**
+ * Whether a role's owner node runs it. A guest outlives the cluster service of its node.
+ * @type {(snapshot: Snapshot, role: string) => boolean}
+ */
+export function hasLiveOwner({ groups, nodes }, role) {
+  const { owner, guest, state } = groups[role] ?? {};
+  const node = owner ? nodes[owner] : undefined;
+  return status(node).is !== "off" || Boolean(guest && state === "Online" && node?.life === "stopped");
+}
+
+/** @param {Snapshot} snapshot */
+export const witnessHolder = ({ cluster: { witness }, disks }) =>
+  (witness?.kind === "disk" ? disks[witness.name] : disks.witness);

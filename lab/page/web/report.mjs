@@ -1,0 +1,97 @@
+// The report of a run: steps with their verdicts, failovers by phase, clients, broken invariants.
+
+/** @import { Chapter, Failover, Report, Run, Step, View, Workload } from "./types.js" */
+import { useMemo } from "preact/hooks";
+import { goToTime } from "./player.mjs";
+import { firstFailure } from "./runs.mjs";
+import { seconds } from "./text.mjs";
+import { Table, Verdict, find, html, linked } from "./ui.mjs";
+
+const PHASES = ["detection", "regroup", "quorum", "placement", "arbitration", "emulator-wait", "online"];
+
+/** @param {number} [millis] */
+const number = (millis) => (millis === undefined ? "never" : (millis / 1000).toFixed(3));
+
+/** @type {(title: string, head: string[], rows: View[], legend?: View) => View} */
+const part = (title, head, rows, legend) => rows.length > 0 &&
+  html`<h3>${title}</h3>${legend}<${Table} label=${title} head=${head} rows=${rows} />`;
+
+/** @type {(steps: Step[], chapters: Chapter[]) => View[]} */
+function stepRows(steps, chapters) {
+  const chapterOf = (/** @type {Step | undefined} */ step) =>
+    step && chapters.findLast((it) => it.file === step.file && it.line <= step.line);
+  return steps.flatMap((step, at) => {
+    const chapter = chapterOf(step);
+    const isNew = chapter !== chapterOf(steps[at - 1]) && (chapter?.name || chapter?.explain);
+    const row = [html`<${Verdict} is=${step.verdict} />`,
+      html`<i>${step.step}</i> ${step.text}${step.detail && html`<p>${step.detail}</p>`}`,
+      number(step.at), number(step.until - step.at), step.line ? `${step.file ?? ""} line ${step.line}` : "by hand"];
+    const head = html`<tr class="chapter"><td colspan="5"><b>${chapter?.name}</b><p>${linked(chapter?.explain ?? "")}</p></td></tr>`;
+    return isNew ? [head, row] : [row];
+  });
+}
+
+/** @type {(failover: Failover, longest: number) => View[]} */
+function failoverRow({ group, from, to, cause, at, total, phases, predicted }, longest) {
+  const bar = PHASES.filter((it) => phases[it]).map((it) => html`<span class="phase ${it}"
+    style=${{ width: `${((100 * phases[it]) / longest).toFixed(2)}%` }} title="${it} ${seconds(phases[it], 3)}" />`);
+  const text = PHASES.filter((it) => phases[it] >= 50).map((it) => `${it} ${seconds(phases[it])}`).join(", ");
+  return [group, `${from} → ${to}, ${cause}`, number(at), number(total), html`<div class="phases">${bar}
+    <p class="small">${text}${predicted && `. Windows has no such wait: ${seconds(predicted)} without it`}</p></div>`];
+}
+
+/** @param {Failover[]} all */
+function failovers(all) {
+  const longest = Math.max(1, ...all.map((it) => it.total ?? 0));
+  const legend = html`<p class="legend">${PHASES.map((it) => html`<span class="phase ${it}" /> ${it} `)}</p>`;
+  return part("Failovers", ["Role", "From, to", "#Begun, s", "#Took, s", "Phases"], all.map((it) => failoverRow(it, longest)), legend);
+}
+
+/** @param {Workload[]} all */
+function clients(all) {
+  const outages = all.map((it) => [it.name, `${it.from} → ${it.target} (${it.kind})`, it.outages.length,
+    it.answered ? it.longest_outage_s.toFixed(3) : "never answered"]);
+  const writes = all.flatMap(({ name, writes: it }) => (it ? [[html`${name}<p>${it.inconclusive}</p>`,
+    ...[it.acknowledged, it.lost, it.indeterminate].map((count) => count ?? "unknown")]] : []));
+  const lost = all.flatMap(({ name, writes: own }) => (own?.lost_writes ?? []).map((it) => [name,
+    it.count > 1 ? `${it.first}–${it.last}` : it.first, number(it.acknowledged_from), number(it.acknowledged_until),
+    it.next_fault ? `${it.next_fault.text} (${it.next_fault.place})` : "none"]));
+  return [
+    part("Clients", ["Client", "Target", "#Outages", "#Longest, s"], outages),
+    part("Writes", ["Client", "#Acknowledged", "#Lost", "#Indeterminate"], writes),
+    part("Lost writes", ["Client", "Numbers", "#Acknowledged from, s", "#Until, s", "Next fault"], lost),
+  ];
+}
+
+/** @param {Report} report */
+function skipped({ skipped_expectations: count, steps }) {
+  return count > 0 && `, ${count} of ${steps.filter((it) => it.step === "expect").length} expectations skipped`;
+}
+
+/** @param {{ report: Report, chapters?: Chapter[] }} props */
+export const RunReport = ({ report, chapters = [] }) => useMemo(() => html`
+  <section id="report" aria-labelledby="report-title" tabindex="-1">
+    <h2 id="report-title">Report <${Verdict} is=${report.verdict} />${skipped(report)}</h2>
+    ${report.why && html`<p>Inconclusive: ${report.why}</p>`}
+    ${report.violations.map((it) => html`<p class="bad">
+      ✕ Invariant ${it.invariant} broken at ${seconds(it.at_us / 1000, 3)}: ${it.what} (${it.clause})</p>`)}
+    ${part("Steps", ["Verdict", "Step", "#Begun, s", "#Took, s", "Where"], stepRows(report.steps, chapters))}
+    ${failovers(report.failovers)}
+    ${clients(report.workloads ?? [])}
+    ${part("Exempted overlaps", ["Invariant", "What", "Reason", "#Begun, s", "#Took, s"],
+      report.exempted_overlaps.map((it) => [it.invariant, it.what, it.reason, number(it.at), number(it.took)]))}
+    ${part("Not checked", ["Invariant", "Why"], report.unchecked_invariants.map((it) => [it.invariant, it.why]))}
+  </section>`, [report]);
+
+/**
+ * The verdict of a run that did not pass, for the top of the page.
+ * @param {{ run: Run }} props
+ */
+export function VerdictBanner({ run }) {
+  const [{ report }, failure] = [run, firstFailure(run)];
+  return report && report.verdict !== "passed" && html`<section id="verdict" class=${report.verdict} aria-label="Verdict">
+    <p><${Verdict} is=${report.verdict} />${skipped(report)} ${failure?.text ?? report.why}</p>
+    ${failure && html`<button onClick=${() => goToTime(failure.at)}>Show that moment</button>`}
+    <button onClick=${() => find("#report")?.focus()}>To the report</button>
+  </section>`;
+}

@@ -1,0 +1,139 @@
+// Running labs: opening one, acting at a moment of it, and undoing that.
+
+/** @import { Act, Place, Run, RunRequest, State } from "./types.js" */
+import { request } from "./backend.mjs";
+import { showError } from "./dialogs.mjs";
+import { openQuestion } from "./notebook.mjs";
+import { go, goToTime, hiddenAfter, pause, toggle } from "./player.mjs";
+import { frameAt, replay } from "./recording.mjs";
+import { busy, currentVersion, data, state, update } from "./store.mjs";
+
+/** Milliseconds to a moment after everything that has happened at the one shown. */
+const JUST_AFTER = 0.001;
+/** Each version holds a whole run. */
+const UNDO_MAX = 100;
+
+/**
+ * Runs a lab; shows the error and returns nothing if that fails.
+ * @param {RunRequest} wanted
+ */
+export async function simulate(wanted, label = "Running the lab") {
+  const recording = await busy(`${label} …`, () => request("play", wanted));
+  return "error" in recording ? showError(recording.error) : replay(recording);
+}
+
+/**
+ * Replaces the run, or removes it.
+ * @param {Run | undefined} run
+ * @param {Partial<State>} changes
+ */
+export function show(run, changes) {
+  pause();
+  const note = run?.cut_short ? "The run is too long to record: this is its beginning." : "";
+  update({ run, previous: undefined, frame: 0, time: 0, sentence: -1, note, ...changes });
+}
+
+/** The undo stack with the version that is shown on top. */
+export const pushed = () => [...state.undo, currentVersion()].slice(-UNDO_MAX);
+
+/** When an action takes place. Where a step is about to begin, the action replaces it. */
+export function actionTime() {
+  const { run, frame, time } = state;
+  const isBeforeStep = run?.frames[frame + 1]?.at === time || run?.asks.some((it) => it.frame === frame && it.at === time);
+  return time + (isBeforeStep ? 0 : JUST_AFTER);
+}
+
+/**
+ * Does something at a time: what came before stays, and the rest is simulated again.
+ * @param {Act} act
+ * @param {string} label
+ */
+export async function perform(act, label) {
+  if (state.busy) return;
+  const acts = [...state.request.acts.filter((it) => it.at < act.at), act];
+  const wanted = { ...state.request, acts, until: 0 };
+  const run = await simulate(wanted, label);
+  if (!run) return;
+  const row = run.report?.steps.findLast((it) => !it.line);
+  show(run, { request: wanted, previous: state.run, undo: pushed(), teach: false });
+  if (row?.detail && row.verdict !== "passed") update({ note: `${label}: ${row.detail}` });
+  const sentence = run.sentences.findIndex((it) => run.frames[it.frame].at >= act.at - JUST_AFTER / 2);
+  if (act.offer || sentence < 0) goToTime(act.at);
+  else go(run.sentences[sentence].frame, { sentence });
+  if (act.offer) toggle();
+}
+
+export const canUndo = () => state.undo.length > 0 || state.request.acts.length > 0 || Boolean(state.request.deed);
+
+export function undo() {
+  const version = state.undo.at(-1);
+  if (version) return show(version.run, { ...version, undo: state.undo.slice(0, -1) });
+  // The actions came with a link.
+  const { lab, acts, seed } = state.request;
+  if (canUndo()) openLab(lab, { acts: acts.slice(0, -1), seed }, { draft: state.draft });
+}
+
+/** Lets another minute pass at the end. */
+export async function extend() {
+  const wanted = { ...state.request, until: (state.run?.frames.at(-1)?.at ?? 0) + 60_000 };
+  const run = !state.busy && await simulate(wanted);
+  if (!run) return;
+  show(run, { request: wanted, previous: state.previous });
+  go(Infinity);
+}
+
+/**
+ * Opens a lab at its most telling moment, or at a place. The old one stays until then.
+ * @param {string} lab its text
+ * @param {Place} place
+ * @param {Partial<State>} changes
+ */
+export async function openLab(lab, place = {}, changes = {}) {
+  const own = lab === data.film?.lab.text ? data.film : undefined;
+  const { acts = [], until = 0, deed, seed = own?.seed } = place;
+  const wanted = { lab, acts, until, deed, seed };
+  const isRecorded = own && seed === own.seed && !acts.length && !until && !deed;
+  const run = isRecorded ? replay(own) : await simulate(wanted);
+  if (!run) return;
+  const teach = data.teach && place.teach !== false && !acts.length && !deed && run.asks.length > 0;
+  show(run, { request: wanted, undo: [], teach, draft: undefined, audit: undefined, ...changes });
+  if (place.time === undefined) goToOpening(run);
+  else goToPlace(run, place, place.time);
+}
+
+/** @type {(run: Run, place: Place, time: number) => void} */
+function goToPlace(run, place, time) {
+  const isSame = place.trace === run.report?.trace;
+  const isExact = isSame && place.version !== undefined;
+  const frame = (isExact ? place.at : undefined) ?? frameAt(run, time);
+  // Whoever sends a moment wants it seen, though it answers a question.
+  if (frame > (hiddenAfter() ?? Infinity)) update({ teach: false });
+  if (!isSame) update({ note: "Another version of looksalive made this link: the run differs, and so may the moment." });
+  go(frame, { sentence: isExact ? place.stop : undefined, time });
+}
+
+/**
+ * Goes to the open question, or to what failed, or to the first fault, or to the end.
+ * @param {Run} run
+ */
+function goToOpening(run) {
+  const question = state.teach && (openQuestion() ?? run.asks.at(-1));
+  const failed = state.audit ? undefined : firstFailure(run)?.at;
+  const broken = run.snapshots.findIndex((it) => it.faults.length);
+  if (question) go(question.frame);
+  else if (failed !== undefined) goToTime(failed);
+  else go(broken < 0 ? Infinity : broken);
+}
+
+/**
+ * The first step that failed or invariant that did not hold.
+ * @param {Run} run
+ * @returns {{ at: number, text: string } | undefined}
+ */
+export function firstFailure({ report }) {
+  const steps = (report?.steps ?? []).filter((it) => it.verdict === "failed").map((it) =>
+    ({ at: it.until, text: `${it.file ?? ""} line ${it.line}, ${it.step} ${it.text}: ${it.detail ?? "failed"}` }));
+  const broken = (report?.violations ?? []).map((it) =>
+    ({ at: it.at_us / 1000, text: `invariant ${it.invariant}: ${it.what}` }));
+  return [...steps, ...broken].sort((a, b) => a.at - b.at)[0];
+}

@@ -1,0 +1,54 @@
+// The state of the page. Views read it; whatever changes it calls `update`.
+
+/** @import { PageData, State, Version } from "./types.js" */
+
+/** @type {PageData} */
+export const data = JSON.parse(document.getElementById("data")?.textContent ?? "");
+
+/** @type {State} */
+export const state = {
+  request: { lab: "", acts: [], until: 0 },
+  frame: 0,
+  time: 0,
+  sentence: 0,
+  teach: data.teach,
+  undo: [],
+  playing: false,
+  busy: 0,
+  note: "",
+  projector: false,
+  ended: false,
+};
+
+/** @type {(() => void)[]} */
+const listeners = [];
+
+/** @param {() => void} listener */
+export const subscribe = (listener) => listeners.push(listener);
+
+/** @param {Partial<State>} changes */
+export function update(changes = {}) {
+  Object.assign(state, changes);
+  for (const listener of listeners) listener();
+}
+
+/** @returns {Version} */
+export function currentVersion() {
+  const { run, previous, request, frame, time, sentence, teach, draft } = state;
+  return { run, previous, request, frame, time, sentence, teach, draft };
+}
+
+/**
+ * Shows the page as busy until some work is done.
+ * @template T
+ * @param {string} note
+ * @param {() => Promise<T>} work
+ */
+export async function busy(note, work) {
+  update({ busy: state.busy + 1, note });
+  try {
+    return await work();
+  } finally {
+    update({ busy: state.busy - 1, note: state.note === note ? "" : state.note });
+  }
+}

@@ -1,0 +1,54 @@
+// Numbers and names as people read them.
+
+/** @param {number} millis */
+export const seconds = (millis, digits = 1) => `${(millis / 1000).toFixed(digits)} s`;
+
+/**
+ * Names with their runs shortened: `n1–n8, n12`.
+ * @param {string[]} names
+ */
+export function listed(names) {
+  /** @param {string} name */
+  const next = (name) => name.replace(/\d+$/, (it) => `${Number(it) + 1}`.padStart(it.length, "0"));
+  /** @type {string[][]} */
+  const runs = [];
+  for (const name of names) {
+    const run = runs.at(-1);
+    if (run && next(run[run.length - 1]) === name) run.push(name);
+    else runs.push([name]);
+  }
+  return runs.map((it) => (it.length > 3 ? `${it[0]}–${it.at(-1)}` : it.join(", "))).join(", ");
+}
+
+/**
+ * A text with its long lists of names shortened.
+ * @param {string} text
+ */
+export const brief = (text) => text.replace(/[\w-]+(, [\w-]+){3,}/g, (it) => listed(it.split(", ")));
+
+/**
+ * Lists of the items that have the same key, in the order of their first items.
+ * @template T
+ * @param {T[]} items
+ * @param {(item: T) => unknown} key
+ * @returns {T[][]}
+ */
+export const grouped = (items, key) => [...Map.groupBy(items, key).values()];
+
+/** @param {Uint8Array} bytes */
+export function toBase64(bytes) {
+  let text = "";
+  // A call takes only so many arguments.
+  for (let at = 0; at < bytes.length; at += 8192) {
+    text += String.fromCharCode(...bytes.subarray(at, at + 8192));
+  }
+  return btoa(text);
+}
+
+/** @param {string} text */
+export function fromBase64(text) {
+  const binary = atob(text);
+  const bytes = new Uint8Array(binary.length);
+  for (let at = 0; at < binary.length; at += 1) bytes[at] = binary.charCodeAt(at);
+  return bytes;
+}

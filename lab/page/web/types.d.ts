@@ -1,0 +1,308 @@
+// The JSON that lab/page/src writes, and what the page derives from it. Times are milliseconds.
+
+export type View = import("preact").ComponentChildren;
+export type ByName<T> = Record<string, T>;
+
+/** A lab file and what it says of itself. */
+export interface Card {
+  name: string;
+  title?: string;
+  level?: string;
+  objectives: string[];
+  text: string;
+}
+
+/** What the page was written with. */
+export interface PageData {
+  film?: Recording;
+  labs: Card[];
+  open?: string;
+  teach: boolean;
+  api: boolean;
+  live: boolean;
+  collector: string;
+  questions: ByName<{ line: number; text: string; released?: [number, string] }[]>;
+}
+
+export interface Machine {
+  name: string;
+  site?: string;
+  networks: string[];
+  member: boolean;
+  kind: string;
+  votes: number;
+}
+export interface Network { name: string; subnet: string; role: string; site?: string }
+export interface Router { name: string; joins: string[]; delay: number }
+export interface Witness { kind: string; name: string }
+export interface Resource { name: string; type: string; disk?: string }
+export interface Role { name: string; core: boolean; priority: number; resources: Resource[] }
+export interface Topology {
+  sites: { name: string; preferred: boolean }[];
+  networks: Network[];
+  routers: Router[];
+  machines: Machine[];
+  groups: Role[];
+  capacities: ByName<number>;
+}
+
+export interface Votes { have: number; needed: number; total: number }
+export interface Count { votes: Votes; view: string[]; voters: string[] }
+export interface NodeState {
+  life: string;
+  state: string;
+  quorum: string;
+  view: string[];
+  votes?: Votes;
+  voters: string[];
+  forced?: boolean;
+  lost?: string[];
+  failed_count?: Count;
+}
+export interface RoleState {
+  state?: string;
+  owner?: string;
+  owners?: string[];
+  split_brain?: boolean;
+  resources: ByName<string>;
+  replicas?: ByName<string>;
+  guest?: string;
+}
+export interface NetworkFault {
+  down?: boolean;
+  slow?: boolean;
+  cut?: boolean;
+  unplugged?: string[];
+  islands?: string[][];
+}
+export interface Silence {
+  of: string[];
+  at: string[];
+  since: number;
+  delay: number;
+  threshold: number;
+  property: string;
+}
+
+/** Everything at one moment. */
+export interface Snapshot {
+  nodes: ByName<NodeState>;
+  groups: ByName<RoleState | null>;
+  disks: ByName<string | null>;
+  dead: ByName<boolean>;
+  wounds: { islands?: string[][]; networks?: ByName<NetworkFault> };
+  cluster: { members: string[]; witness?: Witness; networks: ByName<string> };
+  silences: Silence[];
+  /** The numbers of the faults that are not healed. */
+  faults: number[];
+}
+
+export interface LogEvent {
+  at: number;
+  node?: string;
+  id?: number;
+  text: string;
+  topic?: string;
+  say?: string;
+  why?: string;
+  fault?: number;
+  wait?: { kind: string; of: string; length: number };
+}
+export interface Frame extends Partial<Snapshot> { at: number; events?: LogEvent[] }
+
+/** A sentence of the story, the other nodes that it is true of, and the frame that shows it. */
+export interface Sentence { event: LogEvent; form: string; also: string[]; frame: number }
+
+export interface Question {
+  at: number;
+  frame: number;
+  line: number;
+  text: string;
+  ahead: string[];
+  kind: string;
+  options: string[];
+  answer: string;
+  hint?: string;
+  explain?: string;
+  offers: string[];
+}
+
+export interface Step {
+  file?: string;
+  line: number;
+  step: string;
+  text: string;
+  verdict: string;
+  at: number;
+  until: number;
+  detail?: string;
+}
+export interface Chapter { file?: string; line: number; name?: string; explain?: string }
+export interface Failover {
+  group: string;
+  from: string;
+  to: string;
+  cause: string;
+  at: number;
+  total?: number;
+  predicted?: number;
+  phases: ByName<number>;
+}
+export interface LostWrites {
+  first: number;
+  last: number;
+  count: number;
+  acknowledged_from: number;
+  acknowledged_until: number;
+  next_fault?: { text: string; place: string };
+}
+export interface Workload {
+  name: string;
+  from: string;
+  kind: string;
+  target: string;
+  answered: boolean;
+  longest_outage_s: number;
+  outages: { at: number; took: number }[];
+  writes?: {
+    acknowledged?: number;
+    lost?: number;
+    indeterminate?: number;
+    inconclusive?: string;
+    lost_writes: LostWrites[];
+  };
+}
+export interface Report {
+  generation: string;
+  backend: string;
+  verdict: string;
+  why?: string;
+  skipped_expectations: number;
+  trace: string;
+  elapsed: number;
+  steps: Step[];
+  failovers: Failover[];
+  workloads?: Workload[];
+  violations: { invariant: string; clause: string; at_us: number; what: string }[];
+  unchecked_invariants: { invariant: string; why: string }[];
+  exempted_overlaps: { invariant: string; what: string; reason: string; at: number; took: number }[];
+}
+
+/** A run; of a running lab it has `now`, `backend` and `generation` in place of a report. */
+export interface Recording {
+  lab: Card;
+  seed?: string;
+  topology: Topology;
+  frames: Frame[];
+  polls?: ByName<{ looks_alive: number[]; is_alive: number[] }>;
+  asks: Question[];
+  copy?: string;
+  report?: Report;
+  chapters?: Chapter[];
+  cut_short?: boolean;
+  deed?: { is_done: boolean; why_not: string[] };
+  now?: number;
+  backend?: string;
+  generation?: string;
+}
+
+/** A recording with what `replay` derives from it. */
+export interface Run extends Recording {
+  snapshots: Snapshot[];
+  /** The nodes that are members at any time. */
+  members: string[];
+  sentences: Sentence[];
+}
+
+/** A fault, a step, or a question's "what if", at a time. */
+export interface Act { at: number; fault?: string; step?: string; offer?: [number, number] }
+/** An entry of a menu. */
+export interface Action { label: string; fault?: string; step?: string; shell?: string }
+export interface RunRequest {
+  lab: string;
+  seed?: string;
+  acts: Act[];
+  until: number;
+  /** The line of a task, and the commands that are tried on it. */
+  deed?: [number, string];
+}
+
+/** What a link holds. Version 1 has no `version`, and refers to a lesson's questions by line. */
+export interface Place extends Partial<RunRequest> {
+  version?: number;
+  name?: string;
+  time?: number;
+  at?: number;
+  stop?: number;
+  trace?: string;
+  teach?: boolean;
+  build?: boolean;
+}
+
+export interface Answer { line: number; question: string; given: string | null; right: boolean }
+
+export interface Diagnostic {
+  line: number;
+  column: number;
+  error: boolean;
+  message: string;
+  hint?: string;
+}
+export interface Property { name: string; value: string; choices: string[] }
+export interface LabObject { kind: string; name: string; site?: string; properties: Property[] }
+export interface Draft {
+  lab: string;
+  valid: boolean;
+  diagnostics: Diagnostic[];
+  objects: LabObject[];
+  note?: string;
+}
+export type Change = ByName<string | undefined>;
+
+export interface Finding { fails: boolean; roles: string[]; fix?: { powershell: string }; lab: string }
+export interface Audit {
+  lab: string;
+  summary: string;
+  headlines: [string, string][];
+  text: string;
+  report: { cluster: string; verdict: string; findings: Finding[] };
+}
+
+/** The answer to each route. */
+export interface Answers {
+  play: Recording;
+  edit: Draft;
+  audit: Audit;
+  live: Omit<Recording, "asks">;
+}
+export type Failure = { error: string };
+export type Backend =
+  <R extends keyof Answers>(route: R, request: object) => Promise<Answers[R] | Failure>;
+
+/** What Undo brings back. */
+export interface Version {
+  run?: Run;
+  /** The run before the last action, whose future is still drawn. */
+  previous?: Run;
+  request: RunRequest;
+  frame: number;
+  /** Not before that of the frame, and before that of the next one. */
+  time: number;
+  sentence: number;
+  teach: boolean;
+  /** The lab file in the editor, while the builder is open. */
+  draft?: Draft;
+}
+
+export interface State extends Version {
+  undo: Version[];
+  playing: boolean;
+  /** Requests that are under way. */
+  busy: number;
+  note: string;
+  projector: boolean;
+  /** The running lab is gone. */
+  ended: boolean;
+  audit?: Audit;
+  dialog?: { title: string; content: View };
+}
