@@ -26,7 +26,7 @@ packages() {
     chroot "$root" dpkg --install looksalive.deb
     first_steps chroot "$root" looksalive
     for file in man/man1/looksalive-run.1 bash-completion/completions/looksalive \
-        looksalive/lab-1.schema.json; do
+        looksalive/lab-1.schema.json looksalive/site/index.html; do
         test -s "$root/usr/share/$file"
     done
     chroot "$root" dpkg --purge looksalive

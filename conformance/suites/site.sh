@@ -1,17 +1,21 @@
 #!/bin/sh
-# Uses the static pages of `cargo xtask site` in a headless browser. No looksalive runs beside them:
-# the WebAssembly module plays the labs.
+# Unpacks the archive of `cargo xtask dist`, and uses its static page and a recording of its program
+# in a headless browser. No server runs: the WebAssembly module plays the labs.
 #
-#   conformance/suites/site.sh SITE
+#   conformance/suites/site.sh DIST [SCREENSHOTS]
 #
-# Needs Chromium and Python (Debian: chromium, python3); another browser is named by CHROMIUM.
+# Needs Chromium and Python (Debian: chromium, python3), and axe-core from scripts/install-tools;
+# another browser is named by CHROMIUM.
 # Exit code: 0 when all is well, 1 otherwise, 77 when it cannot run.
 set -eu
 
-site=${1:?name the folder of the site}
+dist=${1:?name the folder of the packages}
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=conformance/suites/common.sh
 . "$here/common.sh"
 
 find_browser
-timeout 600 python3 -B "$here/static-site.py" "$site" "$browser" "$folder"
+INSTALL=no "$here/../../scripts/install-tools" axe-core
+tar -xzf "$dist"/looksalive-*.tar.gz -C "$folder"
+timeout 900 python3 -B "$here/static-site.py" "$folder/usr/bin/looksalive" "$browser" "$folder" \
+    "${2:-}" "$folder/usr/share/looksalive/site/index.html"

@@ -1,50 +1,74 @@
-"""static-site.py SITE CHROMIUM FOLDER: a lesson is played by the WebAssembly module alone."""
+"""static-site.py PROGRAM CHROMIUM FOLDER PICTURES PAGE: the static page, opened as a file."""
 
-import functools
-import http.server
-import shutil
+import json
+import re
 import sys
-import threading
 from pathlib import Path
 
-from browser import Browser, Failure
+import page_building
+from page_driver import Suite, check
 
-SITE, CHROMIUM, FOLDER = sys.argv[1:4]
-READY = "document.querySelector('#story .say') && !document.body.hasAttribute('aria-busy')"
-
-
-def serve(folder):
-    """Serves a folder on loopback until the process ends, and returns its address."""
-    handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=folder)
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    return f"http://127.0.0.1:{server.server_port}/"
-
-
-def a_lesson_is_played(browser):
-    page = browser.open(serve(SITE))
-    page.until(f"Boolean({READY})")
-    frames = page.run("play(show.wish).then(it => it.error ?? it.frames.length)")
-    if not isinstance(frames, int) or frames == 0 or page.errors():
-        raise Failure(f"the module answers {frames!r}; errors: {page.errors()}")
+PAGE = Path(sys.argv[5]).resolve()
+# Milliseconds within which a click has to replay a lesson.
+REPLAY_LIMIT = 300
+# The last moment of the lesson, so that all of it is simulated again; until it is on the screen.
+REPLAY = """(async () => {
+  const { go } = await import('page/player.mjs');
+  await it.openLab(data.labs[%d].text, { teach: false });
+  go(Infinity);
+  document.querySelector('.card:not(.off) .name, .card .name').click();
+  const [before, start] = [state.run, performance.now()];
+  document.querySelector('dialog .act').click();
+  while (state.run === before) await new Promise(done => setTimeout(done));
+  await new Promise(done => requestAnimationFrame(() => setTimeout(done)));
+  return performance.now() - start;
+})()"""
 
 
-def a_broken_module_plays_nothing(browser):
-    """The control: what played the lesson was the module."""
-    broken = shutil.copytree(SITE, f"{FOLDER}/broken")
-    Path(broken, "looksalive.wasm.gz").write_bytes(b"no module")
-    page = browser.open(serve(broken))
+def a_lab_is_built_and_exported(suite):
+    page_building.two_sites_are_built_cut_and_exported(suite, PAGE.as_uri())
+
+
+def the_lab_file_is_edited(suite):
+    page_building.the_lab_file_is_edited(suite, PAGE.as_uri())
+
+
+def a_listing_is_audited_and_nothing_is_sent(suite):
+    page = page_building.a_listing_is_audited(suite, PAGE.as_uri())
+    sent = [it["params"]["request"]["url"] for it in suite.browser.said
+            if it.get("method") == "Network.requestWillBeSent"]
+    check(all(it.startswith(("blob:", "data:", PAGE.as_uri())) for it in sent), sent)
+    with suite.served() as address:
+        request = f"fetch({json.dumps(address)}, {{ mode: 'no-cors' }})"
+        check(page.run(f"{request}.then(() => false, () => true)"), "the page may send requests")
+
+
+def a_recording_can_be_broken_further(suite):
+    path = f"{suite.folder}/run.html"
+    suite.looksalive("run", "two-node-disk-witness", "--html", path)
+    page = suite.open(f"file://{path}")
+    check(page.call("backend", "it.canSimulate"), "this program does not carry the module")
+    page.act("node n2", "Cut its power")
+    page.sees("[data-node=n2] .state", "off")
+
+
+def a_broken_module_plays_nothing(suite):
+    """The control: what plays the labs is the module."""
+    text = re.sub(r'(id="module">)[^<]+', r"\1AAAA", PAGE.read_text(encoding="utf-8"))
+    page = suite.browser.open(f"file://{suite.write('broken.html', text)}")
     page.until("document.body?.innerText.includes('The simulator stopped')")
 
 
-def main():
-    browser = Browser(CHROMIUM, FOLDER)
-    try:
-        for case in [a_lesson_is_played, a_broken_module_plays_nothing]:
-            case(browser)
-            print(f"{case.__name__}: passed", flush=True)
-    finally:
-        browser.close()
+def replay_benchmark(suite):
+    """Prints figures and judges none: a busy machine is no defect."""
+    page = suite.open(PAGE.as_uri())
+    for at, name in enumerate(page.call("store", "data.labs.map(one => one.name)")):
+        times = sorted(page.call("runs", REPLAY % at) for _ in range(5))
+        print(f"  {name}: median {times[2]:.0f} ms, slowest {times[-1]:.0f} ms, "
+              f"{times[2] / REPLAY_LIMIT:.2f} of the limit")
 
 
-main()
+Suite(*sys.argv[1:5]).run([
+    a_lab_is_built_and_exported, the_lab_file_is_edited, a_listing_is_audited_and_nothing_is_sent,
+    a_recording_can_be_broken_further, a_broken_module_plays_nothing, replay_benchmark,
+])

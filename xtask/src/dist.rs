@@ -8,8 +8,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::verdict::SKIP_MARK;
-use crate::{built, flags, program, tree};
-use anyhow::{Context, Result};
+use crate::{built, program, site, tree};
+use anyhow::{Context, Result, bail};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
@@ -25,21 +25,38 @@ const TEXTS: [&str; 3] = ["README.md", "LICENSE-MIT", "LICENSE-APACHE"];
 /// The switch by which the program that the tests run is packed, to try packages within seconds.
 const TESTED: &str = "--tested";
 
+/// The program, and the static page unless it is the program of the tests.
+fn build(args: &[String]) -> Result<(PathBuf, Option<PathBuf>)> {
+    let rust = match args {
+        [] => None,
+        [flag, rust] if flag == "--rust" => Some(Path::new(rust)),
+        [flag] if flag == TESTED => return Ok((built::binary("looksalive")?, None)),
+        _ => bail!("cargo xtask dist [{TESTED} | --rust FOLDER]"),
+    };
+    let site = site::make(&tree::root().join("target/site"), rust)?;
+    let module = [("LOOKSALIVE_MODULE", shown(&site.module))];
+    program::run("cargo", &["build", "--release", "--locked"], &module)?;
+    Ok((
+        tree::root().join("target/release/looksalive"),
+        Some(site.page),
+    ))
+}
+
 /// Builds the program for release and packs it into `target/dist`.
 pub(crate) fn command(args: &[String]) -> Result<()> {
-    flags::switch(args, TESTED)?;
-    let binary = if args.is_empty() {
-        program::run("cargo", &["build", "--release", "--locked"], &[])?;
-        tree::root().join("target/release/looksalive")
-    } else {
-        built::binary("looksalive")?
-    };
+    let (binary, page) = build(args)?;
     let folder = tree::root().join("target/dist");
     let root = folder.join("root");
     if root.exists() {
         fs::remove_dir_all(&root).context("clear what was staged before")?;
     }
-    stage(&binary, &root)?;
+    stage(&binary, page.as_deref(), &root)?;
+    if let Some(page) = page {
+        // For those who have only Windows, and so no use for an archive.
+        let alone = folder.join(format!("looksalive-{VERSION}.html"));
+        fs::copy(page, &alone)?;
+        println!("{}", alone.display());
+    }
     println!("{}", archive(&folder, &root)?.display());
     if program::output("dpkg", &["--version"]).is_err() {
         println!("{SKIP_MARK}no Debian package, because dpkg is not installed");
@@ -50,13 +67,16 @@ pub(crate) fn command(args: &[String]) -> Result<()> {
 }
 
 /// Lays the files out as they lie below `/` once installed.
-fn stage(binary: &Path, root: &Path) -> Result<()> {
+fn stage(binary: &Path, page: Option<&Path>, root: &Path) -> Result<()> {
     let place = |path: &str| -> Result<PathBuf> {
         let path = root.join("usr").join(path);
         fs::create_dir_all(path.parent().context("a file lies in a folder")?)?;
         Ok(path)
     };
     fs::copy(binary, place("bin/looksalive")?)?;
+    if let Some(page) = page {
+        fs::copy(page, place("share/looksalive/site/index.html")?)?;
+    }
     let binary = shown(binary);
     for (shell, path) in COMPLETIONS {
         let script = program::output(binary, &["completion", shell])?;
@@ -71,8 +91,15 @@ fn stage(binary: &Path, root: &Path) -> Result<()> {
         let to = place(&format!("share/doc/looksalive/{text}"))?;
         fs::copy(tree::root().join(text), to)?;
     }
-    let licences =
-        "Copyright: the looksalive authors\nLicense: MIT or Apache-2.0, beside this file\n";
+    for library in ["preact", "htm"] {
+        let from = tree::root().join(format!("lab/page/web/vendor/LICENSE-{library}"));
+        fs::copy(
+            from,
+            place(&format!("share/doc/looksalive/LICENSE-{library}"))?,
+        )?;
+    }
+    let licences = "Copyright: the looksalive authors\nLicense: MIT or Apache-2.0, beside this \
+                    file, as are those of Preact and htm, which the pages contain\n";
     fs::write(place("share/doc/looksalive/copyright")?, licences)?;
     Ok(())
 }

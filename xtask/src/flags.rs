@@ -24,15 +24,6 @@ pub(crate) fn numbers<const N: usize>(
     Ok(values)
 }
 
-/// Refuses anything but one switch, which may be given.
-pub(crate) fn switch(args: &[String], known: &str) -> Result<()> {
-    match args {
-        [] => Ok(()),
-        [one] if one == known => Ok(()),
-        _ => bail!("do not understand {args:?}; known is {known}"),
-    }
-}
-
 /// Refuses arguments for chores that take none.
 pub(crate) fn none(args: &[String]) -> Result<()> {
     match args.first() {
@@ -64,12 +55,5 @@ mod tests {
         assert!(numbers(&words("--sedes 3"), [("--seeds", 20)]).is_err());
         assert!(numbers(&words("--seeds"), [("--seeds", 20)]).is_err());
         assert!(none(&words("extra")).is_err());
-    }
-
-    #[test]
-    fn a_switch_is_given_or_not() {
-        let read = |line| switch(&words(line), "--no-install");
-        assert!(read("").is_ok() && read("--no-install").is_ok());
-        assert!(read("--no-instal").is_err() && read("--no-install x").is_err());
     }
 }

@@ -47,9 +47,9 @@ cargo xtask CHORE
   licences                          every crate's licence is one that deny.toml allows
   sim [--seeds N] [--first-seed K]  a sample of seeds, run twice, must leave equal traces
   sabotage                          every planted fault must be caught by its checkers
-  site DIR [--rust FOLDER]          the lessons as pages for any web server
+  site DIR [--rust FOLDER]          the static page: lessons, builder and audit in one file
   bench [ARGS]                      the benchmarks of the program, release build
-  dist [--tested]                   a tar archive and a Debian package, in target/dist; quickly,
+  dist [--tested|--rust FOLDER]     the packages and the static page, in target/dist; quickly,
                                     with the program that the tests have built
   lint                              parsers, linters and type checkers for all but Rust
   tests GROUP                       the tests of a group: virtual-time, wall-clock or docker

@@ -1,15 +1,20 @@
-//! Chore: the lessons as static pages, with the simulator as a WebAssembly module beside them.
+//! Task: the static page, with the simulator as a WebAssembly module inside it.
 //!
 //! The module is what a released program carries, too: `LOOKSALIVE_MODULE` names it to its build.
 
-use crate::{program, tree};
+use crate::{built, program, tree};
 use anyhow::{Context, Result, bail};
 use std::fs;
 use std::path::{Path, PathBuf};
 
 const TARGET: &str = "wasm32-unknown-unknown";
-const MODULE: &str = "looksalive.wasm.gz";
 const USAGE: &str = "cargo xtask site DIR [--rust FOLDER]";
+
+/// The files of a site.
+pub(crate) struct Site {
+    pub page: PathBuf,
+    pub module: PathBuf,
+}
 
 pub(crate) fn command(args: &[String]) -> Result<()> {
     let (folder, rust) = match args {
@@ -17,23 +22,34 @@ pub(crate) fn command(args: &[String]) -> Result<()> {
         [folder, flag, rust] if flag == "--rust" => (folder, Some(Path::new(rust))),
         _ => bail!("{USAGE}"),
     };
-    let folder = std::path::absolute(folder)?;
-    fs::create_dir_all(&folder).with_context(|| format!("make {}", folder.display()))?;
-    let module = folder.join(MODULE);
-    build(rust, &module)?;
-    let folder = folder.display().to_string();
-    let site = ["run", "--quiet", "--package", "page", "--example", "site"];
-    program::run(
-        "cargo",
-        &[&site[..], &["--", &folder, MODULE]].concat(),
-        &[],
-    )?;
-    println!("{folder} is ready for any web server.");
+    let Site { page, module } = make(Path::new(folder), rust)?;
+    println!(
+        "{} opens in a browser, with or without a web server.",
+        page.display()
+    );
     println!(
         "LOOKSALIVE_MODULE={} puts the module into a build.",
         module.display()
     );
     Ok(())
+}
+
+/// Builds the module, and writes it and the page into a folder.
+pub(crate) fn make(folder: &Path, rust: Option<&Path>) -> Result<Site> {
+    let folder = std::path::absolute(folder)?;
+    fs::create_dir_all(&folder).with_context(|| format!("make {}", folder.display()))?;
+    let (page, module) = (folder.join("index.html"), folder.join("looksalive.wasm.gz"));
+    build(rust, &module)?;
+    // With the features of the whole workspace, nothing that the tests have built is built again.
+    program::run(
+        "cargo",
+        &["build", "--quiet", "--workspace", "--example", "site"],
+        &[],
+    )?;
+    let paths = [&built::binary("examples/site")?, &page, &module];
+    let [writer, to, from] = paths.map(|it| it.display().to_string());
+    program::run(&writer, &[&to, &from], &[])?;
+    Ok(Site { page, module })
 }
 
 /// Builds the module with the toolchain in `rust`, or with that of this command.
