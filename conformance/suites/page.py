@@ -131,9 +131,10 @@ def a_link_of_the_first_version_opens(suite):
         packed = zlib.compress(text.encode(), wbits=-9)
         return "#" + base64.urlsafe_b64encode(packed).decode().rstrip("=")
 
+    what_if = ("#NY3BCoMwEET_Zc6haOK2Mb9SetgmK1iwKXEvIv57V0pvj5nHzA6dF0EKQzfe_IUoOLAi9VeDVesHyUcHbZ"
+               "zNQixjDMycY3kSSw-TRIo1J3LWFem-o06TNCMaXPf4DXr6HxyWvPk8xcKv2mbdcHwB")
     with suite.served() as address:
-        offer = {"at": 253000, "offer": [54, 0]}
-        page = suite.open(address + link(name="majority", time=290000, acts=[offer]))
+        page = suite.open(address + what_if)
         page.press("End")
         states = [page.text(f"[data-node=n{it}] .state") for it in (1, 2, 3)]
         check(states == ["off", "off", "Up"], f"'only two lose power' gives {states}")

@@ -131,6 +131,7 @@ export function Cables({ run, now }) {
   return html`<svg id="wires" ref=${ref} class=${state.playing || data.live ? "moving" : ""} aria-hidden="true">
     ${uplinks.map((it) => it && html`<path class="wire" d=${path(it)} />`)}
     ${cables.map((it) => html`<path class="wire ${isCut(it) ? "cut" : ""}" data-cable=${it.node} d=${path(it.line)} />`)}
+    ${cables.map(({ line }) => html`<circle class="plug" cx=${line.at(-1)?.[0]} cy=${line.at(-1)?.[1]} r="4" />`)}
     ${layout.held.map((it) => holdLine(run, layout, it))}
     <${Heartbeats} run=${run} now=${now} layout=${layout} cables=${cables} />
   </svg>`;

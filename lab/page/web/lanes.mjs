@@ -9,7 +9,7 @@ import { brief, grouped, listed, seconds } from "./text.mjs";
 import { html } from "./ui.mjs";
 
 /**
- * `of` gives `OWNER|` or `OWNER|waits` for a moment, and nothing while there is no bar.
+ * `of` gives `OWNER|`, `OWNER|waits` or `OWNERS|twice` for a moment, and nothing while there is no bar.
  * @typedef {{ name: string, isRole?: boolean, of: (now: Snapshot) => string }} Row
  */
 /** @typedef {(time: number) => number} Scale */
@@ -27,7 +27,11 @@ const nodeRow = (name) => ({
 const roleRow = (name) => ({
   name,
   isRole: true,
-  of: (now) => (hasLiveOwner(now, name) ? `${now.groups[name]?.owner}|${now.groups[name]?.state === "Online" ? "" : "waits"}` : ""),
+  of(now) {
+    const { owner, owners, state, split_brain: runsTwice } = now.groups[name] ?? {};
+    if (runsTwice && owners) return `${listed(owners)}|twice`;
+    return hasLiveOwner(now, name) ? `${owner}|${state === "Online" ? "" : "waits"}` : "";
+  },
 });
 
 /** @type {(run: Run) => Row[]} */
@@ -42,10 +46,10 @@ function rowsOf(run) {
 
 /** @type {(run: Run, row: Row, x: Scale, box: { y: number, height: number, pale?: boolean }) => unknown} */
 const bars = (run, row, x, { y, height, pale }) => periods(run, row.of).filter((it) => it.value).map((it) => {
-  const [owner, waits] = it.value.split("|");
+  const [owner, kind] = it.value.split("|");
   const [left, width] = [x(it.from), Math.max(1, x(it.to) - x(it.from))];
-  const hasLabel = row.isRole && !waits && height >= 15 && width > owner.length * 9;
-  return html`<rect class="lane ${tint(run, owner)} ${waits} ${pale ? "pale" : ""}" x=${left} y=${y} width=${width}
+  const hasLabel = row.isRole && kind !== "waits" && height >= 15 && width > owner.length * 9;
+  return html`<rect class="lane ${tint(run, owner)} ${kind} ${pale ? "pale" : ""}" x=${left} y=${y} width=${width}
     height=${height} rx="3" />${hasLabel && html`<text class="owner" x=${left + 6} y=${y + 13}>${owner}</text>`}`;
 });
 

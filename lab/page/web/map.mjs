@@ -63,9 +63,9 @@ function RouterBar({ now, router: { name, delay } }) {
 function RoleChip({ run, now, name, role }) {
   const isCore = run.topology.groups.some((it) => it.core && it.name === name);
   const isLost = Boolean(role.owner) && !hasLiveOwner(now, name);
-  const isOnline = role.state === "Online" && !isLost;
-  const guest = role.guest === "Running" ? "" : role.guest;
-  const word = isLost ? "lost" : isOnline ? guest : role.state ?? "on several nodes";
+  const isOnline = role.split_brain || (role.state === "Online" && !isLost);
+  const remark = role.split_brain ? "split brain" : role.guest === "Running" ? "" : role.guest ?? "";
+  const word = isLost ? "lost" : isOnline ? remark : role.state ?? "on several nodes";
   const part = (/** @type {[string, string]} */ [resource, is]) =>
     html`<span role="img" aria-label="${resource} ${is}" title=${is}>${SIGNS[is] ?? "…"} ${resource}</span>`;
   return html`<button class="chip ${isOnline ? "online" : ""} ${isCore ? "core" : ""}" data-key="group ${name}"
