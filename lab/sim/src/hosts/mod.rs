@@ -90,6 +90,8 @@ pub(crate) struct Hosts {
     hosts: BTreeMap<HostId, Host>,
     /// The machine's registry and key containers; they outlive every process.
     registry: BTreeMap<CheckpointKey, Vec<u8>>,
+    /// Online calls so far. A host that is restarted must not take the end of one for its own.
+    attempts: u64,
 }
 
 type Steps = Vec<(Duration, Later)>;
@@ -102,6 +104,7 @@ impl Hosts {
             node,
             hosts: BTreeMap::new(),
             registry: BTreeMap::new(),
+            attempts: 0,
         }
     }
 
@@ -355,6 +358,8 @@ impl Hosts {
         slowness: Duration,
         around: &mut Surroundings<'_>,
     ) -> Steps {
+        self.attempts += 1;
+        let attempt = self.attempts;
         let Some(instance) = self.instance(id, resource) else {
             let report = HostReport::Returned {
                 call,
@@ -366,8 +371,7 @@ impl Hosts {
         instance.spec = spec;
         instance.broken = false;
         instance.lost.clear();
-        instance.attempt += 1;
-        let attempt = instance.attempt;
+        instance.attempt = attempt;
         let (low, high) = instance.spec.parameters.kind().descriptor().online_ms;
         let duration = millis(around.rng.between(low, high)) + slowness;
         let pending = duration >= PENDING_FROM;
@@ -410,7 +414,7 @@ impl Hosts {
         let Some(instance) = self.instance(id, resource) else {
             return false;
         };
-        instance.attempt += 1;
+        instance.attempt = 0;
         let left_over = instance.spec.parameters.kind().is_machine();
         if std::mem::take(&mut instance.runs) || left_over {
             let parameters = &instance.spec.parameters;
