@@ -30,7 +30,7 @@ scenario:
     then:
       - expect: { node: n1, is: up, where: n2, for: 8s }
       - run: 3s
-      - expect: { event: 1135, node: n2 }
+      - expect: { event: 1135, node: n2, within: 2s }
     ask:
       text: n1 loses power. How many seconds pass until n2 removes it from the cluster membership?
       answer: 10
