@@ -84,6 +84,11 @@ def the_lab_file_is_edited(suite, address):
     for _ in range(3):
         page.click("#builder button", "Undo")
     check(page.count(".card") == 3 and "db1" in page.value("#yaml"), page.value("#yaml"))
+    drop(page, suite.write("broken.lab.yaml", "lab: 2\nname: [\n"))
+    page.sees("#map", "once the lab file is valid")
+    drop(page, "topologies/two-site-stretch.lab.yaml")
+    page.sees("#lab", "client-w")
+    check("CLU-STRETCH" in page.value("#yaml"), "the dropped lab is not in the editor")
 
 
 def a_listing_is_audited(suite, address):
@@ -107,17 +112,21 @@ def a_listing_is_audited(suite, address):
     check(not page.violations(), page.violations())
     page.button("Replay it")
     check(page.count(".card.off") == 1, "the finding's failure is not shown")
-    drop(suite, page, "fixtures/listings/real-names.txt")
+    drop(page, saved_by_powershell(suite, "fixtures/listings/real-names.txt"))
+    page.sees("#audit", "✓ passed")
     return page
 
 
-def drop(suite, page, path):
-    """A listing as Windows PowerShell's `>` saves it, dropped on the page."""
+def saved_by_powershell(suite, path):
+    """A copy of a listing as `>` of Windows PowerShell writes it."""
     with open(path, encoding="utf-8") as file:
         text = file.read().replace("\n", "\r\n")
     with open(f"{suite.folder}/listing.txt", "wb") as file:
         file.write(text.encode("utf-16"))
-    data = {"items": [], "files": [os.path.abspath(file.name)], "dragOperationsMask": 1}
+    return file.name
+
+
+def drop(page, path):
+    data = {"items": [], "files": [os.path.abspath(path)], "dragOperationsMask": 1}
     for kind in ["dragEnter", "dragOver", "drop"]:
         page.page.ask("Input.dispatchDragEvent", type=kind, x=300, y=300, data=data)
-    page.sees("#audit", "✓ passed")

@@ -4,6 +4,7 @@
 import { useState } from "preact/hooks";
 import { request } from "./backend.mjs";
 import { Download, closeDialog, openDialog, showError } from "./dialogs.mjs";
+import { editLab } from "./editing.mjs";
 import { go } from "./player.mjs";
 import { openLab } from "./runs.mjs";
 import { busy, data, state } from "./store.mjs";
@@ -41,11 +42,16 @@ const auditFiles = (files, generation) => busy("Auditing: every failure is simul
   await showAsListed(audit);
 });
 
-/** @param {DragEvent} event */
-export async function auditDropped(event) {
+/**
+ * Audits the files that are dropped on the page; a lab file is opened in the builder instead.
+ * @param {DragEvent} event
+ */
+export async function openDropped(event) {
   const files = [...event.dataTransfer?.files ?? []];
   if (!files.length) return;
   event.preventDefault();
+  const text = files.length === 1 && /\.ya?ml$/i.test(files[0].name) && await files[0].text();
+  if (text) return editLab(text);
   const error = await auditFiles(files);
   if (error) showError(error);
 }

@@ -5,7 +5,7 @@ import { request } from "./backend.mjs";
 import { showError } from "./dialogs.mjs";
 import { go } from "./player.mjs";
 import { replay } from "./recording.mjs";
-import { pushed, show } from "./runs.mjs";
+import { openLab, pushed, show } from "./runs.mjs";
 import { busy, state, update } from "./store.mjs";
 
 /** Milliseconds without a key after which typed text is checked. */
@@ -36,6 +36,17 @@ export const isEmpty = ({ objects }) => objects.length > 0 && !objects.some((it)
 /** Opens the builder for the lab that is shown. */
 export const openBuilder = () => enqueue(async () => {
   update({ draft: await edit({ lab: state.request.lab }), teach: false });
+});
+
+/**
+ * Opens the builder for a lab file, valid or not.
+ * @param {string} lab
+ */
+export const editLab = (lab) => enqueue(async () => {
+  const draft = await edit({ lab });
+  if (!draft) return;
+  if (draft.valid) await openLab(lab, { teach: false }, { draft });
+  else showEmpty(draft);
 });
 
 export const closeBuilder = () => update({ draft: undefined });

@@ -9,7 +9,7 @@ import { showHelp, toggleProjector } from "./keys.mjs";
 import { currentLink } from "./link.mjs";
 import { answersTo, handIn, notebook } from "./notebook.mjs";
 import { openLab } from "./runs.mjs";
-import { data, state } from "./store.mjs";
+import { course, data, state } from "./store.mjs";
 import { OneLine, html } from "./ui.mjs";
 
 const LABS = data.teach ? "Lessons" : "Labs";
@@ -22,7 +22,7 @@ function LabEntry({ card: { name, title, objectives, text } }) {
     <p class="small">${objectives.join(" · ") || name}</p></li>`;
 }
 
-const chooseLab = () => openDialog(LABS, html`<ol class="acts">${data.labs.map((it) => html`<${LabEntry} card=${it} />`)}</ol>`);
+const chooseLab = () => openDialog(LABS, html`<ol class="acts">${course.map((it) => html`<${LabEntry} card=${it} />`)}</ol>`);
 
 function handInAnswers() {
   const save = (/** @type {string} */ name) =>

@@ -1,11 +1,12 @@
 // The page: its layout, and what starts it.
 
-/** @import { Run } from "./types.js" */
+/** @import { Draft, Run } from "./types.js" */
 import { render } from "preact";
-import { AuditResult, auditDropped } from "./audit.mjs";
+import { AuditResult, openDropped } from "./audit.mjs";
 import { canSimulate } from "./backend.mjs";
 import { Builder } from "./builder.mjs";
 import { Dialog } from "./dialogs.mjs";
+import { isEmpty } from "./editing.mjs";
 import { Editor } from "./editor.mjs";
 import { Header, title } from "./header.mjs";
 import { onKey } from "./keys.mjs";
@@ -28,7 +29,9 @@ import { Votes } from "./votes.mjs";
 /** Milliseconds without a change after which the address is brought up to date. */
 const LINK_DELAY = 300;
 
-const EmptyMap = () => html`<section id="map" aria-label="The lab"><p class="empty">No nodes yet. Add one under “Build the cluster”.</p></section>`;
+/** @param {{ draft: Draft }} props */
+const EmptyMap = ({ draft }) => html`<section id="map" aria-label="The lab"><p class="empty">${isEmpty(draft)
+  ? "No nodes yet. Add one under “Build the cluster”." : "The picture comes once the lab file is valid."}</p></section>`;
 
 /** The picture, and beside it what has the reader's attention: a question, the lab file or an audit. */
 function Columns() {
@@ -47,7 +50,7 @@ function Columns() {
       ${draft ? html`<${Builder} draft=${draft} />` : votes}
     </div>
     <div id="stage">
-      ${run ? html`<${LabMap} run=${run} now=${run.snapshots[frame]} />` : draft && html`<${EmptyMap} />`}
+      ${run ? html`<${LabMap} run=${run} now=${run.snapshots[frame]} />` : draft && html`<${EmptyMap} draft=${draft} />`}
       ${isBesideTaken && story}
       ${run && html`<${Mechanism} run=${run} frame=${frame} time=${time} />`}
       ${draft && votes}
@@ -99,7 +102,7 @@ addEventListener("resize", () => update());
 document.addEventListener("keydown", onKey);
 if (canSimulate) {
   addEventListener("dragover", (event) => event.dataTransfer?.types.includes("Files") && event.preventDefault());
-  addEventListener("drop", auditDropped);
+  addEventListener("drop", openDropped);
 }
 if (data.live) watchLive();
 else {

@@ -5,7 +5,7 @@ import { useLayoutEffect, useState } from "preact/hooks";
 import * as lesson from "./lesson.mjs";
 import { answerTo, lessonRun, openQuestion } from "./notebook.mjs";
 import { openLab } from "./runs.mjs";
-import { data, state } from "./store.mjs";
+import { course, state } from "./store.mjs";
 import { listed } from "./text.mjs";
 import { OneLine, find, html, linked } from "./ui.mjs";
 
@@ -49,7 +49,7 @@ const Open = ({ question }) => html`<${Ways} question=${question} /><div class="
 
 /** @param {{ run: Run }} props */
 function End({ run: { lab, asks } }) {
-  const next = data.labs[data.labs.findIndex((it) => it.text === lab.text) + 1];
+  const next = course[course.findIndex((it) => it.text === lab.text) + 1];
   return html`<div class="options"><strong>${asks.filter((it) => answerTo(it)?.right).length} of ${asks.length} right.</strong>
     ${next && choice(`Next lesson: ${next.title ?? next.name}`, () => openLab(next.text))}
     ${choice("Once more", lesson.startAgain)}</div>`;

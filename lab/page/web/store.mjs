@@ -5,6 +5,9 @@
 /** @type {PageData} */
 export const data = JSON.parse(document.getElementById("data")?.textContent ?? "");
 
+/** The labs with the lessons by their numbers; `data.labs` has the one that is opened first. */
+export const course = data.labs.toSorted((a, b) => (parseInt(a.title ?? "") || 0) - (parseInt(b.title ?? "") || 0));
+
 /** @type {State} */
 export const state = {
   request: { lab: "", acts: [], until: 0 },
