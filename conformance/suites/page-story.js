@@ -69,10 +69,11 @@
     return [found[1], ...(found.groups ? also : [])].every((first) => holds(first, ...found.slice(2)));
   }
 
-  const contradicted = state.run.sentences.flatMap(({ frame, also }, sentence) => {
-    go(frame, { sentence });
+  const contradicted = [];
+  for (const [sentence, { frame, also }] of state.run.sentences.entries()) {
+    await go(frame, { sentence });
     const said = text("#story .say");
-    return isTrue(said, also) ? [] : [`${state.time} ms: ${said} | ${tallies().join(" | ")}`];
-  });
+    if (!isTrue(said, also)) contradicted.push(`${state.time} ms: ${said} | ${tallies().join(" | ")}`);
+  }
   return [state.run.sentences.length, contradicted];
 })();

@@ -15,8 +15,8 @@ REPLAY_LIMIT = 300
 REPLAY = """(async () => {
   const { go } = await import('page/player.mjs');
   await it.openLab(data.labs[%d].text, { teach: false });
-  go(Infinity);
-  document.querySelector('.card:not(.off) .name, .card .name').click();
+  await go(Infinity);
+  await document.querySelector('.card .name').click();
   const [before, start] = [state.run, performance.now()];
   document.querySelector('dialog .act').click();
   while (state.run === before) await new Promise(done => setTimeout(done));

@@ -15,8 +15,7 @@ export async function watchLive(known = []) {
   const news = await post("live", { since: known.at(-1)?.at ?? 0 });
   if ("error" in news) return update({ ended: true, note: `Not live: ${news.error}` });
   const frames = [...known, ...news.frames];
-  // `go` draws it, with a frame that this run has.
-  state.run = replay({ ...news, frames, asks: [] });
+  update({ run: replay({ ...news, frames, asks: [] }) });
   go(Infinity);
   setTimeout(() => watchLive(frames.length > FRAMES_MAX ? [] : frames), POLL_MILLIS);
 }

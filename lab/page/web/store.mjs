@@ -29,10 +29,20 @@ const listeners = [];
 /** @param {() => void} listener */
 export const subscribe = (listener) => listeners.push(listener);
 
-/** @param {Partial<State>} changes */
+let isPending = false;
+
+/**
+ * Changes the state. One click makes several changes, which are drawn once, right after it.
+ * @param {Partial<State>} changes
+ */
 export function update(changes = {}) {
   Object.assign(state, changes);
-  for (const listener of listeners) listener();
+  if (isPending) return;
+  isPending = true;
+  queueMicrotask(() => {
+    isPending = false;
+    for (const listener of listeners) listener();
+  });
 }
 
 /** @returns {Version} */
