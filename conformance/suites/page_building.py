@@ -41,6 +41,11 @@ def two_sites_are_built_cut_and_exported(suite, address):
     check(quorate in (["n1", "n2"], ["n3", "n4"]) and owner in quorate, (quorate, owner))
     page.button("Copy as lab file")
     runs_alike(suite, page, owner, quorate)
+    page.press("Escape")
+    page.select("[name=Witness]", "share")
+    check(page.count(".router.hurt") == 1, "the cut is not played on the changed lab")
+    page.button("Clear the scenario")
+    page.sees("#votes", "5 of 5 votes")
 
 
 def runs_alike(suite, page, owner, quorate):

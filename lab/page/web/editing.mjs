@@ -1,6 +1,6 @@
 // Changing the lab itself, by the builder's clicks or by typing, and running it again.
 
-/** @import { Change, Draft } from "./types.js" */
+/** @import { Act, Change, Draft, Failure, Recording, RunRequest, Version } from "./types.js" */
 import { request } from "./backend.mjs";
 import { showError } from "./dialogs.mjs";
 import { go } from "./player.mjs";
@@ -65,7 +65,7 @@ function showEmpty(draft) {
 /** @param {Change} change one of lab/page/src/builder/mod.rs */
 export const applyChange = (change) => enqueue(async () => {
   const draft = await edit({ lab: state.draft?.lab, change });
-  if (draft) await runDraft(draft);
+  if (draft) await runDraft(draft, change.do === "clear-scenario" ? [] : state.request.acts);
 });
 
 /** @param {string} lab */
@@ -74,34 +74,40 @@ export function typed(lab) {
   clearTimeout(typing);
   typing = setTimeout(() => enqueue(async () => {
     const draft = await edit({ lab: state.draft?.lab });
-    if (draft && draft.lab === state.draft?.lab) await runDraft(draft);
+    if (draft && draft.lab === state.draft?.lab) await runDraft(draft, state.request.acts);
   }), TYPING_PAUSE);
 }
 
 /**
- * Runs a changed lab, with the actions made so far if it still has what they name.
- * @param {Draft} draft
+ * Runs a lab with actions, or without them if it lacks what they name.
+ * @type {(lab: string, acts: Act[]) => Promise<{ wanted: RunRequest, recording: Recording | Failure, note: string }>}
  */
-async function runDraft(draft) {
+async function play(lab, acts) {
+  const wanted = { lab, acts, seed: state.request.seed, until: acts.length ? state.request.until : 0 };
+  const recording = await request("play", wanted);
+  if (!acts.length) return { wanted, recording, note: "" };
+  if ("error" in recording) return { ...await play(lab, []), note: "Your clicks did not fit any more, and were removed." };
+  return { wanted, recording, note: "Your clicks in the picture were played again; “Clear the scenario” removes them." };
+}
+
+/** @type {(draft: Draft, acts: Act[]) => Promise<void>} */
+async function runDraft(draft, acts) {
   if (isEmpty(draft)) return showEmpty(draft);
-  if (!draft.valid || draft.lab === state.request.lab) return update({ draft });
+  const isShown = draft.lab === state.request.lab && acts.length === state.request.acts.length;
+  if (!draft.valid || isShown) return update({ draft });
   const [before, undo] = [state.draft, pushed()];
-  let wanted = { ...state.request, lab: draft.lab, deed: undefined };
-  let recording = await request("play", wanted);
-  const dropsActs = "error" in recording && wanted.acts.length > 0;
-  if (dropsActs) recording = await request("play", (wanted = { ...wanted, acts: [], until: 0 }));
+  const { wanted, recording, note } = await play(draft.lab, acts);
+  await keepTextOfRun(undo[undo.length - 1], before);
   // More was typed meanwhile, or the builder was closed.
   if (state.draft !== before) return;
   if ("error" in recording) return update({ draft, note: recording.error });
-  await keepTextOfRun(undo[undo.length - 1], before);
-  const note = draft.note ?? (dropsActs ? "Your faults and commands did not fit any more, and were removed." : "");
-  if (state.draft === before) show(replay(recording), { draft, request: wanted, undo, note, audit: undefined });
+  show(replay(recording), { draft, request: wanted, undo, note: draft.note ?? note, audit: undefined });
   go(Infinity);
 }
 
 /**
  * Undo goes back to the text that was run, not to what has been typed since.
- * @type {(version: import("./types.js").Version, draft?: Draft) => Promise<void>}
+ * @type {(version: Version, draft?: Draft) => Promise<void>}
  */
 async function keepTextOfRun(version, draft) {
   if (draft?.lab !== version.request.lab) version.draft = await edit({ lab: version.request.lab });
