@@ -194,9 +194,11 @@ impl AvailabilityGroup {
         if let Some(mut primary) = self.primaries.remove(&node) {
             // Nobody tells SQL Server that the cluster service was killed.
             let goes_on = primary.has_host || turn.sight.killed.contains(node);
+            primary.is_removed &= turn.sight.hung.contains(node);
+            primary.is_removed |= turn.sight.is_removed(node);
             if !goes_on || !is_up(id, node, turn) {
                 replica.has_lost_lease = primary.has_host;
-            } else if primary.keeps_lease(replica.works && !turn.sight.is_removed(node), of, turn) {
+            } else if primary.keeps_lease(replica.works && !primary.is_removed, of, turn) {
                 self.primaries.insert(node, primary);
             } else {
                 replica.has_lost_lease = primary.has_host;
