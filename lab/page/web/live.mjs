@@ -4,7 +4,7 @@
 import { post } from "./backend.mjs";
 import { go } from "./player.mjs";
 import { replay } from "./recording.mjs";
-import { state, update } from "./store.mjs";
+import { update } from "./store.mjs";
 
 const POLL_MILLIS = 300;
 /** With more frames the page starts again from those that the lab still keeps. */
