@@ -55,6 +55,7 @@ scenario:
       - { node: all, is: up, within: 10m }
       - { votes: { total: 5, have: 5 } }
       - { group: web, is: online, node: [n4, n5] }
+      - { log: database brought up to, node: [n1, n2, n3] }
     ask:
       text: The other three get power again. n4 was forced. Whose configuration counts, if it was changed meanwhile?
       answer: that of n4
