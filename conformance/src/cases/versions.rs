@@ -24,6 +24,7 @@ pub(super) fn cases() -> Vec<Case> {
         the_level_has_the_number_of_its_release(),
         the_level_rises_once_every_node_is_new(),
         nobody_older_than_the_level_comes_back(),
+        nobody_older_than_the_level_is_added(),
         hang_recovery_follows_the_level(),
         names_follow_the_level(),
         nodes_that_do_not_fit_form_no_cluster(),
@@ -261,6 +262,28 @@ fn nobody_older_than_the_level_comes_back() -> Case {
             let mark = trial.mark();
             upgrade(trial, "n3", release)?;
             is_refused(trial, "n3", mark)
+        }),
+    }
+}
+
+fn nobody_older_than_the_level_is_added() -> Case {
+    Case {
+        id: "versions/nobody-older-than-the-level-is-added".into(),
+        title: "A server is added only once it runs a release that fits the level".into(),
+        clauses: &["HM-3"],
+        source: &[("14", Mark::Inferred)],
+        generations: &[Generation::V2016, Generation::V2019],
+        run: Box::new(|trial| {
+            let next = after(trial.generation())?;
+            form_upgraded(trial, &Lab::of(3), false)?;
+            trial.act("{ do: evict, node: n3 }")?;
+            trial.run(secs(90));
+            trial.act("{ do: update-functional-level }")?;
+            trial.refused("{ do: add, node: n3 }", code::INCOMPATIBLE_VERSIONS)?;
+            upgrade(trial, "n3", next)?;
+            trial.run(secs(60));
+            trial.act("{ do: add, node: n3 }")?;
+            trial.within(EVENTUALLY, "it is a member", |seen| seen.up("n3"))
         }),
     }
 }

@@ -200,8 +200,9 @@ impl<S: Service> Stage for World<S> {
         Ok(())
     }
 
-    fn can_set_up(&self) -> Result<(), Unable> {
-        Ok(())
+    fn version(&self, node: NodeId) -> Generation {
+        let machine = self.machine(node);
+        machine.map_or(self.plan().generation, |it| it.version)
     }
 
     /// All nodes are this process.

@@ -259,8 +259,9 @@ impl Stage for Live {
         Some(self)
     }
 
-    fn can_set_up(&self) -> Result<(), Unable> {
-        Ok(())
+    fn version(&self, node: NodeId) -> Generation {
+        let machine = self.machine(node);
+        machine.map_or(self.plan().generation, |it| it.version)
     }
 
     fn look(&mut self, client: &Client) -> Vec<Look> {

@@ -250,14 +250,15 @@ pub trait Stage {
         Err(Unable { backend, what })
     }
 
-    /// Whether a machine can be set up anew as a node that an administrator adds.
-    ///
-    /// # Errors
-    /// The backend has no way to do it.
-    fn can_set_up(&self) -> Result<(), Unable> {
-        let what = "set up a node that is added".to_owned();
-        let backend = self.backend();
-        Err(Unable { backend, what })
+    /// The release that is installed on a node's machine.
+    fn version(&self, node: NodeId) -> Generation;
+
+    /// The command that adds a server of the lab, with the release that it runs now. `None` if the
+    /// lab has no such server.
+    fn addition(&self, node: NodeId) -> Option<AdminCommand> {
+        let mut settings = self.plan().node_settings(node)?.clone();
+        settings.version = self.version(node);
+        Some(AdminCommand::AddNode { node, settings })
     }
 
     /// What the registry and the key store of a node's machine have, where they can be seen.

@@ -241,11 +241,9 @@ impl Run<'_> {
             self.world.install(node, level);
             return;
         }
-        let settings = self.world.plan().node_settings(node).cloned();
-        if let (Some(asked), Some(settings)) = (seen.quorate().first(), settings) {
+        if let Some((asked, command)) = seen.quorate().first().zip(self.world.addition(node)) {
             self.world.stop(node);
-            self.world
-                .ask(asked, AdminCommand::AddNode { node, settings });
+            self.world.ask(asked, command);
         }
     }
 

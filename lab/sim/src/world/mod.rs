@@ -22,10 +22,7 @@ use play::{Due, MachineState, Machines, Standing};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use base::{
-    Generation, HostId, IoId, NetworkId, NodeClusterState, NodeId, NodeSet, RequestId, Rng,
-    Timestamp,
-};
+use base::{HostId, IoId, NetworkId, NodeClusterState, NodeId, NodeSet, RequestId, Rng, Timestamp};
 use bottom::share::ShareRequest;
 use bottom::txlog::FileName;
 use node::{Effect, Event, Frame, Node, Picture};
@@ -180,13 +177,6 @@ impl<S: Service> World<S> {
     #[must_use]
     pub fn life(&self, node: NodeId) -> Life {
         self.machine(node).map_or(Life::Off, MachineState::life)
-    }
-
-    /// The release that a member's machine has.
-    #[must_use]
-    pub fn version(&self, node: NodeId) -> Generation {
-        let seat = self.seats.get(node.index());
-        seat.map_or(self.plan.generation, |seat| seat.machine.version)
     }
 
     /// What a member's machine tells of its cluster service; nothing while it is off.

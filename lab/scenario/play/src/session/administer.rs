@@ -78,11 +78,7 @@ impl<W: Stage> Session<W> {
     /// Takes nodes into the configuration as the lab file describes them.
     pub(super) fn additions(&mut self, nodes: &[String]) -> Result<Vec<AdminCommand>, Unfit> {
         let nodes = self.select(nodes)?;
-        self.world.can_set_up()?;
-        let command = |node| {
-            let settings = self.world.plan().node_settings(node)?.clone();
-            Some(AdminCommand::AddNode { node, settings })
-        };
+        let command = |node| self.world.addition(node);
         Ok(nodes.into_iter().filter_map(command).collect())
     }
 

@@ -9,6 +9,7 @@ use middle::settings::{NodeSettings, Settings, Witness};
 
 use super::commands::Refusal;
 use super::draft::Draft;
+use super::versions::refuse_incompatible;
 use crate::api::code;
 use crate::rcm::Rcm;
 use crate::rcm::model::{CORE_GROUP, ResourceSettings};
@@ -32,6 +33,7 @@ impl Rcm {
             let reason = format!("{name} is a node of this cluster already");
             return Err(Refusal(code::NODE_ALREADY_MEMBER, reason));
         }
+        refuse_incompatible(settings, facts.settings.generation)?;
         let mut settings = settings.clone();
         if facts.settings.dynamic_quorum {
             // It votes once it is a member; a vote that nobody casts yet could be one too many.

@@ -95,6 +95,19 @@ impl Rcm {
     }
 }
 
+/// A server that could never join at functional level `level` is not added. The error number is
+/// inferred from its description in the vendor's list of system error codes.
+pub(super) fn refuse_incompatible(node: &NodeSettings, level: Generation) -> Result<(), Refusal> {
+    if node.version.fits(level) {
+        return Ok(());
+    }
+    let NodeSettings { name, version, .. } = node;
+    let reason = format!(
+        "{name} runs {version} and cannot join at functional level {level}; install {level} on it"
+    );
+    Err(Refusal(code::INCOMPATIBLE_VERSIONS, reason))
+}
+
 /// A property that tells of versions, worked out from the releases.
 pub(crate) fn property(turn: &Turn<'_, '_>, object: &Object, name: &str) -> Option<Value> {
     let settings = &turn.middle().settings;
