@@ -74,16 +74,16 @@ scenario:
       RESOLVING although the cluster has quorum. https://learn.microsoft.com/en-us/sql/database-engine/availability-groups/windows/failover-and-failover-modes-always-on-availability-groups
   - name: a forced failover
     steps:
-      - { do: failover, group: orders, to: n3, allow-data-loss: true }
+      - { do: failover, group: orders, to: n1, allow-data-loss: true }
       - expect:
-          - { replica: orders/ag, node: n3, role: primary, within: 1m }
+          - { replica: orders/ag, node: n1, role: primary, within: 1m }
           - { log: has lost acknowledged writes, within: 10s }
-          - { replica: orders/ag, node: n1, is: suspended, within: 30s }
+          - { replica: orders/ag, node: n3, is: suspended, within: 30s }
       - run: 10s
     ask:
-      text: An administrator forces a failover to n3, with -AllowDataLoss. Does n1 follow the new primary by itself?
-      answer: { replica: orders/ag, node: n1, is: synchronizing }
-      hint: n1 may have writes that n3 never got.
+      text: An administrator forces a failover to n1, with -AllowDataLoss. Does n3 follow the new primary by itself?
+      answer: { replica: orders/ag, node: n3, is: synchronizing }
+      hint: n3 may have writes that n1 never got.
     explain: >-
-      No. The writes that n3 missed are lost, and every secondary is suspended until an administrator
+      No. The writes that n1 missed are lost, and every secondary is suspended until an administrator
       resumes it. https://learn.microsoft.com/en-us/sql/database-engine/availability-groups/windows/failover-and-failover-modes-always-on-availability-groups

@@ -4,6 +4,7 @@ use play::{Breakable, Machines};
 use std::io::Write;
 use std::os::unix::net::UnixStream;
 use std::sync::Arc;
+use std::thread;
 use std::time::Duration;
 
 use base::{NodeId, ResourceId, Timestamp, code};
@@ -14,8 +15,9 @@ use surroundings::script::Behaviour;
 use top::rcm::ResourceParameters;
 
 use super::Live;
+use super::catch_up::Heard;
 use super::history::{Event, Instance};
-use super::input::ConnectionId;
+use super::input::{ConnectionId, Input};
 use super::registration::Holder;
 
 /// One connection of a resource host.
@@ -83,7 +85,13 @@ impl Live {
     }
 
     pub(super) fn heard(&mut self, id: ConnectionId, message: ToLab, at: Timestamp) {
-        if !self.send_packets(id, Some(&message)) {
+        if let Some(node) = self.reports_needed_for(id, &message) {
+            let inbox = self.sender.clone();
+            thread::spawn(move || {
+                node.catch_up();
+                let _closing = inbox.send(Input::CaughtUp(id, message));
+            });
+        } else if !self.send_packets(id, Some(&message)) {
             self.answer(id, message, at);
         } else if message == ToLab::Release
             && let Some(Holder {
@@ -96,6 +104,15 @@ impl Live {
             // It has stopped serving, however long the name server takes to hear of that.
             self.stop_serving(at, (node, resource), &name);
         }
+    }
+
+    /// The output of the node whose state must be known before a request is served. SQL Server
+    /// decides by its node's cluster database whether a replica comes online, and the host's
+    /// request can overtake the node's report of the change that caused it.
+    fn reports_needed_for(&self, id: ConnectionId, request: &ToLab) -> Option<Heard> {
+        let is_replica = matches!(request, ToLab::Acquire(it) if it.kind().is_replicated());
+        let node = self.connections.get(&id)?.node().filter(|_| is_replica)?;
+        self.seat(node)?.heard.clone()
     }
 
     /// The resource behind a connection.

@@ -42,6 +42,8 @@ pub(crate) enum Input {
     Connected(ConnectionId, UnixStream),
     /// A resource host says something.
     Outside(ConnectionId, ToLab, Timestamp),
+    /// All that its node had reported before this request of a resource host is in the inbox.
+    CaughtUp(ConnectionId, ToLab),
     /// A network name has finished its exchange with the directory.
     Registered(Box<super::registration::Registered>),
     /// A resource host is gone.

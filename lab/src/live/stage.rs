@@ -310,6 +310,7 @@ impl Live {
             Input::Share { node, io, request } => self.share_asked(node, io, request),
             Input::Connected(id, stream) => self.connected(id, stream),
             Input::Outside(id, message, at) => self.heard(id, message, at),
+            Input::CaughtUp(id, request) => self.answer(id, request, self.clock.mono()),
             Input::Registered(registered) => self.registered(*registered),
             Input::Gone(id, at) => self.gone(id, at),
             Input::Reserved { place, logged } => self.reserved(place, &logged),

@@ -31,6 +31,37 @@ fn a_scenario_has_the_same_verdicts_on_the_wall_clock_as_in_virtual_time() {
     assert_eq!(verdicts("local"), verdicts("sim"));
 }
 
+const REPLICA_BEHIND: &str = "lab: 2
+name: forced
+networks: { lan: { subnet: 10.6.0.0/24 } }
+nodes: { 'n[1-3]': { networks: [lan] } }
+cluster:
+  name: C1
+  address: 10.6.0.100
+  heartbeat: { same-subnet: { every: 500ms, missed: 5 } }
+  groups:
+    db:
+      resources:
+        ag: { type: SQL Server Availability Group, replicas: { n1: {}, n2: {} }, catch-up: 1h }
+scenario:
+  - expect: { replica: db/ag, node: n2, is: synchronized, within: 90s }
+  - fault: { resource: db/ag, do: service-down, on: n2, for: 12s }
+  - expect: { replica: db/ag, node: n2, is: synchronizing, within: 90s }
+  - fault: { node: n1, do: power-off }
+  - expect: { group: db, is: failed, node: n2, within: 2m }
+  - run: 3s
+  - { do: failover, group: db, to: n2, allow-data-loss: true }
+  - expect: { replica: db/ag, node: n2, role: primary, within: 30s }
+";
+
+#[test]
+fn a_failover_can_be_forced_on_the_node_that_owns_the_failed_availability_group() {
+    let bench = Bench::new("local");
+    fs::write(bench.file("forced.lab.yaml"), REPLICA_BEHIND).unwrap();
+    let report = bench.json(&["run", "forced.lab.yaml", "--backend", "local"]);
+    assert_eq!(report["verdict"], "passed");
+}
+
 #[test]
 fn an_expectation_that_does_not_hold_fails_the_run_and_leaves_nothing() {
     let bench = Bench::new("local");
