@@ -95,31 +95,28 @@ impl Rcm {
         let counts = |node: &NodeId, by: &mut Timestamp| still(node, &mut (*by + regroup));
         self.ended.retain(counts);
         let patience = self.patience_of(&turn.middle().settings, lost, formed);
-        let stopped = |node: NodeId| {
-            let by = self.stopped_by(turn, node, lost, patience);
-            // Weights follow each view, but a node that is away still goes by older ones.
-            let known = self
-                .lost
-                .get(&node)
-                .filter(|_| !self.members.contains(node));
-            let by = known.map_or(by, |known| by.max(*known));
-            self.ended.get(&node).map_or(by, |ended| by.min(*ended))
-        };
-        let now: BTreeMap<NodeId, Timestamp> =
-            lost.iter().map(|node| (node, stopped(node))).collect();
-        let alone = (lost.len() <= 1).then(|| {
-            let by = |node| (node, self.stopped_by(turn, node, lost, patience));
-            lost.first().map(by)
-        });
+        let estimate = |node| (node, self.stopped_by(turn, node, lost, patience));
+        let estimates: BTreeMap<NodeId, Timestamp> = lost.iter().map(estimate).collect();
+        let corrected = |(node, by): (&NodeId, &Timestamp)| (*node, self.corrected(*node, *by));
+        let now: Vec<(NodeId, Timestamp)> = estimates.iter().map(corrected).collect();
         // Those that were evicted before may not have stopped yet.
         self.lost.retain(still);
         self.lost.extend(now);
         self.left_with = None;
-        match alone {
-            Some(last) => self.stop_allowing_for_a_hang(last),
-            None if formed && patience.is_some() => self.allow_for_a_hang(turn),
-            None => {}
+        if lost.len() <= 1 {
+            self.stop_allowing_for_a_hang(&estimates);
+        } else if formed && patience.is_some() {
+            self.allow_for_a_hang(turn);
         }
+    }
+
+    /// Corrects this view's estimate of when a node has stopped by what was known before.
+    fn corrected(&self, node: NodeId, by: Timestamp) -> Timestamp {
+        // Weights follow each view, but a node that is away still goes by older ones.
+        let was_away = !self.members.contains(node);
+        let known = self.lost.get(&node).filter(|_| was_away);
+        let by = known.map_or(by, |known| by.max(*known));
+        self.ended.get(&node).map_or(by, |ended| by.min(*ended))
     }
 
     /// A cluster that forms with the witness may have taken it from a node whose service hangs.
@@ -137,12 +134,11 @@ impl Rcm {
         }
     }
 
-    /// No two nodes are missing any more, so none relies on another. `last` is one that still is,
-    /// and when it has certainly stopped.
-    fn stop_allowing_for_a_hang(&mut self, last: Option<(NodeId, Timestamp)>) {
+    /// No two nodes are missing any more, so none relies on another. `missing` tells when the one
+    /// that still is has certainly stopped.
+    fn stop_allowing_for_a_hang(&mut self, missing: &BTreeMap<NodeId, Timestamp>) {
         for (node, usual) in std::mem::take(&mut self.unless_hung) {
-            let later = last.filter(|it| it.0 == node);
-            self.wait_at_most(node, later.map_or(usual, |it| usual.max(it.1)));
+            self.wait_at_most(node, missing.get(&node).map_or(usual, |it| usual.max(*it)));
         }
     }
 
