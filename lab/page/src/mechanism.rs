@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{NodeId, NodeSet, Notice, Timestamp};
-use middle::settings::{Heartbeat, Settings};
+use middle::settings::{Distance, Heartbeat, Settings};
 use plan::Plan;
 use play::Stage;
 use play::log::{Entry, What, WorldEvent};
@@ -116,12 +116,10 @@ impl Heartbeats {
 
 /// The heartbeat between two nodes, and the property that has its threshold.
 fn heartbeat(settings: &Settings, one: NodeId, other: NodeId) -> (&'static str, Heartbeat) {
-    let site = |node| settings.nodes.get(&node).map(|it| &it.site);
-    let has_sites = settings.generation.has(base::Feature::Sites);
-    let property = match settings.share_network(one, other) {
-        _ if has_sites && site(one) != site(other) => "CrossSiteThreshold",
-        true => "SameSubnetThreshold",
-        false => "CrossSubnetThreshold",
+    let property = match settings.distance(one, other) {
+        Distance::SameSubnet => "SameSubnetThreshold",
+        Distance::CrossSubnet => "CrossSubnetThreshold",
+        Distance::CrossSite => "CrossSiteThreshold",
     };
     (property, settings.heartbeat(one, other))
 }

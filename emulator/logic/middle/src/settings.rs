@@ -47,6 +47,17 @@ impl Heartbeat {
     }
 }
 
+/// How far apart two nodes are, which selects their heartbeat properties.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Distance {
+    /// They share a network.
+    SameSubnet,
+    /// They share none.
+    CrossSubnet,
+    /// Their sites differ, whatever their networks; releases before 2016 have no sites.
+    CrossSite,
+}
+
 /// Settings of the whole cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {
@@ -174,22 +185,26 @@ impl Settings {
         nodes.filter(|_| !site.is_empty()).collect()
     }
 
-    /// Heartbeat settings that apply between two nodes: cross-site when their sites differ (2016
-    /// and later, before there are no sites), cross-subnet when they share no network, same-subnet
-    /// otherwise.
+    /// Heartbeat settings that apply between two nodes.
     #[must_use]
     pub fn heartbeat(&self, a: NodeId, b: NodeId) -> Heartbeat {
-        let site = |node| {
-            self.nodes
-                .get(&node)
-                .map_or("", |known| known.site.as_str())
-        };
+        match self.distance(a, b) {
+            Distance::SameSubnet => self.same_subnet,
+            Distance::CrossSubnet => self.cross_subnet,
+            Distance::CrossSite => self.cross_site,
+        }
+    }
+
+    /// How far apart two nodes are.
+    #[must_use]
+    pub fn distance(&self, a: NodeId, b: NodeId) -> Distance {
+        let site = |node| self.nodes.get(&node).map_or("", |it| it.site.as_str());
         if site(a) != site(b) && self.generation.has(Feature::Sites) {
-            self.cross_site
+            Distance::CrossSite
         } else if self.share_network(a, b) {
-            self.same_subnet
+            Distance::SameSubnet
         } else {
-            self.cross_subnet
+            Distance::CrossSubnet
         }
     }
 
