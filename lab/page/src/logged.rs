@@ -6,8 +6,15 @@ use base::{GroupId, GroupState, HaltReason, NodeId, NodeSet, Notice};
 use play::Stage;
 use play::log::{Entry, What, WorldEvent};
 use play::observation::{Observation, Observer};
+use serde::Serialize;
 
-use crate::scene::Votes;
+/// Votes as a node counts them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Votes {
+    pub(crate) have: u32,
+    pub(crate) needed: u32,
+    pub(crate) total: u32,
+}
 
 /// How a node's last count of votes ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

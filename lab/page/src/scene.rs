@@ -16,17 +16,9 @@ use serde::Serialize;
 use surroundings::net::Rule;
 use surroundings::{FaultId, Life};
 
-use crate::logged::Logged;
+use crate::logged::{Logged, Votes};
 use crate::mechanism::{Heartbeats, Silence};
 use crate::topology::{Configuration, Wounds};
-
-/// Votes as a node counts them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub struct Votes {
-    pub(crate) have: u32,
-    pub(crate) needed: u32,
-    pub(crate) total: u32,
-}
 
 /// The count of votes with which a node found that it has no quorum.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -204,34 +196,23 @@ impl Scenery {
         for known in self.groups.keys() {
             groups.entry(known.clone()).or_insert(None);
         }
-        let name = |node: NodeId| names.of_node(node);
-        let holders = seen.holders.iter();
-        let is_dead = |disk| !seen.nodes.keys().any(|node| world.serves(*node, disk));
-        // A disk that nobody reaches may remember a reservation, which is of no use to its holder.
-        let holder = |disk, holder: Option<NodeId>| holder.filter(|_| !is_dead(disk)).map(name);
-        let holders = holders.map(|(disk, it)| (names.of_disk(*disk), holder(*disk, *it)));
-        let share = world
-            .share()
-            .map(|share| ("witness".to_owned(), share.holder().map(name)));
-        let disks = holders.chain(share).collect();
-        let dead = seen
-            .holders
-            .keys()
-            .map(|it| (names.of_disk(*it), is_dead(*it)));
+        let (disks, dead) = disks(world, &seen);
         let rules = world.networks().rules();
         let is_new = rules != self.rules.as_slice();
         if is_new {
             self.rules = rules.to_vec();
         }
-        let cluster = Configuration::of(world);
+        let cluster = Some(Configuration::of(world)).filter(|it| self.cluster.as_ref() != Some(it));
+        if cluster.is_some() {
+            self.cluster.clone_from(&cluster);
+        }
         Changes {
-            cluster: (self.cluster.replace(cluster.clone()).as_ref() != Some(&cluster))
-                .then_some(cluster),
+            cluster,
             silences: self.heartbeats.changes(world),
             nodes: news(&mut self.nodes, nodes),
             groups: news(&mut self.groups, groups),
             disks: news(&mut self.disks, disks),
-            dead: news(&mut self.dead, dead.collect()),
+            dead: news(&mut self.dead, dead),
             wounds: is_new.then(|| Wounds::of(world)),
         }
     }
@@ -292,6 +273,26 @@ impl Scenery {
             witness: picture.is_some_and(|it| it.witness_held),
         }
     }
+}
+
+/// Who holds each disk and the witness share, and whether each disk serves no node.
+fn disks<W: Stage>(
+    world: &W,
+    seen: &Observation,
+) -> (BTreeMap<String, Option<String>>, BTreeMap<String, bool>) {
+    let names = &world.plan().names;
+    let name = |node: NodeId| names.of_node(node);
+    let (mut holders, mut dead) = (BTreeMap::new(), BTreeMap::new());
+    for (disk, holder) in &seen.holders {
+        let serves = seen.nodes.keys().any(|node| world.serves(*node, *disk));
+        // A disk that nobody reaches may remember a reservation, which is of no use to its holder.
+        holders.insert(names.of_disk(*disk), holder.filter(|_| serves).map(name));
+        dead.insert(names.of_disk(*disk), !serves);
+    }
+    if let Some(share) = world.share() {
+        holders.insert("witness".to_owned(), share.holder().map(name));
+    }
+    (holders, dead)
 }
 
 /// Who has a vote: whoever counts for something alone.
