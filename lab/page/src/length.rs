@@ -9,26 +9,27 @@ pub(crate) const LENGTH_MAX: Duration = Duration::from_secs(24 * 3_600);
 
 /// Refuses a lab whose scenario cannot end within the limit.
 pub(crate) fn check(lab: &Lab) -> Result<(), String> {
-    let mut total = Duration::ZERO;
-    for step in &lab.scenario {
-        total = total.saturating_add(shortest(step));
-        if total > LENGTH_MAX {
-            return Err(format!(
-                "the lab:{}: with this step the scenario takes more than 24h, the limit of a page; \
-                 shorten it, or play it with `looksalive run`",
-                step.position
-            ));
-        }
+    match ends(lab).find(|(_, end)| *end > LENGTH_MAX) {
+        None => Ok(()),
+        Some((step, _)) => Err(format!(
+            "the lab:{}: with this step the scenario takes more than 24h, the limit of a page; \
+             shorten it, or play it with `looksalive run`",
+            step.position
+        )),
     }
-    Ok(())
 }
 
 /// The least time that a scenario takes if it passes.
 pub(crate) fn at_least(lab: &Lab) -> Duration {
-    lab.scenario
-        .iter()
-        .map(shortest)
-        .fold(Duration::ZERO, Duration::saturating_add)
+    ends(lab).last().map_or(Duration::ZERO, |(_, end)| end)
+}
+
+/// Each step with the earliest time at which it can have passed.
+fn ends(lab: &Lab) -> impl Iterator<Item = (&Step, Duration)> {
+    lab.scenario.iter().scan(Duration::ZERO, |total, step| {
+        *total = total.saturating_add(shortest(step));
+        Some((step, *total))
+    })
 }
 
 /// The least time that a step takes in the simulator if it passes.
