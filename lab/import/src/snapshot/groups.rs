@@ -2,13 +2,14 @@
 
 use admin::snapshot::{GroupInfo, ResourceInfo};
 use admin::{GroupState, Properties, Value};
-use base::restype::{ResourceKind, Runner};
+use base::restype::Runner;
 use file::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 
 use super::Builder;
 use super::values::{properties, state};
 use crate::inventory::{Index, only};
 use crate::kind::Kind;
+use crate::model::kind_of;
 use crate::record::{Problem, Record, USE_COLLECTOR, may_be_same};
 
 /// What Windows calls the core group in some languages. Unsourced; other languages are recognised
@@ -119,8 +120,7 @@ impl Builder<'_> {
         let witness = self
             .quorum_resource()?
             .map(|at| self.snapshot.resources[at].group.clone());
-        let is_witness =
-            |it: &&ResourceInfo| kind_of(it).is_some_and(|it| it.runner() == Runner::Witness);
+        let is_witness = |it: &&ResourceInfo| kind_of(it).runner() == Runner::Witness;
         let witness = witness.or_else(|| {
             Some(
                 self.snapshot
@@ -159,14 +159,12 @@ impl Builder<'_> {
                 .resources
                 .iter()
                 .filter(|it| it.group == group.name);
-            let runners: Vec<_> = own
-                .map(|it| kind_of(it).map(ResourceKind::runner))
-                .collect();
+            let runners: Vec<_> = own.map(|it| kind_of(it).runner()).collect();
             let is_bare = runners
                 .iter()
-                .all(|it| matches!(it, Some(Runner::Network | Runner::Disk)));
+                .all(|it| matches!(it, Runner::Network | Runner::Disk));
             is_bare
-                && runners.contains(&Some(Runner::Network))
+                && runners.contains(&Runner::Network)
                 && !group.properties.contains_key("GroupType")
         };
         let mut found = self
@@ -248,8 +246,4 @@ fn is_available_storage(record: &Record) -> bool {
         || AVAILABLE_NAMES
             .iter()
             .any(|it| may_be_same(it, record.name()))
-}
-
-fn kind_of(resource: &ResourceInfo) -> Option<ResourceKind> {
-    ResourceKind::from_label(&resource.resource_type)
 }
