@@ -79,7 +79,8 @@ pub(crate) fn worst(baseline: &Baseline, failure: &Failure) -> Result<Outcome, E
             it.roles.values().map(|it| it.total.as_secs()).max(),
         )
     };
-    for (at, variant) in variants(baseline, failure).iter().enumerate() {
+    let variants = variants(baseline, failure);
+    for (at, variant) in variants.iter().enumerate() {
         let outcome = Outcome {
             variant: at,
             condition: variant.condition,
@@ -91,9 +92,7 @@ pub(crate) fn worst(baseline: &Baseline, failure: &Failure) -> Result<Outcome, E
             .or(Some(outcome));
     }
     let mut worst = worst.ok_or_else(|| Error("the cluster has no quorum".to_owned()))?;
-    let other = variants(baseline, failure)
-        .iter()
-        .find_map(|it| it.condition);
+    let other = variants.iter().find_map(|it| it.condition);
     worst.condition = worst
         .condition
         .or(other)
