@@ -215,12 +215,14 @@ impl Quorum {
     }
 
     /// Where no cluster runs, nobody restarts a share that has failed. Those who would form one try
-    /// it when they have nobody to wait for, or have waited for WitnessRestartInterval.
+    /// it when they have nobody to wait for, or have waited for WitnessRestartInterval. Nobody
+    /// waits for a node that was added and has never been a member.
     fn is_retry_due(cx: &Context<'_>) -> bool {
         let settings = &cx.facts.settings;
         let members = Self::view(cx).map_or(NodeSet::EMPTY, |view| view.members);
         let interval = settings.generation.defaults().witness_restart_interval;
-        settings.nodes.keys().all(|node| members.contains(*node))
+        let not_awaited = members.union(settings.newcomers);
+        settings.nodes.keys().all(|it| not_awaited.contains(*it))
             || cx.now.mono.since(cx.facts.view_at) >= interval
     }
 
