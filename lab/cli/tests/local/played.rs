@@ -31,15 +31,27 @@ fn a_scenario_has_the_same_verdicts_on_the_wall_clock_as_in_virtual_time() {
     assert_eq!(verdicts("local"), verdicts("sim"));
 }
 
-const REPLICA_BEHIND: &str = "lab: 2
-name: forced
-networks: { lan: { subnet: 10.6.0.0/24 } }
-nodes: { 'n[1-3]': { networks: [lan] } }
+/// Plays groups and a scenario on three real nodes that notice a loss soon.
+fn passes_on_local(groups_and_scenario: &str) {
+    let bench = Bench::new("local");
+    let lab = format!(
+        "lab: 2\nname: products\nnetworks: {{ lan: {{ subnet: 10.6.0.0/24 }} }}
+nodes: {{ 'n[1-3]': {{ networks: [lan] }} }}
 cluster:
   name: C1
   address: 10.6.0.100
-  heartbeat: { same-subnet: { every: 500ms, missed: 5 } }
-  groups:
+  heartbeat: {{ same-subnet: {{ every: 500ms, missed: 5 }} }}
+  groups:{groups_and_scenario}"
+    );
+    fs::write(bench.file("products.lab.yaml"), lab).unwrap();
+    let report = bench.json(&["run", "products.lab.yaml", "--backend", "local"]);
+    assert_eq!(report["verdict"], "passed");
+}
+
+#[test]
+fn a_failover_can_be_forced_on_the_node_that_owns_the_failed_availability_group() {
+    passes_on_local(
+        "
     db:
       resources:
         ag: { type: SQL Server Availability Group, replicas: { n1: {}, n2: {} }, catch-up: 1h }
@@ -51,15 +63,24 @@ scenario:
   - expect: { group: db, is: failed, node: n2, within: 2m }
   - run: 3s
   - { do: failover, group: db, to: n2, allow-data-loss: true }
-  - expect: { replica: db/ag, node: n2, role: primary, within: 30s }
-";
+  - expect: { replica: db/ag, node: n2, role: primary, within: 30s }",
+    );
+}
 
 #[test]
-fn a_failover_can_be_forced_on_the_node_that_owns_the_failed_availability_group() {
-    let bench = Bench::new("local");
-    fs::write(bench.file("forced.lab.yaml"), REPLICA_BEHIND).unwrap();
-    let report = bench.json(&["run", "forced.lab.yaml", "--backend", "local"]);
-    assert_eq!(report["verdict"], "passed");
+fn a_virtual_machine_stays_online_while_the_service_of_its_isolated_node_ends() {
+    passes_on_local(
+        "
+    vm: { owners: { preferred: [n3] }, resources: { vm: { type: virtual-machine } } }
+scenario:
+  - expect: { node: all, is: up, within: 90s }
+  - expect: { group: vm, is: online, within: 90s }
+  - { do: move, group: vm, to: n3, expect: { group: vm, is: online, node: n3, within: 90s } }
+  - fault: { partition: { between: [[n1, n2], n3] } }
+    expect:
+      - { event: 1177, node: n3, within: 90s }
+      - { group: vm, is: online, node: n3, for: 8s }",
+    );
 }
 
 #[test]

@@ -270,7 +270,7 @@ fn left_alone<W: Stage>(world: &W, resource: ResourceId) -> NodeSet {
     match parameters(world, resource) {
         Some(parameters) if parameters.kind().is_machine() => {
             let alone = |node: &NodeId| {
-                world.life(*node) == Life::Stopped
+                has_no_service(world, *node)
                     && !world.outside().products().is_failing(*node, resource)
             };
             world
@@ -281,6 +281,15 @@ fn left_alone<W: Stage>(world: &W, resource: ResourceId) -> NodeSet {
                 .collect()
         }
         _ => NodeSet::EMPTY,
+    }
+}
+
+/// A real process reports no state while it starts, or after the service in it has halted.
+fn has_no_service<W: Stage>(world: &W, node: NodeId) -> bool {
+    match world.life(node) {
+        Life::Stopped => true,
+        Life::Running => world.picture(node).is_none(),
+        Life::Off | Life::Frozen => false,
     }
 }
 
