@@ -8,6 +8,7 @@ use base::{NodeSet, QuorumModel};
 
 use super::{Tally, count};
 use crate::database::Change;
+use crate::settings::votes::witness_votes;
 use crate::settings::{Settings, Witness};
 use crate::{Context, Facts};
 
@@ -22,7 +23,8 @@ pub(super) fn strict_count(
     let Some(next) = promised(cx.facts) else {
         return (tally, None);
     };
-    let theirs = count(&next, members, witness_held);
+    let is_kept = has_same_witness(&cx.facts.settings, &next);
+    let theirs = count(&next, members, witness_held && is_kept);
     if lacking(theirs) > lacking(tally) {
         (theirs, Some(next))
     } else {
@@ -39,8 +41,7 @@ pub fn may_hold(facts: &Facts, nodes: NodeSet) -> bool {
     may(&facts.settings) && promised(facts).is_none_or(|next| may(&next))
 }
 
-/// The settings after the update that this member has agreed to. Another model or witness is left
-/// out, because who owns the new one decides there; to have none any more is not.
+/// The settings after the update that this member has agreed to, if a view has to count by them.
 fn promised(facts: &Facts) -> Option<Settings> {
     let update = facts.prepared.as_ref()?;
     let mut hive = (*facts.hive).clone();
@@ -49,12 +50,27 @@ fn promised(facts: &Facts) -> Option<Settings> {
             hive.apply(change);
         }
     }
-    let (next, now) = (Settings::read(&hive), &facts.settings);
-    let disk_only = [next.model, now.model].contains(&QuorumModel::DiskOnly);
-    let owned = next.witness != Witness::None;
-    let other = (next.witness, next.witness_endpoint) != (now.witness, now.witness_endpoint);
-    let decides = owned && other || disk_only && next.model != now.model;
-    (!decides).then_some(next)
+    let next = Settings::read(&hive);
+    must_count(&facts.settings, &next).then_some(next)
+}
+
+/// Whether nodes outside a view that has quorum by `now` could have it by `next`.
+fn must_count(now: &Settings, next: &Settings) -> bool {
+    match [now, next].map(|it| it.model == QuorumModel::DiskOnly) {
+        // Every update is written to the quorum disk, so its owner alone goes on.
+        [false, true] => false,
+        [true, true] => has_same_witness(now, next),
+        // One node may own the disk, while the others are a majority without any witness.
+        [true, false] => true,
+        // A new witness that has no vote yet cannot make a majority of the other half.
+        [false, false] => {
+            has_same_witness(now, next) || next.witness == Witness::None || witness_votes(next)
+        }
+    }
+}
+
+fn has_same_witness(one: &Settings, other: &Settings) -> bool {
+    (one.witness, one.witness_endpoint) == (other.witness, other.witness_endpoint)
 }
 
 fn lacking(tally: Tally) -> u32 {
