@@ -172,8 +172,9 @@ impl Membership {
         self.timers.clear(Timer::Tick as usize);
         self.lost_at = None;
         self.state = State::Stable;
-        // Former members that can still be reached may not have noticed that they are out.
-        self.strangers = gone;
+        // Former members that can still be reached may not have noticed that they are out, also
+        // those of a view that this one follows at once.
+        self.strangers = self.strangers.union(gone).difference(view.members);
         if !gone.is_empty() {
             self.arm(cx, Timer::Exclude, join::EXCLUDE_INTERVAL);
         }
