@@ -3,6 +3,7 @@
 mod administrators;
 mod operations;
 mod quarantine;
+mod races;
 mod sides;
 mod snapshot;
 mod steps;
