@@ -153,6 +153,8 @@ pub struct Rcm {
     /// The time the end of a stop is entered under in the deadlines.
     stop_armed: Timestamp,
     stopping: bool,
+    /// Members that have handed a group over in this view because their service stops.
+    stopping_members: NodeSet,
     stopped: bool,
     /// What runs here changed in this call.
     changed: bool,
@@ -211,6 +213,7 @@ impl Rcm {
             drain: DrainStatus::default(),
             stop_armed: Timestamp::NEVER,
             stopping: false,
+            stopping_members: NodeSet::EMPTY,
             stopped: false,
             changed: false,
         }

@@ -27,6 +27,14 @@ impl Rcm {
         self.changed = true;
     }
 
+    /// The owner of a group hands it over because it stops. It gets no group any more: members that
+    /// stop together would pass their groups to each other for ever.
+    pub(crate) fn note_stopping_owner(&mut self, group: GroupId) {
+        if let Some(owner) = self.owners.get(&group) {
+            self.stopping_members.insert(*owner);
+        }
+    }
+
     /// Says once that nothing runs here any more: every group is gone, or is offline and cannot be
     /// given to anybody.
     pub(crate) fn stop_if_done(&mut self, turn: &mut Turn<'_, '_>) {

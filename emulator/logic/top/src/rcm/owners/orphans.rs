@@ -202,9 +202,10 @@ impl Rcm {
         placement::choose(&question, turn.cx.rng)
     }
 
-    /// Possible owners of a group that are up and not paused.
+    /// Possible owners of a group that are up, not paused and not known to stop.
     pub(crate) fn available(&self, turn: &Turn<'_, '_>, group: GroupId) -> NodeSet {
-        let mut up = members(turn).difference(turn.middle().objects.paused);
+        let unfit = turn.middle().objects.paused.union(self.stopping_members);
+        let mut up = members(turn).difference(unfit);
         if self.stopping {
             up.remove(turn.me());
         }

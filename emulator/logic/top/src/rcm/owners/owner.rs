@@ -28,6 +28,7 @@ impl Rcm {
     /// The view is quorate and open: everything is compared with the object table.
     pub(crate) fn opened(&mut self, turn: &mut Turn<'_, '_>, formed: bool) {
         self.open = true;
+        self.stopping_members = NodeSet::EMPTY;
         self.note_lost(turn, formed);
         self.resume();
         self.reload_model(turn);
@@ -132,6 +133,9 @@ impl Rcm {
                     owner: *owner,
                     cause: *cause,
                 };
+                if *cause == StateChangeCause::Shutdown {
+                    self.note_stopping_owner(*group);
+                }
                 self.owner_is(turn, *group, row);
                 self.count_offline(*group);
                 // An update of a view before may name a node that is gone.
