@@ -15,6 +15,14 @@ it 'migrates a virtual machine, which runs on the target' {
     $null = Move-ClusterVirtualMachineRole web -Node n3
     same "$((Get-VM -ComputerName n3).State) $(@(Get-VM -ComputerName n2).Count)" 'Running 0'
 }
+it 'reports a start that fails' {
+    $null = Stop-ClusterGroup web, vol
+    $code = try { Start-ClusterGroup web -ErrorAction Stop } catch {
+        $_.Exception.InnerException.NativeErrorCode
+    }
+    $null = Start-ClusterGroup vol, web
+    same "$code $((Get-ClusterGroup web).State)" '21 Online'
+}
 it 'fails an availability group over to a synchronized replica only' {
     $null = soon { (replica n2) -eq 'Secondary Synchronized' }
     $null = refuses { Switch-SqlAvailabilityGroup -Path (path n3) } ''

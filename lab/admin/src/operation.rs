@@ -266,6 +266,38 @@ impl Kind {
 }
 
 impl Operation {
+    /// The operations that do the same to these nodes, or networks, in place of those that it
+    /// names: one for each where it takes a single one. A move goes to the first.
+    #[must_use]
+    pub fn applied_to(&self, names: &[String]) -> Vec<Self> {
+        let mut whole = self.clone();
+        match &mut whole {
+            Self::MoveGroup { to, .. } => *to = names.first().cloned(),
+            Self::SetPossibleOwners { nodes, .. }
+            | Self::StartNodes { nodes, .. }
+            | Self::StopNodes { nodes }
+            | Self::EvictNodes { nodes }
+            | Self::AddNodes { nodes }
+            | Self::UpgradeNodes { nodes, .. } => *nodes = names.to_vec(),
+            _ => return names.iter().map(|it| self.applied_to_one(it)).collect(),
+        }
+        vec![whole]
+    }
+
+    fn applied_to_one(&self, name: &str) -> Self {
+        let mut one = self.clone();
+        match &mut one {
+            Self::PauseNode { node }
+            | Self::DrainNode { node, .. }
+            | Self::ResumeNode { node, .. }
+            | Self::ReadVolume { node, .. }
+            | Self::WriteVolume { node, .. } => name.clone_into(node),
+            Self::SetProperty { target, .. } => target.name = Some(name.to_owned()),
+            _ => {}
+        }
+        one
+    }
+
     /// Whether it only reads the configuration, which leaves no entry in the timeline.
     #[must_use]
     pub fn is_read(&self) -> bool {

@@ -14,8 +14,7 @@ api! {
         Cluster {
             /// The operation.
             operation: Operation,
-            /// Seconds to wait for the state that it leads to. If it leads to one, the answer is
-            /// `snapshot`.
+            /// Seconds to wait for its end. If it takes time, the answer is `snapshot`.
             wait: Option<u32>,
         },
         /// An operation written as a step of a lab file, with selectors or resource definitions.

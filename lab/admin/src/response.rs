@@ -18,8 +18,11 @@ api! {
         Snapshot {
             /// Absent when the last member was stopped, and none is left to report.
             snapshot: Option<Box<Snapshot>>,
-            /// False if the state that was waited for was not reached in time.
+            /// False if the operation that was waited for has not ended in time.
             settled: bool,
+            /// Why that operation has failed, if it has.
+            #[serde(default, skip_serializing_if = "Option::is_none")]
+            failure: Option<Refusal>,
         },
         /// A property, or a page of a volume, as text.
         Value { value: String },
@@ -70,7 +73,7 @@ api! {
         pub took_ms: f64,
     }
 
-    /// Why a request was not carried out.
+    /// Why a request was not carried out, or has failed.
     pub struct Refusal {
         /// The reason, for people.
         pub reason: String,
@@ -124,6 +127,17 @@ api! {
 impl From<String> for Refusal {
     fn from(reason: String) -> Self {
         Self { reason, code: None }
+    }
+}
+
+impl Refusal {
+    /// As a sentence about an operation that was accepted and then failed.
+    #[must_use]
+    pub fn as_failure(&self) -> String {
+        match self.code {
+            Some(code) => format!("the operation failed with error {code}: {}", self.reason),
+            None => format!("the operation failed: {}", self.reason),
+        }
     }
 }
 

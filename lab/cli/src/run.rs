@@ -129,6 +129,7 @@ impl Run {
         };
         wanted.page = film.as_ref().map(page_of).transpose()?;
         warn_of_skipped(&report);
+        warn_of_steps(&report);
         let format = Judged::or_usual(self.format);
         self.print(format.printed(), &report)?;
         if let (Some(path), Some(page)) = (&self.html, &wanted.page) {
@@ -154,6 +155,18 @@ impl Run {
             Format::Text => text::render(report),
         })?;
         Ok(())
+    }
+}
+
+/// What steps have to say beside their verdicts.
+fn warn_of_steps(report: &RunReport) {
+    for step in &report.steps {
+        if let Some(warning) = &step.warning {
+            output::error_text(&format!(
+                "warning: the step in {}: {warning}\n",
+                step.place()
+            ));
+        }
     }
 }
 

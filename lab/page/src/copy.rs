@@ -4,10 +4,10 @@
 use std::fmt::Write;
 
 use base::GroupState;
-use file::model::{Action, Lab, PropertyOwner, Step as LabStep, StepKind};
+use file::model::{Action, Ending, Lab, ObjectKind, Operation, Step as LabStep, StepKind};
 use plan::Names;
 use play::observation::Observation;
-use play::report::{RunReport, Step, StepWord};
+use play::report::{RunReport, Step, StepWord, Verdict};
 
 /// Whoever copies a run wants to know what must come of it. This is what did.
 const HINT: &str = "  # This is what came of it. Change it to what must be true.\n";
@@ -24,8 +24,10 @@ pub(crate) fn lab_file(lab: &Lab, report: &RunReport, end: &Observation, names: 
         let _ = match row.step {
             StepWord::Fault => writeln!(text, "  - fault:{}", words(&lab.text, row)),
             _ => {
-                let owner = owner(&lab.scenario, row).unwrap_or_default();
-                writeln!(text, "  - {{ do: {}{owner} }}", row.text)
+                let step = action_of(&lab.scenario, row);
+                let owner = step.and_then(|it| owner(it.0)).unwrap_or_default();
+                let wait = wait_key(lab, row, step.map(|it| it.1));
+                writeln!(text, "  - {{ do: {}{owner}{wait} }}", row.text)
             }
         };
         now = now.max(micros(row.until.0));
@@ -82,26 +84,47 @@ fn quoted(name: &str) -> String {
     format!("'{}'", name.replace('\'', "''"))
 }
 
-/// Whose property is set by the step that a row is about: the row does not say.
-fn owner(steps: &[LabStep], row: &Step) -> Option<String> {
+/// Whose property an action sets: its row does not say.
+fn owner(action: &Action) -> Option<String> {
+    let Operation::SetProperty { target, .. } = action.operation()? else {
+        return None;
+    };
+    let (key, name) = (target.kind.label(), target.name.as_ref()?);
+    Some(match target.kind {
+        ObjectKind::Node | ObjectKind::Network => format!(", {key}: {name}"),
+        _ => format!(", {key}: {}", quoted(name)),
+    })
+}
+
+/// The key that makes a step wait as it did in the run. What was done by hand, and so has no
+/// `ending`, did not wait; nor did the step during which somebody took over.
+fn wait_key(lab: &Lab, row: &Step, ending: Option<Ending>) -> &'static str {
+    let is_operation = !["heal", "exec"].iter().any(|it| row.text.starts_with(it));
+    match ending.unwrap_or(Ending::Accepted) {
+        Ending::Fails(_) | Ending::Refused(_) => "",
+        Ending::Succeeds if row.verdict != Verdict::Inconclusive => {
+            if lab.waits_for_steps {
+                ""
+            } else {
+                ", wait: true"
+            }
+        }
+        _ if lab.waits_for_steps && is_operation => ", wait: false",
+        _ => "",
+    }
+}
+
+/// The action of the scenario that a row is about.
+fn action_of<'s>(steps: &'s [LabStep], row: &Step) -> Option<(&'s Action, Ending)> {
     let is_it =
         |step: &LabStep| (step.position.line, step.position.column) == (row.line, row.column);
     steps.iter().find_map(|step| match &step.kind {
-        StepKind::Do(Action::SetProperty { of, .. }) if is_it(step) => Some(match of {
-            PropertyOwner::Cluster => String::new(),
-            PropertyOwner::Group(group) => format!(", group: {}", quoted(group)),
-            PropertyOwner::Resource(group, resource) => {
-                format!(", resource: {}", quoted(&format!("{group}/{resource}")))
-            }
-            PropertyOwner::Nodes(nodes) => format!(", node: {nodes}"),
-            PropertyOwner::Networks(networks) => format!(", network: {networks}"),
-            PropertyOwner::Type(label) => format!(", type: {}", quoted(label)),
-        }),
+        StepKind::Do(action, ending) if is_it(step) => Some((action, *ending)),
         StepKind::Serial(steps)
         | StepKind::Parallel(steps)
         | StepKind::Repeat { steps, .. }
         | StepKind::When { steps, .. }
-        | StepKind::Ask { steps, .. } => owner(steps, row),
+        | StepKind::Ask { steps, .. } => action_of(steps, row),
         _ => None,
     })
 }

@@ -2,7 +2,7 @@
 //! place of all that follows. After each order the goal is waited for, as long as it says.
 
 use file::Position;
-use file::model::{Action, Answer, Backends, Expectation, Lab, Step, StepKind};
+use file::model::{Action, Answer, Backends, Ending, Expectation, Lab, Step, StepKind};
 use play::report::{RunReport, StepWord, Verdict};
 use serde::Serialize;
 use sim::Options;
@@ -65,9 +65,11 @@ pub(crate) fn with_orders(lab: &Lab, question: Position, orders: &str) -> Result
     }]);
     let kinds = actions
         .into_iter()
-        .flat_map(|it| [StepKind::Do(it), goal.clone()]);
+        .flat_map(|it| [StepKind::Do(it, Ending::Accepted), goal.clone()]);
     let steps: Vec<Step> = kinds.map(|kind| by_hand(kind, "")).collect();
     let mut lab = lab.clone();
+    // The goal is checked after each order, and need not hold before the last.
+    lab.stops_at_failure = false;
     end_with(&mut lab.scenario, question, &steps);
     Ok(lab)
 }

@@ -160,7 +160,7 @@ impl Wished {
             }
             (None, Some(words), None) => {
                 let action = file::words::Context::of(&lab.text)?.action(known, words)?;
-                (StepKind::Do(action), words)
+                (StepKind::Do(action, file::model::Ending::Accepted), words)
             }
             (None, None, Some((line, place))) => {
                 let question = ask::question(&lab.scenario, line);

@@ -1273,6 +1273,7 @@ internal sealed class Response(JsonNode json)
     internal Refusal Refusal => Api.Refusal.Read(Json["refusal"]);
     internal Status Status => Api.Status.Read(Json["status"]);
     internal bool Settled => (bool?)Json["settled"] ?? false;
+    internal Refusal Failure => Api.Refusal.Read(Json["failure"]);
     internal Snapshot Snapshot => Api.Snapshot.Read(Json["snapshot"]);
     internal string Value => (string)Json["value"];
     internal Dictionary<string, string> Properties => Wire.Map(Json["properties"], it0 => (string)it0);

@@ -50,10 +50,24 @@ public abstract class ReportingCommand : PSCmdlet
     internal ErrorRecord Record(ClusterCmdletException error, object target) =>
         new(error, error.Id ?? MyInvocation.MyCommand.Name, error.Category, target);
 
-    /// Runs an operation, and returns the cluster when it has settled or the time is over.
-    internal Snapshot Settle(Lab lab, Operation operation, int wait)
+    /// Runs an operation, and returns the cluster when it has ended or the time is over.
+    internal Snapshot Settle(Lab lab, Operation operation, int wait) =>
+        Ended(lab, lab.Run(operation, wait), wait);
+
+    /// As Settle, for the start of what the cmdlet has just made: that stays, so a failure is a
+    /// warning.
+    internal Snapshot SettleNew(Lab lab, Operation operation, int wait)
     {
-        var response = lab.Run(operation, wait);
+        var response = lab.Attempt(operation, wait);
+        if (response.Failure is { } failure)
+        {
+            WriteWarning($"It is not online: {failure.Reason}.");
+        }
+        return Ended(lab, response, wait);
+    }
+
+    Snapshot Ended(Lab lab, Response response, int wait)
+    {
         if (response.Snapshot != null && !response.Settled) { WarnUnfinished(wait); }
         return lab.After(response);
     }
@@ -185,7 +199,7 @@ public abstract class ListCommand : ClusterCommand
     }
 }
 
-/// A cmdlet that begins something that takes time, and by default waits until it has settled.
+/// A cmdlet that begins something that takes time, and by default waits for its end.
 public abstract class SettlingCommand : ClusterCommand
 {
     /// Seconds that a cmdlet waits if the script does not say how long.

@@ -24,7 +24,7 @@ public class AddClusterDiskCommand : ReportingCommand
         var wanted = named?.Id ?? input.ToString();
         var disk = seen.Disks.FirstOrDefault(it => it.Answers(wanted))
             ?? throw seen.Missing("disk", wanted, 5007);
-        var now = Settle(seen.Lab, Operation.AddDisk(disk.Unit), Lab.StepTimeout);
+        var now = SettleNew(seen.Lab, Operation.AddDisk(disk.Unit), Lab.StepTimeout);
         WriteObject(now.Resources.Find(it => it.Info.Disk == disk.Unit));
     });
 
@@ -34,7 +34,7 @@ public class AddClusterDiskCommand : ReportingCommand
         var name = disk.Name;
         seen.Lab.Run(Operation.CreateResource(group, name, "Physical Disk", disk.Unit));
         var resource = group + "/" + name;
-        seen.Lab.Run(Operation.OnlineResource(resource), Lab.StepTimeout);
+        seen.Lab.Attempt(Operation.OnlineResource(resource), Lab.StepTimeout);
         return seen.Lab.Look().Resource(resource);
     }
 }

@@ -90,14 +90,22 @@ internal sealed class Lab
     internal Response Send(Request request)
     {
         var response = Exchange(request) ?? throw NotRunning($"the lab '{Name}' does not answer");
-        return response.Refusal is { } refusal
-            ? throw new ClusterCmdletException(refusal.Reason, code: (int)(refusal.Code ?? 0))
-            : response;
+        return response.Refusal is { } refusal ? throw Error(refusal) : response;
     }
 
-    /// Carries out an operation, and waits at most so many seconds for the state it leads to.
-    internal Response Run(Operation operation, int wait = 0) =>
+    /// Begins an operation, and waits at most so many seconds for its end; the response has the
+    /// failure, if it ends in one.
+    internal Response Attempt(Operation operation, int wait) =>
         Send(Request.Cluster(operation, wait > 0 ? (uint)wait : null));
+
+    /// As Attempt; a failure becomes an exception too.
+    internal Response Run(Operation operation, int wait = 0)
+    {
+        var response = Attempt(operation, wait);
+        return response.Failure is { } failure ? throw Error(failure) : response;
+    }
+
+    static ClusterCmdletException Error(Refusal why) => new(why.Reason, code: (int)(why.Code ?? 0));
 
     /// As Run, and returns the cluster as it is afterwards.
     internal Snapshot Change(Operation operation, int wait = 0) => After(Run(operation, wait));

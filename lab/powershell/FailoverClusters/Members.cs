@@ -56,18 +56,12 @@ public class SuspendClusterNodeCommand : NodesCommand
             var to = TargetNode == null ? null : seen.Node(TargetNode).Name;
             var pause = drains
                 ? Operation.DrainNode(node.Name, to) : Operation.PauseNode(node.Name);
-            var now = seen.Lab.Change(pause, Wait ? SettlingCommand.DefaultTimeout : 0)
-                .Node(node.Name);
-            if (ForceDrain && now.DrainStatus != ClusterNodeDrainStatus.Completed)
+            if (ForceDrain)
             {
                 WarnNoEffect(nameof(ForceDrain), "it drains, but stops no group that cannot move");
             }
-            // Whoever waits is about to restart the node, with whatever is still on it.
-            if (drains && Wait && now.DrainStatus == ClusterNodeDrainStatus.Failed)
-            {
-                throw new ClusterCmdletException(
-                    $"'{node}' is paused, but not every group could leave it.");
-            }
+            var now = Settle(seen.Lab, pause, Wait ? SettlingCommand.DefaultTimeout : 0)
+                .Node(node.Name);
             WriteObject(now);
         });
     }
@@ -205,9 +199,7 @@ public class RemoveClusterNodeCommand : MembershipCommand
         Each(Chosen(seen), node =>
         {
             if (!Agreed(node.Name, Force)) { return; }
-            seen.Lab.Run(Operation.EvictNodes([node.Name]));
-            bool IsGone() => !seen.Lab.Status().Nodes.Any(it => it.Name == node.Name && it.Quorate);
-            if (!Computer.Until(IsGone, Wait) && Wait > 0) { WarnUnfinished(Wait); }
+            Settle(seen.Lab, Operation.EvictNodes([node.Name]), Wait);
         });
     }
 }

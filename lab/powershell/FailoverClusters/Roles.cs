@@ -49,7 +49,7 @@ public abstract class RoleCommand : SettlingCommand
             }
             Fill(role);
         });
-        WriteObject(Settle(seen.Lab, Operation.OnlineGroup(name)).Group(name));
+        WriteObject(SettleNew(seen.Lab, Operation.OnlineGroup(name), Wait).Group(name));
     }
 
     string Unused(Snapshot seen)

@@ -88,6 +88,13 @@ impl<T> Queue<T> {
         self.heap.push(Reverse(entry));
     }
 
+    /// Puts an entry in without a draw, so that all other entries keep their order.
+    pub(crate) fn push_passive(&mut self, at: Timestamp, what: T) {
+        let (at, tie) = (at.0, self.inserted);
+        self.inserted += 1;
+        self.heap.push(Reverse(Entry { at, tie, what }));
+    }
+
     /// Puts an entry in whose time is not before those put into the same lane earlier; if it is,
     /// or while ties are shuffled, it goes to the heap.
     pub(crate) fn push_lane(&mut self, lane: usize, at: Timestamp, what: T) {

@@ -72,6 +72,8 @@ impl Shape {
         let volumes = (1..=self.shared_volumes).map(volume_group);
         Lab {
             skipped: file::model::Skipped::Inconclusive,
+            waits_for_steps: true,
+            stops_at_failure: true,
             text: String::new(),
             included: Vec::new(),
             file_directory: None,

@@ -3,7 +3,6 @@
 //! Requests are handled between two moments of the lab, so none sees it half changed. What an
 //! operation does is decided by the cluster, not here.
 
-mod goal;
 mod logs;
 mod pending;
 mod socket;
@@ -16,14 +15,14 @@ use std::time::Duration;
 
 use admin::{Operation, Request, Response, Status};
 use base::Timestamp;
-use file::model::{Action, Lab};
+use file::model::Lab;
 use play::{Expecting, Session, Stage};
 
 use crate::Live;
 use crate::capacity::Capacity;
+use crate::live::asking::WAIT_MAX;
 use crate::mending::{self, Mending};
 use crate::regroup::{REGROUP_MAX, holds_up};
-use goal::Goal;
 use pending::{Failure, Pending};
 pub(crate) use socket::{Call, listen};
 pub use startup::{NotStarted, Startup};
@@ -31,8 +30,6 @@ use watch::Watch;
 
 /// How often a starting lab is checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// Longest wait for a state, in seconds.
-const WAIT_MAX: u32 = 86_400;
 
 /// Records a running lab for the live page.
 pub trait Recorder {
@@ -237,28 +234,18 @@ impl Daemon {
         wait: Option<u32>,
         client: &Sender<Response>,
     ) -> Result<(), Failure> {
-        let operation = self.session.with_names(operation)?;
-        let goal = wait.and_then(|seconds| {
-            let goal = Goal::of(&operation, &status::of(&self.session))?;
-            Some((goal, Duration::from_secs(seconds.min(WAIT_MAX).into())))
-        });
-        let requests = self.session.operate(&operation)?;
-        self.pending.push(Pending {
-            awaits_stop: matches!(operation, Operation::StopNodes { .. }),
-            is_read: operation.is_read(),
-            goal,
-            ..Pending::new(requests, self.now(), client.clone())
-        });
+        let underway = self.session.operate(operation)?;
+        let wait = wait.map(|it| Duration::from_secs(it.into()).min(WAIT_MAX));
+        let pending = Pending::new(Some(operation), underway, self.now(), client.clone());
+        self.pending.push(pending.waiting(wait));
         Ok(())
     }
 
     fn step(&mut self, step: &str, client: &Sender<Response>) -> Result<(), Failure> {
         let action = self.session.parse_action(step)?;
-        let requests = self.session.act(&action)?;
-        self.pending.push(Pending {
-            awaits_stop: matches!(action, Action::Stop(_)),
-            ..Pending::new(requests, self.now(), client.clone())
-        });
+        let underway = self.session.act(&action)?;
+        let pending = Pending::new(action.operation(), underway, self.now(), client.clone());
+        self.pending.push(pending);
         Ok(())
     }
 
@@ -282,15 +269,9 @@ impl Daemon {
 
     fn answer_clients(&mut self) {
         let session = &mut self.session;
-        for mut pending in std::mem::take(&mut self.pending) {
-            let stopping = session.world().is_stopping();
-            match pending.outcome(session, stopping) {
-                None => self.pending.push(pending),
-                Some(response) => self
-                    .watches
-                    .extend(pending.end(response, session.world().now())),
-            }
-        }
+        let stopping = session.world().is_stopping();
+        self.pending
+            .retain_mut(|it| !it.serve(session, stopping, &mut self.watches));
         self.watches.retain_mut(|watch| !watch.serve(session));
         self.expecting.retain_mut(|(expecting, client)| {
             let verdict = expecting.poll(session);

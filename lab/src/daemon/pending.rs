@@ -1,15 +1,16 @@
-//! An operation that the cluster has not answered yet.
+//! An operation whose client waits for the cluster's answer, or for its end.
 
 use std::sync::mpsc::Sender;
 use std::time::Duration;
 
-use admin::{Kind, ObjectEntry, Refusal, Response};
-use base::{RequestId, Timestamp};
+use admin::{Kind, ObjectEntry, Operation, Refusal, Response};
+use base::Timestamp;
+use play::operation::{Outcome, Underway};
 use play::session::{self, Unfit};
 use play::{Session, Stage};
 use top::api::{AdminReply, Entry, Object};
 
-use super::goal::Goal;
+use super::respond;
 use super::watch::Watch;
 
 /// How long the cluster may take to answer.
@@ -50,72 +51,109 @@ impl From<Failure> for Response {
 
 #[derive(Debug)]
 pub(super) struct Pending {
-    pub(super) requests: Vec<RequestId>,
-    /// Services were asked to stop, and the response waits for their end.
-    pub(super) awaits_stop: bool,
+    underway: Underway,
+    /// Services were asked to stop, and even a client that does not wait is answered at their end.
+    awaits_stop: bool,
     /// The replies are dropped once they are read.
-    pub(super) is_read: bool,
-    /// After the reply, the client waits for this state, at most so long.
-    pub(super) goal: Option<(Goal, Duration)>,
-    pub(super) until: Timestamp,
-    pub(super) client: Sender<Response>,
+    is_read: bool,
+    /// How long the client waits for the end once the operation is accepted.
+    wait: Option<Duration>,
+    is_accepted: bool,
+    until: Timestamp,
+    client: Sender<Response>,
 }
 
 impl Pending {
-    pub(super) fn new(requests: Vec<RequestId>, now: Timestamp, client: Sender<Response>) -> Self {
+    pub(super) fn new(
+        operation: Option<&Operation>,
+        underway: Underway,
+        now: Timestamp,
+        client: Sender<Response>,
+    ) -> Self {
         Self {
-            requests,
-            awaits_stop: false,
-            is_read: false,
-            goal: None,
+            underway,
+            awaits_stop: matches!(operation, Some(Operation::StopNodes { .. })),
+            is_read: operation.is_some_and(Operation::is_read),
+            wait: None,
+            is_accepted: false,
             until: now + TIMEOUT,
             client,
         }
     }
 
-    pub(super) fn due(&self) -> Timestamp {
-        self.until
+    pub(super) fn waiting(self, wait: Option<Duration>) -> Self {
+        let awaits_stop = self.awaits_stop && wait.is_none();
+        Self {
+            awaits_stop,
+            wait,
+            ..self
+        }
     }
 
-    /// The first refusal, or the first reply once all have come.
-    pub(super) fn outcome<W: Stage>(
+    pub(super) fn due(&self) -> Timestamp {
+        let next = self.underway.deadline();
+        next.map_or(self.until, |it| it.min(self.until))
+    }
+
+    /// Responds, or has one of `watches` respond with a snapshot; whether it did. `stopping` says
+    /// that a cluster service is stopping.
+    pub(super) fn serve<W: Stage>(
         &mut self,
         session: &mut Session<W>,
         stopping: bool,
-    ) -> Option<Response> {
-        let outcome = self.replied(session, stopping).or_else(|| {
+        watches: &mut Vec<Watch>,
+    ) -> bool {
+        let now = session.world().now();
+        if !self.is_accepted {
+            let Some(response) = self.answer(session, stopping) else {
+                return false;
+            };
+            let goes_on = response == Response::Done && self.underway.takes_time(session.world());
+            let Some(wait) = self.wait.filter(|_| goes_on) else {
+                respond(&self.client, response);
+                return true;
+            };
+            (self.is_accepted, self.until) = (true, now + wait);
+        }
+        let (settled, failure) = match self.underway.poll(session.world_mut()) {
+            None if now < self.until => return false,
+            None => (false, None),
+            Some(Outcome::Succeeded) => (true, None),
+            Some(Outcome::Refused(why) | Outcome::Failed(why)) => (true, Some(why)),
+        };
+        watches.push(Watch::after(settled, failure, now, self.client.clone()));
+        true
+    }
+
+    /// The first refusal, or the first reply once all have come.
+    fn answer<W: Stage>(&self, session: &mut Session<W>, stopping: bool) -> Option<Response> {
+        let answer = self.replied(session, stopping).or_else(|| {
             let seconds = TIMEOUT.as_secs();
             let why = || format!("no answer came within {seconds} s; it may still be done");
             (session.world().now() >= self.until).then(|| Response::refused(why()))
         })?;
-        for request in self.requests.drain(..).filter(|_| self.is_read) {
-            session.world_mut().forget(request);
+        for request in self.underway.requests().iter().filter(|_| self.is_read) {
+            session.world_mut().forget(*request);
         }
-        Some(outcome)
+        Some(answer)
     }
 
     fn replied<W: Stage>(&self, session: &Session<W>, stopping: bool) -> Option<Response> {
-        let replies = || self.requests.iter().filter_map(|it| session.answer(*it));
+        let requests = self.underway.requests();
+        let replies = || requests.iter().filter_map(|it| session.answer(*it));
         if let Some(refused) = replies().find(|it| matches!(it, AdminReply::Refused { .. })) {
             return Some(response(refused));
         }
-        let is_over = replies().count() == self.requests.len() && !(self.awaits_stop && stopping);
+        let is_over = replies().count() == requests.len() && !(self.awaits_stop && stopping);
         is_over.then(|| replies().next().map_or(Response::Done, response))
-    }
-
-    /// Responds, or goes on to wait for the goal.
-    pub(super) fn end(self, response: Response, now: Timestamp) -> Option<Watch> {
-        if let (Some((goal, timeout)), Response::Done) = (self.goal, &response) {
-            return Some(Watch::until(goal, now, timeout, self.client));
-        }
-        super::respond(&self.client, response);
-        None
     }
 }
 
 fn response(reply: &AdminReply) -> Response {
     match reply {
-        AdminReply::Done | AdminReply::Description { .. } => Response::Done,
+        AdminReply::Done | AdminReply::Accepted { .. } | AdminReply::Description { .. } => {
+            Response::Done
+        }
         AdminReply::Refused { code, reason, .. } => Response::Refused {
             refusal: Refusal {
                 reason: reason.clone(),
@@ -154,5 +192,102 @@ fn listed(entry: &Entry) -> ObjectEntry {
         name: entry.name.clone(),
         state: entry.state.clone(),
         owner: entry.owner.map(|node| node.number().into()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc;
+
+    use sim::Options;
+
+    use super::*;
+
+    const LAB: &str = "
+lab: 3
+name: pair
+networks: { lan: { subnet: 10.10.1.0/24 } }
+nodes: { 'n[1-2]': { networks: [lan] } }
+storage: { san: { kind: iscsi, luns: { data: 1GiB } } }
+cluster:
+  name: CLU1
+  address: 10.10.1.100
+  groups:
+    app:
+      owners: { preferred: [n1] }
+      resources:
+        disk: { type: physical-disk, lun: san/data }
+        prog: { type: generic-application, command: x }
+";
+    const MINUTE: Duration = Duration::from_secs(60);
+
+    /// The response to an operation in JSON, in a cluster that has these faults.
+    fn response(faults: &[&str], operation: &str, wait: Duration) -> Response {
+        let lab = file::check("pair.lab.yaml", LAB.as_bytes()).lab.unwrap();
+        let mut session = sim::open(lab, Options::new(1)).unwrap();
+        session.run_to(Timestamp::ZERO + MINUTE);
+        for fault in faults {
+            session.fault(&session.parse_fault(fault).unwrap()).unwrap();
+        }
+        let (operation, (client, responses)) =
+            (serde_json::from_str(operation).unwrap(), mpsc::channel());
+        let underway = session.operate(&operation).unwrap();
+        let pending = Pending::new(Some(&operation), underway, session.world().now(), client);
+        let (mut pending, mut watches) = (pending.waiting(Some(wait)), Vec::new());
+        while !pending.serve(&mut session, false, &mut watches) {
+            session.run_to_change(pending.due());
+        }
+        for mut watch in watches {
+            while !watch.serve(&mut session) {
+                session.run_to_change(watch.due(session.world().now()));
+            }
+        }
+        responses.try_recv().unwrap()
+    }
+
+    const MOVE: &str = r#"{"action":"move-group","group":"app","to":"n2"}"#;
+
+    #[test]
+    fn the_snapshot_after_a_move_shows_the_group_online_on_its_target() {
+        let Response::Snapshot {
+            snapshot: Some(now),
+            settled: true,
+            failure: None,
+        } = response(&[], MOVE, MINUTE)
+        else {
+            panic!("the move has not succeeded");
+        };
+        let app = now.group("app").unwrap();
+        assert_eq!(app.owner.as_deref(), Some("n2"));
+        assert_eq!(app.state, admin::GroupState::Online);
+    }
+
+    #[test]
+    fn a_move_whose_resource_fails_says_why() {
+        let broken = "{ path: { array: san, from: n2 }, do: drop }";
+        let Response::Snapshot { failure, .. } = response(&[broken], MOVE, MINUTE) else {
+            panic!("the move was not accepted");
+        };
+        assert_eq!(failure.unwrap().code, Some(5_038));
+    }
+
+    #[test]
+    fn a_wait_that_runs_out_has_not_settled() {
+        let hung = "{ resource: app/prog, do: hang }";
+        assert!(matches!(
+            response(&[hung], MOVE, Duration::from_millis(1_010)),
+            Response::Snapshot { settled: false, .. }
+        ));
+    }
+
+    #[test]
+    fn whoever_stops_the_last_members_gets_the_outcome_without_a_snapshot() {
+        let stopped = Response::Snapshot {
+            snapshot: None,
+            settled: true,
+            failure: None,
+        };
+        let stop = r#"{"action":"stop-nodes","nodes":["all"]}"#;
+        assert_eq!(response(&[], stop, MINUTE), stopped);
     }
 }

@@ -4,16 +4,15 @@
 use std::fs;
 use std::time::Duration;
 
-use base::{Feature, NodeId, QuorumModel, RequestId, ResourceId, Timestamp};
+use base::{NodeId, RequestId, Timestamp};
 use bottom::txlog::FileName;
 use file::model::DatabaseDamage;
-use middle::database::{Hive, Value};
-use middle::settings::{NodeSettings, Settings};
+use middle::database::Hive;
+use middle::settings::NodeSettings;
 use node::Picture;
 use play::{Machines, Stage};
 use surroundings::damage::damaged;
-use top::api::{AVAILABLE_STORAGE, AdminCommand, AdminReply};
-use top::rcm::model::{GroupSettings, ResourceSettings};
+use top::api::{AdminCommand, AdminReply};
 
 use super::Live;
 use super::time::Later;
@@ -24,17 +23,25 @@ const SHOWN_EVERY: Duration = Duration::from_millis(10);
 pub(super) const SHOWN_MAX: Duration = Duration::from_secs(10);
 
 impl Live {
-    /// The cluster has answered. What was made or deleted counts once the node that was asked shows
-    /// it: an answer may come before the picture of what it is about.
-    pub(super) fn replied(&mut self, request: RequestId, reply: AdminReply, until: Timestamp) {
+    /// The cluster has answered. The answer counts once the members that are asked next have
+    /// applied `applied` updates, so that a client reads what it has written.
+    pub(super) fn replied(
+        &mut self,
+        request: RequestId,
+        reply: AdminReply,
+        applied: u64,
+        until: Timestamp,
+    ) {
         let Some(asked) = self.asked.get(&request) else {
             return;
         };
         let (node, command) = (asked.node, asked.command.clone());
-        if reply == AdminReply::Done && self.lags(node, &command) && self.now() < until {
+        let is_refused = matches!(reply, AdminReply::Refused { .. });
+        if !is_refused && self.lags(node, &command, applied) && self.now() < until {
             let again = Later::Replied {
                 request,
                 reply,
+                applied,
                 until,
             };
             return self.do_later(SHOWN_EVERY, again);
@@ -46,19 +53,25 @@ impl Live {
         self.answered(node, &command, &reply);
     }
 
-    /// Whether the lab does not see yet what a node has done. A node that was evicted must be seen
-    /// to have left, or it might be the next one that is asked.
-    fn lags(&self, asked: NodeId, command: &AdminCommand) -> bool {
-        match command {
-            AdminCommand::EvictNode { node } => self.is_kept && self.members().contains(*node),
-            _ if !command.changes_objects() => false,
-            _ => self.picture(asked).is_none() || self.shows(asked, command) == Some(false),
-        }
+    /// The number of the last update that any member has applied.
+    pub(super) fn last_update(&self) -> u64 {
+        let members = self.members();
+        let pictures = members.iter().filter_map(|it| self.picture(it));
+        pictures.map(|it| it.applied).max().unwrap_or_default()
     }
 
-    /// Whether a node's cluster database is as a command leaves it, where that can be told.
-    pub(super) fn shows(&self, node: NodeId, command: &AdminCommand) -> Option<bool> {
-        is_shown(&self.picture(node)?.hive, command)
+    /// Whether the node that was asked, or the one that is asked next, is behind. A node that was
+    /// evicted must be seen to have left, or it might be that next one.
+    fn lags(&self, asked: NodeId, command: &AdminCommand, applied: u64) -> bool {
+        let members = self.members();
+        let next = [Some(asked), members.first()].into_iter().flatten();
+        let mut pictures = next
+            .filter(|it| members.contains(*it))
+            .filter_map(|it| self.picture(it));
+        match command {
+            AdminCommand::EvictNode { node } => self.is_kept && members.contains(*node),
+            _ => !command.is_read() && pictures.any(|it| it.applied < applied),
+        }
     }
 
     /// The cluster has answered: a node that it took in is set up from the database of the member
@@ -120,65 +133,6 @@ impl Live {
     }
 }
 
-/// Whether a cluster database has what a command has made, and no longer what it has deleted.
-fn is_shown(hive: &Hive, command: &AdminCommand) -> Option<bool> {
-    let is_called = |key: &str, name: &str| hive.text(key, "Name") == Some(name);
-    let is_there = |key: &str| hive.text(key, "Name").is_some();
-    Some(match command {
-        AdminCommand::CreateGroup { settings, .. } => {
-            let mut groups = hive.subkeys("Groups");
-            groups.any(|id| is_called(&format!("Groups\\{id}"), &settings.name))
-        }
-        AdminCommand::CreateResource { settings } => {
-            let group = Some(u32::from(settings.group.0));
-            hive.subkeys("Resources").any(|id| {
-                let key = format!("Resources\\{id}");
-                is_called(&key, &settings.name) && hive.dword(&key, "Group") == group
-            })
-        }
-        AdminCommand::DeleteGroup { group, .. } => !is_there(&GroupSettings::key(*group)),
-        AdminCommand::DeleteResource { resource } => !is_there(&ResourceSettings::key(*resource)),
-        AdminCommand::SetProperty {
-            object,
-            name,
-            value: Value::Text(new),
-        } if name.eq_ignore_ascii_case("Name") => is_called(&object.key(), new),
-        AdminCommand::ChangeResourceGroup { resource, group } => {
-            let now = hive.dword(&ResourceSettings::key(*resource), "Group");
-            now == Some(group.0.into())
-        }
-        AdminCommand::MoveToAvailableStorage { resource } => is_available(hive, *resource),
-        AdminCommand::SetSharedVolume { resource, shared } => {
-            is_available(hive, *resource) != *shared
-        }
-        AdminCommand::PlaceAvailableStorage { .. } => {
-            let mut groups = hive.subkeys("Groups");
-            groups.any(|id| is_called(&format!("Groups\\{id}"), AVAILABLE_STORAGE))
-        }
-        AdminCommand::AddDisk { disk } => hive.subkeys("Resources").any(|id| {
-            hive.dword(&format!("Resources\\{id}\\Parameters"), "Disk") == Some(disk.0.into())
-        }),
-        AdminCommand::SetQuorum {
-            witness,
-            endpoint,
-            disk_only,
-        } => {
-            let now = Settings::read(hive);
-            let is_same = (now.witness, now.witness_endpoint) == (*witness, *endpoint);
-            let has_model = (now.model == QuorumModel::DiskOnly) == *disk_only;
-            is_same && (has_model || now.generation.has(Feature::QuorumDevice))
-        }
-        AdminCommand::AddNode { node, .. } => has_node(hive, *node),
-        AdminCommand::EvictNode { node } => !has_node(hive, *node),
-        _ => return None,
-    })
-}
-
 fn has_node(hive: &Hive, node: NodeId) -> bool {
     hive.text(&NodeSettings::key(node), "NodeName").is_some()
-}
-
-fn is_available(hive: &Hive, resource: ResourceId) -> bool {
-    let group = hive.dword(&ResourceSettings::key(resource), "Group");
-    group.and_then(|it| hive.text(&format!("Groups\\{it}"), "Name")) == Some(AVAILABLE_STORAGE)
 }

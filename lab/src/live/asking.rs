@@ -7,7 +7,7 @@ use std::io::ErrorKind;
 use std::thread;
 use std::time::Duration;
 
-use base::code::{NO_QUORUM, NODE_DOWN};
+use base::code::{CALL_FAILED, NO_QUORUM, NODE_DOWN};
 use base::{NodeId, NodeSet, RequestId};
 use play::Stage;
 use play::checkers::is_active;
@@ -25,19 +25,10 @@ use crate::regroup::{REGROUP_MAX, holds_up};
 const ANSWER_MAX: Duration = Duration::from_secs(600);
 /// How long for one that another node can give as well.
 const READ_MAX: Duration = Duration::from_secs(5);
+/// How long for the end of a task; no client waits longer.
+pub(crate) const WAIT_MAX: Duration = Duration::from_secs(86_400);
 /// How soon a question is asked again.
 const ASK_AGAIN: Duration = Duration::from_millis(200);
-/// RPC_S_CALL_FAILED: the server has ended during the call, and may have done what it was asked.
-const CALL_FAILED: u32 = 1726;
-
-/// What is known of a change that may have to be asked for again.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Doubt {
-    /// What it makes was seen to be missing before it was first asked for.
-    was_missing: bool,
-    /// An earlier try may have carried it out.
-    may_be_done: bool,
-}
 
 impl Live {
     /// Asks a node; its answer, or that there is none, comes in as an input.
@@ -45,12 +36,10 @@ impl Live {
         let Some(path) = self.seat(node).map(|seat| seat.control().to_owned()) else {
             return;
         };
-        if self.is_kept && self.shows(node, &command) == Some(false) {
-            self.doubts.entry(request).or_default().was_missing = true;
-        }
-        let patience = match self.is_kept && command.is_read() {
-            true => READ_MAX,
-            false => ANSWER_MAX,
+        let patience = match command {
+            AdminCommand::AwaitTask { .. } => WAIT_MAX,
+            _ if self.is_kept && command.is_read() => READ_MAX,
+            _ => ANSWER_MAX,
         };
         let changed = match command.is_read() {
             true => Vec::new(),
@@ -58,7 +47,7 @@ impl Live {
         };
         let sender = self.sender.clone();
         thread::spawn(move || {
-            let heard = match control::ask(&path, &Request::Admin(command), patience) {
+            let heard = match control::ask(&path, &Request::Admin { request, command }, patience) {
                 Ok(Answer::Admin(reply)) => {
                     changed.iter().for_each(Heard::catch_up);
                     Input::Replied(request, reply)
@@ -101,7 +90,7 @@ impl Live {
         let again = is_patient && may_ask_again(&reply, &asked.command);
         let is_open = matches!(reply, AdminReply::Refused { definite, .. } if !definite);
         if self.is_kept && is_open && !asked.command.is_read() {
-            self.doubts.entry(request).or_default().may_be_done = true;
+            self.may_be_done.insert(request);
         }
         match again {
             true => self.do_later(ASK_AGAIN, Later::AskAgain(request)),
@@ -137,23 +126,20 @@ impl Live {
         self.live().iter().filter(active).collect()
     }
 
-    /// A second try is refused where the first one has done the work; the database tells.
+    /// The cluster recognises a second try of what it has committed, unless all of it has restarted
+    /// in between.
     fn conclude(&mut self, request: RequestId, reply: AdminReply) {
-        let doubt = self.doubts.remove(&request).unwrap_or_default();
-        let asked = self.asked.get(&request).filter(|_| doubt.was_missing);
-        let is_done = asked.and_then(|it| self.shows(self.members().first()?, &it.command));
+        let may_be_done = self.may_be_done.remove(&request);
         let reply = match reply {
-            AdminReply::Refused { .. } if doubt.may_be_done && is_done == Some(true) => {
-                AdminReply::Done
-            }
-            AdminReply::Refused { code, reason, .. } if doubt.may_be_done => AdminReply::Refused {
+            AdminReply::Refused { code, reason, .. } if may_be_done => AdminReply::Refused {
                 code,
                 reason: format!("{reason}; it may be done all the same"),
                 definite: false,
             },
             reply => reply,
         };
-        self.replied(request, reply, self.now() + SHOWN_MAX * self.clock.speed());
+        let until = self.now() + SHOWN_MAX * self.clock.speed();
+        self.replied(request, reply, self.last_update(), until);
     }
 }
 
@@ -171,8 +157,14 @@ fn may_ask_again(reply: &AdminReply, command: &AdminCommand) -> bool {
         return false;
     };
     match definite {
-        // The node that is asked speaks for its own replica.
-        _ if matches!(command, AdminCommand::ReportReplicas { .. }) => false,
+        // The node that is asked speaks for its own replica, or its own groups.
+        _ if matches!(
+            command,
+            AdminCommand::ReportReplicas { .. } | AdminCommand::AwaitTask { .. }
+        ) =>
+        {
+            false
+        }
         true => [NO_QUORUM, CALL_FAILED].contains(code),
         false => [NO_QUORUM, CALL_FAILED, NODE_DOWN].contains(code) && !acts_each_time(command),
     }

@@ -5,7 +5,7 @@
 //! serve. As in a real machine room, whoever ends takes nothing with it but its own.
 
 mod administered;
-mod asking;
+pub(crate) mod asking;
 mod catch_up;
 mod commands;
 mod directory;
@@ -32,7 +32,7 @@ mod targets;
 mod time;
 mod watchers;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs;
 use std::path::PathBuf;
 use std::sync::mpsc::{self, Receiver, Sender};
@@ -162,7 +162,8 @@ pub struct Live {
     standing: Standing,
     holders: BTreeMap<DiskId, Option<NodeId>>,
     asked: BTreeMap<RequestId, Asked>,
-    doubts: BTreeMap<RequestId, asking::Doubt>,
+    /// Requests that an earlier try may have carried out.
+    may_be_done: BTreeSet<RequestId>,
     /// How many requests there were.
     requests: u64,
     later: Vec<(Timestamp, Later)>,
@@ -264,7 +265,7 @@ impl Live {
             standing: Standing::default(),
             holders: BTreeMap::new(),
             asked: BTreeMap::new(),
-            doubts: BTreeMap::new(),
+            may_be_done: BTreeSet::new(),
             requests: 0,
             later: Vec::new(),
             log: Log::new(true),

@@ -37,10 +37,11 @@ pub(super) enum Later {
         node: NodeId,
         until: Timestamp,
     },
-    /// An administrator is answered once the member that was asked shows what it is about.
+    /// An administrator is answered once the member that was asked has applied so many updates.
     Replied {
         request: RequestId,
         reply: AdminReply,
+        applied: u64,
         until: Timestamp,
     },
     /// What a node did not answer is asked of another one.
@@ -116,8 +117,9 @@ impl Live {
                 Later::Replied {
                     request,
                     reply,
+                    applied,
                     until,
-                } => self.replied(request, reply, until),
+                } => self.replied(request, reply, applied, until),
                 Later::AskAgain(request) => self.ask_again(request),
                 Later::Due(node, what) => {
                     let done = self.is_due(node, what);

@@ -2,7 +2,7 @@
 
 use base::ResourceState;
 use conformance::{Observation, Refusal};
-use file::model::{Action, MoveHow, PropertyOwner, Selector, StartOption};
+use file::model::{Action, ObjectKind, Operation, PropertyValue, Selector, StartOption};
 
 use super::{Deeds, Script, groups, never, of_networks};
 use crate::deed::{Deed, Object, Own, Turn, Verify};
@@ -21,30 +21,77 @@ const OF_QUORUM: [&str; 6] = [
 impl Script {
     pub(super) fn of_action(&mut self, action: &Action, seen: &Observation) -> Deeds {
         match action {
-            Action::MoveGroup { group, to, how } => self.move_to(group, to.as_ref(), *how, seen),
-            Action::Pause(nodes) => self.turn(nodes, Turn::Pause, seen),
-            Action::Drain(nodes) => self.turn(nodes, Turn::Drain, seen),
-            Action::Resume(nodes) => self.turn(nodes, Turn::Resume, seen),
-            Action::Stop(nodes) => self.stop(nodes, seen),
-            Action::Start {
-                nodes,
-                option: StartOption::Plain,
-            } => self.turn(nodes, Turn::Start, seen),
-            Action::Start { .. } => Err(never("starts a node with a switch such as ForceQuorum")),
-            Action::Evict(_) | Action::Add(_) => Err(never("evicts or adds a node")),
-            Action::Upgrade { .. } | Action::UpdateFunctionalLevel => Err(never("upgrades")),
-            Action::Quorum { .. } => Err(never("changes the quorum")),
+            Action::Operation(operation) => self.of_operation(operation, seen),
+            Action::Selected {
+                operation,
+                selector,
+            } => self.of_selected(operation, selector, seen),
             Action::CreateGroup(group) => self.group(group),
             Action::CreateResource { group, resource } => {
                 let made = self.resource(group, resource)?.into_iter();
                 Ok(made.chain(groups::dependencies(group, resource)).collect())
             }
             Action::Heal => Ok(self.standing.drain(..).map(|(_, it)| it).collect()),
-            Action::SetProperty {
-                of,
-                property,
-                value,
-            } => self.set(of, property, value, seen),
+            _ => Err(no_command()),
+        }
+    }
+
+    fn of_selected(&self, operation: &Operation, nodes: &Selector, seen: &Observation) -> Deeds {
+        match operation {
+            Operation::PauseNode { .. } => self.turn(nodes, Turn::Pause, seen),
+            Operation::DrainNode { .. } => self.turn(nodes, Turn::Drain, seen),
+            Operation::ResumeNode {
+                failback: false, ..
+            } => self.turn(nodes, Turn::Resume, seen),
+            Operation::StopNodes { .. } => self.stop(nodes, seen),
+            Operation::StartNodes {
+                option: Some(StartOption::Plain),
+                ..
+            } => self.turn(nodes, Turn::Start, seen),
+            Operation::StartNodes { .. } => {
+                Err(never("starts a node with a switch such as ForceQuorum"))
+            }
+            Operation::EvictNodes { .. } | Operation::AddNodes { .. } => {
+                Err(never("evicts or adds a node"))
+            }
+            Operation::UpgradeNodes { .. } => Err(never("upgrades")),
+            Operation::SetProperty { target, .. } if target.kind == ObjectKind::Network => {
+                Err(of_networks())
+            }
+            _ => {
+                let mut deeds = Vec::new();
+                let picked = self.picked(nodes, seen)?;
+                let named = self.survey.named().filter(|(_, it)| picked.contains(it));
+                let names: Vec<String> = named.map(|(name, _)| name).collect();
+                for operation in operation.applied_to(&names) {
+                    deeds.extend(self.of_operation(&operation, seen)?);
+                }
+                Ok(deeds)
+            }
+        }
+    }
+
+    fn of_operation(&self, operation: &Operation, seen: &Observation) -> Deeds {
+        match operation {
+            Operation::UpdateFunctionalLevel => Err(never("upgrades")),
+            Operation::SetQuorum { .. } => Err(never("changes the quorum")),
+            Operation::SetProperty {
+                target,
+                name,
+                value: PropertyValue::Text(value),
+            } => self.set((target.kind, target.name.as_deref()), name, value),
+            Operation::MoveGroup {
+                group,
+                to,
+                ignore_lock,
+                queue: false,
+                return_on_error: false,
+                ignore_anti_affinity: false,
+            } => Ok(vec![Deed::Move {
+                group: Own::group(group),
+                to: to.as_deref().map(|it| self.member(it)).transpose()?,
+                ignore_lock: *ignore_lock,
+            }]),
             other => Ok(vec![order(other, seen)?]),
         }
     }
@@ -70,60 +117,38 @@ impl Script {
         }
     }
 
-    fn move_to(
-        &self,
-        group: &str,
-        to: Option<&Selector>,
-        how: MoveHow,
-        seen: &Observation,
-    ) -> Deeds {
-        if how.queue || how.return_on_error || how.ignore_anti_affinity {
-            return Err(no_command());
-        }
-        let to = to.map(|it| self.picked(it, seen)).transpose()?;
-        Ok(vec![Deed::Move {
-            group: Own::group(group),
-            to: to.into_iter().flatten().next(),
-            ignore_lock: how.ignore_lock,
-        }])
-    }
-
-    fn set(&self, of: &PropertyOwner, name: &str, value: &str, seen: &Observation) -> Deeds {
+    fn set(&self, of: (ObjectKind, Option<&str>), name: &str, value: &str) -> Deeds {
         if OF_QUORUM.iter().any(|it| it.eq_ignore_ascii_case(name)) {
             return Err(never("changes the quorum"));
         }
-        let objects = match of {
-            PropertyOwner::Cluster => vec![Object::Cluster],
-            PropertyOwner::Group(group) => vec![Object::Group(Own::group(group))],
-            PropertyOwner::Resource(group, it) => vec![Object::Resource(Own::resource(group, it))],
-            PropertyOwner::Type(name) => vec![Object::Type(name.clone())],
-            PropertyOwner::Networks(_) => return Err(of_networks()),
-            PropertyOwner::Nodes(nodes) => self
-                .picked(nodes, seen)?
-                .into_iter()
-                .map(Object::Node)
-                .collect(),
+        let object = match of {
+            (ObjectKind::Cluster, _) => Object::Cluster,
+            (ObjectKind::Group, Some(group)) => Object::Group(Own::group(group)),
+            (ObjectKind::Resource, Some(path)) => Object::Resource(own(path)),
+            (ObjectKind::Type, Some(name)) => Object::Type(name.to_owned()),
+            (ObjectKind::Node, Some(node)) => Object::Node(self.member(node)?),
+            _ => return Err(no_command()),
         };
-        let set = |of| Ok(Deed::Set(self.property(of, name)?, value.to_owned()));
-        objects.into_iter().map(set).collect()
+        let property = self.property(object, name)?;
+        Ok(vec![Deed::Set(property, value.to_owned())])
     }
 }
 
+/// A resource that is given as `GROUP/RESOURCE`.
+fn own(path: &str) -> Own {
+    let (group, resource) = path.split_once('/').unwrap_or_default();
+    Own::resource(group, resource)
+}
+
 /// An order about one group or resource.
-fn order(action: &Action, seen: &Observation) -> Result<Deed, Refusal> {
-    let own = Own::resource;
-    let is_offline = |group, name| seen.state(&format!("{group}/{name}")) == ResourceState::Offline;
-    Ok(match action {
-        Action::OnlineGroup(group) => Deed::SwitchGroup(Own::group(group), true),
-        Action::OfflineGroup(group) => Deed::SwitchGroup(Own::group(group), false),
-        Action::OnlineResource { group, resource } => {
-            Deed::SwitchResource(own(group, resource), true)
-        }
-        Action::OfflineResource { group, resource } => {
-            Deed::SwitchResource(own(group, resource), false)
-        }
-        Action::FailResource { group, resource } => Deed::Fail(own(group, resource)),
-        Action::DeleteGroup {
+fn order(operation: &Operation, seen: &Observation) -> Result<Deed, Refusal> {
+    Ok(match operation {
+        Operation::OnlineGroup { group } => Deed::SwitchGroup(Own::group(group), true),
+        Operation::OfflineGroup { group } => Deed::SwitchGroup(Own::group(group), false),
+        Operation::OnlineResource { resource } => Deed::SwitchResource(own(resource), true),
+        Operation::OfflineResource { resource } => Deed::SwitchResource(own(resource), false),
+        Operation::FailResource { resource } => Deed::Fail(own(resource)),
+        Operation::DeleteGroup {
             group,
             with_resources,
         } => Deed::RemoveGroup {
@@ -131,19 +156,23 @@ fn order(action: &Action, seen: &Observation) -> Result<Deed, Refusal> {
             with_resources: *with_resources,
         },
         // The cmdlet takes others offline first, so what the cluster says to them cannot be seen.
-        Action::DeleteResource { group, resource } if is_offline(group, resource) => {
-            Deed::RemoveResource(own(group, resource))
+        Operation::DeleteResource { resource }
+            if seen.state(resource) == ResourceState::Offline =>
+        {
+            Deed::RemoveResource(own(resource))
         }
-        Action::Depend {
-            group,
+        Operation::SetDependency {
             resource,
             provider,
-            adds,
-        } => Deed::Depend {
-            resource: own(group, resource),
-            provider: own(group, provider),
-            adds: *adds,
-        },
+            remove,
+        } => {
+            let (group, _) = resource.split_once('/').unwrap_or_default();
+            Deed::Depend {
+                resource: own(resource),
+                provider: Own::resource(group, provider),
+                adds: !remove,
+            }
+        }
         _ => return Err(no_command()),
     })
 }

@@ -62,6 +62,8 @@ codes! {
     NO_SYSTEM_RESOURCES = 1450 ERROR_NO_SYSTEM_RESOURCES;
     COMMITMENT_LIMIT = 1455 ERROR_COMMITMENT_LIMIT;
     TIMEOUT = 1460 ERROR_TIMEOUT;
+    /// The server has ended during the call, and may have done what it was asked.
+    CALL_FAILED = 1726 RPC_S_CALL_FAILED;
     /// The server service does not run.
     SERVER_NOT_STARTED = 2114 NERR_ServerNotStarted;
     DUPLICATE_SHARE = 2118 NERR_DuplicateShare;

@@ -32,7 +32,8 @@ pub enum Event {
     OutsideHosts { network: NetworkId, silent: bool },
     /// A resource host reported.
     Host { host: HostId, report: HostReport },
-    /// An administrator asked for something.
+    /// An administrator asked for something. The id is unique in the cluster; a client that got no
+    /// answer may ask any member again with the same one.
     Admin {
         request: RequestId,
         command: AdminCommand,

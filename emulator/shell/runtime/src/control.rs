@@ -7,7 +7,7 @@ use std::os::unix::net::UnixStream as BlockingStream;
 use std::path::Path;
 use std::time::Duration;
 
-use base::DiskId;
+use base::{DiskId, RequestId};
 use rhs::frames;
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{mpsc, oneshot};
@@ -19,8 +19,11 @@ use crate::stream;
 /// A request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
-    /// Of an administrator.
-    Admin(AdminCommand),
+    /// Of an administrator, with the id that [`node::Event::Admin`] describes.
+    Admin {
+        request: RequestId,
+        command: AdminCommand,
+    },
     /// From now on these disks are like this, all others are well.
     Disks(Vec<(DiskId, DiskCondition)>),
     /// From now on the node's own disk refuses every write, or no longer.
@@ -59,7 +62,7 @@ pub enum Answer {
 }
 
 wire::codec!(enum Request {
-    0 = Admin(command),
+    0 = Admin { request, command },
     1 = Disks(disks),
     2 = OwnDiskFails(fails),
     3 = EndHosts,

@@ -113,7 +113,6 @@ struct Driver {
     trace_frames: bool,
     mark: String,
     asked: BTreeMap<RequestId, oneshot::Sender<Answer>>,
-    requests_made: u64,
     shown: Option<Picture>,
     /// Something happened that may have changed the picture.
     touched: bool,
@@ -166,7 +165,6 @@ impl Driver {
             trace_frames: options.trace_frames,
             mark: options.mark,
             asked: BTreeMap::new(),
-            requests_made: 0,
             shown: None,
             touched: true,
             halted: None,
@@ -194,9 +192,7 @@ impl Driver {
                     self.give(event);
                 }
             }
-            Input::Asked(Request::Admin(command), answer) => {
-                self.requests_made += 1;
-                let request = RequestId(self.requests_made);
+            Input::Asked(Request::Admin { request, command }, answer) => {
                 let _request = tracing::info_span!("request", id = request.0).entered();
                 tracing::debug!(?command, "received");
                 self.asked.insert(request, answer);

@@ -239,11 +239,10 @@ impl<'a> Trial<'a> {
                 .map_err(|it| it.to_string())?,
             Step::Do(text) => {
                 // After a first failure there may be nobody to ask.
-                let requests = self
-                    .session
-                    .act(&self.session.parse_action(text)?)
-                    .unwrap_or_default();
-                requests.into_iter().for_each(|it| self.await_answer(it));
+                if let Ok(underway) = self.session.act(&self.session.parse_action(text)?) {
+                    let requests = underway.requests().iter();
+                    requests.for_each(|it| self.await_answer(*it));
+                }
             }
             Step::Run(time) => {
                 let until = self.now() + *time;

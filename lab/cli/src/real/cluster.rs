@@ -27,7 +27,8 @@ pub(crate) struct Cluster {
     /// Output format
     #[arg(long, value_enum, global = true, default_value_t = Format::Text)]
     format: Format,
-    /// Wait at most this long until a move, start, stop, drain, online or offline has settled
+    /// Wait at most this long for the end of a move, start, stop, drain, online or offline; exit
+    /// with 1 if it fails
     #[arg(long, global = true, value_name = "SECONDS")]
     wait: Option<u32>,
     #[command(subcommand)]
@@ -51,6 +52,16 @@ impl Cluster {
 
     fn print(&self, mut response: Response) -> anyhow::Result<Exit> {
         match (&mut response, &self.action) {
+            (
+                Response::Snapshot {
+                    failure: Some(failure),
+                    ..
+                },
+                _,
+            ) => {
+                output::error(&failure.as_failure());
+                return Ok(Exit::Failed);
+            }
             (Response::Snapshot { settled: false, .. }, _) => {
                 output::error("it has not settled in time, and may still go on");
                 return Ok(Exit::Inconclusive);

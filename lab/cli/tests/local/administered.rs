@@ -197,3 +197,18 @@ fn a_spare_server_is_added_and_its_drained_group_fails_back() {
     done(&bench, &["resume", "n4", "--failback", "--wait", "60"]);
     assert_eq!(owner(), "n4");
 }
+
+#[test]
+fn an_operation_that_is_waited_for_exits_with_its_outcome() {
+    let bench = Bench::new("local");
+    bench.up();
+    bench.online("app");
+    bench.all_are_members();
+    done(&bench, &["move", "app", "n1", "--wait", "60"]);
+    done(&bench, &["pause", "n2", "--drain", "--wait", "60"]);
+    done(&bench, &["pause", "n3", "--drain", "--wait", "60"]);
+    let output = bench.run(&["cluster", "pause", "n1", "--drain", "--wait", "60"]);
+    let why = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(1), "{why}");
+    assert!(why.contains("not every group could leave it: app"), "{why}");
+}

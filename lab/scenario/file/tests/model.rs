@@ -6,8 +6,8 @@ use std::time::Duration;
 use base::{Generation, QuorumModel};
 use file::check;
 use file::model::{
-    Action, Claim, EndpointHost, Failback, FaultKind, Invariant, Lab, NodeChange, ResourceKind,
-    Selector, StepKind, Witness,
+    Action, Claim, Ending, EndpointHost, Failback, FaultKind, Invariant, Lab, NodeChange,
+    Operation, ResourceKind, Selector, StepKind, Witness,
 };
 
 const EVERYTHING: &str = include_str!("../../../../fixtures/labs/good/everything.lab.yaml");
@@ -214,11 +214,16 @@ fn actions_endpoints_and_invariants_are_typed() {
     };
     assert_eq!(
         steps[0].kind,
-        StepKind::Do(Action::OnlineGroup("app".to_owned()))
+        StepKind::Do(
+            Action::Operation(Operation::OnlineGroup {
+                group: "app".to_owned()
+            }),
+            Ending::Accepted
+        )
     );
     assert_eq!(
         steps.last().map(|step| &step.kind),
-        Some(&StepKind::Do(Action::Heal))
+        Some(&StepKind::Do(Action::Heal, Ending::Accepted))
     );
     let host = lab.endpoint("share").map(|endpoint| &endpoint.host);
     assert_eq!(host, Some(&EndpointHost::Node("box".to_owned())));
@@ -240,7 +245,9 @@ fn maintenance_mode_takes_every_word_for_on_and_off() {
         let step = format!("  - {{ do: maintenance, resource: fs1/disk, value: {word} }}\n");
         let scenario = lab(&format!("{TWO_NODES}{step}")).scenario;
         let on = match scenario.last().map(|step| &step.kind) {
-            Some(StepKind::Do(Action::Maintenance { on, .. })) => Some(*on),
+            Some(StepKind::Do(Action::Operation(Operation::SetMaintenance { on, .. }), _)) => {
+                Some(*on)
+            }
             _ => None,
         };
         assert_eq!(on, Some(wanted), "{word}");

@@ -1,6 +1,6 @@
-//! The defaults that `lab: 1` and `lab: 2` select, and the backends that a step names.
+//! The defaults that each version of lab files selects, and the backends that a step names.
 
-use file::model::{BackendKind, Backends, Lab, Skipped, WorkingDirectory};
+use file::model::{BackendKind, Backends, Ending, Lab, Skipped, StepKind, WorkingDirectory};
 use file::{Checked, Rule, check};
 
 fn checked(version: u32, rest: &str) -> Checked {
@@ -31,7 +31,7 @@ fn skipped_expectations_are_inconclusive_from_version_2_unless_the_file_says_oth
     assert_eq!(strict.skipped, Skipped::Inconclusive);
     assert_eq!(lab(2, "skipped: pass").skipped, Skipped::Pass);
     assert_eq!(broken(0, ""), [Rule::BadNumber]);
-    assert_eq!(broken(3, ""), [Rule::BadNumber]);
+    assert_eq!(broken(4, ""), [Rule::BadNumber]);
 }
 
 #[test]
@@ -95,7 +95,7 @@ fn version_1_gets_one_line_about_the_defaults_that_differ_on_its_backend() {
     let line = |what: &str| {
         [format!(
             "x:1:6: with `lab: 1`, SameSubnetThreshold is 10, not 20{what}; \
-             write `lab: 2` for the current defaults"
+             write `lab: 3` for the current defaults"
         )]
     };
     assert_eq!(old.advice(BackendKind::Sim), line(""));
@@ -131,4 +131,28 @@ fn directory_none_is_a_lab_without_a_directory() {
     assert_eq!(lab(1, "directory: none").directory, None);
     assert!(lab(1, "directory: {}").directory.is_some());
     assert_eq!(broken(1, "directory: some"), [Rule::WrongType]);
+}
+
+#[test]
+fn an_action_is_waited_for_from_version_3_unless_its_step_says_otherwise() {
+    let step = |keys| format!("scenario: [{{ do: pause, node: all{keys} }}]");
+    for (version, keys, wanted) in [
+        (2, "", Ending::Accepted),
+        (2, ", wait: true", Ending::Succeeds),
+        (3, "", Ending::Succeeds),
+        (3, ", wait: false", Ending::Accepted),
+        (3, ", fails: false", Ending::Succeeds),
+        (2, ", fails: true", Ending::Fails(None)),
+        (3, ", refused: 5070", Ending::Refused(Some(5070))),
+    ] {
+        let kind = lab(version, &step(keys)).scenario.remove(0).kind;
+        assert!(
+            matches!(kind, StepKind::Do(_, it) if it == wanted),
+            "{keys}"
+        );
+    }
+    for keys in [", fails: true, wait: false", ", fails: 5, refused: 5"] {
+        assert_eq!(broken(3, &step(keys)), [Rule::BadStep]);
+    }
+    assert_eq!(broken(3, &step(", fails: yes")), [Rule::WrongType]);
 }

@@ -14,6 +14,7 @@ mod machine_state;
 mod machines;
 pub mod memory;
 pub mod observation;
+pub mod operation;
 mod player;
 mod products;
 pub mod report;

@@ -129,6 +129,10 @@ pub struct Step {
     /// Why, where there is something to say.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub detail: Option<String>,
+    /// What a reader should know although it does not change the verdict, such as the failure of an
+    /// operation that the step did not wait for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
     /// It was skipped because the lab file says that it is for other backends.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub for_other_backends: bool,

@@ -4,6 +4,7 @@
 mod draw;
 mod exempted;
 mod hangs;
+mod open_operations;
 mod operations;
 mod outline;
 mod phases;

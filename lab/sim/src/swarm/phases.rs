@@ -16,6 +16,7 @@ use play::stage::Stage;
 use surroundings::{FaultId, Life};
 use top::api::AdminCommand;
 
+use super::open_operations::OpenOperations;
 use super::{Act, Deed, Exemptions, Failure, Operation, Outcome, SwarmPlan};
 use crate::world::World;
 
@@ -64,8 +65,10 @@ pub fn run_watched(
         stopped: false,
         told_to_join: NodeSet::EMPTY,
         another_quorum: false,
+        operations: OpenOperations::default(),
     };
     let failure = run.attack(plan).or_else(|| run.recover());
+    let failure = failure.or_else(|| run.await_operations());
     let failure = failure.or_else(|| run.end());
     let outcome = Outcome {
         seed: plan.seed,
@@ -105,6 +108,7 @@ pub(super) struct Run<'w> {
     pub(super) told_to_join: NodeSet,
     /// The cluster was asked for another quorum than the lab has.
     pub(super) another_quorum: bool,
+    operations: OpenOperations,
 }
 
 impl Run<'_> {
@@ -140,6 +144,15 @@ impl Run<'_> {
         }
     }
 
+    /// The cluster has recovered: what is still open of the operations has to end.
+    fn await_operations(&mut self) -> Option<Failure> {
+        let mut failure = self.operations.poll(&mut self.world, true);
+        while failure.is_none() && !self.stopped && !self.operations.is_empty() {
+            failure = self.run_to(self.world.now() + Duration::from_secs(1));
+        }
+        failure
+    }
+
     /// The checks at the end of a run that was not stopped.
     fn end(&mut self) -> Option<Failure> {
         if !self.stopped {
@@ -151,13 +164,15 @@ impl Run<'_> {
 
     fn run_to(&mut self, until: Timestamp) -> Option<Failure> {
         loop {
-            let stop = self.world.run_to_change(until);
+            let limit = until.min(self.operations.deadline().max(self.world.now()));
+            let stop = self.world.run_to_change(limit);
             if let Some(violation) = self.world.jury().violations().first() {
                 return Some(unsafe_at(violation));
             }
             self.stopped |= !(self.watch)(&self.world);
-            if stop == Stop::Time || self.stopped {
-                return None;
+            let unended = self.operations.poll(&mut self.world, !self.open.is_empty());
+            if unended.is_some() || (stop == Stop::Time && limit == until) || self.stopped {
+                return unended;
             }
         }
     }
@@ -262,7 +277,8 @@ impl Run<'_> {
     /// Asks the lowest live node, whether it is a member or not: an answer is a matter of luck.
     fn ask(&mut self, command: AdminCommand) {
         if let Some(node) = self.world.live().first() {
-            self.world.ask(node, command);
+            let request = self.world.ask(node, command);
+            self.operations.follow(&self.world, node, request);
         }
     }
 

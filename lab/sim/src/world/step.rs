@@ -282,9 +282,18 @@ impl<S: Service> World<S> {
         let life = seat.machine.life;
         // A host reads its commands from one stream, so Terminate never overtakes Online.
         let is_ordered = matches!(what, ForNode::Host { .. });
+        // Waiting for an operation must not change the run.
+        let is_passive = matches!(
+            what,
+            ForNode::Event(Event::Admin {
+                command: top::api::AdminCommand::AwaitTask { .. },
+                ..
+            })
+        );
         let (at, what) = (self.now + after, Box::new(what));
         let happening = Happening::Node { node, life, what };
         match is_ordered {
+            _ if is_passive => self.queue.push_passive(at, happening),
             true => self.queue.push_in_order(at, happening),
             false => self.queue.push(at, happening),
         }

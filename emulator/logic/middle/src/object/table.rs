@@ -4,11 +4,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{
-    GroupId, Incarnation, NetworkId, NodeId, NodeSet, NodeStanding, ResourceId, ResourceState,
-    SharedMap, StateChangeCause,
+    GroupId, Incarnation, NetworkId, NodeId, NodeSet, NodeStanding, RequestId, ResourceId,
+    ResourceState, SharedMap, StateChangeCause,
 };
 
 use super::resource_rows::{ResourceRow, ResourceRows};
+
+/// How many committed requests are remembered.
+const REQUESTS_MAX: usize = 64;
 
 /// One change of the volatile tables; travels in a global update.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,6 +67,8 @@ pub enum StateChange {
     GroupDeleted { group: GroupId },
     /// The resource was deleted.
     ResourceDeleted { resource: ResourceId },
+    /// The same update carries out this request of an administrator.
+    RequestCommitted { request: RequestId },
 }
 
 /// Failovers of a group within one window. It travels with the group, so that a new owner goes on
@@ -126,6 +131,8 @@ pub struct ObjectTable {
     pub failovers: BTreeMap<GroupId, FailoverCount>,
     /// Interfaces that something is wrong with.
     pub interfaces: BTreeMap<(NodeId, NetworkId), InterfaceRow>,
+    /// The latest requests that must not be carried out twice, oldest first.
+    pub requests: Vec<RequestId>,
 }
 
 impl ObjectTable {
@@ -195,6 +202,11 @@ impl ObjectTable {
             StateChange::ResourceDeleted { resource } => {
                 self.resources.remove(*resource);
             }
+            StateChange::RequestCommitted { request } => {
+                let surplus = (self.requests.len() + 1).saturating_sub(REQUESTS_MAX);
+                self.requests.drain(..surplus);
+                self.requests.push(*request);
+            }
             StateChange::NodeStanding { node, standing } => self.stand(*node, *standing),
             StateChange::NodeLeaving { node, life } => {
                 self.leaving.insert(*node, *life);
@@ -260,10 +272,11 @@ wire::codec!(enum StateChange {
     26 = GroupDeleted { group },
     27 = ResourceDeleted { resource },
     28 = MoveRuled { group, back, beside },
+    29 = RequestCommitted { request },
 });
 wire::codec!(struct FailoverCount { count, age });
 wire::codec!(struct GroupRow { owner, cause });
 wire::codec!(struct InterfaceRow { linked, unreached, cut_off });
 wire::codec!(struct ObjectTable {
-    groups, resources, paused, leaving, standings, queued, full, failovers, interfaces,
+    groups, resources, paused, leaving, standings, queued, full, failovers, interfaces, requests,
 });

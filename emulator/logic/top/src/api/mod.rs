@@ -9,6 +9,7 @@ mod kept;
 pub mod private;
 pub mod property;
 pub mod replicas;
+mod task;
 
 use std::collections::BTreeMap;
 
@@ -21,6 +22,7 @@ use middle::settings::{NodeSettings, Witness};
 pub use base::code;
 pub use description::Described;
 pub use hang::{HangPolicy, HangRecovery};
+pub use task::{Task, Work};
 
 use fault_domains::{FaultDomain, FaultDomainChange};
 use replicas::ReplicaReport;
@@ -213,6 +215,10 @@ pub enum AdminCommand {
     },
     /// From Storage Spaces Direct: whether any virtual disk lacks copies.
     ReportSpaces { degraded: bool },
+    /// Wait for the end of a task. Answered by `Done` if it has succeeded and by `Refused` with the
+    /// cause if it has failed. It is not passed on: a member that is not responsible for the group
+    /// or node, or no longer, refuses with ERROR_HOST_NODE_NOT_GROUP_OWNER.
+    AwaitTask { task: Task },
 }
 
 impl AdminCommand {
@@ -333,8 +339,10 @@ pub struct Entry {
 /// How a request ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AdminReply {
-    /// Carried out, or under way where it takes time.
+    /// Carried out.
     Done,
+    /// Begun: the operation has succeeded when all of these have (ERROR_IO_PENDING in Windows).
+    Accepted { tasks: Vec<Task> },
     /// What a control code answered.
     Data { bytes: Vec<u8> },
     /// The value of a property.
@@ -405,6 +413,7 @@ wire::codec!(enum AdminCommand {
     62 = ResumeReplica { resource, node },
     63 = ReportReplicas { resource, report },
     64 = ReportSpaces { degraded },
+    70 = AwaitTask { task },
 });
 wire::codec!(enum DrainFailback { 0 = Immediate, 1 = Policy });
 wire::codec!(struct MoveRules { ignores_lock, returns, ignores_affinity });
@@ -426,4 +435,5 @@ wire::codec!(enum AdminReply {
     4 = Properties { values },
     5 = Objects { entries },
     6 = Description { objects, fault_domains },
+    7 = Accepted { tasks },
 });

@@ -129,6 +129,8 @@ pub struct Rcm {
     additions: Additions,
     /// Requests that came in here and wait for the answer of another node.
     asked: BTreeMap<RequestId, NodeId>,
+    /// The tasks that clients wait for at this node.
+    awaited: BTreeMap<RequestId, crate::api::Task>,
     /// Networks that this node is on; empty until the settings are known.
     networks: Vec<NetworkId>,
     /// Networks whose interface is down on this node.
@@ -200,6 +202,7 @@ impl Rcm {
             report: Report::new(),
             additions: Additions::default(),
             asked: BTreeMap::new(),
+            awaited: BTreeMap::new(),
             networks: Vec::new(),
             networks_down: BTreeSet::new(),
             share_healthy: false,
@@ -236,6 +239,7 @@ impl Rcm {
         self.settle(turn);
         self.end_drain_if_done(turn);
         self.flush(turn);
+        self.end_tasks(turn);
         self.stop_if_done(turn);
         self.tell_roles(turn);
         if std::mem::take(&mut self.changed) {

@@ -18,6 +18,7 @@ use super::{Output, Rcm};
 use crate::api::{AdminCommand, code};
 use crate::rcm::requests::commands::{Origin, Refusal};
 use crate::rcm::requests::evict::is_being_evicted;
+use crate::rcm::requests::tasks;
 
 /// How soon a proposal that met a full queue is sent again.
 const BUSY_WAIT: Duration = Duration::from_millis(100);
@@ -193,6 +194,10 @@ impl Rcm {
         };
         let mut items = Vec::new();
         let changes = match self.judge(turn, &command) {
+            _ if tasks::is_repeated(turn, origin.request, &command) => {
+                self.accept(turn, origin, &command);
+                Vec::new()
+            }
             // What this node had not heard when it was asked: the owner is another one by now.
             Err(Refusal(code::NOT_GROUP_OWNER, _)) if origin.node == turn.me() => {
                 self.command(turn, origin.request, command);
@@ -202,7 +207,10 @@ impl Rcm {
                 self.refuse(turn, origin, refusal);
                 Vec::new()
             }
-            Ok(changes) => {
+            Ok(mut changes) => {
+                if (1..CHANGES_MAX).contains(&changes.len()) {
+                    changes.extend(tasks::record(origin.request, &command));
+                }
                 items.push(Item {
                     changes: changes.clone(),
                     then: Then::Act { origin, command },
@@ -301,7 +309,7 @@ impl Rcm {
                     self.unsettled.extend(self.groups.keys().copied());
                 }
                 self.act(turn, &command);
-                self.answer_done(turn, origin);
+                self.accept(turn, origin, &command);
             }
         }
     }

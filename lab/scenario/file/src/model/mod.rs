@@ -22,7 +22,7 @@ mod software;
 mod storage;
 mod workload;
 
-pub use action::{Action, MoveHow, PropertyOwner, StartOption};
+pub use action::{Action, Ending, ObjectKind, Operation, PropertyValue, StartOption};
 pub use claim::{
     Bounds, Claim, ClusterState, EXEC_TIMEOUT, Expectation, GroupClaim, NodeChange, NodeClaim,
     Timing, VolumeWord, WitnessState,
@@ -110,6 +110,10 @@ pub struct Lab {
     pub scenario: Vec<Step>,
     /// What a skipped expectation does to the verdict.
     pub skipped: Skipped,
+    /// From `lab: 3`: steps wait for the end of actions and for graceful faults to take effect.
+    pub waits_for_steps: bool,
+    /// From `lab: 3`: no step begins after one has failed.
+    pub stops_at_failure: bool,
     /// What to write at the end.
     pub report: Report,
 }

@@ -47,8 +47,8 @@ pub enum StepKind {
     Expect(Vec<Expectation>),
     /// Break something; returns at once.
     Fault(Fault),
-    /// Do what an administrator would do; returns when the cluster has answered.
-    Do(Action),
+    /// Do what an administrator would do, and check how that ends.
+    Do(Action, super::Ending),
     /// Let time pass.
     Run(Duration),
     /// One after the other. A step of the file with several of `fault`, `do`, `run`, `expect`,
@@ -77,7 +77,7 @@ impl StepKind {
             | Self::Repeat { steps, .. }
             | Self::When { steps, .. }
             | Self::Ask { steps, .. } => steps,
-            Self::Expect(_) | Self::Fault(_) | Self::Do(_) | Self::Run(_) | Self::Random(_) => &[],
+            Self::Expect(_) | Self::Fault(_) | Self::Do(..) | Self::Run(_) | Self::Random(_) => &[],
         }
     }
 }

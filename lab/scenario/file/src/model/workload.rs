@@ -68,7 +68,7 @@ impl Lab {
 /// The machines that a step itself runs commands on.
 fn exec_machines(step: &Step) -> Vec<&Selector> {
     let expectations = match &step.kind {
-        StepKind::Do(Action::Exec { nodes, .. }) => return vec![nodes],
+        StepKind::Do(Action::Exec { nodes, .. }, _) => return vec![nodes],
         StepKind::Expect(all) => all.as_slice(),
         StepKind::When { condition, .. } => std::slice::from_ref(&**condition),
         _ => &[],

@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use admin::{FaultDomainKind, MigrationType};
+use admin::{FaultDomainKind, Kind, MigrationType, Operation, Target, Value};
 use base::Generation;
 
-use super::cluster::since;
+use super::operations::{on_group, on_nodes, on_resource, path, selected};
 use super::scenario::resource;
 use super::selector::{Domain, Selecting};
-use super::{operations, products, start, structure};
+use super::{ending, operations, products, start, structure};
 use crate::diagnostic::Diagnostic;
-use crate::model::{Action, MoveHow, PropertyOwner};
+use crate::model::{Action, Ending};
 use crate::rule::Rule;
 use crate::syntax::forms::forms;
 use crate::syntax::{
@@ -23,13 +23,14 @@ pub(super) fn action(
     spec: &StepSpec,
     selecting: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
-) -> Option<Action> {
+) -> Option<(Action, Ending)> {
     if spec.act.get("do").is_some() {
         let action = Actions::read(&spec.act, selecting, decoder)?;
-        return operations::refused(action, spec.refused.as_ref(), decoder);
+        let ending = ending::resolve(spec, &action, selecting.lab, decoder)?;
+        return Some((action, ending));
     }
     let stray = spec.act.entries.first().map(|(_, it)| it.span);
-    if let Some(stray) = stray.or(spec.refused.as_ref().map(|it| it.span)) {
+    if let Some(stray) = stray.or(ending::first_key(spec)) {
         let message = "this goes with `do`, which is missing";
         let problem = Diagnostic::error(Rule::BadStep, stray, message);
         decoder.sink.report(
@@ -57,11 +58,15 @@ forms! {
             /// True lets the group run beside groups that it avoids, even where that is enforced
             /// (2012 and later).
             optional ignore_anti_affinity: At<bool>,
-        } => Some(Action::MoveGroup {
-            group: cx.group(&group, decoder)?,
-            to: to.map(|to| cx.check(&to, Domain::Nodes, decoder)),
-            how: how([queue, ignore_lock, return_on_error, ignore_anti_affinity], cx, decoder)?,
-        });
+        } => {
+            let flags = [
+                ("queue", queue),
+                ("ignore-lock", ignore_lock),
+                ("return-on-error", return_on_error),
+                ("ignore-anti-affinity", ignore_anti_affinity),
+            ];
+            operations::move_group(&group, to.as_ref(), flags, cx, decoder)
+        };
         /// Puts a resource into another group. Windows: Move-ClusterResource.
         "move" {
             /// The resource.
@@ -69,9 +74,8 @@ forms! {
             /// Where it goes.
             required group: At<ObjectName>,
         } => {
-            let (from, resource) = self::resource(&resource, cx, decoder)?;
-            let to = cx.group(&group, decoder)?;
-            Some(Action::ChangeGroup { group: from, resource, to })
+            let resource = path(&resource, cx, decoder)?;
+            on_group(&group, cx, decoder, |group| Operation::MoveResource { resource, group })
         };
         /// Moves a virtual machine. Windows: Move-ClusterVirtualMachineRole.
         "migrate" {
@@ -102,54 +106,48 @@ forms! {
         "online" {
             /// The group.
             required group: At<ObjectName>,
-        } => cx.group(&group, decoder).map(Action::OnlineGroup);
+        } => on_group(&group, cx, decoder, |group| Operation::OnlineGroup { group });
         /// Brings a resource online. Windows: Start-ClusterResource.
         "online" {
             /// The resource.
             required resource: At<ResourceName>,
         } => {
-            let (group, resource) = self::resource(&resource, cx, decoder)?;
-            Some(Action::OnlineResource { group, resource })
+            on_resource(&resource, cx, decoder, |resource| Operation::OnlineResource { resource })
         };
         /// Takes a group offline. Windows: Stop-ClusterGroup.
         "offline" {
             /// The group.
             required group: At<ObjectName>,
-        } => cx.group(&group, decoder).map(Action::OfflineGroup);
+        } => on_group(&group, cx, decoder, |group| Operation::OfflineGroup { group });
         /// Takes a resource offline. Windows: Stop-ClusterResource.
         "offline" {
             /// The resource.
             required resource: At<ResourceName>,
         } => {
-            let (group, resource) = self::resource(&resource, cx, decoder)?;
-            Some(Action::OfflineResource { group, resource })
+            on_resource(&resource, cx, decoder, |resource| Operation::OfflineResource { resource })
         };
         /// Declares a resource failed; its policy runs. Windows: Test-ClusterResourceFailure.
         "fail" {
             /// The resource.
             required resource: At<ResourceName>,
-        } => {
-            let (group, resource) = self::resource(&resource, cx, decoder)?;
-            Some(Action::FailResource { group, resource })
-        };
+        } => on_resource(&resource, cx, decoder, |resource| Operation::FailResource { resource });
         /// Repairs a network name's computer object. Windows: Repair Active Directory Object.
         "repair" {
             /// The resource.
             required resource: At<ResourceName>,
         } => {
-            let (group, resource) = self::resource(&resource, cx, decoder)?;
-            Some(Action::RepairResource { group, resource })
+            on_resource(&resource, cx, decoder, |resource| Operation::RepairResource { resource })
         };
         /// Nodes take no more groups. Windows: Suspend-ClusterNode.
         "pause" {
             /// The nodes.
             required node: SelectorSpec,
-        } => Some(Action::Pause(cx.check(&node, Domain::Nodes, decoder)));
+        } => on_nodes(&node, cx, decoder, |node| Operation::PauseNode { node });
         /// As pause, and their groups move away. Windows: Suspend-ClusterNode -Drain.
         "drain" {
             /// The nodes.
             required node: SelectorSpec,
-        } => Some(Action::Drain(cx.check(&node, Domain::Nodes, decoder)));
+        } => on_nodes(&node, cx, decoder, |node| Operation::DrainNode { node, to: None });
         /// Ends pause and drain. Windows: Resume-ClusterNode.
         "resume" {
             /// The nodes.
@@ -181,35 +179,36 @@ forms! {
             let nodes = cx.check(&node, Domain::Nodes, decoder);
             let keys = [force_quorum, prevent_quorum, clear_quarantine];
             let option = start::option(keys, switch.as_ref(), cx.lab, decoder)?;
-            Some(Action::Start { nodes, option })
+            let (option, service_switch) = (Some(option), None);
+            let start = |it| Operation::StartNodes { nodes: vec![it], option, service_switch };
+            Some(selected(nodes, start))
         };
         /// Stops the cluster service of nodes gracefully. Windows: Stop-ClusterNode.
         "stop" {
             /// The nodes.
             required node: SelectorSpec,
-        } => Some(Action::Stop(cx.check(&node, Domain::Nodes, decoder)));
+        } => on_nodes(&node, cx, decoder, |it| Operation::StopNodes { nodes: vec![it] });
         /// Takes nodes out of the configuration. Windows: Remove-ClusterNode.
         "evict" {
             /// The nodes.
             required node: SelectorSpec,
-        } => Some(Action::Evict(cx.check(&node, Domain::Nodes, decoder)));
+        } => on_nodes(&node, cx, decoder, |it| Operation::EvictNodes { nodes: vec![it] });
         /// Adds evicted nodes or spare servers to the cluster. Windows: Add-ClusterNode.
         "add" {
             /// The nodes.
             required node: SelectorSpec,
-        } => Some(Action::Add(cx.check(&node, Domain::Nodes, decoder)));
+        } => on_nodes(&node, cx, decoder, |it| Operation::AddNodes { nodes: vec![it] });
         /// Nodes restart with another release, their place in the cluster kept.
         "upgrade" {
             /// The nodes.
             required node: SelectorSpec,
             /// The release.
             required to: At<Generation>,
-        } => Some(Action::Upgrade {
-            nodes: cx.check(&node, Domain::Nodes, decoder),
-            to: to.value,
+        } => on_nodes(&node, cx, decoder, |it| {
+            Operation::UpgradeNodes { nodes: vec![it], release: to.value.to_string() }
         });
         /// The cluster behaves like its nodes' release. Windows: Update-ClusterFunctionalLevel.
-        "update-functional-level" {} => Some(Action::UpdateFunctionalLevel);
+        "update-functional-level" {} => Some(Action::Operation(Operation::UpdateFunctionalLevel));
         /// Makes a group, which stays offline. Windows: Add-ClusterGroup.
         "create" {
             /// What it is called.
@@ -233,17 +232,15 @@ forms! {
             required group: At<ObjectName>,
             /// True deletes its resources as well. Windows: Remove-ClusterGroup -RemoveResources.
             optional with_resources: At<bool>,
-        } => Some(Action::DeleteGroup {
-            group: cx.group(&group, decoder)?,
-            with_resources: is(with_resources.as_ref()),
+        } => on_group(&group, cx, decoder, |group| {
+            Operation::DeleteGroup { group, with_resources: is(with_resources.as_ref()) }
         });
         /// Deletes a resource that is offline. Windows: Remove-ClusterResource.
         "delete" {
             /// The resource.
             required resource: At<ResourceName>,
         } => {
-            let (group, resource) = self::resource(&resource, cx, decoder)?;
-            Some(Action::DeleteResource { group, resource })
+            on_resource(&resource, cx, decoder, |resource| Operation::DeleteResource { resource })
         };
         /// Has a resource depend on another one as well. Windows: Add-ClusterResourceDependency.
         "depend" {
@@ -253,11 +250,10 @@ forms! {
             required provider: At<ObjectName>,
             /// True ends it. Windows: Remove-ClusterResourceDependency.
             optional remove: At<bool>,
-        } => {
-            let (group, resource) = self::resource(&resource, cx, decoder)?;
-            let (provider, adds) = (provider.value.0, !is(remove.as_ref()));
-            Some(Action::Depend { group, resource, provider, adds })
-        };
+        } => on_resource(&resource, cx, decoder, |resource| {
+            let (provider, remove) = (provider.value.0, is(remove.as_ref()));
+            Operation::SetDependency { resource, provider, remove }
+        });
         /// Lets nodes own a resource that has other possible owners. Windows: Set-ClusterOwnerNode.
         "own" {
             /// The resource.
@@ -267,9 +263,9 @@ forms! {
             /// True ends it.
             optional remove: At<bool>,
         } => {
-            let (group, resource) = self::resource(&resource, cx, decoder)?;
-            let nodes = cx.check(&node, Domain::Nodes, decoder);
-            Some(Action::Own { group, resource, nodes, adds: !is(remove.as_ref()) })
+            let (resource, remove) = (path(&resource, cx, decoder)?, is(remove.as_ref()));
+            let own = |it| Operation::SetPossibleOwners { resource, nodes: vec![it], remove };
+            on_nodes(&node, cx, decoder, own)
         };
         /// Changes the witness and the model of the quorum. Windows: Set-ClusterQuorum.
         "quorum" {
@@ -350,27 +346,29 @@ forms! {
             /// The resource type that has it, by its name in Windows Server.
             optional of_type as "type": At<Text>,
         } => {
-            let group = group.map(|group| cx.group(&group, decoder).map(PropertyOwner::Group));
-            let resource = resource.map(|it| self::resource(&it, cx, decoder));
-            let owner = |(group, it)| PropertyOwner::Resource(group, it);
-            let resource = resource.map(|it| it.map(owner));
-            let node = node.map(|it| cx.check(&it, Domain::Nodes, decoder));
-            let network = network.map(|it| cx.check(&it, Domain::Networks, decoder));
+            let set = |kind, name| Operation::SetProperty {
+                target: Target { kind, name },
+                name: property.value.0.clone(),
+                value: Value::Text(value.value.0.clone()),
+            };
+            let named = |kind| move |it| set(kind, Some(it));
+            let networks = network.map(|it| cx.check(&it, Domain::Networks, decoder));
             let owners = [
-                group,
-                resource,
-                node.map(|it| Some(PropertyOwner::Nodes(it))),
-                network.map(|it| Some(PropertyOwner::Networks(it))),
-                of_type.map(|it| Some(PropertyOwner::Type(it.value.0))),
+                group.map(|it| on_group(&it, cx, decoder, named(Kind::Group))),
+                resource.map(|it| on_resource(&it, cx, decoder, named(Kind::Resource))),
+                node.map(|it| on_nodes(&it, cx, decoder, named(Kind::Node))),
+                networks.map(|it| Some(selected(it, named(Kind::Network)))),
+                of_type.map(|it| Some(Action::Operation(set(Kind::Type, Some(it.value.0))))),
             ];
             let mut owners = owners.into_iter().flatten();
-            let of = owners.next().unwrap_or(Some(PropertyOwner::Cluster))?;
+            let of_cluster = || Some(Action::Operation(set(Kind::Cluster, None)));
+            let action = owners.next().unwrap_or_else(of_cluster)?;
             if owners.next().is_some() {
                 let message = "a property has one owner: a group, a resource, a type, nodes, \
                                networks or the cluster";
                 decoder.sink.error(Rule::BadStep, rest.word_span(), message);
             }
-            Some(Action::SetProperty { of, property: property.value.0, value: value.value.0 })
+            Some(action)
         };
         /// Turns maintenance mode of a disk on or off. Windows: MaintenanceMode.
         "maintenance" {
@@ -379,9 +377,8 @@ forms! {
             /// True for on, false for off.
             required value: At<AnyScalar>,
         } => {
-            let (group, resource) = self::resource(&resource, cx, decoder)?;
-            let on = truth(&value, decoder)?;
-            Some(Action::Maintenance { group, resource, on })
+            let (resource, on) = (path(&resource, cx, decoder)?, truth(&value, decoder)?);
+            Some(Action::Operation(Operation::SetMaintenance { resource, on }))
         };
         /// Writes into a node's registry, as a program would.
         "write-registry" {
@@ -407,10 +404,10 @@ forms! {
             /// The page; default 0.
             optional property: At<AnyScalar>,
         } => {
-            let (group, resource) = self::resource(&resource, cx, decoder)?;
+            let resource = path(&resource, cx, decoder)?;
             let nodes = cx.check(&node, Domain::Nodes, decoder);
-            let (page, value) = (page(property.as_ref(), decoder)?, value.value.0);
-            Some(Action::WriteVolume { nodes, group, resource, page, value })
+            let (page, text) = (page(property.as_ref(), decoder)?, value.value.0);
+            Some(selected(nodes, |node| Operation::WriteVolume { resource, node, page, text }))
         };
         /// A program on a node reads a cluster shared volume.
         "read-volume" {
@@ -423,45 +420,16 @@ forms! {
             /// The page; default 0.
             optional property: At<AnyScalar>,
         } => {
-            let (group, resource) = self::resource(&resource, cx, decoder)?;
+            let resource = path(&resource, cx, decoder)?;
             let nodes = cx.check(&node, Domain::Nodes, decoder);
             let (page, value) = (page(property.as_ref(), decoder)?, value.value.0);
-            Some(Action::ReadVolume { nodes, group, resource, page, value })
+            Some(Action::ExpectPage { nodes, resource, page, value })
         };
     }
 }
 
 fn is(at: Option<&At<bool>>) -> bool {
     at.is_some_and(|at| at.value)
-}
-
-/// How a group is moved. A queued move forgets what else was asked for.
-fn how(
-    keys: [Option<At<bool>>; 4],
-    cx: &Selecting<'_>,
-    decoder: &mut Decoder<'_>,
-) -> Option<MoveHow> {
-    let [queue, ignore_lock, return_on_error, ignore_anti_affinity] =
-        [0, 1, 2, 3].map(|place: usize| is(keys[place].as_ref()));
-    let how = MoveHow {
-        queue,
-        ignore_lock,
-        return_on_error,
-        ignore_anti_affinity,
-    };
-    let words = how.keys();
-    let given = keys.iter().flatten().find(|at| at.value);
-    let (Some(word), Some(given)) = (words.first(), given) else {
-        return Some(how);
-    };
-    let name = format!("`{word}`");
-    since(Generation::V2012, &name, given.span, cx.lab, decoder);
-    if queue && words.len() > 1 {
-        let message = format!("`queue` goes alone, without `{}`", words[1]);
-        decoder.sink.error(Rule::BadStep, given.span, message);
-        return None;
-    }
-    Some(how)
 }
 
 /// On or off, in any of YAML's words and the product's numbers.

@@ -12,6 +12,7 @@ mod cluster;
 mod commands;
 mod controllers;
 mod directory;
+mod ending;
 mod expectation;
 mod external;
 mod fault;
@@ -114,6 +115,8 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
         workloads: Vec::new(),
         scenario: Vec::new(),
         skipped: skipped(file),
+        waits_for_steps: version::defaults(file).waits_for_steps,
+        stops_at_failure: version::defaults(file).stops_at_failure,
         report: report(file),
     };
     let mut book = AddressBook::default();

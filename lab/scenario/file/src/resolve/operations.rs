@@ -1,37 +1,110 @@
-//! Steps that change the quorum, the use of disks or fault domains. What depends on the state of
-//! the cluster is left to the cluster to refuse.
+//! Steps as operations of the administration API. What depends on the state of the cluster is left
+//! to the cluster to refuse.
 
 use admin::{FaultDomain, FaultDomainKind, Operation};
-use base::{Feature, QuorumModel};
+use base::{Feature, Generation, QuorumModel};
 
 use super::cluster::{self, witness_of};
 use super::scenario;
-use super::selector::Selecting;
+use super::selector::{Domain, Selecting};
 use crate::diagnostic::Diagnostic;
 use crate::model::core::AVAILABLE_STORAGE;
 use crate::model::{Action, Lab, Selector, Witness};
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{
-    AnyScalar, At, Decoder, LunName, ModelWord, Natural, ResourceName, Text, WitnessSpec,
+    AnyScalar, At, Decoder, LunName, ModelWord, ObjectName, ResourceName, SelectorSpec, Text,
+    WitnessSpec,
 };
 
-/// An action as one that the cluster has to refuse, if the step has `refused`.
-pub(super) fn refused(
-    action: Action,
-    code: Option<&At<Natural>>,
+/// An operation on what a selector picks; `operation` gets the selector's text.
+pub(super) fn selected(selector: Selector, operation: impl FnOnce(String) -> Operation) -> Action {
+    let operation = operation(selector.to_string());
+    Action::Selected {
+        operation,
+        selector,
+    }
+}
+
+/// The same for a selector of nodes as the file has it.
+pub(super) fn on_nodes(
+    nodes: &SelectorSpec,
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+    operation: impl FnOnce(String) -> Operation,
+) -> Option<Action> {
+    Some(selected(cx.check(nodes, Domain::Nodes, decoder), operation))
+}
+
+/// An operation on a group.
+pub(super) fn on_group(
+    group: &At<ObjectName>,
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+    operation: impl FnOnce(String) -> Operation,
+) -> Option<Action> {
+    Some(Action::Operation(operation(cx.group(group, decoder)?)))
+}
+
+/// An operation on a resource; `operation` gets its [`path`].
+pub(super) fn on_resource(
+    resource: &At<ResourceName>,
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+    operation: impl FnOnce(String) -> Operation,
+) -> Option<Action> {
+    Some(Action::Operation(operation(path(resource, cx, decoder)?)))
+}
+
+/// A resource as `GROUP/RESOURCE`.
+pub(super) fn path(
+    resource: &At<ResourceName>,
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+) -> Option<String> {
+    let (group, name) = scenario::resource(resource, cx, decoder)?;
+    Some(format!("{group}/{name}"))
+}
+
+/// A move with its flags, which are given by key. A queued move takes no other flag.
+pub(super) fn move_group(
+    group: &At<ObjectName>,
+    to: Option<&SelectorSpec>,
+    flags: [(&str, Option<At<bool>>); 4],
+    cx: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
 ) -> Option<Action> {
-    let Some(code) = code else {
-        return Some(action);
-    };
-    if matches!(action, Action::Heal | Action::Exec { .. }) {
-        let message = "this step asks nothing of the cluster";
-        decoder.sink.error(Rule::BadStep, code.span, message);
-        return None;
+    let group = cx.group(group, decoder)?;
+    let to = to.map(|to| cx.check(to, Domain::Nodes, decoder));
+    let flags = flags.map(|(key, at)| at.filter(|it| it.value).map(|it| (key, it.span)));
+    let [queue, ignore_lock, return_on_error, ignore_anti_affinity] = flags.map(|it| it.is_some());
+    let mut given = flags.into_iter().flatten();
+    if let Some((key, span)) = given.next() {
+        cluster::since(
+            Generation::V2012,
+            &format!("`{key}`"),
+            span,
+            cx.lab,
+            decoder,
+        );
+        if let Some((other, _)) = given.next().filter(|_| queue) {
+            let message = format!("`queue` goes alone, without `{other}`");
+            decoder.sink.error(Rule::BadStep, span, message);
+            return None;
+        }
     }
-    let (action, code) = (Box::new(action), code.value.0);
-    Some(Action::Refused { action, code })
+    let operation = |to| Operation::MoveGroup {
+        group,
+        to,
+        queue,
+        ignore_lock,
+        return_on_error,
+        ignore_anti_affinity,
+    };
+    Some(match to {
+        Some(to) => selected(to, |it| operation(Some(it))),
+        None => Action::Operation(operation(None)),
+    })
 }
 
 pub(super) fn resume(
@@ -40,18 +113,17 @@ pub(super) fn resume(
     by_policy: Option<At<bool>>,
     decoder: &mut Decoder<'_>,
 ) -> Option<Action> {
-    match (failback, by_policy.filter(|it| it.value)) {
-        (false, None) => Some(Action::Resume(nodes)),
-        (true, given) => {
-            let by_policy = given.is_some();
-            Some(Action::FailBack { nodes, by_policy })
-        }
-        (false, Some(given)) => {
-            let message = "`by-policy` needs `failback: true`";
-            decoder.sink.error(Rule::BadStep, given.span, message);
-            None
-        }
+    let by_policy = by_policy.filter(|it| it.value);
+    if let Some(given) = by_policy.as_ref().filter(|_| !failback) {
+        let message = "`by-policy` needs `failback: true`";
+        decoder.sink.error(Rule::BadStep, given.span, message);
+        return None;
     }
+    Some(selected(nodes, |node| Operation::ResumeNode {
+        node,
+        failback,
+        by_policy: by_policy.is_some(),
+    }))
 }
 
 pub(super) fn add_disk(
@@ -76,12 +148,10 @@ pub(super) fn volume(
         let group = &mut disk.value.group;
         group.get_or_insert_with(|| AVAILABLE_STORAGE.to_owned());
     }
-    let (group, name) = scenario::resource(&disk, cx, decoder)?;
-    let resource = format!("{group}/{name}");
-    Some(Action::Operation(match shared {
+    on_resource(&disk, cx, decoder, |resource| match shared {
         true => Operation::AddSharedVolume { resource },
         false => Operation::RemoveSharedVolume { resource },
-    }))
+    })
 }
 
 pub(super) fn create_fault_domain(
@@ -136,7 +206,8 @@ pub(super) fn quorum(
             .sink
             .report(problem.hint("leave `model` out: it follows from the witness"));
     }
-    Action::Quorum { witness, disk_only }
+    let witness = witness.into();
+    Action::Operation(Operation::SetQuorum { witness, disk_only })
 }
 
 /// The cluster refuses this too; here it is found before the lab runs.

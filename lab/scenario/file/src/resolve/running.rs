@@ -43,7 +43,7 @@ impl Resolved {
             scenario: Some(vec![spec.clone()]),
             ..LabFile::default()
         });
-        action::action(spec, &self.selecting(&scope), decoder)
+        action::action(spec, &self.selecting(&scope), decoder).map(|(action, _)| action)
     }
 
     pub(crate) fn expectation(

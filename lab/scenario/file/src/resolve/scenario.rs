@@ -4,7 +4,9 @@ use super::action::action;
 use super::selector::Selecting;
 use super::{Scope, ask, backends, expectation, fault, length, timing};
 use crate::diagnostic::Diagnostic;
-use crate::model::{Action, BackendKind, Backends, Expectation, Lab, Question, Step, StepKind};
+use crate::model::{
+    Action, BackendKind, Backends, Ending, Expectation, Lab, Question, Step, StepKind,
+};
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{
@@ -60,8 +62,8 @@ fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -
     {
         parts.push(frame(fault.span, StepKind::Fault(resolved), decoder));
     }
-    if let Some(action) = action(spec, selecting, decoder) {
-        parts.push(frame(spec.span, StepKind::Do(action), decoder));
+    if let Some((action, ending)) = action(spec, selecting, decoder) {
+        parts.push(frame(spec.span, StepKind::Do(action, ending), decoder));
     }
     if let Some(run) = &spec.run {
         parts.push(frame(spec.span, StepKind::Run(run.value), decoder));
@@ -242,7 +244,7 @@ fn healed(
     };
     let mut steps = vec![step(drawn)];
     if heal.all.as_ref().is_some_and(|all| all.value) {
-        steps.push(step(StepKind::Do(Action::Heal)));
+        steps.push(step(StepKind::Do(Action::Heal, Ending::Accepted)));
     }
     let then = heal.then.iter().flat_map(|then| &then.items);
     steps.extend(then.filter_map(|spec| self::step(spec, selecting, decoder)));

@@ -9,8 +9,8 @@ use base::NodeState;
 use super::flatten;
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    Action, Claim, EXEC_TIMEOUT, Expectation, Fault, FaultKind, Lab, NodeChange, NodeClaim,
-    NodeFault, ResourceKind, Selector, Step, StepKind, Witness,
+    Claim, EXEC_TIMEOUT, Expectation, Fault, FaultKind, Lab, NodeChange, NodeClaim, NodeFault,
+    ResourceKind, Selector, Step, StepKind, Witness,
 };
 use crate::rule::Rule;
 use crate::span_words;
@@ -68,7 +68,7 @@ impl Walk<'_, '_> {
                 self.since_fault = needs_detection(&fault.kind).then_some(Duration::ZERO);
                 self.bereave(fault);
             }
-            StepKind::Do(_) => {
+            StepKind::Do(..) => {
                 self.since_fault = None;
                 self.owners.clear();
             }
@@ -277,16 +277,18 @@ fn check_vacuous(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
 
 /// What a cluster has from the start or gets by a step.
 struct Known<'a> {
-    witnesses: Vec<&'a Witness>,
+    witnesses: Vec<Witness>,
     resources: Vec<&'a ResourceKind>,
 }
 
 impl<'a> Known<'a> {
     fn new(steps: &'a [Step], lab: &'a Lab) -> Self {
-        let mut witnesses = vec![&lab.cluster.witness];
+        let mut witnesses = vec![lab.cluster.witness.clone()];
         for step in flatten(steps) {
-            if let StepKind::Do(Action::Quorum { witness, .. }) = &step.kind {
-                witnesses.push(witness);
+            if let StepKind::Do(action, _) = &step.kind
+                && let Some(admin::Operation::SetQuorum { witness, .. }) = action.operation()
+            {
+                witnesses.push(witness.clone().into());
             }
         }
         let resources = lab.resources_with(steps).into_iter();

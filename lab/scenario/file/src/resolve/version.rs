@@ -13,7 +13,7 @@ use crate::source::Span;
 use crate::syntax::{Decoder, LabFile};
 
 /// The newest schema version, which new files should use.
-pub const SCHEMA_VERSION: u32 = 2;
+pub const SCHEMA_VERSION: u32 = 3;
 /// All versions that this program reads.
 pub(crate) const VERSIONS: RangeInclusive<u32> = 1..=SCHEMA_VERSION;
 
@@ -24,6 +24,8 @@ pub(super) struct Defaults {
     pub(super) working_directory: WorkingDirectory,
     pub(super) chap: bool,
     pub(super) capture: Keep,
+    pub(super) waits_for_steps: bool,
+    pub(super) stops_at_failure: bool,
     /// Later generations get the `SameSubnetThreshold` of this one.
     threshold_until: Option<Generation>,
 }
@@ -33,6 +35,8 @@ const VERSION_1: Defaults = Defaults {
     working_directory: WorkingDirectory::Inherit,
     chap: false,
     capture: Keep::Never,
+    waits_for_steps: false,
+    stops_at_failure: false,
     threshold_until: Some(Generation::V2016),
 };
 
@@ -42,6 +46,13 @@ const VERSION_2: Defaults = Defaults {
     chap: true,
     capture: Keep::Always,
     threshold_until: None,
+    ..VERSION_1
+};
+
+const VERSION_3: Defaults = Defaults {
+    waits_for_steps: true,
+    stops_at_failure: true,
+    ..VERSION_2
 };
 
 impl Defaults {
@@ -56,7 +67,8 @@ impl Defaults {
 pub(super) fn defaults(file: &LabFile) -> Defaults {
     match file.lab.as_ref().map(|version| version.value.0) {
         Some(1) => VERSION_1,
-        _ => VERSION_2,
+        Some(2) => VERSION_2,
+        _ => VERSION_3,
     }
 }
 

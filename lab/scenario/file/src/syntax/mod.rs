@@ -48,7 +48,7 @@ pub(crate) use lab::{AboutSpec, BackendSpec, LabFile, VariableSpec};
 pub(crate) use machines::{LinkSpec, NetworkSpec, NodeSpec, RouterSpec};
 #[cfg(test)]
 pub(crate) use number::is_number_or_boolean;
-pub(crate) use number::{Natural, VariableType};
+pub(crate) use number::{ErrorNumber, Natural, VariableType};
 pub(crate) use pairs::Pairs;
 pub(crate) use plain::{AnyScalar, LunName, Name, ObjectName, ResourceName, Text};
 pub(crate) use products::{CommitMode, FailoverMode, ReplicaSpec};

@@ -30,6 +30,40 @@ impl Plain for Natural {
 
 const NATURAL_MAX: u32 = 1_000_000;
 
+/// Whether an error is expected, and which.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ErrorNumber {
+    /// `false`: none is.
+    None,
+    /// `true`.
+    Any,
+    /// A Windows error number.
+    Exactly(u32),
+}
+
+impl Plain for ErrorNumber {
+    fn what() -> String {
+        "a Windows error number or `true`".to_owned()
+    }
+    fn schema_id() -> Cow<'static, str> {
+        "ErrorNumber".into()
+    }
+    fn schema() -> Json {
+        json!({ "anyOf": [Natural::schema(), bool::schema()] })
+    }
+    fn read(scalar: &Scalar<'_>) -> Result<Self, Problem> {
+        match bool::read(scalar) {
+            Ok(true) => Ok(Self::Any),
+            Ok(false) => Ok(Self::None),
+            Err(_) if is_number(scalar.text) => Natural::read(scalar).map(|it| Self::Exactly(it.0)),
+            Err(_) => Err(Problem::new(
+                Rule::WrongType,
+                format!("expected {}, found `{}`", Self::what(), scalar.text),
+            )),
+        }
+    }
+}
+
 /// An hour of the day.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Hour(pub(crate) u8);

@@ -10,7 +10,7 @@ use super::ask::AskSpec;
 use super::decode::{Decode, Decoder, to_schema};
 use super::expectation::ExpectationSpec;
 use super::macros::{record, words};
-use super::number::Natural;
+use super::number::{ErrorNumber, Natural};
 use super::plain::{LunName, Name, ResourceName, Text};
 use super::quantity::{BitRate, Fraction};
 use super::random::RandomSpec;
@@ -40,8 +40,14 @@ record! {
         optional when: OneOrMany<ExpectationSpec>,
         /// Something that goes wrong; returns at once.
         optional fault: FaultSpec,
-        /// The cluster has to refuse `do` with this Windows error number.
-        optional refused: At<Natural>,
+        /// The cluster has to refuse `do`: with this Windows error number, or with any for true.
+        optional refused: At<ErrorNumber>,
+        /// `do` has to be refused or to fail later: with this Windows error number, or with any for
+        /// true.
+        optional fails: At<ErrorNumber>,
+        /// Whether the step waits for the end of `do` and fails if that fails; default true from
+        /// `lab: 3`.
+        optional wait: At<bool>,
         /// Lets so much time pass.
         optional run: At<Duration>,
         /// What must be true; several are checked in parallel.

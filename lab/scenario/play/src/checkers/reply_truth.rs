@@ -63,7 +63,8 @@ impl ReplyTruth {
         };
         // A node shows its state after all replies of one instant.
         let just_done = self.done.filter(|it| (it.0, it.1) == (scene.now, node));
-        if *reply == AdminReply::Done {
+        let is_accepted = matches!(reply, AdminReply::Done | AdminReply::Accepted { .. });
+        if is_accepted {
             self.done = Some((scene.now, node, wanted));
         }
         let present = shown(scene, node).map(|it| just_done.map_or(it, |done| done.2));
@@ -77,7 +78,7 @@ impl ReplyTruth {
             return;
         }
         let paused = match reply {
-            AdminReply::Done => wanted,
+            _ if is_accepted => wanted,
             AdminReply::Refused { definite: true, .. } => match present {
                 Some(paused) => paused,
                 None => return,

@@ -1,139 +1,213 @@
 //! Actions in the words of the lab file.
 
-use admin::{MigrationType, Operation};
-use file::model::{Action, StartOption, Witness};
+use admin::{MigrationType, Operation, StartOption, Value, Witness};
+use file::model::{Action, Ending};
 
-/// An action in the words of the file, without `do:`.
-pub(super) fn action_words(action: &Action) -> String {
-    match action {
-        Action::MoveGroup { group, to, how } => {
-            let to = to
-                .as_ref()
-                .map_or(String::new(), |to| format!(", to: {to}"));
-            let how = how.keys().into_iter();
-            let how: String = how.map(|key| format!(", {key}: true")).collect();
-            format!("move, group: {group}{to}{how}")
+/// An action in the words of the file, without `do:`, and the error that it has to end with.
+pub(super) fn action_words(action: &Action, ending: Ending) -> String {
+    let error = |key, code: Option<u32>| match code {
+        Some(code) => format!(", {key}: {code}"),
+        None => flag(key, true),
+    };
+    let words = match action {
+        Action::Operation(operation) | Action::Selected { operation, .. } => {
+            operation_words(operation)
         }
-        Action::OnlineGroup(group) => format!("online, group: {group}"),
-        Action::OfflineGroup(group) => format!("offline, group: {group}"),
-        Action::OnlineResource { group, resource } => {
-            format!("online, resource: {group}/{resource}")
+        Action::CreateGroup(group) => format!("create, group: {}", group.name),
+        Action::CreateResource { group, resource } => {
+            format!("create, resource: {group}/{}", resource.name)
         }
-        Action::OfflineResource { group, resource } => {
-            format!("offline, resource: {group}/{resource}")
-        }
-        Action::FailResource { group, resource } => {
-            format!("fail, resource: {group}/{resource}")
-        }
-        Action::RepairResource { group, resource } => {
-            format!("repair, resource: {group}/{resource}")
-        }
-        Action::Pause(nodes) => format!("pause, node: {nodes}"),
-        Action::Drain(nodes) => format!("drain, node: {nodes}"),
-        Action::Resume(nodes) => format!("resume, node: {nodes}"),
-        Action::FailBack { nodes, by_policy } => {
-            let by_policy = if *by_policy { ", by-policy: true" } else { "" };
-            format!("resume, node: {nodes}, failback: true{by_policy}")
-        }
-        Action::Operation(operation) => operation_words(operation),
-        Action::Start { .. }
-        | Action::Stop(_)
-        | Action::Evict(_)
-        | Action::Add(_)
-        | Action::Upgrade { .. }
-        | Action::UpdateFunctionalLevel
-        | Action::Quorum { .. } => administration_words(action),
-        Action::CreateGroup(_)
-        | Action::CreateResource { .. }
-        | Action::DeleteGroup { .. }
-        | Action::DeleteResource { .. }
-        | Action::ChangeGroup { .. }
-        | Action::Depend { .. }
-        | Action::Own { .. } => structure_words(action),
-        Action::Refused { action, code } => format!("{}, refused: {code}", action_words(action)),
         Action::Heal => "heal".to_owned(),
         Action::Exec { nodes, command, .. } => {
             let command: Vec<&str> = command.split_whitespace().collect();
             format!("exec, node: {nodes}, command: {}", command.join(" "))
         }
-        Action::SetProperty {
-            property, value, ..
-        } => format!("set, property: {property}, value: {value}"),
-        Action::Maintenance {
-            group,
+        Action::ExpectPage {
+            nodes,
             resource,
-            on,
-        } => format!("maintenance, resource: {group}/{resource}, value: {on}"),
-        Action::WriteVolume { .. } | Action::ReadVolume { .. } => volume_words(action),
+            page,
+            value,
+        } => format!(
+            "read-volume, node: {nodes}, resource: {resource}, property: {page}, value: {value}"
+        ),
         Action::WriteRegistry { nodes, key, value } => {
             format!("write-registry, node: {nodes}, property: {key}, value: {value}")
         }
+    };
+    match ending {
+        Ending::Accepted | Ending::Succeeds => words,
+        Ending::Fails(code) => words + &error("fails", code),
+        Ending::Refused(code) => words + &error("refused", code),
     }
 }
 
 /// Whether an action stops or moves what clients use.
 pub(super) fn is_disruptive(action: &Action) -> bool {
     matches!(
-        action,
-        Action::MoveGroup { .. }
-            | Action::OfflineGroup(_)
-            | Action::OfflineResource { .. }
-            | Action::FailResource { .. }
-            | Action::Drain(_)
-            | Action::FailBack { .. }
-            | Action::Stop(_)
-            | Action::Evict(_)
-            | Action::Upgrade { .. }
-            | Action::Operation(
-                Operation::MigrateVirtualMachine { .. }
-                    | Operation::FailOverAvailabilityGroup { .. }
-            )
+        action.operation(),
+        Some(
+            Operation::MoveGroup { .. }
+                | Operation::OfflineGroup { .. }
+                | Operation::OfflineResource { .. }
+                | Operation::FailResource { .. }
+                | Operation::DrainNode { .. }
+                | Operation::ResumeNode { failback: true, .. }
+                | Operation::StopNodes { .. }
+                | Operation::EvictNodes { .. }
+                | Operation::UpgradeNodes { .. }
+                | Operation::MigrateVirtualMachine { .. }
+                | Operation::FailOverAvailabilityGroup { .. }
+        )
     )
 }
 
 fn operation_words(operation: &Operation) -> String {
-    let key = |key, value: &Option<String>| {
-        value
-            .as_ref()
-            .map_or(String::new(), |it| format!(", {key}: {it:?}"))
+    let words = group_words(operation).or_else(|| resource_words(operation));
+    let words = words.or_else(|| node_words(operation));
+    words.unwrap_or_else(|| cluster_words(operation))
+}
+
+fn group_words(operation: &Operation) -> Option<String> {
+    let target = |to: &Option<String>| {
+        to.as_ref()
+            .map_or(String::new(), |it| format!(", to: {it}"))
     };
-    match operation {
+    Some(match operation {
+        Operation::MoveGroup {
+            group,
+            to,
+            queue,
+            ignore_lock,
+            return_on_error,
+            ignore_anti_affinity,
+        } => {
+            format!("move, group: {group}{}", target(to))
+                + &flag("queue", *queue)
+                + &flag("ignore-lock", *ignore_lock)
+                + &flag("return-on-error", *return_on_error)
+                + &flag("ignore-anti-affinity", *ignore_anti_affinity)
+        }
         Operation::MigrateVirtualMachine {
             group,
             to,
             migration,
         } => {
-            let to = to
-                .as_ref()
-                .map_or(String::new(), |it| format!(", to: {it}"));
             let kind = match migration {
                 MigrationType::Live => "",
                 MigrationType::Quick => ", type: quick",
                 MigrationType::Shutdown => ", type: shutdown",
                 MigrationType::TurnOff => ", type: turn-off",
             };
-            format!("migrate, group: {group}{to}{kind}")
+            format!("migrate, group: {group}{}{kind}", target(to))
         }
         Operation::FailOverAvailabilityGroup {
             group,
             to,
             allow_data_loss,
         } => {
-            let forced = if *allow_data_loss {
-                ", allow-data-loss: true"
-            } else {
-                ""
-            };
-            format!("failover, group: {group}, to: {to}{forced}")
+            format!("failover, group: {group}, to: {to}")
+                + &flag("allow-data-loss", *allow_data_loss)
         }
         Operation::ResumeReplica { group, node } => {
             format!("resume-replica, group: {group}, node: {node}")
         }
-        Operation::AddDisk { disk } => format!("add-disk, lun: {disk}"),
-        Operation::AddSharedVolume { resource } => format!("add-volume, resource: {resource}"),
-        Operation::RemoveSharedVolume { resource } => {
-            format!("remove-volume, resource: {resource}")
+        Operation::OnlineGroup { group } => format!("online, group: {group}"),
+        Operation::OfflineGroup { group } => format!("offline, group: {group}"),
+        Operation::DeleteGroup {
+            group,
+            with_resources,
+        } => format!("delete, group: {group}") + &flag("with-resources", *with_resources),
+        _ => return None,
+    })
+}
+
+fn resource_words(operation: &Operation) -> Option<String> {
+    let (word, resource, rest) = match operation {
+        Operation::OnlineResource { resource } => ("online", resource, String::new()),
+        Operation::OfflineResource { resource } => ("offline", resource, String::new()),
+        Operation::FailResource { resource } => ("fail", resource, String::new()),
+        Operation::RepairResource { resource } => ("repair", resource, String::new()),
+        Operation::DeleteResource { resource } => ("delete", resource, String::new()),
+        Operation::AddSharedVolume { resource } => ("add-volume", resource, String::new()),
+        Operation::RemoveSharedVolume { resource } => ("remove-volume", resource, String::new()),
+        Operation::SetMaintenance { resource, on } => {
+            ("maintenance", resource, format!(", value: {on}"))
         }
+        Operation::MoveResource { resource, group } => {
+            ("move", resource, format!(", group: {group}"))
+        }
+        Operation::SetDependency {
+            resource,
+            provider,
+            remove,
+        } => {
+            let rest = format!(", provider: {provider}") + &flag("remove", *remove);
+            ("depend", resource, rest)
+        }
+        Operation::SetPossibleOwners {
+            resource,
+            nodes,
+            remove,
+        } => {
+            let rest = format!(", node: {}", nodes.join(", ")) + &flag("remove", *remove);
+            ("own", resource, rest)
+        }
+        _ => return None,
+    };
+    Some(format!("{word}, resource: {resource}{rest}"))
+}
+
+fn node_words(operation: &Operation) -> Option<String> {
+    let (word, nodes, rest) = match operation {
+        Operation::PauseNode { node } => ("pause", node.clone(), String::new()),
+        Operation::DrainNode { node, .. } => ("drain", node.clone(), String::new()),
+        Operation::ResumeNode {
+            node,
+            failback,
+            by_policy,
+        } => {
+            let rest = flag("failback", *failback) + &flag("by-policy", *by_policy);
+            ("resume", node.clone(), rest)
+        }
+        Operation::WriteVolume {
+            resource,
+            node,
+            page,
+            text,
+        } => {
+            let rest = format!(", resource: {resource}, property: {page}, value: {text}");
+            ("write-volume", node.clone(), rest)
+        }
+        Operation::StartNodes { nodes, option, .. } => {
+            let rest = start_words(option.unwrap_or(StartOption::Plain));
+            ("start", nodes.join(", "), rest.to_owned())
+        }
+        Operation::StopNodes { nodes } => ("stop", nodes.join(", "), String::new()),
+        Operation::EvictNodes { nodes } => ("evict", nodes.join(", "), String::new()),
+        Operation::AddNodes { nodes } => ("add", nodes.join(", "), String::new()),
+        Operation::UpgradeNodes { nodes, release } => {
+            ("upgrade", nodes.join(", "), format!(", to: {release}"))
+        }
+        _ => return None,
+    };
+    Some(format!("{word}, node: {nodes}{rest}"))
+}
+
+fn cluster_words(operation: &Operation) -> String {
+    let key = |key, value: &Option<String>| {
+        value
+            .as_ref()
+            .map_or(String::new(), |it| format!(", {key}: {it:?}"))
+    };
+    match operation {
+        Operation::SetProperty {
+            name,
+            value: Value::Text(value),
+            ..
+        } => format!("set, property: {name}, value: {value}"),
+        Operation::UpdateFunctionalLevel => "update-functional-level".to_owned(),
+        Operation::SetQuorum { witness, disk_only } => quorum_words(witness, *disk_only),
+        Operation::AddDisk { disk } => format!("add-disk, lun: {disk}"),
         Operation::CreateFaultDomain { domain } => {
             let (name, parent) = (&domain.name, key("parent", &domain.parent));
             let kind = crate::fault_domains::to_cluster(domain).kind.label();
@@ -151,118 +225,39 @@ fn operation_words(operation: &Operation) -> String {
         Operation::DeleteFaultDomain { name } => {
             format!("delete-fault-domain, fault-domain: {name}")
         }
+        // No step of a lab file.
         other => format!("{other:?}"),
     }
 }
 
-/// What is done to a page of a shared volume.
-fn volume_words(action: &Action) -> String {
-    match action {
-        Action::WriteVolume {
-            nodes,
-            group,
-            resource,
-            page,
-            value,
-        } => format!(
-            "write-volume, node: {nodes}, resource: {group}/{resource}, property: {page}, \
-             value: {value}"
-        ),
-        Action::ReadVolume {
-            nodes,
-            group,
-            resource,
-            page,
-            value,
-        } => format!(
-            "read-volume, node: {nodes}, resource: {group}/{resource}, property: {page}, \
-             value: {value}"
-        ),
-        _ => String::new(),
-    }
-}
-
-/// An action on nodes or the quorum in the words of the file.
-fn administration_words(action: &Action) -> String {
-    match action {
-        Action::Start { nodes, option } => {
-            let option = match option {
-                StartOption::Plain => "",
-                StartOption::ForceQuorum => ", force-quorum: true",
-                StartOption::ClearQuarantine => ", clear-quarantine: true",
-                StartOption::PreventQuorum => ", prevent-quorum: true",
-                StartOption::FixQuorum => ", switch: /FixQuorum",
-                StartOption::NoQuorumLogging => ", switch: /NoQuorumLogging",
-                StartOption::ResetQuorumLog => ", switch: /ResetQuorumLog",
-                StartOption::NoEventReplication => ", switch: /NoRepEvtLogging",
-            };
-            format!("start, node: {nodes}{option}")
-        }
-        Action::Stop(nodes) => format!("stop, node: {nodes}"),
-        Action::Evict(nodes) => format!("evict, node: {nodes}"),
-        Action::Add(nodes) => format!("add, node: {nodes}"),
-        Action::Upgrade { nodes, to } => format!("upgrade, node: {nodes}, to: {to}"),
-        Action::UpdateFunctionalLevel => "update-functional-level".to_owned(),
-        Action::Quorum { witness, disk_only } => quorum_words(witness, *disk_only),
-        _ => String::new(),
-    }
-}
-
-/// An action on groups and resources themselves in the words of the file.
-fn structure_words(action: &Action) -> String {
-    match action {
-        Action::CreateGroup(group) => format!("create, group: {}", group.name),
-        Action::CreateResource { group, resource } => {
-            format!("create, resource: {group}/{}", resource.name)
-        }
-        Action::DeleteGroup {
-            group,
-            with_resources,
-        } => {
-            let all = if *with_resources {
-                ", with-resources: true"
-            } else {
-                ""
-            };
-            format!("delete, group: {group}{all}")
-        }
-        Action::DeleteResource { group, resource } => {
-            format!("delete, resource: {group}/{resource}")
-        }
-        Action::ChangeGroup {
-            group,
-            resource,
-            to,
-        } => format!("move, resource: {group}/{resource}, group: {to}"),
-        Action::Depend {
-            group,
-            resource,
-            provider,
-            adds,
-        } => {
-            let remove = if *adds { "" } else { ", remove: true" };
-            format!("depend, resource: {group}/{resource}, provider: {provider}{remove}")
-        }
-        Action::Own {
-            group,
-            resource,
-            nodes,
-            adds,
-        } => {
-            let remove = if *adds { "" } else { ", remove: true" };
-            format!("own, resource: {group}/{resource}, node: {nodes}{remove}")
-        }
-        _ => String::new(),
+fn start_words(option: StartOption) -> &'static str {
+    match option {
+        StartOption::Plain => "",
+        StartOption::ForceQuorum => ", force-quorum: true",
+        StartOption::ClearQuarantine => ", clear-quarantine: true",
+        StartOption::PreventQuorum => ", prevent-quorum: true",
+        StartOption::FixQuorum => ", switch: /FixQuorum",
+        StartOption::NoQuorumLogging => ", switch: /NoQuorumLogging",
+        StartOption::ResetQuorumLog => ", switch: /ResetQuorumLog",
+        StartOption::NoEventReplication => ", switch: /NoRepEvtLogging",
     }
 }
 
 fn quorum_words(witness: &Witness, disk_only: bool) -> String {
     let witness = match witness {
         Witness::None => "none".to_owned(),
-        Witness::Disk(lun) => format!("{{ disk: {lun} }}"),
-        Witness::Share(share) => format!("{{ share: {share} }}"),
-        Witness::Cloud(cloud) => format!("{{ cloud: {cloud} }}"),
+        Witness::Disk { disk } => format!("{{ disk: {disk} }}"),
+        Witness::Share { endpoint } => format!("{{ share: {endpoint} }}"),
+        Witness::Cloud { endpoint } => format!("{{ cloud: {endpoint} }}"),
     };
     let model = if disk_only { ", model: disk-only" } else { "" };
     format!("quorum, witness: {witness}{model}")
+}
+
+/// A key that is true, or nothing.
+fn flag(key: &str, is_set: bool) -> String {
+    match is_set {
+        true => format!(", {key}: true"),
+        false => String::new(),
+    }
 }

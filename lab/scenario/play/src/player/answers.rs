@@ -1,102 +1,199 @@
-//! What an administrator does in a step: asked of whoever can be asked, and judged by the answers.
+//! What an administrator does in a step: asked of whoever can be asked, and checked by how it ends.
 
 use std::time::Duration;
 
-use base::{RequestId, Timestamp};
-use file::model::Action;
+use base::Timestamp;
+use file::model::{Action, Ending};
 use top::api::AdminReply;
 
 use super::Player;
+use crate::operation::{OPERATION_MAX, Outcome, Underway};
 use crate::report::Verdict;
-use crate::session::Unfit;
+use crate::session::{Session, Unfit};
 use crate::stage::Stage;
 
-/// How long an action waits for the cluster's answer.
+/// How long a step waits for a member to ask and, if it does not wait for the end, for the answer.
 const ANSWER_MAX: Duration = Duration::from_secs(90);
 
-/// An action whose answers are awaited.
+/// A step's verdict with its reason.
+type Decision = (Verdict, Option<String>);
+
+/// An action whose answers or end are awaited.
 pub(super) struct Answers<'s> {
     action: &'s Action,
+    ending: Ending,
     row: usize,
     /// None while no member could be asked: a cluster is between two views for some seconds after
     /// each loss of a node, and takes calls again after that.
-    requests: Option<Vec<RequestId>>,
-    until: Timestamp,
+    underway: Option<Underway>,
+    since: Timestamp,
 }
 
 impl<'s> Answers<'s> {
     /// Those to `action`, which is the step of this row of the report.
-    pub(super) fn to(action: &'s Action, row: usize, now: Timestamp) -> Self {
+    pub(super) fn to(action: &'s Action, ending: Ending, row: usize, now: Timestamp) -> Self {
         Self {
             action,
+            ending,
             row,
-            requests: None,
-            until: now + ANSWER_MAX,
+            underway: None,
+            since: now,
         }
     }
 
     /// When it has to be polled even if nothing changes.
     pub(super) fn deadline(&self) -> Timestamp {
-        self.until
+        let next = self.underway.as_ref().and_then(Underway::deadline);
+        next.unwrap_or(Timestamp::NEVER)
+            .min(self.since + self.timeout())
     }
 
+    fn waits_for_end(&self) -> bool {
+        matches!(self.ending, Ending::Succeeds | Ending::Fails(_))
+    }
+
+    fn timeout(&self) -> Duration {
+        match self.underway {
+            Some(_) if self.waits_for_end() => OPERATION_MAX,
+            _ => ANSWER_MAX,
+        }
+    }
+
+    /// Whether the step is over.
     pub(super) fn poll<W: Stage>(&mut self, player: &mut Player<'_, W>) -> bool {
-        let is_late = player.now() >= self.until;
-        let requests = match &mut self.requests {
-            Some(requests) => requests,
-            None => match player.session.act(self.action) {
-                Ok(requests) => self.requests.insert(requests),
-                Err(Unfit::NobodyToAsk) if !is_late => return false,
-                Err(why) => {
-                    player.decide(self.row, Verdict::Inconclusive, Some(why.to_string()));
-                    return true;
-                }
-            },
-        };
-        let wanted = match self.action {
-            Action::ReadVolume { value, .. } => Some(value.as_str()),
-            _ => None,
-        };
-        let expected = match self.action {
-            Action::Refused { code, .. } => Some(*code),
-            _ => None,
-        };
-        let carried_out = expected.map(|it| format!("it was not refused with error {it}"));
-        let mut refused = carried_out.clone().filter(|_| requests.is_empty());
-        requests.retain(|request| match player.session.answer(*request) {
-            None => true,
-            Some(AdminReply::Data { bytes }) if wanted.is_some() => {
-                refused = refused.take().or_else(|| other_than(wanted?, bytes));
-                false
-            }
-            Some(AdminReply::Refused { code, .. }) if Some(*code) == expected => false,
-            Some(AdminReply::Refused { code, reason, .. }) => {
-                refused = Some(format!("the cluster refused with error {code}: {reason}"));
-                false
-            }
-            Some(_) => {
-                refused = refused.take().or_else(|| carried_out.clone());
-                false
-            }
-        });
-        let (verdict, why) = if refused.is_some() {
-            (Verdict::Failed, refused)
-        } else if requests.is_empty() {
-            (Verdict::Passed, None)
-        } else if is_late {
-            let seconds = ANSWER_MAX.as_secs();
-            let why = format!("no answer came within {seconds} s");
-            (Verdict::Inconclusive, Some(why))
-        } else {
+        let decision = self.decision(&mut player.session);
+        let is_late = player.now() >= self.since + self.timeout();
+        let late = || self.timed_out(&player.session);
+        let Some((verdict, why)) = decision.or_else(|| is_late.then(late)) else {
             return false;
         };
         player.decide(self.row, verdict, why);
+        if (self.ending, verdict) == (Ending::Accepted, Verdict::Passed) {
+            let unwatched = self.underway.take().map(|it| (self.row, it));
+            player.unawaited.extend(unwatched);
+        }
         true
+    }
+
+    fn decision<W: Stage>(&mut self, session: &mut Session<W>) -> Option<Decision> {
+        if self.underway.is_none() {
+            match session.act(self.action) {
+                Ok(underway) => self.underway = Some(underway),
+                Err(Unfit::NobodyToAsk) => return None,
+                Err(why) => return Some((Verdict::Inconclusive, Some(why.to_string()))),
+            }
+        }
+        if !matches!(self.ending, Ending::Fails(_)) {
+            let replied = self.by_replies(session)?;
+            if replied.0 != Verdict::Passed || !self.waits_for_end() {
+                return Some(replied);
+            }
+        }
+        let outcome = self.underway.as_mut()?.poll(session.world_mut())?;
+        Some(match (self.ending, &outcome) {
+            (Ending::Fails(_), Outcome::Succeeded) => failed("it has succeeded".to_owned()),
+            (Ending::Fails(wanted), Outcome::Refused(it) | Outcome::Failed(it))
+                if wanted.is_none_or(|code| it.code == Some(code)) =>
+            {
+                self.doubt(session).unwrap_or(PASSED)
+            }
+            _ => outcome.error().map_or(PASSED, failed),
+        })
+    }
+
+    /// The verdict by the cluster's answers alone: the first wrong one, or all of them.
+    fn by_replies<W: Stage>(&self, session: &Session<W>) -> Option<Decision> {
+        let requests = self.underway.as_ref()?.requests();
+        let replies = || requests.iter().filter_map(|it| session.answer(*it));
+        let wrong = match requests {
+            [] => self.wrong(&AdminReply::Done),
+            _ => replies().find_map(|it| self.wrong(it)),
+        };
+        let is_complete = replies().count() == requests.len();
+        let right = || self.doubt(session).unwrap_or(PASSED);
+        wrong.map(failed).or_else(|| is_complete.then(right))
+    }
+
+    /// What is wrong with an answer, if anything.
+    fn wrong(&self, reply: &AdminReply) -> Option<String> {
+        match (reply, self.ending, self.action) {
+            (AdminReply::Refused { code, .. }, Ending::Refused(wanted), _)
+                if wanted.is_none_or(|it| it == *code) =>
+            {
+                None
+            }
+            (AdminReply::Refused { code, reason, .. }, ..) => {
+                Some(format!("the cluster refused with error {code}: {reason}"))
+            }
+            (_, Ending::Refused(Some(code)), _) => {
+                Some(format!("it was not refused with error {code}"))
+            }
+            (_, Ending::Refused(None), _) => Some("it was not refused".to_owned()),
+            (AdminReply::Data { bytes }, _, Action::ExpectPage { value, .. }) => {
+                let found = crate::session::page_text(bytes);
+                (found != *value).then(|| format!("`{found}` was read, not `{value}`"))
+            }
+            _ => None,
+        }
+    }
+
+    /// An error that leaves open whether the action was carried out is no evidence for a step that
+    /// takes any error.
+    fn doubt<W: Stage>(&self, session: &Session<W>) -> Option<Decision> {
+        let takes_any = matches!(self.ending, Ending::Refused(None) | Ending::Fails(None));
+        let mut requests = self
+            .underway
+            .as_ref()
+            .filter(|_| takes_any)?
+            .requests()
+            .iter();
+        requests.find_map(|it| match session.answer(*it)? {
+            AdminReply::Refused {
+                reason,
+                definite: false,
+                ..
+            } => Some((
+                Verdict::Inconclusive,
+                Some(format!("its outcome is unknown: {reason}")),
+            )),
+            _ => None,
+        })
+    }
+
+    fn timed_out<W: Stage>(&self, session: &Session<W>) -> Decision {
+        let seconds = self.timeout().as_secs();
+        let why = match &self.underway {
+            None => Unfit::NobodyToAsk.to_string(),
+            Some(underway) if self.waits_for_end() => {
+                let what = underway.waits_for(session.world());
+                format!("it has not ended within {seconds} s: still waiting for {what}")
+            }
+            Some(_) => format!("no answer came within {seconds} s"),
+        };
+        (Verdict::Inconclusive, Some(why))
     }
 }
 
-/// What was read instead of a text, if so.
-fn other_than(wanted: &str, bytes: &[u8]) -> Option<String> {
-    let found = crate::session::page_text(bytes);
-    (found != wanted).then(|| format!("`{found}` was read, not `{wanted}`"))
+const PASSED: Decision = (Verdict::Passed, None);
+
+fn failed(why: String) -> Decision {
+    (Verdict::Failed, Some(why))
+}
+
+impl<W: Stage> Player<'_, W> {
+    /// Warns of the operations that fail after their steps have passed.
+    pub(super) fn watch_unawaited(&mut self) {
+        let (world, rows) = (self.session.world_mut(), &mut self.rows);
+        self.unawaited.retain_mut(|(row, underway)| {
+            let outcome = underway.poll(world);
+            if let Some((row, error)) = rows.get_mut(*row).zip(outcome.as_ref()) {
+                row.warning = error.error();
+            }
+            outcome.is_none()
+        });
+    }
+
+    pub(super) fn unawaited_deadline(&self) -> Option<Timestamp> {
+        self.unawaited.iter().filter_map(|it| it.1.deadline()).min()
+    }
 }

@@ -2,7 +2,7 @@
 
 use base::NodeId;
 use file::Position;
-use file::model::{Answer, Question, Selector, Step, StepKind};
+use file::model::{Answer, Ending, Question, Selector, Step, StepKind};
 use serde::Serialize;
 use surroundings::Life;
 
@@ -89,7 +89,11 @@ pub fn ahead(steps: &[Step]) -> Vec<String> {
             let text = step.text.strip_prefix("fault:").unwrap_or(&step.text);
             vec![format!("fault: {}", text.trim_start())]
         }
-        StepKind::Do(action) => vec![format!("do: {}", action_words(action))],
+        // That it will fail may be the answer.
+        StepKind::Do(action, Ending::Fails(_)) => {
+            vec![format!("do: {}", action_words(action, Ending::Accepted))]
+        }
+        StepKind::Do(action, ending) => vec![format!("do: {}", action_words(action, *ending))],
         StepKind::Run(time) => vec![format!("run: {}", file::span_words(*time))],
         StepKind::Random(random) => {
             vec![format!(

@@ -1,7 +1,8 @@
 //! Plays the scenario of a lab file and judges its expectations.
 //!
-//! Steps run in order. Faults return at once, actions when the cluster has answered; expectations
-//! wait as their words say; what must always hold is judged at every change until the end.
+//! Steps run in order. Faults return at once, actions when they have ended or are accepted;
+//! expectations wait as their words say; what must always hold is checked at every change until the
+//! end.
 
 mod action;
 mod acts;
@@ -16,6 +17,7 @@ mod lesson;
 mod limits;
 mod objects;
 mod products;
+mod shutdown;
 mod status;
 mod summary;
 mod task;
@@ -27,6 +29,7 @@ use base::Timestamp;
 use file::model::{Claim, Lab};
 use file::position::Position;
 
+use crate::operation::Underway;
 use crate::report::{RunReport, Step, StepWord, Verdict};
 use crate::session::Session;
 use crate::stage::{Stage, Stop, Unable};
@@ -134,6 +137,10 @@ struct Player<'p, W: Stage> {
     always: Vec<Check>,
     /// The rows of faults and disruptive actions, with the times at which they began.
     disruptions: Vec<(usize, Timestamp)>,
+    /// The operations that go on after their steps, each with its row.
+    unawaited: Vec<(usize, Underway)>,
+    /// The row of the first step that has failed.
+    first_failure: Option<usize>,
     clients: Vec<Record>,
     /// Somebody goes on by hand: the scenario is over.
     taken_over: bool,
@@ -153,6 +160,8 @@ impl<'p, W: Stage> Player<'p, W> {
             rows: Vec::new(),
             always: Vec::new(),
             disruptions: Vec::new(),
+            unawaited: Vec::new(),
+            first_failure: None,
             clients: Vec::new(),
             taken_over: false,
             progress,
@@ -179,11 +188,17 @@ impl<'p, W: Stage> Player<'p, W> {
             }
             let done = task.poll(self) && rests;
             self.watch_always();
+            self.watch_unawaited();
             if done || !self.goes_on() {
                 break;
             }
             let by_hand = hands.deadline(self.now());
-            let deadline = [task.deadline(), self.always_deadline(), by_hand];
+            let deadline = [
+                task.deadline(),
+                self.always_deadline(),
+                self.unawaited_deadline(),
+                by_hand,
+            ];
             let deadline = deadline.into_iter().flatten().min();
             let limit = deadline.unwrap_or(Timestamp::NEVER).max(self.now());
             if self.run_to_change(limit) == Stop::Time && deadline.is_none() {
@@ -269,6 +284,7 @@ impl<'p, W: Stage> Player<'p, W> {
             at: now,
             until: now,
             detail: None,
+            warning: None,
             for_other_backends: false,
             answer: None,
         }
@@ -282,11 +298,23 @@ impl<'p, W: Stage> Player<'p, W> {
 
     fn decide(&mut self, row: usize, verdict: Verdict, detail: Option<String>) {
         let now = self.now().into();
+        if verdict == Verdict::Failed {
+            self.first_failure.get_or_insert(row);
+        }
         if let Some(row) = self.rows.get_mut(row) {
             row.verdict = verdict;
             row.until = now;
             row.detail = detail;
         }
+    }
+
+    /// Whether the step that is next is left out because one has failed; that one then says so.
+    fn stop_after_failure(&mut self) -> bool {
+        let stops = self.session.lab().stops_at_failure && !self.taken_over;
+        let failed = self.first_failure.filter(|_| stops);
+        let row = failed.and_then(|it| self.rows.get_mut(it));
+        row.map(|it| it.warning = Some("the steps after it were not run".to_owned()))
+            .is_some()
     }
 
     fn facts(&mut self) -> Facts<'_, W> {

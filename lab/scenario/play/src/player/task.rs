@@ -3,13 +3,16 @@
 use std::collections::VecDeque;
 
 use base::Timestamp;
-use file::model::{Action, Answer, Expectation, Question, RandomFaults, Step, StepKind, Timing};
+use file::model::{
+    Action, Answer, Ending, Expectation, Question, RandomFaults, Step, StepKind, Timing,
+};
 
 use super::Player;
 use super::action::{action_words, is_disruptive};
 use super::answers::Answers;
 use super::claim::Found;
 use super::exec::Run;
+use super::shutdown::Shutdown;
 use super::watch::Watch;
 use crate::report::{StepWord, Verdict};
 use crate::session::{Drawing, Unfit};
@@ -28,6 +31,8 @@ pub(super) enum Task<'s> {
     Until { at: Timestamp, row: usize },
     /// The cluster has been asked for something.
     Answers(Answers<'s>),
+    /// A graceful fault takes effect.
+    Shutdown(Shutdown),
     /// Expectations are judged side by side.
     Watches(Vec<Check>),
     /// The command of `do: exec` runs.
@@ -69,6 +74,7 @@ impl<'s> Task<'s> {
     /// What it has become, if its present part is over.
     fn advance<W: Stage>(&mut self, player: &mut Player<'_, W>) -> Option<Self> {
         let is_over = match self {
+            Self::Waiting(_) if player.stop_after_failure() => true,
             Self::Waiting(step) => return Some(begin(step, player)),
             Self::Serial { left } => {
                 while left.front_mut().is_some_and(|first| first.poll(player)) {
@@ -86,6 +92,7 @@ impl<'s> Task<'s> {
                 true
             }
             Self::Answers(answers) => answers.poll(player),
+            Self::Shutdown(shutdown) => shutdown.poll(player),
             Self::Watches(watches) => {
                 watches.retain_mut(|watch| !watch.poll(player));
                 watches.is_empty()
@@ -133,6 +140,7 @@ impl<'s> Task<'s> {
                 .deadline()
                 .or_else(|| asked.answer.as_ref()?.deadline()),
             Self::Answers(answers) => Some(answers.deadline()),
+            Self::Shutdown(shutdown) => Some(shutdown.deadline()),
             Self::Watches(watches) => watches.iter().filter_map(Check::deadline).min(),
         }
     }
@@ -181,16 +189,21 @@ pub(super) fn begin<'s, W: Stage>(step: &'s Step, player: &mut Player<'_, W>) ->
                 Ok(()) => player.decide(row, Verdict::Passed, None),
                 Err(why) => player.decide(row, verdict_of(&why), Some(why.to_string())),
             }
-            Task::Done
+            Shutdown::of_fault(row, player).map_or(Task::Done, Task::Shutdown)
         }
-        StepKind::Do(action) => act(step, action, player),
+        StepKind::Do(action, ending) => act(step, action, *ending, player),
         StepKind::Expect(expectations) => Task::Watches(watches(expectations, name, player)),
     }
 }
 
-fn act<'s, W: Stage>(step: &Step, action: &'s Action, player: &mut Player<'_, W>) -> Task<'s> {
+fn act<'s, W: Stage>(
+    step: &Step,
+    action: &'s Action,
+    ending: Ending,
+    player: &mut Player<'_, W>,
+) -> Task<'s> {
     player.show_world();
-    let (name, text) = (step.name.as_ref(), action_words(action));
+    let (name, text) = (step.name.as_ref(), action_words(action, ending));
     let row = player.begin(step.position, name, StepWord::Do, &text);
     if is_disruptive(action) {
         player.note_disruption(row);
@@ -202,7 +215,7 @@ fn act<'s, W: Stage>(step: &Step, action: &'s Action, player: &mut Player<'_, W>
             timeout,
         } => Run::of_action(player, row, (nodes, command, *timeout))
             .map_or(Task::Done, |run| Task::Command { run, row }),
-        _ => Task::Answers(Answers::to(action, row, player.now())),
+        _ => Task::Answers(Answers::to(action, ending, row, player.now())),
     }
 }
 
@@ -219,7 +232,7 @@ fn skip<W: Stage>(step: &Step, player: &mut Player<'_, W>) {
                 .collect()
         }
         StepKind::Fault(_) | StepKind::Random(_) => own(StepWord::Fault),
-        StepKind::Do(_) => own(StepWord::Do),
+        StepKind::Do(..) => own(StepWord::Do),
         StepKind::Run(_) => own(StepWord::Run),
         _ => return step.kind.inner().iter().for_each(|it| skip(it, player)),
     };

@@ -8,30 +8,39 @@ use surroundings::Life;
 use top::api::AdminCommand;
 
 use super::{Session, Unfit};
+use crate::operation::{ServiceWait, Underway};
 use crate::stage::Stage;
 
 impl<W: Stage> Session<W> {
-    pub(super) fn stop(&mut self, nodes: &[String]) -> Result<(), Unfit> {
+    pub(super) fn stop(&mut self, nodes: &[String]) -> Result<Underway, Unfit> {
+        let mut waits = Vec::new();
         for node in self.select(nodes)? {
+            waits.push(ServiceWait::end(&self.world, node));
             self.world.stop_service(node)?;
         }
-        Ok(())
+        Ok(Underway::of_services(waits))
     }
 
-    pub(super) fn upgrade(&mut self, nodes: &[String], release: &str) -> Result<(), Unfit> {
+    pub(super) fn upgrade(&mut self, nodes: &[String], release: &str) -> Result<Underway, Unfit> {
+        let mut waits = Vec::new();
         let release = release.parse::<Generation>();
         let release = release.map_err(|why| Unfit::Unplanned(why.to_string()))?;
         for node in self.select(nodes)? {
             if self.world.life(node) == Life::Off {
                 return Err(Unfit::NoPower(self.world.plan().names.of_node(node)));
             }
+            waits.push(ServiceWait::start(&self.world, node));
             self.world.upgrade(node, release)?;
         }
-        Ok(())
+        Ok(Underway::of_services(waits))
     }
 
     /// Starts the cluster service of nodes that are not active members.
-    pub(super) fn start(&mut self, nodes: &[NodeId], option: StartOption) -> Result<(), Unfit> {
+    pub(super) fn start(
+        &mut self,
+        nodes: &[NodeId],
+        option: StartOption,
+    ) -> Result<Underway, Unfit> {
         let name = |node| self.world.plan().names.of_node(node);
         for node in nodes {
             if self.world.life(*node) == Life::Off {
@@ -53,6 +62,7 @@ impl<W: Stage> Session<W> {
             StartOption::ResetQuorumLog => StartMode::ResetQuorumLog,
             StartOption::NoEventReplication => StartMode::NoEventReplication,
         };
+        let mut waits = Vec::new();
         for &node in nodes {
             let prevented = start == StartMode::Normal && self.needs_prevent_quorum(node);
             let start = if prevented {
@@ -60,9 +70,10 @@ impl<W: Stage> Session<W> {
             } else {
                 start
             };
+            waits.push(ServiceWait::start(&self.world, node));
             self.world.start_service(node, start)?;
         }
-        Ok(())
+        Ok(Underway::of_services(waits))
     }
 
     /// Whether the cluster database tells tools to start a node so that it only joins
@@ -89,12 +100,10 @@ impl<W: Stage> Session<W> {
     ) -> Result<AdminCommand, Unfit> {
         let (declared, witness) = match witness {
             admin::Witness::None => (model::Witness::None, Witness::None),
-            admin::Witness::Disk { disk } => {
-                let (array, lun) = disk.split_once('/').unwrap_or_default();
-                let (array, lun) = (array.to_owned(), lun.to_owned());
-                let declared = model::Witness::Disk(model::LunRef { array, lun });
-                (declared, Witness::Disk(self.disk_named(disk)?))
-            }
+            admin::Witness::Disk { disk } => (
+                witness.clone().into(),
+                Witness::Disk(self.disk_named(disk)?),
+            ),
             admin::Witness::Share { endpoint } => (
                 model::Witness::Share(self.endpoint(endpoint)?),
                 Witness::Share,

@@ -95,13 +95,14 @@ impl<W: Stage> Session<W> {
     /// # Errors
     /// It picks nothing at the moment, or nobody can be asked.
     pub fn act_once_heard(&mut self, action: &Action) -> Result<Vec<RequestId>, Unfit> {
-        match self.act(action) {
+        let underway = match self.act(action) {
             Err(Unfit::NobodyToAsk) => {
                 self.await_member();
                 self.act(action)
             }
             other => other,
-        }
+        };
+        Ok(underway?.requests().to_vec())
     }
 
     fn await_member(&mut self) {

@@ -1,6 +1,6 @@
 //! What the names in an operation stand for.
 
-use admin::{Kind, Operation, Target};
+use admin::{Kind, Target};
 use base::{DiskId, GroupId, NodeId, NodeSet, ResourceId};
 use file::model::{Action, Expectation, Fault};
 use file::words::Context;
@@ -56,31 +56,6 @@ impl<W: Stage> Session<W> {
             });
         }
         Ok(selected.iter().collect())
-    }
-
-    /// The same operation with the selectors and short names that a client can wait for resolved.
-    ///
-    /// # Errors
-    /// One of them stands for nothing.
-    pub fn with_names(&mut self, operation: &Operation) -> Result<Operation, Unfit> {
-        let mut operation = operation.clone();
-        match &mut operation {
-            Operation::StartNodes { nodes, .. }
-            | Operation::StopNodes { nodes }
-            | Operation::AddNodes { nodes } => {
-                let selected = self.select(nodes)?.into_iter();
-                *nodes = selected
-                    .map(|it| self.world.plan().names.of_node(it))
-                    .collect();
-            }
-            Operation::OnlineResource { resource } | Operation::OfflineResource { resource } => {
-                *resource = self
-                    .split(resource)
-                    .map(|(group, it)| format!("{group}/{it}"))?;
-            }
-            _ => {}
-        }
-        Ok(operation)
     }
 
     fn selected_by(&mut self, text: &str) -> Result<NodeSet, Unfit> {

@@ -4,7 +4,7 @@
 //! at once.
 
 use admin::Operation;
-use base::{NodeId, RequestId};
+use base::NodeId;
 use bottom::csvfs::PageIo;
 use surroundings::names::REPAIR_OBJECT;
 use top::api::fault_domains::FaultDomainChange;
@@ -12,26 +12,43 @@ use top::api::{AVAILABLE_STORAGE, AdminCommand, DrainFailback, MoveRules};
 
 use super::{Session, Unfit};
 use crate::fault_domains;
+use crate::operation::Underway;
 use crate::stage::Stage;
 
 impl<W: Stage> Session<W> {
-    /// Carries out an operation at the lowest node that is an active member. Returns the requests
-    /// that were made; [`Session::answer`] has their replies. The reply to a read stays until
-    /// [`Stage::forget`].
+    /// Begins an operation at the lowest node that is an active member. The reply to a read stays
+    /// until [`Stage::forget`].
     ///
     /// # Errors
     /// It names something that does not exist, or no node can be asked.
-    pub fn operate(&mut self, operation: &Operation) -> Result<Vec<RequestId>, Unfit> {
-        let commands = self.commands(operation)?;
-        match operation.is_read() {
-            true => commands.into_iter().map(|it| self.read(it)).collect(),
-            false => self.send(commands),
+    pub fn operate(&mut self, operation: &Operation) -> Result<Underway, Unfit> {
+        match operation {
+            Operation::StartNodes {
+                nodes,
+                option,
+                service_switch,
+            } => {
+                let option =
+                    file::words::start_option(&self.lab, *option, service_switch.as_deref());
+                let (option, nodes) = (option.map_err(Unfit::Unplanned)?, self.select(nodes)?);
+                self.start(&nodes, option)
+            }
+            Operation::StopNodes { nodes } => self.stop(nodes),
+            Operation::UpgradeNodes { nodes, release } => self.upgrade(nodes, release),
+            read if read.is_read() => {
+                let request = self.read(self.command(read)?)?;
+                Ok(Underway::of_requests(vec![request]))
+            }
+            other => {
+                let commands = self.commands(other)?;
+                self.send(commands)
+            }
         }
     }
 
-    pub(super) fn send(&mut self, commands: Vec<AdminCommand>) -> Result<Vec<RequestId>, Unfit> {
+    pub(super) fn send(&mut self, commands: Vec<AdminCommand>) -> Result<Underway, Unfit> {
         if commands.is_empty() {
-            return Ok(Vec::new());
+            return Ok(Underway::of_requests(Vec::new()));
         }
         let quorate = self.observer().quorate();
         let leaving = commands.iter().filter_map(|command| match command {
@@ -43,25 +60,11 @@ impl<W: Stage> Session<W> {
         let at = staying.first().or(quorate.first());
         let at = at.ok_or(Unfit::NobodyToAsk)?;
         let asked = commands.into_iter().map(|it| self.world.ask(at, it));
-        Ok(asked.collect())
+        Ok(Underway::of_requests(asked.collect()))
     }
 
     pub(super) fn commands(&mut self, operation: &Operation) -> Result<Vec<AdminCommand>, Unfit> {
         match operation {
-            Operation::StartNodes {
-                nodes,
-                option,
-                service_switch,
-            } => {
-                let option =
-                    file::words::start_option(&self.lab, *option, service_switch.as_deref());
-                let (option, nodes) = (option.map_err(Unfit::Unplanned)?, self.select(nodes)?);
-                self.start(&nodes, option).map(|()| Vec::new())
-            }
-            Operation::StopNodes { nodes } => self.stop(nodes).map(|()| Vec::new()),
-            Operation::UpgradeNodes { nodes, release } => {
-                self.upgrade(nodes, release).map(|()| Vec::new())
-            }
             Operation::EvictNodes { nodes } => {
                 self.for_each(nodes, |node| AdminCommand::EvictNode { node })
             }
@@ -276,7 +279,7 @@ impl<W: Stage> Session<W> {
             | Operation::EvictNodes { .. }
             | Operation::AddNodes { .. }
             | Operation::SetPossibleOwners { .. } => {
-                unreachable!("`commands` takes lists of nodes")
+                unreachable!("`operate` and `commands` take lists of nodes")
             }
         })
     }

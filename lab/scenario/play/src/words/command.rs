@@ -98,6 +98,7 @@ pub fn command_words(command: &AdminCommand, names: &Names) -> String {
         AdminCommand::ControlCluster { code, .. } => {
             format!("send control code {code:#010x} to the cluster")
         }
+        AdminCommand::AwaitTask { .. } => "wait for the end of an operation".to_owned(),
         AdminCommand::ListObjects => "list all objects".to_owned(),
         AdminCommand::Describe { .. } => "describe all objects".to_owned(),
         AdminCommand::GetProperty { object, name } => {

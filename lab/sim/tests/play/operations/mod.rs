@@ -3,6 +3,7 @@
 mod disks;
 mod fault_domains;
 mod nodes;
+mod outcomes;
 mod witness;
 
 use std::time::Duration;
@@ -82,15 +83,15 @@ impl Cluster {
     /// The error number of an operation in JSON; none if it was carried out.
     fn refusal(&mut self, operation: &str) -> Option<u32> {
         let operation = serde_json::from_str(operation).unwrap();
-        let requests = self.0.operate(&operation).unwrap();
-        self.outcome(&requests)
+        let underway = self.0.operate(&operation).unwrap();
+        self.outcome(underway.requests())
     }
 
     /// The same of a step of a lab file, given without braces and `do`.
     fn refusal_of_step(&mut self, step: &str) -> Option<u32> {
         let action = self.0.parse_action(&format!("{{ do: {step} }}")).unwrap();
-        let requests = self.0.act(&action).unwrap();
-        self.outcome(&requests)
+        let underway = self.0.act(&action).unwrap();
+        self.outcome(underway.requests())
     }
 
     #[track_caller]

@@ -137,7 +137,7 @@ fn interrupt(after: Duration, how: Interruption, hits_evicted: bool) -> (bool, b
     let members = settings.nodes.keys().copied().collect();
     assert_eq!(cluster.0.observe().quorate(), members, "{context:?}");
     match cluster.0.answer(request) {
-        Some(AdminReply::Done) => assert!(is_evicted, "{context:?}"),
+        Some(AdminReply::Done | AdminReply::Accepted { .. }) => assert!(is_evicted, "{context:?}"),
         Some(AdminReply::Refused { definite: true, .. }) => assert!(!is_evicted, "{context:?}"),
         _ => {}
     }

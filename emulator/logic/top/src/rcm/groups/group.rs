@@ -183,6 +183,7 @@ impl Rcm {
                 self.cancel_migration(turn, id);
                 self.look_for_room(turn, id);
                 self.settle_group(turn, id);
+                self.return_if_blocked(turn, id);
                 self.tell_state(turn, id);
                 self.send_preempted(turn, id);
                 self.leave_when_down(turn, id);
@@ -214,7 +215,7 @@ impl Rcm {
     }
 
     /// Resources that are ready, see the module head.
-    fn ready(&self, id: GroupId, order: &[ResourceId]) -> BTreeSet<ResourceId> {
+    pub(crate) fn ready(&self, id: GroupId, order: &[ResourceId]) -> BTreeSet<ResourceId> {
         let mut ready = BTreeSet::new();
         let may_run = |group: &Group| group.runs() && group.hold.is_none();
         if !self.groups.get(&id).is_some_and(may_run) {

@@ -3,8 +3,8 @@
 //!
 //! Facts: reference section 3.1 (flags 1, 2 and 32 of a move). The owner that gives the group away
 //! says so in the same update that names the next one. A group that does not come online where it
-//! was moved to goes back at its first failure, before any restart; that is how flag 2 is read
-//! here.
+//! was moved to goes back at its first failure, before any restart, or as soon as it is clear that
+//! it cannot start there; that is how flag 2 is read here.
 
 use base::{Feature, GroupId, GroupState, NodeId, StateChangeCause};
 use middle::database::Change;
@@ -12,6 +12,8 @@ use middle::object::StateChange;
 
 use crate::api::{MoveRules, code};
 use crate::rcm::Rcm;
+use crate::rcm::groups::group::Group;
+use crate::rcm::groups::hold::Hold;
 use crate::rcm::requests::commands::Refusal;
 use crate::rcm::turn::Turn;
 
@@ -74,7 +76,23 @@ impl Rcm {
         })]
     }
 
-    /// A resource of a group failed. True if the group goes back where it was moved from.
+    /// A group that cannot start here goes back as if it had failed.
+    pub(crate) fn return_if_blocked(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
+        let may_return = |it: &&Group| it.arrival.back.is_some() && it.runs() && self.open;
+        let Some(group) = self.groups.get(&id).filter(may_return) else {
+            return;
+        };
+        let is_held = match group.hold {
+            Some(Hold::AntiAffinity { .. } | Hold::Preempted { .. }) => true,
+            Some(Hold::Dependency { .. }) => self.has_lost_volume(turn, id),
+            Some(Hold::ColdStart) | None => false,
+        };
+        if is_held || group.lacking.is_some_and(|it| it.from.is_none()) {
+            self.goes_back(turn, id);
+        }
+    }
+
+    /// A group did not come online. True if the group goes back where it was moved from.
     pub(crate) fn goes_back(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) -> bool {
         let record = self.groups.get_mut(&id);
         let Some(back) = record.and_then(|record| record.arrival.back.take()) else {

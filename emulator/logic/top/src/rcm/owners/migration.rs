@@ -19,6 +19,7 @@ use crate::rcm::Rcm;
 use crate::rcm::groups::group::Timer;
 use crate::rcm::model::{Priority, types};
 use crate::rcm::requests::commands::{INTERNAL, Origin, Refusal, answer};
+use crate::rcm::requests::tasks::{answer_accepted, departure};
 use crate::rcm::turn::Turn;
 
 /// A migration that is under way.
@@ -134,7 +135,7 @@ impl Rcm {
         let machine = self.running_machine(group);
         let Some((machine, hosted)) = machine.filter(|_| kind != Migration::Quick) else {
             self.leave(group, Some(to), cause);
-            return self.answer_done(turn, origin);
+            return answer_moving(turn, origin, group, to);
         };
         let mut copying = Duration::ZERO;
         if kind == Migration::Live {
@@ -210,7 +211,7 @@ impl Rcm {
             return;
         };
         match result {
-            Ok(()) => self.answer_done(turn, it.origin),
+            Ok(()) => answer_moving(turn, it.origin, id, it.to),
             Err(code) => self.tell_failed(turn, id, it, code),
         }
         if result.is_ok() {
@@ -241,6 +242,12 @@ impl Rcm {
         };
         answer(turn, it.origin, reply);
     }
+}
+
+/// The guest is ready to leave; what is left is the move of its group.
+fn answer_moving(turn: &mut Turn<'_, '_>, origin: Origin, group: GroupId, to: NodeId) {
+    let work = departure(turn, group, Some(to));
+    answer_accepted(turn, origin, vec![work]);
 }
 
 fn internal(turn: &Turn<'_, '_>) -> Origin {

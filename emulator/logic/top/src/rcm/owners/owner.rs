@@ -111,6 +111,7 @@ impl Rcm {
                 | StateChange::NodeLeaving { .. }
                 | StateChange::MoveQueued { .. }
                 | StateChange::Barrier
+                | StateChange::RequestCommitted { .. }
                 | StateChange::ResourceDeleted { .. },
             ) => {}
             Change::State(StateChange::MoveRuled {

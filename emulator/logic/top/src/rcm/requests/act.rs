@@ -51,6 +51,7 @@ impl Rcm {
             | AdminCommand::ResumeReplica { .. }
             | AdminCommand::ReportReplicas { .. }
             | AdminCommand::ReportSpaces { .. }
+            | AdminCommand::AwaitTask { .. }
             | AdminCommand::VolumeIo { .. }
             | AdminCommand::ControlResource { .. }
             | AdminCommand::ControlType { .. }

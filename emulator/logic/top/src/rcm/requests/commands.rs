@@ -7,6 +7,7 @@
 use base::{GroupId, NodeId, NodeSet, NodeStanding, RequestId, ResourceId};
 use middle::database::Change;
 
+use super::tasks::is_repeated;
 use crate::api::{AdminCommand, AdminReply, Object, code};
 use crate::rcm::model::CORE_GROUP;
 use crate::rcm::owners::isolated;
@@ -33,6 +34,16 @@ pub(crate) struct Origin {
 #[derive(Debug)]
 pub(crate) struct Refusal(pub u32, pub String);
 
+impl From<Refusal> for AdminReply {
+    fn from(Refusal(code, reason): Refusal) -> Self {
+        Self::Refused {
+            code,
+            reason,
+            definite: true,
+        }
+    }
+}
+
 impl Rcm {
     /// A request came in at this node.
     pub(crate) fn command(
@@ -45,6 +56,12 @@ impl Rcm {
             node: turn.me(),
             request,
         };
+        if let AdminCommand::AwaitTask { task } = command {
+            return self.await_task(turn, request, task);
+        }
+        if is_repeated(turn, request, &command) {
+            return self.accept(turn, origin, &command);
+        }
         match self.handler(turn, &command) {
             Err(refusal) => self.refuse(turn, origin, refusal),
             Ok(node) if node == turn.me() => self.carry_out(turn, origin, command),
@@ -170,6 +187,7 @@ impl Rcm {
             | AdminCommand::ResumeReplica { .. }
             | AdminCommand::ReportReplicas { .. }
             | AdminCommand::ReportSpaces { .. }
+            | AdminCommand::AwaitTask { .. }
             | AdminCommand::SetProperty { .. } => Ok(turn.me()),
         }
     }
@@ -318,12 +336,12 @@ impl Rcm {
             }
             command => {
                 self.act(turn, &command);
-                self.answer_done(turn, origin);
+                self.accept(turn, origin, &command);
             }
         }
     }
 
-    fn moved_on(&self, turn: &Turn<'_, '_>, node: NodeId) -> Refusal {
+    pub(super) fn moved_on(&self, turn: &Turn<'_, '_>, node: NodeId) -> Refusal {
         let name = turn.middle().settings.node_name(node);
         let reason = format!("the owner is {name} now; try again");
         Refusal(code::NOT_GROUP_OWNER, reason)
@@ -344,13 +362,7 @@ impl Rcm {
     }
 
     pub(crate) fn refuse(&self, turn: &mut Turn<'_, '_>, origin: Origin, refusal: Refusal) {
-        let Refusal(code, reason) = refusal;
-        let reply = AdminReply::Refused {
-            code,
-            reason,
-            definite: true,
-        };
-        answer(turn, origin, reply);
+        answer(turn, origin, refusal.into());
     }
 
     /// The cluster did not agree in time.

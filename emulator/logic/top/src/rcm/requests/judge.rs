@@ -86,7 +86,9 @@ impl Rcm {
                 Some(resource) => self.judge_control(resource, input).map(|()| Vec::new()),
                 None => Ok(Vec::new()),
             },
-            AdminCommand::ListObjects | AdminCommand::ControlCluster { .. } => Ok(Vec::new()),
+            AdminCommand::ListObjects
+            | AdminCommand::ControlCluster { .. }
+            | AdminCommand::AwaitTask { .. } => Ok(Vec::new()),
             AdminCommand::GetProperty { .. }
             | AdminCommand::ListProperties { .. }
             | AdminCommand::Describe { .. } => {

@@ -16,10 +16,12 @@ pub(super) mod draft;
 pub(super) mod evict;
 pub(super) mod fault_domains;
 pub(super) mod judge;
+pub(super) mod outcomes;
 pub(super) mod possible;
 pub(super) mod private;
 pub(super) mod properties;
 pub(super) mod replicas;
+pub(super) mod tasks;
 pub(super) mod types;
 pub(super) mod versions;
 

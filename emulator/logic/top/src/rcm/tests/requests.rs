@@ -188,7 +188,10 @@ fn a_busy_update_manager_is_asked_again() {
     assert!(world.replies.is_empty());
     world.gum_fails = None;
     world.run(seconds(1));
-    assert_eq!(world.replies, vec![(node(1), request, AdminReply::Done)]);
+    let [(at, answered, AdminReply::Accepted { .. })] = world.replies[..] else {
+        panic!("{:?}", world.replies);
+    };
+    assert_eq!((at, answered), (node(1), request));
     assert_eq!(world.state(lower), ResourceState::Offline);
 }
 

@@ -189,6 +189,20 @@ fn refusals_have_the_products_numbers_and_no_effect() {
 }
 
 #[test]
+fn a_request_that_is_sent_again_is_done_and_a_new_one_is_refused() {
+    let (mut world, ..) = fixture();
+    let create = new_group("web", BTreeMap::new());
+    assert_eq!(world.admin(1, create.clone()), AdminReply::Done);
+    let (_, request, _) = world.replies[0];
+    let command = create.clone();
+    world.tell(node(2), crate::rcm::Input::Command { request, command });
+    world.run(seconds(1));
+    assert_eq!(world.replies[1], (node(2), request, AdminReply::Done));
+    let again = world.admin(2, create);
+    assert_eq!(refused(&again), Some(code::OBJECT_ALREADY_EXISTS));
+}
+
+#[test]
 fn a_name_that_is_deleted_cleans_up_in_the_directory_before_it_closes() {
     let mut build = Build::new(Generation::V2022);
     let group = build.group();

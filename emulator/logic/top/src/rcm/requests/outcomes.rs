@@ -1,0 +1,349 @@
+//! How tasks end. Only the owner of a group knows whether anything of it is still under way, so the
+//! owner answers.
+//!
+//! A task fails at the first failure of a resource that it needs, whatever restarts and failovers
+//! follow; only the return of a move with `returns` is waited for. The error numbers are our
+//! choice.
+
+use std::collections::BTreeSet;
+
+use base::{GroupId, NodeId, RequestId, ResourceId, ResourceState, StateChangeCause};
+
+use super::commands::Refusal;
+use crate::api::{AdminReply, Task, Work, code};
+use crate::rcm::groups::group::Group;
+use crate::rcm::groups::hold::Hold;
+use crate::rcm::model::CORE_GROUP;
+use crate::rcm::owners::drain::DrainStatus;
+use crate::rcm::owners::owner::members;
+use crate::rcm::owners::queue::queued;
+use crate::rcm::requests::evict::is_being_evicted;
+use crate::rcm::turn::Turn;
+use crate::rcm::{Output, Rcm};
+
+/// Most clients that wait for tasks at one node.
+const WAITING_MAX: usize = 1_024;
+/// Most groups that the reason of a failed drain names.
+const NAMED_MAX: usize = 5;
+
+/// A task that has not failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Progress {
+    UnderWay,
+    Succeeded,
+}
+
+use Progress::{Succeeded, UnderWay};
+
+type Outcome = Result<Progress, Refusal>;
+
+impl Rcm {
+    /// A client waits for a task at this node.
+    pub(crate) fn await_task(&mut self, turn: &mut Turn<'_, '_>, request: RequestId, task: Task) {
+        if self.awaited.len() < WAITING_MAX {
+            self.awaited.insert(request, task);
+        } else {
+            let reason = "too many clients wait for operations at this node".to_owned();
+            let reply = Refusal(code::BUSY, reason).into();
+            turn.say(Output::Reply { request, reply });
+        }
+    }
+
+    /// Answers the clients whose tasks have ended. Between two views nothing ends.
+    pub(crate) fn end_tasks(&mut self, turn: &mut Turn<'_, '_>) {
+        if !self.open {
+            return;
+        }
+        for (request, task) in std::mem::take(&mut self.awaited) {
+            let reply = match self.outcome(turn, task) {
+                Ok(UnderWay) => {
+                    self.awaited.insert(request, task);
+                    continue;
+                }
+                Ok(Succeeded) => AdminReply::Done,
+                Err(failure) => failure.into(),
+            };
+            turn.say(Output::Reply { request, reply });
+        }
+    }
+
+    fn outcome(&self, turn: &Turn<'_, '_>, task: Task) -> Outcome {
+        let facts = turn.middle();
+        let is_same_view = facts.view.as_ref().is_some_and(|it| it.id == task.view);
+        if is_same_view && facts.applied < task.applied {
+            return Ok(UnderWay);
+        }
+        match task.work {
+            Work::MoveGroup { group, from, to } => self.move_outcome(turn, group, from, to),
+            Work::SwitchGroup { group, online } => {
+                let resources: Vec<ResourceId> =
+                    self.model.of_group(group).map(|it| it.0).collect();
+                self.switch_outcome(turn, group, &resources, online)
+            }
+            Work::SwitchResource { resource, online } => {
+                self.switch_outcome(turn, self.group_of(resource)?, &[resource], online)
+            }
+            Work::Drain { node } => self.drain_outcome(turn, node),
+            Work::Evict { node } => eviction_outcome(turn, node),
+        }
+    }
+
+    /// The record of a group that this node owns; none while the group is getting an owner.
+    fn owned(&self, turn: &Turn<'_, '_>, id: GroupId) -> Result<Option<&Group>, Refusal> {
+        match self.owner_of(turn, id) {
+            Ok(owner) if owner == turn.me() => Ok(self.groups.get(&id)),
+            Ok(owner) => Err(self.moved_on(turn, owner)),
+            Err(Refusal(code::GROUP_NOT_AVAILABLE, _)) if self.available(turn, id).is_empty() => {
+                let reason = format!("no node can own group {}", self.model.group_name(id));
+                Err(Refusal(code::NODE_CANNOT_HOST, reason))
+            }
+            Err(Refusal(code::GROUP_NOT_AVAILABLE, _)) => Ok(None),
+            Err(other) => Err(other),
+        }
+    }
+
+    fn move_outcome(
+        &self,
+        turn: &Turn<'_, '_>,
+        id: GroupId,
+        from: Option<NodeId>,
+        to: Option<NodeId>,
+    ) -> Outcome {
+        let Some(group) = self.owned(turn, id)? else {
+            return Ok(UnderWay);
+        };
+        if !group.stays() {
+            return self.departure_outcome(turn, id, group);
+        }
+        let started = self.start_outcome(turn, id, group, &self.meant_to_run(group));
+        let me = turn.me();
+        let has_arrived = match to {
+            Some(to) => to == me,
+            None => from != Some(me) && group.arrived != StateChangeCause::Failover,
+        };
+        if has_arrived || matches!(started, Ok(UnderWay)) {
+            return started;
+        }
+        let node = |id| turn.middle().settings.node_name(id);
+        let (name, here) = (self.model.group_name(id), node(me));
+        let target = to.map_or("its target".to_owned(), node);
+        Err(match group.arrived {
+            _ if queued(turn, id).is_some() => {
+                let reason = format!("{target} cannot take group {name}, which stays on {here}");
+                Refusal(code::NODE_CANNOT_HOST, reason)
+            }
+            StateChangeCause::FailedMove | StateChangeCause::Failover => {
+                let reason =
+                    format!("group {name} did not come online on {target}; it is on {here}");
+                Refusal(code::RESOURCE_FAILED, reason)
+            }
+            _ => {
+                let reason = format!("group {name} is on {here}, not on {target}");
+                Refusal(code::INVALID_STATE, reason)
+            }
+        })
+    }
+
+    /// A group that is leaving this node is followed to its next owner, unless it fails over.
+    fn departure_outcome(&self, turn: &Turn<'_, '_>, id: GroupId, group: &Group) -> Outcome {
+        if group.leaving.map(|it| it.cause) != Some(StateChangeCause::Failover) {
+            return Ok(UnderWay);
+        }
+        Err(self.failure(turn, &group.order).unwrap_or_else(|| {
+            let (name, here) = (self.model.group_name(id), own_name(turn));
+            Refusal(
+                code::RESOURCE_FAILED,
+                format!("group {name} failed on {here}"),
+            )
+        }))
+    }
+
+    fn switch_outcome(
+        &self,
+        turn: &Turn<'_, '_>,
+        id: GroupId,
+        resources: &[ResourceId],
+        online: bool,
+    ) -> Outcome {
+        match self.owned(turn, id)? {
+            None => Ok(UnderWay),
+            Some(_) if !online => self.stop_outcome(turn, resources),
+            Some(group) if !group.runs() => self.departure_outcome(turn, id, group),
+            Some(group) => self.start_outcome(turn, id, group, resources),
+        }
+    }
+
+    fn stop_outcome(&self, turn: &Turn<'_, '_>, resources: &[ResourceId]) -> Outcome {
+        let records = resources.iter();
+        let mut records = records.filter_map(|id| Some((*id, self.resources.get(id)?)));
+        let is_offline = |id| self.is_reported(turn, id, ResourceState::Offline);
+        match records.find(|(id, it)| !(is_offline(*id) && it.is_down())) {
+            None => Ok(Succeeded),
+            Some((id, record)) if record.wanted => {
+                let name = self.model.resource_name(id);
+                let reason = format!("resource {name} was brought online again");
+                Err(Refusal(code::INVALID_STATE, reason))
+            }
+            Some(_) => Ok(UnderWay),
+        }
+    }
+
+    /// The resources of a group that no administrator keeps offline, directly or by a provider.
+    fn meant_to_run(&self, group: &Group) -> Vec<ResourceId> {
+        let mut meant = BTreeSet::new();
+        for id in group.order.iter().filter(|_| !group.cold) {
+            let is_wanted = self.resources.get(id).is_some_and(|it| it.wanted);
+            let settings = self.model.resources.get(id).filter(|_| is_wanted);
+            if settings.is_some_and(|it| it.dependencies.satisfied(|it| meant.contains(&it))) {
+                meant.insert(*id);
+            }
+        }
+        meant.into_iter().collect()
+    }
+
+    /// Whether these resources of a group that runs here have come online.
+    fn start_outcome(
+        &self,
+        turn: &Turn<'_, '_>,
+        id: GroupId,
+        group: &Group,
+        resources: &[ResourceId],
+    ) -> Outcome {
+        // Addresses of other subnets stay offline, which is a failure only if nothing else is left.
+        let is_local = |it: &ResourceId| !self.is_elsewhere(*it);
+        let has_local = resources.iter().any(is_local);
+        let needed = resources.iter().copied();
+        let needed = needed.filter(|it| is_local(it) || !has_local);
+        let is_online = |it| self.is_reported(turn, it, ResourceState::Online);
+        let missing: Vec<ResourceId> = needed.filter(|it| !is_online(*it)).collect();
+        let Some(first) = missing.first() else {
+            return Ok(Succeeded);
+        };
+        if let Some(failure) = self.failure(turn, &missing) {
+            return Err(failure);
+        }
+        let involved = missing.iter().flat_map(|it| self.with_providers(*it));
+        let involved: Vec<ResourceId> = involved.collect();
+        let ready = self.ready(id, &group.order);
+        let is_starting = |it: &ResourceId| ready.contains(it) && !is_online(*it);
+        if involved.iter().any(is_starting) {
+            return Ok(UnderWay);
+        }
+        if let Some(outcome) = self.hold_outcome(turn, id, group) {
+            return outcome;
+        }
+        Err(self.failure(turn, &involved).unwrap_or_else(|| {
+            let (name, here) = (self.model.resource_name(*first), own_name(turn));
+            let reason = format!("resource {name} stays offline on {here}");
+            Refusal(code::INVALID_STATE, reason)
+        }))
+    }
+
+    /// What it means for a task that a whole group cannot start, if that is so.
+    fn hold_outcome(&self, turn: &Turn<'_, '_>, id: GroupId, group: &Group) -> Option<Outcome> {
+        let name = |id| self.model.group_name(id);
+        let (code, why) = match (group.lacking, group.hold) {
+            (None, None) => return None,
+            (Some(lacking), _) if lacking.from.is_some() => return Some(Ok(UnderWay)),
+            (Some(_), _) => (code::NO_SYSTEM_RESOURCES, "it lacks resources".to_owned()),
+            (_, Some(Hold::Dependency { on })) if self.has_lost_volume(turn, id) => {
+                let why = format!("its volume in group {} is not online", name(on));
+                (code::NOT_READY, why)
+            }
+            (_, Some(Hold::Dependency { .. })) => return Some(Ok(UnderWay)),
+            (_, Some(Hold::AntiAffinity { with })) => {
+                let why = format!("it must not run beside group {}", name(with));
+                (code::NODE_CANNOT_HOST, why)
+            }
+            (_, Some(Hold::Preempted { by })) => {
+                let why = format!("group {} has preempted it", name(by));
+                (code::NO_SYSTEM_RESOURCES, why)
+            }
+            (_, Some(Hold::ColdStart)) => {
+                let why = "its cold-start setting keeps it offline".to_owned();
+                (code::INVALID_STATE, why)
+            }
+        };
+        let reason = format!(
+            "group {} cannot start on {}: {why}",
+            name(id),
+            own_name(turn)
+        );
+        Some(Err(Refusal(code, reason)))
+    }
+
+    /// Whether the shared volume of a group's virtual machine is down, and not just on its way.
+    pub(crate) fn has_lost_volume(&self, turn: &Turn<'_, '_>, group: GroupId) -> bool {
+        self.volume_of(group).is_some_and(|(volume, of)| {
+            let row = turn.middle().objects.resources.get(&volume);
+            row.is_some_and(|it| it.state == ResourceState::Failed)
+                || !self.is_kept_online(volume)
+                || self
+                    .owned(turn, of)
+                    .is_err_and(|it| it.0 != code::NOT_GROUP_OWNER)
+        })
+    }
+
+    /// The first of these resources that has failed and is not being started again.
+    fn failure(&self, turn: &Turn<'_, '_>, resources: &[ResourceId]) -> Option<Refusal> {
+        let has_failed = |id: &&ResourceId| {
+            let record = self.resources.get(id);
+            record.is_some_and(|it| it.state == ResourceState::Failed && it.held)
+        };
+        let name = self
+            .model
+            .resource_name(*resources.iter().find(has_failed)?);
+        let reason = format!("resource {name} failed on {}", own_name(turn));
+        Some(Refusal(code::RESOURCE_FAILED, reason))
+    }
+
+    /// Whether a resource has this state and the other members know it.
+    fn is_reported(&self, turn: &Turn<'_, '_>, id: ResourceId, state: ResourceState) -> bool {
+        let row = turn.middle().objects.resources.get(&id);
+        self.state_of(id) == state && row.map(|it| it.state).unwrap_or_default() == state
+    }
+
+    fn drain_outcome(&self, turn: &Turn<'_, '_>, node: NodeId) -> Outcome {
+        if self.live_member(turn, node)? != turn.me() {
+            return Err(self.moved_on(turn, node));
+        }
+        let here = own_name(turn);
+        match self.drain {
+            DrainStatus::InProgress { .. } => Ok(UnderWay),
+            DrainStatus::Completed => Ok(Succeeded),
+            DrainStatus::NotInitiated => {
+                let reason = format!("{here} was resumed or restarted during its drain");
+                Err(Refusal(code::INVALID_STATE, reason))
+            }
+            DrainStatus::Failed => {
+                // The core group comes last: it is not what an administrator looks for.
+                let mut groups: Vec<GroupId> = self.groups.keys().copied().collect();
+                groups.sort_by_key(|it| *it == CORE_GROUP);
+                let named = groups.iter().take(NAMED_MAX);
+                let mut names: Vec<String> = named.map(|it| self.model.group_name(*it)).collect();
+                names.extend((groups.len() > NAMED_MAX).then(|| "…".to_owned()));
+                let names = names.join(", ");
+                let reason =
+                    format!("{here} is paused, but not every group could leave it: {names}");
+                Err(Refusal(code::NODE_CANNOT_HOST, reason))
+            }
+        }
+    }
+}
+
+fn eviction_outcome(turn: &Turn<'_, '_>, node: NodeId) -> Outcome {
+    let settings = &turn.middle().settings;
+    if settings.nodes.contains_key(&node) && !is_being_evicted(turn, node) {
+        let reason = format!(
+            "{} is still a node of the cluster",
+            settings.node_name(node)
+        );
+        return Err(Refusal(code::INVALID_STATE, reason));
+    }
+    let is_gone = !settings.nodes.contains_key(&node) && !members(turn).contains(node);
+    Ok(if is_gone { Succeeded } else { UnderWay })
+}
+
+fn own_name(turn: &Turn<'_, '_>) -> String {
+    turn.middle().settings.node_name(turn.me())
+}

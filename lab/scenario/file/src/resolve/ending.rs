@@ -1,0 +1,57 @@
+//! How the action of a step has to end: `wait`, `fails` and `refused`.
+
+use crate::diagnostic::Diagnostic;
+use crate::model::{Action, Ending, Lab};
+use crate::rule::Rule;
+use crate::source::Span;
+use crate::syntax::{At, Decoder, ErrorNumber, StepSpec};
+
+/// Where the first of these keys stands.
+pub(super) fn first_key(spec: &StepSpec) -> Option<Span> {
+    let errors = [&spec.refused, &spec.fails].into_iter().flatten();
+    let spans = errors.map(|it| it.span);
+    spans.chain(spec.wait.as_ref().map(|it| it.span)).next()
+}
+
+pub(super) fn resolve(
+    spec: &StepSpec,
+    action: &Action,
+    lab: &Lab,
+    decoder: &mut Decoder<'_>,
+) -> Option<Ending> {
+    if let (Action::Heal | Action::Exec { .. }, Some(span)) = (action, first_key(spec)) {
+        let message = "this step asks nothing of the cluster";
+        decoder.sink.error(Rule::BadStep, span, message);
+        return None;
+    }
+    let wait = spec.wait.as_ref().map(|it| it.value);
+    let (span, message, hint) = match (error(&spec.refused), error(&spec.fails), wait) {
+        (Some(_), Some((span, _)), _) => (
+            span,
+            "`refused` and `fails` exclude each other",
+            "`fails` alone also takes a refusal",
+        ),
+        (_, Some((span, _)), Some(false)) => (
+            span,
+            "`fails` has to wait for the end of the action",
+            "leave `wait: false` out",
+        ),
+        (Some((_, code)), None, _) => return Some(Ending::Refused(code)),
+        (None, Some((_, code)), _) => return Some(Ending::Fails(code)),
+        (None, None, wait) if wait.unwrap_or(lab.waits_for_steps) => return Some(Ending::Succeeds),
+        (None, None, _) => return Some(Ending::Accepted),
+    };
+    let problem = Diagnostic::error(Rule::BadStep, span, message);
+    decoder.sink.report(problem.hint(hint));
+    None
+}
+
+/// Where an error is asked for, and its number if one is given.
+fn error(key: &Option<At<ErrorNumber>>) -> Option<(Span, Option<u32>)> {
+    let at = key.as_ref()?;
+    match at.value {
+        ErrorNumber::None => None,
+        ErrorNumber::Any => Some((at.span, None)),
+        ErrorNumber::Exactly(code) => Some((at.span, Some(code))),
+    }
+}

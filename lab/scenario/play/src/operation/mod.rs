@@ -1,0 +1,163 @@
+//! An administrator's operation from its request to its outcome, for steps, clients and the swarm.
+//!
+//! The cluster says what is left to do when it accepts a command, and how each such task ends
+//! ([`task`]). What happens to a cluster service is seen on its machine ([`service`]).
+
+mod service;
+mod task;
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use admin::Refusal;
+use base::{RequestId, Timestamp};
+use top::api::{AdminCommand, AdminReply};
+
+use crate::stage::Stage;
+pub(crate) use service::ServiceWait;
+use task::TaskWait;
+
+/// How long a step waits for the end of an operation; the cmdlets' default is the same.
+pub const OPERATION_MAX: Duration = Duration::from_secs(3_600);
+
+/// How an operation, or one part of it, has ended.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Outcome {
+    /// It has done what it says.
+    Succeeded,
+    /// The cluster has not accepted it.
+    Refused(Refusal),
+    /// It was accepted and has failed.
+    Failed(Refusal),
+}
+
+impl Outcome {
+    fn failed(code: u32, reason: String) -> Self {
+        let code = Some(code);
+        Self::Failed(Refusal { reason, code })
+    }
+
+    /// The error for people; none for a success.
+    #[must_use]
+    pub fn error(&self) -> Option<String> {
+        match self {
+            Self::Succeeded => None,
+            Self::Refused(refusal) => Some(refusal.to_string()),
+            Self::Failed(failure) => Some(failure.as_failure()),
+        }
+    }
+}
+
+#[derive(Clone, Debug)]
+enum Part {
+    Reply(RequestId),
+    Task(TaskWait),
+    Service(ServiceWait),
+}
+
+/// An operation that has begun. Poll it after every change and at its deadline.
+#[derive(Clone, Debug)]
+pub struct Underway {
+    requests: Vec<RequestId>,
+    /// Waited for one at a time, so that a drain of many groups has one request open.
+    left: VecDeque<Part>,
+    /// The first refusal or failure so far.
+    outcome: Outcome,
+}
+
+impl Underway {
+    /// The operation that consists of these requests to the cluster.
+    #[must_use]
+    pub fn of_requests(requests: Vec<RequestId>) -> Self {
+        Self {
+            left: requests.iter().copied().map(Part::Reply).collect(),
+            requests,
+            outcome: Outcome::Succeeded,
+        }
+    }
+
+    pub(crate) fn of_services(waits: Vec<ServiceWait>) -> Self {
+        Self {
+            left: waits.into_iter().map(Part::Service).collect(),
+            ..Self::of_requests(Vec::new())
+        }
+    }
+
+    /// The requests that it began with; [`Stage::asked`] has their replies.
+    #[must_use]
+    pub fn requests(&self) -> &[RequestId] {
+        &self.requests
+    }
+
+    /// Whether it goes on, or may, after the cluster has answered its requests.
+    #[must_use]
+    pub fn takes_time(&self, world: &impl Stage) -> bool {
+        self.left.iter().any(|part| match part {
+            Part::Reply(request) => parts_after(world, *request).is_none_or(|it| !it.is_empty()),
+            Part::Task(_) | Part::Service(_) => true,
+        })
+    }
+
+    /// When it has to be polled even if nothing changes.
+    #[must_use]
+    pub fn deadline(&self) -> Option<Timestamp> {
+        match self.left.front()? {
+            Part::Reply(_) => None,
+            Part::Task(task) => task.deadline(),
+            Part::Service(service) => service.deadline(),
+        }
+    }
+
+    /// Its outcome, once all of it has ended.
+    pub fn poll(&mut self, world: &mut impl Stage) -> Option<Outcome> {
+        while let Some(part) = self.left.front_mut() {
+            let (outcome, next) = match part {
+                Part::Reply(request) => (refusal(world, *request), parts_after(world, *request)?),
+                Part::Task(task) => (task.poll(world)?, Vec::new()),
+                Part::Service(service) => (service.poll(world)?, Vec::new()),
+            };
+            self.left.pop_front();
+            self.left.extend(next);
+            if self.outcome == Outcome::Succeeded {
+                self.outcome = outcome;
+            }
+        }
+        Some(self.outcome.clone())
+    }
+
+    /// What it waits for now, for a message.
+    #[must_use]
+    pub fn waits_for(&self, world: &impl Stage) -> String {
+        let names = &world.plan().names;
+        match self.left.front() {
+            Some(Part::Task(task)) => task.words(names),
+            Some(Part::Service(service)) => service.words(names),
+            Some(Part::Reply(_)) | None => "the cluster's answer".to_owned(),
+        }
+    }
+}
+
+fn refusal(world: &impl Stage, request: RequestId) -> Outcome {
+    match world.asked(request).and_then(|it| it.reply.as_ref()) {
+        Some(AdminReply::Refused { code, reason, .. }) => Outcome::Refused(Refusal {
+            reason: reason.clone(),
+            code: Some(*code),
+        }),
+        _ => Outcome::Succeeded,
+    }
+}
+
+/// What follows the reply to a request; none before that has come.
+fn parts_after(world: &impl Stage, request: RequestId) -> Option<Vec<Part>> {
+    let asked = world.asked(request)?;
+    Some(match (&asked.command, asked.reply.as_ref()?) {
+        (_, AdminReply::Accepted { tasks }) => {
+            let waits = tasks.iter().copied().map(TaskWait::new);
+            waits.map(Part::Task).collect()
+        }
+        (AdminCommand::AddNode { node, .. }, AdminReply::Done) => {
+            vec![Part::Service(ServiceWait::join(*node))]
+        }
+        _ => Vec::new(),
+    })
+}

@@ -1,0 +1,119 @@
+//! Waiting for a node's cluster service to end or to join. A cluster cannot report that of its last
+//! or first member, so it is read from the machines, as the service control manager does.
+
+use std::time::Duration;
+
+use base::{Incarnation, NodeId, NodeState, Timestamp, code};
+use plan::Names;
+use surroundings::Life;
+
+use super::Outcome;
+use crate::checkers::is_active;
+use crate::observation::authority;
+use crate::stage::Stage;
+
+/// How long a node may take to join a cluster that runs, its boot included. Our choice.
+const JOIN_MAX: Duration = Duration::from_secs(300);
+/// How long a service tries to form a cluster before it counts as waiting for more nodes.
+const FORM_MAX: Duration = Duration::from_secs(30);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Awaited {
+    /// The service ends, and no member counts it any more.
+    End,
+    /// A service that is started from now on becomes a member.
+    Start,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct ServiceWait {
+    node: NodeId,
+    awaited: Awaited,
+    /// The start of the service that ran when the operation began.
+    old: Option<Incarnation>,
+    /// Since when that one has ended and its successor is waited for.
+    since: Option<Timestamp>,
+    /// Since when the successor runs without any cluster to join.
+    alone_since: Option<Timestamp>,
+}
+
+impl ServiceWait {
+    /// For the end of the service that runs now.
+    pub(crate) fn end(world: &impl Stage, node: NodeId) -> Self {
+        Self {
+            awaited: Awaited::End,
+            ..Self::start(world, node)
+        }
+    }
+
+    /// For the next start of the service.
+    pub(crate) fn start(world: &impl Stage, node: NodeId) -> Self {
+        Self {
+            old: world.picture(node).map(|it| it.incarnation),
+            ..Self::join(node)
+        }
+    }
+
+    /// For a node that was just added.
+    pub(super) fn join(node: NodeId) -> Self {
+        Self {
+            node,
+            awaited: Awaited::Start,
+            old: None,
+            since: None,
+            alone_since: None,
+        }
+    }
+
+    pub(super) fn deadline(&self) -> Option<Timestamp> {
+        let alone = self.alone_since.map(|it| it + FORM_MAX);
+        alone.or(self.since.map(|it| it + JOIN_MAX))
+    }
+
+    pub(super) fn poll(&mut self, world: &impl Stage) -> Option<Outcome> {
+        let running = world.picture(self.node).map(|it| it.incarnation);
+        if running.is_some() && running == self.old {
+            return None;
+        }
+        match self.awaited {
+            Awaited::End => self.is_out(world).then_some(Outcome::Succeeded),
+            Awaited::Start => self.joined(world),
+        }
+    }
+
+    /// Whether no member has the old service in its view. A successor that has joined shows it too.
+    fn is_out(&self, world: &impl Stage) -> bool {
+        let live = world.live();
+        let pictures = live.iter().filter_map(|it| world.picture(it));
+        let mut members = pictures.filter(|it| it.state != NodeState::Joining);
+        let counts = |it: &node::Picture| it.view.is_some_and(|it| it.1.contains(self.node));
+        world.picture(self.node).is_some_and(is_active) || members.all(|it| !counts(it))
+    }
+
+    fn joined(&mut self, world: &impl Stage) -> Option<Outcome> {
+        let (now, life) = (world.now(), world.life(self.node));
+        if life == Life::Running && world.picture(self.node).is_some_and(is_active) {
+            return Some(Outcome::Succeeded);
+        }
+        // Nodes are started one by one, and the first of them cannot have quorum.
+        if life == Life::Running && authority(world).is_none() {
+            let has_tried = now >= *self.alone_since.get_or_insert(now) + FORM_MAX;
+            return has_tried.then_some(Outcome::Succeeded);
+        }
+        self.alone_since = None;
+        if now < *self.since.get_or_insert(now) + JOIN_MAX {
+            return None;
+        }
+        let (name, seconds) = (world.plan().names.of_node(self.node), JOIN_MAX.as_secs());
+        let reason = format!("{name} has not joined the cluster within {seconds} s");
+        Some(Outcome::failed(code::TIMEOUT, reason))
+    }
+
+    pub(super) fn words(&self, names: &Names) -> String {
+        let name = names.of_node(self.node);
+        match self.awaited {
+            Awaited::End => format!("the cluster service of {name} to end"),
+            Awaited::Start => format!("{name} to join"),
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! Waiting for the cluster to report the end of a task, at whichever member is responsible for it.
+
+use std::time::Duration;
+
+use base::{Incarnation, NodeId, RequestId, Timestamp, code};
+use node::Picture;
+use plan::Names;
+use top::api::{AdminCommand, AdminReply, Task, Work};
+
+use super::Outcome;
+use crate::checkers::is_active;
+use crate::observation::authority;
+use crate::stage::Stage;
+
+/// The pause before a member is asked again that was not responsible.
+const RETRY: Duration = Duration::from_millis(250);
+/// How long no member may have quorum. A regroup with arbitration ends sooner, or ends the service.
+const NO_QUORUM_MAX: Duration = Duration::from_secs(90);
+
+/// One start of a member's cluster service.
+type Member = (NodeId, Incarnation);
+
+#[derive(Clone, Copy, Debug)]
+enum State {
+    /// Nobody is asked; this member is not to be asked before that time.
+    Idle(Option<(Member, Timestamp)>),
+    Asked(Member, RequestId),
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct TaskWait {
+    task: Task,
+    state: State,
+    /// When it fails, while no member has quorum.
+    fails_at: Option<Timestamp>,
+}
+
+impl TaskWait {
+    pub(super) fn new(task: Task) -> Self {
+        Self {
+            task,
+            state: State::Idle(None),
+            fails_at: None,
+        }
+    }
+
+    pub(super) fn deadline(&self) -> Option<Timestamp> {
+        match self.state {
+            State::Idle(Some((_, retry_at))) => self.fails_at.or(Some(retry_at)),
+            State::Idle(None) | State::Asked(..) => self.fails_at,
+        }
+    }
+
+    pub(super) fn poll(&mut self, world: &mut impl Stage) -> Option<Outcome> {
+        let now = world.now();
+        if let State::Asked(member, request) = self.state
+            && let Some(reply) = world.asked(request).and_then(|it| it.reply.clone())
+        {
+            world.forget(request);
+            match reply {
+                AdminReply::Done => return Some(Outcome::Succeeded),
+                AdminReply::Refused { code, reason, .. } if !is_transient(code) => {
+                    return Some(Outcome::failed(code, reason));
+                }
+                _ => self.state = State::Idle(Some((member, now + RETRY))),
+            }
+        }
+        let Some(responsible) = self.responsible(world) else {
+            let is_over = now >= *self.fails_at.get_or_insert(now + NO_QUORUM_MAX);
+            let reason = "the cluster lost quorum before the operation had ended";
+            return is_over.then(|| Outcome::failed(code::NO_QUORUM, reason.to_owned()));
+        };
+        self.fails_at = None;
+        match self.state {
+            // It answers in any case, if only that it is no longer responsible.
+            State::Asked(asked, _) if active(world, asked.0).map(member) == Some(asked) => {
+                return None;
+            }
+            State::Idle(Some((last, retry_at))) if last == responsible && now < retry_at => {
+                return None;
+            }
+            State::Asked(_, request) => world.forget(request),
+            State::Idle(_) => {}
+        }
+        let task = self.task;
+        let request = world.call(responsible.0, AdminCommand::AwaitTask { task });
+        self.state = State::Asked(responsible, request);
+        None
+    }
+
+    /// The owner of the task's group, or its node, if that is an active member; else any.
+    fn responsible(&self, world: &impl Stage) -> Option<Member> {
+        let any = authority(world)?;
+        let owner = |group| any.groups.get(&group).map(|it| it.owner);
+        let node = match self.task.work {
+            Work::MoveGroup { group, .. } | Work::SwitchGroup { group, .. } => owner(group),
+            Work::SwitchResource { resource, .. } => {
+                let settings = world.plan().model.resources.get(&resource);
+                settings.and_then(|it| owner(it.group))
+            }
+            Work::Drain { node } => Some(node),
+            Work::Evict { .. } => None,
+        };
+        Some(member(node.and_then(|it| active(world, it)).unwrap_or(any)))
+    }
+
+    pub(super) fn words(&self, names: &Names) -> String {
+        let to = |online| if online { "come online" } else { "go offline" };
+        match self.task.work {
+            Work::MoveGroup { group, .. } => format!("the move of group {}", names.of_group(group)),
+            Work::SwitchGroup { group, online } => {
+                format!("group {} to {}", names.of_group(group), to(online))
+            }
+            Work::SwitchResource { resource, online } => {
+                format!("{} to {}", names.of_resource(resource), to(online))
+            }
+            Work::Drain { node } => format!("the drain of {}", names.of_node(node)),
+            Work::Evict { node } => format!("the eviction of {}", names.of_node(node)),
+        }
+    }
+}
+
+/// Whether a refusal says nothing about the task.
+fn is_transient(code: u32) -> bool {
+    [code::NOT_GROUP_OWNER, code::BUSY, code::CALL_FAILED].contains(&code)
+}
+
+fn active(world: &impl Stage, node: NodeId) -> Option<&Picture> {
+    let picture = world.picture(node).filter(|it| is_active(it));
+    picture.filter(|_| world.live().contains(node))
+}
+
+fn member(picture: &Picture) -> Member {
+    (picture.node, picture.incarnation)
+}

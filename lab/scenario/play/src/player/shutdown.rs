@@ -1,0 +1,59 @@
+//! A graceful fault, such as `reboot`, takes a while. Its step ends when the node has left the
+//! cluster, or what follows would be checked on the node as it was before.
+
+use base::Timestamp;
+
+use super::Player;
+use crate::log::{Entry, What, WorldEvent};
+use crate::operation::{OPERATION_MAX, ServiceWait, Underway};
+use crate::report::Verdict;
+use crate::stage::Stage;
+
+/// The wait for the cluster services that a fault has asked to stop.
+pub(super) struct Shutdown {
+    underway: Underway,
+    row: usize,
+    until: Timestamp,
+}
+
+impl Shutdown {
+    /// For the fault of this row, which was just injected; none where steps do not wait.
+    pub(super) fn of_fault<W: Stage>(row: usize, player: &Player<'_, W>) -> Option<Self> {
+        let (session, world) = (&player.session, player.session.world());
+        let asked = |entry: &Entry| match entry.what {
+            What::World(WorldEvent::StopAsked(node)) => Some(ServiceWait::end(world, node)),
+            _ => None,
+        };
+        // Every step begins with an entry of its own.
+        let is_step = |it: &&Entry| matches!(it.what, What::World(WorldEvent::Step(_)));
+        let entries = world.log().entries().iter().rev();
+        let waits: Vec<_> = entries
+            .take_while(|it| !is_step(it))
+            .filter_map(asked)
+            .collect();
+        (session.lab().waits_for_steps && !waits.is_empty()).then(|| Self {
+            underway: Underway::of_services(waits),
+            row,
+            until: world.now() + OPERATION_MAX,
+        })
+    }
+
+    pub(super) fn deadline(&self) -> Timestamp {
+        self.until
+    }
+
+    /// Whether the step is over.
+    pub(super) fn poll<W: Stage>(&mut self, player: &mut Player<'_, W>) -> bool {
+        let has_ended = self.underway.poll(player.session.world_mut()).is_some();
+        if has_ended || player.now() < self.until {
+            return has_ended;
+        }
+        let what = self.underway.waits_for(player.session.world());
+        let why = format!(
+            "still waiting for {what} after {} s",
+            OPERATION_MAX.as_secs()
+        );
+        player.decide(self.row, Verdict::Inconclusive, Some(why));
+        true
+    }
+}
