@@ -2,7 +2,7 @@
 #
 # A virtual server lives in the domain: its computer object, its NetBIOS names, its records. Each
 # trouble of the domain has its own symptom: some fail the name, some only warn, some are repaired.
-lab: 2
+lab: 3
 name: domain-troubles
 about:
   title: What a network name does when its domain is in trouble
@@ -76,6 +76,7 @@ scenario:
   - name: stays-away
     do: online
     group: fs1
+    fails: true
     expect:
       - { resource: fs1/name, is: failed, within: 120s }
       - { event: 1214, within: 60s }

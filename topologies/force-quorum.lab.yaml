@@ -1,4 +1,4 @@
-lab: 2
+lab: 3
 name: force-quorum
 about:
   title: Two of five nodes are all that is left, and an administrator forces quorum

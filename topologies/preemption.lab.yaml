@@ -3,7 +3,7 @@
 # Nodes with little memory. A group of a high priority that finds no room makes one of a low
 # priority leave, and never the other way round: where the low one finds no room it waits until
 # there is some. A move to a paused node waits until the node is resumed.
-lab: 2
+lab: 3
 name: preemption
 about:
   title: Priorities decide who keeps its memory, and moves wait for their target
@@ -50,6 +50,7 @@ scenario:
     steps:
       - do: drain
         node: n2
+        fails: 1450
       - expect: { group: low, is: offline, within: 30s, for: 10s }
       - expect: { group: high, is: online }
   - name: a move that has to wait

@@ -3,7 +3,7 @@
 # A cluster of 2016 becomes one of 2019, node by node, while its role goes on. The cluster behaves
 # like the older release until an administrator raises its functional level; after that there is no
 # way back for a node of the older one.
-lab: 2
+lab: 3
 name: rolling-upgrade
 about:
   title: Rolling upgrade from Windows Server 2016 to 2019
@@ -53,7 +53,7 @@ scenario:
   - name: too far
     steps:
       - { do: drain, node: n2 }
-      - { do: upgrade, node: n2, to: 2022 }
+      - { do: upgrade, node: n2, to: 2022, wait: false }
       - run: 2m
       - expect: [{ event: 1547 }, { node: n2, is: joining }, { group: app, is: online }]
     ask:

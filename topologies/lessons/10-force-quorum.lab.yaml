@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
-lab: 2
+lab: 3
 name: split-brain-and-forced-quorum
 about:
   title: "10. Split brain, and forced quorum"
@@ -74,7 +74,7 @@ scenario:
   - name: prevent quorum
     fault: { node: [n1, n2, n3], do: power-on }
     then:
-      - { do: start, node: [n1, n2, n3], prevent-quorum: true }
+      - { do: start, node: [n1, n2, n3], prevent-quorum: true, wait: false }
       - expect:
           - { cluster: not-quorate, where: [n1, n2, n3], for: 3m }
           - { group: web, owners: 1, for: 3m }

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/lab-1.schema.json
-lab: 2
+lab: 3
 name: patching-hyper-v
 about:
   title: "12. Patching a Hyper-V cluster"

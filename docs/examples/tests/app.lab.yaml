@@ -1,4 +1,4 @@
-lab: 2
+lab: 3
 name: app
 vars:
   command: { default: sleep 3600 }
