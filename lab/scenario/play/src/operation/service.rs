@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use base::{Incarnation, NodeId, NodeState, Timestamp, code};
+use base::{Incarnation, NodeId, NodeState, StartMode, Timestamp, code};
 use plan::Names;
 use surroundings::Life;
 
@@ -23,6 +23,8 @@ enum Awaited {
     End,
     /// A service that is started from now on becomes a member.
     Start,
+    /// As `Start`, for one that needs no other node to form a cluster.
+    ForcedStart,
 }
 
 #[derive(Clone, Debug)]
@@ -54,6 +56,18 @@ impl ServiceWait {
         }
     }
 
+    /// For the next start of the service, with an option.
+    pub(crate) fn start_with(world: &impl Stage, node: NodeId, mode: StartMode) -> Self {
+        let awaited = match mode {
+            StartMode::ForceQuorum { .. } | StartMode::FixQuorum => Awaited::ForcedStart,
+            _ => Awaited::Start,
+        };
+        Self {
+            awaited,
+            ..Self::start(world, node)
+        }
+    }
+
     /// For a node that was just added.
     pub(super) fn join(node: NodeId) -> Self {
         Self {
@@ -77,7 +91,7 @@ impl ServiceWait {
         }
         match self.awaited {
             Awaited::End => self.is_out(world).then_some(Outcome::Succeeded),
-            Awaited::Start => self.joined(world),
+            Awaited::Start | Awaited::ForcedStart => self.joined(world),
         }
     }
 
@@ -96,7 +110,9 @@ impl ServiceWait {
             return Some(Outcome::Succeeded);
         }
         // Nodes are started one by one, and the first of them cannot have quorum.
-        if life == Life::Running && authority(world).is_none() {
+        let lacks_nodes = !world.plan().all().is_subset(world.live());
+        let may_wait = self.awaited == Awaited::Start && lacks_nodes;
+        if life == Life::Running && may_wait && authority(world).is_none() {
             let has_tried = now >= *self.alone_since.get_or_insert(now) + FORM_MAX;
             return has_tried.then_some(Outcome::Succeeded);
         }
@@ -113,7 +129,7 @@ impl ServiceWait {
         let name = names.of_node(self.node);
         match self.awaited {
             Awaited::End => format!("the cluster service of {name} to end"),
-            Awaited::Start => format!("{name} to join"),
+            Awaited::Start | Awaited::ForcedStart => format!("{name} to join"),
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use admin::{Kind, Operation};
 use file::model::{Action, Selector};
+use surroundings::Life;
 use top::restype::{CheckpointKey, CheckpointKind};
 
 use super::{Session, Unfit};
@@ -86,6 +87,9 @@ impl<W: Stage> Session<W> {
 
     fn write_key(&mut self, nodes: &Selector, key: &str, value: &str) -> Result<(), Unfit> {
         for node in self.nodes(nodes)? {
+            if self.world.life(node) == Life::Off {
+                return Err(Unfit::NoPower(self.world.plan().names.of_node(node)));
+            }
             let (kind, name) = (CheckpointKind::Registry, key.to_owned());
             let key = CheckpointKey { kind, name };
             self.world.write_registry(node, key, value.into())?;

@@ -70,7 +70,7 @@ impl<W: Stage> Session<W> {
             } else {
                 start
             };
-            waits.push(ServiceWait::start(&self.world, node));
+            waits.push(ServiceWait::start_with(&self.world, node, start));
             self.world.start_service(node, start)?;
         }
         Ok(Underway::of_services(waits))

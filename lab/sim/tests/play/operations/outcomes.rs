@@ -123,6 +123,37 @@ fn a_drain_fails_if_a_group_does_not_start_on_its_next_owner() {
 }
 
 #[test]
+fn nodes_that_are_drained_together_do_not_get_each_others_groups() {
+    passes(&[
+        "do: offline, group: guest",
+        "do: drain, node: [n1, n2], expect: { group: [app, vol], is: online, node: n3 }",
+    ]);
+    fails(&["do: drain, node: all"], "not every group could leave it");
+}
+
+#[test]
+fn a_start_without_quorum_passes_only_while_other_nodes_are_down() {
+    let apart = ["do: stop, node: all", "fault: { network: lan, do: down }"];
+    passes(&[apart[0], "do: start, node: n1", "do: start, node: [n2, n3]"]);
+    fails(
+        &[apart[0], apart[1], "do: start, node: all"],
+        "has not joined",
+    );
+}
+
+#[test]
+fn a_move_to_the_owner_fails_if_the_group_has_failed_there() {
+    let steps = [
+        "do: offline, group: app",
+        NO_DISK,
+        "do: online, group: app, fails: true",
+        "run: 10m",
+        "do: move, group: app, to: owner-of(app)",
+    ];
+    fails(&steps, "app/disk failed");
+}
+
+#[test]
 fn a_move_with_return_on_error_ends_when_the_group_is_back() {
     passes(&[
         "do: move, group: guest, to: n3, return-on-error: true, fails: true",

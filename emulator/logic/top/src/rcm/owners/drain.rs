@@ -11,7 +11,7 @@ use middle::object::StateChange;
 
 use crate::api::{DrainFailback, SPACE_DEGRADED, code};
 use crate::rcm::Rcm;
-use crate::rcm::model::GroupSettings;
+use crate::rcm::model::{CORE_GROUP, GroupSettings};
 use crate::rcm::requests::commands::Refusal;
 use crate::rcm::turn::Turn;
 
@@ -140,6 +140,20 @@ impl Rcm {
                 Some(to) => self.depart(turn, group, to, StateChangeCause::Move),
                 None => self.send_away(turn, group),
             }
+        }
+    }
+
+    /// A group whose owner chose this node before it was paused moves on. The core group stays: it
+    /// may have followed the witness.
+    pub(crate) fn drain_late_arrival(&mut self, turn: &mut Turn<'_, '_>, group: GroupId) {
+        if group == CORE_GROUP {
+            return;
+        }
+        if self.drain == DrainStatus::Completed {
+            self.drain = DrainStatus::InProgress { failed: false };
+        }
+        if let DrainStatus::InProgress { .. } = self.drain {
+            self.send_away(turn, group);
         }
     }
 

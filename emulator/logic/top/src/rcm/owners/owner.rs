@@ -12,6 +12,7 @@ use middle::database::{Change, HiveChange, Update};
 use middle::object::{FailoverCount, GroupRow, StateChange};
 
 use super::arrival::Arrival;
+use super::drain::DrainStatus;
 use super::placement::Reason;
 use crate::api::MoveRules;
 use crate::rcm::Rcm;
@@ -273,6 +274,8 @@ impl Rcm {
         self.unsettled.insert(group);
         if self.stopping {
             self.send_away(turn, group);
+        } else if cause == StateChangeCause::Move {
+            self.drain_late_arrival(turn, group);
         }
     }
 
@@ -324,7 +327,13 @@ impl Rcm {
         if !self.open || leaving.proposed || leaving.to.is_none() || may_grow {
             return;
         }
-        match leaving.to.filter(|to| self.can_host(turn, id, *to)) {
+        // Nodes that are drained together must not end up with each other's groups.
+        let drains = matches!(self.drain, DrainStatus::InProgress { .. });
+        let is_paused = |to| drains && turn.middle().objects.paused.contains(to);
+        match leaving
+            .to
+            .filter(|to| self.can_host(turn, id, *to) && !is_paused(*to))
+        {
             Some(to) => self.propose_owner(turn, id, to, leaving.cause),
             None => self.leave_elsewhere(turn, id, leaving.cause),
         }

@@ -117,8 +117,10 @@ impl Rcm {
         }
         let started = self.start_outcome(turn, id, group, &self.meant_to_run(group));
         let me = turn.me();
+        let is_paused = turn.middle().objects.paused.contains(me);
         let has_arrived = match to {
             Some(to) => to == me,
+            None if is_paused => false,
             None => from != Some(me) && group.arrived != StateChangeCause::Failover,
         };
         if has_arrived || matches!(started, Ok(UnderWay)) {
@@ -136,6 +138,10 @@ impl Rcm {
                 let reason =
                     format!("group {name} did not come online on {target}; it is on {here}");
                 Refusal(code::RESOURCE_FAILED, reason)
+            }
+            _ if is_paused => {
+                let reason = format!("group {name} is on {here}, which is paused");
+                Refusal(code::NODE_CANNOT_HOST, reason)
             }
             _ => {
                 let reason = format!("group {name} is on {here}, not on {target}");
@@ -310,12 +316,13 @@ impl Rcm {
         let here = own_name(turn);
         match self.drain {
             DrainStatus::InProgress { .. } => Ok(UnderWay),
-            DrainStatus::Completed => Ok(Succeeded),
+            // A group that was on its way may have arrived since.
+            DrainStatus::Completed if self.groups.is_empty() => Ok(Succeeded),
             DrainStatus::NotInitiated => {
                 let reason = format!("{here} was resumed or restarted during its drain");
                 Err(Refusal(code::INVALID_STATE, reason))
             }
-            DrainStatus::Failed => {
+            DrainStatus::Completed | DrainStatus::Failed => {
                 // The core group comes last: it is not what an administrator looks for.
                 let mut groups: Vec<GroupId> = self.groups.keys().copied().collect();
                 groups.sort_by_key(|it| *it == CORE_GROUP);

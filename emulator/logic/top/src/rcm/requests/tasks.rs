@@ -22,6 +22,13 @@ impl Rcm {
         let start =
             |resource: Option<ResourceId>| Vec::from_iter(resource.map(|it| switch(it, true)));
         match *command {
+            AdminCommand::MoveGroup { group, to }
+            | AdminCommand::QueueMove { group, to }
+            | AdminCommand::MoveGroupBy { group, to, .. }
+                if to == Some(turn.me()) =>
+            {
+                vec![arrival(group, turn.me())]
+            }
             // A move that has to wait for its target has succeeded when it is queued.
             AdminCommand::MoveGroup { group, to }
             | AdminCommand::QueueMove { group, to }
