@@ -139,7 +139,8 @@ scenario:
     parallel:
       - fault:  { node: owner-of(fs1), do: power-off, for: 3m }
       - expect: { group: fs1, is: online, within: 60s }
-      - expect: { workload: steady-io, pause: { at-most: 30s } }
+      # The client remembers the old address for up to the five minutes of its DNS record.
+      - expect: { workload: steady-io, pause: { at-most: 6m } }
     then: { expect: { node: all, is: up, within: 5m } }
   - name: votes-settle
     expect: { votes: { total: 5, have: 5 }, within: 3m }

@@ -17,7 +17,7 @@ use rustix::process::Signal;
 
 use crate::holder::Holder;
 use crate::ledger::{Deed, Ledger};
-use crate::machine::{Machine, Machines, Part, Reach};
+use crate::machine::{Activity, Machine, Machines, Part, Reach};
 use crate::ports::Published;
 use crate::programs::Programs;
 use crate::wanted::Wanted;
@@ -201,6 +201,10 @@ impl Machine for Processes {
             false => self.programs.resume(),
         }
         Ok(())
+    }
+
+    fn activity(&self) -> Activity {
+        self.programs.activity()
     }
 
     fn process(&self) -> Option<u32> {

@@ -69,6 +69,17 @@ pub(crate) struct Reach {
     pub(crate) from_here: SocketAddr,
 }
 
+/// What the processes of a machine do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Activity {
+    /// There are none.
+    None,
+    /// All of them stand still.
+    Paused,
+    /// At least one runs.
+    Running,
+}
+
 /// One machine. It has power from the beginning.
 pub(crate) trait Machine: Debug + Send {
     /// Gives it power. Returns at once; whatever is started on it waits until it is there.
@@ -95,6 +106,9 @@ pub(crate) trait Machine: Debug + Send {
     /// # Errors
     /// When the backend does not do it.
     fn set_frozen(&mut self, frozen: bool) -> Result<(), LabError>;
+
+    /// What its processes do, as the kernel or the container engine has it.
+    fn activity(&self) -> Activity;
 
     /// The process of its part, as this computer numbers it.
     fn process(&self) -> Option<u32>;

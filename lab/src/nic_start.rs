@@ -43,13 +43,7 @@ pub struct UnknownMachine {
 
 /// Every machine of a lab in the order of its stations: members of the cluster, then all others.
 pub fn every_machine(plan: &Plan) -> impl Iterator<Item = &Machine> {
-    let members = plan.members.iter().map(|member| &member.machine);
-    members.chain(&plan.others)
-}
-
-/// The station of an array: arrays come after all machines.
-pub(crate) fn array_station(plan: &Plan, place: usize) -> usize {
-    plan.members.len() + plan.others.len() + place
+    plan.machines()
 }
 
 /// Everything that has adapters, in the order of its stations: machines, then arrays. Members and
@@ -66,7 +60,7 @@ pub(crate) fn stations(plan: &Plan) -> Vec<Machine> {
     let first = storage_subnet(plan).to_bits() + 1;
     for ((station, machine), address) in stations.iter_mut().enumerate().zip(first..) {
         let is_member = station < plan.members.len();
-        let is_array = station >= array_station(plan, 0);
+        let is_array = station >= plan.array_station(0);
         if (is_member && is_needed) || (is_array && machine.adapters.is_empty()) {
             machine.adapters.push((STORAGE_NETWORK, address.into()));
         }
@@ -77,7 +71,7 @@ pub(crate) fn stations(plan: &Plan) -> Vec<Machine> {
 /// Where nodes with virtual NICs first look for an array.
 pub(crate) fn portal(plan: &Plan, place: usize) -> Option<SocketAddr> {
     let stations = stations(plan);
-    let (_, address) = stations.get(array_station(plan, place))?.adapters.first()?;
+    let (_, address) = stations.get(plan.array_station(place))?.adapters.first()?;
     Some((*address, PORTAL_PORT).into())
 }
 
@@ -109,7 +103,7 @@ impl NicStart {
     pub fn options(self, plan: &Plan) -> Result<Options, UnknownMachine> {
         let stations = stations(plan);
         let named = |(station, machine): &(u8, &Machine)| {
-            let is_array = usize::from(*station) >= array_station(plan, 0);
+            let is_array = usize::from(*station) >= plan.array_station(0);
             machine.name == self.machine && is_array == self.target.is_some()
         };
         let Some((station, machine)) = (0..=u8::MAX).zip(&stations).find(named) else {

@@ -13,6 +13,7 @@ use rhs::family::{self, Processes};
 use rustix::process::{Pid, Signal};
 
 use crate::cgroup;
+use crate::machine::Activity;
 
 /// How long a pause waits for programs to stop. One that waits for a disk stops when it wakes.
 const STOP_MAX: Duration = Duration::from_secs(1);
@@ -79,6 +80,19 @@ impl Programs {
         family::signal(&all.members(family::NODE, &self.mark), Signal::CONT);
     }
 
+    /// What they do. One that waits for a disk does nothing, and stops when it wakes.
+    pub(crate) fn activity(&self) -> Activity {
+        let mut all = self.others(&Processes::read());
+        all.extend(self.part_pid());
+        all.retain(|it| family::lives(*it));
+        let stands_still = |it: &Pid| has_states(*it, &['T', 't', 'Z', 'X', 'D']);
+        match all.iter().all(stands_still) {
+            _ if all.is_empty() => Activity::None,
+            true => Activity::Paused,
+            false => Activity::Running,
+        }
+    }
+
     fn part_pid(&self) -> Option<Pid> {
         self.part.as_ref().map(Pid::from_child)
     }
@@ -100,11 +114,16 @@ impl Programs {
 
 /// Whether no thread of a process runs or waits for anything but SIGCONT.
 fn is_stopped(process: Pid) -> bool {
+    has_states(process, &['T', 't', 'Z', 'X'])
+}
+
+/// Whether every thread of a process is in one of these states of proc(5).
+fn has_states(process: Pid, states: &[char]) -> bool {
     let threads = fs::read_dir(format!("/proc/{}/task", process.as_raw_pid()));
     threads.into_iter().flatten().flatten().all(|thread| {
         let stat = fs::read(thread.path().join("stat")).unwrap_or_default();
         let stat = String::from_utf8_lossy(&stat);
         let state = stat.rsplit_once(") ").map(|it| it.1);
-        state.is_none_or(|it| it.starts_with(['T', 't', 'Z', 'X']))
+        state.is_none_or(|it| it.starts_with(states))
     })
 }

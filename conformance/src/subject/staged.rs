@@ -124,7 +124,8 @@ impl<W: Stage> Subject for Staged<W> {
             .session()?
             .parse_fault(fault)
             .map_err(Refusal::Broken)?;
-        self.session()?.fault(&fault).map_err(refusal)
+        let injection = self.session()?.inject(&fault).map_err(refusal)?;
+        injection.misses().map(Refusal::Broken).map_or(Ok(()), Err)
     }
 
     fn act(&mut self, action: &str) -> Result<(), Refusal> {

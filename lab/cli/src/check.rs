@@ -3,8 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use file::model::Lab;
+use file::model::{Lab, Unsupported};
 use file::{Checked, Severity};
+use plan::Plan;
 use serde_json::{Value as Json, json};
 
 use crate::backend::Backend;
@@ -25,7 +26,8 @@ pub(crate) struct Check {
     files: Vec<PathBuf>,
     #[command(flatten)]
     variables: Variables,
-    /// Also warn of what this computer lacks for the backend; overrides the lab file
+    /// Refuse what this backend cannot run, and warn of what this computer lacks for it; overrides
+    /// the lab file
     #[arg(long, value_enum)]
     backend: Option<Backend>,
     /// Output format
@@ -69,14 +71,32 @@ impl Check {
         Ok(exit)
     }
 
-    /// What was found, and what the backend of the lab lacks here.
+    /// What was found, and what keeps the lab from starting on its backend.
     fn on_backend(&self, mut checked: Checked) -> Checked {
-        let lab = checked.lab.as_ref();
-        let backend = lab.map(|lab| Backend::of(lab, self.backend, Backend::Sim));
-        if backend == Some(Backend::Docker) {
+        let Some(lab) = &checked.lab else {
+            return checked;
+        };
+        let backend = Backend::of(lab, self.backend, Backend::Sim);
+        if let Err(why) = Plan::new(lab) {
+            checked.refuse(None, why.to_string(), "no backend can start this lab");
+        } else if let Some(Unsupported { what, position }) = unsupported(lab, backend) {
+            let message = format!("backend `{}` cannot run {what}", backend.label());
+            checked.refuse(Some(position), message, "remove it, or use backend `sim`");
+        } else if backend == Backend::Docker {
             checked.warn_of_processors(real::processors());
         }
         checked
+    }
+}
+
+fn unsupported(lab: &Lab, backend: Backend) -> Option<Unsupported> {
+    let with_nics = || {
+        let unsupported = lab.unsupported_with_nics();
+        unsupported.filter(|_| backend == Backend::Local || real::enters_containers())
+    };
+    match backend {
+        Backend::Sim => None,
+        Backend::Local | Backend::Docker => lab.only_simulated().or_else(with_nics),
     }
 }
 

@@ -31,6 +31,11 @@ pub(crate) fn processors() -> u32 {
     u32::try_from(own).unwrap_or(u32::MAX)
 }
 
+/// This build has no containers.
+pub(crate) fn enters_containers() -> bool {
+    false
+}
+
 /// The simulator needs nothing of this computer.
 pub(crate) fn missing(_: &Lab, _: Backend) -> Vec<String> {
     Vec::new()

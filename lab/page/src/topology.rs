@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use base::{NetworkId, NetworkState};
 use file::model::{Lab, NetworkRole, Witness};
 use middle::settings;
-use plan::{Plan, ShareHost};
+use plan::Plan;
 use play::observation::authority;
 use play::{CORE_GROUP, Stage};
 use serde::Serialize;
@@ -133,10 +133,8 @@ fn current_witness(plan: &Plan) -> Option<WitnessPlace> {
     };
     let machine = share
         .filter(|_| kind != "disk")
-        .and_then(|it| match it.host {
-            ShareHost::Machine(place) => Some(plan.others.get(place)?.name.clone()),
-            _ => None,
-        });
+        .and_then(|it| plan.machine_name(it.station))
+        .map(str::to_owned);
     Some(WitnessPlace {
         kind,
         name,

@@ -16,6 +16,13 @@ const number = (millis) => (millis === undefined ? "never" : (millis / 1000).toF
 const part = (title, head, rows, legend) => rows.length > 0 &&
   html`<h3>${title}</h3>${legend}<${Table} label=${title} head=${head} rows=${rows} />`;
 
+/**
+ * The targets that a fault has hit; its detail names the others.
+ * @type {(step: Step) => View[]}
+ */
+const hits = ({ targets = [] }) =>
+  targets.filter((it) => it.hit).map((it) => html`<p>${it.name} was hit: ${it.observed}</p>`);
+
 /** @type {(steps: Step[], chapters: Chapter[]) => View[]} */
 function stepRows(steps, chapters) {
   const chapterOf = (/** @type {Step | undefined} */ step) =>
@@ -24,7 +31,7 @@ function stepRows(steps, chapters) {
     const chapter = chapterOf(step);
     const isNew = chapter !== chapterOf(steps[at - 1]) && (chapter?.name || chapter?.explain);
     const row = [html`<${Verdict} is=${step.verdict} />`,
-      html`<i>${step.step}</i> ${step.text}${step.detail && html`<p>${step.detail}</p>`}`,
+      html`<i>${step.step}</i> ${step.text}${hits(step)}${step.detail && html`<p>${step.detail}</p>`}`,
       number(step.at), number(step.until - step.at), step.line ? `${step.file ?? ""} line ${step.line}` : "by hand"];
     const head = html`<tr class="chapter"><td colspan="5"><b>${chapter?.name}</b><p>${linked(chapter?.explain ?? "")}</p></td></tr>`;
     return isNew ? [head, row] : [row];

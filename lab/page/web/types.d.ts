@@ -136,6 +136,7 @@ export interface Step {
   at: number;
   until: number;
   detail?: string;
+  targets?: { name: string; hit: boolean; observed: string }[];
 }
 export interface Chapter { file?: string; line: number; name?: string; explain?: string }
 export interface Failover {

@@ -92,6 +92,7 @@ impl Shape {
                 failover_max: None,
                 node_memory_max: None,
             },
+            follows_outages: true,
             workloads: Vec::new(),
             scenario: Vec::new(),
             report: Report::default(),

@@ -268,9 +268,9 @@ impl Daemon {
         self.session
             .world_mut()
             .note_step(&format!("fault: {one_line}"));
-        self.session.fault(&fault)?;
+        let misses = self.session.inject(&fault)?.misses();
         self.mending = None;
-        Ok(Response::Done)
+        Ok(misses.map_or(Response::Done, Response::refused))
     }
 
     fn heal(&mut self) -> Response {

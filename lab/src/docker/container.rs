@@ -12,7 +12,7 @@ use super::engine::Engine;
 use super::line::Line;
 use super::words::Order;
 use crate::LabError;
-use crate::machine::{Machine, Part};
+use crate::machine::{Activity, Machine, Part};
 
 /// How long a machine may take from power to the start of its part.
 pub(super) const START_MAX: Duration = Duration::from_secs(60);
@@ -34,6 +34,8 @@ pub(crate) struct Container {
     jobs: Sender<Job>,
     /// The engine has frozen it.
     frozen: bool,
+    /// The engine or its agent has confirmed that everything in it stands still.
+    is_paused: bool,
 }
 
 /// What the engine is asked for in turn, by a thread of its own.
@@ -55,6 +57,7 @@ impl Container {
             line,
             jobs,
             frozen: false,
+            is_paused: false,
         }
     }
 
@@ -117,7 +120,7 @@ impl Machine for Container {
         if self.frozen || !self.line.ended(DIE_MAX) {
             let _impatient = is_killed.recv_timeout(ENGINE_KILL_MAX);
         }
-        self.frozen = false;
+        (self.frozen, self.is_paused) = (false, false);
     }
 
     fn start(&mut self, part: &Part) -> Result<Box<dyn Read + Send>, LabError> {
@@ -165,7 +168,17 @@ impl Machine for Container {
             self.frozen = false;
             self.line.obeyed(&Order::Resume, KILL_MAX);
         }
+        self.is_paused = frozen;
         Ok(())
+    }
+
+    /// The kernel closes the line when the container's first process ends, and all others with it.
+    fn activity(&self) -> Activity {
+        match self.line.ended(Duration::ZERO) {
+            true => Activity::None,
+            false if self.is_paused => Activity::Paused,
+            false => Activity::Running,
+        }
     }
 
     fn process(&self) -> Option<u32> {

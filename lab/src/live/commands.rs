@@ -83,6 +83,9 @@ impl Live {
         match self.seats.get(place).map(|it| &it.state) {
             Some(state) if !state.powered => return Err("the machine has no power".to_owned()),
             Some(state) if !state.is_awake() => return Err("the machine is paused".to_owned()),
+            None if !self.networks.is_running(machine) => {
+                return Err("the machine is off or paused".to_owned());
+            }
             _ => {}
         }
         let name = self.plan.machine_name(place).unwrap_or_default();

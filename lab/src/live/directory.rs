@@ -13,7 +13,7 @@ use base::{NetworkId, NodeId, ResourceId, Timestamp, WallTime};
 use directory::Entropy;
 use directory::store::Store;
 use directoryd::{Inside, Options, Server, StartError, UserOption};
-use file::model::Directory;
+use file::model::{Directory, Unsupported};
 use nameservice::dns;
 use nameservice::netbios::Outgoing;
 use plan::Plan;
@@ -23,7 +23,6 @@ use surroundings::net::Station;
 use surroundings::outside::Outside;
 use top::rcm::{NameReport, ResourceParameters};
 
-use super::fabric::Fabric;
 use super::input::ConnectionId;
 use super::registration::Controller;
 use super::time::Later;
@@ -44,7 +43,6 @@ const PASSWORD_BYTES: usize = 16;
 #[derive(Clone, Debug)]
 pub(super) struct Running {
     inside: Inside,
-    fabric: Fabric,
     server: Arc<Server>,
 }
 
@@ -76,10 +74,6 @@ impl Services for Running {
         self.inside.set_netbios_down(is_down);
     }
 
-    fn set_machines_off(&mut self, stations: &[Station]) {
-        self.fabric.silence(stations.iter().copied().collect());
-    }
-
     fn wins(&self) -> SocketAddrV4 {
         self.inside.wins()
     }
@@ -107,7 +101,6 @@ fn start(
     (plan, directory): (&Plan, &Directory),
     folder: &LabFolder,
     place: Option<&Place>,
-    fabric: Fabric,
     progress: fn(&str),
 ) -> Result<Running, LabError> {
     let at = place.map_or(LISTEN, |place| place.address);
@@ -127,7 +120,6 @@ fn start(
     ));
     Ok(Running {
         inside: server.inside().clone(),
-        fabric,
         server: Arc::new(server),
     })
 }
@@ -253,19 +245,19 @@ impl Live {
         let place = self.place();
         if place.is_some() && self.plan.controllers.len() > 1 {
             let backend = self.machines.backend();
-            let what = "several domain controllers on machines with adapters of their own";
+            let what = Unsupported::SEVERAL_CONTROLLERS;
             return Err(LabError::NotHere { backend, what });
         }
         // Resolvers know no other port than 53.
         let port_base = self.plan.directory.as_ref().and_then(|it| it.port_base);
         let server = place.as_ref().filter(|_| port_base.unwrap_or(0) == 0);
         self.resolver.server = server.map(|it| it.address);
-        let (fabric, progress) = (self.fabric.clone(), self.options.progress);
+        let progress = self.options.progress;
         let names = match &self.plan.directory {
             None => Names::of(&self.plan),
             Some(directory) => {
                 let of = (&self.plan, directory);
-                let running = start(of, &self.folder, place.as_ref(), fabric, progress)?;
+                let running = start(of, &self.folder, place.as_ref(), progress)?;
                 self.controller = place.map(|it| Controller {
                     running: running.clone(),
                     station: it.station,

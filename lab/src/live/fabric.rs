@@ -52,8 +52,6 @@ struct Switch {
     connections: u64,
     /// Who is on the storage network.
     storage: Stations,
-    /// Machines that have no power although their agents run.
-    silenced: Stations,
     capture: Option<Capture>,
 }
 
@@ -79,7 +77,6 @@ impl Fabric {
             routers: nic_start::routers(plan),
             connections: 0,
             storage: attached(plan, STORAGE_NETWORK),
-            silenced: Stations::default(),
             capture: None,
         };
         let fabric = Self {
@@ -130,11 +127,6 @@ impl Fabric {
         self.lock().capture = Some(capture);
     }
 
-    /// From now on these machines neither send nor receive frames.
-    pub(crate) fn silence(&self, stations: Stations) {
-        self.lock().silenced = stations;
-    }
-
     async fn serve(
         self,
         listener: std::os::unix::net::UnixListener,
@@ -159,7 +151,7 @@ impl Fabric {
 }
 
 /// Who has an adapter on a network.
-pub(super) fn attached(plan: &Plan, network: NetworkId) -> Stations {
+fn attached(plan: &Plan, network: NetworkId) -> Stations {
     let stations = (0..STATIONS_MAX).zip(nic_start::stations(plan));
     let attached = stations.filter(|(_, it)| it.adapters.iter().any(|(on, _)| *on == network));
     attached.map(|(station, _)| Station(station)).collect()
@@ -321,7 +313,7 @@ impl Carrier {
     fn switch(&self, from: Station, network: NetworkId, frame: Vec<u8>) {
         let load = self.load(&frame);
         let mut switch = self.fabric.lock();
-        if switch.silenced.contains(from) {
+        if !switch.networks.is_running(from) {
             return;
         }
         switch.record(network, &frame);
@@ -373,9 +365,6 @@ impl Carrier {
         };
         let intact: Arc<[u8]> = message(frame.clone());
         for (to, way) in arrivals {
-            if switch.silenced.contains(to) {
-                continue;
-            }
             let (to, after) = (Stations::one(to), way.after);
             let message = match way.damage {
                 None => Arc::clone(&intact),

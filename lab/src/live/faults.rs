@@ -1,7 +1,7 @@
 //! How a live lab breaks its parts; what a fault comes to is decided for every backend by
 //! [`Breakable`].
 
-use std::fs::{File, OpenOptions};
+use std::fs::OpenOptions;
 use std::os::unix::fs::FileExt;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -12,10 +12,11 @@ use rhs::outside::FromLab;
 use runtime::control::DiskCondition;
 use scsi::Lun;
 use surroundings::names::Clocks;
-use surroundings::net::{self, Station};
+use surroundings::net;
 use surroundings::outside::Outside;
 use surroundings::script::Behaviour;
 use surroundings::share::Shares;
+use surroundings::storage::Portals;
 use surroundings::{Fault, FaultId, MachineFault, storage};
 
 use super::Live;
@@ -49,8 +50,7 @@ impl Breakable for Live {
     }
 
     fn break_networks(&mut self, id: FaultId, rules: Vec<net::Rule>) {
-        self.networks.add_all(id, rules);
-        self.fabric.set(self.networks.clone());
+        self.change_networks(|it| it.add_all(id, rules));
         self.surroundings_changed();
     }
 
@@ -63,13 +63,6 @@ impl Breakable for Live {
         self.storage_rules.retain(|(owner, _)| *owner != id);
     }
 
-    fn read_disk(&self, disk: DiskId, offset: u64, count: usize) -> Option<Vec<u8>> {
-        let mut bytes = vec![0; count];
-        let file = File::open(self.disk_path(disk)?).ok()?;
-        file.read_exact_at(&mut bytes, offset).ok()?;
-        Some(bytes)
-    }
-
     /// The target reads what its file holds.
     fn write_disk(&mut self, disk: DiskId, offset: u64, bytes: &[u8]) -> Result<(), Unable> {
         let path = self.disk_path(disk);
@@ -80,8 +73,7 @@ impl Breakable for Live {
     }
 
     fn heal_parts(&mut self, id: FaultId) {
-        self.networks.heal(id);
-        self.fabric.set(self.networks.clone());
+        self.change_networks(|it| it.heal(id));
         self.heal_disks(id);
         let scripts = std::mem::take(&mut self.scripts).into_iter();
         let (healed, kept): (Vec<_>, Vec<_>) = scripts.partition(|it| it.0 == id);
@@ -154,7 +146,6 @@ impl Breakable for Live {
             | Fault::BreakOnce(_)
             | Fault::HangOnce(_)
             | Fault::WitnessUnreachable(_)
-            | Fault::EndpointDown(_)
             | Fault::Product(_)
             | Fault::Directory(_) => Ok(()),
         }
@@ -206,7 +197,7 @@ impl Live {
         let done = target
             .fault(&words)
             .map_err(|error| self.unable(&error.to_string()));
-        target.look_now();
+        self.look_at(disk);
         done
     }
 
@@ -286,32 +277,7 @@ impl Live {
 
     /// The first portal of an array that a node has a path to.
     pub(super) fn open_portal(&self, node: NodeId, array: usize) -> Option<usize> {
-        let rules = || self.storage_rules.iter().map(|(_, rule)| rule);
-        let dropped = |through: usize| {
-            rules().any(|rule| match rule {
-                storage::Rule::PathDown {
-                    array: of,
-                    portal,
-                    from,
-                } => {
-                    *of == array
-                        && from.contains(node)
-                        && portal.is_none_or(|portal| portal == through)
-                }
-                _ => false,
-            })
-        };
-        let portals = self
-            .plan
-            .arrays
-            .get(array)
-            .map_or(&[][..], |it| &it.portals);
-        if portals.is_empty() {
-            return (!dropped(0)).then_some(0);
-        }
-        let me = Station::from(node);
-        let mut ways = portals.iter().enumerate();
-        ways.position(|(at, on)| !dropped(at) && self.networks.gets_to(me, *on))
+        Portals::of(&self.plan, array).first_open(node, &self.storage_rules, &self.networks)
     }
 
     /// Tells the targets which units are slow, and which have no room left.
@@ -350,7 +316,7 @@ impl Live {
         slow.sum()
     }
 
-    fn ailment(&self, disk: DiskId) -> Ailment {
+    pub(super) fn ailment(&self, disk: DiskId) -> Ailment {
         let rules = || self.storage_rules.iter().map(|(_, rule)| *rule);
         Ailment {
             latency: self.clock.real(self.latency_of(disk)),

@@ -298,6 +298,20 @@ impl Live {
         }
     }
 
+    /// The resource hosts of a node whose processes have not ended.
+    pub(super) fn hosts_of_node(&self, node: NodeId) -> impl Iterator<Item = u64> {
+        let is_host = move |it: &Connection| matches!(it.who, Some(Who::Host(of)) if of == node);
+        let all = self.connections.iter();
+        let hosts = all.filter(move |(_, it)| is_host(it) && !it.is_closed());
+        hosts.map(|(id, _)| id.0)
+    }
+
+    /// Whether a host that has not ended has opened a resource.
+    pub(super) fn has_connection_of(&self, resource: ResourceId) -> bool {
+        let mut all = self.connections.values();
+        all.any(|it| it.resource() == Some(resource) && !it.is_closed())
+    }
+
     /// All hosts of a node have ended.
     pub(super) fn forget_hosts(&mut self, node: NodeId) {
         self.drop_connections(self.clock.mono(), |it| it.node() == Some(node));

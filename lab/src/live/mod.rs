@@ -15,9 +15,11 @@ mod history;
 mod holders;
 mod hosts;
 mod input;
+mod inspect;
 mod jury;
 mod machines;
 pub(crate) mod nics;
+mod others;
 mod outside;
 mod packets;
 mod portals;
@@ -30,6 +32,7 @@ mod setup;
 mod stage;
 mod targets;
 mod time;
+mod told;
 mod watchers;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -50,7 +53,7 @@ use play::{Asked, Standing};
 use runtime::Clock;
 use seat::Seat;
 use setup::{begin, make_folder};
-use surroundings::net::{Networks, Segment};
+use surroundings::net::Networks;
 use surroundings::outside::Outside;
 use surroundings::script::Behaviour;
 use surroundings::share::Shares;
@@ -190,7 +193,7 @@ impl Live {
     /// # Errors
     /// What the lab file may say and this version cannot build, or what the system refuses.
     pub fn build(plan: Plan, text: &str, options: LiveOptions) -> Result<Self, LabError> {
-        if let Some(what) = plan.only_simulated() {
+        if let Some(what) = plan.only_simulated {
             let backend = options.backend.label();
             return Err(LabError::NotHere { backend, what });
         }
@@ -397,7 +400,8 @@ fn connect(
     if options.expose_tun {
         resolver::create(plan, folder, options.backend)?;
     }
-    let networks = networks(plan, options.seed);
+    // What sockets and scheduling take is all the delay there is.
+    let networks = Networks::planned(plan, std::time::Duration::ZERO, Rng::new(options.seed, 1));
     let socket = folder.part_socket("fabric")?;
     let fabric = Fabric::start(&socket, plan, networks.clone(), clock, inbox.clone());
     let fabric = fabric.map_err(LabError::path("listen at", &socket))?;
@@ -434,16 +438,4 @@ fn machines(
         progress: options.progress,
     };
     Ok(Box::new(Docker::new(wishes, power)?))
-}
-
-fn networks(plan: &Plan, seed: u64) -> Networks {
-    let segment = |network| {
-        let attached = fabric::attached(plan, network);
-        // What sockets and scheduling take is all the delay there is.
-        let delay = std::time::Duration::ZERO;
-        Segment { attached, delay }
-    };
-    let numbers = plan.settings.networks.keys().copied();
-    let routers = surroundings::net::routers(plan);
-    Networks::routed(numbers.map(segment).collect(), routers, Rng::new(seed, 1)).around(plan.all())
 }

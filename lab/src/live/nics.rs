@@ -25,7 +25,6 @@ use super::fabric::STATIONS_MAX;
 use super::input::Input;
 use super::time::Later;
 use crate::ledger::Deed;
-use crate::nic_start::array_station;
 use crate::{LabError, LabFolder, every_machine, part_logs};
 
 /// How long an agent may take to make its adapters.
@@ -247,7 +246,7 @@ impl Live {
         if !self.options.expose_tun {
             return Ok(());
         }
-        if array_station(&self.plan, self.plan.arrays.len()) > usize::from(STATIONS_MAX) {
+        if self.plan.array_station(self.plan.arrays.len()) > usize::from(STATIONS_MAX) {
             let why = format!("a lab can have {STATIONS_MAX} machines and arrays with adapters");
             return Err(LabError::NoAdapters(why));
         }

@@ -8,7 +8,7 @@ use runtime::fabric::FromFabric;
 use surroundings::net::Station;
 
 use super::Live;
-use crate::nic_start::{self, array_station};
+use crate::nic_start;
 
 impl Live {
     /// Where a node that starts looks for each array: `ARRAY=ADDRESS:PORT`.
@@ -58,7 +58,7 @@ impl Live {
     }
 
     fn end_session(&self, node: NodeId, place: usize) {
-        if let Ok(station) = u8::try_from(array_station(&self.plan, place)) {
+        if let Ok(station) = u8::try_from(self.plan.array_station(place)) {
             let message = FromFabric::Disconnect { node };
             self.fabric.tell(Station(station), &message);
         }

@@ -3,8 +3,8 @@
 use std::ffi::OsString;
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::{self, Receiver, Sender};
-use std::time::{Duration, Instant};
+use std::sync::mpsc::Sender;
+use std::sync::{Arc, Weak};
 use std::{fs, thread};
 
 use base::{DiskId, HaltReason, NodeId, NodeSet, StartMode};
@@ -14,16 +14,14 @@ use plan::Member;
 use play::{Due, MachineState};
 use rhs::{family, frames, launch};
 use runtime::Clock;
-use runtime::control::{self, DiskCondition, Request};
+use runtime::control::{DiskCondition, Request};
 
 use super::catch_up::Heard;
 use super::input::Input;
 use super::nics::Sockets;
-use crate::machine::{Machine, Part};
+use super::told::Told;
+use crate::machine::{Activity, Machine, Part};
 use crate::{LabError, LabFolder};
-
-/// How long a node may take to listen at its control socket after its start.
-const LISTEN_MAX: Duration = Duration::from_secs(5);
 
 /// One member's machine.
 #[derive(Debug)]
@@ -43,7 +41,9 @@ pub(super) struct Seat {
     control: PathBuf,
     /// The value of [`family::NODE`] in the environment of its processes.
     pub(super) mark: String,
-    faults: Option<Sender<Request>>,
+    faults: Option<Told>,
+    /// The lives of its service, each with what exists until the kernel closes its output.
+    outputs: Vec<(u32, Weak<()>)>,
 }
 
 /// What all nodes of a lab are started with.
@@ -80,6 +80,7 @@ impl Seat {
             control: folder.part_socket(&format!("node-{}", member.id))?,
             mark: folder.mark(&name),
             faults: None,
+            outputs: Vec::new(),
             heard: None,
             name,
         })
@@ -88,6 +89,22 @@ impl Seat {
     /// The process of its cluster service.
     pub(super) fn pid(&self) -> Option<u32> {
         self.machine.process().filter(|_| self.state.runs)
+    }
+
+    /// The lives of its service whose processes have not ended.
+    pub(super) fn services(&self) -> impl Iterator<Item = u64> {
+        let open = self.outputs.iter().filter(|(_, it)| it.strong_count() > 0);
+        open.map(|(life, _)| u64::from(*life))
+    }
+
+    /// What the processes of the machine do.
+    pub(super) fn activity(&self) -> Activity {
+        self.machine.activity()
+    }
+
+    /// Whether its service was told of a fault and has not answered yet.
+    pub(super) fn has_unconfirmed_faults(&self) -> bool {
+        self.faults.as_ref().is_some_and(|it| !it.is_confirmed())
     }
 
     /// The container that the machine is.
@@ -120,7 +137,7 @@ impl Seat {
         part.environment.extend_from_slice(with.environment);
         let said = self.machine.start(&part)?;
         let heard = self.heard.insert(Heard::new(self.control.clone())).clone();
-        hear(
+        let is_open = hear(
             self.state.id,
             self.state.life,
             said,
@@ -128,13 +145,15 @@ impl Seat {
             with.inbox.clone(),
             heard,
         );
+        self.outputs.retain(|(_, it)| it.strong_count() > 0);
+        self.outputs.push((self.state.life, is_open));
         self.state.runs = true;
         self.state.needs = NodeSet::EMPTY;
         // The option holds for one start.
         self.state.start = StartMode::Normal;
         self.halted = None;
         self.conditions.clear();
-        self.faults = Some(tell_faults(self.control.clone()));
+        self.faults = Some(Told::start(self.control.clone()));
         Ok(())
     }
 
@@ -240,7 +259,7 @@ impl Seat {
 
     fn tell(&self, request: Request) {
         if let Some(faults) = &self.faults {
-            let _ended = faults.send(request);
+            faults.tell(request);
         }
     }
 }
@@ -263,7 +282,7 @@ fn option(mode: StartMode, names: &[String]) -> Vec<OsString> {
     }
 }
 
-/// Hears what a life says until it ends.
+/// Hears what a life says until it ends. What is returned exists that long.
 fn hear(
     node: NodeId,
     life: u32,
@@ -271,7 +290,9 @@ fn hear(
     clock: Clock,
     inbox: Sender<Input>,
     heard: Heard,
-) {
+) -> Weak<()> {
+    let open = Arc::new(());
+    let is_open = Arc::downgrade(&open);
     thread::spawn(move || {
         while let Ok(Some(said)) = frames::read(&mut stdout) {
             let said = Box::new(said);
@@ -280,23 +301,11 @@ fn hear(
             }
             heard.one_more();
         }
+        drop(open);
         let at = clock.mono();
         let _closing = inbox.send(Input::Ended { node, life, at });
     });
-}
-
-/// Tells a life of faults of its machine, one after the other, once it listens.
-fn tell_faults(path: PathBuf) -> Sender<Request> {
-    let (sender, requests): (_, Receiver<Request>) = mpsc::channel();
-    thread::spawn(move || {
-        for request in requests {
-            let until = Instant::now() + LISTEN_MAX;
-            while control::ask(&path, &request, LISTEN_MAX).is_err() && Instant::now() < until {
-                thread::sleep(Duration::from_millis(5));
-            }
-        }
-    });
-    sender
+    is_open
 }
 
 /// Removes the cluster database from a node's disk, as the clean-up after an eviction does. What

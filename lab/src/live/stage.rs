@@ -198,8 +198,7 @@ impl Stage for Live {
     }
 
     fn lift_network_rules(&mut self, rules: &[Rule]) {
-        self.networks.retain(|_, rule| !rules.contains(rule));
-        self.fabric.set(self.networks.clone());
+        self.change_networks(|it| it.retain(|_, rule| !rules.contains(rule)));
         self.surroundings_changed();
     }
 
@@ -431,7 +430,7 @@ impl Live {
     }
 
     /// What a node says about a disk is seen together with what its target says.
-    fn look_at(&mut self, disk: DiskId) {
+    pub(super) fn look_at(&mut self, disk: DiskId) {
         let target = self.targets.iter().find(|it| it.lun(disk).is_some());
         if let Some(target) = target {
             target.look_now();

@@ -69,6 +69,11 @@ pub(crate) fn missing(lab: &Lab, backend: Backend) -> Vec<String> {
     missing
 }
 
+/// Whether this process may serve in the network namespaces of containers, as only root may.
+pub(crate) fn enters_containers() -> bool {
+    rustix::process::geteuid().is_root()
+}
+
 fn ours() -> PathBuf {
     std::env::current_exe().unwrap_or_default()
 }

@@ -42,7 +42,7 @@ use crate::backend::{Backend, Expose};
 use crate::exit::Exit;
 use crate::run;
 
-pub(crate) use doctor::missing;
+pub(crate) use doctor::{enters_containers, missing};
 pub(crate) use lab::docker::processors;
 pub(crate) use local::end;
 

@@ -128,6 +128,9 @@ fn line(step: &Step) -> String {
         step.place(),
         step.text
     );
+    for target in step.targets.iter().filter(|it| it.hit) {
+        let _ = writeln!(text, "  {:<14} {target}", "");
+    }
     for detail in step.detail.iter().flat_map(|it| it.lines()) {
         let _ = writeln!(text, "  {:<14} {detail}", "");
     }

@@ -7,12 +7,14 @@ sites: { east: {}, west: {} }
 nodes:
   n[1-2]: { networks: [lan, heart], site: east }
   n3:     { networks: [lan, heart], site: west }
+  spare:  { networks: [lan, heart], site: west }
   cli:    { kind: client, networks: [lan] }
 storage:
   san: { kind: iscsi, luns: { quorum: 512MiB, data: 64MiB, csv: 64MiB, unused: 64MiB } }
 cluster:
   name: CLU1
   address: 10.8.0.100
+  members: [n1, n2, n3]
   witness: { disk: san/quorum }
   quorum: { dynamic: false }
   heartbeat:

@@ -56,6 +56,8 @@ const EXPECTATIONS: &[Mutant] = &[
     ("votes: { total: 4 }", "4", "5"),
     ("votes: { have: 3 }", "3", "4"),
     ("votes: { need: 3 }", "3", "2"),
+    ("node: n2, vote: 1", "1", "0"),
+    ("node: n2, vote: 1", "n2", "spare"),
     ("lun: san/data, holder: n2", "data", "unused"),
     ("lun: san/data, holder: n2", "n2", "n3"),
     ("lun: san/data, holder: n2", "n2", "none"),
@@ -69,6 +71,8 @@ const EXPECTATIONS: &[Mutant] = &[
     ("workload: connects, pause: { at-most: 5m }", "5m", "1s"),
     ("workload: by-name, pause: { at-most: 5m }", "5m", "1s"),
     ("workload: tool, pause: { at-most: 5m }", "5m", "1s"),
+    ("workload: pings, pause: { at-least: 1s }", "1s", "5m"),
+    ("workload: pings, pause: { at-least: 1s }", "pings", "steady"),
     ("event: 1135", "1135", "1177"),
     ("event: 1135, node: n2", "n2", "n1"),
     ("log: node n1 is removed", "n1", "n3"),
@@ -312,7 +316,7 @@ fn each_command_check_fails() {
 /// Their checks cannot pass there unchecked. Once they can be played, they need mutants there.
 fn local_refuses_share_clients() {
     let plan = plan::Plan::new(&read(SHARE_LAB)).unwrap();
-    assert!(plan.only_simulated().is_some());
+    assert!(plan.only_simulated.is_some());
 }
 
 fn every_keyword_is_mutated() {
@@ -416,12 +420,14 @@ fn fields(expectation: &Expectation) -> Vec<(&'static str, String)> {
         Claim::Network { networks, is } => named!("network": networks, is),
         Claim::Nic { nics, is } => named!("nic": nics, is),
         Claim::Node { nodes, is, at } => named!("node": nodes, is, at),
+        Claim::Vote { nodes, has_vote } => named!("vote": nodes, has_vote),
         Claim::Witness(is) => named!("witness": is),
         Claim::Votes { total, have, need } => named!("votes": total, have, need),
         Claim::LunHolder { lun, holder } => named!("lun": lun, holder),
         Claim::Dns { name, resolves } => named!("dns": name, resolves),
         Claim::Neighbour { address, at, holder } => named!("neighbour": address, at, holder),
-        Claim::Workload { name, pause_max } => named!("workload": name, pause_max),
+        Claim::Workload { name, pause_min, pause_max } =>
+            named!("workload": name, pause_min, pause_max),
         Claim::Event { id, node } => named!("event": id, node),
         Claim::Exec { command, nodes, exit, timeout } =>
             named!("exec": command, nodes, exit, timeout),

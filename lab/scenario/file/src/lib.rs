@@ -81,6 +81,14 @@ impl Checked {
         self.lab.is_some()
     }
 
+    /// Refuses a valid file that cannot be started: at `position`, or else at its first line.
+    pub fn refuse(&mut self, position: Option<position::Position>, message: String, hint: &str) {
+        let span = position.map_or_else(Default::default, |it| self.source.line_from(it));
+        let problem = Diagnostic::error(Rule::NotSupported, span, message);
+        self.diagnostics.push(problem.hint(hint));
+        self.lab = None;
+    }
+
     /// Warns of machines that want more processors than there are where their containers run.
     pub fn warn_of_processors(&mut self, available: u32) {
         let machines = self.lab.iter().flat_map(|lab| &lab.nodes);

@@ -49,26 +49,6 @@ fn written_share(lab: &Lab, names: &Names, group: &str, share: &str) -> Option<W
         disk: names.disk(resources.disk_of(share)?)?,
         server: server.clone(),
         ttl_seconds: ttl.unwrap_or(NameSettings::TTL_SECONDS),
-        writes_through: is_continuous(&resources.resource(share)?.kind),
+        writes_through: resources.resource(share)?.kind.is_continuously_available(),
     })
-}
-
-fn is_continuous(kind: &ResourceKind) -> bool {
-    matches!(
-        kind,
-        ResourceKind::FileShare {
-            continuously_available: true,
-            ..
-        }
-    )
-}
-
-/// What of a lab's shares and their clients only the simulator can have, in words.
-pub(crate) fn only_simulated(lab: &Lab) -> Option<&'static str> {
-    let resources = lab.cluster.groups.iter().flat_map(|it| &it.resources);
-    let continuous = resources.into_iter().any(|it| is_continuous(&it.kind));
-    let mut clients = lab.workloads.iter();
-    let writes = clients.any(|it| it.kind == WorkloadKind::SmbIo);
-    let continuous = continuous.then_some("continuously available shares");
-    continuous.or_else(|| writes.then_some("workloads of kind `smb-io`"))
 }

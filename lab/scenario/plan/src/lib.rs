@@ -12,6 +12,7 @@ mod groups;
 mod names;
 pub mod products;
 mod programs;
+mod stations;
 mod storage;
 
 use std::collections::BTreeMap;
@@ -32,7 +33,7 @@ pub use files::WrittenShare;
 pub use names::Names;
 pub use products::Products;
 pub use programs::Programs;
-pub use storage::{Array, Disk, Mount, ShareHost, WitnessShare};
+pub use storage::{Array, Disk, Mount, WitnessShare};
 
 /// The tag that setup gives a database: above that of a blank disk, so that it counts.
 const SETUP_TAG: PaxosTag = PaxosTag {
@@ -145,8 +146,8 @@ pub struct Plan {
     pub wins: Vec<usize>,
     /// Shares that background clients write to.
     pub written_shares: Vec<WrittenShare>,
-    /// What the lab has of shares and clients that only the simulator can have, in words.
-    pub simulated_shares: Option<&'static str>,
+    /// What the lab has that only the simulator can run, in words.
+    pub only_simulated: Option<&'static str>,
     /// What members set their clocks by, by place among the machines that are no members, and how
     /// often.
     pub clock_source: Option<(usize, Duration)>,
@@ -171,14 +172,6 @@ pub struct Router {
 }
 
 impl Plan {
-    /// The name of a machine by its place: members first, then the others.
-    #[must_use]
-    pub fn machine_name(&self, place: usize) -> Option<&str> {
-        let members = self.members.iter().map(|it| &it.machine);
-        let machine = members.chain(&self.others).nth(place);
-        machine.map(|it| it.name.as_str())
-    }
-
     /// Plans the cluster of a lab.
     ///
     /// # Errors
@@ -205,14 +198,14 @@ impl Plan {
         let directory = |list: fn(&Directory) -> &Vec<String>| -> &[String] {
             lab.directory.as_ref().map_or(&[], |it| list(it))
         };
-        Ok(Self {
+        let plan = Self {
             lab: lab.name.clone(),
             directory: lab.directory.clone(),
             has_computer_objects: lab.cluster.access_point != AccessPoint::Dns,
             access_point: lab.cluster.access_point,
             controllers: cluster::controllers(lab, &names, directory(|it| &it.controllers))?,
             written_shares: files::written(lab, &grouped.names),
-            simulated_shares: files::only_simulated(lab),
+            only_simulated: lab.only_simulated().map(|it| it.what),
             clock_source: cluster::clock_source(lab, &names)?,
             wins: cluster::controllers(lab, &names, directory(|it| &it.wins))?,
             generation: lab.cluster.generation,
@@ -235,7 +228,8 @@ impl Plan {
             settings,
             hive,
             followed: None,
-        })
+        };
+        plan.check_stations().map(|()| plan)
     }
 
     /// A group that a step of the lab makes, with resources by numbers that only their dependencies
@@ -311,16 +305,6 @@ impl Plan {
     pub fn node_settings(&self, node: NodeId) -> Option<&NodeSettings> {
         let spare = || self.member(node)?.spare.as_ref();
         self.settings.nodes.get(&node).or_else(spare)
-    }
-
-    /// What of the lab only the simulator can have, in words; nothing where every backend can have
-    /// it.
-    #[must_use]
-    pub fn only_simulated(&self) -> Option<&'static str> {
-        let drifts = self.members.iter().any(|it| it.clock_ppm != 0);
-        drifts
-            .then_some("a clock that drifts")
-            .or(self.simulated_shares)
     }
 
     /// All members, evicted ones included; spare servers once they were added.

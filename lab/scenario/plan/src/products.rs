@@ -126,6 +126,12 @@ impl SqlServer {
         self.replicas.iter().find(|it| it.node == node)
     }
 
+    /// Whether a node can have this server: any for an instance, else one with a replica.
+    #[must_use]
+    pub fn runs_on(&self, node: NodeId) -> bool {
+        self.replicas.is_empty() || self.replica(node).is_some()
+    }
+
     /// The nodes that have a replica.
     #[must_use]
     pub fn nodes(&self) -> NodeSet {

@@ -65,17 +65,6 @@ impl Disk {
     }
 }
 
-/// Where the file server of the witness share is.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ShareHost {
-    /// On a machine of the lab that is no member, by place among [`crate::Plan::others`].
-    Machine(usize),
-    /// At an address on a network, on a machine that the lab does not model.
-    Network(NetworkId),
-    /// The same beyond a router that everybody has to cross, which joins these networks.
-    Beyond(Vec<NetworkId>),
-}
-
 /// A file share or cloud account that can be the witness.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WitnessShare {
@@ -83,8 +72,11 @@ pub struct WitnessShare {
     pub endpoint: String,
     /// Name of the share on its host.
     pub path: String,
-    /// Where its server is.
-    pub host: ShareHost,
+    /// The station of its server.
+    pub station: usize,
+    /// The networks of that server, unless it is a machine of the lab file. One that is reached
+    /// `via` a router is attached to the router, and so to every network that the router joins.
+    pub own_networks: Vec<NetworkId>,
     /// How much longer each answer takes.
     pub latency: Duration,
 }
@@ -184,41 +176,47 @@ pub(crate) fn witness_shares(lab: &Lab, names: &Names) -> Result<Vec<WitnessShar
     let others = lab.endpoints.iter();
     let others = others.filter(|it| Some(*it) != first && is_outside(it));
     let all = first.into_iter().chain(others).take(u8::MAX.into());
-    all.map(|it| witness_share(lab, names, it)).collect()
+    let mut free = lab.nodes.len() + lab.storage.len();
+    all.map(|it| witness_share(lab, names, it, &mut free))
+        .collect()
 }
 
+/// `free` is the next station that nothing has yet.
 fn witness_share(
     lab: &Lab,
     names: &Names,
     endpoint: &model::Endpoint,
+    free: &mut usize,
 ) -> Result<WitnessShare, PlanError> {
     let path = match &endpoint.kind {
         EndpointKind::SmbShare { path } => path,
         EndpointKind::CloudBlob => CLOUD_CONTAINER,
     };
     let mut latency = endpoint.latency;
-    let host = match &endpoint.host {
+    let mut own_station = || std::mem::replace(free, *free + 1);
+    let (station, own_networks) = match &endpoint.host {
         EndpointHost::Address { via: Some(via), .. } => {
             let router = lab.routers.iter().find(|it| it.name == *via);
             let router = router.ok_or_else(|| PlanError::unknown("router", via))?;
             // A request and its answer cross it.
             latency += router.link.delay.saturating_mul(2);
             let joins = router.joins.iter().filter_map(|it| names.network(it));
-            ShareHost::Beyond(joins.collect())
+            (own_station(), joins.collect())
         }
         EndpointHost::Address { network, .. } => names
             .network(network)
-            .map(ShareHost::Network)
+            .map(|it| (own_station(), vec![it]))
             .ok_or_else(|| PlanError::unknown("network", network))?,
         EndpointHost::Node(node) => {
             let place = cluster::outsider(lab, names, node)?;
-            ShareHost::Machine(place)
+            (names.nodes.len() + place, Vec::new())
         }
     };
     Ok(WitnessShare {
         endpoint: endpoint.name.clone(),
         path: path.to_owned(),
         latency,
-        host,
+        station,
+        own_networks,
     })
 }

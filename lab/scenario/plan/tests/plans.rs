@@ -6,7 +6,7 @@ use std::time::Duration;
 use base::{DiskId, GroupId, NetworkId, NodeId, QuorumModel, ResourceId};
 use file::model::{BlockSize, Lab};
 use middle::settings::{Settings, Witness};
-use plan::{Plan, PlanError, ShareHost};
+use plan::{Plan, PlanError};
 use top::rcm::model::{Model, RestartAction};
 use top::rcm::{Dependencies, ResourceKind, ResourceParameters};
 
@@ -169,14 +169,16 @@ fn a_witness_share_lives_on_a_machine_or_at_an_address() {
     };
     let on_machine = plan(&endpoint("node: files"));
     let share = on_machine.witness_share().unwrap().clone();
-    assert_eq!(share.host, ShareHost::Machine(0));
+    assert_eq!(on_machine.machine_name(share.station), Some("files"));
     assert_eq!(
         on_machine.settings.model,
         QuorumModel::NodeAndFileShareMajority
     );
     let at_address = plan(&endpoint("network: lan, address: 10.1.0.9"));
     let share = at_address.witness_share().unwrap().clone();
-    assert_eq!(share.host, ShareHost::Network(NetworkId(0)));
+    assert_eq!(at_address.machine_name(share.station), None);
+    let adapters = at_address.adapters().filter(|it| it.0 == share.station);
+    assert!(adapters.map(|it| it.1).eq([NetworkId(0)]));
 }
 
 #[test]

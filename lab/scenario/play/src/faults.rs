@@ -81,8 +81,6 @@ pub trait Breakable: Machines {
     fn break_disk(&mut self, id: FaultId, rule: storage::Rule);
     /// What a fault did to disks is over.
     fn heal_disks(&mut self, id: FaultId);
-    /// Bytes of a disk, read behind everybody's back.
-    fn read_disk(&self, disk: DiskId, offset: u64, count: usize) -> Option<Vec<u8>>;
     /// Bytes of a disk change behind everybody's back.
     ///
     /// # Errors
@@ -123,11 +121,6 @@ pub trait Breakable: Machines {
             Fault::BreakOnce(resource) => self.until_restart(id, resource, Behaviour::BROKEN)?,
             Fault::HangOnce(resource) => self.until_restart(id, resource, Behaviour::Hung)?,
             Fault::WitnessUnreachable(from) => self.cut_witness(id, from),
-            Fault::EndpointDown(endpoint) => {
-                let all = self.plan().servers();
-                self.shares_mut().cut_off(id, endpoint, all);
-                self.surroundings_changed();
-            }
             Fault::Directory(fault) => {
                 let clocks = self.clocks();
                 self.outside_mut().names_mut().add_fault(id, fault, clocks);
@@ -226,7 +219,8 @@ pub trait Breakable: Machines {
     /// # Errors
     /// The backend has no way to end it.
     fn heal_machine(&mut self, node: NodeId, fault: MachineFault) -> Result<(), Unable> {
-        let still = |it: &(FaultId, MachineFault, NodeId)| it.1 == fault && it.2 == node;
+        let is_alike = |other| other == fault || (keeps_off(other) && keeps_off(fault));
+        let still = |it: &(FaultId, MachineFault, NodeId)| is_alike(it.1) && it.2 == node;
         if self.standing().machines.iter().any(still) {
             return Ok(());
         }

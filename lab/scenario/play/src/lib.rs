@@ -9,6 +9,7 @@ mod database_text;
 pub mod description;
 mod fault_domains;
 mod faults;
+mod inspect;
 pub mod log;
 mod machine_state;
 mod machines;
@@ -26,6 +27,7 @@ pub mod words;
 pub mod workload;
 
 pub use faults::{Backup, Breakable, Standing};
+pub use inspect::{Inspect, MachineSeen};
 pub use machine_state::MachineState;
 pub use machines::{Due, Machines};
 pub use node::Picture;

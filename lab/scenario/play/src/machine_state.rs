@@ -21,6 +21,8 @@ pub struct MachineState {
     pub start: StartMode,
     /// It has power.
     pub powered: bool,
+    /// How often it has been switched on again.
+    pub boots: u32,
     /// Nothing runs on it, or only the cluster service does not (`hung`).
     pub frozen: bool,
     /// Only the cluster service is frozen.
@@ -60,6 +62,7 @@ impl MachineState {
             version: member.version,
             start: StartMode::Normal,
             powered: true,
+            boots: 0,
             frozen: false,
             hung: false,
             runs: false,

@@ -17,7 +17,7 @@ use crate::machine_state::MachineState;
 use crate::stage::{Stage, Unable};
 
 /// How long a machine that shuts down in order waits for the cluster service.
-const SHUTDOWN_PATIENCE: Duration = Duration::from_secs(120);
+pub(crate) const SHUTDOWN_PATIENCE: Duration = Duration::from_secs(120);
 /// How soon a service is started again at the earliest that could not be started.
 const START_AGAIN: Duration = Duration::from_secs(1);
 
@@ -139,6 +139,7 @@ pub trait Machines: Stage {
             return;
         };
         machine.powered = true;
+        machine.boots = machine.boots.wrapping_add(1);
         let starts = !machine.evicted;
         self.give_power(node);
         if starts {

@@ -184,6 +184,22 @@ impl<'a, W: Stage> Observer<'a, W> {
         see_node(self, node)
     }
 
+    /// The state of a live node that takes itself for a member while another one in its view does
+    /// not count it: down if that one has a later view, as after a pause, or else still joining.
+    #[must_use]
+    pub fn disputed(&self, node: NodeId) -> Option<NodeState> {
+        let own = self.pictures.iter().find(|it| it.node == node)?;
+        let (view, members) = own.view.filter(|_| own.state != NodeState::Joining)?;
+        let peers = self.pictures.iter().filter(|it| members.contains(it.node));
+        let others = peers.filter_map(|it| it.view);
+        let without = others.filter(|(_, members)| !members.contains(node));
+        let newest = without.map(|(view, _)| view.epoch).max()?;
+        Some(match newest > view.epoch {
+            true => NodeState::Down,
+            false => NodeState::Joining,
+        })
+    }
+
     /// A group; one that does not exist is offline and has no owner.
     #[must_use]
     pub fn group(&self, group: GroupId) -> GroupSeen {
@@ -235,6 +251,7 @@ fn see_node<W: Stage>(observer: &Observer<'_, W>, node: NodeId) -> NodeSeen {
 fn see_resource<W: Stage>(world: &W, pictures: &[&Picture], resource: ResourceId) -> ResourceSeen {
     let mut seen = ResourceSeen::default();
     let (really, is_hosted) = (really_on(world, resource), is_hosted(world, resource));
+    let has_ended = |node| world.outside().products().is_failing(node, resource);
     for picture in pictures {
         let believed = picture.running.get(&resource).copied().unwrap_or_default();
         let runs = really.contains(picture.node);
@@ -242,7 +259,9 @@ fn see_resource<W: Stage>(world: &W, pictures: &[&Picture], resource: ResourceId
         let state = match believed {
             ResourceState::Online if !works => ResourceState::Failed,
             // Nobody's table has it, and yet it is there.
-            ResourceState::Offline if is_hosted && runs => ResourceState::Online,
+            ResourceState::Offline if is_hosted && runs && !has_ended(picture.node) => {
+                ResourceState::Online
+            }
             believed => believed,
         };
         if runs {

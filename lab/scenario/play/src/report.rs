@@ -3,6 +3,7 @@
 //! Times are milliseconds of virtual time with three decimals.
 
 mod run_log;
+mod target;
 pub mod writes;
 
 use base::{Generation, Timestamp};
@@ -10,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::checkers::Reason;
 pub use run_log::RunLog;
+pub use target::Target;
 
 /// Version of the JSON document.
 pub const VERSION: u32 = 1;
@@ -129,6 +131,9 @@ pub struct Step {
     /// Why, where there is something to say.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub detail: Option<String>,
+    /// The targets of a fault.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub targets: Vec<Target>,
     /// It was skipped because the lab file says that it is for other backends.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub for_other_backends: bool,

@@ -8,6 +8,7 @@ mod create;
 mod describe;
 mod directory;
 mod fault;
+mod injection;
 mod lookup;
 mod operation;
 mod products;
@@ -24,6 +25,7 @@ pub use ask::{Of, Told, page_text, text};
 use base::{GroupId, NodeId, NodeSet, RequestId, ResourceId, Rng, Timestamp};
 pub use describe::Inquiry;
 use file::model::Lab;
+pub use injection::Injection;
 pub use random::{Drawing, Drawn};
 pub use sides::Cut;
 use top::restype::Check;
@@ -101,6 +103,8 @@ pub struct Session<W: Stage> {
     drawn: BTreeMap<select::Draw, NodeSet>,
     open: Vec<Open>,
     mark: Mark,
+    /// Nothing has run since the mark was set.
+    is_mark_current: bool,
     health: BTreeMap<ResourceId, FaultId>,
     own_disks: BTreeMap<NodeId, FaultId>,
 }
@@ -117,6 +121,7 @@ impl<W: Stage> Session<W> {
             drawn: BTreeMap::new(),
             open: Vec::new(),
             mark: Mark::default(),
+            is_mark_current: false,
             health: BTreeMap::new(),
             own_disks: BTreeMap::new(),
         };
@@ -161,6 +166,7 @@ impl<W: Stage> Session<W> {
 
     /// Runs until something changes that could be seen, at most to `limit`; faults heal in time.
     pub fn run_to_change(&mut self, limit: Timestamp) -> Stop {
+        self.is_mark_current = false;
         let heal_at = self.open.iter().filter_map(|open| open.heals_at).min();
         let until = heal_at.map_or(limit, |at| at.min(limit));
         if self.world.run_to_change(until) == Stop::Changed {
@@ -275,8 +281,11 @@ impl<W: Stage> Session<W> {
         }
     }
 
-    /// Remembers what is so now, because a fault begins.
+    /// Remembers what is so now, because a fault begins. Faults that begin together share a mark.
     fn set_mark(&mut self) {
+        if std::mem::replace(&mut self.is_mark_current, true) {
+            return self.mark.moved_from.clear();
+        }
         let seen = self.observer();
         let groups = self.world.plan().model.groups.keys();
         let owners = groups.filter_map(|group| Some((*group, seen.group(*group).owner()?)));

@@ -25,6 +25,7 @@ use top::api::{AdminCommand, AdminReply};
 use top::restype::CheckpointKey;
 
 use crate::checkers::{Overlap, Violation};
+use crate::inspect::Inspect;
 use crate::log::Log;
 use crate::shell::Shell;
 use crate::workload::{Client, Look};
@@ -62,7 +63,7 @@ pub enum Stop {
 }
 
 /// Where a lab runs.
-pub trait Stage {
+pub trait Stage: Inspect {
     /// The backend's word in commands and reports.
     fn backend(&self) -> &'static str;
     /// What the lab was built from.

@@ -381,6 +381,7 @@ fn breaks(fault: &Fault, words: &str, names: &Names) -> Option<Said> {
             ),
             "Each partition has to count its votes.",
         ),
+        Fault::Network(Rule::Off(_) | Rule::Paused(_)) => plainly(format!("{words}.")),
         _ => plainly(format!("Something breaks: {words}.")),
     }
 }

@@ -166,6 +166,8 @@ pub(crate) struct Record {
     worker: Worker,
     /// The target has answered once; what came before is no outage.
     answered: bool,
+    /// When it last did.
+    answered_at: Timestamp,
     /// Since when there is no answer.
     silent_since: Option<Timestamp>,
     outages: Vec<(Timestamp, Duration)>,
@@ -213,6 +215,7 @@ impl Record {
             workload,
             worker,
             answered: false,
+            answered_at: Timestamp::ZERO,
             silent_since: None,
             outages: Vec::new(),
             last: Timestamp::ZERO,
@@ -337,6 +340,14 @@ impl Record {
             _ => {}
         }
         self.answered |= answers;
+        if answers {
+            self.answered_at = at;
+        }
+    }
+
+    /// Whether its latest attempt was answered, and later than this.
+    pub(crate) fn is_answered_after(&self, time: Timestamp) -> bool {
+        self.silent_since.is_none() && self.answered_at > time
     }
 
     /// The longest time without an answer, one that goes on included; none before the first answer.

@@ -79,8 +79,6 @@ pub enum Fault {
     Lost(ResourceId, Check),
     /// These nodes do not reach the witness.
     WitnessUnreachable(NodeSet),
-    /// Nobody reaches this endpoint, which is not the witness when the fault begins.
-    EndpointDown(u8),
     /// With the directory.
     Directory(DirectoryFault),
     /// With SQL Server, Hyper-V or Storage Spaces Direct.

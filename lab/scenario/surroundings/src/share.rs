@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use base::{NodeId, NodeSet, Timestamp, WitnessLog};
 use bottom::share::{ShareOutcome, ShareRequest};
-use plan::{Plan, ShareHost, WitnessShare};
+use plan::{Plan, WitnessShare};
 
 use crate::FaultId;
 use crate::net::{Networks, Station};
@@ -32,11 +32,8 @@ impl Shares {
     /// The servers of a lab, with empty files.
     #[must_use]
     pub fn of(plan: &Plan) -> Self {
-        let servers = plan.witness_shares.iter();
         Self {
-            servers: servers
-                .map(|it| Share::new(it, plan.members.len()))
-                .collect(),
+            servers: plan.witness_shares.iter().map(Share::new).collect(),
             opened: BTreeMap::new(),
         }
     }
@@ -106,10 +103,8 @@ impl Shares {
 /// The file server of the witness share, with its one file.
 #[derive(Clone, Debug)]
 pub struct Share {
-    host: ShareHost,
     latency: Duration,
-    /// The server's machine, where the lab models it.
-    station: Option<Station>,
+    station: Station,
     unreachable: Vec<(FaultId, NodeSet)>,
     log: Option<WitnessLog>,
     holder: Option<NodeId>,
@@ -120,15 +115,10 @@ pub struct Share {
 
 impl Share {
     /// A new, empty file.
-    fn new(share: &WitnessShare, members: usize) -> Self {
-        let station = match share.host {
-            ShareHost::Machine(place) => u8::try_from(members + place).ok().map(Station),
-            ShareHost::Network(_) | ShareHost::Beyond(_) => None,
-        };
+    fn new(share: &WitnessShare) -> Self {
         Self {
-            host: share.host.clone(),
             latency: share.latency,
-            station,
+            station: Station::at(share.station),
             unreachable: Vec::new(),
             log: None,
             holder: None,
@@ -146,16 +136,8 @@ impl Share {
     /// Whether a node and the server can exchange packets.
     #[must_use]
     pub fn reaches(&self, node: NodeId, networks: &Networks) -> bool {
-        if self.unreachable.iter().any(|(_, from)| from.contains(node)) {
-            return false;
-        }
-        let me = Station::from(node);
-        match (&self.host, self.station) {
-            (ShareHost::Network(network), _) => networks.gets_to(me, *network),
-            (ShareHost::Beyond(joined), _) => joined.iter().any(|it| networks.is_linked(me, *it)),
-            (ShareHost::Machine(_), Some(server)) => networks.exchange(me, server),
-            (ShareHost::Machine(_), None) => false,
-        }
+        let is_cut_off = self.unreachable.iter().any(|(_, from)| from.contains(node));
+        !is_cut_off && networks.exchange(node.into(), self.station)
     }
 
     /// Power, process or network of some node changed: `alive` tells whether the holder's machine
@@ -226,8 +208,6 @@ impl Share {
 
 #[cfg(test)]
 mod tests {
-    use base::NetworkId;
-
     use super::*;
 
     fn node(number: u8) -> NodeId {
@@ -238,10 +218,11 @@ mod tests {
         let share = WitnessShare {
             endpoint: "box".to_owned(),
             path: "witness".to_owned(),
-            host: ShareHost::Network(NetworkId(0)),
+            station: 2,
+            own_networks: Vec::new(),
             latency: Duration::ZERO,
         };
-        Share::new(&share, 2)
+        Share::new(&share)
     }
 
     #[test]

@@ -126,6 +126,11 @@ impl Hosts {
         }
     }
 
+    pub(crate) fn has_opened(&self, resource: ResourceId) -> bool {
+        let mut hosts = self.hosts.values();
+        hosts.any(|it| it.instances.contains_key(&resource))
+    }
+
     /// Whether a resource that runs here is broken.
     #[must_use]
     pub(crate) fn is_broken(&self, resource: ResourceId, scripts: &Scripts) -> bool {

@@ -11,11 +11,11 @@ mod tests;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use base::{DiskId, NetworkId, NodeId};
+use base::{DiskId, NodeId};
 use scsi::{Command, InitiatorPort, Isid, Lun, NexusId, Outcome, Sense, SenseKey, asc};
 use surroundings::FaultId;
 use surroundings::net::Networks;
-use surroundings::storage::{ANSWER_DEADLINE, Rule};
+use surroundings::storage::{ANSWER_DEADLINE, Portals, Rule};
 use target::{Array, Intrusion, PortId};
 
 /// One way of a command or its outcome between node and array.
@@ -36,8 +36,7 @@ const NODE_NAME: &str = "iqn.2026-01.example.looksalive:node-";
 #[derive(Clone, Debug)]
 struct Shelf {
     array: Array,
-    /// The network of each portal; none at all: one path that crosses no network.
-    portals: Vec<NetworkId>,
+    portals: Portals,
     sessions: BTreeMap<NodeId, NexusId>,
     /// Knows no persistent reservations at all.
     refuses_reservations: bool,
@@ -69,7 +68,7 @@ impl Storage {
     pub fn add_array(
         &mut self,
         array: Array,
-        portals: Vec<NetworkId>,
+        portals: Portals,
         disks: impl IntoIterator<Item = (DiskId, Lun)>,
     ) {
         let place = self.shelves.len();
@@ -112,6 +111,11 @@ impl Storage {
     /// Adds a rule of a fault. Sessions whose path is gone end by [`Self::drop_sessions`].
     pub fn add(&mut self, fault: FaultId, rule: Rule) {
         self.rules.push((fault, rule));
+    }
+
+    /// The rules in force.
+    pub(crate) fn rules(&self) -> &[(FaultId, Rule)] {
+        &self.rules
     }
 
     /// Takes all rules of a fault away.
@@ -325,27 +329,8 @@ impl Storage {
     }
 
     fn has_path(&self, node: NodeId, place: usize, networks: &Networks) -> bool {
-        let dropped = |through: usize| {
-            self.rules.iter().any(|(_, rule)| match rule {
-                Rule::PathDown {
-                    array,
-                    portal,
-                    from,
-                } => {
-                    *array == place
-                        && from.contains(node)
-                        && portal.is_none_or(|portal| portal == through)
-                }
-                _ => false,
-            })
-        };
         let portals = &self.shelves[place].portals;
-        if portals.is_empty() {
-            return !dropped(0);
-        }
-        let usable =
-            |(at, on): (usize, &NetworkId)| !dropped(at) && networks.gets_to(node.into(), *on);
-        portals.iter().enumerate().any(usable)
+        portals.first_open(node, &self.rules, networks).is_some()
     }
 
     fn latency(&self, disk: DiskId) -> Duration {

@@ -1,9 +1,9 @@
 use std::num::NonZeroU64;
 
-use base::{NodeSet, Rng};
+use base::{NetworkId, NodeSet, Rng};
 use scsi::pr::Out;
 use scsi::{ReservationKey, ReservationType};
-use surroundings::net::Segment;
+use surroundings::net::{Segment, Station};
 use target::{Config, UnitConfig};
 
 use super::*;
@@ -11,25 +11,31 @@ use super::*;
 const DISK: DiskId = DiskId(0);
 const FAULT: FaultId = FaultId(1);
 const SAN: NetworkId = NetworkId(0);
+const ARRAY: Station = Station(2);
 
 fn node(number: u8) -> NodeId {
     NodeId::new(number).unwrap()
 }
 
 fn networks() -> Networks {
-    let attached: NodeSet = [node(1), node(2)].into_iter().collect();
+    let attached = [node(1).into(), node(2).into(), ARRAY];
     let segment = Segment {
-        attached: attached.into(),
+        attached: attached.into_iter().collect(),
         delay: Duration::ZERO,
     };
     Networks::new(vec![segment], Rng::new(1, 0))
 }
 
-fn storage(portals: Vec<NetworkId>) -> Storage {
+fn storage(networks: Vec<NetworkId>) -> Storage {
     let config = Config {
         name: "iqn.2026-01.example.looksalive:san".to_owned(),
         port_groups: vec![1],
         units: vec![UnitConfig::disk(Lun(0), 1_024, "disk-0")],
+    };
+    let portals = Portals {
+        array: 0,
+        station: ARRAY,
+        networks,
     };
     let mut storage = Storage::default();
     storage.add_array(Array::new(config).unwrap(), portals, [(DISK, Lun(0))]);

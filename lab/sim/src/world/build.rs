@@ -4,7 +4,7 @@ use play::{Due, MachineState, Standing};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use base::{DiskId, Incarnation, NetworkId, NodeSet, Rng, Timestamp};
+use base::{DiskId, Incarnation, NodeSet, Rng, Timestamp};
 use bottom::txlog::FileName;
 use file::model::CacheLoss;
 use plan::{Member, Plan};
@@ -13,10 +13,11 @@ use play::log::Log;
 use scsi::Lun;
 use surroundings::clock::Clock;
 use surroundings::names::Names;
-use surroundings::net::{Networks, Segment, Station, Stations, routers};
+use surroundings::net::Networks;
 use surroundings::outside::Outside;
 use surroundings::script::Scripts;
 use surroundings::share::Shares;
+use surroundings::storage::Portals;
 use surroundings::tap::Tap;
 use surroundings::volumes::{is_written, volume_of};
 use target::{Array, Config, UnitConfig};
@@ -101,7 +102,7 @@ impl<S: Service> World<S> {
     #[must_use]
     pub fn new(plan: Plan, options: Options) -> Self {
         let rng = |stream| Rng::new(options.seed, stream);
-        let networks = networks(&plan, rng(stream::NETWORK));
+        let networks = Networks::planned(&plan, NETWORK_DELAY, rng(stream::NETWORK));
         let ties = options.shuffle_ties.then(|| rng(stream::TIES));
         let mut clocks = rng(stream::CLOCKS);
         let storage = storage(&plan);
@@ -164,24 +165,6 @@ impl<S: Service> World<S> {
             }
         }
     }
-}
-
-fn networks(plan: &Plan, rng: Rng) -> Networks {
-    let machines = plan.members.iter().map(|member| &member.machine);
-    let machines: Vec<_> = machines.chain(&plan.others).collect();
-    let on = |network: NetworkId| -> Stations {
-        let attached = |(_, machine): &(u8, &&plan::Machine)| {
-            machine.adapters.iter().any(|(it, _)| *it == network)
-        };
-        let stations = (0_u8..).zip(&machines).filter(attached);
-        stations.map(|(station, _)| Station(station)).collect()
-    };
-    let segment = |network| Segment {
-        attached: on(network),
-        delay: NETWORK_DELAY,
-    };
-    let numbers = plan.settings.networks.keys().copied();
-    Networks::routed(numbers.map(segment).collect(), routers(plan), rng).around(plan.all())
 }
 
 fn seat<S>(member: &Member, plan: &Plan, options: Options, clocks: &mut Rng) -> Seat<S> {
@@ -276,7 +259,7 @@ fn storage(plan: &Plan) -> Storage {
         let mut array = Array::new(config).expect("the lab file's rules keep disks possible");
         here().for_each(|disk| lay_out(&mut array, plan, disk));
         let disks: Vec<(DiskId, Lun)> = here().map(|disk| (disk.id, Lun(disk.lun))).collect();
-        storage.add_array(array, shelf.portals.clone(), disks);
+        storage.add_array(array, Portals::of(plan, place), disks);
         if !shelf.reservations {
             storage.refuse_reservations();
         }

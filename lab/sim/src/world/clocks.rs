@@ -20,9 +20,8 @@ impl<S: Service> World<S> {
         let members = self.plan.members.len();
         let source = self.plan.clock_source.map(|(place, _)| members + place);
         let source = source.and_then(|it| u8::try_from(it).ok()).map(Station);
-        let names = self.outside.names();
-        let (ahead, now) = (names.skew(), self.now);
-        if let Some(source) = source.filter(|it| !names.machines_off().contains(it)) {
+        let (ahead, now) = (self.outside.names().skew(), self.now);
+        if let Some(source) = source {
             for seat in &mut self.seats {
                 let reaches = self.networks.exchange(seat.machine.id.into(), source);
                 if seat.machine.powered && !seat.machine.frozen && reaches {

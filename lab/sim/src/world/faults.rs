@@ -50,10 +50,6 @@ impl<S: Service> Breakable for World<S> {
         self.storage.heal(id);
     }
 
-    fn read_disk(&self, disk: DiskId, offset: u64, count: usize) -> Option<Vec<u8>> {
-        self.storage.peek(disk, offset, count)
-    }
-
     fn write_disk(&mut self, disk: DiskId, offset: u64, bytes: &[u8]) -> Result<(), Unable> {
         self.storage.write(disk, offset, bytes);
         Ok(())
@@ -135,7 +131,6 @@ impl<S: Service> Breakable for World<S> {
             | Fault::BreakOnce(_)
             | Fault::HangOnce(_)
             | Fault::WitnessUnreachable(_)
-            | Fault::EndpointDown(_)
             | Fault::Product(_)
             | Fault::Directory(_) => {}
         }

@@ -9,6 +9,7 @@ mod clocks;
 mod faults;
 mod files;
 mod hosting;
+mod inspect;
 mod machines;
 mod observe;
 mod perform;

@@ -134,6 +134,13 @@ pub enum Claim {
         /// As these nodes see it; absent: by their own word.
         at: Option<Selector>,
     },
+    /// The vote that every node picked has now (`DynamicWeight`).
+    Vote {
+        /// The nodes.
+        nodes: Selector,
+        /// Whether they have one.
+        has_vote: bool,
+    },
     /// The witness.
     Witness(WitnessState),
     /// The votes that the cluster counts.
@@ -172,8 +179,10 @@ pub enum Claim {
     Workload {
         /// Its name.
         name: String,
-        /// The longest time without an answer, since its target answered first.
-        pause_max: Duration,
+        /// Its longest time without an answer, since its target answered first, is at least this.
+        pause_min: Duration,
+        /// And at most this; absent: no limit.
+        pause_max: Option<Duration>,
     },
     /// An event was logged since the latest fault began, or since the start.
     Event {

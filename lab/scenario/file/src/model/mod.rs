@@ -20,6 +20,7 @@ mod scenario;
 mod selector;
 mod software;
 mod storage;
+mod support;
 mod workload;
 
 pub use action::{Action, MoveHow, PropertyOwner, StartOption};
@@ -63,6 +64,7 @@ pub use storage::{
     Array, BlockSize, CacheLoss, Endpoint, EndpointHost, EndpointKind, External, Lun, LunFormat,
     LunRef, Overwrite, Portal, ReservationSupport, Secret,
 };
+pub use support::Unsupported;
 pub use workload::{Verify, WRITE_NUMBER, Workload, WorkloadCommands, WorkloadKind};
 
 use std::path::PathBuf;
@@ -106,6 +108,8 @@ pub struct Lab {
     pub invariants: Invariants,
     /// Clients that look at something all the time, in file order.
     pub workloads: Vec<Workload>,
+    /// From `lab: 3`: an outage that is open when its limit is checked counts to its end.
+    pub follows_outages: bool,
     /// What happens, in order; empty when the file has no scenario.
     pub scenario: Vec<Step>,
     /// What a skipped expectation does to the verdict.

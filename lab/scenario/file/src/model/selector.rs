@@ -79,6 +79,16 @@ impl Selector {
         }
     }
 
+    /// Whether the selector has this very name, alone or in a list, and not just a pattern for it.
+    #[must_use]
+    pub fn names(&self, name: &str) -> bool {
+        match self {
+            Self::List(parts) => parts.iter().any(|part| part.names(name)),
+            Self::Name(own) => own == name,
+            _ => false,
+        }
+    }
+
     /// How many members the selector draws from those that it does not name: the most that one of
     /// its parts asks for. An owner or a coordinator counts as one.
     #[must_use]

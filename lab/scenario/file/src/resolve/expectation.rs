@@ -25,6 +25,8 @@ use crate::syntax::{
     OneOrMany, PauseSpec, ResourceName, SelectorSpec, Text, Truth, VotesSpec,
 };
 
+const BACKWARDS: &str = "`at-least` is more than `at-most`";
+
 /// Resolves an expectation.
 pub(crate) fn resolve(
     spec: &ExpectationSpec,
@@ -155,6 +157,19 @@ forms! {
                 is: is.value,
                 at: asked.map(|nodes| cx.check(&nodes, Domain::Nodes, decoder)),
             })
+        };
+        /// The votes of nodes.
+        "" {
+            /// The nodes.
+            required node: SelectorSpec,
+            /// The vote that each has now, 0 or 1. Windows: DynamicWeight.
+            required vote: At<Natural>,
+        } => {
+            if vote.value.0 > 1 {
+                decoder.sink.error(Rule::BadNumber, vote.span, "a node's vote is 0 or 1");
+            }
+            let nodes = cx.check(&node, Domain::Nodes, decoder);
+            Some(Claim::Vote { nodes, has_vote: vote.value.0 == 1 })
         };
         /// Networks, as the cluster has them.
         "" {
@@ -324,7 +339,15 @@ forms! {
                 let message = format!("there is no workload `{name}`");
                 decoder.sink.error(Rule::UnknownName, workload.span, message);
             }
-            Some(Claim::Workload { name, pause_max: pause.at_most?.value })
+            let [least, pause_max] = [pause.at_least, pause.at_most].map(|it| Some(it?.value));
+            if least.is_none() && pause_max.is_none() && !pause.broken {
+                says_nothing("at-least, at-most", pause.span, decoder);
+            }
+            let pause_min = least.unwrap_or_default();
+            if pause_max.is_some_and(|most| most < pause_min) {
+                decoder.sink.error(Rule::BadDuration, pause.span, BACKWARDS);
+            }
+            Some(Claim::Workload { name, pause_min, pause_max })
         };
         /// The event log.
         "" {
@@ -401,8 +424,7 @@ fn bounds(spec: &BoundsSpec, decoder: &mut Decoder<'_>) -> Option<Bounds> {
     let at_least = map.at_least.as_ref().map_or(0, |least| least.value.0);
     let at_most = map.at_most.as_ref().map(|most| most.value.0);
     if at_most.is_some_and(|most| most < at_least) {
-        let message = "`at-least` is more than `at-most`";
-        decoder.sink.error(Rule::BadNumber, map.span, message);
+        decoder.sink.error(Rule::BadNumber, map.span, BACKWARDS);
     }
     Some(Bounds { at_least, at_most })
 }

@@ -111,6 +111,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
         directory: directory::resolve(file, &scope, decoder),
         cluster: cluster::empty(),
         invariants: invariants(file),
+        follows_outages: file.lab.as_ref().is_some_and(|it| it.value.0 >= 3),
         workloads: Vec::new(),
         scenario: Vec::new(),
         skipped: skipped(file),

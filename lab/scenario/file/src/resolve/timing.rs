@@ -9,7 +9,7 @@ use base::NodeState;
 use super::flatten;
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    Action, Claim, EXEC_TIMEOUT, Expectation, Fault, FaultKind, Lab, NodeChange, NodeClaim,
+    Action, Bounds, Claim, EXEC_TIMEOUT, Expectation, Fault, FaultKind, Lab, NodeChange, NodeClaim,
     NodeFault, ResourceKind, Selector, Step, StepKind, Witness,
 };
 use crate::rule::Rule;
@@ -251,14 +251,14 @@ fn check_vacuous(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
     if decoder.sink.has_errors() {
         return;
     }
-    let last = steps.last().map(|step| step.position);
+    let last = last_step(steps);
     let known = Known::new(steps, lab);
     for step in flatten(steps) {
         let StepKind::Expect(claims) = &step.kind else {
             continue;
         };
         for expectation in claims {
-            let at_end = expectation.timing.always && Some(step.position) == last;
+            let at_end = expectation.timing.always && last.is_some_and(|it| std::ptr::eq(it, step));
             let reason = if at_end {
                 Some("nothing comes after it, so it holds no time at all".to_owned())
             } else {
@@ -273,6 +273,20 @@ fn check_vacuous(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
             }
         }
     }
+}
+
+/// The step after which the scenario is certainly over.
+fn last_step(steps: &[Step]) -> Option<&Step> {
+    let last = steps.last()?;
+    match &last.kind {
+        StepKind::Serial(inner) => last_step(inner),
+        _ => Some(last),
+    }
+}
+
+fn unbounded(bounds: Option<Bounds>, of: &str) -> Option<String> {
+    let anything = bounds.filter(|it| it.at_least == 0 && it.at_most.is_none());
+    anything.map(|_| format!("any number of {of} fits"))
 }
 
 /// What a cluster has from the start or gets by a step.
@@ -302,10 +316,9 @@ impl<'a> Known<'a> {
 fn untouchable(claim: &Claim, known: &Known<'_>, lab: &Lab) -> Option<String> {
     match claim {
         Claim::Group(group) => {
-            let bounds = group.owners?;
-            let anything = bounds.at_least == 0 && bounds.at_most.is_none();
-            anything.then(|| "any number of owners fits".to_owned())
+            unbounded(group.owners, "owners").or_else(|| unbounded(group.failovers, "failovers"))
         }
+        Claim::Guest { boots, .. } => unbounded(*boots, "boots"),
         Claim::LunHolder { lun, .. } => {
             let witness = known.witnesses.contains(&&Witness::Disk(lun.clone()));
             let used = known.resources.iter().any(|kind| match kind {
@@ -326,7 +339,7 @@ fn untouchable(claim: &Claim, known: &Known<'_>, lab: &Lab) -> Option<String> {
             let known = registered || lab.cluster.name.eq_ignore_ascii_case(label);
             (!known).then(|| format!("nothing in the cluster registers the name `{name}`"))
         }
-        Claim::Node { nodes, .. } => {
+        Claim::Node { nodes, .. } | Claim::Vote { nodes, .. } => {
             let picked = nodes.fixed_nodes(lab)?;
             let member = |node: &String| lab.cluster.members.contains(node);
             let nobody = !picked.iter().any(member);
@@ -336,7 +349,6 @@ fn untouchable(claim: &Claim, known: &Known<'_>, lab: &Lab) -> Option<String> {
         | Claim::Resource { .. }
         | Claim::Volume { .. }
         | Claim::Replica { .. }
-        | Claim::Guest { .. }
         | Claim::Pool { .. }
         | Claim::VirtualDisk { .. }
         | Claim::Network { .. }

@@ -32,8 +32,10 @@ record! {
 record! {
     /// How long something may last.
     PauseSpec {
+        /// No shorter than this.
+        optional at_least: At<Duration>,
         /// No longer than this.
-        required at_most: At<Duration>,
+        optional at_most: At<Duration>,
     }
     later {}
 }

@@ -148,7 +148,8 @@ pub(crate) fn choose(
     };
     let Some((place, form)) = fitting else {
         let keys = forms.iter().filter(|form| form.word.is_empty());
-        let keys: Vec<String> = keys.map(Form::name).collect();
+        let mut keys: Vec<String> = keys.map(Form::name).collect();
+        keys.dedup();
         let words = words(forms).join(", ");
         let (message, hint) = match (words.as_str(), keys.join(", ")) {
             ("", keys) => ("this is about nothing", format!("one of {keys}")),

@@ -7,7 +7,7 @@ use admin::snapshot::{
 use admin::{GroupState, InterfaceState, NetworkState, Properties, ResourceState, Value};
 use base::{GroupId, NodeId, NodeState};
 use file::model::AccessPoint;
-use plan::{Names, Plan, ShareHost};
+use plan::{Names, Plan};
 use top::api::fault_domains::{FaultDomain, FaultDomainKind};
 use top::api::{AVAILABLE_STORAGE, Described, Object};
 use top::rcm::ResourceParameters;
@@ -208,12 +208,8 @@ pub(super) fn disk_guid(plan: &Plan, disk: base::DiskId) -> String {
 /// The path under which members know the share that votes.
 fn share_path(plan: &Plan) -> Option<String> {
     let share = plan.witness_share()?;
-    let host = match &share.host {
-        ShareHost::Machine(place) => plan.others.get(*place).map(|it| it.name.clone()),
-        ShareHost::Network(_) | ShareHost::Beyond(_) => None,
-    };
-    let host = host.unwrap_or_else(|| share.endpoint.clone());
-    Some(unc(&host, &share.path))
+    let host = plan.machine_name(share.station);
+    Some(unc(host.unwrap_or(&share.endpoint), &share.path))
 }
 
 pub(super) fn network<W: Stage>(world: &W, described: &Described) -> Option<NetworkInfo> {

@@ -4,14 +4,15 @@ use std::collections::BTreeSet;
 
 use file::model::Selector;
 
-use super::claim::{Found, Judge};
+use super::claim::{Found, Judge, text};
 use crate::stage::Stage;
 
 impl<W: Stage> Judge<'_, W> {
     pub(super) fn dns(&self, name: &str, wanted: &BTreeSet<String>) -> Found {
-        let label = self.session.lab().dns_label(name);
-        let found = self.session.world().outside().resolve(label);
-        let found: BTreeSet<String> = found.into_iter().collect();
+        let (label, world) = (self.session.lab().dns_label(name), self.session.world());
+        let found = world.outside().resolve(label).into_iter();
+        let answers = world.outside().names().is_running(world.networks());
+        let found: BTreeSet<String> = found.filter(|_| answers).collect();
         if found == *wanted {
             return Ok(());
         }
@@ -30,9 +31,9 @@ impl<W: Stage> Judge<'_, W> {
     ) -> Found {
         let wanted = holder.map(|it| self.session.judged_nodes(it)).transpose();
         let wanted = wanted.map_err(|why| why.to_string())?;
-        let stations = self.session.stations(at).map_err(|why| why.to_string())?;
+        let stations = self.session.judged_stations(at).map_err(text)?;
         let world = self.session.world();
-        stations.into_iter().try_for_each(|station| {
+        stations.iter().try_for_each(|station| {
             match (world.outside().neighbour(station, address), &wanted) {
                 (None, None) => Ok(()),
                 (Some(node), Some(wanted)) if wanted.contains(&node) => Ok(()),

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use base::{Generation, GroupId, NodeId, NodeSet, NodeStanding, NodeState, ResourceState};
+use base::{Generation, GroupId, NodeId, NodeSet, NodeState, ResourceState};
 use file::model::{
-    Bounds, Claim, ClusterState, GroupClaim, LunRef, NodeChange, NodeClaim, Selector, WitnessState,
+    Bounds, Claim, ClusterState, GroupClaim, LunRef, NodeChange, Selector, WitnessState,
 };
 use surroundings::Life;
 
@@ -67,6 +67,7 @@ pub(super) fn judge<W: Stage>(
             is,
             at: Some(at),
         } => judge.nodes_seen(nodes, *is, at),
+        Claim::Vote { nodes, has_vote } => judge.vote(nodes, *has_vote),
         Claim::Witness(is) => judge.witness(*is),
         Claim::Votes { total, have, need } => judge.votes(*total, *have, *need),
         Claim::LunHolder { lun, holder } => judge.holder(lun, holder.as_ref()),
@@ -95,9 +96,11 @@ pub(super) struct Judge<'a, W: Stage> {
 impl<W: Stage> Judge<'_, W> {
     fn cluster(&mut self, is: ClusterState, at: Option<&Selector>) -> Found {
         let asked = self.asked(at)?;
-        let quorate = self.session.observer().quorate().intersection(asked);
+        let observer = self.session.observer();
+        let quorate = observer.quorate().intersection(asked);
+        let is_outdated = |it| observer.disputed(it) == Some(NodeState::Down);
         match is {
-            ClusterState::Quorate if quorate.is_empty() => {
+            ClusterState::Quorate if quorate.iter().all(is_outdated) => {
                 Err("no running node belongs to a view with quorum".to_owned())
             }
             ClusterState::NotQuorate if !quorate.is_empty() => {
@@ -140,7 +143,7 @@ impl<W: Stage> Judge<'_, W> {
     }
 
     /// A member; `None` for a spare server.
-    fn node(&self, node: NodeId) -> Option<NodeSeen> {
+    pub(super) fn node(&self, node: NodeId) -> Option<NodeSeen> {
         let is_member = self.session.world().plan().all().contains(node);
         is_member.then(|| self.session.observer().node(node))
     }
@@ -237,22 +240,11 @@ impl<W: Stage> Judge<'_, W> {
         is: Option<ResourceState>,
         status: Option<&str>,
     ) -> Found {
-        let names = &self.session.world().plan().names;
-        let id = names.resource(group, resource);
+        let plan = self.session.world().plan();
+        let id = plan.names.resource(group, resource);
+        let id = id.filter(|it| plan.model.resources.contains_key(it));
         let id = id.ok_or_else(|| format!("there is no resource {group}/{resource}"))?;
-        let exists = self
-            .session
-            .world()
-            .plan()
-            .model
-            .resources
-            .contains_key(&id);
-        let state = self
-            .session
-            .observer()
-            .resource(id)
-            .state()
-            .filter(|_| exists);
+        let state = self.session.observer().resource(id).state();
         let label = state.map_or("on several nodes", ResourceState::label);
         if is.is_some() && state != is {
             return Err(format!("{group}/{resource} is {label}"));
@@ -270,85 +262,6 @@ impl<W: Stage> Judge<'_, W> {
         Err(format!("the status of {group}/{resource} is `{status}`"))
     }
 
-    fn nodes(&mut self, nodes: &Selector, is: NodeClaim) -> Found {
-        match is {
-            NodeClaim::State(state) => self.node_states(nodes, state),
-            NodeClaim::Standing(standing) => self.standings(nodes, standing),
-        }
-    }
-
-    /// What other nodes think of nodes, by their views.
-    fn nodes_seen(&mut self, nodes: &Selector, is: NodeClaim, at: &Selector) -> Found {
-        let judged = self.session.judged_nodes(nodes).map_err(text)?;
-        for by in self.session.judged_nodes(at).map_err(text)? {
-            let names = &self.session.world().plan().names;
-            let Some(picture) = self.session.world().picture(by) else {
-                return Err(format!("{} runs no cluster service", names.of_node(by)));
-            };
-            for node in &judged {
-                let view = picture
-                    .view
-                    .is_some_and(|(_, members)| members.contains(*node));
-                let standing = picture.standings.get(node).copied().unwrap_or_default();
-                let own = self.node(*node).map(|seen| seen.state);
-                let state = match own {
-                    Some(NodeState::Joining) if *node == by => NodeState::Joining,
-                    _ if !view => NodeState::Down,
-                    Some(NodeState::Paused) => NodeState::Paused,
-                    _ => NodeState::Up,
-                };
-                let (fits, found) = match is {
-                    NodeClaim::State(wanted) => (state == wanted, state.label()),
-                    NodeClaim::Standing(wanted) => (standing == wanted, standing.label()),
-                };
-                if !fits {
-                    let (node, by) = (names.of_node(*node), names.of_node(by));
-                    return Err(format!("{node} is {} for {by}", found.to_lowercase()));
-                }
-            }
-        }
-        Ok(())
-    }
-
-    fn standings(&mut self, nodes: &Selector, is: NodeStanding) -> Found {
-        for node in self.session.judged_nodes(nodes).map_err(text)? {
-            let seen = self.node(node);
-            let standing = seen.map_or(NodeStanding::Normal, |seen| seen.standing);
-            if standing != is {
-                let name = self.session.world().plan().names.of_node(node);
-                let (is, not) = (standing.label().to_lowercase(), is.label().to_lowercase());
-                return Err(format!("{name} is {is}, not {not}"));
-            }
-        }
-        Ok(())
-    }
-
-    fn node_states(&mut self, nodes: &Selector, is: NodeState) -> Found {
-        for node in self.session.judged_nodes(nodes).map_err(text)? {
-            let name = self.session.world().plan().names.of_node(node);
-            let Some(seen) = self.node(node) else {
-                return Err(format!("there is no node {name}"));
-            };
-            let runs = seen.life == Life::Running;
-            let fits = seen.state == is && (runs || is == NodeState::Down);
-            if !fits {
-                let how = match seen.life {
-                    Life::Running => seen.state.label().to_lowercase(),
-                    Life::Off => "off".to_owned(),
-                    Life::Stopped => "without its cluster service".to_owned(),
-                    Life::Frozen => "frozen".to_owned(),
-                };
-                let counted = if runs || seen.state == NodeState::Down {
-                    ""
-                } else {
-                    " and still counted as a member"
-                };
-                return Err(format!("{name} is {how}{counted}"));
-            }
-        }
-        Ok(())
-    }
-
     fn witness(&self, is: WitnessState) -> Found {
         let resource = self.session.world().plan().witness_resource;
         let resource = resource.ok_or_else(|| "the cluster has no witness".to_owned())?;
@@ -363,33 +276,6 @@ impl<W: Stage> Judge<'_, W> {
         }
         let found = state.map_or("on several nodes", ResourceState::label);
         Err(format!("the witness is {found}"))
-    }
-
-    fn votes(&self, total: Option<u32>, have: Option<u32>, need: Option<u32>) -> Found {
-        let quorate = |seen: &NodeSeen| seen.quorate;
-        let nodes = || {
-            self.session
-                .world()
-                .plan()
-                .all()
-                .iter()
-                .filter_map(|it| self.node(it))
-        };
-        let votes = nodes()
-            .filter(quorate)
-            .find_map(|seen| seen.votes)
-            .or_else(|| nodes().find_map(|seen| seen.votes))
-            .ok_or_else(|| "no running node counts votes".to_owned())?;
-        let fits = total.is_none_or(|it| it == votes.total)
-            && have.is_none_or(|it| it == votes.have)
-            && need.is_none_or(|it| it == votes.needed);
-        if fits {
-            return Ok(());
-        }
-        Err(format!(
-            "{} of {} votes, {} needed",
-            votes.have, votes.total, votes.needed
-        ))
     }
 
     fn holder(&mut self, lun: &LunRef, holder: Option<&Selector>) -> Found {

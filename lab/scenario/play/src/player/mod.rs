@@ -8,12 +8,15 @@ mod acts;
 mod addresses;
 mod answers;
 mod claim;
+mod evidence;
 mod exec;
 mod expecting;
 mod failover;
+mod faults;
 mod grading;
 mod lesson;
 mod limits;
+mod nodes;
 mod objects;
 mod products;
 mod status;
@@ -132,6 +135,8 @@ struct Player<'p, W: Stage> {
     session: Session<W>,
     rows: Vec<Step>,
     always: Vec<Check>,
+    /// Rows whose evidence is still to come.
+    awaited: Vec<(usize, evidence::Awaited)>,
     /// The rows of faults and disruptive actions, with the times at which they began.
     disruptions: Vec<(usize, Timestamp)>,
     clients: Vec<Record>,
@@ -152,6 +157,7 @@ impl<'p, W: Stage> Player<'p, W> {
             session,
             rows: Vec::new(),
             always: Vec::new(),
+            awaited: Vec::new(),
             disruptions: Vec::new(),
             clients: Vec::new(),
             taken_over: false,
@@ -173,18 +179,22 @@ impl<'p, W: Stage> Player<'p, W> {
         let mut hands = Hands::new(acts);
         loop {
             self.hear_clients();
+            self.collect_evidence();
             let rests = hands.poll(self);
             if self.taken_over {
                 task = Task::Done;
             }
             let done = task.poll(self) && rests;
+            // An outage begins with the step that causes it, not with the next change.
+            self.hear_clients();
             self.watch_always();
             if done || !self.goes_on() {
                 break;
             }
             let by_hand = hands.deadline(self.now());
             let deadline = [task.deadline(), self.always_deadline(), by_hand];
-            let deadline = deadline.into_iter().flatten().min();
+            let deadline = deadline.into_iter().flatten();
+            let deadline = deadline.chain(self.evidence_deadline()).min();
             let limit = deadline.unwrap_or(Timestamp::NEVER).max(self.now());
             if self.run_to_change(limit) == Stop::Time && deadline.is_none() {
                 break;
@@ -269,6 +279,7 @@ impl<'p, W: Stage> Player<'p, W> {
             at: now,
             until: now,
             detail: None,
+            targets: Vec::new(),
             for_other_backends: false,
             answer: None,
         }
@@ -331,6 +342,7 @@ impl<'p, W: Stage> Player<'p, W> {
     /// The scenario is over: what always held, held. Commands that still run are waited for, and
     /// so are the final reads of workloads.
     fn close(&mut self) {
+        let ended = self.now();
         let mut checks = std::mem::take(&mut self.always);
         for record in &mut self.clients {
             record.finish(self.session.world_mut());
@@ -338,8 +350,8 @@ impl<'p, W: Stage> Player<'p, W> {
         loop {
             checks.retain_mut(|check| !check.close(self));
             let is_over = checks.is_empty() && self.clients.iter().all(Record::is_done);
-            if is_over || !self.goes_on() {
-                return;
+            if (self.has_evidence(ended) && is_over) || !self.goes_on() {
+                return self.give_up_evidence();
             }
             // A client may be done without any change in the lab.
             self.run_to_change(self.now() + CLOSING_POLL);

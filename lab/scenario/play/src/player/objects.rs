@@ -1,11 +1,14 @@
 //! Claims about shared volumes, networks and adapters, as the live members have them.
 
-use base::{DiskId, InterfaceState, NetworkState, NodeSet, VolumeState};
+use base::{DiskId, InterfaceState, NetworkId, NetworkState, NodeId, NodeSet, VolumeState};
 use file::model::{NicSelector, Selector, VolumeWord};
+use middle::settings::NetworkRole;
 use node::Picture;
+use surroundings::Life;
+use surroundings::net::Station;
 
 use super::claim::{Found, Judge, text};
-use crate::checkers::is_active;
+use crate::observation::authority;
 use crate::stage::Stage;
 
 impl<W: Stage> Judge<'_, W> {
@@ -30,6 +33,9 @@ impl<W: Stage> Judge<'_, W> {
             return Err("no node runs that could reach the volume".to_owned());
         }
         for node in asked.iter() {
+            if self.session.world().life(node) == Life::Frozen {
+                return Err(format!("{} is frozen", plan.names.of_node(node)));
+            }
             let picture = self.session.world().picture(node);
             let fact = picture.and_then(|it| it.volumes.get(&disk)).copied();
             let state = fact.unwrap_or_default().state;
@@ -45,8 +51,7 @@ impl<W: Stage> Judge<'_, W> {
         let picked = self.session.networks(Some(networks)).map_err(text)?;
         let names = &self.session.world().plan().names;
         for network in picked {
-            let state = self.member()?.networks.get(&network).copied();
-            let state = state.unwrap_or(NetworkState::Up);
+            let state = self.network_state(network)?;
             if state != is {
                 let network = names.of_network(network);
                 return Err(format!("network {network} is {}", state.label()));
@@ -64,8 +69,7 @@ impl<W: Stage> Judge<'_, W> {
             let adapters = plan.member(node).into_iter();
             let adapters = adapters.flat_map(|member| &member.machine.adapters);
             for (network, _) in adapters.filter(|(network, _)| networks.contains(network)) {
-                let state = self.member()?.interfaces.get(&(node, *network)).copied();
-                let state = state.unwrap_or(InterfaceState::Up);
+                let state = self.nic_state(node, *network)?;
                 if state != is {
                     let (node, network) =
                         (plan.names.of_node(node), plan.names.of_network(*network));
@@ -78,14 +82,57 @@ impl<W: Stage> Judge<'_, W> {
     }
 
     /// What a member of the newest quorate view shows: all of them show the same.
-    fn member(&self) -> Result<&Picture, String> {
-        let world = self.session.world();
-        let live = world.live();
-        let pictures = live.iter().filter_map(|node| world.picture(node));
-        pictures
-            .filter(|picture| is_active(picture))
-            .max_by_key(|picture| picture.view.map(|(view, _)| view.epoch))
-            .ok_or_else(|| "no running node belongs to a view with quorum".to_owned())
+    pub(super) fn member(&self) -> Result<&Picture, String> {
+        let member = authority(self.session.world());
+        member.ok_or_else(|| "no running node belongs to a view with quorum".to_owned())
+    }
+
+    /// Nodes send no heartbeats on a network without a role, so there its links count.
+    fn is_unmonitored(&self, network: NetworkId) -> bool {
+        let settings = self.session.world().plan().settings.networks.get(&network);
+        settings.is_some_and(|it| it.role == NetworkRole::None)
+    }
+
+    fn network_state(&self, network: NetworkId) -> Result<NetworkState, String> {
+        let (member, networks) = (self.member()?, self.session.world().networks());
+        if !self.is_unmonitored(network) {
+            return Ok(member
+                .networks
+                .get(&network)
+                .copied()
+                .unwrap_or(NetworkState::Up));
+        }
+        let members = member.view.map_or(NodeSet::EMPTY, |it| it.1).iter();
+        let attached = members.filter(|it| networks.attached(network).contains((*it).into()));
+        let attached: Vec<Station> = attached.map(Station::from).collect();
+        let linked = || {
+            attached
+                .iter()
+                .filter(|it| networks.is_linked(**it, network))
+        };
+        let is_apart =
+            |it: &Station| linked().any(|to| to != it && !networks.reaches(network, *it, *to));
+        Ok(match linked().next() {
+            None if attached.is_empty() => NetworkState::Unavailable,
+            None => NetworkState::Down,
+            Some(_) if linked().any(is_apart) => NetworkState::Partitioned,
+            Some(_) => NetworkState::Up,
+        })
+    }
+
+    fn nic_state(&self, node: NodeId, network: NetworkId) -> Result<InterfaceState, String> {
+        let (member, world) = (self.member()?, self.session.world());
+        let is_counted = member.view.is_some_and(|(_, it)| it.contains(node));
+        let is_spare = !world.plan().all().contains(node);
+        let is_unmonitored = self.is_unmonitored(network);
+        Ok(match member.interfaces.get(&(node, network)) {
+            Some(state) => *state,
+            None if is_spare || (is_unmonitored && !is_counted) => InterfaceState::Unavailable,
+            None if is_unmonitored && !world.networks().is_linked(node.into(), network) => {
+                InterfaceState::Failed
+            }
+            None => InterfaceState::Up,
+        })
     }
 }
 

@@ -56,7 +56,17 @@ impl<W: Stage> Judge<'_, W> {
         boots: Option<Bounds>,
     ) -> Found {
         let id = self.session.resource(group, resource).map_err(text)?;
-        let guest = self.session.world().outside().products().guest(id);
+        let world = self.session.world();
+        if !world.plan().model.resources.contains_key(&id) {
+            return Err(format!("there is no resource {group}/{resource}"));
+        }
+        let mut hosts = world.outside().runs(id).iter();
+        let paused = hosts.find(|it| world.inspect((*it).into()).is_paused);
+        if let (Some(host), Some(GuestState::Running)) = (paused, is) {
+            let host = world.plan().names.of_node(host);
+            return Err(format!("{host}, the host of {group}/{resource}, is frozen"));
+        }
+        let guest = world.outside().products().guest(id);
         let (state, count) = guest.map_or((GuestState::Off, 0), |it| (it.state(), it.boots()));
         if is.is_none_or(|it| it == state) && boots.is_none_or(|it| within(it, count)) {
             return Ok(());

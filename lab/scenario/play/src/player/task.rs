@@ -96,9 +96,9 @@ impl<'s> Task<'s> {
                 drawing,
             } => {
                 while drawing.is_due(player.now()) {
-                    draw(step, random, drawing, player);
+                    player.draw(step, random, drawing);
                 }
-                drawing.is_over(player.now())
+                player.end_drawing(step, drawing)
             }
             Self::Command { run, row } => run.poll_action(player, *row),
             Self::Guarded { check, steps } => {
@@ -177,10 +177,7 @@ pub(super) fn begin<'s, W: Stage>(step: &'s Step, player: &mut Player<'_, W>) ->
             player.show_world();
             let text = step.text.strip_prefix("fault:").unwrap_or(&step.text);
             let row = player.begin(fault.position, name, StepWord::Fault, text.trim_start());
-            match player.session.fault(fault) {
-                Ok(()) => player.decide(row, Verdict::Passed, None),
-                Err(why) => player.decide(row, verdict_of(&why), Some(why.to_string())),
-            }
+            player.inject(row, fault);
             Task::Done
         }
         StepKind::Do(action) => act(step, action, player),
@@ -323,30 +320,6 @@ impl<'s> Asked<'s> {
     }
 }
 
-/// Draws a fault and makes it. One that the backend has no way to make is drawn no more.
-fn draw<W: Stage>(
-    step: &Step,
-    random: &RandomFaults,
-    drawing: &mut Drawing,
-    player: &mut Player<'_, W>,
-) {
-    let Some(drawn) = player.session.draw_fault(random, drawing) else {
-        return;
-    };
-    let name = step.name.as_ref();
-    let row = player.begin(step.position, name, StepWord::Fault, &drawn.text);
-    let (verdict, why) = match player.session.fault(&drawn.fault) {
-        Ok(()) => (Verdict::Passed, None),
-        Err(why @ Unfit::Unable(_)) => {
-            drawing.leave_out(drawn.what);
-            (Verdict::NotApplicable, Some(why.to_string()))
-        }
-        // Chance asks nobody whether there is something to break.
-        Err(why) => (Verdict::Passed, Some(why.to_string())),
-    };
-    player.decide(row, verdict, why);
-}
-
 /// What cannot be done at the moment proves nothing; what a backend cannot do at all does not
 /// apply to it.
 pub(super) fn verdict_of(why: &Unfit) -> Verdict {
@@ -427,7 +400,12 @@ impl Check {
 
     fn decide<W: Stage>(&self, player: &mut Player<'_, W>, found: Found) {
         match found {
-            Ok(()) => player.decide(self.row, Verdict::Passed, None),
+            Ok(()) => {
+                player.decide(self.row, Verdict::Passed, None);
+                if !self.is_condition {
+                    player.await_answer(self.row, self.watch.claim());
+                }
+            }
             Err(found) if self.is_condition => {
                 let why = format!("the step is left out: {found}");
                 player.decide(self.row, Verdict::Inconclusive, Some(why));

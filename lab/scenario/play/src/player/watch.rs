@@ -20,25 +20,35 @@ pub(super) struct Facts<'a, W: Stage> {
 impl<W: Stage> Facts<'_, W> {
     /// Whether a claim holds now, and what was found instead.
     fn check(&mut self, claim: &Claim, blocker: &mut GroupId) -> Found {
-        if let Claim::Workload { name, pause_max } = claim {
-            return self.check_client(name, *pause_max);
-        }
-        claim::judge(claim, self.session, blocker)
-    }
-
-    fn check_client(&self, name: &str, pause_max: Duration) -> Found {
-        let record = self.clients.iter().find(|it| it.name() == name);
-        match record.and_then(Record::longest) {
+        let Claim::Workload {
+            name,
+            pause_min,
+            pause_max,
+        } = claim
+        else {
+            return claim::judge(claim, self.session, blocker);
+        };
+        match self.clients.iter().find(|it| it.name() == name) {
+            Some(client) => check_pause(client, *pause_min, *pause_max),
             None => Err(format!("{name} has had no answer at all")),
-            Some(pause) if pause > pause_max => {
-                let (pause, max) = (pause.as_secs_f64(), pause_max.as_secs_f64());
-                Err(format!(
-                    "{name} was without an answer for {pause:.3} s, not {max:.3} s"
-                ))
-            }
-            Some(_) => Ok(()),
         }
     }
+}
+
+/// Whether the longest outage of a client so far is within these bounds.
+pub(super) fn check_pause(client: &Record, least: Duration, most: Option<Duration>) -> Found {
+    let name = client.name();
+    let pause = client.longest();
+    let pause = pause.ok_or_else(|| format!("{name} has had no answer at all"))?;
+    let wanted = match most.filter(|it| pause > *it) {
+        Some(most) => format!("{:.3}", most.as_secs_f64()),
+        None if pause < least => format!("at least {:.3}", least.as_secs_f64()),
+        None => return Ok(()),
+    };
+    let pause = pause.as_secs_f64();
+    Err(format!(
+        "{name} was without an answer for {pause:.3} s, not {wanted} s"
+    ))
 }
 
 /// An expectation that is being checked.
@@ -74,6 +84,10 @@ impl Watch {
             awaits_write: false,
             blocker: GroupId(0),
         }
+    }
+
+    pub(super) fn claim(&self) -> &Claim {
+        &self.expectation.claim
     }
 
     pub(super) fn holds(&self) -> bool {
@@ -123,7 +137,14 @@ impl Watch {
             Some(probe) => probe.result(facts.session.world_mut().shell()?)?,
             None => facts.check(&self.expectation.claim, &mut self.blocker),
         };
-        let is_new = found.is_ok() && !self.holds();
+        let is_limited = matches!(
+            self.claim(),
+            Claim::Workload {
+                pause_max: Some(_),
+                ..
+            }
+        );
+        let is_new = found.is_ok() && !self.holds() && is_limited;
         let client = self.client(facts.clients).filter(|_| is_new);
         self.awaits_write = client.is_some_and(|it| !it.has_written_since(self.began));
         if self.awaits_write {

@@ -1,20 +1,22 @@
 //! Faults of the lab file as faults of the world.
 
+mod machines;
+
 use base::{DiskId, NetworkId, NodeId, NodeSet, ResourceId};
 use file::model::{
-    self, ArrayFault, FaultKind, Impairment, LunFault, LunRef, NicSelector, NodeFault,
-    ResourceFault, Selector, Sides, UpDown, Ways,
+    self, ArrayFault, FaultKind, Impairment, LunFault, LunRef, NicSelector, ResourceFault,
+    Selector, Sides, UpDown, Ways,
 };
 use plan::Names;
-use surroundings::names::DirectoryFault;
 use surroundings::net::{Rule, Station, Stations};
 use surroundings::products::ProductFault;
 use surroundings::script::Behaviour;
 use surroundings::{Fault, FaultId, MachineFault, storage};
 use top::rcm::ResourceParameters;
 
+use super::select::Drawn;
 use super::sides::apart;
-use super::{Open, Session, Unfit};
+use super::{Injection, Open, Session, Unfit};
 use crate::stage::{Stage, Unable};
 
 impl<W: Stage> Session<W> {
@@ -24,9 +26,18 @@ impl<W: Stage> Session<W> {
     /// It picks nothing to break at the moment, or the backend has no way to break it; then
     /// nothing is broken.
     pub fn fault(&mut self, fault: &model::Fault) -> Result<(), Unfit> {
+        self.inject(fault).map(drop)
+    }
+
+    /// As [`Self::fault`], and compares its targets with what the backend observes.
+    ///
+    /// # Errors
+    /// As [`Self::fault`].
+    pub fn inject(&mut self, fault: &model::Fault) -> Result<Injection, Unfit> {
         self.set_mark();
         let stays_off = fault.heal_after.is_some();
         let faults = self.translate(&fault.kind, stays_off)?;
+        let mut injection = Injection::before(&fault.kind, &faults, &self.world);
         let id = self.world.next_fault();
         for fault in faults {
             if let Err(unable) = self.make(id, fault) {
@@ -36,7 +47,8 @@ impl<W: Stage> Session<W> {
         }
         let heals_at = fault.heal_after.map(|after| self.world.now() + after);
         self.open.push(Open { id, heals_at });
-        Ok(())
+        injection.check(&self.world);
+        Ok(injection)
     }
 
     fn make(&mut self, id: FaultId, made: Made) -> Result<(), Unable> {
@@ -45,6 +57,8 @@ impl<W: Stage> Session<W> {
             Made::Rules(rules) => self.world.make_rules(id, rules),
             Made::PowerOn(node) => self.world.switch_on(node),
             Made::Lift(rules) => self.world.lift_network_rules(&rules),
+            Made::Other(station, fault) => self.break_other(id, station, fault),
+            Made::Nothing(..) => {}
         }
         Ok(())
     }
@@ -90,7 +104,11 @@ impl<W: Stage> Session<W> {
                 vec![Made::Rules(impair(all, all, &networks, impairment))]
             }
             FaultKind::Nic { nics, to } => {
-                let nics = self.nics(nics)?.into_iter();
+                let how = match to {
+                    UpDown::Down => Drawn::Victims,
+                    UpDown::Up => Drawn::Anew,
+                };
+                let nics = self.nics(nics, how)?.into_iter();
                 let rules = nics.map(|(station, network)| Rule::NicDown(station, network));
                 vec![down_or_up(rules.collect(), *to)]
             }
@@ -140,7 +158,7 @@ impl<W: Stage> Session<W> {
                 nodes,
                 count,
             } => {
-                let (array, nodes) = (self.array(array)?, self.nodes(nodes)?.into_iter());
+                let (array, nodes) = (self.array(array)?, self.victims(nodes)?.into_iter());
                 let faults = nodes.map(|node| ProductFault::Drives(array, node, *count));
                 faults.map(|it| Made::Fault(Fault::Product(it))).collect()
             }
@@ -148,7 +166,7 @@ impl<W: Stage> Session<W> {
                 vec![Made::Fault(Fault::Directory(self.directory(fault)?))]
             }
             FaultKind::WitnessUnreachable { from } => {
-                let from = self.nodes(from)?.into_iter().collect();
+                let from = self.victims(from)?.into_iter().collect();
                 vec![Made::Fault(Fault::WitnessUnreachable(from))]
             }
         })
@@ -160,7 +178,7 @@ impl<W: Stage> Session<W> {
         impairment: &Impairment,
     ) -> Result<Vec<Rule>, Unfit> {
         let mut rules = Vec::new();
-        for (station, network) in self.nics(nics)? {
+        for (station, network) in self.nics(nics, Drawn::Victims)? {
             let one = Stations::one(station);
             rules.extend(impair(one, Stations::ALL, &[network], impairment));
             rules.extend(impair(Stations::ALL, one, &[network], impairment));
@@ -168,59 +186,10 @@ impl<W: Stage> Session<W> {
         Ok(rules)
     }
 
-    fn node_faults(
-        &mut self,
-        nodes: &Selector,
-        fault: NodeFault,
-        stays_off: bool,
-    ) -> Result<Vec<Made>, Unfit> {
-        let members = self.world.plan().members.len();
-        let mut made = Vec::new();
-        for station in self.stations(nodes)? {
-            let place = usize::from(station.0);
-            match self.world.plan().members.get(place) {
-                Some(member) => made.push(match machine_fault(fault, stays_off) {
-                    Some(fault) => Made::Fault(Fault::Machine(member.id, fault)),
-                    None => Made::PowerOn(member.id),
-                }),
-                None if fault == NodeFault::PowerOn => {
-                    let why = "`power-on` is for cluster nodes; use `for` or `do: heal` for others";
-                    return Err(Unfit::Unplanned(why.to_owned()));
-                }
-                // Machines outside the cluster serve the witness share and the directory.
-                None => {
-                    let place = place.checked_sub(members);
-                    let shares = place.into_iter().flat_map(|it| self.shares_on(it));
-                    made.extend(shares.map(Made::Fault));
-                    if place.is_some_and(|it| self.world.plan().controllers.contains(&it)) {
-                        let off = DirectoryFault::MachineOff(station);
-                        made.push(Made::Fault(Fault::Directory(off)));
-                    }
-                }
-            }
-        }
-        Ok(made)
-    }
-
-    /// What the loss of a machine outside the cluster does to the shares on it.
-    fn shares_on(&self, place: usize) -> impl Iterator<Item = Fault> {
-        let plan = self.world.plan();
-        let now = &plan.settings;
-        let shares = (0..).zip(&plan.witness_shares);
-        let shares = shares.filter(move |(_, it)| it.host == plan::ShareHost::Machine(place));
-        shares.map(|(endpoint, _)| {
-            match now.witness.is_file() && now.witness_endpoint == endpoint {
-                true => Fault::WitnessUnreachable(plan.all()),
-                false => Fault::EndpointDown(endpoint),
-            }
-        })
-    }
-
-    fn nics(&mut self, nics: &NicSelector) -> Result<Vec<(Station, NetworkId)>, Unfit> {
+    fn nics(&mut self, nics: &NicSelector, how: Drawn) -> Result<Vec<(Station, NetworkId)>, Unfit> {
         let networks = self.networks(Some(&nics.network))?;
-        let stations = self.stations(&nics.node)?;
         let mut picked = Vec::new();
-        for station in stations {
+        for station in self.stations(&nics.node, how)?.iter() {
             let of_station = self.world.networks().of(station);
             let wanted = of_station.filter(|network| networks.contains(network));
             picked.extend(wanted.map(|network| (station, network)));
@@ -280,7 +249,7 @@ impl<W: Stage> Session<W> {
             LunFault::Corrupt => Fault::VolumeCorrupted(disk),
             LunFault::CorruptRoot => Fault::RootCorrupted(disk),
             LunFault::PreemptReservation { by } => {
-                let nodes = self.nodes(by)?;
+                let nodes = self.victims(by)?;
                 let by: Option<&NodeId> = nodes.first();
                 let by = by.ok_or_else(|| Unfit::PicksNothing(by_text(lun)))?;
                 Fault::Preempt(*by, disk)
@@ -353,7 +322,7 @@ impl<W: Stage> Session<W> {
     fn path_drop(&mut self, ends: &model::PathEnds) -> Result<Fault, Unfit> {
         let array = self.array(&ends.array)?;
         let from: NodeSet = match &ends.from {
-            Some(from) => self.nodes(from)?.into_iter().collect(),
+            Some(from) => self.victims(from)?.into_iter().collect(),
             None => self.world.plan().all(),
         };
         let portal = ends.portal.and_then(|portal| usize::try_from(portal).ok());
@@ -377,13 +346,17 @@ impl<W: Stage> Session<W> {
 }
 
 /// What a fault of the file amounts to.
-enum Made {
+pub(super) enum Made {
     Fault(Fault),
     Rules(Vec<Rule>),
     /// Something comes up again before its fault heals.
     Lift(Vec<Rule>),
     /// So does a member's machine.
     PowerOn(NodeId),
+    /// With a machine that is no cluster node; `None` switches it on.
+    Other(Station, Option<MachineFault>),
+    /// A machine was named to which this fault cannot happen, and why.
+    Nothing(Station, &'static str),
 }
 
 fn down_or_up(rules: Vec<Rule>, to: UpDown) -> Made {
@@ -414,28 +387,6 @@ fn impair(
         impairment: impairment.into(),
     };
     networks.iter().map(rule).collect()
-}
-
-/// A machine that crashes boots again at once; with `for` it stays down that long.
-fn machine_fault(fault: NodeFault, stays_off: bool) -> Option<MachineFault> {
-    Some(match fault {
-        NodeFault::PowerOn => return None,
-        NodeFault::Crash if stays_off => MachineFault::PowerOff,
-        NodeFault::PowerOff => MachineFault::PowerOff,
-        NodeFault::Crash => MachineFault::Crash,
-        NodeFault::Pause => MachineFault::Freeze,
-        NodeFault::Reboot => MachineFault::Reboot,
-        NodeFault::ShutDown => MachineFault::ShutDown,
-        NodeFault::StopService => MachineFault::StopService,
-        NodeFault::KillService => MachineFault::KillService,
-        NodeFault::KillMonitors => MachineFault::KillMonitors,
-        NodeFault::ClockDrift { ppm } => MachineFault::ClockRuns(ppm),
-        NodeFault::Hang => MachineFault::ServiceHangs,
-        NodeFault::Database(damage) => MachineFault::DatabaseDamaged(damage),
-        NodeFault::ClockJump { offset } => {
-            MachineFault::ClockJumps(i64::try_from(offset.as_millis()).unwrap_or(i64::MAX))
-        }
-    })
 }
 
 fn by_text(lun: &LunRef) -> String {

@@ -33,7 +33,14 @@ impl<W: Stage> Session<W> {
     ) -> Result<Vec<NodeId>, Unfit> {
         let runs = self.world.outside().runs(of);
         match on {
-            Some(nodes) => self.nodes(nodes),
+            Some(selector) => {
+                let mut nodes = self.victims(selector)?;
+                let plan = self.world.plan();
+                let is_named = |node| selector.names(&plan.names.of_node(node));
+                let servers = plan.products.sql.get(&of);
+                nodes.retain(|it| is_named(*it) || servers.is_some_and(|sql| sql.runs_on(*it)));
+                Ok(nodes)
+            }
             None if runs.is_empty() => {
                 let name = self.world.plan().names.of_resource(of);
                 Err(Unfit::Unknown(format!("node on which {name} runs")))

@@ -42,6 +42,8 @@ const STREAM: u64 = 0x301;
 /// A draw under way.
 #[derive(Clone, Debug)]
 pub struct Drawing {
+    /// A fault of it has hit something.
+    pub has_hit: bool,
     /// When no more faults begin.
     until: Timestamp,
     /// When the next one begins.
@@ -107,6 +109,7 @@ impl<W: Stage> Session<W> {
     pub fn begin_drawing(&mut self, random: &RandomFaults) -> Drawing {
         let now = self.world.now();
         let mut drawing = Drawing {
+            has_hit: false,
             until: now + random.lasts,
             next: now,
             healed: now,

@@ -3,7 +3,8 @@
 use base::{GroupId, NetworkId, NodeId, NodeSet};
 use file::model::Selector;
 use file::model::core::AVAILABLE_STORAGE;
-use surroundings::net::Station;
+use surroundings::Life;
+use surroundings::net::{Station, Stations};
 
 use super::{Session, Unfit};
 use crate::stage::Stage;
@@ -18,9 +19,11 @@ pub(super) enum Draw {
 
 /// What a selector that draws means.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Drawn {
-    /// A draw of its own: faults and actions.
+pub(super) enum Drawn {
+    /// A draw of its own: actions, and faults that repair something.
     Anew,
+    /// The same among the members that are neither off nor frozen: faults.
+    Victims,
     /// What was drawn last by the same words: expectations, which would otherwise judge other
     /// nodes than those that something was done to, and others each time they look.
     Before,
@@ -55,24 +58,29 @@ impl<W: Stage> Session<W> {
         Ok(picked)
     }
 
-    /// All machines that a selector picks now, those that are no members included.
-    ///
-    /// # Errors
-    /// It picks none.
-    pub(crate) fn stations(&mut self, selector: &Selector) -> Result<Vec<Station>, Unfit> {
-        let picked = match self.pick_nodes(selector) {
-            Ok(nodes) => nodes,
-            Err(Unfit::PicksNothing(_)) => NodeSet::EMPTY,
-            Err(other) => return Err(other),
-        };
-        let mut stations: Vec<Station> = picked.iter().map(Station::from).collect();
-        let mut others = self.other_stations(selector);
-        others.retain(|it| !stations.contains(it));
-        stations.extend(others);
-        if stations.is_empty() {
-            return Err(Unfit::PicksNothing(selector.to_string()));
+    /// The members that a fault is for.
+    pub(super) fn victims(&mut self, selector: &Selector) -> Result<Vec<NodeId>, Unfit> {
+        let picked = self.pick(selector, Drawn::Victims)?;
+        self.members(picked, selector)
+    }
+
+    /// All machines that a selector means in an expectation, those that are no members included.
+    pub(crate) fn judged_stations(&mut self, selector: &Selector) -> Result<Stations, Unfit> {
+        self.stations(selector, Drawn::Before)
+    }
+
+    /// All machines that a selector picks now; every part of a list has to pick one.
+    pub(super) fn stations(&mut self, selector: &Selector, how: Drawn) -> Result<Stations, Unfit> {
+        if let Selector::List(parts) = selector {
+            let add = |all: Stations, part| Ok(all.union(self.stations(part, how)?));
+            return parts.iter().try_fold(Stations::default(), add);
         }
-        Ok(stations)
+        let others: Stations = self.other_stations(selector).into_iter().collect();
+        match self.pick(selector, how) {
+            Ok(members) => Ok(others.union(members.into())),
+            Err(Unfit::PicksNothing(_)) if others != Stations::default() => Ok(others),
+            Err(why) => Err(why),
+        }
     }
 
     /// The machines that `do: exec` runs on. A pattern that matches members means only those.
@@ -148,8 +156,11 @@ impl<W: Stage> Session<W> {
     /// The groups that a selector picks; the core group only by its own name.
     ///
     /// # Errors
-    /// It picks none.
+    /// It picks none, or a part of its list does.
     pub fn groups(&self, selector: &Selector) -> Result<Vec<GroupId>, Unfit> {
+        if let Selector::List(parts) = selector {
+            parts.iter().try_for_each(|it| self.groups(it).map(drop))?;
+        }
         let picked: Vec<GroupId> = self.groups_from(selector, GroupId(0)).collect();
         if picked.is_empty() {
             return Err(Unfit::PicksNothing(selector.to_string()));
@@ -169,7 +180,7 @@ impl<W: Stage> Session<W> {
                 .groups
                 .get(usize::from(id.0))
                 .is_some_and(|name| {
-                    let by_name = matches!(selector, Selector::Name(wanted) if wanted == name);
+                    let by_name = selector.names(name);
                     let undeclared = id.0 == 0 || name == AVAILABLE_STORAGE;
                     by_name || (!undeclared && selector.picks(name, None, None) == Some(true))
                 })
@@ -183,18 +194,18 @@ impl<W: Stage> Session<W> {
     }
 
     pub(super) fn pick_nodes(&mut self, selector: &Selector) -> Result<NodeSet, Unfit> {
-        self.pick(selector, Drawn::Anew)
+        self.pick(selector, Drawn::Victims)
     }
 
     fn pick(&mut self, selector: &Selector, drawn: Drawn) -> Result<NodeSet, Unfit> {
         let nothing = || Unfit::PicksNothing(selector.to_string());
         let picked = match selector {
             Selector::Coordinator => self
-                .owner(top::rcm::model::CORE_GROUP)
+                .owner(top::rcm::model::CORE_GROUP, drawn)
                 .ok_or_else(nothing)?,
             Selector::OwnerOf(group) => {
                 let group = self.world.plan().names.group(group);
-                let owner = group.and_then(|group| self.owner(group));
+                let owner = group.and_then(|group| self.owner(group, drawn));
                 owner.ok_or_else(nothing)?
             }
             Selector::Any(count) => self.drawn(Draw::Any(*count), drawn, selector)?,
@@ -226,7 +237,8 @@ impl<W: Stage> Session<W> {
         }
         let live = self.world.live();
         Ok(match draw {
-            Draw::Any(count) => self.draw(draw, self.world.plan().all(), count),
+            Draw::Any(count) if how == Drawn::Victims => self.draw_any(self.unharmed(), count)?,
+            Draw::Any(count) => self.draw_any(self.world.plan().all(), count)?,
             Draw::Minority => self.draw(draw, live, minority_of(live)),
             Draw::Majority => self.draw(draw, live, majority_of(live)),
         })
@@ -245,8 +257,29 @@ impl<W: Stage> Session<W> {
         members.filter(picks).map(|member| member.id).collect()
     }
 
-    fn owner(&self, group: GroupId) -> Option<NodeSet> {
-        self.observer().group(group).owner().map(NodeSet::one)
+    /// Faults that begin together all mean the owners from before the first of them.
+    fn owner(&self, group: GroupId, how: Drawn) -> Option<NodeSet> {
+        let owner = match how == Drawn::Victims && self.is_mark_current {
+            true => self.mark.owners.get(&group).copied(),
+            false => self.observer().group(group).owner(),
+        };
+        owner.map(NodeSet::one)
+    }
+
+    /// The members that are neither off nor frozen.
+    pub(super) fn unharmed(&self) -> NodeSet {
+        let runs = |it: &NodeId| matches!(self.world.life(*it), Life::Running | Life::Stopped);
+        self.world.plan().all().iter().filter(runs).collect()
+    }
+
+    /// Draws for `any`, which never means fewer than it says.
+    pub(super) fn draw_any(&mut self, from: NodeSet, count: u32) -> Result<NodeSet, Unfit> {
+        if from.len() < count {
+            let left = from.len();
+            let why = format!("`any {count}` has only {left} members to pick from at the moment");
+            return Err(Unfit::Unplanned(why));
+        }
+        Ok(self.draw(Draw::Any(count), from, count))
     }
 
     /// Draws so many of these, and remembers them for the expectations that follow.

@@ -50,7 +50,7 @@ impl<W: Stage> Session<W> {
             sides.push(side);
         }
         self.check_apart(&sides)?;
-        self.draw_sides(&mut sides);
+        self.draw_sides(&mut sides)?;
         let picked: Vec<Vec<Station>> = sides.iter().map(Side::stations).collect();
         match picked.iter().position(Vec::is_empty) {
             Some(place) => Err(Unfit::PicksNothing(selectors[place].to_string())),
@@ -70,11 +70,11 @@ impl<W: Stage> Session<W> {
             }
             PartitionShape::MajoritiesRing => return Ok(self.ring(all)),
             PartitionShape::One => {
-                let one = self.draw(Draw::Any(1), all, 1);
+                let one = self.draw_any(self.unharmed(), 1)?;
                 [one, all.difference(one)]
             }
             PartitionShape::Bridge => {
-                let between = self.draw(Draw::Any(1), all, 1);
+                let between = self.draw_any(self.unharmed(), 1)?;
                 let ends = all.difference(between);
                 let half = self.some(ends, ends.len() / 2).into_iter().collect();
                 [half, ends.difference(half)]
@@ -134,7 +134,7 @@ impl<W: Stage> Session<W> {
         Ok(())
     }
 
-    fn draw_sides(&mut self, sides: &mut [Side]) {
+    fn draw_sides(&mut self, sides: &mut [Side]) -> Result<(), Unfit> {
         let draws = sides.iter().enumerate();
         let mut draws: Vec<(Draw, usize)> = draws
             .flat_map(|(place, side)| side.draws.iter().map(move |draw| (*draw, place)))
@@ -149,15 +149,16 @@ impl<W: Stage> Session<W> {
                 }
             }
             let live = self.world.live();
-            let (from, count) = match draw {
-                Draw::Any(count) => (free, count),
-                Draw::Minority => (free.intersection(live), minority_of(live)),
-                Draw::Majority if with_minority => (free.intersection(live), free.len()),
-                Draw::Majority => (free.intersection(live), majority_of(live)),
+            let among = free.intersection(live);
+            let drawn = match draw {
+                Draw::Any(count) => self.draw_any(free.intersection(self.unharmed()), count)?,
+                Draw::Minority => self.draw(draw, among, minority_of(live)),
+                Draw::Majority if with_minority => self.draw(draw, among, free.len()),
+                Draw::Majority => self.draw(draw, among, majority_of(live)),
             };
-            let drawn = self.draw(draw, from, count);
             sides[place].members = sides[place].members.union(drawn);
         }
+        Ok(())
     }
 }
 

@@ -64,7 +64,6 @@ pub fn fault_words(fault: &Fault, names: &Names) -> String {
         }
         Fault::Directory(fault) => directory_words(*fault, names),
         Fault::Product(fault) => product_words(*fault, names),
-        Fault::EndpointDown(_) => "a share that is not the witness is unreachable".to_owned(),
         Fault::WitnessUnreachable(from) => {
             format!("witness unreachable from {}", names.of_nodes(*from))
         }
@@ -150,7 +149,6 @@ fn directory_words(fault: DirectoryFault, names: &Names) -> String {
             format!("the name server answers {} ms later", by.as_millis())
         }
         DirectoryFault::ControllerDown => "no domain controller answers".to_owned(),
-        DirectoryFault::MachineOff(_) => "a domain controller has no power".to_owned(),
         DirectoryFault::Skew(by) => {
             format!("the clock of the domain is {} s ahead", by.as_secs())
         }
@@ -237,6 +235,8 @@ fn rule_words(rule: &Rule, names: &Names) -> String {
             let station = station_name(*station, names);
             format!("{station}/{} is down", names.of_network(*network))
         }
+        Rule::Off(station) => format!("{} has no power", station_name(*station, names)),
+        Rule::Paused(station) => format!("{} is paused", station_name(*station, names)),
         Rule::Cut { from, to, network } => {
             let (from, to) = (stations_words(*from, names), stations_words(*to, names));
             format!(

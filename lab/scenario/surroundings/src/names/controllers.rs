@@ -45,8 +45,7 @@ impl Controllers {
         let station = |place: &usize| u8::try_from(members + place).ok().map(Station);
         let stations = |places: &[usize]| places.iter().filter_map(station).collect::<Vec<_>>();
         let all = stations(&plan.controllers);
-        let machines = plan.members.iter().map(|it| &it.machine);
-        let machines = (0..).map(Station).zip(machines.chain(&plan.others));
+        let machines = (0..).map(Station).zip(plan.machines());
         let asked = machines.filter(|(_, machine)| !machine.name_servers.is_empty());
         Self {
             wins: match plan.wins.as_slice() {
@@ -60,12 +59,16 @@ impl Controllers {
         }
     }
 
-    /// What a machine reaches while these machines are off.
-    pub(super) fn reached(&self, from: Station, networks: &Networks, off: &[Station]) -> Reach {
+    pub(super) fn is_any_running(&self, networks: &Networks) -> bool {
+        self.all.is_empty() || self.all.iter().any(|it| networks.is_running(*it))
+    }
+
+    /// What a machine reaches.
+    pub(super) fn reached(&self, from: Station, networks: &Networks) -> Reach {
         if self.all.is_empty() {
             return Reach::all(true);
         }
-        let answers = |it: &Station| !off.contains(it) && networks.exchange(from, *it);
+        let answers = |it: &Station| networks.exchange(from, *it);
         let asked = self.asked.get(&from).unwrap_or(&self.all);
         Reach {
             directory: asked.iter().any(answers),

@@ -11,7 +11,6 @@ use nameservice::dns;
 use super::netbios::Owner;
 use super::{Clocks, Names};
 use crate::FaultId;
-use crate::net::Station;
 
 /// Something that goes wrong with the directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,8 +21,6 @@ pub enum DirectoryFault {
     DnsSlow(Duration),
     /// No domain controller answers.
     ControllerDown,
-    /// A machine that is a domain controller has no power.
-    MachineOff(Station),
     /// The clock of the domain is so far ahead of the right time.
     Skew(Duration),
     /// Whoever has no right to create computer objects may have so many.
@@ -116,7 +113,6 @@ impl Names {
         let wins_down = faults().any(|fault| fault == DirectoryFault::WinsDown);
         self.services.set_dns_fault(dns);
         self.services.set_netbios_down(wins_down);
-        self.services.set_machines_off(&self.machines_off());
     }
 
     /// How much later the name server answers.
@@ -143,13 +139,22 @@ impl Names {
         self.faults.iter().any(down)
     }
 
-    /// Domain controllers without power.
-    pub fn machines_off(&self) -> Vec<Station> {
-        let off = |(_, fault): &(FaultId, DirectoryFault)| match fault {
-            DirectoryFault::MachineOff(station) => Some(*station),
-            _ => None,
-        };
-        self.faults.iter().filter_map(off).collect()
+    /// Whether the lab has NetBIOS names.
+    #[must_use]
+    pub fn has_netbios(&self) -> bool {
+        self.netbios.is_some()
+    }
+
+    /// Whether the domain has the computer object of a network name now.
+    #[must_use]
+    pub fn has_account(&self, resource: ResourceId) -> bool {
+        let (account, mut exists) = (self.account_of(resource), false);
+        self.services.accounts(&mut |store, _| {
+            exists = account
+                .as_ref()
+                .is_some_and(|it| store.by_account(it).is_some());
+        });
+        exists
     }
 
     fn account_of(&self, resource: ResourceId) -> Option<String> {

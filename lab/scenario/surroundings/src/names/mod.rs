@@ -238,11 +238,16 @@ impl Names {
         }
     }
 
+    /// Whether one of the directory's machines runs, or it needs none.
+    #[must_use]
+    pub fn is_running(&self, networks: &Networks) -> bool {
+        self.controllers.is_any_running(networks)
+    }
+
     /// What of the directory a machine gets packets to and back from.
     #[must_use]
     pub fn reached(&self, from: Station, networks: &Networks) -> Reach {
-        self.controllers
-            .reached(from, networks, &self.machines_off())
+        self.controllers.reached(from, networks)
     }
 
     /// When a name is registered again, after a registration with this outcome.

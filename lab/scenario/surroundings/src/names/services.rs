@@ -16,7 +16,6 @@ use nameservice::netbios::{self, NetbiosName, Outgoing, Timing};
 use nameservice::{GssAcceptor, GssContext, GssStep};
 
 use super::Clocks;
-use crate::net::Station;
 
 dyn_clone::clone_trait_object!(Services);
 
@@ -33,8 +32,6 @@ pub trait Services: fmt::Debug + Send + dyn_clone::DynClone {
     fn netbios(&mut self, now: Timestamp, from: SocketAddrV4, packet: &[u8]) -> Vec<Outgoing>;
     /// The NetBIOS name server answers nothing from now on, or does again.
     fn set_netbios_down(&mut self, is_down: bool);
-    /// These domain controllers have no power. Only services on real machines have to know.
-    fn set_machines_off(&mut self, _stations: &[Station]) {}
     /// Where the NetBIOS name server listens.
     fn wins(&self) -> SocketAddrV4;
     /// Lets somebody act on the accounts; what that has changed is kept when this returns. Does

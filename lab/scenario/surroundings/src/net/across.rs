@@ -4,16 +4,23 @@
 use base::{NetworkId, NodeId, NodeSet};
 
 use super::lines::Line;
-use super::{Arrival, Load, Networks, Router, Rule, Station, Stations, Way};
+use super::{Arrival, Load, Networks, Router, Station, Stations, Way};
 
 impl Networks {
-    /// Whether a machine gets to a segment: by an adapter of its own, or through a router.
+    /// Everybody with whom a machine's traffic crosses a network when nothing is wrong.
     #[must_use]
-    pub fn gets_to(&self, station: Station, network: NetworkId) -> bool {
-        let joins = |router: &&Router| router.joins.contains(&network);
-        let joined = self.routers.iter().filter(joins).flat_map(|it| &it.joins);
-        self.is_linked(station, network)
-            || joined.into_iter().any(|it| self.is_linked(station, *it))
+    pub fn wired(&self, station: Station, network: NetworkId) -> Stations {
+        let far = self.beyond(network).into_iter().map(|it| self.attached(it));
+        let (near, far) = (
+            self.attached(network),
+            far.fold(Stations(0), Stations::union),
+        );
+        let all = match (near.contains(station), far.contains(station)) {
+            (true, _) => near.union(far),
+            (false, true) => near,
+            (false, false) => Stations(0),
+        };
+        Stations(all.0 & !Stations::one(station).0)
     }
 
     /// Whether a machine reaches another one from this segment through a router.
@@ -36,20 +43,8 @@ impl Networks {
     pub(super) fn reach_across(&self, network: NetworkId, me: Station) -> Stations {
         let mut reach = Stations::default();
         for far in self.beyond(network) {
-            let mut there = self.linked[usize::from(far.0)];
-            for (_, rule) in &self.rules {
-                if let Rule::Cut {
-                    from,
-                    to,
-                    network: on,
-                } = rule
-                    && (*on == network || *on == far)
-                    && from.contains(me)
-                {
-                    there.0 &= !to.0;
-                }
-            }
-            reach = reach.union(there);
+            let cut = self.cut_from(me, network).union(self.cut_from(me, far));
+            reach.0 |= self.linked[usize::from(far.0)].0 & !cut.0;
         }
         Stations(reach.0 & !self.segments[usize::from(network.0)].attached.0)
     }

@@ -74,6 +74,12 @@ impl Way {
 }
 
 impl Impairment {
+    /// Whether no datagram gets through.
+    #[must_use]
+    pub fn loses_all(&self) -> bool {
+        self.loss >= 1_000_000
+    }
+
     /// Both, one after the other.
     #[must_use]
     pub fn and(self, other: Self) -> Self {

@@ -9,7 +9,7 @@ mod frames;
 mod impairment;
 mod lines;
 mod outside_hosts;
-mod routers;
+mod planned;
 #[cfg(test)]
 mod tests;
 
@@ -19,18 +19,26 @@ use base::{NetworkId, NodeId, NodeSet, Rng};
 
 pub use impairment::{Burst, Impairment, Way};
 pub use lines::Load;
-pub use routers::routers;
 
 use crate::FaultId;
 use lines::{Line, Lines};
 
-/// A machine on the networks: members of the cluster first, in the order of their numbers.
+/// Anything on the networks: a member, another machine, an array or the server of an endpoint.
+/// Members come first, in the order of their numbers; see [`plan::Plan::adapters`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Station(pub u8);
 
 impl From<NodeId> for Station {
     fn from(node: NodeId) -> Self {
         Self(node.number() - 1)
+    }
+}
+
+impl Station {
+    /// The station of this number in a plan, which has at most 128 with adapters.
+    #[must_use]
+    pub fn at(number: usize) -> Self {
+        Self(u8::try_from(number).unwrap_or(u8::MAX))
     }
 }
 
@@ -96,6 +104,11 @@ pub enum Rule {
     NetworkDown(NetworkId),
     /// An adapter has no link.
     NicDown(Station, NetworkId),
+    /// A machine that is no cluster node has no power, so none of its adapters has a link.
+    Off(Station),
+    /// A machine that is no cluster node is paused. Nobody else sees its links, so on the networks
+    /// it is as if it were off.
+    Paused(Station),
     /// Nothing gets from here to there; nobody sees it but by silence.
     Cut {
         /// Senders.
@@ -116,6 +129,23 @@ pub enum Rule {
         /// How.
         impairment: Impairment,
     },
+}
+
+impl Rule {
+    /// Senders, receivers and network, if the rule lets nothing at all get from those to these.
+    #[must_use]
+    pub fn cut(&self) -> Option<(Stations, Stations, NetworkId)> {
+        match *self {
+            Self::Cut { from, to, network } => Some((from, to, network)),
+            Self::Impair {
+                from,
+                to,
+                network,
+                impairment,
+            } if impairment.loses_all() => Some((from, to, network)),
+            _ => None,
+        }
+    }
 }
 
 /// A network segment when nothing is wrong.
@@ -237,6 +267,26 @@ impl Networks {
         &self.rules
     }
 
+    /// Whether a rule is in force.
+    #[must_use]
+    pub fn has(&self, rule: Rule) -> bool {
+        self.rules.iter().any(|(_, it)| *it == rule)
+    }
+
+    /// Whether a machine that is no cluster node is neither off nor paused.
+    #[must_use]
+    pub fn is_running(&self, station: Station) -> bool {
+        !self.has(Rule::Off(station)) && !self.has(Rule::Paused(station))
+    }
+
+    /// Those to whom rules let nothing get from a machine on a network.
+    #[must_use]
+    pub fn cut_from(&self, sender: Station, network: NetworkId) -> Stations {
+        let cuts = self.rules.iter().filter_map(|(_, rule)| rule.cut());
+        let cuts = cuts.filter(|(from, _, on)| *on == network && from.contains(sender));
+        cuts.fold(Stations::default(), |all, (_, to, _)| all.union(to))
+    }
+
     /// Whether an adapter has a link.
     #[must_use]
     pub fn is_linked(&self, station: Station, network: NetworkId) -> bool {
@@ -248,10 +298,15 @@ impl Networks {
     /// Whether a datagram can get from one machine to another.
     #[must_use]
     pub fn reaches(&self, network: NetworkId, from: Station, to: Station) -> bool {
-        self.reach
-            .get(usize::from(network.0))
-            .and_then(|senders| senders.get(usize::from(from.0)))
-            .is_some_and(|reach| reach.contains(to))
+        self.reached(network, from).contains(to)
+    }
+
+    /// Everybody to whom a datagram can get that a machine sends on a network.
+    #[must_use]
+    pub fn reached(&self, network: NetworkId, from: Station) -> Stations {
+        let senders = self.reach.get(usize::from(network.0));
+        let reach = senders.and_then(|it| it.get(usize::from(from.0)));
+        reach.copied().unwrap_or_default()
     }
 
     /// Whether two machines can exchange datagrams: on a common segment, or through a router.
@@ -264,6 +319,16 @@ impl Networks {
                 .any(|network| self.is_across(network, from, to))
         };
         self.of(one).any(common) || (sends(one, other) && sends(other, one))
+    }
+
+    /// Whether a machine can exchange datagrams with a server's address on one network.
+    #[must_use]
+    pub fn exchange_at(&self, client: Station, server: Station, network: NetworkId) -> bool {
+        let sends = match self.attached(network).contains(client) {
+            true => self.reaches(network, client, server),
+            false => self.of(client).any(|it| self.reaches(it, client, server)),
+        };
+        sends && self.reaches(network, server, client)
     }
 
     /// Members that can exchange datagrams with `node` on some network, in both directions.
@@ -369,6 +434,9 @@ impl Networks {
                 Rule::NicDown(station, on) if *on == network => {
                     linked.0 &= !Stations::one(*station).0;
                 }
+                Rule::Off(station) | Rule::Paused(station) => {
+                    linked.0 &= !Stations::one(*station).0;
+                }
                 _ => {}
             }
         }
@@ -382,19 +450,7 @@ impl Networks {
             if !linked.contains(me) {
                 return Stations::default();
             }
-            let mut reach = Stations(linked.0 & !Stations::one(me).0);
-            for (_, rule) in &self.rules {
-                if let Rule::Cut {
-                    from,
-                    to,
-                    network: on,
-                } = rule
-                    && *on == network
-                    && from.contains(me)
-                {
-                    reach.0 &= !to.0;
-                }
-            }
+            let reach = Stations(linked.0 & !Stations::one(me).0 & !self.cut_from(me, network).0);
             reach.union(self.reach_across(network, me))
         };
         (0..128).map(sender).collect()

@@ -3,10 +3,7 @@
 
 use base::{NetworkId, NodeSet};
 
-use super::{Networks, Rule, Station, Stations};
-
-/// Chances are in a million.
-const ALWAYS: u32 = 1_000_000;
+use super::{Networks, Station, Stations};
 
 impl Networks {
     /// The same networks, where all but the cluster's nodes answer pings.
@@ -35,17 +32,8 @@ impl Networks {
     /// Whether one rule loses everything between two sets of machines, in either direction.
     fn blocks(&self, on: NetworkId, one: Stations, other: Stations) -> bool {
         let covers = |all: Stations, some: Stations| all.union(some) == all;
-        self.rules.iter().any(|(_, rule)| {
-            let (from, to) = match *rule {
-                Rule::Cut { from, to, network } if network == on => (from, to),
-                Rule::Impair {
-                    from,
-                    to,
-                    network,
-                    impairment,
-                } if network == on && impairment.loss >= ALWAYS => (from, to),
-                _ => return false,
-            };
+        let cuts = self.rules.iter().filter_map(|(_, rule)| rule.cut());
+        cuts.filter(|it| it.2 == on).any(|(from, to, _)| {
             (covers(from, one) && covers(to, other)) || (covers(from, other) && covers(to, one))
         })
     }

@@ -170,8 +170,8 @@ fn a_router_carries_datagrams_to_the_receivers_own_segment_and_takes_its_time() 
     assert_eq!(arrivals, [expected]);
     assert!(networks.exchange(Station(0), Station(1)));
     assert!(!networks.exchange(Station(0), Station(2)));
-    assert!(networks.gets_to(Station(0), NetworkId(1)));
-    assert!(!networks.gets_to(Station(2), NetworkId(1)));
+    assert!(networks.exchange_at(Station(0), Station(1), NetworkId(1)));
+    assert!(!networks.exchange_at(Station(2), Station(1), NetworkId(1)));
 }
 
 #[test]
@@ -181,6 +181,9 @@ fn a_fault_at_either_end_stops_what_a_router_carries() {
         cut(&[1], &[2], NetworkId(1)),
         Rule::NetworkDown(NetworkId(0)),
         Rule::NicDown(Station(1), NetworkId(1)),
+        Rule::NetworkDown(NetworkId(1)),
+        Rule::Off(Station(1)),
+        Rule::Paused(Station(1)),
     ] {
         let mut networks = routed();
         networks.add(FaultId(1), rule);

@@ -1,0 +1,64 @@
+//! What a lab file may say and a backend with real processes cannot run.
+
+use super::{Lab, ResourceKind, WorkloadKind};
+use crate::position::Position;
+
+/// A part of a lab that a backend cannot run.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Unsupported {
+    /// What it is, in words.
+    pub what: &'static str,
+    /// Where the file has it.
+    pub position: Position,
+}
+
+impl Unsupported {
+    /// The directory's sockets are in the network namespace of one controller.
+    pub const SEVERAL_CONTROLLERS: &str =
+        "several domain controllers on machines with adapters of their own";
+}
+
+impl Lab {
+    /// The first part of the lab that only the simulator can run.
+    #[must_use]
+    pub fn only_simulated(&self) -> Option<Unsupported> {
+        let drifts = self.nodes.iter().filter(|it| it.clock_ppm != 0);
+        let drifts = drifts.filter(|it| {
+            self.cluster.members.contains(&it.name) || self.spares().any(|one| one.name == it.name)
+        });
+        let drifts = drifts.map(|it| ("a clock that drifts", it.position));
+        let resources = self.cluster.groups.iter().flat_map(|it| &it.resources);
+        let shares = resources.filter(|it| it.kind.is_continuously_available());
+        let shares = shares.map(|it| ("continuously available shares", it.position));
+        let clients = self.workloads.iter();
+        let clients = clients.filter(|it| it.kind == WorkloadKind::SmbIo);
+        let clients = clients.map(|it| ("workloads of kind `smb-io`", it.position));
+        let (what, position) = drifts.chain(shares).chain(clients).next()?;
+        Some(Unsupported { what, position })
+    }
+
+    /// The first part of the lab that cannot run with the virtual NICs that the lab needs.
+    #[must_use]
+    pub fn unsupported_with_nics(&self) -> Option<Unsupported> {
+        self.needs_nics()?;
+        let second = self.directory.as_ref()?.controllers.get(1)?;
+        Some(Unsupported {
+            what: Unsupported::SEVERAL_CONTROLLERS,
+            position: self.node(second)?.position,
+        })
+    }
+}
+
+impl ResourceKind {
+    /// Whether it is a file share whose writes are on the disk before they are acknowledged.
+    #[must_use]
+    pub fn is_continuously_available(&self) -> bool {
+        matches!(
+            self,
+            Self::FileShare {
+                continuously_available: true,
+                ..
+            }
+        )
+    }
+}

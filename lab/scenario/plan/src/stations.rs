@@ -1,0 +1,45 @@
+//! Everything with an adapter is a station: members, other machines, arrays, and the servers of
+//! endpoints that are given by an address, numbered in that order.
+
+use base::NetworkId;
+
+use crate::{Machine, Plan, PlanError};
+
+/// Stations are the bits of one 128-bit set.
+const STATIONS_MAX: usize = 128;
+
+impl Plan {
+    /// The machines of the lab file by station: members and spare servers, then the others.
+    pub fn machines(&self) -> impl Iterator<Item = &Machine> {
+        let members = self.members.iter().map(|it| &it.machine);
+        members.chain(&self.others)
+    }
+
+    /// The name of the machine at a station; `None` for an array or an endpoint's own server.
+    #[must_use]
+    pub fn machine_name(&self, station: usize) -> Option<&str> {
+        self.machines().nth(station).map(|it| it.name.as_str())
+    }
+
+    /// The station of an array, by its place.
+    #[must_use]
+    pub fn array_station(&self, place: usize) -> usize {
+        self.members.len() + self.others.len() + place
+    }
+
+    /// Every adapter on the lab's networks, with its station.
+    pub fn adapters(&self) -> impl Iterator<Item = (usize, NetworkId)> {
+        let machines = self.machines().enumerate();
+        let machines = machines.flat_map(|(at, it)| it.adapters.iter().map(move |on| (at, on.0)));
+        let arrays = (self.array_station(0)..).zip(self.arrays.iter().map(|it| &it.portals));
+        let servers = self.witness_shares.iter();
+        let servers = arrays.chain(servers.map(|it| (it.station, &it.own_networks)));
+        machines.chain(servers.flat_map(|(at, all)| all.iter().map(move |on| (at, *on))))
+    }
+
+    pub(crate) fn check_stations(&self) -> Result<(), PlanError> {
+        let count = self.adapters().map(|(station, _)| station + 1).max();
+        let what = "machines, arrays and endpoints";
+        PlanError::check_count(what, count.unwrap_or(0), STATIONS_MAX)
+    }
+}

@@ -1,0 +1,147 @@
+//! Steps that the scenario does not wait for, but that pass only on evidence which is still to
+//! come: a fault has hit its targets, and a client's outage has ended in time.
+
+use std::time::Duration;
+
+use base::Timestamp;
+use file::model::Claim;
+
+use super::Player;
+use super::watch::check_pause;
+use crate::machines::SHUTDOWN_PATIENCE;
+use crate::report::{Target, Verdict};
+use crate::session::Injection;
+use crate::stage::Stage;
+use crate::workload::Record;
+
+/// How long a run goes on after its scenario for evidence: a machine may take that long to shut
+/// down.
+const CLOSING_MAX: Duration = SHUTDOWN_PATIENCE.saturating_add(Duration::from_secs(10));
+/// How often clients are looked at, whose answers are no change in the lab.
+const CLIENT_POLL: Duration = Duration::from_millis(100);
+
+/// What a row of the report still needs.
+#[derive(Debug)]
+pub(super) enum Awaited {
+    Targets(Injection),
+    /// An answer to a client after `since`, before its outage exceeds `at_most`.
+    Answer {
+        client: usize,
+        since: Timestamp,
+        at_most: Duration,
+    },
+}
+
+impl<W: Stage> Player<'_, W> {
+    /// A fault has begun. Its row passes unless a target turns out not to be hit.
+    pub(super) fn await_targets(&mut self, row: usize, injection: Injection) {
+        self.decide(row, Verdict::Passed, None);
+        if injection.is_decided() {
+            return self.list_targets(row, Verdict::Inconclusive, &injection);
+        }
+        self.awaited.push((row, Awaited::Targets(injection)));
+    }
+
+    /// Writes the targets into the row of their fault, which gets `verdict` if one was not hit.
+    pub(super) fn list_targets(&mut self, row: usize, verdict: Verdict, injection: &Injection) {
+        let targets = injection.targets();
+        if let Some(misses) = Target::misses(&targets) {
+            self.decide(row, verdict, Some(misses));
+        }
+        if let Some(row) = self.rows.get_mut(row) {
+            row.targets = targets;
+        }
+    }
+
+    /// An expectation holds. If it limits the outages of a client that has had no answer since the
+    /// latest fault, or has none now, then that outage counts too, however late it ends.
+    pub(super) fn await_answer(&mut self, row: usize, claim: &Claim) {
+        let Claim::Workload {
+            name,
+            pause_max: Some(at_most),
+            ..
+        } = claim
+        else {
+            return;
+        };
+        if !self.session.lab().follows_outages {
+            return;
+        }
+        let fault_at = self.session.mark().at;
+        let waits = |it: &Record| {
+            it.name() == name && !it.runs_commands() && !it.is_answered_after(fault_at)
+        };
+        let awaited = self
+            .clients
+            .iter()
+            .position(waits)
+            .map(|client| Awaited::Answer {
+                client,
+                since: self.now(),
+                at_most: *at_most,
+            });
+        self.awaited.extend(awaited.map(|it| (row, it)));
+    }
+
+    /// Decides the rows whose evidence has come.
+    pub(super) fn collect_evidence(&mut self) {
+        let mut awaited = std::mem::take(&mut self.awaited);
+        awaited.retain_mut(|(row, it)| !self.collect(*row, it));
+        self.awaited = awaited;
+    }
+
+    /// When evidence has to be looked for even if nothing changes.
+    pub(super) fn evidence_deadline(&self) -> Option<Timestamp> {
+        let lateness = self.session.world().lateness();
+        let interval = |(_, it): &(usize, Awaited)| match it {
+            Awaited::Targets(_) => Some(lateness).filter(|it| !it.is_zero()),
+            Awaited::Answer { .. } => Some(CLIENT_POLL),
+        };
+        let soonest = self.awaited.iter().filter_map(interval).min();
+        soonest.map(|it| self.now() + it)
+    }
+
+    /// Whether no more evidence is waited for, after a scenario that ended at `ended`.
+    pub(super) fn has_evidence(&mut self, ended: Timestamp) -> bool {
+        self.collect_evidence();
+        self.awaited.is_empty() || self.now() >= ended + CLOSING_MAX
+    }
+
+    /// The run ends: the rows that lack their evidence are inconclusive.
+    pub(super) fn give_up_evidence(&mut self) {
+        for (row, awaited) in std::mem::take(&mut self.awaited) {
+            match awaited {
+                Awaited::Targets(it) => self.list_targets(row, Verdict::Inconclusive, &it),
+                Awaited::Answer { .. } => {
+                    let why = "its outage had not ended when the run did".to_owned();
+                    self.decide(row, Verdict::Inconclusive, Some(why));
+                }
+            }
+        }
+    }
+
+    fn collect(&mut self, row: usize, awaited: &mut Awaited) -> bool {
+        match awaited {
+            Awaited::Targets(injection) => {
+                injection.check(self.session.world());
+                let is_decided = injection.is_decided();
+                if is_decided {
+                    self.list_targets(row, Verdict::Inconclusive, injection);
+                }
+                is_decided
+            }
+            Awaited::Answer {
+                client,
+                since,
+                at_most,
+            } => {
+                let client = &self.clients[*client];
+                let Err(found) = check_pause(client, Duration::ZERO, Some(*at_most)) else {
+                    return client.is_answered_after(*since);
+                };
+                self.decide(row, Verdict::Failed, Some(found));
+                true
+            }
+        }
+    }
+}

@@ -1,0 +1,54 @@
+//! Steps that break something: a fault of the lab file, and drawn ones.
+
+use file::model::{Fault, RandomFaults, Step};
+
+use super::Player;
+use super::task::verdict_of;
+use crate::report::{StepWord, Verdict};
+use crate::session::{Drawing, Unfit};
+use crate::stage::Stage;
+
+impl<W: Stage> Player<'_, W> {
+    /// Makes the fault of a row.
+    pub(super) fn inject(&mut self, row: usize, fault: &Fault) {
+        match self.session.inject(fault) {
+            Ok(injection) => self.await_targets(row, injection),
+            Err(why) => self.decide(row, verdict_of(&why), Some(why.to_string())),
+        }
+    }
+
+    /// Draws a fault and makes it. One that the backend has no way to make is drawn no more.
+    pub(super) fn draw(&mut self, step: &Step, random: &RandomFaults, drawing: &mut Drawing) {
+        let Some(drawn) = self.session.draw_fault(random, drawing) else {
+            return;
+        };
+        let name = step.name.as_ref();
+        let row = self.begin(step.position, name, StepWord::Fault, &drawn.text);
+        // A draw does not ask whether there is something to break, so finding nothing is no error.
+        match self.session.inject(&drawn.fault) {
+            Ok(injection) if injection.misses().is_some() => {
+                self.list_targets(row, Verdict::Passed, &injection);
+            }
+            Ok(injection) => {
+                drawing.has_hit = true;
+                self.await_targets(row, injection);
+            }
+            Err(why @ Unfit::Unable(_)) => {
+                drawing.leave_out(drawn.what);
+                self.decide(row, Verdict::NotApplicable, Some(why.to_string()));
+            }
+            Err(why) => self.decide(row, Verdict::Passed, Some(why.to_string())),
+        }
+    }
+
+    /// Whether a `random` step is over. One that has broken nothing has shown nothing.
+    pub(super) fn end_drawing(&mut self, step: &Step, drawing: &Drawing) -> bool {
+        let is_over = drawing.is_over(self.now());
+        if is_over && !drawing.has_hit {
+            let row = self.begin(step.position, step.name.as_ref(), StepWord::Fault, "random");
+            let why = "no drawn fault hit anything; raise `for`, or lower `every` or `keep`";
+            self.decide(row, Verdict::Inconclusive, Some(why.to_owned()));
+        }
+        is_over
+    }
+}

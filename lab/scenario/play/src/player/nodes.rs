@@ -1,0 +1,133 @@
+//! Claims about nodes: their states and their votes.
+
+use base::{NodeSet, NodeStanding, NodeState};
+use file::model::{NodeClaim, Selector};
+use middle::quorum::count;
+use middle::settings::Settings;
+use surroundings::Life;
+
+use super::claim::{Found, Judge, text};
+use crate::stage::Stage;
+
+impl<W: Stage> Judge<'_, W> {
+    pub(super) fn nodes(&mut self, nodes: &Selector, is: NodeClaim) -> Found {
+        match is {
+            NodeClaim::State(state) => self.node_states(nodes, state),
+            NodeClaim::Standing(standing) => self.standings(nodes, standing),
+        }
+    }
+
+    /// What other nodes think of nodes, by their views.
+    pub(super) fn nodes_seen(&mut self, nodes: &Selector, is: NodeClaim, at: &Selector) -> Found {
+        let judged = self.session.judged_nodes(nodes).map_err(text)?;
+        for by in self.session.judged_nodes(at).map_err(text)? {
+            let names = &self.session.world().plan().names;
+            if self.session.world().life(by) == Life::Frozen {
+                return Err(format!("{} is frozen", names.of_node(by)));
+            }
+            let Some(picture) = self.session.world().picture(by) else {
+                return Err(format!("{} runs no cluster service", names.of_node(by)));
+            };
+            for node in &judged {
+                let view = picture
+                    .view
+                    .is_some_and(|(_, members)| members.contains(*node));
+                let standing = picture.standings.get(node).copied().unwrap_or_default();
+                let own = self.node(*node).map(|seen| seen.state);
+                let state = match own {
+                    Some(NodeState::Joining) if *node == by => NodeState::Joining,
+                    _ if !view => NodeState::Down,
+                    Some(NodeState::Paused) => NodeState::Paused,
+                    _ => NodeState::Up,
+                };
+                let (fits, found) = match is {
+                    NodeClaim::State(wanted) => (state == wanted, state.label()),
+                    NodeClaim::Standing(wanted) => (standing == wanted, standing.label()),
+                };
+                if !fits {
+                    let (node, by) = (names.of_node(*node), names.of_node(by));
+                    return Err(format!("{node} is {} for {by}", found.to_lowercase()));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn standings(&mut self, nodes: &Selector, is: NodeStanding) -> Found {
+        for node in self.session.judged_nodes(nodes).map_err(text)? {
+            let seen = self.node(node);
+            let standing = seen.map_or(NodeStanding::Normal, |seen| seen.standing);
+            if standing != is {
+                let name = self.session.world().plan().names.of_node(node);
+                let (is, not) = (standing.label().to_lowercase(), is.label().to_lowercase());
+                return Err(format!("{name} is {is}, not {not}"));
+            }
+        }
+        Ok(())
+    }
+
+    fn node_states(&mut self, nodes: &Selector, is: NodeState) -> Found {
+        for node in self.session.judged_nodes(nodes).map_err(text)? {
+            let name = self.session.world().plan().names.of_node(node);
+            let Some(mut seen) = self.node(node) else {
+                return Err(format!("there is no node {name}"));
+            };
+            seen.state = self.session.observer().disputed(node).unwrap_or(seen.state);
+            let runs = seen.life == Life::Running;
+            let fits = seen.state == is && (runs || is == NodeState::Down);
+            if !fits {
+                let how = match seen.life {
+                    Life::Running => seen.state.label().to_lowercase(),
+                    Life::Off => "off".to_owned(),
+                    Life::Stopped => "without its cluster service".to_owned(),
+                    Life::Frozen => "frozen".to_owned(),
+                };
+                let counted = if runs || seen.state == NodeState::Down {
+                    ""
+                } else {
+                    " and still counted as a member"
+                };
+                return Err(format!("{name} is {how}{counted}"));
+            }
+        }
+        Ok(())
+    }
+
+    /// By the cluster database of the newest active view.
+    pub(super) fn vote(&mut self, nodes: &Selector, has_vote: bool) -> Found {
+        let nodes = self.session.judged_nodes(nodes).map_err(text)?;
+        let settings = Settings::read(&self.member()?.hive);
+        nodes.into_iter().try_for_each(|node| {
+            let name = self.session.world().plan().names.of_node(node);
+            match count(&settings, NodeSet::one(node), false).have > 0 {
+                _ if !settings.nodes.contains_key(&node) => Err(format!("there is no node {name}")),
+                votes if votes == has_vote => Ok(()),
+                true => Err(format!("{name} has a vote")),
+                false => Err(format!("{name} has no vote")),
+            }
+        })
+    }
+
+    /// As the newest active view counts them; without one, the node that has most of them.
+    pub(super) fn votes(&self, total: Option<u32>, have: Option<u32>, need: Option<u32>) -> Found {
+        let world = self.session.world();
+        let tallies = world
+            .live()
+            .iter()
+            .filter_map(|it| world.picture(it)?.tally);
+        let votes = self.member().ok().and_then(|it| it.tally);
+        let votes = votes
+            .or_else(|| tallies.max_by_key(|it| (it.have, it.total)))
+            .ok_or_else(|| "no running node counts votes".to_owned())?;
+        let fits = total.is_none_or(|it| it == votes.total)
+            && have.is_none_or(|it| it == votes.have)
+            && need.is_none_or(|it| it == votes.needed);
+        if fits {
+            return Ok(());
+        }
+        Err(format!(
+            "{} of {} votes, {} needed",
+            votes.have, votes.total, votes.needed
+        ))
+    }
+}

@@ -1,0 +1,100 @@
+//! Faults of machines. Every machine can lose power, restart and pause; the other faults need a
+//! cluster node.
+
+use file::model::{NodeFault, Selector};
+use surroundings::net::{Rule, Station};
+use surroundings::{Fault, FaultId, MachineFault};
+
+use super::Made;
+use crate::session::select::Drawn;
+use crate::session::{Open, Session, Unfit};
+use crate::stage::Stage;
+
+impl<W: Stage> Session<W> {
+    /// A pattern means the machines to which the fault can happen, if it picks any such.
+    pub(super) fn node_faults(
+        &mut self,
+        nodes: &Selector,
+        fault: NodeFault,
+        stays_off: bool,
+    ) -> Result<Vec<Made>, Unfit> {
+        let fault = machine_fault(fault, stays_off);
+        let how = fault.map_or(Drawn::Anew, |_| Drawn::Victims);
+        let picked = self.stations(nodes, how)?.iter();
+        let mut made: Vec<Made> = picked.map(|it| self.node_fault(it, fault)).collect();
+        if made.iter().any(|it| !matches!(it, Made::Nothing(..))) {
+            let names = &self.world.plan().names;
+            let is_named = |it: &Station| nodes.names(&names.of_machine(it.0.into()));
+            made.retain(|it| !matches!(it, Made::Nothing(station, _) if !is_named(station)));
+        }
+        Ok(made)
+    }
+
+    fn node_fault(&self, station: Station, fault: Option<MachineFault>) -> Made {
+        use MachineFault::{ClockJumps, ClockRuns, Crash, Freeze, PowerOff, Reboot, ShutDown};
+        let server = self.world.plan().members.get(usize::from(station.0));
+        let is_of_machine = |it| matches!(it, PowerOff | ShutDown | Crash | Reboot | Freeze);
+        let is_of_clock = |it| matches!(it, ClockJumps(_) | ClockRuns(_));
+        match (server, fault) {
+            (Some(_), Some(MachineFault::KillMonitors))
+                if self.world.inspect(station).hosts.is_empty() =>
+            {
+                Made::Nothing(station, "no resource host runs on it")
+            }
+            (Some(server), None) => Made::PowerOn(server.id),
+            (Some(server), Some(it))
+                if server.spare.is_none() || is_of_machine(it) || is_of_clock(it) =>
+            {
+                Made::Fault(Fault::Machine(server.id, it))
+            }
+            (None, _) if fault.is_none_or(is_of_machine) => Made::Other(station, fault),
+            _ => Made::Nothing(station, "it is not a node of the cluster"),
+        }
+    }
+
+    /// A machine that is no cluster node shuts down at once, and boots as long as a node does.
+    pub(super) fn break_other(&mut self, id: FaultId, at: Station, fault: Option<MachineFault>) {
+        let (off, paused) = (Rule::Off(at), Rule::Paused(at));
+        let is_off = self.world.networks().has(off);
+        match fault {
+            None => return self.world.lift_network_rules(&[off]),
+            Some(MachineFault::PowerOff | MachineFault::ShutDown) => {
+                self.world.make_rules(id, vec![off]);
+            }
+            Some(_) if is_off => return,
+            Some(MachineFault::Freeze) => return self.world.make_rules(id, vec![paused]),
+            Some(_) => {
+                let id = self.world.next_fault();
+                self.world.make_rules(id, vec![off]);
+                let heals_at = Some(self.world.now() + self.world.boot_time());
+                self.open.push(Open { id, heals_at });
+            }
+        }
+        if self.world.networks().has(paused) {
+            self.world.lift_network_rules(&[paused]);
+        }
+    }
+}
+
+/// A machine that crashes boots again at once; with `for` it stays down that long. `None` switches
+/// a machine on.
+fn machine_fault(fault: NodeFault, stays_off: bool) -> Option<MachineFault> {
+    Some(match fault {
+        NodeFault::PowerOn => return None,
+        NodeFault::Crash if stays_off => MachineFault::PowerOff,
+        NodeFault::PowerOff => MachineFault::PowerOff,
+        NodeFault::Crash => MachineFault::Crash,
+        NodeFault::Pause => MachineFault::Freeze,
+        NodeFault::Reboot => MachineFault::Reboot,
+        NodeFault::ShutDown => MachineFault::ShutDown,
+        NodeFault::StopService => MachineFault::StopService,
+        NodeFault::KillService => MachineFault::KillService,
+        NodeFault::KillMonitors => MachineFault::KillMonitors,
+        NodeFault::ClockDrift { ppm } => MachineFault::ClockRuns(ppm),
+        NodeFault::Hang => MachineFault::ServiceHangs,
+        NodeFault::Database(damage) => MachineFault::DatabaseDamaged(damage),
+        NodeFault::ClockJump { offset } => {
+            MachineFault::ClockJumps(i64::try_from(offset.as_millis()).unwrap_or(i64::MAX))
+        }
+    })
+}

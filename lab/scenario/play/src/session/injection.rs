@@ -1,0 +1,177 @@
+//! The targets of a fault, compared with what the backend observes.
+//!
+//! A fault that leaves its target in a state, such as `power-off`, has hit it when the target is in
+//! that state. One that is an event, such as `crash`, also needs something there to hit. Evidence
+//! may come late: a graceful stop takes its time, and real processes confirm a moment later.
+
+mod machines;
+mod networks;
+mod resources;
+mod storage;
+
+use file::model::FaultKind;
+use surroundings::Fault;
+
+use super::fault::Made;
+use crate::report::Target;
+use crate::stage::Stage;
+
+/// What is known of one target, in words.
+#[derive(Clone, Debug)]
+enum Finding {
+    Hit(String),
+    /// It is hit once the backend's processes have confirmed what they were told.
+    Told(String),
+    /// It has not been hit so far.
+    Pending(String),
+    Missed(String),
+}
+
+impl Finding {
+    fn hit(observed: &str) -> Self {
+        Self::Hit(observed.to_owned())
+    }
+
+    fn missed(observed: &str) -> Self {
+        Self::Missed(observed.to_owned())
+    }
+
+    /// For a fault that shows at once, or not at all.
+    fn shown(is_shown: bool, observed: &str) -> Self {
+        match is_shown {
+            true => Self::Told(observed.to_owned()),
+            false => Self::missed("the fault does not show on it"),
+        }
+    }
+}
+
+/// How a target is checked, with what was so before the fault.
+#[derive(Clone, Debug)]
+enum Probe {
+    /// It was known beforehand, provided that the backend makes the fault without an error.
+    Known(Finding),
+    Machine(machines::Probe),
+    Network(networks::Probe),
+    Storage(storage::Probe),
+    Resource(resources::Probe),
+}
+
+/// A target by its name.
+type Named = (String, Probe);
+
+/// A fault that has begun, with what is known of its targets.
+#[derive(Clone, Debug)]
+pub struct Injection {
+    targets: Vec<(Named, Finding)>,
+    /// The process whose confirmation was missing at the last check.
+    unconfirmed: Option<String>,
+}
+
+impl Injection {
+    /// Notes the targets and their state before the fault is made.
+    pub(super) fn before(kind: &FaultKind, made: &[Made], world: &impl Stage) -> Self {
+        let mut targets: Vec<Named> = made.iter().flat_map(|it| of(it, kind, world)).collect();
+        if targets.is_empty() {
+            let nothing = Finding::missed("the lab has nothing of the kind");
+            targets.push(("its target".to_owned(), Probe::Known(nothing)));
+        }
+        let unchecked = |it| (it, Finding::Pending(String::new()));
+        Self {
+            targets: targets.into_iter().map(unchecked).collect(),
+            unconfirmed: None,
+        }
+    }
+
+    /// Looks again at the targets that are not decided.
+    pub fn check(&mut self, world: &impl Stage) {
+        self.unconfirmed = world.unconfirmed();
+        for ((_, probe), finding) in &mut self.targets {
+            if let Finding::Pending(_) = finding {
+                *finding = match probe {
+                    Probe::Known(finding) => finding.clone(),
+                    Probe::Machine(probe) => probe.check(world),
+                    Probe::Network(probe) => probe.check(world),
+                    Probe::Storage(probe) => probe.check(world),
+                    Probe::Resource(probe) => probe.check(world),
+                };
+            }
+            if let (Finding::Told(observed), None) = (&finding, &self.unconfirmed) {
+                *finding = Finding::hit(observed);
+            }
+        }
+    }
+
+    /// Whether every target is known to be hit or missed.
+    #[must_use]
+    pub fn is_decided(&self) -> bool {
+        let mut findings = self.targets.iter().map(|(_, finding)| finding);
+        findings.all(|it| matches!(it, Finding::Hit(_) | Finding::Missed(_)))
+    }
+
+    /// The targets as reports list them; one that is not decided has not been hit.
+    #[must_use]
+    pub fn targets(&self) -> Vec<Target> {
+        let target = |((name, _), finding): &(Named, Finding)| Target {
+            name: name.clone(),
+            hit: matches!(finding, Finding::Hit(_)),
+            observed: match (finding, &self.unconfirmed) {
+                (Finding::Told(_), Some(who)) => format!("{who} has not confirmed the fault"),
+                (Finding::Hit(it) | Finding::Told(it), _)
+                | (Finding::Pending(it) | Finding::Missed(it), _) => it.clone(),
+            },
+        };
+        self.targets.iter().map(target).collect()
+    }
+
+    /// The targets that cannot be hit any more, one line for each; `None` if there are none.
+    #[must_use]
+    pub fn misses(&self) -> Option<String> {
+        let all = self.targets().into_iter().zip(&self.targets);
+        let missed = all.filter(|(_, (_, finding))| matches!(finding, Finding::Missed(_)));
+        Target::misses(&missed.map(|(target, _)| target).collect::<Vec<_>>())
+    }
+}
+
+fn of(made: &Made, kind: &FaultKind, world: &impl Stage) -> Vec<Named> {
+    match made {
+        Made::Fault(Fault::Machine(node, fault)) => {
+            vec![machines::of((*node).into(), Some(*fault), world)]
+        }
+        Made::PowerOn(node) => vec![machines::of((*node).into(), None, world)],
+        Made::Other(station, fault) => vec![machines::of(*station, *fault, world)],
+        Made::Nothing(station, why) => {
+            let name = world.plan().names.of_machine(station.0.into());
+            vec![(name, Probe::Known(Finding::missed(why)))]
+        }
+        Made::Rules(rules) => networks::of(rules, true, kind, world),
+        Made::Lift(rules) => networks::of(rules, false, kind, world),
+        Made::Fault(Fault::Network(rule)) => networks::of(&[*rule], true, kind, world),
+        Made::Fault(Fault::Storage(rule)) => storage::of_rule(*rule, world),
+        Made::Fault(Fault::WitnessUnreachable(from)) => storage::of_witness(*from, world),
+        Made::Fault(Fault::Preempt(by, disk)) => {
+            vec![storage::of_reservation(*disk, Some(*by), world)]
+        }
+        Made::Fault(Fault::ClearReservations(disk)) => {
+            vec![storage::of_reservation(*disk, None, world)]
+        }
+        Made::Fault(Fault::VolumeCorrupted(disk)) => vec![storage::of_dirty_bit(*disk, world)],
+        Made::Fault(Fault::RootCorrupted(disk)) => {
+            let damaged = Finding::hit("its root directory is overwritten");
+            vec![(world.plan().names.of_disk(*disk), Probe::Known(damaged))]
+        }
+        Made::Fault(Fault::ArrayPower(array)) => {
+            let restarted = Finding::hit("its target has lost its sessions and restarted");
+            vec![(world.plan().names.of_array(*array), Probe::Known(restarted))]
+        }
+        Made::Fault(
+            fault @ (Fault::Resource(resource, _)
+            | Fault::BreakOnce(resource)
+            | Fault::HangOnce(resource)
+            | Fault::ShareRemoved(resource)
+            | Fault::Lost(resource, _)
+            | Fault::FirstFileCorrupted(resource, _)),
+        ) => vec![resources::of(*resource, *fault, world)],
+        Made::Fault(Fault::Directory(fault)) => vec![resources::of_directory(*fault, world)],
+        Made::Fault(Fault::Product(fault)) => vec![resources::of_product(*fault, world)],
+    }
+}

@@ -1,0 +1,128 @@
+//! Whether a fault has hit a resource, the product behind one, or the directory.
+
+use base::{NodeId, NodeSet, ResourceId, ResourceState};
+use surroundings::Fault;
+use surroundings::names::{AccountFault, DirectoryFault};
+use surroundings::products::ProductFault;
+use top::rcm::ResourceParameters;
+
+use super::storage::reaches_witness;
+use super::{Finding, Named};
+use crate::observation::Observer;
+use crate::stage::Stage;
+
+#[derive(Clone, Debug)]
+pub(super) struct Probe {
+    resource: ResourceId,
+    fault: Fault,
+    /// Where it ran before the fault.
+    ran_on: NodeSet,
+}
+
+pub(super) fn of(resource: ResourceId, fault: Fault, world: &impl Stage) -> Named {
+    let probe = Probe {
+        resource,
+        fault,
+        ran_on: Observer::of(world).resource(resource).running_on,
+    };
+    let name = world.plan().names.of_resource(resource);
+    (name, super::Probe::Resource(probe))
+}
+
+impl Probe {
+    pub(super) fn check(&self, world: &impl Stage) -> Finding {
+        let (resource, plan) = (self.resource, world.plan());
+        let Some(settings) = plan.model.resources.get(&resource) else {
+            return Finding::missed("it was deleted");
+        };
+        // Disks and witnesses have no resource host; their faults are those of the storage.
+        let serves = |node: NodeId| match settings.parameters {
+            ResourceParameters::PhysicalDisk { disk, .. } => Some(world.serves(node, disk)),
+            ResourceParameters::FileShareWitness | ResourceParameters::CloudWitness => {
+                reaches_witness(node, world)
+            }
+            _ => None,
+        };
+        let is_unserved = plan.all().iter().all(|it| serves(it) == Some(false));
+        let places = plan.names.of_nodes(self.ran_on);
+        match self.fault {
+            Fault::FirstFileCorrupted(..) => Finding::hit("its first file is overwritten"),
+            Fault::Resource(_, behaviour) => Finding::shown(
+                is_unserved || world.is_scripted(resource, behaviour),
+                "it does not work on any node",
+            ),
+            Fault::HangOnce(_) if world.is_open(resource) => {
+                Finding::hit("its entry points do not return")
+            }
+            _ if self.ran_on.is_empty() => Finding::missed("it does not run on any node"),
+            Fault::ShareRemoved(_) => Finding::shown(
+                world.outside().share_flags(resource).is_none(),
+                &format!("its share is gone on {places}"),
+            ),
+            _ => {
+                let seen = Observer::of(world).resource(resource);
+                let works = |it| seen.on.get(&it) == Some(&ResourceState::Online);
+                let observed = format!("it does not work on {places}");
+                Finding::shown(!self.ran_on.iter().any(works), &observed)
+            }
+        }
+    }
+}
+
+/// The directory and the products are models in this process: a fault is in force once there is
+/// something that it applies to.
+pub(super) fn of_directory(fault: DirectoryFault, world: &impl Stage) -> Named {
+    let (plan, directory) = (world.plan(), world.outside().names());
+    let has_domain = plan.directory.as_ref().is_some_and(|it| it.has_accounts);
+    let (name, exists, lack) = match fault {
+        DirectoryFault::Dns(_) | DirectoryFault::DnsSlow(_) => ("dns", true, ""),
+        DirectoryFault::WinsDown | DirectoryFault::NameTaken(_) => {
+            ("netbios", directory.has_netbios(), "the lab has no NetBIOS")
+        }
+        DirectoryFault::Account(resource, what) if has_domain && what != AccountFault::Taken => {
+            let lack = "the domain has no computer object of that name";
+            ("ad", directory.has_account(resource), lack)
+        }
+        DirectoryFault::Account(..)
+        | DirectoryFault::ControllerDown
+        | DirectoryFault::Skew(_)
+        | DirectoryFault::Quota(_) => ("ad", has_domain, "the lab has no domain"),
+    };
+    let observed = Fault::Directory(fault);
+    (name.to_owned(), modelled(exists, &observed, lack, world))
+}
+
+pub(super) fn of_product(fault: ProductFault, world: &impl Stage) -> Named {
+    let (names, products) = (&world.plan().names, &world.plan().products);
+    let (name, exists, lack) = match fault {
+        ProductFault::Sql(resource, node, _) => (
+            format!("{} on {}", names.of_resource(resource), names.of_node(node)),
+            products
+                .sql
+                .get(&resource)
+                .is_some_and(|it| it.runs_on(node)),
+            "there is no such replica",
+        ),
+        ProductFault::Migration(resource) => (
+            names.of_resource(resource),
+            products.machines.contains_key(&resource),
+            "it was deleted",
+        ),
+        ProductFault::Drives(array, node, count) => {
+            let mut pools = products.pools.iter().filter(|it| it.array == array);
+            (
+                format!("{} on {}", names.of_array(array), names.of_node(node)),
+                count > 0 && pools.any(|it| it.nodes().contains(node)),
+                "no drive of the pool fails there",
+            )
+        }
+    };
+    (name, modelled(exists, &Fault::Product(fault), lack, world))
+}
+
+fn modelled(exists: bool, fault: &Fault, lack: &str, world: &impl Stage) -> super::Probe {
+    super::Probe::Known(match exists {
+        true => Finding::Hit(crate::words::fault_words(fault, &world.plan().names)),
+        false => Finding::missed(lack),
+    })
+}

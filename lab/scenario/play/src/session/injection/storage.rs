@@ -1,0 +1,135 @@
+//! Whether a fault has hit disks, their reservations, or the paths to an array or the witness.
+
+use base::{DiskId, NodeId, NodeSet};
+use middle::settings::Witness;
+use surroundings::storage::{Portals, Rule};
+use surroundings::volumes::corruption_of;
+
+use super::{Finding, Named};
+use crate::stage::Stage;
+
+#[derive(Clone, Debug)]
+pub(super) enum Probe {
+    /// The unit is like this.
+    Unit(DiskId, Rule),
+    /// A node has no path to an array, or to one of its portals.
+    Path(NodeId, usize, Option<usize>),
+    /// A node does not reach the witness.
+    Witness(NodeId),
+    /// This node has lost the reservation.
+    Reservation(DiskId, NodeId),
+    DirtyBit(DiskId),
+}
+
+pub(super) fn of_rule(rule: Rule, world: &impl Stage) -> Vec<Named> {
+    let names = &world.plan().names;
+    match rule {
+        Rule::PathDown {
+            array,
+            portal,
+            from,
+        } => {
+            let path = |node| {
+                let name = format!("{} to {}", names.of_node(node), names.of_array(array));
+                (
+                    name,
+                    super::Probe::Storage(Probe::Path(node, array, portal)),
+                )
+            };
+            from.iter().map(path).collect()
+        }
+        Rule::UnitUnreachable(disk, _)
+        | Rule::Silent(disk)
+        | Rule::Slow(disk, _)
+        | Rule::Broken(disk)
+        | Rule::Full(disk) => {
+            let probe = super::Probe::Storage(Probe::Unit(disk, rule));
+            vec![(names.of_disk(disk), probe)]
+        }
+    }
+}
+
+pub(super) fn of_witness(from: NodeSet, world: &impl Stage) -> Vec<Named> {
+    let path = |node| {
+        let name = format!("{} to the witness", world.plan().names.of_node(node));
+        (name, super::Probe::Storage(Probe::Witness(node)))
+    };
+    from.iter().map(path).collect()
+}
+
+/// `by` preempts the reservation; without it the reservation is cleared.
+pub(super) fn of_reservation(disk: DiskId, by: Option<NodeId>, world: &impl Stage) -> Named {
+    let probe = match world.holder(disk) {
+        None => super::Probe::Known(Finding::missed("no node holds its reservation")),
+        // The target tells initiators apart by more than their node.
+        Some(holder) if Some(holder) == by => super::Probe::Known(Finding::hit(
+            "another initiator on its holder has preempted the reservation",
+        )),
+        Some(holder) => super::Probe::Storage(Probe::Reservation(disk, holder)),
+    };
+    (world.plan().names.of_disk(disk), probe)
+}
+
+pub(super) fn of_dirty_bit(disk: DiskId, world: &impl Stage) -> Named {
+    let probe = super::Probe::Storage(Probe::DirtyBit(disk));
+    (world.plan().names.of_disk(disk), probe)
+}
+
+/// Whether a node reaches the witness; `None` if the cluster has none.
+pub(super) fn reaches_witness(node: NodeId, world: &impl Stage) -> Option<bool> {
+    match world.plan().settings.witness {
+        Witness::None => None,
+        Witness::Disk(disk) => Some(world.serves(node, disk)),
+        Witness::Share | Witness::Cloud => Some(world.share()?.reaches(node, world.networks())),
+    }
+}
+
+impl Probe {
+    pub(super) fn check(&self, world: &impl Stage) -> Finding {
+        match *self {
+            Self::Unit(disk, rule) => unit(disk, rule, world),
+            Self::Path(node, array, portal) => {
+                let portals = Portals::of(world.plan(), array);
+                let open = portals.first_open(node, world.storage_rules(), world.networks());
+                match (open, portal) {
+                    (Some(open), Some(portal)) if open != portal => {
+                        Finding::Told(format!("the path leads through portal {open}"))
+                    }
+                    _ => Finding::shown(open.is_none(), "there is no path"),
+                }
+            }
+            Self::Witness(node) => match reaches_witness(node, world) {
+                None => Finding::missed("the cluster has no witness"),
+                Some(reaches) => Finding::shown(!reaches, "there is no path"),
+            },
+            Self::Reservation(disk, holder) => {
+                let name = world.plan().names.of_node(holder);
+                match world.holder(disk) == Some(holder) {
+                    true => Finding::Pending(format!("{name} still holds its reservation")),
+                    false => Finding::Hit(format!("{name} has lost its reservation")),
+                }
+            }
+            Self::DirtyBit(disk) => {
+                let pieces = corruption_of(world.plan(), disk);
+                let is_written = pieces.iter().all(|it| {
+                    world.read_disk(disk, it.offset, it.bytes.len()).as_ref() == Some(&it.bytes)
+                });
+                match pieces.is_empty() {
+                    true => Finding::missed("it has no volume with a dirty bit"),
+                    false => Finding::shown(is_written, "its dirty bit is set"),
+                }
+            }
+        }
+    }
+}
+
+fn unit(disk: DiskId, rule: Rule, world: &impl Stage) -> Finding {
+    let has_rule = world.storage_rules().iter().any(|(_, it)| *it == rule);
+    let is_served = |nodes: NodeSet| nodes.iter().any(|it| world.serves(it, disk));
+    match rule {
+        Rule::Slow(..) => Finding::shown(has_rule, "it answers late"),
+        Rule::Full(_) => Finding::shown(has_rule, "it has no room"),
+        Rule::UnitUnreachable(_, from) => Finding::shown(!is_served(from), "there is no path"),
+        _ => Finding::shown(!is_served(world.plan().all()), "it serves no node"),
+    }
+}

@@ -1,0 +1,44 @@
+//! The networks of a lab, with its routers and everything that is attached.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use base::{NetworkId, Rng};
+use plan::Plan;
+
+use super::{Networks, Router, Segment, Station};
+
+impl Networks {
+    /// The networks of a plan, without faults; a datagram takes `delay` on each.
+    #[must_use]
+    pub fn planned(plan: &Plan, delay: Duration, rng: Rng) -> Self {
+        let segment = |network: &NetworkId| {
+            let here = plan.adapters().filter(|(_, on)| on == network);
+            let attached = here.map(|(station, _)| Station::at(station)).collect();
+            Segment { attached, delay }
+        };
+        let segments = plan.settings.networks.keys().map(segment).collect();
+        Self::routed(segments, routers(plan), rng).around(plan.all())
+    }
+}
+
+/// Routers carry traffic between networks of one role.
+fn routers(plan: &Plan) -> Vec<Router> {
+    let mut routers = Vec::new();
+    for router in &plan.routers {
+        let mut by_role: BTreeMap<u32, Vec<NetworkId>> = BTreeMap::new();
+        for network in &router.joins {
+            if let Some(known) = plan.settings.networks.get(network) {
+                by_role
+                    .entry(known.role.number())
+                    .or_default()
+                    .push(*network);
+            }
+        }
+        routers.extend(by_role.into_values().map(|joins| Router {
+            joins,
+            link: (&router.link).into(),
+        }));
+    }
+    routers
+}
