@@ -9,6 +9,8 @@ mod agreement;
 mod bench;
 #[path = "local/broken.rs"]
 mod broken;
+#[path = "local/checked.rs"]
+mod checked;
 #[path = "local/clean.rs"]
 mod clean;
 #[path = "local/commands.rs"]
@@ -34,5 +36,7 @@ mod random;
 #[path = "local/software.rs"]
 #[expect(dead_code, reason = "shared with the tests that need root")]
 mod software;
+#[path = "local/targets.rs"]
+mod targets;
 #[path = "local/versions.rs"]
 mod versions;

@@ -30,6 +30,11 @@ pub(crate) fn read(text: &str) -> file::model::Lab {
 }
 
 pub(crate) fn play(on: On, fault: &'static str, text: &str) -> RunReport {
+    play_at(on, fault, text, SPEED)
+}
+
+/// As [`play`], with the clocks of real processes at another speed.
+pub(crate) fn play_at(on: On, fault: &'static str, text: &str, speed: u32) -> RunReport {
     let lab = read(text);
     let plan = Plan::new(&lab).unwrap();
     if on == On::Sim {
@@ -39,7 +44,7 @@ pub(crate) fn play(on: On, fault: &'static str, text: &str) -> RunReport {
     }
     let folder = tempfile::tempdir().unwrap();
     let options = LiveOptions {
-        speed: SPEED,
+        speed,
         trace_polls: false,
         record_frames: false,
         ..options(&Nodes::new(folder.path(), fault).unwrap())

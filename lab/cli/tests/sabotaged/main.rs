@@ -11,6 +11,7 @@ mod labs;
 mod meddle;
 mod mutants;
 mod part;
+mod targets;
 
 use std::collections::BTreeSet;
 use std::os::unix::fs::symlink;
@@ -91,7 +92,8 @@ fn main() -> ExitCode {
         })
     });
     let of_labs = invariants::trials().into_iter().chain(mutants::trials());
-    let trials = caught.chain(sound).chain(of_labs).collect();
+    let trials = caught.chain(sound).chain(of_labs);
+    let trials = trials.chain(targets::trials()).collect();
     libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
 }
 
