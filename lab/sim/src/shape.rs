@@ -94,6 +94,7 @@ impl Shape {
                 failover_max: None,
                 node_memory_max: None,
             },
+            needs_measurements: true,
             workloads: Vec::new(),
             scenario: Vec::new(),
             report: Report::default(),

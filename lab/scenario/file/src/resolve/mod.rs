@@ -112,6 +112,7 @@ pub(crate) fn without_scenario(file: &LabFile, decoder: &mut Decoder<'_>) -> (La
         directory: directory::resolve(file, &scope, decoder),
         cluster: cluster::empty(),
         invariants: invariants(file),
+        needs_measurements: version::defaults(file).needs_measurements,
         workloads: Vec::new(),
         scenario: Vec::new(),
         skipped: skipped(file),

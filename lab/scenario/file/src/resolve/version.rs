@@ -26,6 +26,7 @@ pub(super) struct Defaults {
     pub(super) capture: Keep,
     pub(super) waits_for_steps: bool,
     pub(super) stops_at_failure: bool,
+    pub(super) needs_measurements: bool,
     /// Later generations get the `SameSubnetThreshold` of this one.
     threshold_until: Option<Generation>,
 }
@@ -37,6 +38,7 @@ const VERSION_1: Defaults = Defaults {
     capture: Keep::Never,
     waits_for_steps: false,
     stops_at_failure: false,
+    needs_measurements: false,
     threshold_until: Some(Generation::V2016),
 };
 
@@ -52,6 +54,7 @@ const VERSION_2: Defaults = Defaults {
 const VERSION_3: Defaults = Defaults {
     waits_for_steps: true,
     stops_at_failure: true,
+    needs_measurements: true,
     ..VERSION_2
 };
 
