@@ -67,6 +67,8 @@ pub struct Collected {
     pub labs: Vec<Removed>,
     /// How many images no lab used any more.
     pub images: usize,
+    /// What the container engine has refused, so that something may be left.
+    pub errors: Vec<String>,
 }
 
 /// Takes away what is left of labs that nobody keeps any more: their containers and processes,
@@ -109,6 +111,7 @@ pub fn collect(root: &Path) -> Collected {
     Collected {
         labs: removed,
         images: found.images,
+        errors: found.errors.iter().map(ToString::to_string).collect(),
     }
 }
 

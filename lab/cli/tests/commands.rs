@@ -1,5 +1,7 @@
 //! The program as scripts see it: exit codes, streams, JSON.
 
+#[path = "commands/gc.rs"]
+mod gc;
 #[path = "commands/lessons.rs"]
 mod lessons;
 #[path = "commands/names.rs"]

@@ -4,22 +4,26 @@
 //! use here: machines and the lab talk over sockets in the lab's folder.
 
 use std::collections::HashMap;
-use std::env;
+use std::fs;
 use std::future::Future;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use bollard::errors::Error;
-use bollard::models::{ContainerCreateBody, ImageConfig, ImageSummary};
+use bollard::models::{ContainerCreateBody, ImageConfig, SystemInfo};
 use bollard::query_parameters::{
     CreateContainerOptionsBuilder, CreateImageOptionsBuilder, KillContainerOptionsBuilder,
-    ListContainersOptionsBuilder, ListImagesOptionsBuilder, RemoveContainerOptionsBuilder,
-    RemoveImageOptionsBuilder, StartContainerOptions, WaitContainerOptions,
+    ListImagesOptionsBuilder, RemoveContainerOptionsBuilder, RemoveImageOptionsBuilder,
+    StartContainerOptions, WaitContainerOptions,
 };
 use bollard::{API_DEFAULT_VERSION, Docker};
 use futures_util::TryStreamExt;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
 
+use super::context::sockets;
+use super::listing::{self, Listed};
 use crate::LabError;
 
 /// How long the engine may take to say who it is.
@@ -28,13 +32,6 @@ const GREETING_MAX: Duration = Duration::from_secs(5);
 const CALL_MAX: Duration = Duration::from_secs(60);
 /// How long it may take to take in an image.
 const IMPORT_MAX: Duration = Duration::from_secs(300);
-
-/// Where engines listen that nobody named.
-const SOCKETS: [&str; 3] = [
-    "/var/run/docker.sock",
-    "/run/podman/podman.sock",
-    "/var/run/podman/podman.sock",
-];
 
 /// A running engine.
 #[derive(Clone, Debug)]
@@ -53,33 +50,8 @@ pub(crate) struct Nature {
     pub(crate) is_remapped: bool,
     /// How many processors there are for them.
     pub(crate) processors: Option<u32>,
-}
-
-/// A container as lists show it.
-#[derive(Clone, Debug)]
-pub(crate) struct Listed {
-    pub(crate) id: String,
-    pub(crate) labels: HashMap<String, String>,
-}
-
-/// Where an engine may listen, most wanted first: the one that `DOCKER_HOST` names, or the usual
-/// ones of this user and of the system.
-///
-/// # Errors
-/// When `DOCKER_HOST` names something else than a Unix socket.
-pub(crate) fn sockets() -> Result<Vec<PathBuf>, String> {
-    if let Some(host) = env::var("DOCKER_HOST").ok().filter(|it| !it.is_empty()) {
-        let path = host.strip_prefix("unix://");
-        let path = path.ok_or_else(|| {
-            format!("DOCKER_HOST is {host}; labs need an engine of this computer, at a Unix socket")
-        })?;
-        return Ok(vec![path.into()]);
-    }
-    let mut sockets: Vec<PathBuf> = SOCKETS.iter().map(PathBuf::from).collect();
-    if let Some(own) = env::var_os("XDG_RUNTIME_DIR").map(PathBuf::from) {
-        sockets.extend([own.join("docker.sock"), own.join("podman/podman.sock")]);
-    }
-    Ok(sockets)
+    /// It can limit the processors of a container.
+    pub(crate) limits_processors: bool,
 }
 
 impl Engine {
@@ -113,11 +85,12 @@ impl Engine {
     /// What kind of engine it is.
     pub(crate) fn nature(&self) -> Result<Nature, LabError> {
         let info = self.run("describe itself", CALL_MAX, self.docker.info())?;
-        let options = info.security_options.unwrap_or_default();
+        let options = info.security_options.as_deref().unwrap_or_default();
         let is = |what: &str| options.iter().any(|it| it.contains(what));
         Ok(Nature {
             is_rootless: is("rootless"),
             is_remapped: is("name=userns"),
+            limits_processors: limits_processors(&info, is("rootless")),
             processors: info.ncpu.and_then(|it| u32::try_from(it).ok()),
         })
     }
@@ -183,10 +156,9 @@ impl Engine {
 
     /// The first process of a container, as this computer numbers it.
     pub(crate) fn process(&self, name: &str) -> Result<Option<i64>, LabError> {
-        let shown = self.docker.inspect_container(name, None);
-        let shown = self.run(&format!("look at {name}"), CALL_MAX, shown)?;
-        let process = shown.state.and_then(|it| it.pid);
-        Ok(process.filter(|it| *it > 0))
+        let path = format!("containers/{}/json", listing::encoded(name));
+        let shown: Value = self.get(&format!("look at {name}"), &path)?;
+        Ok(shown["State"]["Pid"].as_i64().filter(|it| *it > 0))
     }
 
     /// Stops everything in a container where it is.
@@ -202,20 +174,10 @@ impl Engine {
     }
 
     /// All containers with a label, those that have ended included.
-    pub(crate) fn containers(&self, label: &str) -> Result<Vec<Listed>, LabError> {
-        let options = ListContainersOptionsBuilder::default()
-            .all(true)
-            .filters(&labelled(label))
-            .build();
-        let found = self.docker.list_containers(Some(options));
-        let found = self.run("list containers", CALL_MAX, found)?;
-        let listed = found.into_iter().filter_map(|it| {
-            Some(Listed {
-                id: it.id?,
-                labels: it.labels.unwrap_or_default(),
-            })
-        });
-        Ok(listed.collect())
+    pub(super) fn containers(&self, label: &str) -> Result<Vec<Listed>, LabError> {
+        let filters = listing::encoded(&json!(labelled(label)).to_string());
+        let path = format!("containers/json?all=true&filters={filters}");
+        self.get("list containers", &path)
     }
 
     /// Removes a container, whatever it does; one that is gone stays so.
@@ -230,32 +192,37 @@ impl Engine {
         self.run("remove a container", CALL_MAX, removed)
     }
 
-    /// Removes all images with a label that no container uses, but for one; how many there were.
-    pub(crate) fn remove_images(&self, label: &str, keep: &str) -> Result<usize, LabError> {
+    /// The names of all images with a label.
+    pub(crate) fn images(&self, label: &str) -> Result<Vec<String>, LabError> {
         let options = ListImagesOptionsBuilder::default()
             .filters(&labelled(label))
             .build();
         let found = self.docker.list_images(Some(options));
         let found = self.run("list images", CALL_MAX, found)?;
-        let mut removed = 0;
-        let kept = |it: &ImageSummary| it.repo_tags.iter().any(|tag| tag.ends_with(keep));
-        for image in found.into_iter().filter(|it| !kept(it)) {
-            let options = RemoveImageOptionsBuilder::default().force(false).build();
-            let gone = self.docker.remove_image(&image.id, Some(options), None);
-            let gone = async {
-                match gone.await {
-                    Ok(_) => Ok(1),
-                    // 409: a container uses it; 404: somebody else was quicker.
-                    Err(Error::DockerResponseServerError {
-                        status_code: 404 | 409,
-                        ..
-                    }) => Ok(0),
-                    Err(error) => Err(error),
-                }
-            };
-            removed += self.run("remove an image", CALL_MAX, gone)?;
-        }
-        Ok(removed)
+        Ok(found.into_iter().flat_map(|it| it.repo_tags).collect())
+    }
+
+    /// Removes the name of an image, and the image if it has no other name and nothing is built on
+    /// it; false if a container uses it.
+    pub(crate) fn remove_image(&self, name: &str) -> Result<bool, LabError> {
+        let options = RemoveImageOptionsBuilder::default().force(false).build();
+        let gone = async {
+            match self.docker.remove_image(name, Some(options), None).await {
+                Ok(_) => Ok(true),
+                // 409: a container uses it; 404: somebody else was quicker.
+                Err(Error::DockerResponseServerError {
+                    status_code: 404 | 409,
+                    ..
+                }) => Ok(false),
+                Err(error) => Err(error),
+            }
+        };
+        self.run(&format!("remove image {name}"), CALL_MAX, gone)
+    }
+
+    fn get<T: DeserializeOwned>(&self, what: &str, path: &str) -> Result<T, LabError> {
+        let path = format!("/v{}/{path}", self.docker.client_version());
+        listing::get(&self.socket, &path, CALL_MAX).map_err(|why| self.error(what, why))
     }
 
     /// The client itself, for calls that stream.
@@ -286,6 +253,19 @@ impl Engine {
             why: why.to_string(),
         }
     }
+}
+
+/// A rootless engine refuses a container with a CPU limit unless its user has been given the `cpu`
+/// controller of cgroup v2, which systemd does not always do.
+fn limits_processors(info: &SystemInfo, is_rootless: bool) -> bool {
+    if !is_rootless {
+        return info.cpu_cfs_quota != Some(false);
+    }
+    let user = rustix::process::getuid().as_raw();
+    let service = format!("/sys/fs/cgroup/user.slice/user-{user}.slice/user@{user}.service");
+    let controllers = fs::read_to_string(format!("{service}/cgroup.controllers"));
+    let is_delegated = controllers.is_ok_and(|it| it.split_whitespace().any(|it| it == "cpu"));
+    info.cpu_cfs_quota == Some(true) && is_delegated
 }
 
 async fn greet(socket: &Path) -> Result<Docker, String> {

@@ -8,10 +8,13 @@
 
 mod agent;
 mod container;
+mod context;
 mod engine;
 mod image;
+mod image_ledger;
 mod inject;
 mod line;
+mod listing;
 mod pull;
 pub(crate) mod relay;
 mod saved;
@@ -34,7 +37,7 @@ use crate::ledger::{Deed, Ledger};
 use crate::machine::{Machine, MachineId, Machines, Power, Reach};
 use crate::ports::Published;
 use crate::wanted::Wanted;
-use crate::{LabError, LabFolder, every_machine};
+use crate::{LabError, LabFolder, Uid, every_machine};
 pub use agent::{MachineOptions, run_machine};
 use container::Container;
 use engine::{Engine, Nature};
@@ -162,6 +165,7 @@ impl Docker {
         let archive = image.archive().map_err(&because)?;
         let megabytes = archive.len() >> 20;
         let make = || {
+            image_ledger::record(&name);
             let label = format!("{IMAGE_LABEL}={}", image.tag());
             Ok(self.engine.import(&name, &label, archive))
         };
@@ -250,7 +254,7 @@ impl Docker {
                 let published = Published::of_container(*port, spec.port_socket(place)?);
                 self.ports.push(published?);
             }
-            bodies.push((container_name(lab, &wanted.name), spec.body()?));
+            bodies.push((container_name(lab.uid(), &wanted.name), spec.body()?));
         }
         Ok(bodies)
     }
@@ -347,7 +351,7 @@ impl Machines for Docker {
         self.check_users(folder, wanted, &lines)?;
         let machine = |wanted: &Wanted| -> Option<Box<dyn Machine>> {
             let (_, line) = lines.get(&wanted.name)?;
-            let name = container_name(folder, &wanted.name);
+            let name = container_name(folder.uid(), &wanted.name);
             Some(Box::new(Container::new(
                 name,
                 self.engine.clone(),
@@ -397,8 +401,8 @@ fn portal_socket(sockets: &Path, array: usize) -> PathBuf {
     sockets.join(format!("portal-{array}"))
 }
 
-fn container_name(lab: &LabFolder, machine: &str) -> String {
-    format!("looksalive-{}-{machine}", lab.uid())
+fn container_name(lab: &Uid, machine: &str) -> String {
+    format!("looksalive-{lab}-{machine}")
 }
 
 fn create_log(log: &Path) -> Result<(), LabError> {

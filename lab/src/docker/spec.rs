@@ -261,6 +261,11 @@ impl Spec<'_> {
     fn processors(&self) -> Option<u32> {
         let (wants, name) = (self.wanted.processors?, &self.wanted.name);
         match self.nature.processors {
+            _ if !self.nature.limits_processors => {
+                let text = format!("{name} asks for {wants} CPUs, but this engine limits none");
+                (self.wishes.progress)(&text);
+                None
+            }
             Some(most) if wants > most => {
                 let text = format!("{name} asks for {wants} CPUs and gets the {most} that exist");
                 (self.wishes.progress)(&text);

@@ -5,9 +5,11 @@ use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::Duration;
 
-use super::engine::{Engine, Listed};
+use super::engine::Engine;
 use super::image::Image;
-use super::{IMAGE_LABEL, LAB_LABEL, ROOT_LABEL};
+use super::listing::Listed;
+use super::{IMAGE_LABEL, LAB_LABEL, ROOT_LABEL, container_name, image_ledger};
+use crate::ledger::{self, Deed};
 use crate::{LabError, LabFolder, Uid};
 
 /// How often containers are looked for that came while others were removed.
@@ -21,7 +23,8 @@ pub(crate) fn remove(lab: &Uid) -> Result<(), LabError> {
     let engine = Engine::connect()?;
     let label = format!("{LAB_LABEL}={lab}");
     for _round in 0..ROUNDS_MAX {
-        let left = engine.containers(&label)?;
+        let mut left = engine.containers(&label)?;
+        left.retain(|it| lab_of(it).is_some());
         if left.is_empty() {
             return Ok(());
         }
@@ -51,33 +54,74 @@ pub(crate) struct Found {
     pub(crate) labs: BTreeSet<Uid>,
     /// Images that were removed, because no container used them.
     pub(crate) images: usize,
+    /// What the engine has refused.
+    pub(crate) errors: Vec<LabError>,
 }
 
-/// Looks for containers of labs, and removes images of other builds of the program that none of
-/// them uses. Without an engine nothing is found.
+/// Looks for containers of labs, and removes the images that other builds of the program have made
+/// and no container uses. Without an engine nothing is found.
 pub(crate) fn collect(root: &Path) -> Found {
+    let mut found = Found::default();
     let Ok(engine) = Engine::connect() else {
-        return Found::default();
+        return found;
     };
-    let program = std::env::current_exe().and_then(|it| Image::of(&it));
-    let images = program.ok().map(|it| {
-        // An engine that refuses keeps its images.
-        engine
-            .remove_images(IMAGE_LABEL, &it.name())
-            .unwrap_or_default()
-    });
-    let listed = engine.containers(LAB_LABEL).unwrap_or_default();
-    let labs = listed.iter().filter_map(|it| lab_below(it, root));
-    Found {
-        labs: labs.collect(),
-        images: images.unwrap_or_default(),
+    match remove_images(&engine, root) {
+        Ok(count) => found.images = count,
+        Err(error) => found.errors.push(error),
     }
+    match engine.containers(LAB_LABEL) {
+        Ok(listed) => found
+            .labs
+            .extend(listed.iter().filter_map(|it| lab_below(it, root))),
+        Err(error) => found.errors.push(error),
+    }
+    found
+}
+
+/// Removes the images that a ledger records, but for that of this program; how many there were.
+fn remove_images(engine: &Engine, root: &Path) -> Result<usize, LabError> {
+    let labs = LabFolder::all(root).into_iter();
+    let entries = labs.flat_map(|it| ledger::entries(&it.ledger()));
+    let mut recorded = image_ledger::names();
+    recorded.extend(entries.filter_map(|entry| match entry {
+        Deed::Image { name } => Some(name),
+        _ => None,
+    }));
+    if recorded.is_empty() {
+        return Ok(0);
+    }
+    let own = std::env::current_exe().and_then(|it| Image::of(&it));
+    let own = own.map_err(LabError::system("cannot read the looksalive executable"))?;
+    recorded.retain(|it| *it != own.name());
+    let mut removed = 0;
+    for listed in engine.images(IMAGE_LABEL)? {
+        // Podman lists names with their registry.
+        let mut registries = ["localhost/", "docker.io/library/"].into_iter();
+        let name = registries.find_map(|it| listed.strip_prefix(it));
+        let name = name.unwrap_or(&listed);
+        if recorded.iter().any(|it| it == name) && engine.remove_image(&listed)? {
+            image_ledger::forget(name);
+            removed += 1;
+        }
+    }
+    Ok(removed)
+}
+
+/// The lab that has made a container. The label alone does not tell: a container of the user's has
+/// it too if its image was committed from one of ours.
+fn lab_of(listed: &Listed) -> Option<Uid> {
+    let uid: Uid = listed.label(LAB_LABEL)?.parse().ok()?;
+    let prefix = container_name(&uid, "");
+    listed
+        .names()
+        .all(|it| it.starts_with(&prefix))
+        .then_some(uid)
 }
 
 /// The lab of a container, unless it is the affair of another root.
 fn lab_below(listed: &Listed, root: &Path) -> Option<Uid> {
-    let uid: Uid = listed.labels.get(LAB_LABEL)?.parse().ok()?;
-    let of = listed.labels.get(ROOT_LABEL).map(PathBuf::from);
+    let uid = lab_of(listed)?;
+    let of = listed.label(ROOT_LABEL).map(PathBuf::from);
     let elsewhere = of.filter(|it| it != root);
     let lives = elsewhere.is_some_and(|it| LabFolder::of(&it, uid.clone()).path().exists());
     (!lives).then_some(uid)

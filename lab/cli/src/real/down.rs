@@ -64,6 +64,8 @@ impl Gc {
         };
         output::print(&text)?;
         let kept = collected.labs.iter().any(|it| it.kept.is_some());
+        collected.errors.iter().for_each(|it| output::error(it));
+        let kept = kept || !collected.errors.is_empty();
         Ok(if kept { Exit::NotBuilt } else { Exit::Good })
     }
 }
@@ -78,7 +80,7 @@ fn document(collected: &Collected) -> Value {
         })
     });
     let labs: Vec<_> = labs.collect();
-    json!({ "version": 1, "removed": labs, "images": collected.images })
+    json!({ "version": 1, "removed": labs, "images": collected.images, "errors": collected.errors })
 }
 
 fn render(collected: &Collected) -> String {
@@ -95,7 +97,7 @@ fn render(collected: &Collected) -> String {
         1 => lines.push_str("removed 1 image\n"),
         images => lines.push_str(&format!("removed {images} images\n")),
     }
-    if lines.is_empty() {
+    if lines.is_empty() && collected.errors.is_empty() {
         lines.push_str("nothing was left behind\n");
     }
     lines

@@ -1,0 +1,38 @@
+//! The images that labs of this user have made, which are all that `gc` may remove.
+//!
+//! An image outlives its lab and that lab's ledger. Its label proves nothing: every image that is
+//! built `FROM` it inherits that. So each has an empty file, named after it, in a state folder.
+
+use std::path::PathBuf;
+use std::{env, fs};
+
+/// Records an image. One that cannot be recorded is never removed.
+pub(super) fn record(name: &str) {
+    if let Some(folder) = folder() {
+        let _stays = fs::create_dir_all(&folder).and_then(|()| fs::write(folder.join(name), ""));
+    }
+}
+
+/// The names of the recorded images.
+pub(super) fn names() -> Vec<String> {
+    let entries = folder().and_then(|it| fs::read_dir(it).ok());
+    let entries = entries.into_iter().flatten().flatten();
+    entries
+        .filter_map(|it| it.file_name().into_string().ok())
+        .collect()
+}
+
+/// The image was removed.
+pub(super) fn forget(name: &str) {
+    let _not_recorded = folder().map(|it| fs::remove_file(it.join(name)));
+}
+
+fn folder() -> Option<PathBuf> {
+    let path = |name| {
+        env::var_os(name)
+            .map(PathBuf::from)
+            .filter(|it| it.is_absolute())
+    };
+    let state = path("XDG_STATE_HOME").or_else(|| Some(path("HOME")?.join(".local/state")))?;
+    Some(state.join("looksalive/images"))
+}
