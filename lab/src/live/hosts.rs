@@ -224,7 +224,7 @@ impl Live {
                     .examine(node, resource, parameters, networks, clocks);
                 if !self
                     .outside
-                    .works(node, resource, parameters, networks, awake)
+                    .works(node, resource, parameters, networks)
                 {
                     return Err(Outside::failure(parameters));
                 }

@@ -4,7 +4,8 @@
 //! A resource host says here what it says to the lab, through a connection for each resource, so
 //! that an address does not outlive the process that holds it. Serves the IP Address rows of
 //! reference sections 3 and 13: a duplicate address keeps the resource from coming online (event
-//! 1049), and an address whose adapter has failed does not work.
+//! 1049), and an address whose adapter has failed does not work. An address that is in use is
+//! defended, not given up (RFC 5227 section 2.4): a former owner that thaws has it for a moment.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -15,6 +16,7 @@ use base::{NetworkId, code};
 use rhs::outside::{FromLab, ToLab};
 use runtime::stream;
 use tokio::net::{UnixListener, UnixStream};
+use tokio::task::JoinHandle;
 use tokio::time::sleep;
 use top::rcm::ResourceParameters;
 
@@ -29,9 +31,9 @@ const PROBES: u32 = 3;
 /// Announcements of a new address, and the time between them (ANNOUNCE_NUM, ANNOUNCE_INTERVAL).
 const ANNOUNCEMENTS: u32 = 2;
 const ANNOUNCE_EVERY: Duration = Duration::from_secs(2);
-/// How long a conflict that was seen counts: somebody who still has the address is heard again
-/// when it is asked for.
-const CONFLICT_LASTS: Duration = Duration::from_secs(3);
+/// How long after somebody else was last seen with an address it is announced again. A former owner
+/// that has thawed is gone by then, so the neighbours hear the right one last.
+const DEFEND_AFTER: Duration = Duration::from_millis(500);
 /// How long the kernel's own detection may take for an address of IPv6: one probe and its second
 /// (RFC 4862 section 5.1), with room to spare.
 const TENTATIVE_MAX: Duration = Duration::from_secs(5);
@@ -63,9 +65,14 @@ impl Claims {
     }
 
     fn is_disputed(&self, network: NetworkId, address: Ipv4Addr) -> bool {
-        let claims = lock(&self.0);
-        let conflict = claims.get(&(network, address)).copied().flatten();
-        conflict.is_some_and(|it| it.elapsed() < CONFLICT_LASTS)
+        matches!(lock(&self.0).get(&(network, address)), Some(Some(_)))
+    }
+
+    /// Whether it is time to defend an address; its conflict is forgotten then.
+    fn take_conflict(&self, network: NetworkId, address: Ipv4Addr) -> bool {
+        let mut claims = lock(&self.0);
+        let conflict = claims.get_mut(&(network, address));
+        conflict.is_some_and(|it| it.take_if(|at| at.elapsed() >= DEFEND_AFTER).is_some())
     }
 }
 
@@ -76,6 +83,7 @@ pub(crate) async fn serve(machine: Arc<Machine>, listener: UnixListener) {
         let mut hold = Hold {
             machine: Arc::clone(&machine),
             held: None,
+            announcer: None,
             names: Vec::new(),
         };
         tokio::spawn(async move {
@@ -85,10 +93,28 @@ pub(crate) async fn serve(machine: Arc<Machine>, listener: UnixListener) {
     }
 }
 
+/// Repeats the announcement of a new address, and announces it again after each conflict.
+async fn announce(
+    machine: Arc<Machine>,
+    (network, address): (NetworkId, Ipv4Addr),
+    frame: Vec<u8>,
+) {
+    let (began, mut announced) = (Instant::now(), 1);
+    loop {
+        sleep(DEFEND_AFTER / 2).await;
+        let is_due = announced < ANNOUNCEMENTS && began.elapsed() >= ANNOUNCE_EVERY * announced;
+        announced += u32::from(is_due);
+        if machine.claims.take_conflict(network, address) || is_due {
+            machine.send_frame(network, frame.clone());
+        }
+    }
+}
+
 /// What one resource holds.
 struct Hold {
     machine: Arc<Machine>,
     held: Option<(NetworkId, IpAddr)>,
+    announcer: Option<JoinHandle<()>>,
     names: Vec<Answering>,
 }
 
@@ -103,7 +129,8 @@ impl Hold {
                 }
                 ToLab::Works => self.works().await,
                 // Who it is makes no difference here.
-                ToLab::Host { .. } | ToLab::Resource { .. } | ToLab::Control { .. } => continue,
+                ToLab::Host { .. } | ToLab::Resource { .. } => continue,
+                ToLab::Control { .. } => continue,
             };
             let answer = FromLab::Answer(outcome.err().unwrap_or(0));
             if stream::write(&mut stream, &answer).await.is_err() {
@@ -133,7 +160,10 @@ impl Hold {
         }
         self.held = Some((*network, address));
         let put = match address {
-            IpAddr::V4(v4) => self.put_v4(tap, v4).await,
+            IpAddr::V4(v4) => self
+                .put_v4(tap, v4)
+                .await
+                .map(|it| self.announcer = Some(it)),
             IpAddr::V6(v6) => self.put_v6(tap, v6).await,
         };
         if put.is_err() {
@@ -142,7 +172,8 @@ impl Hold {
         put
     }
 
-    async fn put_v4(&self, tap: &Tap, address: Ipv4Addr) -> Result<(), u32> {
+    /// Returns the task that announces the address from then on.
+    async fn put_v4(&self, tap: &Tap, address: Ipv4Addr) -> Result<JoinHandle<()>, u32> {
         let (machine, network) = (&self.machine, tap.adapter.network);
         machine.claims.begin(network, address);
         for _probe in 0..PROBES {
@@ -156,17 +187,11 @@ impl Hold {
             .await?;
         let frame = arp::announcement(tap.mac, address);
         machine.send_frame(network, frame.clone());
-        let machine = Arc::clone(machine);
-        tokio::spawn(async move {
-            for _again in 1..ANNOUNCEMENTS {
-                sleep(ANNOUNCE_EVERY).await;
-                let held = lock(&machine.claims.0).contains_key(&(network, address));
-                if held {
-                    machine.send_frame(network, frame.clone());
-                }
-            }
-        });
-        Ok(())
+        Ok(tokio::spawn(announce(
+            Arc::clone(machine),
+            (network, address),
+            frame,
+        )))
     }
 
     /// The kernel looks for duplicates of an address of IPv6 by itself.
@@ -198,6 +223,7 @@ impl Hold {
 
     async fn release(&mut self) {
         self.names.clear();
+        self.announcer.take().inspect(JoinHandle::abort);
         let Some((network, address)) = self.held.take() else {
             return;
         };
@@ -211,17 +237,13 @@ impl Hold {
         }
     }
 
-    /// Whether the adapter has its cable and the address, and nobody else was seen with it.
+    /// Whether the adapter has its cable and the address.
     async fn works(&self) -> Result<(), u32> {
         let Some((network, address)) = self.held else {
             return Ok(());
         };
         if !self.machine.is_plugged(network) {
             return Err(code::NETWORK_NOT_AVAILABLE);
-        }
-        let disputed = |v4| self.machine.claims.is_disputed(network, v4);
-        if matches!(address, IpAddr::V4(v4) if disputed(v4)) {
-            return Err(code::ADDRESS_IN_USE);
         }
         let tap = self
             .machine

@@ -391,19 +391,14 @@ impl Outside {
         resource: ResourceId,
         parameters: &ResourceParameters,
         networks: &Networks,
-        awake: NodeSet,
     ) -> bool {
         let Some(thing) = Thing::of(resource, parameters) else {
             return true;
         };
         let served = self.served(&thing).contains(node);
         match &thing {
-            Thing::Address(network, _) => {
-                served
-                    && self
-                        .check_address(node, *network, &thing, networks, awake)
-                        .is_ok()
-            }
+            // Duplicates are looked for at Online only. The health check asks the local stack.
+            Thing::Address(network, _) => served && networks.is_linked(node.into(), *network),
             Thing::Name(name) => served && self.names.is_kept(resource, name),
             _ => served && !self.products.is_failing(node, resource),
         }
@@ -418,7 +413,6 @@ impl Outside {
         resource: ResourceId,
         parameters: &ResourceParameters,
         networks: &Networks,
-        awake: NodeSet,
     ) -> bool {
         match (check, parameters) {
             // A name asks for the addresses that it was registered at.
@@ -427,7 +421,7 @@ impl Outside {
             }
             // The device is there as long as the address is.
             (Check::NetbtDevice, _) => true,
-            _ => self.works(node, resource, parameters, networks, awake),
+            _ => self.works(node, resource, parameters, networks),
         }
     }
 

@@ -60,11 +60,11 @@ impl Hosts {
             true => &instance.spec.checks.is_alive,
             false => &instance.spec.checks.looks_alive,
         };
-        let (networks, awake) = (around.networks, around.awake);
+        let networks = around.networks;
         let holds = |check: Check| {
             let outside = &around.outside;
             !instance.lost.contains(&check)
-                && outside.holds(check, node, resource, parameters, networks, awake)
+                && outside.holds(check, node, resource, parameters, networks)
                 && (check != Check::FirstFile || first_file_opens(parameters, around))
         };
         let missing = checks.iter().find(|check| !holds(**check));
