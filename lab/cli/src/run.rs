@@ -37,7 +37,7 @@ const DEFAULT_SEED: u64 = 1;
 const SILENCE: Duration = Duration::from_millis(500);
 
 /// Run a lab's scenario and report the verdict
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 #[command(mut_arg("assignments", variables::needs_file))]
 pub(crate) struct Run {
     /// The lab file, or the name of a built-in lab; without one, the built-in labs are listed
@@ -63,7 +63,7 @@ pub(crate) struct Run {
     /// Also write the run as a self-contained web page
     #[arg(long, value_name = "FILE")]
     html: Option<PathBuf>,
-    /// Print the whole timeline on a terminal too, instead of a summary
+    /// Print the whole timeline on a terminal too, instead of a summary, and every exempted overlap
     #[arg(long)]
     timeline: bool,
     /// Also write report.json, junit.xml, events.ndjson, and what the lab file asks for under
@@ -84,8 +84,27 @@ impl Run {
         let Some(lab) = check::load_for(file, &self.variables, self.backend, Backend::Sim) else {
             return Ok(Exit::Usage);
         };
+        self.play(file, lab)
+    }
+
+    /// What `replay` does on real processes: a run of a lab that it has read and changed.
+    pub(crate) fn replay(
+        (file, lab): (&Path, Lab),
+        (backend, seed): (Backend, u64),
+        (html, report): (Option<PathBuf>, Option<PathBuf>),
+    ) -> anyhow::Result<Exit> {
+        let run = Self {
+            backend: Some(backend),
+            seed: Some(seed),
+            html,
+            report,
+            ..Self::default()
+        };
+        run.play(file, lab)
+    }
+
+    fn play(&self, file: &Path, lab: Lab) -> anyhow::Result<Exit> {
         let folder = self.report.as_deref();
-        let because = |folder: &Path| format!("cannot write the report to {}", folder.display());
         if let Some(folder) = folder {
             folder::prepare(folder).with_context(|| because(folder))?;
         }
@@ -104,13 +123,7 @@ impl Run {
         }
         let in_folder = folder.is_some() && lab.report.formats.contains(&ReportFormat::Html);
         let filmed = self.html.is_some() || in_folder;
-        let mut wanted = folder::Wanted {
-            report: lab.report.clone(),
-            windows_logs: self.windows_logs,
-            page: None,
-            capture: None,
-            lab: (format!("{}.lab.yaml", lab.name), lab.text.clone()),
-        };
+        let mut wanted = folder::Wanted::of(&lab, self.windows_logs);
         let seed = seed(&lab, self.seed);
         let (report, film) = match backend {
             Backend::Sim if self.ask => {
@@ -151,10 +164,34 @@ impl Run {
             Format::Json => json(report)?,
             Format::Text if self.ask => lesson::score(report),
             Format::Text if in_short => story::render(report, output::colour()),
-            Format::Text => text::render(report),
+            Format::Text => text::render(report, self.timeline),
         })?;
         Ok(())
     }
+}
+
+/// Runs a lab on real processes without printing its report. If it does not pass, the report is
+/// written into `folder`, with a page.
+pub(crate) fn trial(
+    lab: Lab,
+    seed: u64,
+    backend: Backend,
+    folder: Option<&Path>,
+) -> anyhow::Result<RunReport> {
+    let mut wanted = folder::Wanted::of(&lab, false);
+    let (report, film) = real::play(lab, seed, backend, (None, folder.is_some()), None)?;
+    if let Some(folder) = folder.filter(|_| report.verdict != Verdict::Passed) {
+        wanted.page = film.as_ref().map(page_of).transpose()?;
+        wanted.report.formats.push(ReportFormat::Html);
+        let written =
+            folder::prepare(folder).and_then(|()| folder::write(folder, &report, &wanted));
+        written.with_context(|| because(folder))?;
+    }
+    Ok(report)
+}
+
+fn because(folder: &Path) -> String {
+    format!("cannot write the report to {}", folder.display())
 }
 
 /// Only a file of version 1 can pass with such a step.

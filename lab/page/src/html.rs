@@ -27,9 +27,9 @@ macro_rules! modules {
 #[rustfmt::skip]
 const MODULES: &[(&str, &str)] = modules![
     "actions", "audit", "backend", "builder", "cables", "dialogs", "editing", "editor", "header",
-    "keys", "lanes", "lesson", "link", "live", "main", "map", "mechanism", "menu", "notebook",
-    "player", "question", "recording", "report", "runs", "store", "story", "tables", "text",
-    "timeline", "ui", "votes",
+    "keys", "lanes", "latency", "lesson", "link", "live", "main", "map", "mechanism", "menu",
+    "notebook", "player", "question", "recording", "report", "runs", "store", "story", "tables",
+    "text", "timeline", "ui", "votes",
 ];
 
 macro_rules! vendored {

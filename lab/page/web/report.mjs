@@ -1,7 +1,8 @@
 // The report of a run: steps with their verdicts, failovers by phase, clients, broken invariants.
 
-/** @import { Chapter, Failover, Report, Run, Step, View, Workload } from "./types.js" */
+/** @import { Chapter, Failover, LostWrites, ProgramFailure, Report, Run, Step, View, Workload } from "./types.js" */
 import { useMemo } from "preact/hooks";
+import { LatencyPlot } from "./latency.mjs";
 import { goToTime } from "./player.mjs";
 import { firstFailure } from "./runs.mjs";
 import { seconds } from "./text.mjs";
@@ -42,24 +43,38 @@ function failoverRow({ group, from, to, cause, at, total, phases, predicted }, l
 
 /** @param {Failover[]} all */
 function failovers(all) {
-  const longest = Math.max(1, ...all.map((it) => it.total ?? 0));
+  const longest = Math.max(1, ...all.map((it) => it.total ?? PHASES.reduce((sum, phase) => sum + (it.phases[phase] ?? 0), 0)));
   const legend = html`<p class="legend">${PHASES.map((it) => html`<span class="phase ${it}" /> ${it} `)}</p>`;
   return part("Failovers", ["Role", "From, to", "#Begun, s", "#Took, s", "Phases"], all.map((it) => failoverRow(it, longest)), legend);
 }
 
-/** @param {Workload[]} all */
-function clients(all) {
+/** @param {LostWrites} lost */
+function lostBy({ failover, next_fault: cause }) {
+  if (!failover) return "no failover or restart followed";
+  const { group, from, to, at } = failover;
+  return html`${from === to ? `restart of ${group} on ${to}` : `failover of ${group}, ${from} → ${to},`} at ${seconds(at, 3)}
+    ${cause && html`<p>after ${cause.text} (${cause.place})</p>`}`;
+}
+
+/** @param {ProgramFailure} failure */
+const programRow = ({ resource, node, at, count, what, output }) => [`${resource} on ${node}`,
+  html`${what}${output.length > 0 && html`<pre class="output">${output.join("\n")}</pre>`}`, number(at), count];
+
+/** @param {Report} report */
+function clients(report) {
+  const all = report.workloads ?? [];
   const outages = all.map((it) => [it.name, `${it.from} → ${it.target} (${it.kind})`, it.outages.length,
     it.answered ? it.longest_outage_s.toFixed(3) : "never answered"]);
   const writes = all.flatMap(({ name, writes: it }) => (it ? [[html`${name}<p>${it.inconclusive}</p>`,
     ...[it.acknowledged, it.lost, it.indeterminate].map((count) => count ?? "unknown")]] : []));
   const lost = all.flatMap(({ name, writes: own }) => (own?.lost_writes ?? []).map((it) => [name,
     it.count > 1 ? `${it.first}–${it.last}` : it.first, number(it.acknowledged_from), number(it.acknowledged_until),
-    it.next_fault ? `${it.next_fault.text} (${it.next_fault.place})` : "none"]));
+    lostBy(it)]));
   return [
     part("Clients", ["Client", "Target", "#Outages", "#Longest, s"], outages),
     part("Writes", ["Client", "#Acknowledged", "#Lost", "#Indeterminate"], writes),
-    part("Lost writes", ["Client", "Numbers", "#Acknowledged from, s", "#Until, s", "Next fault"], lost),
+    all.map((client) => html`<${LatencyPlot} client=${client} report=${report} />`),
+    part("Lost writes", ["Client", "Numbers", "#Acknowledged from, s", "#Until, s", "Lost by"], lost),
   ];
 }
 
@@ -73,11 +88,14 @@ export const RunReport = ({ report, chapters = [] }) => useMemo(() => html`
   <section id="report" aria-labelledby="report-title" tabindex="-1">
     <h2 id="report-title">Report <${Verdict} is=${report.verdict} />${skipped(report)}</h2>
     ${report.why && html`<p>Inconclusive: ${report.why}</p>`}
+    ${report.not_tested && html`<p>Not tested: ${report.not_tested}</p>`}
     ${report.violations.map((it) => html`<p class="bad">
       ✕ Invariant ${it.invariant} broken at ${seconds(it.at_us / 1000, 3)}: ${it.what} (${it.clause})</p>`)}
+    ${part("Failures of programs", ["Program", "What happened, and its last output", "#First, s", "#Times"],
+      (report.program_failures ?? []).map(programRow))}
     ${part("Steps", ["Verdict", "Step", "#Begun, s", "#Took, s", "Where"], stepRows(report.steps, chapters))}
     ${failovers(report.failovers)}
-    ${clients(report.workloads ?? [])}
+    ${clients(report)}
     ${part("Exempted overlaps", ["Invariant", "What", "Reason", "#Begun, s", "#Took, s"],
       report.exempted_overlaps.map((it) => [it.invariant, it.what, it.reason, number(it.at), number(it.took)]))}
     ${part("Not checked", ["Invariant", "Why"], report.unchecked_invariants.map((it) => [it.invariant, it.why]))}
@@ -89,8 +107,11 @@ export const RunReport = ({ report, chapters = [] }) => useMemo(() => html`
  */
 export function VerdictBanner({ run }) {
   const [{ report }, failure] = [run, firstFailure(run)];
+  const program = report?.program_failures?.findLast((it) => it.at <= (failure?.at ?? Infinity));
   return report && report.verdict !== "passed" && html`<section id="verdict" class=${report.verdict} aria-label="Verdict">
-    <p><${Verdict} is=${report.verdict} />${skipped(report)} ${failure?.text ?? report.why}</p>
+    <p><${Verdict} is=${report.verdict} />${skipped(report)} ${failure?.text ?? report.why}
+      ${program && html`<samp>${program.resource} on ${program.node} ${program.what}${
+        program.output.length > 0 && `: ${program.output.at(-1)}`}</samp>`}</p>
     ${failure && html`<button onClick=${() => goToTime(failure.at)}>Show that moment</button>`}
     <button onClick=${() => find("#report")?.focus()}>To the report</button>
   </section>`;

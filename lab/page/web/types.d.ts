@@ -155,6 +155,23 @@ export interface LostWrites {
   acknowledged_from: number;
   acknowledged_until: number;
   next_fault?: { text: string; place: string };
+  failover?: { group: string; from: string; to: string; at: number };
+}
+/** The writes that began in a short time, and the longest latency among them. */
+export interface Interval {
+  at: number;
+  acknowledged: number;
+  failed: number;
+  lost: number;
+  latency?: number;
+}
+export interface ProgramFailure {
+  resource: string;
+  node: string;
+  at: number;
+  count: number;
+  what: string;
+  output: string[];
 }
 export interface Workload {
   name: string;
@@ -170,6 +187,7 @@ export interface Workload {
     indeterminate?: number;
     inconclusive?: string;
     lost_writes: LostWrites[];
+    timeline?: Interval[];
   };
 }
 export interface Report {
@@ -177,12 +195,14 @@ export interface Report {
   backend: string;
   verdict: string;
   why?: string;
+  not_tested?: string;
   skipped_expectations: number;
   trace: string;
   elapsed: number;
   steps: Step[];
   failovers: Failover[];
   workloads?: Workload[];
+  program_failures?: ProgramFailure[];
   violations: { invariant: string; clause: string; at_us: number; what: string }[];
   unchecked_invariants: { invariant: string; why: string }[];
   exempted_overlaps: { invariant: string; what: string; reason: string; at: number; took: number }[];

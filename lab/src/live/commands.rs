@@ -4,8 +4,6 @@
 //! never waits for it. Killing the process of a [`Launch`](rhs::launch::Launch) kills everything
 //! that the command has started.
 
-mod output;
-
 use std::collections::BTreeMap;
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Stdio};
@@ -15,13 +13,13 @@ use std::time::Duration;
 
 use base::Timestamp;
 use play::shell::{Command, CommandId, End, Finished, MESSAGE_BYTES, Shell};
+use rhs::output::Tail;
 use runtime::Clock;
 use rustix::process::{Pid, WaitId, WaitIdOptions, WaitOptions, waitid, waitpgid};
 use surroundings::net::Station;
 
 use super::Live;
 use super::input::Input;
-use output::Tail;
 
 /// The commands of a lab.
 #[derive(Debug, Default)]
@@ -116,7 +114,7 @@ fn attend(
     let end = wait(child, command.timeout, channel);
     let at = clock.mono();
     let [(stdout, is_cut_off), (stderr, _)] =
-        [stdout, stderr].map(|it| it.map(Tail::text).unwrap_or_default());
+        [stdout, stderr].map(|it| it.as_ref().map(Tail::text).unwrap_or_default());
     let finished = Finished {
         end,
         stdout,

@@ -85,7 +85,9 @@ impl Live {
     }
 
     pub(super) fn heard(&mut self, id: ConnectionId, message: ToLab, at: Timestamp) {
-        if let Some(node) = self.reports_needed_for(id, &message) {
+        if let ToLab::Failed(failure) = message {
+            self.program_failed(id, failure, at);
+        } else if let Some(node) = self.reports_needed_for(id, &message) {
             let inbox = self.sender.clone();
             thread::spawn(move || {
                 node.catch_up();
@@ -222,10 +224,7 @@ impl Live {
                 let parameters = serves.as_ref().ok_or(code::RESOURCE_FAILED)?;
                 self.outside
                     .examine(node, resource, parameters, networks, clocks);
-                if !self
-                    .outside
-                    .works(node, resource, parameters, networks)
-                {
+                if !self.outside.works(node, resource, parameters, networks) {
                     return Err(Outside::failure(parameters));
                 }
             }
@@ -241,7 +240,9 @@ impl Live {
                     .control(node, resource, parameters, asked, networks, clocks)
                     .map(FromLab::Controlled);
             }
-            ToLab::Host { .. } | ToLab::Resource { .. } => return Err(code::RESOURCE_FAILED),
+            ToLab::Host { .. } | ToLab::Resource { .. } | ToLab::Failed(_) => {
+                return Err(code::RESOURCE_FAILED);
+            }
         }
         Ok(FromLab::Answer(0))
     }

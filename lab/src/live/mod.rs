@@ -5,6 +5,7 @@
 //! serve. As in a real machine room, whoever ends takes nothing with it but its own.
 
 mod administered;
+mod applications;
 mod asking;
 mod catch_up;
 mod commands;
@@ -177,6 +178,10 @@ pub struct Live {
     /// Counts everything that could be seen.
     changes: u64,
     commands: commands::Commands,
+    /// Of the programs of resources, oldest first.
+    failures: Vec<applications::Reported>,
+    /// Absent without mounted disks.
+    mounts: Option<crate::mounts::Mounts>,
     /// Somebody gives orders from outside.
     is_kept: bool,
     /// Entered while the lab exists, on the thread that drives it.
@@ -224,9 +229,7 @@ impl Live {
         let clock = Clock::start().at_speed(options.speed);
         let checks = Checks::new(plan.members.len(), stage::lateness(clock));
         let (networks, fabric) = connect(&plan, &folder, &options, clock, &sender)?;
-        let events = sender.clone();
-        let log = move |text| drop(events.send(Input::MountEvent(text)));
-        crate::mounts::start(&plan, &folder, &mut ledger, log)?;
+        let mounts = crate::mounts::start(&plan, &folder, &mut ledger, mount_log(&sender))?;
         let mut machines = machines(&options, &plan, &sender)?;
         let wanted = Wanted::all(&plan, &folder, &options);
         let mut made = machines.make(&folder, &wanted, &mut ledger)?;
@@ -274,6 +277,8 @@ impl Live {
             _lock: lock,
             changes: 0,
             commands: commands::Commands::default(),
+            failures: Vec::new(),
+            mounts,
             is_kept: false,
             _span: span,
         };
@@ -404,6 +409,12 @@ fn connect(
     let socket = folder.part_socket("outside")?;
     outside::listen(&socket, clock, inbox.clone()).map_err(LabError::path("listen at", &socket))?;
     Ok((networks, fabric))
+}
+
+/// Puts what the mount service does into the timeline.
+fn mount_log(inbox: &Sender<Input>) -> impl Fn(String) + Send + Sync + 'static {
+    let inbox = inbox.clone();
+    move |text| drop(inbox.send(Input::MountEvent(text)))
 }
 
 fn machines(

@@ -117,7 +117,9 @@ impl Live {
                 serves.unwrap_or(parameters),
                 Task::Control(*code, input.clone()),
             ),
-            Some(ToLab::Works | ToLab::Host { .. } | ToLab::Resource { .. }) => return None,
+            Some(ToLab::Works | ToLab::Failed(_) | ToLab::Host { .. } | ToLab::Resource { .. }) => {
+                return None;
+            }
         };
         let ResourceParameters::NetworkName { name, .. } = parameters else {
             return None;

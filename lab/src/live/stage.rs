@@ -259,6 +259,10 @@ impl Stage for Live {
         Some(self)
     }
 
+    fn applications(&self) -> Option<&dyn play::Applications> {
+        Some(self)
+    }
+
     fn version(&self, node: NodeId) -> Generation {
         let machine = self.machine(node);
         machine.map_or(self.plan().generation, |it| it.version)
@@ -397,6 +401,11 @@ impl Live {
                 to: ResourceState::OnlinePending,
                 ..
             } => self.repair(*resource),
+            Notice::ResourceState {
+                resource,
+                to: ResourceState::Online,
+                ..
+            } => self.forget_start((node, *resource)),
             Notice::DiskHeld { disk }
             | Notice::DiskLost { disk }
             | Notice::DiskReleased { disk } => self.look_at(*disk),

@@ -3,6 +3,7 @@
 //! Each node has a directory for each disk in the lab's folder, which its machine sees at the
 //! disk's `mount`. The node serves the blocks ([`runtime::mounts`]); this side has the privileges.
 
+mod changes;
 mod service;
 mod system;
 
@@ -15,6 +16,7 @@ use plan::Plan;
 use crate::binds::Bind;
 use crate::ledger::{self, Deed, Ledger};
 use crate::{LabError, LabFolder};
+pub(crate) use service::Mounts;
 pub(crate) use system::missing;
 
 /// The name of the service's socket.
@@ -86,9 +88,9 @@ pub(crate) fn start(
     folder: &LabFolder,
     ledger: &mut Ledger,
     log: impl Fn(String) + Send + Sync + 'static,
-) -> Result<(), LabError> {
+) -> Result<Option<Mounts>, LabError> {
     if disks(plan).next().is_none() {
-        return Ok(());
+        return Ok(None);
     }
     for member in &plan.members {
         for disk in disks(plan) {
@@ -96,7 +98,10 @@ pub(crate) fn start(
         }
     }
     let socket = folder.part_socket(SOCKET)?;
-    service::listen(&socket, plan, folder, log).map_err(LabError::path("listen at", &socket))
+    let mounts = service::listen(&socket, plan, folder, log);
+    mounts
+        .map(Some)
+        .map_err(LabError::path("listen at", &socket))
 }
 
 /// Unmounts all that the ledger of a lab names. Its nodes have to be gone, so that no I/O waits

@@ -1,12 +1,13 @@
 //! Serves the nodes' connections, each of which stands for one mount.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::os::fd::AsFd;
 use std::os::unix::net::{UnixListener, UnixStream};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
-use std::{fs, io, thread};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::SystemTime;
+use std::{fmt, fs, io, thread};
 
 use base::{DiskId, NodeId};
 use plan::Plan;
@@ -14,14 +15,40 @@ use rhs::frames;
 use runtime::mounts::protocol::Request;
 
 use super::system::{self, Mounted};
-use super::{MountPoint, disks};
+use super::{MountPoint, changes, disks};
 use crate::LabFolder;
+
+/// The mount service of a lab, which runs on threads of its own.
+pub(crate) struct Mounts(Arc<Service>);
+
+impl Mounts {
+    /// When the files on a disk were last changed: as they are now, and were at each unmount.
+    pub(crate) fn file_changes(&self, disk: DiskId) -> BTreeSet<SystemTime> {
+        let mut all = BTreeSet::new();
+        for (_, slot) in self.0.slots.iter().filter(|((_, of), _)| *of == disk) {
+            all.extend(lock(&slot.changes).iter());
+            // A node that has lost the disk may be frozen with it mounted.
+            if *lock(&slot.mounted_by) == slot.node {
+                all.extend(changes::scan_in_time(slot.directory.clone()));
+            }
+        }
+        all
+    }
+}
+
+impl fmt::Debug for Mounts {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Mounts").field(&self.0.lab).finish()
+    }
+}
 
 struct Service {
     slots: BTreeMap<(NodeId, DiskId), Slot>,
     /// The value of [`rhs::family::LAB`] for the programs that it starts.
     lab: String,
     log: Box<dyn Fn(String) + Send + Sync>,
+    /// A workload will ask whether the disks were written to.
+    records_changes: bool,
 }
 
 /// One disk on one node.
@@ -33,6 +60,12 @@ struct Slot {
     point: Mutex<MountPoint>,
     /// Shared by all nodes. A disk is formatted once: a damaged file system must not be replaced.
     is_formatted: Arc<AtomicBool>,
+    /// Shared by all nodes: the one that has mounted the disk last.
+    mounted_by: Arc<Mutex<String>>,
+    /// That of `point`, for those who cannot wait for the end of the mount.
+    directory: PathBuf,
+    /// The times of the files at each unmount on this node.
+    changes: Mutex<BTreeSet<SystemTime>>,
 }
 
 pub(super) fn listen(
@@ -40,13 +73,15 @@ pub(super) fn listen(
     plan: &Plan,
     folder: &LabFolder,
     log: impl Fn(String) + Send + Sync + 'static,
-) -> io::Result<()> {
+) -> io::Result<Mounts> {
     let listener = UnixListener::bind(socket)?;
     let service = Arc::new(Service {
         slots: slots(plan, folder),
         lab: folder.uid().to_string(),
         log: Box::new(log),
+        records_changes: plan.programs.have_workload,
     });
+    let mounts = Mounts(Arc::clone(&service));
     thread::Builder::new()
         .name("mounts".to_owned())
         .spawn(move || {
@@ -56,23 +91,27 @@ pub(super) fn listen(
                 let _closed = thread::Builder::new().spawn(move || service.serve(&stream));
             }
         })?;
-    Ok(())
+    Ok(mounts)
 }
 
 fn slots(plan: &Plan, folder: &LabFolder) -> BTreeMap<(NodeId, DiskId), Slot> {
     let mut slots = BTreeMap::new();
     for disk in disks(plan) {
-        let is_formatted = Arc::default();
+        let (is_formatted, mounted_by) = (Arc::default(), Arc::default());
         let lun = plan.names.disks.get(usize::from(disk.id.0));
         let name = lun
             .zip(disk.mount.as_ref())
             .map(|(lun, it)| format!("{lun} at {}", it.path));
         for member in &plan.members {
             let node = &member.machine.name;
+            let point = MountPoint::of(folder, node, disk);
             let slot = Slot {
                 node: node.clone(),
                 disk: name.clone().unwrap_or_default(),
-                point: Mutex::new(MountPoint::of(folder, node, disk)),
+                directory: point.directory.clone(),
+                point: Mutex::new(point),
+                mounted_by: Arc::clone(&mounted_by),
+                changes: Mutex::default(),
                 is_formatted: Arc::clone(&is_formatted),
             };
             slots.insert((member.id, disk.id), slot);
@@ -89,7 +128,7 @@ impl Service {
         let Some(slot) = self.slots.get(&(node, disk)) else {
             return;
         };
-        let point = slot.point.lock().unwrap_or_else(PoisonError::into_inner);
+        let point = lock(&slot.point);
         match system::attach(&point.loop_file) {
             Ok(connection) => {
                 // Only the node keeps the connection, so that it is aborted when the node ends.
@@ -140,12 +179,17 @@ impl Service {
             mounted.initialize(owner.is_some())?;
             slot.is_formatted.store(true, Ordering::Release);
         }
+        lock(&slot.mounted_by).clone_from(&slot.node);
         (self.log)(format!("{} mounts {}", slot.node, slot.disk));
         Ok(mounted)
     }
 
     fn unmount(&self, slot: &Slot, mounted: Option<Mounted>) -> io::Result<()> {
         if let Some(mounted) = mounted {
+            if self.records_changes {
+                let found = changes::scan(&slot.directory);
+                lock(&slot.changes).extend(found);
+            }
             mounted.unmount()?;
             (self.log)(format!("{} unmounts {}", slot.node, slot.disk));
         }
@@ -158,6 +202,10 @@ impl Service {
             slot.node, slot.disk
         ));
     }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn list(directory: &Path) -> io::Result<()> {

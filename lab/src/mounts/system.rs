@@ -177,6 +177,9 @@ pub(super) fn format(file: &Path, owner: Option<(u32, u32)>, lab: &str) -> io::R
         "-F",
         "-b",
         "4096",
+        // Smaller inodes have no fractions of seconds in their times.
+        "-I",
+        "256",
         "-e",
         "remount-ro",
         "-E",

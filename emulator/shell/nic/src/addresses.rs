@@ -130,7 +130,7 @@ impl Hold {
                 ToLab::Works => self.works().await,
                 // Who it is makes no difference here.
                 ToLab::Host { .. } | ToLab::Resource { .. } => continue,
-                ToLab::Control { .. } => continue,
+                ToLab::Control { .. } | ToLab::Failed(_) => continue,
             };
             let answer = FromLab::Answer(outcome.err().unwrap_or(0));
             if stream::write(&mut stream, &answer).await.is_err() {

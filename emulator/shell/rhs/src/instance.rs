@@ -1,6 +1,7 @@
 //! One resource in a host: its entry points, carried out one after the other on its own thread, so
 //! that one that does not return holds up nobody else.
 
+mod failures;
 mod health;
 mod talking;
 
@@ -82,6 +83,8 @@ pub(crate) struct Instance {
     /// A call of its script was given up, and nothing of it is run any more.
     given_up: bool,
     runs: u64,
+    /// The start whose end was reported last.
+    reported: u64,
     checks: u64,
     /// How many Online calls were pending.
     probes: u64,
@@ -119,6 +122,7 @@ impl Instance {
             closing,
             given_up: false,
             runs: 0,
+            reported: 0,
             checks: 0,
             probes: 0,
             awaited: None,
@@ -137,6 +141,7 @@ impl Instance {
                     }
                 }
                 Work::Ended(run) if run == self.runs => {
+                    self.report_exit();
                     self.lose_plug_in();
                     self.let_go();
                 }
@@ -260,8 +265,8 @@ impl Instance {
         };
         let known = self.shared.options.services.contains_key(service);
         if !known && matches!(parameters.runner(), Runner::Service { .. }) {
-            let name = &self.spec.name;
-            eprintln!("{name} cannot be started: this machine knows no service `{service}`");
+            let why = format!("this machine knows no service `{service}`");
+            self.complain(&io::Error::other(why));
             return Err(code::SERVICE_DOES_NOT_EXIST);
         }
         Ok(known)
@@ -308,14 +313,6 @@ impl Instance {
         hosted.map_or("", |it| it.value(name))
     }
 
-    /// Says why a program did not start; the error's number.
-    fn complain(&self, error: &io::Error) -> u32 {
-        eprintln!("{} cannot be started: {error}", self.spec.name);
-        let code = error.raw_os_error();
-        let code = code.and_then(|code| u32::try_from(code).ok());
-        code.unwrap_or(code::FILE_NOT_FOUND)
-    }
-
     /// A generic script is called with the entry point's name; zero is yes. Nothing to do for any
     /// other type.
     fn run_script(&mut self, entry: &str) -> EntryResult {
@@ -335,6 +332,9 @@ impl Instance {
             }
         };
         let ended = program.exit_code(is_late);
+        if ended != Some(0) {
+            self.report_end(&format!("failed in {entry}: its script "), &program);
+        }
         if entry == "Online" {
             self.started_by_script = Some(program);
         }

@@ -16,6 +16,7 @@ mod host;
 mod instance;
 pub mod launch;
 mod namespace;
+pub mod output;
 pub mod outside;
 mod plug_in;
 mod program;

@@ -47,6 +47,31 @@ pub enum ToLab {
         /// The resource as its host knows it.
         parameters: ResourceParameters,
     },
+    /// Its program does not work, for the report. Not answered.
+    Failed(Failure),
+}
+
+/// How the program, the script or the health check of a resource has failed.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Failure {
+    /// What happened, to follow the resource's name: `exited with 42`.
+    pub what: String,
+    /// The exit code, if there was one.
+    pub exit_code: Option<i32>,
+    /// The end of what was printed.
+    pub output: String,
+    /// It is a health check of a program that is not online yet, and may still succeed.
+    pub is_starting: bool,
+}
+
+impl Failure {
+    /// One without exit code or output.
+    pub(crate) fn of(what: String) -> Self {
+        Self {
+            what,
+            ..Self::default()
+        }
+    }
 }
 
 /// From the lab to a host.
@@ -102,7 +127,9 @@ wire::codec!(enum ToLab {
     3 = Release,
     4 = Works,
     5 = Control { code, input, parameters },
+    6 = Failed(failure),
 });
+wire::codec!(struct Failure { what, exit_code, output, is_starting });
 wire::codec!(enum FromLab {
     0 = Answer(code),
     1 = Script { resource, script },
@@ -148,6 +175,13 @@ impl Hold {
     /// Whether it works; an error is the product's number.
     pub(crate) fn works(&mut self) -> Result<(), u32> {
         self.ask(&ToLab::Works)
+    }
+
+    /// Reports a failure of its program.
+    pub(crate) fn report(&self, failure: Failure) {
+        if let Some(mut lab) = self.lab.as_ref() {
+            let _gone = frames::write(&mut lab, &ToLab::Failed(failure));
+        }
     }
 
     /// Carries out a control code. Without a lab there is nobody to ask.

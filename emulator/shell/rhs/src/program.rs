@@ -3,8 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::io;
-use std::os::fd::AsFd;
+use std::io::{self, PipeReader};
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
@@ -19,11 +18,15 @@ use rustix::process::{
 
 use crate::family;
 use crate::launch::{self, Launch};
+use crate::output::{Logged, Tail};
 use crate::registry::REGISTRY;
 use crate::server::SERVER_SERVICE;
 
 /// How often a program that was asked to end is looked at.
 const LOOK_EVERY: Duration = Duration::from_millis(5);
+
+/// Bytes at the end of its output that are kept for reports.
+const OUTPUT_BYTES: usize = 4_096;
 
 /// What a program is started with.
 #[derive(Debug)]
@@ -102,6 +105,7 @@ pub(crate) struct Program {
     mark: String,
     pid: Pid,
     child: Arc<Mutex<Child>>,
+    output: Tail,
 }
 
 impl Program {
@@ -111,9 +115,10 @@ impl Program {
         ended: impl FnOnce() + Send + 'static,
     ) -> io::Result<Self> {
         let mut command = start.command()?;
+        let (output, printed) = io::pipe()?;
         command.stdin(Stdio::null());
-        command.stdout(io::stderr().as_fd().try_clone_to_owned()?);
-        Self::of(&start.mark, command.spawn()?, ended)
+        command.stdout(printed.try_clone()?).stderr(printed);
+        Self::of(&start.mark, command.spawn()?, output, ended)
     }
 
     /// As [`Self::start`], with the program's standard input and output.
@@ -122,19 +127,26 @@ impl Program {
         ended: impl FnOnce() + Send + 'static,
     ) -> io::Result<(Self, ChildStdin, ChildStdout)> {
         let mut command = start.command()?;
+        let (output, printed) = io::pipe()?;
         let mut child = command
+            .stderr(printed)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()?;
         let (to, from) = (child.stdin.take(), child.stdout.take());
-        let program = Self::of(&start.mark, child, ended)?;
+        let program = Self::of(&start.mark, child, output, ended)?;
         match (to, from) {
             (Some(to), Some(from)) => Ok((program, to, from)),
             _ => Err(io::Error::other("the program has no standard streams")),
         }
     }
 
-    fn of(mark: &str, child: Child, ended: impl FnOnce() + Send + 'static) -> io::Result<Self> {
+    fn of(
+        mark: &str,
+        child: Child,
+        output: PipeReader,
+        ended: impl FnOnce() + Send + 'static,
+    ) -> io::Result<Self> {
         let mark = mark.to_owned();
         let pid = i32::try_from(child.id()).ok().and_then(Pid::from_raw);
         let pid = pid.ok_or_else(|| io::Error::other("the system gave no process id"))?;
@@ -147,7 +159,21 @@ impl Program {
             let _reaped = lock(&reaper).wait();
             ended();
         });
-        Ok(Self { mark, pid, child })
+        let output = Tail::of(Logged(output), OUTPUT_BYTES);
+        Ok(Self {
+            mark,
+            pid,
+            child,
+            output,
+        })
+    }
+
+    /// The end of what it has printed.
+    pub(crate) fn output(&self) -> String {
+        match self.runs() {
+            true => self.output.so_far(),
+            false => self.output.text().0,
+        }
     }
 
     /// Waits until it has ended, and says with what; none when a signal ended it, such as ours once

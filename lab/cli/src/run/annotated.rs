@@ -57,8 +57,8 @@ fn text(run: &RunReport) -> String {
     });
     let lines: Vec<String> = lines.collect();
     let passed = cases.len() - lines.len();
-    let exempted = run.exempted_overlaps.iter();
-    let exempted: String = exempted.map(|it| format!("exempted: {it}\n")).collect();
+    let exempted = run.exempted_summary().map(|it| format!("exempted: {it}\n"));
+    let exempted = exempted.unwrap_or_default();
     format!(
         "{}{}{exempted}{passed} of {} passed\n",
         lines.concat(),

@@ -29,7 +29,18 @@ pub(super) fn cases(run: &RunReport) -> Vec<Case> {
     let verdict = verdict.map(|why| of_run("verdict".to_owned(), run.verdict, Some(why)));
     let steps = steps.chain(run.workloads.iter().filter_map(of_workload));
     let cases = steps.chain([invariants(run)]).chain(unchecked);
-    cases.chain(verdict).collect()
+    let mut cases: Vec<Case> = cases.chain(verdict).collect();
+    let is_open = |it: &&mut Case| matches!(it.verdict, Verdict::Failed | Verdict::Inconclusive);
+    let causes = super::text::causes(run);
+    if let Some(first) = cases
+        .iter_mut()
+        .find(is_open)
+        .filter(|_| !causes.is_empty())
+    {
+        let detail = first.detail.get_or_insert_default();
+        *detail = format!("{detail}\n{}", causes.trim_end());
+    }
+    cases
 }
 
 fn of_step(step: &Step) -> Case {
@@ -55,13 +66,14 @@ fn of_workload(seen: &WorkloadSeen) -> Option<Case> {
     Some(of_run(name, verdict, Some(lines.join("\n"))))
 }
 
-/// Its detail has the violations, then the exempted overlaps, one in each line.
+/// Its detail has a line for each violation and exempted overlap, and for what was not tested.
 fn invariants(run: &RunReport) -> Case {
     let broken = run.violations.iter();
     let broken = broken.map(|it| format!("{}: {} ({})", it.invariant, it.what, it.clause));
     let exempted = run.exempted_overlaps.iter();
     let lines: Vec<String> = broken
         .chain(exempted.map(|it| format!("exempted: {it}")))
+        .chain(run.not_tested.iter().map(|it| format!("not tested: {it}")))
         .collect();
     let verdict = match run.violations.is_empty() {
         true => Verdict::Passed,

@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use anyhow::{Context, bail};
-use file::model::{Keep, ReportFormat};
+use file::model::{Keep, Lab, ReportFormat};
 use play::cluster_log::windows_file;
 use play::report::{RunLog, RunReport, Verdict};
 
@@ -31,6 +31,18 @@ pub(super) struct Wanted {
     pub(super) capture: Option<Vec<u8>>,
     /// The lab file's name in a bundle, and its text.
     pub(super) lab: (String, String),
+}
+
+impl Wanted {
+    pub(super) fn of(lab: &Lab, windows_logs: bool) -> Self {
+        Self {
+            report: lab.report.clone(),
+            windows_logs,
+            page: None,
+            capture: None,
+            lab: (format!("{}.lab.yaml", lab.name), lab.text.clone()),
+        }
+    }
 }
 
 /// Makes sure before the run that its report will find room; what is there stays as it is.
@@ -80,7 +92,12 @@ pub(super) fn write(folder: &Path, report: &RunReport, wanted: &Wanted) -> anyho
     let capture = wanted.capture.as_deref();
     let capture = capture.filter(|_| keeps(wanted.report.keep_capture));
     let logs = wanted.windows_logs.then(|| windows_files(&report.log));
-    let logs = logs.unwrap_or_default();
+    let mut logs = logs.unwrap_or_default();
+    let printed = report
+        .program_logs
+        .iter()
+        .filter(|_| keeps(wanted.report.keep_logs));
+    logs.extend(printed.map(|(machine, it)| (format!("output-{machine}.log"), it.clone())));
     let texts = texts.chain(logs.iter().map(|(name, it)| (name.as_str(), it.as_slice())));
     let mut files: Vec<_> = texts.chain(capture.map(|it| (CAPTURE_FILE, it))).collect();
     for (name, bytes) in &files {

@@ -7,8 +7,6 @@ use play::story::{Sentence, Topic};
 
 /// Most sentences; of a longer run the first and the last ones are told.
 const SENTENCES_MAX: usize = 19;
-/// Most exempted overlaps that are listed.
-const OVERLAPS_MAX: usize = 5;
 
 /// The text.
 pub(super) fn render(run: &RunReport, colour: bool) -> String {
@@ -37,11 +35,12 @@ pub(super) fn render(run: &RunReport, colour: bool) -> String {
         let label = step.verdict.label();
         let _ = writeln!(text, "{label}: {}, {}: {why}", step.place(), step.text);
     }
+    text.push_str(&super::text::causes(run));
     text.push_str(&super::text::writes(run));
     for broken in &run.violations {
         let _ = writeln!(text, "broken: {}: {}", broken.invariant, broken.what);
     }
-    text.push_str(&super::text::caveats(run, OVERLAPS_MAX));
+    text.push_str(&super::text::caveats(run, false));
     let verdict = paint(run.verdict.label(), of_verdict(run.verdict), colour);
     let took = run.elapsed.0 / 1_000.0;
     let skipped = super::text::skipped(run);

@@ -2,10 +2,13 @@
 
 use std::fmt::Write;
 
-use play::report::{Event, Failover, Millis, RunReport, Step, StepWord, WorkloadSeen};
+use play::report::{Event, Failover, Millis, RunReport, Step, StepWord, Verdict, WorkloadSeen};
 
-/// The whole report.
-pub(super) fn render(run: &RunReport) -> String {
+/// Failures of programs that are shown: the first one, and the last of the others.
+const CAUSES_MAX: usize = 4;
+
+/// The whole report; the exempted overlaps are summarised unless `all_overlaps`.
+pub(super) fn render(run: &RunReport, all_overlaps: bool) -> String {
     let mut text = format!(
         "{} (generation {}, seed {}, backend {})\n\n",
         run.lab, run.generation, run.seed, run.backend
@@ -34,7 +37,7 @@ pub(super) fn render(run: &RunReport) -> String {
         let lines = run.workloads.iter().map(workload);
         lines.for_each(|line| text.push_str(&line));
     }
-    let caveats = writes(run) + &caveats(run, usize::MAX);
+    let caveats = causes(run) + &writes(run) + &caveats(run, all_overlaps);
     if !caveats.is_empty() {
         let _ = write!(text, "\n{caveats}");
     }
@@ -57,20 +60,60 @@ pub(super) fn render(run: &RunReport) -> String {
     text
 }
 
-/// What the verdict does not cover, with at most so many exempted overlaps.
-pub(super) fn caveats(run: &RunReport, overlaps_max: usize) -> String {
-    let overlaps = &run.exempted_overlaps;
-    let shown = overlaps.iter().take(overlaps_max).map(ToString::to_string);
-    let more = overlaps.len().saturating_sub(overlaps_max);
-    let more = (more > 0).then(|| format!("{more} more overlaps"));
-    let exempted = shown.chain(more).map(|it| format!("exempted: {it}\n"));
+/// How programs have failed, with their last lines. Empty if the run has passed: a program whose
+/// node loses its disk is expected to fail.
+pub(super) fn causes(run: &RunReport) -> String {
+    let all = run
+        .program_failures
+        .iter()
+        .filter(|_| run.verdict != Verdict::Passed);
+    let mut shown: Vec<_> = all.collect();
+    let left_out = shown.len().saturating_sub(CAUSES_MAX);
+    if left_out > 0 {
+        shown.drain(1..=left_out);
+    }
+    let (mut text, mut before) = (String::new(), None);
+    for failure in shown {
+        let _ = writeln!(text, "program {failure}");
+        if before.replace(&failure.output) != Some(&failure.output) {
+            text.extend(failure.output.iter().map(|line| format!("  | {line}\n")));
+        }
+    }
+    if left_out > 0 {
+        let _ = writeln!(
+            text,
+            "{left_out} more failures of programs are in --report and --html"
+        );
+    }
+    text
+}
+
+/// What the verdict does not cover.
+pub(super) fn caveats(run: &RunReport, all_overlaps: bool) -> String {
+    let exempted: Vec<String> = match all_overlaps {
+        true => run
+            .exempted_overlaps
+            .iter()
+            .map(ToString::to_string)
+            .collect(),
+        false => run.exempted_summary().into_iter().collect(),
+    };
+    let exempted = exempted.iter().map(|it| format!("exempted: {it}\n"));
     let unchecked = run.unchecked_lines().into_iter();
     let unchecked = unchecked.map(|it| format!("not checked: {it}\n"));
     let workloads = run.workloads.iter().filter_map(WorkloadSeen::inconclusive);
     let others = workloads.filter(|it| Some(it) != run.why.as_ref());
     let why = run.why.clone().into_iter().chain(others);
     let why = why.map(|it| format!("inconclusive: {}\n", indented(&it)));
-    exempted.chain(unchecked).chain(why).collect()
+    let not_tested = run
+        .not_tested
+        .iter()
+        .map(|it| format!("not tested: {it}\n"));
+    exempted
+        .chain(unchecked)
+        .chain(not_tested)
+        .chain(why)
+        .collect()
 }
 
 /// A text with its further lines indented.

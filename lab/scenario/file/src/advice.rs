@@ -20,6 +20,7 @@ impl Checked {
             self.upgrade(backend),
             self.ignored(lab, backend),
             self.needs_commands(lab, backend),
+            self.shared_bind(lab, backend),
         ];
         lines.into_iter().flatten().collect()
     }
@@ -48,6 +49,23 @@ impl Checked {
         (backend == BackendKind::Sim).then(|| {
             format!("{file}: backend `sim` cannot run workload `{name}`, so a run is inconclusive")
         })
+    }
+
+    /// The run notices a disk that is not written to, but not one that has only the server's log.
+    fn shared_bind(&self, lab: &Lab, backend: BackendKind) -> Option<String> {
+        let mut commands = lab.workloads.iter().filter_map(|it| it.commands.as_ref());
+        let is_verified = commands.any(|it| it.read.is_some()) && backend != BackendKind::Sim;
+        let members = lab.cluster.members.iter().filter_map(|it| lab.node(it));
+        let binds = members.flat_map(|it| &it.software.binds);
+        let binds: Vec<_> = binds.filter(|it| is_verified && !it.read_only).collect();
+        let count = |source| binds.iter().filter(|it| &it.source == source).count();
+        let shared = binds.iter().find(|it| count(&it.source) > 1)?;
+        Some(format!(
+            "{}: nodes share the writable bind {}; what is stored there survives a power-off even \
+             if it was never synced, so keep the application's data on a mounted disk",
+            self.source.name(),
+            shared.target.display()
+        ))
     }
 
     fn ignored(&self, lab: &Lab, backend: BackendKind) -> Option<String> {

@@ -3,9 +3,15 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use base::LAB_DIRECTORY;
 use base::restype::Hosted;
+use base::{LAB_DIRECTORY, ResourceId};
 use file::model::{Lab, WorkingDirectory};
+use top::rcm::model::ResourceSettings;
+
+use crate::Plan;
+
+/// Programs that a message names.
+const NAMES_MAX: usize = 3;
 
 /// Where programs start and are found.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,6 +41,34 @@ impl Programs {
             lab_directory: lab.file_directory.clone().filter(|_| is_needed),
             file_directory: lab.file_directory.clone(),
             users: lab.values_of(Hosted::USER).map(str::to_owned).collect(),
+        }
+    }
+}
+
+impl Plan {
+    /// The resources that run a program of the user's on the backends with real processes.
+    pub fn programs_of_resources(&self) -> impl Iterator<Item = (ResourceId, &ResourceSettings)> {
+        let is_known = |it| {
+            self.members
+                .iter()
+                .any(|node| node.machine.services.contains_key(it))
+        };
+        let resources = self.model.resources.iter().map(|(id, it)| (*id, it));
+        resources.filter(move |(_, it)| {
+            let parameters = &it.parameters;
+            parameters.hosted().and_then(Hosted::command_line).is_some()
+                || parameters.service().is_some_and(is_known)
+        })
+    }
+
+    /// The first few of those by name, for a message; empty if there are none.
+    #[must_use]
+    pub fn program_names(&self) -> String {
+        let shown = self.programs_of_resources().take(NAMES_MAX);
+        let shown: Vec<String> = shown.map(|(id, _)| self.names.of_resource(id)).collect();
+        match self.programs_of_resources().count() - shown.len() {
+            0 => shown.join(", "),
+            more => format!("{} and {more} more", shown.join(", ")),
         }
     }
 }

@@ -3,6 +3,7 @@
 //! Simulator and real labs are stages; both are driven with the same words and judged by the same
 //! checkers, observations and expectations.
 
+mod applications;
 pub mod checkers;
 pub mod cluster_log;
 mod database_text;
@@ -25,13 +26,14 @@ pub mod story;
 pub mod words;
 pub mod workload;
 
+pub use applications::Applications;
 pub use faults::{Backup, Breakable, Standing};
 pub use machine_state::MachineState;
 pub use machines::{Due, Machines};
 pub use node::Picture;
 pub use player::{
-    Act, Acts, Answered, Asking, Attempt, Expecting, Nobody, Pupil, ahead, picture, play_in,
-    play_lesson, play_watched, play_with, prepare, status_messages,
+    Act, Acts, Answered, Asking, Attempt, Expecting, Nobody, Pupil, ahead, is_disruptive, picture,
+    play_in, play_lesson, play_watched, play_with, prepare, status_messages,
 };
 pub use products::update_products;
 pub use session::Session;

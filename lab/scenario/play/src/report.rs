@@ -2,13 +2,16 @@
 //!
 //! Times are milliseconds of virtual time with three decimals.
 
+mod exempted;
+mod programs;
 mod run_log;
 pub mod writes;
 
 use base::{Generation, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::checkers::Reason;
+pub use exempted::Exempted;
+pub use programs::ProgramFailure;
 pub use run_log::RunLog;
 
 /// Version of the JSON document.
@@ -59,6 +62,12 @@ impl From<std::time::Duration> for Millis {
 }
 
 impl Millis {
+    /// The same as a span of time; zero if it is negative.
+    #[must_use]
+    pub fn duration(self) -> std::time::Duration {
+        std::time::Duration::try_from_secs_f64(self.seconds()).unwrap_or_default()
+    }
+
     /// The same in seconds.
     pub(crate) fn seconds(self) -> f64 {
         self.0 / 1_000.0
@@ -254,6 +263,9 @@ impl WorkloadSeen {
         if self.answered {
             first += &format!(", longest outage {:.3} s", self.longest_outage_s);
         }
+        if writes.failovers > 0 {
+            first += &format!(", failovers and restarts {}", writes.failovers);
+        }
         [vec![first], writes.lost_lines()].concat()
     }
 }
@@ -278,32 +290,6 @@ pub struct Unchecked {
     pub invariant: &'static str,
     /// Why it was not checked.
     pub why: String,
-}
-
-/// An overlap that an invariant forbids, but that was exempt.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Exempted {
-    /// The invariant.
-    pub invariant: &'static str,
-    /// Why it was exempt.
-    pub reason: Reason,
-    /// What overlapped.
-    pub what: String,
-    /// When it began.
-    pub at: Millis,
-    /// How long it lasted, at most to the end of the run.
-    pub took: Millis,
-}
-
-impl std::fmt::Display for Exempted {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let (at, took) = (self.at.seconds(), self.took.seconds());
-        let (invariant, what, reason) = (self.invariant, &self.what, self.reason.label());
-        write!(
-            f,
-            "{invariant}: {what}, for {took:.3} s from {at:.3} s ({reason})"
-        )
-    }
 }
 
 /// One line of the timeline.
@@ -386,6 +372,9 @@ pub struct RunReport {
     /// it; written like the logs.
     #[serde(skip)]
     pub databases: Vec<(String, String)>,
+    /// What the programs of each machine have printed, by its name; written like the logs.
+    #[serde(skip)]
+    pub program_logs: Vec<(String, Vec<u8>)>,
     /// Steps and expectations in the order in which they began.
     pub steps: Vec<Step>,
     /// Groups that went to another node.
@@ -393,8 +382,14 @@ pub struct RunReport {
     /// What background clients saw.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub workloads: Vec<WorkloadSeen>,
+    /// How the programs of resources have failed, oldest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub program_failures: Vec<ProgramFailure>,
     /// Rules that did not hold.
     pub violations: Vec<Broken>,
+    /// The programs that the backend did not run, in a sentence.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub not_tested: Option<String>,
     /// Rules that were not checked.
     pub unchecked_invariants: Vec<Unchecked>,
     /// Overlaps that were exempt from a rule, in the order in which they began.

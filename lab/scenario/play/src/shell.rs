@@ -95,16 +95,27 @@ impl Finished {
 
     /// The last lines of both streams, each after a line break.
     pub(crate) fn output(&self) -> String {
-        last_lines("stdout", &self.stdout) + &last_lines("stderr", &self.stderr)
+        let labelled = |(stream, text): (&str, &String)| {
+            let lines = last_lines(text).into_iter();
+            lines
+                .map(|it| format!("\n{stream}: {it}"))
+                .collect::<String>()
+        };
+        [("stdout", &self.stdout), ("stderr", &self.stderr)]
+            .map(labelled)
+            .concat()
     }
 }
 
-fn last_lines(stream: &str, text: &str) -> String {
+/// The last lines of some output that are not blank, for a message.
+pub(crate) fn last_lines(text: &str) -> Vec<String> {
     let lines = text.lines().rev().filter(|it| !it.trim().is_empty());
-    let mut lines: Vec<&str> = lines.take(MESSAGE_LINES).collect();
+    let lines = lines
+        .take(MESSAGE_LINES)
+        .map(|it| printable(it, MESSAGE_BYTES));
+    let mut lines: Vec<String> = lines.collect();
     lines.reverse();
-    let line = |it: &&str| format!("\n{stream}: {}", printable(it, MESSAGE_BYTES));
-    lines.iter().map(line).collect()
+    lines
 }
 
 /// At most so many characters of a line, without those that would control a terminal.

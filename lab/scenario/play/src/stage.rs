@@ -24,6 +24,7 @@ use surroundings::{Fault, FaultId, Life};
 use top::api::{AdminCommand, AdminReply};
 use top::restype::CheckpointKey;
 
+use crate::Applications;
 use crate::checkers::{Overlap, Violation};
 use crate::log::Log;
 use crate::shell::Shell;
@@ -237,6 +238,11 @@ pub trait Stage {
 
     /// What runs commands on machines, if [`Self::can_run_commands`].
     fn shell(&mut self) -> Option<&mut dyn Shell> {
+        None
+    }
+
+    /// The user's programs, if the backend runs them.
+    fn applications(&self) -> Option<&dyn Applications> {
         None
     }
 

@@ -6,11 +6,16 @@
 
 mod by_name;
 mod calls;
+mod cause;
 mod command;
+mod evidence;
+mod failovers;
 mod files;
+mod findings;
 mod history;
 mod lost;
 mod resolver;
+mod roles;
 mod sql;
 
 use std::time::Duration;
@@ -19,9 +24,12 @@ use base::{NetworkId, NodeId, ResourceId, Timestamp};
 use by_name::Connector;
 use calls::Caller;
 use command::CommandClient;
+use failovers::Failovers;
 use file::model::{Verify, Workload, WorkloadKind};
 use files::Writer;
+use findings::Findings;
 pub(crate) use lost::Disruption;
+use lost::Suspects;
 use plan::Plan;
 use sql::SqlClient;
 use surroundings::Life;
@@ -103,49 +111,6 @@ fn server_at(stage: &impl Stage, station: Station, wanted: &str) -> Option<NodeI
     answering(stage, station, network?, wanted)
 }
 
-/// Answers that should not have been.
-#[derive(Clone, Debug)]
-struct Findings {
-    verify: Verify,
-    workload: String,
-    /// The lab file asks for them.
-    is_wanted: bool,
-    count: usize,
-    first: Option<(Timestamp, String)>,
-}
-
-impl Findings {
-    fn new(verify: Verify, workload: &Workload) -> Self {
-        Self {
-            verify,
-            workload: workload.name.clone(),
-            is_wanted: workload.verify.contains(&verify),
-            count: 0,
-            first: None,
-        }
-    }
-
-    fn add(&mut self, at: Timestamp, what: String) {
-        self.count += 1;
-        self.first.get_or_insert((at, what));
-    }
-
-    /// A rule that did not hold, if it was to hold.
-    fn broken(&self) -> Option<Broken> {
-        let (at, what) = self.first.as_ref().filter(|_| self.is_wanted)?;
-        let more = match self.count {
-            1 => String::new(),
-            count => format!(", and {} more", count - 1),
-        };
-        Some(Broken {
-            invariant: self.verify.label().to_owned(),
-            clause: format!("`verify` of workload {}", self.workload),
-            at_us: at.0 / 1_000,
-            what: format!("{what}{more}"),
-        })
-    }
-}
-
 /// What a client does.
 #[derive(Clone, Debug)]
 enum Worker {
@@ -164,12 +129,16 @@ enum Worker {
 pub(crate) struct Record {
     workload: Workload,
     worker: Worker,
+    /// Those of the roles that it verifies.
+    failovers: Failovers,
     /// The target has answered once; what came before is no outage.
     answered: bool,
     /// Since when there is no answer.
     silent_since: Option<Timestamp>,
     outages: Vec<(Timestamp, Duration)>,
     last: Timestamp,
+    /// The scenario is over, and its client has not been told yet.
+    is_finishing: bool,
     /// What became of its numbered writes, once the run is over.
     writes: Option<Writes>,
 }
@@ -212,10 +181,12 @@ impl Record {
         Self {
             workload,
             worker,
+            failovers: Failovers::default(),
             answered: false,
             silent_since: None,
             outages: Vec::new(),
             last: Timestamp::ZERO,
+            is_finishing: false,
             writes: None,
         }
     }
@@ -227,6 +198,7 @@ impl Record {
     /// The client does what is due, and sees what comes of it.
     pub(crate) fn work(&mut self, stage: &mut impl Stage) {
         let now = stage.now();
+        self.follow_failovers(stage);
         let looks = match &mut self.worker {
             Worker::Looking(client) => stage.look(client),
             Worker::Connecting(client) => client.work(stage),
@@ -244,11 +216,30 @@ impl Record {
         self.last = self.last.max(stage.now());
     }
 
-    /// The scenario is over: a `command` workload goes on to its final read.
-    pub(crate) fn finish(&mut self, stage: &mut impl Stage) {
-        let now = stage.now();
-        if let (Worker::Commands(client), Some(shell)) = (&mut self.worker, stage.shell()) {
+    /// Tells a `command` workload of a failover, and when to go on to its final read.
+    fn follow_failovers(&mut self, stage: &mut impl Stage) {
+        let (now, entries) = (stage.now(), stage.log().entries());
+        let failed_over = self.failovers.follow(&self.workload, entries, stage.plan());
+        let Worker::Commands(client) = &mut self.worker else {
+            return;
+        };
+        failed_over.inspect(|at| client.note_failover(*at));
+        // An owner that is cut off still serves for a while, and a read from it proves nothing.
+        let is_settled = || self.failovers.expected_until(entries, stage.plan()) <= Some(now);
+        if self.is_finishing
+            && is_settled()
+            && let Some(shell) = stage.shell()
+        {
+            self.is_finishing = false;
             client.finish(now, shell);
+        }
+    }
+
+    /// The scenario is over: a `command` workload goes on to its final read, after a failover that
+    /// the last steps may still cause.
+    pub(crate) fn finish(&mut self, stage: &mut impl Stage) {
+        if self.runs_commands() {
+            self.is_finishing = true;
             self.work(stage);
         }
     }
@@ -267,11 +258,27 @@ impl Record {
         !matches!(&self.worker, Worker::Commands(client) if !client.is_done())
     }
 
-    /// Compares the writes of a `command` or `sql-writes` workload with its final read.
-    pub(crate) fn assess(&mut self, disruptions: &[Disruption], stage: &impl Stage) {
+    /// Compares the writes of a `command` or `sql-writes` workload with its final read, and checks
+    /// that a verified workload has written around each failover. `steps` are in the order of
+    /// their times.
+    pub(crate) fn assess(&mut self, steps: &[Disruption], stage: &impl Stage) {
+        self.failovers
+            .follow(&self.workload, stage.log().entries(), stage.plan());
+        let failovers = &evidence::explained(&self.failovers, steps, stage);
+        let suspects = Suspects { steps, failovers };
         self.writes = match &self.worker {
-            Worker::Commands(client) => Some(client.assess(disruptions)),
-            Worker::Sql(client) => Some(client.assess(disruptions, stage)),
+            Worker::Commands(client) => {
+                Some(client.assess(suspects, || evidence::doubt(client, &self.failovers, stage)))
+            }
+            Worker::Sql(client) => {
+                let mut writes = client.assess(suspects, stage);
+                if writes.lost == Some(0) && writes.inconclusive.is_none() {
+                    let has_write = |time| client.has_written_within(&time);
+                    let unverified = self.failovers.unverified(stage.plan(), has_write);
+                    writes.inconclusive = unverified.map(|(why, _)| why);
+                }
+                Some(writes)
+            }
             Worker::Unable => Some(Writes {
                 inconclusive: Some(format!(
                     "backend `{}` cannot run commands; use `--backend local` or `docker`",

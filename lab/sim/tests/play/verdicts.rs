@@ -89,3 +89,9 @@ fn the_overlap_with_a_paused_owner_is_reported_with_its_length_and_reason() {
     assert_eq!((own[0].at.0 + own[0].took.0).round(), 120_000.0);
     assert!(own[0].took.0 > 30_000.0 && own[1].took.0 < 13_000.0);
 }
+
+#[test]
+fn a_simulated_run_names_the_programs_that_it_did_not_run() {
+    let left_out = run(&format!("{LAB}{HOLDS}")).not_tested.unwrap();
+    assert_eq!(left_out, "backend `sim` leaves out the programs (app/prog)");
+}

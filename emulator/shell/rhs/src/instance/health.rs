@@ -9,6 +9,7 @@ use top::restype::Hosted;
 
 use super::{Instance, Work};
 use crate::family;
+use crate::outside::Failure;
 use crate::program::{Program, Start};
 
 /// How long a command may run unless its resource has `check-timeout`.
@@ -37,6 +38,7 @@ impl Instance {
         }
         if self.broken || !self.program.as_ref().is_none_or(Program::runs) {
             eprintln!("{} ended before it was healthy", self.spec.name);
+            self.report_exit();
             self.terminate();
             let code = code::RESOURCE_FAILED;
             self.shared
@@ -59,12 +61,18 @@ impl Instance {
         if command.is_empty() {
             return Ok(());
         }
-        let why = match self.exit_code_of(command) {
-            Ok(0) => return Ok(()),
-            Ok(code) => format!("exited with {code}"),
-            Err(why) => why,
+        let Err(check) = self.run_command(command) else {
+            return Ok(());
         };
-        eprintln!("{}: health check `{command}` {why}", self.spec.name);
+        let (name, why) = (&self.spec.name, &check.what);
+        eprintln!("{name}: health check `{command}` {why}");
+        let server = self.program.as_ref().map(Program::output);
+        self.hold.report(Failure {
+            what: format!("is not healthy: `{command}` {why}"),
+            output: format!("{}\n{}", server.unwrap_or_default(), check.output),
+            is_starting: self.awaited.is_some(),
+            ..check
+        });
         Err(code::RESOURCE_FAILED)
     }
 
@@ -76,7 +84,7 @@ impl Instance {
         }
     }
 
-    fn exit_code_of(&self, command: &str) -> Result<i32, String> {
+    fn run_command(&self, command: &str) -> Result<(), Failure> {
         let millis = self.value(Hosted::CHECK_TIMEOUT).parse();
         let timeout = millis.map_or(TIMEOUT, Duration::from_millis);
         let start = Start {
@@ -86,9 +94,18 @@ impl Instance {
             ..self.program_start(None)
         };
         let check = Program::start(&start, || {});
-        let check = check.map_err(|error| format!("cannot be started: {error}"))?;
+        let check = check.map_err(|error| Failure::of(format!("cannot be started: {error}")))?;
         let began = Instant::now();
-        let code = check.exit_code(|| began.elapsed() >= timeout);
-        code.ok_or_else(|| format!("did not finish within {timeout:?}"))
+        let exit_code = check.exit_code(|| began.elapsed() >= timeout);
+        let what = match exit_code {
+            Some(0) => return Ok(()),
+            Some(code) => format!("exited with {code}"),
+            None => format!("did not finish within {timeout:?}"),
+        };
+        Err(Failure {
+            exit_code,
+            output: check.output(),
+            ..Failure::of(what)
+        })
     }
 }

@@ -72,7 +72,8 @@ pub(super) fn action_words(action: &Action) -> String {
 }
 
 /// Whether an action stops or moves what clients use.
-pub(super) fn is_disruptive(action: &Action) -> bool {
+#[must_use]
+pub fn is_disruptive(action: &Action) -> bool {
     matches!(
         action,
         Action::MoveGroup { .. }

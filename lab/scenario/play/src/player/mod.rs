@@ -32,6 +32,7 @@ use crate::session::Session;
 use crate::stage::{Stage, Stop, Unable};
 use crate::workload::Record;
 
+pub use action::is_disruptive;
 use acts::Hands;
 pub use acts::{Act, Acts};
 pub use expecting::Expecting;

@@ -1,11 +1,10 @@
 //! What a run comes to: its verdict, what was not checked, and the rest of its report.
 
 use base::Timestamp;
-use file::model::{Invariant, Lab, Skipped};
+use file::model::{Invariant, Keep, Lab, Skipped};
 
 use super::{Player, failover, limits};
 use crate::checkers::{Overlap, Violation};
-use crate::database_text;
 use crate::report::writes::StepRef;
 use crate::report::{
     Broken, Exempted, Failover, FailureKind, RunLog, RunReport, Step, StepWord, Unchecked, VERSION,
@@ -13,6 +12,7 @@ use crate::report::{
 };
 use crate::stage::Stage;
 use crate::workload::{Disruption, Record};
+use crate::{Applications, database_text};
 
 /// Whether a checker runs when these rules are in force; checkers without a rule of their own
 /// always do.
@@ -143,7 +143,19 @@ impl<W: Stage> Player<'_, W> {
         let failovers = failover::breakdown(entries, plan);
         let mut violations = limits::exceeded(lab, &failovers, world);
         violations.extend(self.clients.iter().flat_map(Record::broken));
+        let applications = world.applications();
+        let logged = applications.filter(|_| lab.report.keep_logs != Keep::Never);
+        let programs = Some(plan.program_names()).filter(|it| !it.is_empty());
+        let not_tested = programs.filter(|_| applications.is_none()).map(|it| {
+            format!(
+                "backend `{}` leaves out the programs ({it})",
+                world.backend()
+            )
+        });
         RunReport {
+            not_tested,
+            program_failures: applications.map(Applications::failures).unwrap_or_default(),
+            program_logs: logged.map(Applications::logs).unwrap_or_default(),
             version: VERSION,
             lab: lab.name.clone(),
             seed,

@@ -24,9 +24,30 @@ pub struct Writes {
     pub duplicated: Option<usize>,
     /// The lost writes, in the order of their numbers.
     pub lost_writes: Vec<LostWrites>,
+    /// How often its server failed over, was moved or was restarted.
+    pub failovers: usize,
+    /// The writes over time, at most about a thousand intervals; only for the kind `command`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub timeline: Vec<Interval>,
     /// Why the workload proves nothing, although no write is known to be lost.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub inconclusive: Option<String>,
+}
+
+/// The writes that began in a short time.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Interval {
+    /// When the first of them began.
+    pub at: Millis,
+    /// How many were acknowledged.
+    pub acknowledged: usize,
+    /// How many failed or timed out.
+    pub failed: usize,
+    /// How many of the acknowledged ones were lost.
+    pub lost: usize,
+    /// The longest time until an acknowledgement; absent without one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub latency: Option<Millis>,
 }
 
 /// Lost writes with consecutive numbers.
@@ -46,8 +67,24 @@ pub struct LostWrites {
     pub output: String,
     /// The latest fault or disruptive action before they began.
     pub previous_fault: Option<StepRef>,
-    /// The first one after they began.
+    /// The one that caused `failover`, if any did; without a failover, the first after they began.
     pub next_fault: Option<StepRef>,
+    /// The failover or restart that lost them: the first one after they were last known to be
+    /// stored.
+    pub failover: Option<FailoverRef>,
+}
+
+/// A start of a workload's server on another node, or again on the same one.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct FailoverRef {
+    /// The server's role.
+    pub group: String,
+    /// Where it ran before.
+    pub from: String,
+    /// Where it started; the same node for a restart.
+    pub to: String,
+    /// When it began to start.
+    pub at: Millis,
 }
 
 /// A step that was played.
@@ -119,14 +156,27 @@ impl Display for LostWrites {
         if self.count > 1 {
             write!(f, " to {:.3} s", self.acknowledged_until.seconds())?;
         }
-        match (&self.next_fault, &self.previous_fault) {
-            (Some(next), _) => write!(f, ", before {next}")?,
-            (None, Some(previous)) => write!(f, ", after {previous}")?,
-            (None, None) => {}
+        match (&self.failover, &self.next_fault) {
+            (Some(failover), Some(cause)) => write!(f, ", before {cause} caused {failover}")?,
+            (Some(failover), None) => write!(f, ", before {failover}")?,
+            (None, _) => f.write_str(", with no failover or restart after that")?,
         }
         match self.output.as_str() {
             "" => Ok(()),
             output => write!(f, "; write {} printed `{output}`", self.first),
+        }
+    }
+}
+
+impl Display for FailoverRef {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let (group, from, to, at) = (&self.group, &self.from, &self.to, self.at.seconds());
+        match from == to {
+            true => write!(f, "the restart of {group} on {to} at {at:.3} s"),
+            false => write!(
+                f,
+                "the failover of {group} from {from} to {to} at {at:.3} s"
+            ),
         }
     }
 }

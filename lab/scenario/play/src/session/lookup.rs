@@ -27,7 +27,10 @@ impl<W: Stage> Session<W> {
     }
 
     /// Reads an expectation or a list of them, which may name whatever the cluster has now.
-    pub(crate) fn parse_expectations(&self, text: &str) -> Result<Vec<Expectation>, String> {
+    ///
+    /// # Errors
+    /// What is wrong with it, ready to print.
+    pub fn parse_expectations(&self, text: &str) -> Result<Vec<Expectation>, String> {
         self.context()?.expectations(&self.known(), text)
     }
 

@@ -2,14 +2,17 @@
 //! read shows which of them are left.
 //!
 //! Writes never overlap, and the final read starts after the last of them has ended. The store is
-//! also read at the start, so that numbers left by an earlier run cannot stand in for lost writes.
+//! also read at the start, so that numbers left by an earlier run cannot stand in for lost writes,
+//! and after each failover, to find out which of them lost a write.
 
 mod assess;
 mod numbers;
 #[cfg(test)]
 mod tests;
+mod timeline;
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::time::Duration;
 
 use base::Timestamp;
@@ -35,6 +38,8 @@ struct Write {
     started: Timestamp,
     /// When it exited with 0, and the first line that it printed.
     acknowledged: Option<(Timestamp, String)>,
+    /// When the latest read began that found it.
+    found: Option<Timestamp>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,7 +66,10 @@ pub(super) struct CommandClient {
     writes: Vec<Write>,
     /// The command of the last write, while it runs.
     writing: Option<CommandId>,
-    reading: Option<CommandId>,
+    /// The command of a read, and when it began.
+    reading: Option<(CommandId, Timestamp)>,
+    /// A read is due once a write that began after this time has been acknowledged.
+    failed_over: Option<Timestamp>,
     /// `None` until the first read has been tried.
     next_write: Option<Timestamp>,
     next_read: Timestamp,
@@ -71,8 +79,8 @@ pub(super) struct CommandClient {
     slowest: Option<Duration>,
     /// A write that began after the scenario was acknowledged.
     has_recovered: bool,
-    /// How the latest unacknowledged write ended.
-    write_error: Option<String>,
+    /// When unacknowledged writes began and how they ended; of equal ones in a row, the first.
+    write_errors: Vec<(Timestamp, String)>,
     /// What the final read found, or how its latest attempt failed.
     stored: Result<Numbers, String>,
 }
@@ -88,11 +96,12 @@ impl CommandClient {
             writes: Vec::new(),
             writing: None,
             reading: None,
+            failed_over: None,
             next_read: Timestamp::ZERO,
             stale: None,
             slowest: None,
             has_recovered: false,
-            write_error: None,
+            write_errors: Vec::new(),
             stored: Err("was not started".to_owned()),
         }
     }
@@ -101,8 +110,10 @@ impl CommandClient {
     pub(super) fn work(&mut self, now: Timestamp, shell: &mut dyn Shell) -> Vec<Look> {
         let written = self.writing.and_then(|id| shell.result(id));
         let looks = written.map_or_else(Vec::new, |(at, it)| self.written(at, &it));
-        if let Some((_, finished)) = self.reading.and_then(|id| shell.result(id)) {
-            self.read(now, &finished);
+        if let Some((id, began)) = self.reading
+            && let Some((_, finished)) = shell.result(id)
+        {
+            self.read(began..now, &finished);
         }
         self.end_writing(now);
         if self.write_due().is_some_and(|at| at <= now) {
@@ -110,9 +121,15 @@ impl CommandClient {
         }
         if self.read_due().is_some_and(|at| at <= now) {
             let line = self.commands.read.clone().unwrap_or_default();
-            self.reading = Some(self.start(line, READ_BYTES_MAX, shell));
+            self.reading = Some((self.start(line, READ_BYTES_MAX, shell), now));
+            self.failed_over.take_if(|_| self.stale.is_some());
         }
         looks
+    }
+
+    /// Its server began to start again at this time.
+    pub(super) fn note_failover(&mut self, at: Timestamp) {
+        self.failed_over = Some(at);
     }
 
     /// When it has something to do even if nothing changes.
@@ -123,7 +140,7 @@ impl CommandClient {
     /// The scenario is over; the last write and the final read follow.
     pub(super) fn finish(&mut self, now: Timestamp, shell: &mut dyn Shell) {
         // It began before the last write, so it must not count as the final read.
-        if let Some(id) = self.reading.take() {
+        if let Some((id, _)) = self.reading.take() {
             shell.cancel(id);
         }
         self.phase = Phase::LastWrite { since: now };
@@ -159,7 +176,11 @@ impl CommandClient {
 
     fn read_due(&self) -> Option<Timestamp> {
         let is_needed = match self.phase {
-            Phase::Scenario => self.stale.is_none() && self.commands.read.is_some(),
+            _ if self.commands.read.is_none() => false,
+            Phase::Scenario => {
+                let is_back = |since| self.has_written_since(since);
+                self.stale.is_none() || self.failed_over.is_some_and(is_back)
+            }
             Phase::FinalRead { .. } => true,
             Phase::LastWrite { .. } | Phase::Done => false,
         };
@@ -179,6 +200,7 @@ impl CommandClient {
             number,
             started: now,
             acknowledged: None,
+            found: None,
         });
     }
 
@@ -198,7 +220,10 @@ impl CommandClient {
         };
         let outage = (write.started, false);
         if !finished.is_success() {
-            self.write_error = Some(finished.describe(0));
+            let error = finished.describe(0);
+            if self.write_errors.last().is_none_or(|it| it.1 != error) {
+                self.write_errors.push((write.started, error));
+            }
             return vec![outage];
         }
         write.acknowledged = Some((at, first_line(finished)));
@@ -233,7 +258,8 @@ impl CommandClient {
         self.next_read = now;
     }
 
-    fn read(&mut self, now: Timestamp, finished: &Finished) {
+    fn read(&mut self, time: Range<Timestamp>, finished: &Finished) {
+        let now = time.end;
         (self.reading, self.next_read) = (None, now + RETRY_EVERY);
         self.next_write.get_or_insert(now);
         let numbers = Numbers::printed_by(finished);
@@ -243,9 +269,14 @@ impl CommandClient {
             }
             self.stored = numbers;
         } else if let Ok(Numbers { all, .. }) = numbers {
-            // With stale data there is no telling who stored the numbers written so far.
-            let has_stale = all.iter().any(|it| !self.has_tried(*it));
-            self.stale = Some(if has_stale { all } else { BTreeSet::new() });
+            for write in self.writes.iter_mut().filter(|it| all.contains(&it.number)) {
+                write.found = Some(time.start);
+            }
+            if self.stale.is_none() {
+                // With stale data there is no telling who stored the numbers written so far.
+                let has_stale = all.iter().any(|it| !self.has_tried(*it));
+                self.stale = Some(if has_stale { all } else { BTreeSet::new() });
+            }
         }
     }
 

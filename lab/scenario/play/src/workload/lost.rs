@@ -1,8 +1,8 @@
-//! Lost writes as ranges, with the steps that may have cost them.
+//! Lost writes as ranges, each with the failover that lost it.
 
 use base::Timestamp;
 
-use crate::report::writes::{LostWrites, StepRef};
+use crate::report::writes::{FailoverRef, LostWrites, StepRef};
 
 /// A step that may cost writes: a fault, or an action that stops or moves something.
 #[derive(Clone, Debug)]
@@ -12,20 +12,60 @@ pub(crate) struct Disruption {
     pub(crate) step: StepRef,
 }
 
+/// A failover of a workload's server, with the step that caused it if that is known.
+#[derive(Clone, Debug)]
+pub(super) struct Explained {
+    pub(super) at: Timestamp,
+    pub(super) failover: FailoverRef,
+    pub(super) cause: Option<StepRef>,
+}
+
+/// What may have cost writes; both lists are in the order of their times.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Suspects<'a> {
+    pub(super) steps: &'a [Disruption],
+    pub(super) failovers: &'a [Explained],
+}
+
 /// A write that was acknowledged and is not stored.
 pub(super) struct Lost<'a> {
     pub(super) number: u64,
     pub(super) started: Timestamp,
     pub(super) acknowledged: Timestamp,
+    /// The latest time at which the server is known to have had it.
+    pub(super) stored: Timestamp,
     pub(super) output: &'a str,
 }
 
-/// Ranges of consecutive numbers; a disruption begins a new one. Both lists are in order.
-pub(super) fn ranges(lost: &[Lost<'_>], disruptions: &[Disruption]) -> Vec<LostWrites> {
-    let before = |write: &Lost<'_>| disruptions.partition_point(|it| it.at < write.started);
-    let range = |range: &[Lost<'_>]| {
+impl Suspects<'_> {
+    /// Ranges of consecutive numbers that one failover lost. The writes are in order.
+    pub(super) fn ranges(self, lost: &[Lost<'_>]) -> Vec<LostWrites> {
+        let joins = |one: &Lost<'_>, next: &Lost<'_>| {
+            one.number + 1 == next.number && self.suspect(one) == self.suspect(next)
+        };
+        let ranges = lost.chunk_by(joins);
+        ranges.filter_map(|it| self.range(it)).collect()
+    }
+
+    /// The place of the first failover after a write was last stored; without one, of the first
+    /// step after it began.
+    fn suspect(self, write: &Lost<'_>) -> Result<usize, usize> {
+        let failover = self.failovers.partition_point(|it| it.at <= write.stored);
+        match failover < self.failovers.len() {
+            true => Ok(failover),
+            false => Err(self.steps_before(write)),
+        }
+    }
+
+    fn steps_before(self, write: &Lost<'_>) -> usize {
+        self.steps.partition_point(|it| it.at < write.started)
+    }
+
+    fn range(self, range: &[Lost<'_>]) -> Option<LostWrites> {
         let (first, last) = (range.first()?, range.last()?);
-        let (earlier, later) = disruptions.split_at(before(first));
+        let (earlier, later) = self.steps.split_at(self.steps_before(first));
+        let failover = self.suspect(first).ok();
+        let failover = failover.and_then(|it| self.failovers.get(it));
         Some(LostWrites {
             first: first.number,
             last: last.number,
@@ -34,11 +74,11 @@ pub(super) fn ranges(lost: &[Lost<'_>], disruptions: &[Disruption]) -> Vec<LostW
             acknowledged_until: last.acknowledged.into(),
             output: first.output.to_owned(),
             previous_fault: earlier.last().map(|it| it.step.clone()),
-            next_fault: later.first().map(|it| it.step.clone()),
+            next_fault: match failover {
+                Some(failover) => failover.cause.clone(),
+                None => later.first().map(|it| it.step.clone()),
+            },
+            failover: failover.map(|it| it.failover.clone()),
         })
-    };
-    let joins = |one: &Lost<'_>, next: &Lost<'_>| {
-        one.number + 1 == next.number && before(one) == before(next)
-    };
-    lost.chunk_by(joins).filter_map(range).collect()
+    }
 }

@@ -1,5 +1,6 @@
 //! A client that commits numbered writes to the primary replica of an availability group.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use base::{NodeId, ResourceId, Timestamp};
@@ -8,7 +9,7 @@ use surroundings::net::Station;
 use surroundings::products::Commit;
 use top::rcm::ResourceParameters;
 
-use super::lost::{self, Disruption, Lost};
+use super::lost::{Lost, Suspects};
 use super::{Look, answering};
 use crate::report::writes::{LostWrites, Writes};
 use crate::stage::Stage;
@@ -62,11 +63,16 @@ impl SqlClient {
         })
     }
 
-    /// Reads all writes back; `disruptions` are in the order of their times.
-    pub(super) fn assess(&self, disruptions: &[Disruption], stage: &impl Stage) -> Writes {
+    pub(super) fn has_written_within(&self, time: &Range<Timestamp>) -> bool {
+        let before = self.commits.partition_point(|it| it.at < time.start);
+        self.commits.get(before).is_some_and(|it| it.at < time.end)
+    }
+
+    /// Reads all writes back.
+    pub(super) fn assess(&self, suspects: Suspects<'_>, stage: &impl Stage) -> Writes {
         let model = stage.outside().products().availability_group(self.group);
         let read = model.zip(self.server(stage));
-        let lost = read.map(|(model, node)| self.lost(|it| model.has(node, it), disruptions));
+        let lost = read.map(|(model, node)| self.lost(|it| model.has(node, it), suspects));
         let why = match (self.commits.is_empty(), &lost) {
             (true, _) => Some("no write was acknowledged"),
             (_, None) => Some("no primary replica answered at the end, so nothing was read back"),
@@ -76,20 +82,22 @@ impl SqlClient {
             acknowledged: self.commits.len(),
             lost: lost.as_ref().map(|all| all.iter().map(|it| it.count).sum()),
             lost_writes: lost.unwrap_or_default(),
+            failovers: suspects.failovers.len(),
             inconclusive: why.map(str::to_owned),
             ..Writes::default()
         }
     }
 
-    fn lost(&self, is_stored: impl Fn(Commit) -> bool, steps: &[Disruption]) -> Vec<LostWrites> {
+    fn lost(&self, is_stored: impl Fn(Commit) -> bool, suspects: Suspects<'_>) -> Vec<LostWrites> {
         let lost = (1..).zip(&self.commits).filter(|it| !is_stored(*it.1));
         let lost = lost.map(|(number, commit)| Lost {
             number,
             started: commit.at,
             acknowledged: commit.at,
+            stored: commit.at,
             output: "",
         });
-        lost::ranges(&lost.collect::<Vec<_>>(), steps)
+        suspects.ranges(&lost.collect::<Vec<_>>())
     }
 }
 

@@ -1,21 +1,27 @@
 //! What the writes and the final read of a `command` workload prove.
 
+use std::ops::Range;
+
 use base::Timestamp;
 
 use super::numbers::Numbers;
 use super::{CommandClient, Write};
 use crate::report::writes::{LostWrites, Writes};
-use crate::workload::lost::{self, Disruption, Lost};
+use crate::workload::lost::{Disruption, Lost, Suspects};
 
 impl CommandClient {
-    /// The result; `disruptions` are in the order of their times.
-    pub(in crate::workload) fn assess(&self, disruptions: &[Disruption]) -> Writes {
+    /// The result. `further_doubt` is asked if all writes were read back, and none is lost.
+    pub(in crate::workload) fn assess(
+        &self,
+        suspects: Suspects<'_>,
+        further_doubt: impl FnOnce() -> Option<String>,
+    ) -> Writes {
         let stored = self.stored.as_ref().ok();
-        let lost_writes = stored.map_or_else(Vec::new, |it| self.lost(it, disruptions));
+        let lost_writes = self.lost(suspects);
         let acknowledged = self.acknowledged().count();
         let applied = |stored: &Numbers| {
-            let open = self.writes.iter().filter(|it| it.acknowledged.is_none());
-            open.filter(|it| stored.all.contains(&it.number) && !self.is_stale(it.number))
+            self.failed()
+                .filter(|it| stored.all.contains(&it.number) && !self.is_stale(it.number))
                 .count()
         };
         let duplicated = |it: &Numbers| it.repeated.iter().filter(|n| self.has_tried(**n)).count();
@@ -25,7 +31,12 @@ impl CommandClient {
             indeterminate: self.writes.len() - acknowledged,
             indeterminate_applied: stored.map(applied),
             duplicated: stored.map(duplicated),
-            inconclusive: self.doubt(disruptions).filter(|_| lost_writes.is_empty()),
+            failovers: suspects.failovers.len(),
+            timeline: self.timeline(),
+            inconclusive: match lost_writes.is_empty() {
+                true => self.doubt(suspects, further_doubt),
+                false => None,
+            },
             lost_writes,
         }
     }
@@ -35,26 +46,72 @@ impl CommandClient {
         writes.filter_map(|it| Some((it, it.acknowledged.as_ref()?.0)))
     }
 
-    fn lost(&self, stored: &Numbers, disruptions: &[Disruption]) -> Vec<LostWrites> {
-        let missing = self
-            .writes
-            .iter()
-            .filter(|it| !stored.all.contains(&it.number));
+    /// The times of the writes that began and were acknowledged within a time. A number that was
+    /// stored before the run shows nothing, and does not count.
+    pub(in crate::workload) fn acknowledged_within(
+        &self,
+        time: Range<Timestamp>,
+    ) -> impl Iterator<Item = Range<Timestamp>> {
+        let before = self.writes.partition_point(|it| it.started < time.start);
+        let writes = self.writes[before..].iter();
+        let writes = writes.take_while(move |it| it.started < time.end);
+        let own = writes.filter(|it| !self.is_stale(it.number));
+        own.filter_map(|it| Some(it.started..it.acknowledged.as_ref()?.0))
+            .filter(move |it| it.end <= time.end)
+    }
+
+    /// How a typical write within a time has failed, to follow a sentence; empty if none did. The
+    /// first and the last ones fail because the server is starting or stopping.
+    pub(in crate::workload) fn error_within(&self, time: Range<Timestamp>) -> String {
+        let failed = self.failed().filter(|it| time.contains(&it.started));
+        let failed: Vec<&Write> = failed.collect();
+        let typical = failed.get(failed.len() / 2);
+        let error = typical.and_then(|it| Some((it.number, self.error_of(it)?)));
+        error.map_or(String::new(), |(number, it)| {
+            format!("; write {number} {it}")
+        })
+    }
+
+    fn failed(&self) -> impl DoubleEndedIterator<Item = &Write> {
+        self.writes.iter().filter(|it| it.acknowledged.is_none())
+    }
+
+    fn error_of(&self, write: &Write) -> Option<&str> {
+        let mut errors = self.write_errors.iter();
+        let (_, error) = errors.rfind(|(since, _)| *since <= write.started)?;
+        Some(error)
+    }
+
+    /// Whether a write was acknowledged, and the final read did not find it.
+    pub(super) fn is_lost(&self, write: &Write) -> bool {
+        let stored = self.stored.as_ref();
+        write.acknowledged.is_some() && stored.is_ok_and(|it| !it.all.contains(&write.number))
+    }
+
+    fn lost(&self, suspects: Suspects<'_>) -> Vec<LostWrites> {
+        let missing = self.writes.iter().filter(|it| self.is_lost(it));
         let lost = missing.filter_map(|write| {
             let (acknowledged, output) = write.acknowledged.as_ref()?;
             Some(Lost {
                 number: write.number,
                 started: write.started,
                 acknowledged: *acknowledged,
+                stored: write
+                    .found
+                    .map_or(*acknowledged, |it| it.max(*acknowledged)),
                 output,
             })
         });
-        lost::ranges(&lost.collect::<Vec<_>>(), disruptions)
+        suspects.ranges(&lost.collect::<Vec<_>>())
     }
 
     /// Why the absence of lost writes proves nothing.
-    fn doubt(&self, disruptions: &[Disruption]) -> Option<String> {
-        let last_write = self.write_error.as_ref();
+    fn doubt(
+        &self,
+        suspects: Suspects<'_>,
+        further_doubt: impl FnOnce() -> Option<String>,
+    ) -> Option<String> {
+        let last_write = self.failed().next_back().and_then(|it| self.error_of(it));
         let last_write = last_write.map_or(String::new(), |it| format!("; the last write {it}"));
         if self.slowest.is_none() {
             return Some(format!("no write was acknowledged{last_write}"));
@@ -70,12 +127,16 @@ impl CommandClient {
             }
         };
         if !self.has_recovered {
+            let last = suspects.failovers.last();
+            let silent = last.filter(|it| !self.has_written_since(it.at));
+            let since = silent.map_or(String::new(), |it| format!(", nor since {}", it.failover));
             return Some(format!(
                 "no write was acknowledged within {settle} (`settle`) after the \
-                 scenario{last_write}"
+                 scenario{since}{last_write}"
             ));
         }
-        self.foreign(stored).or_else(|| self.untested(disruptions))
+        let doubt = self.foreign(stored).or_else(further_doubt);
+        doubt.or_else(|| self.untested(suspects.steps))
     }
 
     /// Numbers from another source could just as well have replaced lost ones.

@@ -31,7 +31,8 @@ impl Numbers {
             return Err(format!("printed only errors{}", read.output()));
         }
         let mut numbers = Self::default();
-        let lines = read.stdout.lines().map(str::trim);
+        // After a power-off, a file has zero bytes in place of what was appended and not synced.
+        let lines = read.stdout.split(['\n', '\0']).map(str::trim);
         for line in lines.filter(|it| !it.is_empty()) {
             numbers.add(line.parse().map_err(|_| not_a_number(line))?);
         }

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::*;
-use crate::report::writes::{StepRef, Writes};
+use crate::report::writes::{FailoverRef, StepRef, Writes};
 use crate::shell::End;
-use crate::workload::Disruption;
+use crate::workload::lost::{Disruption, Explained, Suspects};
 
 /// Each command takes this long, unless the server is slow.
 const LATENCY: Duration = Duration::from_millis(10);
@@ -75,6 +75,7 @@ struct Test {
     client: CommandClient,
     server: Server,
     faults: Vec<Disruption>,
+    failovers: Vec<Explained>,
 }
 
 impl Test {
@@ -92,6 +93,7 @@ impl Test {
                 ..Server::default()
             },
             faults: Vec::new(),
+            failovers: Vec::new(),
         }
     }
 
@@ -120,6 +122,24 @@ impl Test {
         self.with(change)
     }
 
+    /// A fault after which the server starts on the next node.
+    fn failover(&mut self, change: impl FnOnce(&mut Server)) -> &mut Self {
+        self.fault(change);
+        let (at, count) = (self.server.now, self.failovers.len());
+        self.failovers.push(Explained {
+            at,
+            failover: FailoverRef {
+                group: "db".to_owned(),
+                from: format!("n{}", count + 1),
+                to: format!("n{}", count + 2),
+                at: at.into(),
+            },
+            cause: self.faults.last().map(|it| it.step.clone()),
+        });
+        self.client.note_failover(at);
+        self
+    }
+
     fn finish(&mut self) -> &mut Self {
         self.client.finish(self.server.now, &mut self.server);
         self
@@ -127,7 +147,8 @@ impl Test {
 
     fn result(&mut self) -> Writes {
         assert!(self.run(10_000).client.is_done());
-        self.client.assess(&self.faults)
+        let (steps, failovers) = (&self.faults, &self.failovers);
+        self.client.assess(Suspects { steps, failovers }, || None)
     }
 
     fn doubt(&mut self) -> String {
@@ -150,25 +171,57 @@ fn an_outage_costs_indeterminate_writes_but_no_acknowledged_ones() {
 }
 
 #[test]
-fn lost_writes_are_named_with_the_fault_that_followed_them() {
+fn lost_writes_are_named_with_the_failover_that_lost_them() {
     let mut test = Test::new();
-    test.run(1_000).fault(|it| it.numbers.truncate(7));
-    test.run(500)
-        .fault(|it| it.numbers.retain(|n| ![11, 15].contains(n)));
+    // The first fault hits another node.
+    test.run(850).fault(|_| {}).run(150);
+    test.failover(|it| it.numbers.truncate(7)).run(500);
+    // 3 survives the first failover, which only the read in between can show.
+    test.failover(|it| it.numbers.retain(|n| ![3, 15].contains(n)));
     let writes = test.finish().result();
     assert_eq!(
         writes.loss().unwrap(),
-        "5 of 16 acknowledged writes were lost: 8-10, 11, 15"
+        "5 of 16 acknowledged writes were lost: 3, 8-10, 15"
     );
     assert_eq!(
         writes.lost_lines()[..2],
         [
-            "lost 8-10: acknowledged at 0.720 s to 0.920 s, before `fault` (line 1, at 1.000 s); \
-             write 8 printed `OK`",
-            "lost 11: acknowledged at 1.020 s, before `fault` (line 2, at 1.500 s); write 11 \
-             printed `OK`"
+            "lost 3: acknowledged at 0.220 s, before `fault` (line 3, at 1.500 s) caused the \
+             failover of db from n2 to n3 at 1.500 s; write 3 printed `OK`",
+            "lost 8-10: acknowledged at 0.720 s to 0.920 s, before `fault` (line 2, at 1.000 s) \
+             caused the failover of db from n1 to n2 at 1.000 s; write 8 printed `OK`",
         ]
     );
+}
+
+#[test]
+fn a_loss_without_a_failover_is_blamed_on_no_fault() {
+    let mut test = Test::new();
+    test.run(1_000).fault(|it| it.numbers.truncate(9));
+    let lines = test.finish().result().lost_lines();
+    assert!(
+        lines[0].contains("with no failover or restart"),
+        "{lines:?}"
+    );
+}
+
+#[test]
+fn the_timeline_counts_every_write_once_and_stays_small() {
+    let mut test = Test::new();
+    test.run(200_000).failover(|it| it.is_down = true).run(500);
+    test.with(|it| (it.is_down, it.numbers) = (false, it.numbers[..1_990].to_vec()));
+    let writes = test.finish().result();
+    let all = writes.timeline.iter();
+    let sums = all.fold([0; 3], |[acknowledged, failed, lost], it| {
+        [
+            acknowledged + it.acknowledged,
+            failed + it.failed,
+            lost + it.lost,
+        ]
+    });
+    assert_eq!(sums, [writes.acknowledged, 5, 10]);
+    assert!(writes.timeline.len() <= 1_001);
+    assert_eq!(writes.timeline[0].latency, Some(LATENCY.into()));
 }
 
 #[test]
@@ -266,7 +319,7 @@ fn a_read_that_cannot_be_trusted_is_retried_and_then_inconclusive() {
 }
 
 #[test]
-fn blank_lines_padding_and_carriage_returns_are_ignored() {
-    let read = printed(0, "\r\n  1\r\n\n2 \n-1\n3", "a warning");
+fn blank_lines_padding_zero_bytes_and_carriage_returns_are_ignored() {
+    let read = printed(0, "\r\n  1\r\n\n2 \n-1\n\0\0\x003", "a warning");
     assert_eq!(Numbers::printed_by(&read).unwrap().all, [1, 2, 3].into());
 }

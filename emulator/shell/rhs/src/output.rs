@@ -1,6 +1,6 @@
 //! The output of a command, with a bound.
 
-use std::io::Read;
+use std::io::{self, Read, Write};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
@@ -11,7 +11,8 @@ const OUTPUT_GRACE: Duration = Duration::from_millis(500);
 
 /// The end of a stream, which a thread reads for as long as it is open: a background process
 /// that writes to it must not die of SIGPIPE.
-pub(super) struct Tail {
+#[derive(Debug)]
+pub struct Tail {
     bytes: Arc<Mutex<Vec<u8>>>,
     bytes_max: usize,
     /// Disconnected at the end of the stream.
@@ -19,7 +20,8 @@ pub(super) struct Tail {
 }
 
 impl Tail {
-    pub(super) fn of(mut stream: impl Read + Send + 'static, bytes_max: usize) -> Self {
+    /// Begins to read a stream, of which the last `bytes_max` bytes are kept.
+    pub fn of(mut stream: impl Read + Send + 'static, bytes_max: usize) -> Self {
         let (bytes, (reading, open)) = (Arc::<Mutex<Vec<u8>>>::default(), mpsc::channel());
         let shared = Arc::clone(&bytes);
         thread::spawn(move || {
@@ -40,13 +42,35 @@ impl Tail {
         }
     }
 
-    /// What was read, and whether that is not all.
-    pub(super) fn text(self) -> (String, bool) {
-        let is_open = self.open.recv_timeout(OUTPUT_GRACE) == Err(RecvTimeoutError::Timeout);
+    /// What was read from a command that has exited, and whether that is not all.
+    #[must_use]
+    pub fn text(&self) -> (String, bool) {
+        self.text_after(OUTPUT_GRACE)
+    }
+
+    /// What was read so far from a command that still runs.
+    pub(crate) fn so_far(&self) -> String {
+        self.text_after(Duration::ZERO).0
+    }
+
+    fn text_after(&self, grace: Duration) -> (String, bool) {
+        let is_open = self.open.recv_timeout(grace) == Err(RecvTimeoutError::Timeout);
         let bytes = self.bytes.lock().unwrap_or_else(PoisonError::into_inner);
         let (dropped, kept) = bytes.split_at(bytes.len().saturating_sub(self.bytes_max));
         let text = String::from_utf8_lossy(kept).into_owned();
         (text, is_open || !dropped.is_empty())
+    }
+}
+
+/// A stream that is copied to standard error, the log of the machine, as it is read.
+pub(crate) struct Logged<R>(pub(crate) R);
+
+impl<R: Read> Read for Logged<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let length = self.0.read(buffer)?;
+        // A full log must not stop the program.
+        let _unwritten = io::stderr().write_all(&buffer[..length]);
+        Ok(length)
     }
 }
 

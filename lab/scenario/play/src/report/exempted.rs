@@ -1,0 +1,50 @@
+//! Overlaps that did not fail a run.
+
+use serde::Serialize;
+
+use super::{Millis, RunReport};
+use crate::checkers::Reason;
+
+/// An overlap that an invariant forbids, but that was exempt.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Exempted {
+    /// The invariant.
+    pub invariant: &'static str,
+    /// Why it was exempt.
+    pub reason: Reason,
+    /// What overlapped.
+    pub what: String,
+    /// When it began.
+    pub at: Millis,
+    /// How long it lasted, at most to the end of the run.
+    pub took: Millis,
+}
+
+impl std::fmt::Display for Exempted {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let (at, took) = (self.at.seconds(), self.took.seconds());
+        let (invariant, what, reason) = (self.invariant, &self.what, self.reason.label());
+        write!(
+            f,
+            "{invariant}: {what}, for {took:.3} s from {at:.3} s ({reason})"
+        )
+    }
+}
+
+impl RunReport {
+    /// The exempted overlaps in one line, with the longest of them; `None` without any.
+    #[must_use]
+    pub fn exempted_summary(&self) -> Option<String> {
+        let all = &self.exempted_overlaps;
+        // Of equal ones, that which names a resource.
+        let rank = |it: &&Exempted| (it.took.duration(), it.invariant == "single-owner");
+        let longest = all.iter().max_by_key(rank)?;
+        let mut reasons: Vec<&str> = all.iter().map(|it| it.reason.label()).collect();
+        reasons.sort_unstable();
+        reasons.dedup();
+        Some(match (all.len(), reasons.join(", ")) {
+            (1, _) => longest.to_string(),
+            (count, reasons) => format!("{count} overlaps ({reasons}); the longest is {longest}"),
+        })
+    }
+}

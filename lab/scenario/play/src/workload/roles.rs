@@ -1,0 +1,97 @@
+//! Which roles a workload depends on.
+
+use std::collections::BTreeSet;
+
+use base::{DiskId, GroupId, ResourceId};
+use file::model::{Workload, WorkloadCommands};
+use plan::Plan;
+use top::rcm::ResourceParameters;
+
+/// The roles whose data a workload verifies.
+pub(super) fn of(workload: &Workload, plan: &Plan) -> BTreeSet<GroupId> {
+    match (&workload.commands, &workload.target) {
+        _ if workload.verify.is_empty() => BTreeSet::new(),
+        (Some(commands), _) => of_commands(commands, plan),
+        (None, target) => {
+            let role = target
+                .as_ref()
+                .and_then(|(group, _)| plan.names.group(group));
+            role.into_iter().collect()
+        }
+    }
+}
+
+/// The roles whose name or address the commands mention. If none of those has a mounted disk the
+/// data may be anywhere, so every role that runs a program counts too.
+fn of_commands(commands: &WorkloadCommands, plan: &Plan) -> BTreeSet<GroupId> {
+    let lines = [Some(&commands.write), commands.read.as_ref()];
+    let is_named = |host: &str| lines.iter().flatten().any(|line| mentions(line, host));
+    let resources = plan.model.resources.values();
+    let named = resources.filter(|it| host(&it.parameters).is_some_and(is_named));
+    let mut roles: BTreeSet<GroupId> = named.map(|it| it.group).collect();
+    if roles.iter().all(|it| mounted_disks(plan, *it).is_empty()) {
+        let programs = plan.programs_of_resources();
+        roles.extend(programs.map(|(_, settings)| settings.group));
+    }
+    roles
+}
+
+/// The resources of a role that run a program of the user's.
+pub(super) fn programs(plan: &Plan, role: GroupId) -> BTreeSet<ResourceId> {
+    let own = plan.programs_of_resources().filter(|it| it.1.group == role);
+    own.map(|(id, _)| id).collect()
+}
+
+/// The disks of a role that its owner mounts, each with its path.
+pub(super) fn mounted_disks(plan: &Plan, role: GroupId) -> Vec<(DiskId, &str)> {
+    let mounted = plan.model.of_group(role).filter_map(|(_, it)| {
+        let ResourceParameters::PhysicalDisk { disk, .. } = it.parameters else {
+            return None;
+        };
+        let mount = plan.disks.iter().find(|it| it.id == disk)?.mount.as_ref()?;
+        Some((disk, mount.path.as_str()))
+    });
+    mounted.collect()
+}
+
+fn host(parameters: &ResourceParameters) -> Option<&str> {
+    match parameters {
+        ResourceParameters::NetworkName { name, .. } => Some(name),
+        ResourceParameters::IpAddress { address, .. }
+        | ResourceParameters::Ipv6Address { address, .. } => Some(address),
+        _ => None,
+    }
+}
+
+/// Whether a command line has a host name, with or without its domain, or an address.
+fn mentions(line: &str, host: &str) -> bool {
+    let is_inside = |it: char| it.is_alphanumeric() || "-_.".contains(it) || host.contains(it);
+    line.split(|it| !is_inside(it)).any(|word| {
+        let label = word.split('.').next().unwrap_or(word);
+        word.eq_ignore_ascii_case(host) || label.eq_ignore_ascii_case(host)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_host_is_mentioned_as_a_whole_word() {
+        for (line, host) in [
+            ("curl db:8080/{n}", "DB"),
+            ("psql --host=db.corp.example", "DB"),
+            ("redis-cli -h 10.0.0.1 ping", "10.0.0.1"),
+            ("curl http://[fd00::1]:80/", "fd00::1"),
+        ] {
+            assert!(mentions(line, host), "{line}");
+        }
+        for (line, host) in [
+            ("curl db2:8080", "DB"),
+            ("./write-db app.db", "DB"),
+            ("redis-cli -h 10.0.0.11", "10.0.0.1"),
+        ] {
+            assert!(!mentions(line, host), "{line}");
+        }
+    }
+}

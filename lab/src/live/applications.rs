@@ -1,0 +1,90 @@
+//! What the lab knows about the user's programs: their failures, their output and their files.
+
+use std::time::SystemTime;
+
+use base::{DiskId, NodeId, ResourceId, Timestamp};
+use play::Applications;
+use play::report::ProgramFailure;
+use rhs::outside::Failure;
+
+use super::Live;
+use super::input::ConnectionId;
+use crate::{copy_log, every_machine};
+
+/// Different failures that are kept; a lab that runs for days forgets the oldest.
+const FAILURES_MAX: usize = 200;
+
+/// A failure that a resource host has reported.
+#[derive(Debug)]
+pub(super) struct Reported {
+    of: (NodeId, ResourceId),
+    at: Timestamp,
+    count: usize,
+    failure: Failure,
+}
+
+impl Live {
+    pub(super) fn program_failed(&mut self, id: ConnectionId, failure: Failure, at: Timestamp) {
+        let Some(of) = self
+            .holder_of_connection(id)
+            .map(|it| (it.node, it.resource))
+        else {
+            return;
+        };
+        self.forget_start(of);
+        let is_same = |it: &&mut Reported| it.of == of && it.failure.what == failure.what;
+        let earlier = self.failures.iter_mut().find(is_same);
+        if let Some(earlier) = earlier.filter(|_| !failure.is_starting) {
+            earlier.count += 1;
+            return;
+        }
+        if self.failures.len() == FAILURES_MAX {
+            self.failures.remove(0);
+        }
+        self.failures.push(Reported {
+            of,
+            at,
+            count: 1,
+            failure,
+        });
+    }
+
+    /// Health checks fail while a server starts. That matters only if nothing else comes of it.
+    pub(super) fn forget_start(&mut self, of: (NodeId, ResourceId)) {
+        self.failures
+            .retain(|it| it.of != of || !it.failure.is_starting);
+    }
+}
+
+impl Applications for Live {
+    fn failures(&self) -> Vec<ProgramFailure> {
+        let row = |it: &Reported| ProgramFailure {
+            resource: self.plan.names.of_resource(it.of.1),
+            node: self.plan.names.of_node(it.of.0),
+            at: it.at.into(),
+            count: it.count,
+            what: ProgramFailure::lines_of(&it.failure.what).join(" "),
+            exit_code: it.failure.exit_code,
+            output: ProgramFailure::lines_of(&it.failure.output),
+        };
+        self.failures.iter().map(row).collect()
+    }
+
+    fn logs(&self) -> Vec<(String, Vec<u8>)> {
+        let log = |name: &String| {
+            let mut bytes = Vec::new();
+            copy_log(&self.folder.log(name), &mut bytes).ok()?;
+            (!bytes.is_empty()).then(|| (name.clone(), bytes))
+        };
+        let machines = every_machine(&self.plan);
+        machines.filter_map(|it| log(&it.name)).collect()
+    }
+
+    fn file_changes(&self, disk: DiskId) -> Vec<Timestamp> {
+        let changes = self.mounts.iter().flat_map(|it| it.file_changes(disk));
+        let changes: Vec<SystemTime> = changes.collect();
+        let (now, wall) = (self.clock.mono(), SystemTime::now());
+        let age = |it| wall.duration_since(it).unwrap_or_default() * self.clock.speed();
+        changes.into_iter().map(|it| now - age(it)).collect()
+    }
+}

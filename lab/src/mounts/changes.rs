@@ -1,0 +1,72 @@
+//! When the files of a mounted disk were changed: the evidence that an application uses it.
+//!
+//! Counting the blocks that reach the disk would not do. The journal writes some by itself, and
+//! those of an application that never syncs may not arrive at all.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::sync::mpsc;
+use std::thread;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+/// Files and directories of one disk that are looked at.
+const ENTRIES_MAX: usize = 200_000;
+/// How long a file system may take to list them. That of a frozen node never answers.
+const SCAN_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// The times at which the files below a directory were last changed. A directory counts only if it
+/// is empty, because removing a lock file changes it too.
+pub(super) fn scan(root: &Path) -> BTreeSet<SystemTime> {
+    let (mut changes, mut room) = (BTreeSet::new(), ENTRIES_MAX);
+    let mut directories = vec![(root.to_owned(), None)];
+    while let Some((directory, changed)) = directories.pop() {
+        let entries = fs::read_dir(directory).into_iter().flatten().flatten();
+        let mut entries = entries.take(room).peekable();
+        changes.extend(changed.filter(|_| entries.peek().is_none()));
+        for entry in entries {
+            room -= 1;
+            match entry.metadata() {
+                Ok(it) if it.is_dir() => directories.push((entry.path(), change_time(&it))),
+                Ok(it) => changes.extend(change_time(&it)),
+                Err(_) => {}
+            }
+        }
+    }
+    changes
+}
+
+/// As [`scan`], for a file system that may hang; nothing if it does.
+pub(super) fn scan_in_time(root: PathBuf) -> BTreeSet<SystemTime> {
+    let (sender, scanned) = mpsc::channel();
+    thread::spawn(move || sender.send(scan(&root)));
+    scanned.recv_timeout(SCAN_TIMEOUT).unwrap_or_default()
+}
+
+/// Unlike the modification time, no program can set it.
+fn change_time(metadata: &fs::Metadata) -> Option<SystemTime> {
+    let (seconds, nanos) = (metadata.ctime(), metadata.ctime_nsec());
+    UNIX_EPOCH.checked_add(Duration::new(
+        seconds.try_into().ok()?,
+        nanos.try_into().ok()?,
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn files_count_at_any_depth_and_what_was_removed_does_not() {
+        let root = tempfile::tempdir().unwrap();
+        let file = root.path().join("a/b/data");
+        fs::write(root.path().join("lock"), "").unwrap();
+        fs::remove_file(root.path().join("lock")).unwrap();
+        assert_eq!(scan(root.path()).len(), 0);
+        fs::create_dir_all(file.parent().unwrap()).unwrap();
+        fs::write(&file, "1").unwrap();
+        let changed = change_time(&fs::metadata(&file).unwrap()).unwrap();
+        assert_eq!(scan_in_time(root.path().to_owned()), [changed].into());
+    }
+}
