@@ -25,6 +25,11 @@ impl Backend {
         flag.or(asked).unwrap_or(default)
     }
 
+    /// The backend of `swarm`, `replay` and `shrink` for a lab, unless that is the simulator.
+    pub(crate) fn live(lab: &Lab, flag: Option<Self>) -> Option<Self> {
+        Some(Self::of(lab, flag, Self::Sim)).filter(|it| *it != Self::Sim)
+    }
+
     /// The same as lab files have it.
     pub(crate) fn kind(self) -> BackendKind {
         match self {
@@ -38,6 +43,11 @@ impl Backend {
     pub(crate) fn label(self) -> &'static str {
         self.kind().label()
     }
+}
+
+/// Makes `--backend local` and `docker` need the argument `file`: generated labs are simulated.
+pub(crate) fn needs_file(file: clap::Arg) -> clap::Arg {
+    file.required_if_eq_any([("backend", "local"), ("backend", "docker")])
 }
 
 /// How machines get adapters of their own.

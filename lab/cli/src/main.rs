@@ -11,6 +11,7 @@ mod format;
 mod github;
 mod help;
 mod import;
+mod left_out;
 mod lessons;
 mod logging;
 mod manual;
@@ -25,6 +26,7 @@ mod replay;
 #[cfg_attr(not(feature = "real"), expect(dead_code, reason = "`merge` uses it"))]
 mod results;
 mod run;
+mod schedule;
 mod schema;
 #[cfg_attr(not(feature = "real"), expect(dead_code, reason = "`merge` uses it"))]
 mod shard;

@@ -2,13 +2,14 @@
 //! something is said or a rule breaks, goes on and back, takes new faults,
 //! shows how two moments differ.
 //!
-//! A run is decided by its seed alone, so any moment of it is reached by playing it once more.
+//! A simulated run is decided by its seed alone, so any moment of it is reached by playing it once
+//! more. On real processes the same faults are injected again, and the run is reported as by `run`.
 
 mod again;
 mod stepper;
 mod tape;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use again::Run;
@@ -21,17 +22,19 @@ use sim::swarm::plan;
 use stepper::Stepper;
 use tape::Tape;
 
+use crate::backend::{self, Backend};
 use crate::exit::Exit;
+use crate::left_out::LeftOut;
+use crate::schedule::Schedule;
+use crate::swarm::SIMULATED_LENGTH;
 use crate::variables::{self, Variables};
 use crate::{check, output, run, units};
-
-/// Virtual time of a swarm seed where the command line names none, as in `swarm`.
-const SWARM_LENGTH: Duration = Duration::from_secs(3_600);
 
 /// Replay a scenario or swarm seed with breakpoints and single steps
 #[derive(Debug, Args)]
 #[command(after_help = stepper::HELP)]
 #[command(mut_arg("assignments", variables::needs_file))]
+#[command(mut_arg("file", backend::needs_file))]
 pub(crate) struct Replay {
     /// The lab file; without one, or with `--for`, the seed is one of `swarm`
     file: Option<PathBuf>,
@@ -55,6 +58,15 @@ pub(crate) struct Replay {
     /// Show what differs between two moments of virtual time, for example 1900ms 30s
     #[arg(long, num_args = 2, value_names = ["FROM", "TO"], value_parser = units::duration)]
     diff: Option<Vec<Duration>>,
+    /// Where the lab runs; overrides the lab file. --break, --step and --diff need `sim`
+    #[arg(long, value_enum)]
+    backend: Option<Backend>,
+    /// On `local` and `docker`: also write the run as a web page
+    #[arg(long, value_name = "FILE")]
+    html: Option<PathBuf>,
+    /// On `local` and `docker`: also write a report into this folder, as `run` does
+    #[arg(long, value_name = "DIR")]
+    report: Option<PathBuf>,
 }
 
 impl Replay {
@@ -66,6 +78,53 @@ impl Replay {
                 None => return Ok(Exit::Usage),
             },
         };
+        let stops = self.step || self.diff.is_some() || !self.breaks.is_empty();
+        let live = lab.as_ref().and_then(|it| Backend::live(it, self.backend));
+        let misuse = match (self.file.as_deref().zip(lab.as_ref()), live) {
+            (Some(lab), Some(backend)) if !stops => return self.on_processes(lab, backend),
+            (_, Some(_)) if self.backend.is_some() => {
+                "--break, --step and --diff need backend `sim`"
+            }
+            _ if self.html.is_some() || self.report.is_some() => {
+                "--html and --report need backend `local` or `docker`; `run` has them for `sim`"
+            }
+            _ => {
+                let left_out = lab
+                    .as_ref()
+                    .and_then(|it| LeftOut::of(it, self.length.is_some()));
+                left_out
+                    .iter()
+                    .try_for_each(|it| output::print(&it.to_string()))?;
+                return Ok(LeftOut::limit(left_out.as_ref(), self.simulate(lab)?));
+            }
+        };
+        output::error(misuse);
+        Ok(Exit::Usage)
+    }
+
+    fn on_processes(&self, (file, lab): (&Path, &Lab), backend: Backend) -> anyhow::Result<Exit> {
+        let (seed, length) = (
+            run::seed(lab, self.seed),
+            Schedule::length(lab, self.length),
+        );
+        let only = self.only.as_ref().map(|it| it.0.as_slice());
+        let mut lab = lab.clone();
+        // Without a length of its own, a lab's scenario is the seed's schedule.
+        if length == self.length || only.is_some() {
+            let schedule = Schedule::draw(&lab, (seed, length), only)?;
+            let mut numbers = only.into_iter().flatten();
+            if let Some(unknown) = numbers.find(|it| !schedule.numbers().contains(it)) {
+                output::error(&format!("seed {seed} has no act {unknown}"));
+                return Ok(Exit::Usage);
+            }
+            output::print(&format!("{schedule}\n"))?;
+            lab = schedule.lab;
+        }
+        let outputs = (self.html.clone(), self.report.clone());
+        run::Run::replay((file, lab), (backend, seed), outputs)
+    }
+
+    fn simulate(&self, lab: Option<Lab>) -> anyhow::Result<Exit> {
         let run = self.run_of(lab)?;
         if let Some([from, to]) = self.diff.as_deref() {
             return compare(&run, [*from, *to].map(|it| Timestamp::ZERO + it));
@@ -89,7 +148,7 @@ impl Replay {
         let seed = self
             .seed
             .context("name the seed of the swarm with --seed N")?;
-        let mut plan = plan(seed, lab.as_ref(), self.length.unwrap_or(SWARM_LENGTH));
+        let mut plan = plan(seed, lab.as_ref(), self.length.unwrap_or(SIMULATED_LENGTH));
         plan.options.keep = true;
         if let Some(acts) = &self.only {
             plan = plan.only(&acts.0);

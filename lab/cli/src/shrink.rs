@@ -1,16 +1,23 @@
 //! `looksalive shrink`: reduces the plan of a failing swarm seed to what its failure needs.
 
+mod live;
+
 use std::borrow::Cow;
 use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use file::model::Lab;
 use serde_json::json;
-use sim::swarm::{Shrunk, SwarmPlan, plan, shrink};
+use sim::swarm::{Failure, plan, shrink};
 
+use crate::backend::{self, Backend};
 use crate::exit::Exit;
 use crate::format::Format;
+use crate::left_out::LeftOut;
+use crate::schedule::Schedule;
+use crate::swarm::SIMULATED_LENGTH;
 use crate::variables::{self, Variables};
 use crate::{check, output, units};
 
@@ -20,6 +27,7 @@ const FORMAT_VERSION: u32 = 1;
 /// Reduce a failing swarm seed to the faults that matter
 #[derive(Debug, Args)]
 #[command(mut_arg("assignments", variables::needs_file))]
+#[command(mut_arg("file", backend::needs_file))]
 pub(crate) struct Shrink {
     /// The lab that `swarm` was given; without one the seed generates its own
     file: Option<PathBuf>,
@@ -28,16 +36,38 @@ pub(crate) struct Shrink {
     /// The seed that fails
     #[arg(long, value_name = "N")]
     seed: u64,
-    /// Virtual time with faults, as given to `swarm`
-    #[arg(long = "for", value_name = "TIME", default_value = "1h", value_parser = units::duration)]
-    length: Duration,
+    /// Time with faults, as given to `swarm`
+    #[arg(long = "for", value_name = "TIME", value_parser = units::duration)]
+    length: Option<Duration>,
+    /// Where the lab runs; overrides the lab file
+    #[arg(long, value_enum)]
+    backend: Option<Backend>,
+    /// On `local` and `docker`: how many runs must pass before faults count as not failing
+    #[arg(long, value_name = "N", default_value_t = 3)]
+    #[arg(value_parser = clap::value_parser!(u16).range(1..))]
+    repeat: u16,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
 }
 
+/// What a reduction has found.
+#[derive(Debug, Default)]
+struct Found {
+    /// How many acts the seed has.
+    all: usize,
+    runs: usize,
+    /// The acts that are needed, and their failure; absent if the seed does not fail.
+    needed: Option<(Vec<usize>, Failure)>,
+    /// Those acts for people, after a line about the seed.
+    listing: String,
+    /// On real processes: how many runs with just those acts have failed, and how many there were.
+    reproduced: Option<(usize, usize)>,
+    left_out: Option<LeftOut>,
+}
+
 impl Shrink {
-    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+    pub(crate) fn run(mut self) -> anyhow::Result<Exit> {
         let lab = match &self.file {
             None => None,
             Some(path) => match check::load_with(path, &self.variables) {
@@ -45,7 +75,39 @@ impl Shrink {
                 None => return Ok(Exit::Usage),
             },
         };
-        let whole = plan(self.seed, lab.as_ref(), self.length);
+        let live = lab
+            .as_ref()
+            .and_then(|it| Some((it, Backend::live(it, self.backend)?)));
+        let found = match live {
+            Some((lab, backend)) => self.on_processes(lab, backend)?,
+            None => self.simulated(lab.as_ref()),
+        };
+        match self.format {
+            Format::Json => output::print(&self.json(&found))?,
+            Format::Text => output::print(&self.text(&found))?,
+        }
+        // Asked to reduce a failure; without one nothing was shown.
+        Ok(found.needed.map_or(Exit::Inconclusive, |_| Exit::Failed))
+    }
+
+    fn on_processes(&mut self, lab: &Lab, backend: Backend) -> anyhow::Result<Found> {
+        (self.backend, self.length) = (Some(backend), Schedule::length(lab, self.length));
+        let seed = (self.seed, self.length);
+        let all = Schedule::draw(lab, seed, None)?.numbers();
+        let (reduced, runs) = live::shrink((lab, backend), seed, &all, self.repeat.into())?;
+        let kept = reduced.as_ref().map(|it| it.faults.as_slice());
+        Ok(Found {
+            all: all.len(),
+            runs,
+            listing: Schedule::draw(lab, seed, kept)?.to_string(),
+            reproduced: reduced.as_ref().map(|it| it.reproduced),
+            needed: reduced.map(|it| (it.faults, it.failure)),
+            left_out: None,
+        })
+    }
+
+    fn simulated(&self, lab: Option<&Lab>) -> Found {
+        let whole = plan(self.seed, lab, self.length.unwrap_or(SIMULATED_LENGTH));
         let watched = io::stderr().is_terminal();
         let shrunk = shrink(&whole, |acts| {
             if watched {
@@ -55,28 +117,14 @@ impl Shrink {
         if watched {
             output::error_text("\n");
         }
-        match self.format {
-            Format::Json => output::print(&self.json(&whole, shrunk.as_ref()))?,
-            Format::Text => output::print(&self.text(&whole, shrunk.as_ref()))?,
-        }
-        // Asked to reduce a failure; without one nothing was shown.
-        Ok(if shrunk.is_some() {
-            Exit::Failed
-        } else {
-            Exit::Inconclusive
-        })
-    }
-
-    fn text(&self, whole: &SwarmPlan, shrunk: Option<&Shrunk>) -> String {
-        let Some(shrunk) = shrunk else {
-            return format!("seed {} does not fail\n", self.seed);
+        let mut found = Found {
+            all: whole.acts.len(),
+            left_out: lab.and_then(|it| LeftOut::of(it, true)),
+            ..Found::default()
         };
-        let mut text = format!(
-            "{} of {} acts are needed, found with {} runs\n",
-            shrunk.acts.len(),
-            whole.acts.len(),
-            shrunk.trials
-        );
+        let Some(shrunk) = shrunk else {
+            return found;
+        };
         // The numbers are those of the whole plan, which `--only` takes; its lines go by time.
         for (place, line) in whole.to_string().lines().enumerate() {
             let number = line
@@ -84,36 +132,77 @@ impl Shrink {
                 .next()
                 .and_then(|it| it.parse().ok());
             if place == 0 || number.is_some_and(|it| shrunk.acts.contains(&it)) {
-                text.push_str(line);
-                text.push('\n');
+                found.listing += &format!("{line}\n");
             }
         }
-        if let Some(failure) = &shrunk.outcome.failure {
-            let rule = failure.invariant.as_deref().unwrap_or("-");
-            let (kind, at) = (failure.kind.label(), failure.at.0);
-            text += &format!("failed ({kind}, {rule}) at {at:.3} ms: {}\n", failure.what);
-        }
-        text + &format!("    {}\n", self.replay(shrunk))
+        found.runs = shrunk.trials;
+        found.needed = shrunk.outcome.failure.map(|it| (shrunk.acts, it));
+        found
     }
 
-    fn json(&self, whole: &SwarmPlan, shrunk: Option<&Shrunk>) -> String {
+    fn text(&self, found: &Found) -> String {
+        let Found {
+            all, runs, listing, ..
+        } = found;
+        let mut text = found
+            .left_out
+            .as_ref()
+            .map(ToString::to_string)
+            .unwrap_or_default();
+        let Some((acts, failure)) = &found.needed else {
+            let tried = (*runs > 1).then(|| format!(" in {runs} runs"));
+            return format!(
+                "{text}seed {} does not fail{}\n",
+                self.seed,
+                tried.unwrap_or_default()
+            );
+        };
+        text += &format!(
+            "{} of {all} acts are needed, found with {runs} runs\n{listing}",
+            acts.len()
+        );
+        let rule = failure.invariant.as_deref().unwrap_or("-");
+        let (kind, at) = (failure.kind.label(), failure.at.0);
+        text += &format!("failed ({kind}, {rule}) at {at:.3} ms: {}\n", failure.what);
+        if let Some((failed, runs)) = found.reproduced {
+            text += &format!("{failed} of {runs} runs with these acts failed\n");
+        }
+        text + &format!("    {}\n", self.replay(acts))
+    }
+
+    fn json(&self, found: &Found) -> String {
+        let (acts, failure) = found.needed.as_ref().map(|it| (&it.0, &it.1)).unzip();
+        let reproduced = |(failed, runs)| json!({ "failed": failed, "runs": runs });
         let document = json!({
             "version": FORMAT_VERSION,
             "seed": self.seed,
-            "all_acts": whole.acts.len(),
-            "acts": shrunk.map(|it| &it.acts),
-            "trials": shrunk.map(|it| it.trials),
-            "failure": shrunk.and_then(|it| it.outcome.failure.as_ref()),
-            "replay": shrunk.map(|it| self.replay(it)),
+            "backend": self.backend.map_or("sim", Backend::label),
+            "all_acts": found.all,
+            "acts": acts,
+            "trials": (found.runs > 0).then_some(found.runs),
+            "failure": failure,
+            "reproduced": found.reproduced.map(reproduced),
+            "left_out": found.left_out,
+            "replay": acts.map(|it| self.replay(it)),
         });
         format!("{document:#}\n")
     }
 
-    fn replay(&self, shrunk: &Shrunk) -> String {
-        let acts: Vec<String> = shrunk.acts.iter().map(ToString::to_string).collect();
-        let command = command(self.file.as_ref(), &self.variables, self.seed, self.length);
+    fn replay(&self, acts: &[usize]) -> String {
+        let acts: Vec<String> = acts.iter().map(ToString::to_string).collect();
+        let options = options(self.backend, self.length);
+        let command = command(self.file.as_ref(), &self.variables, self.seed, &options);
         format!("{command} --only={}", acts.join(","))
     }
+}
+
+/// The options that give another command the same seeds. A simulated seed always has a length.
+pub(crate) fn options(backend: Option<Backend>, length: Option<Duration>) -> Vec<String> {
+    let is_simulated = backend.is_none_or(|it| it == Backend::Sim);
+    let length = length.or(is_simulated.then_some(SIMULATED_LENGTH));
+    let length = length.map(|it| ["--for".to_owned(), file::span_words(it)]);
+    let backend = backend.map(|it| ["--backend", it.label()].map(str::to_owned));
+    length.into_iter().chain(backend).flatten().collect()
 }
 
 /// The command that plays a seed of the swarm again.
@@ -121,7 +210,7 @@ pub(crate) fn command(
     file: Option<&PathBuf>,
     variables: &Variables,
     seed: u64,
-    length: Duration,
+    options: &[String],
 ) -> String {
     let quoted = |word: String| {
         // Only a zero byte cannot be quoted, and no argument has one.
@@ -134,6 +223,8 @@ pub(crate) fn command(
         .chain(variables.arguments())
         .map(quoted)
         .collect();
-    let length = file::span_words(length);
-    format!("looksalive replay {file}--seed {seed} --for {length}")
+    format!(
+        "looksalive replay {file}--seed {seed} {}",
+        options.join(" ")
+    )
 }

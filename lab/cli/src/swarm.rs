@@ -1,6 +1,7 @@
-//! `looksalive swarm`: many seeds with random faults on all cores; a failure prints the one command
-//! that plays it again.
+//! `looksalive swarm`: many seeds with random faults in the simulator or on real processes; a
+//! failure prints the one command that plays it again.
 
+mod live;
 mod progress;
 mod tally;
 
@@ -15,15 +16,21 @@ use play::words;
 use serde_json::json;
 use sim::swarm::{Failure, Outcome, Swarm as Seeds, plan, run_kept};
 
+use crate::backend::{self, Backend};
 use crate::exit::Exit;
 use crate::format::Format;
+use crate::left_out::LeftOut;
 use crate::results::{Journal, Work};
+use crate::schedule::Schedule;
 use crate::shard::{self, Shard};
 use crate::variables::{self, Variables};
 use crate::{check, output, shrink, units};
+pub(crate) use live::{doubt, failures};
 use progress::Progress;
 pub(crate) use tally::Tally;
 
+/// Virtual time with faults for a simulated seed, where the command line names none.
+pub(crate) const SIMULATED_LENGTH: Duration = Duration::from_secs(3_600);
 /// Version of the JSON that the command prints.
 const FORMAT_VERSION: u32 = 1;
 /// Failures that the text shows in full.
@@ -31,7 +38,7 @@ const FAILURES_SHOWN: usize = 20;
 /// Events before a failure that a single seed shows.
 const EVENTS_SHOWN: usize = 200;
 
-/// Search for invariant violations with many seeds of random faults
+/// Search for invariant violations and lost writes with many seeds of random faults
 #[derive(Debug, Args)]
 pub(crate) struct Swarm {
     #[command(flatten)]
@@ -40,7 +47,8 @@ pub(crate) struct Swarm {
     /// array or a GitLab parallel job
     #[arg(long, value_name = "I/N", value_parser = units::shard)]
     shard: Option<Shard>,
-    /// Save results in this folder, for `merge`; an interrupted run resumes from it
+    /// Save results in this folder, for `merge`; an interrupted run resumes from it. On `local`
+    /// and `docker` it also gets the report of each seed that did not pass
     #[arg(long, value_name = "DIR")]
     report: Option<PathBuf>,
     /// Output format
@@ -51,6 +59,7 @@ pub(crate) struct Swarm {
 /// What is attacked, and for how long.
 #[derive(Debug, Args)]
 #[command(mut_arg("assignments", variables::needs_file))]
+#[command(mut_arg("file", backend::needs_file))]
 pub(crate) struct Attack {
     /// The lab to test; without one every seed generates its own
     pub(crate) file: Option<PathBuf>,
@@ -62,28 +71,47 @@ pub(crate) struct Attack {
     /// The first seed
     #[arg(long, value_name = "K", default_value_t = 1)]
     first_seed: u64,
-    /// Virtual time with faults for each seed, for example 1h
-    #[arg(long = "for", value_name = "TIME", default_value = "1h", value_parser = units::duration)]
-    length: Duration,
+    /// Time with faults for each seed [default: 1h on `sim`; on the others that of the lab's
+    /// `random` steps, or 2m]
+    #[arg(long = "for", value_name = "TIME", value_parser = units::duration)]
+    length: Option<Duration>,
+    /// Where the lab runs; overrides the lab file
+    #[arg(long, value_enum)]
+    backend: Option<Backend>,
 }
 
 impl Attack {
+    /// Fills in what the lab decides, so that the words of the command say all of it.
+    pub(crate) fn resolve(&mut self, lab: &Lab) {
+        if let Some(backend) = Backend::live(lab, self.backend) {
+            self.backend = Some(backend);
+            self.length = Schedule::length(lab, self.length);
+        }
+    }
+
+    /// Its backend, unless that is the simulator.
+    fn live(&self) -> Option<Backend> {
+        self.backend.filter(|it| *it != Backend::Sim)
+    }
+
+    fn options(&self) -> Vec<String> {
+        shrink::options(self.backend, self.length)
+    }
+
     /// The words of the command that makes it.
     pub(crate) fn words(&self, file: Option<&Path>) -> Vec<String> {
         let mut words = vec!["swarm".to_owned()];
         words.extend(file.map(|it| it.display().to_string()));
         words.extend(self.variables.arguments());
         let (seeds, first) = (self.seeds.to_string(), self.first_seed.to_string());
-        let length = file::span_words(self.length);
-        words.extend(
-            ["--seeds", &seeds, "--first-seed", &first, "--for", &length].map(str::to_owned),
-        );
+        words.extend(["--seeds", &seeds, "--first-seed", &first].map(str::to_owned));
+        words.extend(self.options());
         words
     }
 
     /// The command that plays one seed again.
     fn replay(&self, seed: u64) -> String {
-        shrink::command(self.file.as_ref(), &self.variables, seed, self.length)
+        shrink::command(self.file.as_ref(), &self.variables, seed, &self.options())
     }
 
     /// A failure with the command that plays it again.
@@ -113,14 +141,14 @@ impl Attack {
             first_seed: tally.next,
             seeds: end.saturating_sub(tally.next),
             shard,
-            length: self.length,
+            length: self.length.unwrap_or(SIMULATED_LENGTH),
             threads: None,
         })
     }
 }
 
 impl Swarm {
-    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+    pub(crate) fn run(mut self) -> anyhow::Result<Exit> {
         let lab = match &self.attack.file {
             None => None,
             Some(path) => match check::load_with(path, &self.attack.variables) {
@@ -128,16 +156,31 @@ impl Swarm {
                 None => return Ok(Exit::Usage),
             },
         };
+        lab.iter().for_each(|it| self.attack.resolve(it));
         let shard = shard::own(self.shard);
-        let (tally, journal) = self.before(lab.as_ref(), shard)?;
+        let (mut tally, journal) = self.before(lab.as_ref(), shard)?;
+        let simulated = lab.as_ref().filter(|_| self.attack.live().is_none());
+        tally.left_out = simulated.and_then(|it| LeftOut::of(it, true));
         let seeds = self.attack.seeds(lab, &tally, shard)?;
         let all = seeds.own_seeds().count() as u64;
         let progress = Progress::new(&self.attack, (all, seeds.own_seeds()), (tally, journal));
-        let outcomes = seeds.run(|outcome| progress.heard(outcome));
+        let outcomes = match seeds.lab.as_ref().zip(self.attack.live()) {
+            None => seeds.run(|outcome| progress.heard(outcome, live::Evidence::default())),
+            Some((lab, backend)) => {
+                let run = |seed| {
+                    let folder = self.report.as_deref();
+                    let (outcome, evidence) =
+                        live::run_seed((&self.attack, lab, backend), seed, folder)?;
+                    progress.heard(&outcome, evidence);
+                    Ok(outcome)
+                };
+                seeds.own_seeds().map(run).collect::<anyhow::Result<_>>()?
+            }
+        };
         let tally = progress.end()?;
         match self.format {
             Format::Json => output::print(&self.json(&tally, &outcomes))?,
-            Format::Text => output::print(&self.text(&seeds, &tally, &outcomes))?,
+            Format::Text => output::print(&self.text(&seeds, &tally, &outcomes)?)?,
         }
         Ok(tally.verdict())
     }
@@ -174,21 +217,19 @@ impl Swarm {
         format!("{document:#}\n")
     }
 
-    fn text(&self, seeds: &Seeds, tally: &Tally, outcomes: &[Outcome]) -> String {
+    fn text(&self, seeds: &Seeds, tally: &Tally, outcomes: &[Outcome]) -> anyhow::Result<String> {
         let mut text = String::new();
         if let ([only], 1) = (outcomes, tally.seeds) {
             // One seed is somebody looking into it: show what it does.
-            let _ = write!(
-                text,
-                "{}",
-                plan(only.seed, seeds.lab.as_ref(), seeds.length)
-            );
-            let _ = writeln!(text, "trace {}", only.trace);
-            if only.failure.is_some() {
-                text.push_str(&last_words(seeds, only.seed));
+            if let Some(lab) = seeds.lab.as_ref().filter(|_| self.attack.live().is_some()) {
+                text = Schedule::draw(lab, (only.seed, self.attack.length), None)?.to_string();
+            } else {
+                let plan = plan(only.seed, seeds.lab.as_ref(), seeds.length);
+                let _ = writeln!(text, "{plan}trace {}", only.trace);
+                text.extend(only.failure.as_ref().map(|_| last_words(seeds, only.seed)));
             }
         }
-        text + &tally.text(&self.attack, FAILURES_SHOWN)
+        Ok(text + &tally.text(&self.attack, FAILURES_SHOWN))
     }
 }
 

@@ -11,7 +11,6 @@ use clap::{Args, Subcommand};
 use crate::exit::Exit;
 use crate::real::{conformance, merge};
 use crate::swarm::Attack;
-use crate::variables::Variables;
 use crate::{check, output, shard};
 use manifest::{LabFile, Pods};
 
@@ -82,14 +81,14 @@ struct Place {
 impl Job {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let (place, manifest) = match self.what {
-            What::Swarm { attack, spread } => {
+            What::Swarm { mut attack, spread } => {
                 if u64::from(spread.shards) > attack.seeds {
                     output::error("there are fewer --seeds than --shards");
                     return Ok(Exit::Usage);
                 }
                 let lab = match &attack.file {
                     None => None,
-                    Some(path) => match lab(path, &attack.variables)? {
+                    Some(path) => match lab(&path.clone(), &mut attack)? {
                         Some(lab) => Some(lab),
                         None => return Ok(Exit::Usage),
                     },
@@ -165,10 +164,11 @@ impl Manifest {
 
 /// A lab as the pods see it: below the same path if that is one from here on, so that commands
 /// which replay its seeds are right here too.
-fn lab(path: &Path, variables: &Variables) -> anyhow::Result<Option<LabFile>> {
-    let Some(lab) = check::load_with(path, variables) else {
+fn lab(path: &Path, attack: &mut Attack) -> anyhow::Result<Option<LabFile>> {
+    let Some(lab) = check::load_with(path, &attack.variables) else {
         return Ok(None);
     };
+    attack.resolve(&lab);
     if lab.text.len() > LAB_MAX {
         output::error("a cluster takes lab files of up to 1 MB; put it into an image of your own");
         return Ok(None);

@@ -135,6 +135,8 @@ pub(crate) fn play(
     let machines = backend
         .machines()
         .context("the simulator has no machines")?;
+    // A swarm builds many labs in one process.
+    descriptors::allow_many();
     let capture = pcap.is_some().then(lab::Capture::default);
     let live = local::build(&lab, seed, (machines, expose), 1, capture.clone())?;
     let played = run::play_session(Session::on(lab, live, seed), seed, filmed);

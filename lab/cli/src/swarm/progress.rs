@@ -6,8 +6,10 @@ use std::iter::Peekable;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use play::report::Verdict;
 use sim::swarm::Outcome;
 
+use super::live::Evidence;
 use super::{Attack, Tally};
 use crate::output;
 use crate::results::Journal;
@@ -30,7 +32,7 @@ struct State<I: Iterator<Item = u64>> {
     /// The seeds that are still to come into the tally.
     expected: Peekable<I>,
     /// Seeds that ended before one that comes before them.
-    early: BTreeMap<u64, Outcome>,
+    early: BTreeMap<u64, (Outcome, Evidence)>,
     done: u64,
     failed: u64,
     said: Instant,
@@ -62,12 +64,29 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
     }
 
     /// Takes in a seed.
-    pub(super) fn heard(&self, outcome: &Outcome) {
+    pub(super) fn heard(&self, outcome: &Outcome, evidence: Evidence) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.done += 1;
         state.failed += u64::from(outcome.failure.is_some());
-        self.tell(&mut state, outcome);
-        state.take(outcome.clone());
+        match self.attack.live() {
+            None => self.tell(&mut state, outcome),
+            Some(_) => self.tell_live(&state, outcome, evidence.doubt.is_some()),
+        }
+        state.take(outcome.clone(), evidence);
+    }
+
+    /// A seed on real processes takes minutes, so each gets a line.
+    fn tell_live(&self, state: &State<I>, outcome: &Outcome, is_inconclusive: bool) {
+        let verdict = match &outcome.failure {
+            Some(_) => Verdict::Failed,
+            None if is_inconclusive => Verdict::Inconclusive,
+            None => Verdict::Passed,
+        };
+        let (done, all, seed, verdict) = (state.done, self.all, outcome.seed, verdict.label());
+        let seconds = self.start.elapsed().as_secs();
+        output::error_text(&format!(
+            "{done}/{all} seeds, {seconds} s: seed {seed} {verdict}\n"
+        ));
     }
 
     /// A terminal sees every step, a log now and then a line; the first failure is told at once.
@@ -95,7 +114,7 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
 
     /// All that was found, when the last seed has ended.
     pub(super) fn end(self) -> anyhow::Result<Tally> {
-        if io::stderr().is_terminal() {
+        if io::stderr().is_terminal() && self.attack.live().is_none() {
             output::error_text("\n");
         }
         let state = self.state.into_inner();
@@ -110,11 +129,13 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
 impl<I: Iterator<Item = u64>> State<I> {
     /// A seed comes into the tally when all before it are there, so that a shard which goes on
     /// needs to know one number.
-    fn take(&mut self, outcome: Outcome) {
-        self.early.insert(outcome.seed, outcome);
-        while let Some(outcome) = self.expected.peek().and_then(|it| self.early.remove(it)) {
+    fn take(&mut self, outcome: Outcome, evidence: Evidence) {
+        self.early.insert(outcome.seed, (outcome, evidence));
+        while let Some((outcome, evidence)) =
+            self.expected.peek().and_then(|it| self.early.remove(it))
+        {
             self.expected.next();
-            self.tally.add(&outcome);
+            self.tally.add(&outcome, evidence);
         }
         if let Some(journal) = &mut self.journal {
             journal.keep(|| &self.tally);

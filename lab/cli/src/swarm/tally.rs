@@ -8,7 +8,10 @@ use serde_json::{Value, json};
 use sim::swarm::{Exemptions, Failure, Outcome};
 
 use super::Attack;
+use super::live::Evidence;
+use crate::backend::Backend;
 use crate::exit::Exit;
+use crate::left_out::LeftOut;
 
 /// Failures that are kept; who has more than these reads none of them.
 const FAILURES_MAX: usize = 10_000;
@@ -29,6 +32,18 @@ pub(crate) struct Tally {
     exempted: Exemptions,
     /// The first of those that failed.
     failures: Vec<Failed>,
+    /// How many proved nothing, which happens only on real processes.
+    #[serde(default)]
+    inconclusive: u64,
+    /// The first of those, each with its reason.
+    #[serde(default)]
+    doubts: Vec<(u64, String)>,
+    /// Failovers and restarts that verified workloads went through; absent without those.
+    #[serde(default)]
+    failovers: Option<u64>,
+    /// What the simulator did not run.
+    #[serde(default)]
+    pub(super) left_out: Option<LeftOut>,
 }
 
 /// A seed that failed.
@@ -56,15 +71,23 @@ impl Tally {
             virtual_ms: Millis(0.0),
             exempted: Exemptions::default(),
             failures: Vec::new(),
+            inconclusive: 0,
+            doubts: Vec::new(),
+            failovers: None,
+            left_out: None,
         }
     }
 
     /// Takes in the next seed.
-    pub(super) fn add(&mut self, outcome: &Outcome) {
+    pub(super) fn add(&mut self, outcome: &Outcome, Evidence { doubt, failovers }: Evidence) {
+        self.count_failovers(failovers);
         self.next = outcome.seed.saturating_add(1);
         self.seeds += 1;
         self.virtual_ms.0 += outcome.elapsed.0;
         self.exempted.add(&outcome.exempted);
+        self.inconclusive += u64::from(doubt.is_some());
+        self.doubts.extend(doubt.map(|why| (outcome.seed, why)));
+        self.doubts.truncate(FAILURES_MAX);
         let Some(failure) = &outcome.failure else {
             return;
         };
@@ -78,6 +101,11 @@ impl Tally {
         }
     }
 
+    fn count_failovers(&mut self, more: Option<u64>) {
+        let counts = self.failovers.into_iter().chain(more);
+        self.failovers = counts.reduce(u64::saturating_add);
+    }
+
     /// Takes in what another shard has found.
     pub(crate) fn join(&mut self, other: Self) {
         self.next = self.next.max(other.next);
@@ -88,6 +116,12 @@ impl Tally {
         self.failures.extend(other.failures);
         self.failures.sort_by_key(|it| it.seed);
         self.failures.truncate(FAILURES_MAX);
+        self.inconclusive = self.inconclusive.saturating_add(other.inconclusive);
+        self.doubts.extend(other.doubts);
+        self.doubts.sort();
+        self.count_failovers(other.failovers);
+        self.doubts.truncate(FAILURES_MAX);
+        self.left_out = self.left_out.take().or(other.left_out);
     }
 
     /// Failures as JSON has them, each with the command that replays it.
@@ -97,7 +131,16 @@ impl Tally {
                 "seed": it.seed, "failure": it.failure, "replay": attack.replay(it.seed),
             })
         };
+        let doubt = |(seed, why): &(u64, String)| {
+            let replay = attack.replay(*seed);
+            json!({ "seed": seed, "why": why, "replay": replay })
+        };
         json!({
+            "backend": attack.live().map_or("sim", Backend::label),
+            "left_out": self.left_out,
+            "failovers": self.failovers,
+            "inconclusive": self.inconclusive,
+            "inconclusive_seeds": self.doubts.iter().map(doubt).collect::<Vec<_>>(),
             "seeds": self.seeds,
             "failed": self.failed,
             "exempted": self.exempted,
@@ -110,13 +153,25 @@ impl Tally {
     pub(crate) fn text(&self, attack: &Attack, shown: usize) -> String {
         let failures = self.failures.iter().take(shown);
         let mut text: String = failures.map(|it| it.text(attack)).collect();
+        for (seed, why) in self.doubts.iter().take(shown) {
+            let replay = attack.replay(*seed);
+            let _ = writeln!(text, "seed {seed} is inconclusive: {why}\n    {replay}");
+        }
         text.push_str(&self.exempted.to_string());
-        let virtual_hours = self.virtual_ms.0 / 3_600_000.0;
-        let (seeds, failed) = (self.seeds, self.failed);
-        let _ = writeln!(
-            text,
-            "{seeds} seeds, {failed} failed, {virtual_hours:.1} virtual hours"
-        );
+        text.extend(self.left_out.as_ref().map(ToString::to_string));
+        text.extend(self.failovers.map(|count| match count {
+            0 => "no fault has led to a failover, so no write could be lost\n".to_owned(),
+            _ => format!("failovers and restarts with verified writes: {count}\n"),
+        }));
+        let (seeds, failed, minutes) = (self.seeds, self.failed, self.virtual_ms.0 / 60_000.0);
+        let rest = match attack.live().map(Backend::label) {
+            Some(on) => format!(
+                "{} inconclusive, {minutes:.1} minutes on {on}",
+                self.inconclusive
+            ),
+            None => format!("{:.1} virtual hours", self.virtual_ms.0 / 3_600_000.0),
+        };
+        let _ = writeln!(text, "{seeds} seeds, {failed} failed, {rest}");
         text
     }
 
@@ -129,7 +184,8 @@ impl Tally {
     pub(crate) fn verdict(&self) -> Exit {
         match (self.seeds, self.failed) {
             (0, _) => Exit::Inconclusive,
-            (_, 0) => Exit::Good,
+            (_, 0) if self.inconclusive > 0 || self.failovers == Some(0) => Exit::Inconclusive,
+            (_, 0) => LeftOut::limit(self.left_out.as_ref(), Exit::Good),
             _ => Exit::Failed,
         }
     }

@@ -32,6 +32,34 @@ fn the_simulator_says_that_it_cannot_run_a_command_workload() {
 }
 
 #[test]
+fn simulated_seeds_do_not_clear_an_application_that_they_leave_out() {
+    let lab = "fixtures/labs/good/redis-client.lab.yaml";
+    let note =
+        "not tested: backend `sim` leaves out the programs (db/redis) and the workloads (rows)";
+    for command in [
+        ["swarm", "--seeds=2"],
+        ["replay", "--seed=1"],
+        ["shrink", "--seed=1"],
+    ] {
+        let output = looksalive(&[&command[..], &[lab, "--backend=sim", "--for=1m"]].concat());
+        let printed = text(&output.stdout);
+        assert!(printed.contains(note), "{command:?}: {printed}");
+        assert_eq!(output.status.code(), Some(2), "{command:?}");
+    }
+    // A lab for the simulator is about its cluster.
+    let output = looksalive(&["swarm", "real-time", "--seeds=1", "--for=1m"]);
+    assert!(text(&output.stdout).contains("not tested: backend `sim` leaves out the programs"));
+    assert_eq!(output.status.code(), Some(0));
+    for misuse in [
+        &["swarm", "--seeds=1", "--backend=local"][..],
+        &["replay", lab, "--backend=local", "--step"],
+        &["replay", lab, "--for=1m", "--only=99"],
+    ] {
+        assert_eq!(looksalive(misuse).status.code(), Some(64), "{misuse:?}");
+    }
+}
+
+#[test]
 fn every_format_names_unchecked_invariants_exempted_overlaps_and_why_it_is_inconclusive() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).display().to_string();
@@ -41,6 +69,12 @@ fn every_format_names_unchecked_invariants_exempted_overlaps_and_why_it_is_incon
     let printed = text(&output.stdout);
     let verdict = printed.lines().last().unwrap();
     assert!(verdict.contains("1 of 2 expectations skipped"), "{verdict}");
+    let exempted = |printed: &str| printed.matches("exempted: ").count();
+    let all = looksalive(&["run", &path("lab.yaml"), "--timeline"]);
+    assert!(
+        exempted(&printed) == 1 && exempted(&text(&all.stdout)) > 3,
+        "{printed}"
+    );
     let files = "report.json junit.xml report.tap libtest.json report.html".split(' ');
     let reports = files.map(|name| (name, fs::read_to_string(path(name)).unwrap()));
     for (name, report) in reports.chain([("text", printed.clone())]) {

@@ -4,9 +4,13 @@
 //! reported as ignored, with the reason.
 
 mod addresses;
+mod applications;
 #[path = "../local/bench.rs"]
 #[allow(dead_code, reason = "shared with the tests of labs without adapters")]
 mod bench;
+#[path = "../local/driven.rs"]
+#[expect(dead_code, reason = "shared with the tests of labs without adapters")]
+mod driven;
 mod leftovers;
 mod machine;
 mod mounts;
@@ -30,6 +34,7 @@ fn main() -> ExitCode {
     let tests = [
         virtual_adapter::TESTS,
         addresses::TESTS,
+        applications::TESTS,
         routed::TESTS,
         leftovers::TESTS,
         mounts::TESTS,

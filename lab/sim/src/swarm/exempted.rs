@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::time::Duration;
 
 use play::Stage;
 use play::checkers::Reason;
@@ -23,17 +24,10 @@ struct Total {
 impl Exemptions {
     /// Those of a run so far.
     pub(super) fn of(world: &impl Stage) -> Self {
-        let mut all = Self::default();
-        for overlap in world.overlaps() {
-            let length = overlap.length(world.now()).as_micros();
-            let length = u64::try_from(length).unwrap_or(u64::MAX);
-            all.0.entry(overlap.exempt.reason).or_default().add(Total {
-                overlaps: 1,
-                total_us: length,
-                longest_us: length,
-            });
-        }
-        all
+        let overlaps = world.overlaps().into_iter();
+        overlaps
+            .map(|it| (it.exempt.reason, it.length(world.now())))
+            .collect()
     }
 
     /// Adds those of other seeds.
@@ -41,6 +35,22 @@ impl Exemptions {
         for (reason, total) in &other.0 {
             self.0.entry(*reason).or_default().add(*total);
         }
+    }
+}
+
+/// From overlaps, each with its length.
+impl FromIterator<(Reason, Duration)> for Exemptions {
+    fn from_iter<I: IntoIterator<Item = (Reason, Duration)>>(overlaps: I) -> Self {
+        let mut all = Self::default();
+        for (reason, length) in overlaps {
+            let length = u64::try_from(length.as_micros()).unwrap_or(u64::MAX);
+            all.0.entry(reason).or_default().add(Total {
+                overlaps: 1,
+                total_us: length,
+                longest_us: length,
+            });
+        }
+        all
     }
 }
 
@@ -55,7 +65,7 @@ impl Total {
 /// One line for each reason.
 impl fmt::Display for Exemptions {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let seconds = |micros| std::time::Duration::from_micros(micros).as_secs_f64();
+        let seconds = |micros| Duration::from_micros(micros).as_secs_f64();
         self.0.iter().try_for_each(|(reason, it)| {
             let (reason, count) = (reason.label(), it.overlaps);
             let (total, longest) = (seconds(it.total_us), seconds(it.longest_us));

@@ -35,7 +35,7 @@ pub use draw::plan;
 pub use exempted::Exemptions;
 pub use operations::Operation;
 pub use phases::{run, run_kept, run_watched};
-pub use shrink::{Shrunk, shrink};
+pub use shrink::{Shrunk, minimize, shrink};
 
 /// What a swarm is about.
 #[derive(Clone, Debug)]

@@ -1,5 +1,7 @@
 //! Reduces a failing plan: acts are taken out as long as the same rule still breaks.
 
+use std::convert::Infallible;
+
 use super::{Failure, Outcome, SwarmPlan, run_caught};
 
 /// Most plans that one reduction plays.
@@ -22,8 +24,6 @@ pub fn shrink(plan: &SwarmPlan, heard: impl FnMut(usize)) -> Option<Shrunk> {
     shrink_by(plan, heard, run_caught)
 }
 
-/// Minimising delta debugging: ever smaller parts are left out, and whatever is not missed stays
-/// out.
 fn shrink_by(
     plan: &SwarmPlan,
     mut heard: impl FnMut(usize),
@@ -31,20 +31,45 @@ fn shrink_by(
 ) -> Option<Shrunk> {
     let mut outcome = run(plan);
     let wanted = outcome.failure.clone()?;
-    let mut acts: Vec<usize> = (1..=plan.acts.len()).collect();
     let mut trials = 1;
+    let Ok(acts) = minimize::<Infallible>((1..=plan.acts.len()).collect(), |fewer| {
+        if trials == TRIALS_MAX {
+            return Ok(false);
+        }
+        let tried = run(&plan.only(fewer));
+        trials += 1;
+        let fails = tried.failure.as_ref().is_some_and(|it| same(it, &wanted));
+        if fails {
+            outcome = tried;
+            heard(fewer.len());
+        }
+        Ok(fails)
+    });
+    Some(Shrunk {
+        acts,
+        outcome,
+        trials,
+    })
+}
+
+/// Minimising delta debugging: ever smaller parts of a failing list are left out, and stay out if
+/// the rest still `fails`.
+///
+/// # Errors
+/// The first one of `fails`.
+pub fn minimize<E>(
+    mut acts: Vec<usize>,
+    mut fails: impl FnMut(&[usize]) -> Result<bool, E>,
+) -> Result<Vec<usize>, E> {
     let mut part = acts.len().div_ceil(2).max(1);
-    while !acts.is_empty() && trials < TRIALS_MAX {
+    while !acts.is_empty() {
         let mut start = 0;
         let before = acts.len();
-        while start < acts.len() && trials < TRIALS_MAX {
+        while start < acts.len() {
             let mut fewer = acts.clone();
             fewer.drain(start..(start + part).min(acts.len()));
-            let tried = run(&plan.only(&fewer));
-            trials += 1;
-            if tried.failure.as_ref().is_some_and(|it| same(it, &wanted)) {
-                (acts, outcome) = (fewer, tried);
-                heard(acts.len());
+            if fails(&fewer)? {
+                acts = fewer;
             } else {
                 start += part;
             }
@@ -54,11 +79,7 @@ fn shrink_by(
         }
         part = part.div_ceil(2).min(acts.len().max(1));
     }
-    Some(Shrunk {
-        acts,
-        outcome,
-        trials,
-    })
+    Ok(acts)
 }
 
 /// Whether two failures break the same rule.

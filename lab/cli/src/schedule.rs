@@ -1,0 +1,194 @@
+//! The faults of a seed for a lab of real processes, numbered so that any of them can be left out.
+//!
+//! They are all drawn before the run. A seed so stands for one schedule, however long things take
+//! in real time.
+
+mod rounds;
+
+use std::fmt;
+use std::time::Duration;
+
+use base::Timestamp;
+use file::model::{Lab, RandomFaults, Step, StepKind};
+use file::position::Position;
+
+/// What reports call the file that drawn steps stand in; the line is the number of the fault.
+const FILE: &str = "schedule";
+/// Time with faults where neither the command line nor the lab says.
+const LENGTH: Duration = Duration::from_secs(120);
+/// How long a `random` step goes on after the last fault that was kept has healed.
+const TAIL: Duration = Duration::from_secs(8);
+
+/// A lab whose scenario has the faults of one seed.
+#[derive(Debug)]
+pub(crate) struct Schedule {
+    pub(crate) lab: Lab,
+    seed: u64,
+    /// The faults that were kept: their numbers, from one, and their lines.
+    faults: Vec<(usize, String)>,
+}
+
+impl Schedule {
+    /// Draws the faults: by the lab's `random` steps if it has any, else in [`rounds`]. With `only`
+    /// the others are left out.
+    pub(crate) fn draw(
+        lab: &Lab,
+        (seed, length): (u64, Option<Duration>),
+        only: Option<&[usize]>,
+    ) -> anyhow::Result<Self> {
+        let mut drawer = Drawer {
+            session: sim::open(lab.clone(), sim::Options::new(seed))?,
+            file: u16::try_from(lab.included.len() + 1)?,
+            only,
+            drawn: 0,
+            faults: Vec::new(),
+        };
+        let mut lab = lab.clone();
+        if first_random(&lab.scenario).is_some() {
+            lab.scenario
+                .iter_mut()
+                .for_each(|it| drawer.expand(it, length));
+        } else {
+            rounds::replace_scenario(&mut lab, &mut drawer, seed, length.unwrap_or(LENGTH))?;
+        }
+        lab.included.push(FILE.to_owned());
+        let faults = drawer.faults;
+        Ok(Self { lab, seed, faults })
+    }
+
+    /// The time with faults that the commands for a seed name. There is none if the lab's scenario
+    /// draws by the seed of the run: then it is played as it is.
+    pub(crate) fn length(lab: &Lab, given: Option<Duration>) -> Option<Duration> {
+        given.or(match first_random(&lab.scenario) {
+            Some(random) => random.seed.map(|_| random.lasts),
+            None => Some(LENGTH),
+        })
+    }
+
+    /// The numbers of its faults.
+    pub(crate) fn numbers(&self) -> Vec<usize> {
+        self.faults.iter().map(|it| it.0).collect()
+    }
+
+    /// The number of the fault that a step of a report is, or belongs to.
+    pub(crate) fn number_at(place: &str) -> Option<usize> {
+        let number = place.strip_prefix(FILE)?.rsplit(' ').next()?.parse().ok();
+        number.filter(|it| *it > 0)
+    }
+}
+
+impl fmt::Display for Schedule {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "seed {}: schedule of {}", self.seed, self.lab.name)?;
+        let mut faults = self.faults.iter();
+        faults.try_for_each(|(number, line)| writeln!(f, "{number:>4}  {line}"))
+    }
+}
+
+fn first_random(steps: &[Step]) -> Option<&RandomFaults> {
+    steps.iter().find_map(|step| match &step.kind {
+        StepKind::Random(random) => Some(random),
+        other => first_random(other.inner()),
+    })
+}
+
+struct Drawer<'a> {
+    /// A simulated lab in which nothing is broken: it has the names, and a clock to draw by.
+    session: sim::Session,
+    /// The number of [`FILE`] among the lab's files.
+    file: u16,
+    only: Option<&'a [usize]>,
+    /// How many faults were drawn, those that are left out included.
+    drawn: usize,
+    faults: Vec<(usize, String)>,
+}
+
+impl Drawer<'_> {
+    /// Gives a fault the next number; whether it is kept.
+    fn keeps(&mut self, line: String) -> bool {
+        self.drawn += 1;
+        let is_kept = self.only.is_none_or(|it| it.contains(&self.drawn));
+        self.faults.extend(is_kept.then_some((self.drawn, line)));
+        is_kept
+    }
+
+    /// A step that belongs to the latest fault.
+    fn step(&self, text: &str, mut kind: StepKind) -> Step {
+        let position = Position {
+            file: self.file,
+            line: u32::try_from(self.drawn).unwrap_or(u32::MAX),
+            column: 1,
+        };
+        match &mut kind {
+            StepKind::Fault(fault) => fault.position = position,
+            StepKind::Expect(all) => all.iter_mut().for_each(|it| it.position = position),
+            _ => {}
+        }
+        Step {
+            name: None,
+            position,
+            text: text.to_owned(),
+            explain: None,
+            backends: file::model::Backends::default(),
+            kind,
+        }
+    }
+
+    fn wait(&self, time: Duration) -> Step {
+        self.step("", StepKind::Run(time))
+    }
+
+    /// Replaces the `random` steps in a step with what they draw.
+    fn expand(&mut self, step: &mut Step, length: Option<Duration>) {
+        match &mut step.kind {
+            StepKind::Random(random) => {
+                random.lasts = length.unwrap_or(random.lasts);
+                random.seed = None;
+                step.kind = StepKind::Serial(self.steps_of(random));
+            }
+            StepKind::Repeat { times, steps } if first_random(steps).is_some() => {
+                let rounds = (0..*times).flat_map(|_| steps.iter().cloned());
+                step.kind = StepKind::Serial(rounds.collect());
+                self.expand(step, length);
+            }
+            StepKind::Serial(steps)
+            | StepKind::Parallel(steps)
+            | StepKind::When { steps, .. }
+            | StepKind::Ask { steps, .. } => {
+                steps.iter_mut().for_each(|it| self.expand(it, length))
+            }
+            _ => {}
+        }
+    }
+
+    /// The faults that are kept, at the times at which they were drawn.
+    fn steps_of(&mut self, random: &RandomFaults) -> Vec<Step> {
+        let now = |session: &sim::Session| -> Timestamp { session.world().now() };
+        let began = now(&self.session);
+        let (mut steps, mut last, mut healed) = (Vec::new(), began, began);
+        let mut drawing = self.session.begin_drawing(random);
+        while !drawing.is_over(now(&self.session)) {
+            self.session.run_to(drawing.deadline());
+            let at = now(&self.session);
+            let due = drawing.is_due(at);
+            let drawn = due.then(|| self.session.draw_fault(random, &mut drawing));
+            let Some(drawn) = drawn.flatten() else {
+                continue;
+            };
+            let seconds = at.since(began).as_secs_f64();
+            if self.keeps(format!("{seconds:>8.3} s  fault: {}", drawn.text)) {
+                healed = healed.max(at + drawn.fault.heal_after.unwrap_or_default());
+                steps.push(self.wait(at.since(last)));
+                steps.push(self.step(&drawn.text, StepKind::Fault(drawn.fault)));
+                last = at;
+            }
+        }
+        let tail = TAIL + self.session.world().plan().detection_max;
+        let end = self.only.map_or(Timestamp::NEVER, |_| healed + tail);
+        steps.push(self.wait(end.min(now(&self.session)).since(last)));
+        steps
+    }
+}
+
+#[cfg(test)]
+mod tests;
