@@ -1,0 +1,6 @@
+# All nodes share a folder of this computer at /var/lib/store.
+lab: 2
+name: bind
+include: [store.lab.yaml]
+vars: { data: { default: /var/lib/store }, shared: { default: "." } }
+defaults: { binds: ["${var.shared}:/var/lib/store"] }

@@ -1,0 +1,8 @@
+# The failover must not take long.
+lab: 2
+name: die
+include: [store.lab.yaml]
+scenario:
+  - { expect: { group: db, is: online, within: 90s }, then: { run: 1s } }
+  - fault: { node: owner-of(db), do: power-off }
+    expect: { group: db, is: online, node: changed, within: 12s }
