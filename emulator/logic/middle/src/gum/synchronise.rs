@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use base::{NodeId, NodeSet, Outbox, UpdateKey, WallTime};
 
+use super::update::is_enough;
 use super::{Gum, Message, Output, Phase, Snapshot, Standing};
 use crate::Context;
 use crate::database::Update;
@@ -46,7 +47,10 @@ impl Gum {
         out: &mut Outbox<Output>,
     ) {
         let Some(view) = Self::view(cx) else { return };
-        let ghosts = view.ghosts(fresh);
+        let mut ghosts = view.ghosts(fresh);
+        if !self.forced && may_have_missed_updates(cx, view) {
+            ghosts.insert(cx.facts.me);
+        }
         if !ghosts.is_empty() {
             self.phase = Phase::Closed;
             out.push(Output::Remove { nodes: ghosts });
@@ -225,4 +229,12 @@ impl Gum {
         });
         self.replay(cx, out);
     }
+}
+
+/// Whether this node is active, and its last view may have committed an update without any of the
+/// active members of the new one. Those who agreed have restarted since: they have the update only
+/// if it was persistent, so no replica proves that the volatile tables here are complete.
+fn may_have_missed_updates(cx: &Context<'_>, view: &View) -> bool {
+    let (last, active) = (cx.facts.synchronised.members, view.active());
+    active.contains(cx.facts.me) && !last.is_empty() && is_enough(cx, last, last.difference(active))
 }

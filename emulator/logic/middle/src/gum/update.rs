@@ -141,7 +141,7 @@ impl Gum {
             return;
         };
         current.agreed.insert(from);
-        if !current.committed && is_enough(cx, current.agreed) {
+        if !current.committed && is_enough(cx, Self::members(cx), current.agreed) {
             current.committed = true;
             self.timers.clear(Timer::Reply as usize);
             Self::to_all(cx, Message::Commit { number }, out);
@@ -171,9 +171,8 @@ fn due(cx: &Context<'_>) -> u64 {
     agreed.unwrap_or(cx.facts.applied).max(cx.facts.applied) + 1
 }
 
-/// Whether these members' agreement lets an update be committed.
-fn is_enough(cx: &Context<'_>, agreed: NodeSet) -> bool {
-    let members = Gum::members(cx);
+/// Whether the agreement of these nodes lets a view of `members` commit an update.
+pub(super) fn is_enough(cx: &Context<'_>, members: NodeSet, agreed: NodeSet) -> bool {
     if members.is_subset(agreed) {
         return true;
     }
