@@ -106,6 +106,18 @@ impl Database {
             Some(copy) if !trusted && copy.standing() > self.replica.standing() => {
                 self.adopt(copy, out);
             }
+            // The next view has to be numbered above the last one that the disk knows of.
+            Some(copy) if !trusted && copy.synchronised > own => {
+                let synchronised = copy.synchronised;
+                let replica = self.replica.clone();
+                self.adopt(
+                    Replica {
+                        synchronised,
+                        ..replica
+                    },
+                    out,
+                );
+            }
             Some(copy) if copy == self.replica.durable() => {
                 let version = self.witness.is_current();
                 self.reconcile = Some(Reconcile::Writing { version });

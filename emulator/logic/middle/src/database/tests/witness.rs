@@ -190,6 +190,21 @@ fn an_active_member_that_was_left_behind_leaves_the_copy_alone_and_rejoins() {
 }
 
 #[test]
+fn an_older_copy_passes_on_the_number_of_its_later_view() {
+    let mut holder = Rig::seeded();
+    holder.hold_witness(WitnessDisk::default());
+    let mut snapshot = snapshot_of(&holder);
+    snapshot.synchronised = brought_to(7, &[2]);
+    holder.tell(Input::Install { snapshot });
+    holder.run_all();
+    let mut rig = Rig::seeded();
+    rig.carry_out(&set(1, 9));
+    rig.hold_witness(holder.witness);
+    rig.run_all();
+    assert_eq!((rig.value(), rig.facts.synchronised.epoch), (Some(9), 7));
+}
+
+#[test]
 fn a_snapshot_is_there_once_the_witness_tells_of_its_view() {
     let mut rig = Rig::seeded();
     rig.hold_witness(WitnessDisk::default());
