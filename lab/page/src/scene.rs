@@ -6,8 +6,8 @@ use base::{
     GroupState, NodeId, NodeSet, NodeStanding, PaxosTag, QuorumState, ResourceId, ResourceState,
 };
 use file::model::ReplicaRole;
+use middle::quorum;
 use middle::settings::Settings;
-use middle::settings::votes::count;
 use plan::Names;
 use play::Stage;
 use play::log::Entry;
@@ -297,10 +297,11 @@ fn disks<W: Stage>(
 
 /// Who has a vote: whoever counts for something alone.
 fn voters(settings: &Settings, names: &Names) -> Vec<String> {
-    let has_vote = |node: &&NodeId| count(settings, NodeSet::one(**node), false).have > 0;
+    let votes = quorum::Configuration::of(settings);
+    let has_vote = |node: &&NodeId| votes.tally(NodeSet::one(**node), false).have > 0;
     let nodes = settings.nodes.keys().filter(has_vote);
     let nodes = nodes.map(|node| names.of_node(*node));
-    let witness = count(settings, NodeSet::EMPTY, true).have > 0;
+    let witness = votes.tally(NodeSet::EMPTY, true).have > 0;
     nodes.chain(witness.then(|| "witness".to_owned())).collect()
 }
 

@@ -11,7 +11,7 @@ use std::path::PathBuf;
 
 use base::{DiskId, Generation, NodeId, NodeSet, QuorumModel, Rng};
 use middle::database::{Change, Hive};
-use middle::quorum::{adjust, calls_for_witness, count};
+use middle::quorum::{Configuration, adjust};
 use middle::settings::{NodeSettings, Settings, Witness};
 
 /// What votes beside the nodes.
@@ -179,9 +179,10 @@ fn judged(case: &Case) -> Vec<(Fate, String)> {
     let mut fates = Vec::new();
     for left in case.survivors() {
         let members: NodeSet = left.iter().filter_map(|it| NodeId::new(*it)).collect();
-        let alone = count(&settings, members, false);
-        let tried = !left.is_empty() && calls_for_witness(&settings, alone, false);
-        let with = count(&settings, members, tried && case.reachable);
+        let votes = Configuration::of(&settings);
+        let alone = votes.tally(members, false);
+        let tried = !left.is_empty() && votes.calls_for_witness(members, false);
+        let with = votes.tally(members, tried && case.reachable);
         let fate = match (alone.has_quorum(), with.has_quorum()) {
             (true, _) => Fate::Quorum,
             (false, true) => Fate::QuorumByWitness,

@@ -23,6 +23,8 @@ use base::{
     WitnessLog,
 };
 
+use settings::votes::Configuration;
+
 /// What the middle tier knows and everybody above may read. Written by the router alone.
 #[derive(Clone, Debug)]
 pub struct Facts {
@@ -70,6 +72,28 @@ pub struct Facts {
 }
 
 impl Facts {
+    /// Who votes, by the settings and by the update that this node has agreed to.
+    #[must_use]
+    pub fn configuration(&self) -> Configuration {
+        let committed = Configuration::of(&self.settings);
+        let mut hive = Cow::Borrowed(&*self.hive);
+        for change in self
+            .prepared
+            .iter()
+            .flat_map(|update| update.changes.iter())
+        {
+            if let database::Change::Hive(change) = change
+                && change.concerns_settings()
+            {
+                hive.to_mut().apply(change);
+            }
+        }
+        match hive {
+            Cow::Borrowed(_) => committed,
+            Cow::Owned(next) => committed.with_pending(&settings::Settings::read(&next)),
+        }
+    }
+
     /// What a witness share has to remember of this node's replica, lest a node without what that
     /// has agreed to goes on alone.
     #[must_use]

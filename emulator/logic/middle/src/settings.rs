@@ -160,6 +160,12 @@ impl Settings {
         }
     }
 
+    /// Which witness it is.
+    #[must_use]
+    pub fn witness_id(&self) -> votes::WitnessId {
+        (self.witness, self.witness_endpoint)
+    }
+
     /// Name of a node, or its number where it is not configured.
     #[must_use]
     pub fn node_name(&self, node: NodeId) -> String {

@@ -50,6 +50,22 @@ pub struct Hive {
     keys: SharedMap<Arc<str>, Values>,
 }
 
+impl HiveChange {
+    /// Whether it may change the cluster-wide settings.
+    pub(crate) fn concerns_settings(&self) -> bool {
+        let (Self::Create { key }
+        | Self::Set { key, .. }
+        | Self::Unset { key, .. }
+        | Self::DeleteKey { key }) = self;
+        !is_of_object(key)
+    }
+}
+
+/// Whether a key is that of a group, a resource or a resource type.
+fn is_of_object(key: &str) -> bool {
+    key.starts_with("Groups\\") || key.starts_with("Resource")
+}
+
 impl Hive {
     /// The value `name` of `key`.
     #[must_use]
@@ -190,9 +206,8 @@ impl Hive {
     /// Whether nothing but values of groups, resources and their types are others than `before`.
     #[must_use]
     pub fn has_settings_of(&self, before: &Self) -> bool {
-        let is_object = |key: &&str| key.starts_with("Groups\\") || key.starts_with("Resource");
         self.touched_since(before)
-            .is_some_and(|keys| keys.iter().all(is_object))
+            .is_some_and(|keys| keys.into_iter().all(is_of_object))
     }
 
     /// The changes that make another one of this.

@@ -9,7 +9,6 @@ use super::replica::{Record, promise};
 use super::{Database, Output, Pending, Unanswered};
 use crate::Context;
 use crate::database::Update;
-use crate::settings::votes::count;
 
 /// How often a node without quorum looks whether it has it again, while an answer waits for that.
 const RECHECK_INTERVAL: Duration = Duration::from_millis(250);
@@ -149,7 +148,6 @@ impl Database {
 
 /// Whether the nodes of the view have no quorum by themselves.
 fn rests_on_witness(cx: &Context<'_>) -> bool {
-    let settings = &cx.facts.settings;
     let view = cx.facts.view.as_deref();
-    view.is_some_and(|view| !count(settings, view.members, false).has_quorum())
+    view.is_some_and(|view| !cx.facts.configuration().has_quorum(view.members, false))
 }

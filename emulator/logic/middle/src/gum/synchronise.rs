@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use base::{NodeId, NodeSet, Outbox, UpdateKey, WallTime};
 
-use super::update::is_enough;
 use super::{Gum, Message, Output, Phase, Snapshot, Standing};
 use crate::Context;
 use crate::database::Update;
@@ -236,5 +235,5 @@ impl Gum {
 /// if it was persistent, so no replica proves that the volatile tables here are complete.
 fn may_have_missed_updates(cx: &Context<'_>, view: &View) -> bool {
     let (last, active) = (cx.facts.synchronised.members, view.active());
-    active.contains(cx.facts.me) && !last.is_empty() && is_enough(cx, last, last.difference(active))
+    active.contains(cx.facts.me) && cx.facts.configuration().may_commit_without(last, active)
 }

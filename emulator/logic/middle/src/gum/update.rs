@@ -7,8 +7,6 @@ use base::{NodeId, NodeSet, Outbox, UpdateKey};
 use super::{Gum, Message, Output, Phase, Ticket, Timer};
 use crate::Context;
 use crate::database::{Change, Update};
-use crate::settings::ReadWriteMode;
-use crate::settings::votes::count;
 
 /// The update that this node is sending.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -141,7 +139,8 @@ impl Gum {
             return;
         };
         current.agreed.insert(from);
-        if !current.committed && is_enough(cx, Self::members(cx), current.agreed) {
+        let (members, agreed) = (Self::members(cx), current.agreed);
+        if !current.committed && cx.facts.configuration().can_commit(members, agreed) {
             current.committed = true;
             self.timers.clear(Timer::Reply as usize);
             Self::to_all(cx, Message::Commit { number }, out);
@@ -169,15 +168,4 @@ impl Gum {
 fn due(cx: &Context<'_>) -> u64 {
     let agreed = cx.facts.prepared.as_ref().map(|update| update.key.number);
     agreed.unwrap_or(cx.facts.applied).max(cx.facts.applied) + 1
-}
-
-/// Whether the agreement of these nodes lets a view of `members` commit an update.
-pub(super) fn is_enough(cx: &Context<'_>, members: NodeSet, agreed: NodeSet) -> bool {
-    if members.is_subset(agreed) {
-        return true;
-    }
-    let agreed = members.intersection(agreed);
-    cx.facts.settings.read_write_mode != ReadWriteMode::AllWrite
-        && agreed.len() * 2 > members.len()
-        && count(&cx.facts.settings, agreed, false).has_quorum()
 }

@@ -5,7 +5,6 @@ use base::{NodeId, NodeSet, NodeStanding, Notice, Outbox};
 use super::clique::Gossip;
 use super::{Membership, Message, Output};
 use crate::Context;
-use crate::settings::votes;
 
 impl Membership {
     /// Whether `from` has to stay out; it is told so by the view's leader. If an administrator
@@ -50,7 +49,7 @@ impl Membership {
         };
         let others = members.difference(members.iter().filter(has_restarted).collect());
         let quarantines = self.active && settings.resiliency.quarantine_threshold > 0;
-        match quarantines && votes::count(settings, others, false).has_quorum() {
+        match quarantines && cx.facts.configuration().has_quorum(others, false) {
             true => others,
             false => members,
         }

@@ -3,27 +3,21 @@
 
 use base::{Feature, Outbox, QuorumModel};
 
-use super::{Output, Quorum, State, Tally, count};
+use super::{Output, Quorum, State, Tally};
 use crate::Context;
 use crate::membership::View;
-use crate::settings::Settings;
 
 /// The count by an administrator's word and whether it holds; none without one. From 2008 on the
 /// word alone is enough, in 2003 for a quorum disk only: a majority node set needs the majority of
 /// the nodes that it names.
-pub(super) fn forced_count(
-    settings: &Settings,
-    view: &View,
-    certain: Tally,
-) -> Option<(Tally, bool)> {
-    let listed = view.forced()?;
+pub(super) fn forced_count(cx: &Context<'_>, view: &View, certain: Tally) -> Option<(Tally, bool)> {
+    let (settings, listed) = (&cx.facts.settings, view.forced()?);
     if !settings.generation.has(Feature::ForcedNodeList) || settings.model == QuorumModel::DiskOnly
     {
         return Some((certain, true));
     }
-    let mut among = settings.clone();
-    among.nodes.retain(|node, _| listed.contains(*node));
-    let tally = count(&among, view.members, false);
+    let among = cx.facts.configuration().among(listed);
+    let tally = among.tally(view.members, false);
     Some((tally, tally.has_quorum()))
 }
 
@@ -35,7 +29,7 @@ impl Quorum {
             return;
         };
         let held = self.witness_known_held(cx);
-        let tally = count(&cx.facts.settings, view.members, held);
+        let tally = cx.facts.configuration().tally(view.members, held);
         let decides = view.source(None) == cx.facts.me && self.state == State::Held;
         if decides && tally.has_quorum() && cx.facts.ready {
             self.forced = None;

@@ -21,7 +21,6 @@ mod failures;
 mod forced;
 mod leave;
 mod messages;
-mod promised;
 #[cfg(test)]
 mod tests;
 mod updates;
@@ -33,19 +32,17 @@ use std::time::Duration;
 
 use base::{
     Feature, HaltReason, Incarnation, Manager, NodeId, NodeSet, Notice, Outbox, PaxosTag,
-    QuorumState, ServiceEvent, Timers, Timestamp, WitnessVerdict,
+    QuorumModel, QuorumState, ServiceEvent, Timers, Timestamp, WitnessVerdict,
 };
 
-pub use crate::settings::votes::{Tally, calls_for_witness, count};
+pub use crate::settings::votes::{Configuration, Tally, Vote};
 pub use messages::{Input, Message, Output, Purpose};
-pub use promised::may_hold;
 pub use weights::adjust;
 
 use crate::Context;
 use crate::membership::View;
+use crate::settings::votes::WitnessId;
 use forced::forced_count;
-use promised::strict_count;
-use weights::Basis;
 
 /// How soon a witness that was given back and is needed must be with another member.
 const VACANCY: Duration = Duration::from_secs(1);
@@ -103,8 +100,8 @@ pub struct Quorum {
     tally: Option<Tally>,
     /// The count with which no cluster was formed, as last told.
     unformed: Option<Tally>,
-    /// What the weights were last brought in line with.
-    basis: Option<Basis>,
+    /// The witness and the model of the settings as last seen, to notice a change of either.
+    last_seen: Option<(WitnessId, QuorumModel)>,
     /// Votes have changed since the weights were last looked at: two nodes that stop at the same
     /// time each hand their votes over as if the other one stayed.
     stale: bool,
@@ -139,7 +136,9 @@ impl Quorum {
         };
         if self.state == State::Held {
             let held = self.witness_known_held(cx);
-            let tally = Self::view(cx).map(|view| count(&cx.facts.settings, view.members, held));
+            // A pending change is not reported: it may never be committed.
+            let committed = Configuration::of(&cx.facts.settings);
+            let tally = Self::view(cx).map(|view| committed.tally(view.members, held));
             let before = std::mem::replace(&mut self.tally, tally);
             let changed = |now: &Tally| before.is_some_and(|it| it.total != now.total);
             // Votes that follow the membership or the witness are told like those of a new view.
@@ -197,15 +196,15 @@ impl Quorum {
     fn decide(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let Some(view) = Self::view(cx) else { return };
         let settings = &cx.facts.settings;
-        let (certain, promised) = strict_count(cx, view.members, self.fresh.is_some());
-        let strict = promised.as_ref().unwrap_or(settings);
+        let configuration = cx.facts.configuration();
+        let certain = configuration.tally(view.members, self.fresh.is_some());
         let forming = view.active().is_empty();
         if certain.has_quorum() {
             self.announce(view, certain, true, out);
-        } else if let Some((tally, held)) = forced_count(settings, view, certain) {
+        } else if let Some((tally, held)) = forced_count(cx, view, certain) {
             self.forced = view.forced();
             self.announce(view, tally, held, out);
-        } else if calls_for_witness(strict, certain, forming)
+        } else if configuration.calls_for_witness(view.members, forming)
             && self.may_vote(cx, forming)
             && self.fresh.is_none()
         {
@@ -288,7 +287,7 @@ impl Quorum {
     /// than when it was asked for: the last update of the view before may have come through since.
     fn give_up(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         if let Some(view) = Self::view(cx) {
-            let (tally, _) = strict_count(cx, view.members, false);
+            let tally = cx.facts.configuration().tally(view.members, false);
             self.announce(view, tally, tally.has_quorum(), out);
         }
     }

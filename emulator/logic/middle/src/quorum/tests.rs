@@ -6,8 +6,7 @@ use base::{
     DiskId, Generation, Manager, NodeId, NodeSet, Outbox, QuorumModel, QuorumState, Timestamp,
 };
 
-use super::{Input, Message, Output, Quorum, Tally, count};
-use crate::settings::votes::calls_for_witness;
+use super::{Configuration, Input, Message, Output, Quorum, Tally};
 use crate::settings::{NodeSettings, Settings, Witness};
 use crate::test_context::{blank_facts, node, nodes, view, with_context};
 
@@ -28,6 +27,10 @@ fn settings(nodes: u8, model: QuorumModel, witness: Witness) -> Settings {
     }
     (settings.model, settings.witness) = (model, witness);
     settings
+}
+
+fn count(settings: &Settings, members: NodeSet, witness_held: bool) -> Tally {
+    Configuration::of(settings).tally(members, witness_held)
 }
 
 fn first(count: u32) -> NodeSet {
@@ -75,20 +78,46 @@ fn a_witness_without_a_vote_is_tried_only_where_its_copy_may_know_of_newer_votes
     let share = (QuorumModel::NodeAndFileShareMajority, Witness::Share);
     let disk = (QuorumModel::NodeAndDiskMajority, Witness::Disk(DiskId(0)));
     let tried = |(model, witness), weight, forming| {
-        let mut three = settings(3, model, witness);
-        (three.dynamic_quorum, three.dynamic_witness) = (true, true);
-        three.witness_dynamic_weight = weight;
-        let tally = Tally {
-            have: 1,
-            needed: 2,
-            total: 3,
-        };
-        calls_for_witness(&three, tally, forming)
+        // One node is one vote short: of two and the witness, or of three.
+        let mut known = settings(if weight == 1 { 2 } else { 3 }, model, witness);
+        (known.dynamic_quorum, known.dynamic_witness) = (true, true);
+        known.witness_dynamic_weight = weight;
+        Configuration::of(&known).calls_for_witness(first(1), forming)
     };
     assert!(!tried(share, 0, true));
     assert!(tried(share, 1, false));
     assert!(tried(disk, 0, true));
     assert!(!tried(disk, 0, false), "an active member knows the votes");
+}
+
+#[test]
+fn a_pending_change_takes_a_majority_of_the_old_voters_and_of_the_new_ones() {
+    let disk = Witness::Disk(DiskId(0));
+    let majority = settings(3, QuorumModel::NodeAndDiskMajority, disk);
+    let disk_only = settings(3, QuorumModel::DiskOnly, disk);
+    for (now, next) in [(&majority, &disk_only), (&disk_only, &majority)] {
+        let joint = Configuration::of(now).with_pending(next);
+        assert!(!joint.has_quorum(first(1), true));
+        assert!(!joint.has_quorum(first(3), false));
+        assert!(joint.has_quorum(first(2), true));
+    }
+}
+
+#[test]
+fn the_old_witness_does_not_vote_for_the_new_one() {
+    let old = settings(4, QuorumModel::NodeAndFileShareMajority, Witness::Share);
+    let mut new = old.clone();
+    new.witness_endpoint = 1;
+    let joint = Configuration::of(&old).with_pending(&new);
+    assert!(!joint.has_quorum(first(2), true) && !joint.calls_for_witness(first(2), false));
+    assert!(joint.has_quorum(first(3), false));
+}
+
+#[test]
+fn the_old_quorum_disk_completes_its_replacement() {
+    let of = |disk| settings(2, QuorumModel::DiskOnly, Witness::Disk(DiskId(disk)));
+    let joint = Configuration::of(&of(0)).with_pending(&of(1));
+    assert!(joint.has_quorum(first(1), true));
 }
 
 #[test]

@@ -9,10 +9,9 @@
 //! LowerQuorumPriorityNodeID is unset is random in the product, but none of PreferredSite as long
 //! as there are others (2016 and later); here a node without a vote stays the one.
 
-use std::collections::BTreeMap;
-
 use base::{NodeId, NodeSet, QuorumModel, Rng};
 
+use super::Vote;
 use crate::database::{Change, HiveChange, Value};
 use crate::settings::{NodeSettings, Settings, Witness};
 
@@ -44,51 +43,20 @@ pub fn adjust(
         let silent = silenced(settings, &voters, rng);
         voters.retain(|node| Some(*node) != silent);
     }
-    let weight = |node| u32::from(voters.contains(node));
+    let has_vote = |node| voters.contains(node);
     let nodes = settings.nodes.iter().filter(|(_, known)| known.weight > 0);
-    let witness_weight = u32::from(even && witness_votes);
-    let witness = (has_witness && settings.dynamic_witness).then_some(witness_weight);
+    let witness = (has_witness && settings.dynamic_witness).then_some(even && witness_votes);
     let settled = nodes
         .clone()
-        .all(|(node, known)| known.dynamic_weight == weight(node))
-        && witness.is_none_or(|weight| settings.witness_dynamic_weight == weight);
+        .all(|(node, known)| known.dynamic_weight == u32::from(has_vote(node)))
+        && witness.is_none_or(|given| settings.witness_dynamic_weight == u32::from(given));
     if settled {
         return Vec::new();
     }
     // All of them: changes that others have under way must not mix with these.
-    let nodes = nodes.map(|(node, _)| (format!("Nodes\\{node}"), "DynamicWeight", weight(node)));
-    let witness = witness.map(|weight| (String::new(), "WitnessDynamicWeight", weight));
-    let weights = nodes.chain(witness);
-    weights
-        .map(|(key, name, weight)| set(&key, name, weight))
-        .collect()
-}
-
-/// What the weights follow from beside the membership.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Basis {
-    pub(super) witness: Witness,
-    pub(super) endpoint: u8,
-    pub(super) model: QuorumModel,
-    votes: BTreeMap<NodeId, u32>,
-    dynamic: bool,
-    lower_priority: Option<NodeId>,
-    preferred: NodeSet,
-}
-
-impl Basis {
-    pub(super) fn of(settings: &Settings) -> Self {
-        let nodes = settings.nodes.iter();
-        Self {
-            witness: settings.witness,
-            endpoint: settings.witness_endpoint,
-            model: settings.model,
-            votes: nodes.map(|(node, known)| (*node, known.weight)).collect(),
-            dynamic: settings.dynamic_quorum,
-            lower_priority: settings.lower_priority_node,
-            preferred: settings.preferred_nodes(),
-        }
-    }
+    let nodes = nodes.map(|(node, _)| Vote::Node(*node).set(has_vote(node)));
+    let witness = witness.map(|given| Vote::Witness.set(given));
+    nodes.chain(witness).map(Change::Hive).collect()
 }
 
 /// The node that keeps its vote although it is lost, because `last` alone with the witness would

@@ -3,8 +3,7 @@
 
 use base::{Feature, HaltReason, NodeId, NodeSet, Notice, Outbox, QuorumModel, WitnessVerdict};
 
-use super::weights::Basis;
-use super::{Message, Output, Quorum, State, Tally, Timer, VACANCY, count};
+use super::{Message, Output, Quorum, State, Tally, Timer, VACANCY};
 use crate::Context;
 use crate::membership::View;
 use crate::settings::Witness;
@@ -16,16 +15,14 @@ impl Quorum {
         if self.state == State::ExpectWitness && !self.needs_witness(cx) {
             self.give_up(cx, out);
         }
-        let now = Basis::of(&cx.facts.settings);
-        let Some(before) = self.basis.replace(now.clone()) else {
+        let settings = &cx.facts.settings;
+        let now = (settings.witness_id(), settings.model);
+        let Some((witness, model)) = self.last_seen.replace(now) else {
             return;
         };
-        if before == now {
-            return;
-        }
-        if (before.witness, before.endpoint) != (now.witness, now.endpoint) {
-            self.replace_witness(cx, before.witness, out);
-        } else if before.model != now.model && self.is_vacant(cx) {
+        if witness != settings.witness_id() {
+            self.replace_witness(cx, witness.0, out);
+        } else if model != settings.model && self.is_vacant(cx) {
             // It was given back before the view needed it, so nobody watches its return.
             let first = Self::view(cx).and_then(|view| view.members.first());
             if first == Some(cx.facts.me) {
@@ -144,7 +141,7 @@ impl Quorum {
     /// when none does in time all services end).
     pub(super) fn pass_on(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let Some(view) = Self::view(cx) else { return };
-        let tally = count(&cx.facts.settings, view.members, false);
+        let tally = cx.facts.configuration().tally(view.members, false);
         let next = view.members.difference(self.tried).first();
         let Some(arbiter) = next.filter(|_| tally.is_one_short()) else {
             return self.give_up(cx, out);
@@ -241,7 +238,7 @@ impl Quorum {
     pub(super) fn vacant(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let Some(view) = Self::view(cx) else { return };
         if self.arbitrating {
-            let alone = count(&cx.facts.settings, view.members, false);
+            let alone = cx.facts.configuration().tally(view.members, false);
             if alone.is_one_short() {
                 self.need_witness(alone, out);
             } else {
@@ -255,14 +252,14 @@ impl Quorum {
 
     /// Whether the view has no quorum by its nodes alone.
     pub(super) fn needs_witness(&self, cx: &Context<'_>) -> bool {
-        let tally = |view: &View| count(&cx.facts.settings, view.members, false);
-        self.forced.is_none() && Self::view(cx).is_some_and(|view| !tally(view).has_quorum())
+        let lacks_votes = |view: &View| !cx.facts.configuration().has_quorum(view.members, false);
+        self.forced.is_none() && Self::view(cx).is_some_and(lacks_votes)
     }
 
     /// One more try at the witness, by this node, which knows it best.
     pub(super) fn retry(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let Some(view) = Self::view(cx) else { return };
-        let alone = count(&cx.facts.settings, view.members, false);
+        let alone = cx.facts.configuration().tally(view.members, false);
         if !alone.is_one_short() {
             // Votes have come to the cluster since: the witness alone does not help any more.
             return self.give_up(cx, out);

@@ -1,8 +1,10 @@
-//! Counting votes by the four models (QRM-7 to QRM-10; reference section 4.1).
+//! The voting configuration, and every question about quorum (QRM-7 to QRM-10; reference section
+//! 4.1). docs/protocol/regroup.md has the rule and the argument for its safety.
 
-use base::{NodeSet, QuorumModel};
+use base::{NodeId, NodeSet, QuorumModel};
 
-use super::{NodeSettings, Settings, Witness};
+use super::{NodeSettings, ReadWriteMode, Settings, Witness};
+use crate::database::{HiveChange, Value};
 
 /// The outcome of one count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,40 +31,176 @@ impl Tally {
     }
 }
 
-/// Counts the votes of `members`, with the witness's if it is `witness_held`.
-#[must_use]
-pub fn count(settings: &Settings, members: NodeSet, witness_held: bool) -> Tally {
-    if settings.model == QuorumModel::DiskOnly {
-        // Whoever owns the disk has quorum; nodes have no votes.
-        return Tally {
-            have: u32::from(witness_held),
-            needed: 1,
-            total: 1,
-        };
+/// Identifies a witness: its kind, and the endpoint of a file share or cloud account.
+pub type WitnessId = (Witness, u8);
+
+/// Who votes under one version of the settings.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Voters {
+    /// The nodes with a vote; none if the disk counts alone.
+    nodes: NodeSet,
+    /// The witness, if it has a vote.
+    witness: Option<WitnessId>,
+    /// Whether a majority of the members may commit an update without the others.
+    majority_commits: bool,
+    /// Whether the cluster runs on forced quorum.
+    forced: bool,
+}
+
+impl Voters {
+    fn of(settings: &Settings) -> Self {
+        let disk_only = settings.model == QuorumModel::DiskOnly;
+        Self {
+            nodes: if disk_only {
+                NodeSet::EMPTY
+            } else {
+                voters(settings)
+            },
+            witness: (disk_only || witness_votes(settings)).then(|| settings.witness_id()),
+            majority_commits: settings.read_write_mode != ReadWriteMode::AllWrite,
+            forced: settings.fix_quorum,
+        }
     }
-    let nodes = voters(settings);
-    let witness = u32::from(witness_votes(settings));
-    let total = nodes.len() + witness;
-    let have = nodes.intersection(members).len() + if witness_held { witness } else { 0 };
-    Tally {
-        have,
-        needed: total / 2 + 1,
-        total,
+
+    fn tally(self, nodes: NodeSet, held: Option<WitnessId>) -> Tally {
+        let total = self.nodes.len() + u32::from(self.witness.is_some());
+        let has_witness = held.is_some() && held == self.witness;
+        Tally {
+            have: self.nodes.intersection(nodes).len() + u32::from(has_witness),
+            needed: total / 2 + 1,
+            total,
+        }
+    }
+
+    fn can_commit(self, members: NodeSet, agreed: NodeSet) -> bool {
+        let agreed = members.intersection(agreed);
+        let is_majority = agreed.len() * 2 > members.len() && self.tally(agreed, None).has_quorum();
+        agreed == members || self.majority_commits && is_majority
     }
 }
 
-/// Whether the witness is to be tried after this count: exactly one vote is missing, and the
-/// witness can give it. One whose vote dynamic witness has taken away cannot. A disk may all the
-/// same where nobody was active: its copy of the database may know newer weights than its node.
-#[must_use]
-pub fn calls_for_witness(settings: &Settings, tally: Tally, forming: bool) -> bool {
-    let votes = settings.model == QuorumModel::DiskOnly || witness_votes(settings);
-    let useful = match settings.witness {
-        Witness::None => false,
-        Witness::Share | Witness::Cloud => votes,
-        Witness::Disk(_) => votes || forming,
-    };
-    useful && tally.is_one_short()
+/// The voters that a node knows: those of its committed settings, and those of an update that it
+/// has agreed to. Other nodes may have committed that update, so quorum takes a majority of both
+/// (joint consensus).
+///
+/// `witness_held` always refers to the witness of the committed settings; no other is arbitrated
+/// for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Configuration {
+    committed: Voters,
+    pending: Option<Voters>,
+    /// The witness of the committed settings, with or without a vote.
+    witness: WitnessId,
+}
+
+impl Configuration {
+    /// The configuration of these settings, with no change pending.
+    #[must_use]
+    pub fn of(settings: &Settings) -> Self {
+        Self {
+            committed: Voters::of(settings),
+            pending: None,
+            witness: settings.witness_id(),
+        }
+    }
+
+    /// The same with a pending change to `next`.
+    ///
+    /// A change that only the new witness can give quorum is left out, because no view could
+    /// complete it. Such a change is accepted only while quorum is forced.
+    #[must_use]
+    pub fn with_pending(self, next: &Settings) -> Self {
+        let is_reachable = |next: &Voters| next.tally(next.nodes, Some(self.witness)).has_quorum();
+        let pending = Some(Voters::of(next)).filter(is_reachable);
+        Self { pending, ..self }
+    }
+
+    /// The same if only `nodes` had votes.
+    #[must_use]
+    pub fn among(mut self, nodes: NodeSet) -> Self {
+        for voters in [&mut self.committed].into_iter().chain(&mut self.pending) {
+            voters.nodes = voters.nodes.intersection(nodes);
+        }
+        self
+    }
+
+    /// Whether `nodes`, with the witness if one of them holds it, have quorum.
+    #[must_use]
+    pub fn has_quorum(&self, nodes: NodeSet, witness_held: bool) -> bool {
+        self.tally(nodes, witness_held).has_quorum()
+    }
+
+    /// The count that decides [`Self::has_quorum`]: the pending one if it lacks more votes.
+    #[must_use]
+    pub fn tally(&self, nodes: NodeSet, witness_held: bool) -> Tally {
+        let count = |voters: Voters| voters.tally(nodes, witness_held.then_some(self.witness));
+        let lacking = |tally: &Tally| tally.needed.saturating_sub(tally.have);
+        let committed = count(self.committed);
+        let pending = self.pending.map(count);
+        pending
+            .filter(|pending| lacking(pending) > lacking(&committed))
+            .unwrap_or(committed)
+    }
+
+    /// Whether `nodes` are to arbitrate for the witness: exactly one vote is missing, and the
+    /// witness has it. Nodes that are `forming` a cluster also try a disk without a vote, because
+    /// its copy of the database may have newer votes than they do.
+    #[must_use]
+    pub fn calls_for_witness(&self, nodes: NodeSet, forming: bool) -> bool {
+        let has_copy = matches!(self.witness, (Witness::Disk(_), _));
+        self.tally(nodes, false).is_one_short()
+            && (self.has_quorum(nodes, true) || forming && has_copy)
+    }
+
+    /// Whether `nodes` could go on as the cluster at best: with any witness, or on forced quorum.
+    #[must_use]
+    pub fn may_survive(&self, nodes: NodeSet) -> bool {
+        let may =
+            |voters: Voters| voters.forced || voters.tally(nodes, voters.witness).has_quorum();
+        may(self.committed) && self.pending.is_none_or(may)
+    }
+
+    /// Whether a view of `members` commits an update once `agreed` have agreed to it.
+    /// The pending voters have no say: that update is the one that brings them in.
+    #[must_use]
+    pub fn can_commit(&self, members: NodeSet, agreed: NodeSet) -> bool {
+        self.committed.can_commit(members, agreed)
+    }
+
+    /// Whether a view of `members` may have committed a further update, which none of `unaware`
+    /// has agreed to.
+    #[must_use]
+    pub fn may_commit_without(&self, members: NodeSet, unaware: NodeSet) -> bool {
+        let others = members.difference(unaware);
+        let latest = self.pending.unwrap_or(self.committed);
+        !others.is_empty() && latest.can_commit(members, others)
+    }
+}
+
+/// A vote that dynamic quorum gives and takes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Vote {
+    /// DynamicWeight of a node.
+    Node(NodeId),
+    /// WitnessDynamicWeight.
+    Witness,
+}
+
+impl Vote {
+    /// The change of the database that gives this vote or takes it. In a running cluster nothing
+    /// else writes these values.
+    #[must_use]
+    pub fn set(self, given: bool) -> HiveChange {
+        let (key, name) = match self {
+            Self::Node(node) => (NodeSettings::key(node), "DynamicWeight"),
+            Self::Witness => (String::new(), "WitnessDynamicWeight"),
+        };
+        HiveChange::Set {
+            key,
+            name: name.to_owned(),
+            value: Value::Dword(given.into()),
+        }
+    }
 }
 
 /// The nodes that have a vote now: by their configured one, unless dynamic quorum has taken it

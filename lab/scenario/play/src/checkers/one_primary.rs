@@ -15,7 +15,7 @@
 use std::collections::BTreeMap;
 
 use base::{DiskId, NodeId, NodeSet, Timestamp};
-use middle::quorum::count;
+use middle::quorum::Configuration;
 use middle::settings::{Settings, Witness};
 use node::Picture;
 
@@ -174,7 +174,7 @@ fn both_rest_on_witness(one: &Picture, other: &Picture) -> bool {
 
 fn lacks_votes(view_of: &Picture, votes_of: &Picture) -> bool {
     let settings = Settings::read(&votes_of.hive);
-    !count(&settings, members(view_of), false).has_quorum()
+    !Configuration::of(&settings).has_quorum(members(view_of), false)
 }
 
 fn members(picture: &Picture) -> NodeSet {

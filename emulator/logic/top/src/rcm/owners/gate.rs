@@ -22,7 +22,7 @@ use base::{
     GroupId, NodeId, NodeSet, Notice, QuorumModel, QuorumState, ResourceId, ResourceState,
     Timestamp,
 };
-use middle::quorum::{count, may_hold};
+use middle::quorum::Configuration;
 use middle::settings::{Settings, Witness};
 
 use super::owner::members;
@@ -125,7 +125,7 @@ impl Rcm {
         let facts = turn.middle();
         let mut reports = facts.view.iter().flat_map(|it| it.reports.values());
         let is_forced = reports.any(|it| it.forced.is_some());
-        if !is_forced && !count(&facts.settings, members(turn), false).has_quorum() {
+        if !is_forced && !facts.configuration().has_quorum(members(turn), false) {
             let timeout = HangPolicy::read(&facts.hive, facts.settings.generation).timeout;
             self.unless_hung = self.lost.clone();
             self.lost
@@ -210,7 +210,7 @@ impl Rcm {
     fn is_hopeless(&self, settings: &Settings, missing: NodeSet) -> bool {
         let hopeless = |it: &Settings| {
             let known = missing.iter().all(|node| it.nodes.contains_key(&node));
-            known && !it.fix_quorum && !count(it, missing, true).has_quorum()
+            known && !Configuration::of(it).may_survive(missing)
         };
         let before = self.left_with.as_deref();
         before.is_some_and(hopeless) && hopeless(settings)
@@ -289,7 +289,7 @@ impl Rcm {
         let (facts, reachable) = (turn.middle(), turn.cx.bottom.reachable);
         let view = facts.view.as_ref().filter(|_| facts.active);
         let is_member = view.is_some_and(|view| view.members.contains(peer));
-        if is_member && !may_hold(facts, reachable.with(turn.me())) {
+        if is_member && !facts.configuration().may_survive(reachable.with(turn.me())) {
             self.suspend();
         }
     }
@@ -391,7 +391,7 @@ fn may_tie(settings: &Settings, missing: NodeSet) -> bool {
         dynamic_quorum: false,
         ..settings.clone()
     };
-    let enough = |settings| count(settings, missing, true).has_quorum();
+    let enough = |settings| Configuration::of(settings).has_quorum(missing, true);
     let evicted = missing.iter().any(|it| !settings.nodes.contains_key(&it));
     evicted || settings.model == QuorumModel::DiskOnly || enough(settings) || enough(&configured)
 }

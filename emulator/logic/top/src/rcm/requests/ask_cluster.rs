@@ -6,7 +6,7 @@
 
 use base::{Feature, NodeId, ResourceState};
 use middle::settings::Witness;
-use middle::settings::votes::count;
+use middle::settings::votes::Configuration;
 
 use super::commands::Refusal;
 use super::control::{dword, text};
@@ -100,6 +100,6 @@ impl Rcm {
                 }
             }
         }
-        count(&settings, left, witness_votes).has_quorum()
+        Configuration::of(&settings).has_quorum(left, witness_votes)
     }
 }

@@ -4,7 +4,7 @@
 
 use base::{Feature, NodeId, QuorumModel};
 use middle::database::{Change, Value};
-use middle::quorum::count;
+use middle::quorum::{Configuration, Vote};
 use middle::settings::{NodeSettings, Settings, Witness};
 
 use super::commands::Refusal;
@@ -34,13 +34,12 @@ impl Rcm {
             return Err(Refusal(code::NODE_ALREADY_MEMBER, reason));
         }
         refuse_incompatible(settings, facts.settings.generation)?;
-        let mut settings = settings.clone();
-        if facts.settings.dynamic_quorum {
-            // It votes once it is a member; a vote that nobody casts yet could be one too many.
-            settings.dynamic_weight = 0;
-        }
         let mut hive = (*facts.hive).clone();
         settings.write(&mut hive, node);
+        if facts.settings.dynamic_quorum {
+            // It votes once it is a member; a vote that nobody casts yet could be one too many.
+            hive.apply(&Vote::Node(node).set(false));
+        }
         NodeSettings::mark_newcomer(&mut hive, node);
         Ok(facts.hive.changes_to(&hive).map(Change::Hive).collect())
     }
@@ -80,12 +79,12 @@ impl Rcm {
         draft.hive.set("Quorum", "Type", Value::Text(kind.into()));
         if !same {
             // Its vote comes when dynamic quorum gives it one.
-            draft.hive.set("", "WitnessDynamicWeight", Value::Dword(0));
+            draft.hive.apply(&Vote::Witness.set(false));
             self.change_witness_resource(turn, &mut draft, witness)?;
         }
         let after = Settings::read(&draft.hive);
         let held = same && self.holds_witness(turn);
-        let tally = count(&after, members(turn), held);
+        let tally = Configuration::of(&after).tally(members(turn), held);
         // An administrator's word holds whatever the votes are.
         if !tally.has_quorum() && !facts.settings.fix_quorum {
             let reason = if after.generation.has(Feature::MscsStartOptions) {

@@ -8,7 +8,7 @@
 use base::{NodeId, NodeSet};
 use middle::database::{Change, Hive, HiveChange, Value};
 use middle::object::{InterfaceRow, StateChange};
-use middle::quorum::{adjust, count};
+use middle::quorum::adjust;
 use middle::settings::{NodeSettings, Settings};
 
 use super::commands::{INTERNAL, Origin, Refusal};
@@ -155,7 +155,7 @@ fn votes_before_eviction(
 ) -> Option<Vec<Change>> {
     let facts = turn.middle();
     let life = facts.view.as_ref()?.reports.get(&node)?.incarnation;
-    let alone = count(&facts.settings, NodeSet::one(node), true);
+    let alone = facts.configuration().tally(NodeSet::one(node), true);
     let known = facts.objects.leaving.get(&node) == Some(&life);
     if known || facts.settings.fix_quorum || !alone.has_quorum() {
         return None;
