@@ -1,13 +1,25 @@
-//! The votes add up (QRM-1): none more than there are, a majority needed, held exactly when
-//! reached.
+//! The votes add up (QRM-1). Every reported count needs a majority and holds exactly when it has
+//! one. The count of an active node equals a recount from its database and its view, and that
+//! recount has a majority unless quorum was forced.
+//!
+//! The recount shares no code with the quorum manager.
 
-use base::{Notice, QuorumModel};
+use std::sync::Arc;
 
-use super::{Change, Checker, Scene};
+use base::{NodeId, NodeSet, Notice};
+use middle::database::Hive;
+use middle::quorum::Tally;
+use middle::settings::functional_level;
+use node::Picture;
 
-/// See the module.
+use super::{Change, Checker, Scene, is_active};
+
+/// Checks counts of votes.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Votes;
+pub(super) struct Votes {
+    /// Nodes whose view has had forced quorum.
+    forced: NodeSet,
+}
 
 impl Checker for Votes {
     fn name(&self) -> &'static str {
@@ -19,37 +31,104 @@ impl Checker for Votes {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        let Change::Notice {
-            node,
-            notice:
-                Notice::QuorumCounted {
-                    have,
-                    needed,
-                    total,
-                    held,
-                },
-        } = change
+        match *change {
+            Change::Notice { node, notice } => self.check_notice(scene, node, notice),
+            Change::Picture(picture) if is_active(picture) && !is_checked(scene, picture) => {
+                self.recount(scene, picture)
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+impl Votes {
+    fn check_notice(
+        &mut self,
+        scene: &Scene<'_>,
+        node: NodeId,
+        notice: &Notice,
+    ) -> Result<(), String> {
+        match *notice {
+            Notice::ViewInstalled { .. } => self.forced.remove(node),
+            Notice::QuorumForced { .. } => self.forced.insert(node),
+            Notice::QuorumCounted {
+                have,
+                needed,
+                total,
+                held,
+            } if have > total || needed != total / 2 + 1 || held != (have >= needed) => {
+                return Err(format!(
+                    "{} counts {have} of {total} votes, needs {needed}, and says {}",
+                    scene.node(node),
+                    if held { "quorum" } else { "no quorum" }
+                ));
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn recount(&self, scene: &Scene<'_>, picture: &Picture) -> Result<(), String> {
+        let (Some((_, members)), Some(Tally { have, total, .. })) = (picture.view, picture.tally)
         else {
             return Ok(());
         };
-        let majority = match scene.plan.settings.model {
-            QuorumModel::DiskOnly => *needed,
-            _ => total / 2 + 1,
-        };
-        if have <= total && *needed == majority && *held == (have >= needed) {
-            return Ok(());
+        let (voters, witness) = voters(&picture.hive);
+        let (present, configured) = (voters.intersection(members).len(), voters.len() + witness);
+        let node = || scene.node(picture.node);
+        if total != configured || !(present..=present + witness).contains(&have) {
+            return Err(format!(
+                "{} counts {have} of {total} votes, but its database has {configured}: {present} \
+                 of members and {witness} of the witness",
+                node()
+            ));
         }
-        Err(format!(
-            "{} counts {have} of {total} votes, needs {needed}, and says {}",
-            scene.node(*node),
-            if *held { "quorum" } else { "no quorum" }
-        ))
+        if have * 2 <= total && !self.forced.contains(picture.node) {
+            return Err(format!("{} is active with {have} of {total} votes", node()));
+        }
+        Ok(())
     }
+}
+
+/// Whether the node's last snapshot had the same count, view and settings.
+fn is_checked(scene: &Scene<'_>, picture: &Picture) -> bool {
+    scene.picture(picture.node).is_some_and(|before| {
+        is_active(before)
+            && (before.view, before.tally) == (picture.view, picture.tally)
+            && (Arc::ptr_eq(&before.hive, &picture.hive)
+                || picture.hive.has_settings_of(&before.hive))
+    })
+}
+
+/// The nodes that have a vote, and the votes of the witness.
+fn voters(hive: &Hive) -> (NodeSet, u32) {
+    if hive.text("Quorum", "Type") == Some("No Majority") {
+        return (NodeSet::EMPTY, 1);
+    }
+    let defaults = functional_level(hive).unwrap_or_default().defaults();
+    let flag = |key: &str, name, default| hive.dword(key, name).map_or(default, |value| value > 0);
+    let dynamic = flag("", "DynamicQuorum", defaults.dynamic_quorum);
+    let has_vote = |number: &&str| {
+        let key = format!("Nodes\\{number}");
+        flag(&key, "NodeWeight", true)
+            && !flag(&key, "Newcomer", false)
+            && (!dynamic || flag(&key, "DynamicWeight", true))
+    };
+    let nodes = hive.subkeys("Nodes").filter(has_vote);
+    let nodes = nodes.filter_map(|number| NodeId::new(number.parse().ok()?));
+    let kinds = ["Disk", "Share", "Cloud"];
+    let witness = kinds
+        .iter()
+        .any(|kind| hive.dword("Quorum", kind).is_some())
+        && (!dynamic || !defaults.dynamic_witness || flag("", "WitnessDynamicWeight", true));
+    (nodes.collect(), witness.into())
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Stage, counted};
+    use middle::database::Value;
+
+    use super::super::testing::{Stage, active, counted};
     use super::*;
 
     #[test]
@@ -63,9 +142,59 @@ mod tests {
             (counted(2, 2, 3, false), false),
         ];
         for (notice, adds_up) in counts {
-            let mut stage = Stage::new(Votes);
+            let mut stage = Stage::new(Votes::default());
             stage.says(1, notice.clone());
             assert_eq!(stage.verdict().is_ok(), adds_up, "{notice:?}");
+        }
+    }
+
+    /// Node 1 is active with `members`, of three nodes with a vote each.
+    fn counting(members: &[u8], have: u32, total: u32) -> Picture {
+        let mut picture = active(1, 5, members);
+        for number in 1..=3 {
+            let key = format!("Nodes\\{number}");
+            Arc::make_mut(&mut picture.hive).set(&key, "NodeWeight", Value::Dword(1));
+        }
+        let needed = total / 2 + 1;
+        picture.tally = Some(Tally {
+            have,
+            needed,
+            total,
+        });
+        picture
+    }
+
+    #[test]
+    fn counts_that_add_up_but_are_not_those_of_the_database_are_found() {
+        let counts = [
+            (counting(&[1, 2], 2, 3), true),
+            (counting(&[1, 2], 2, 2), false),
+            (counting(&[1], 2, 3), false),
+        ];
+        for (picture, is_right) in counts {
+            let mut stage = Stage::new(Votes::default());
+            stage.shows(picture);
+            assert_eq!(stage.verdict().is_ok(), is_right);
+        }
+    }
+
+    #[test]
+    fn a_minority_is_active_only_on_forced_quorum() {
+        for is_forced in [false, true] {
+            let mut stage = Stage::new(Votes::default());
+            if is_forced {
+                let (have, needed, total) = (1, 2, 3);
+                stage.says(
+                    1,
+                    Notice::QuorumForced {
+                        have,
+                        needed,
+                        total,
+                    },
+                );
+            }
+            stage.shows(counting(&[1], 1, 3));
+            assert_eq!(stage.verdict().is_ok(), is_forced);
         }
     }
 }
