@@ -104,7 +104,7 @@ impl Facts {
     /// Whether a witness share knows of an update that this replica neither has nor has agreed to.
     #[must_use]
     pub fn is_behind(&self, file: &WitnessLog) -> bool {
-        file.tag > self.tag && *file != self.promise()
+        database::is_behind(self.tag, self.prepared.as_ref(), file)
     }
 
     /// Whether `node` may be one of the cluster's, so that there may be a connection with it.

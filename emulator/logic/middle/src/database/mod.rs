@@ -31,7 +31,7 @@ use bottom::txlog;
 use wire::Codec;
 
 pub use hive::{Hive, HiveChange, Value};
-pub(crate) use replica::promise;
+pub use replica::{is_behind, promise};
 
 pub use messages::{Change, Input, Output, Snapshot, Update};
 pub use witness::{witness_garbage, witness_tag};

@@ -9,6 +9,7 @@ use super::replica::Replica;
 use super::witness::Progress;
 use super::{Database, Output};
 use crate::Context;
+use crate::membership::Reconciliation;
 use crate::settings::Settings;
 
 /// What is missing until both are one.
@@ -90,60 +91,39 @@ impl Database {
             return;
         };
         self.reconcile = Some(Reconcile::Adopting);
-        let trusted = self.is_installed(cx) || was_active(cx);
-        let own = self.replica.synchronised;
-        match copy {
-            Some(copy) if trusted && copy.synchronised.is_beyond(cx.facts.me, own) => {
-                self.leave(cx, out);
-            }
-            Some(copy) if trusted && copy.tag > self.replica.tag => {
-                self.catch_up(cx, &copy, out);
-            }
-            Some(copy) if !trusted && leaves_out(cx, &copy) => {
+        let is_member = self.is_installed(cx) || was_active(cx);
+        let Some(copy) = copy else {
+            return self.overwrite(None);
+        };
+        if !is_member && leaves_out(cx, &copy) {
+            self.witness_released(cx);
+            return out.push(Output::WitnessBeyond { disk });
+        }
+        let own = self.replica.standing();
+        match own.reconcile(cx.facts.me, is_member, &copy.standing()) {
+            Reconciliation::Rejoin => {
                 self.witness_released(cx);
-                out.push(Output::WitnessBeyond { disk });
+                out.push(Output::LeftBehind);
             }
-            Some(copy) if !trusted && copy.standing() > self.replica.standing() => {
-                self.adopt(copy, out);
+            Reconciliation::Commit => self.commit(copy.applied, out),
+            Reconciliation::Adopt => self.adopt(copy, out),
+            Reconciliation::AdoptView => {
+                let mut replica = self.replica.clone();
+                replica.synchronised = copy.synchronised;
+                self.adopt(replica, out);
             }
-            // The next view has to be numbered above the last one that the disk knows of.
-            Some(copy) if !trusted && copy.synchronised > own => {
-                let synchronised = copy.synchronised;
-                let replica = self.replica.clone();
-                self.adopt(
-                    Replica {
-                        synchronised,
-                        ..replica
-                    },
-                    out,
-                );
-            }
-            Some(copy) if copy == self.replica.durable() => {
-                let version = self.witness.is_current();
-                self.reconcile = Some(Reconcile::Writing { version });
-            }
-            Some(_) | None => {
-                let version = self.witness.changed();
-                self.reconcile = Some(Reconcile::Writing { version });
-            }
+            Reconciliation::Overwrite => self.overwrite(Some(&copy)),
         }
     }
 
-    /// An active member has agreed to whatever its views have committed beyond it, and its volatile
-    /// tables need that update too.
-    fn catch_up(&mut self, cx: &Context<'_>, copy: &Replica, out: &mut Outbox<Output>) {
-        if self.replica.prepared_number() == Some(copy.applied) {
-            self.commit(copy.applied, out);
+    /// Has the local replica written to the disk, unless the copy there is the same.
+    fn overwrite(&mut self, copy: Option<&Replica>) {
+        let version = if copy == Some(&self.replica.durable()) {
+            self.witness.is_current()
         } else {
-            self.leave(cx, out);
-        }
-    }
-
-    /// Others went on without this active member. Its volatile tables are worth nothing, and taking
-    /// the copy would hide that: it leaves the copy alone and rejoins.
-    fn leave(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
-        self.witness_released(cx);
-        out.push(Output::LeftBehind);
+            self.witness.changed()
+        };
+        self.reconcile = Some(Reconcile::Writing { version });
     }
 
     /// Whether this node has taken over the replica of its view's source: from then on that is the

@@ -71,12 +71,19 @@ impl Update {
 
 /// What a witness share has to remember of a replica: the tag that it has once what it has agreed
 /// to is committed.
-pub(crate) fn promise(tag: PaxosTag, agreed: Option<&Update>) -> WitnessLog {
+#[must_use]
+pub fn promise(tag: PaxosTag, agreed: Option<&Update>) -> WitnessLog {
     let agreed = agreed.filter(|update| update.is_persistent());
     WitnessLog {
         tag: agreed.map_or(tag, |update| update.tag_after(tag)),
         update: agreed.map(|update| update.key),
     }
+}
+
+/// Whether a witness share knows of an update that a replica neither has nor has agreed to.
+#[must_use]
+pub fn is_behind(tag: PaxosTag, agreed: Option<&Update>, file: &WitnessLog) -> bool {
+    file.tag > tag && *file != promise(tag, agreed)
 }
 
 impl Replica {

@@ -29,7 +29,7 @@ use std::sync::Arc;
 use base::{Manager, NodeId, NodeSet, Notice, Outbox, RegroupStage, Timers, Timestamp, ViewId};
 
 pub use messages::{Input, Message, Output};
-pub use view::{MemberReport, Standing, Synchronised, View};
+pub use view::{MemberReport, Reconciliation, Standing, Synchronised, View};
 
 use crate::Context;
 use clique::Gossip;

@@ -40,7 +40,7 @@ pub struct MemberReport {
 /// View epochs start anew when nodes do; this number does not. A view's source takes one above
 /// every number that its members and the witness bring, and a later quorate view shares one of
 /// these.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Default)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Synchronised {
     /// Number of the synchronisation; 0 before the first.
     pub epoch: u64,
@@ -61,7 +61,7 @@ impl Synchronised {
 ///
 /// Of two updates that were agreed to in the same place, the one sent in the later epoch counts:
 /// its sender knew of the other if that could have been committed (as the highest ballot of Paxos).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Standing {
     /// Tag of the committed replica.
     pub tag: PaxosTag,
@@ -73,7 +73,43 @@ pub struct Standing {
     pub synchronised: Synchronised,
 }
 
+/// What a node does about the copy on a witness disk that it has got.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reconciliation {
+    /// The cluster went on without this member. It leaves the copy alone and rejoins, because
+    /// taking the copy would hide that its volatile tables are outdated.
+    Rejoin,
+    /// The copy has applied the update that this member has agreed to: commit it.
+    Commit,
+    /// The copy replaces the local replica.
+    Adopt,
+    /// The copy is older, but of a later view. The local replica takes over the number of that
+    /// view, so that the next one is numbered above it, and then replaces the copy.
+    AdoptView,
+    /// The local replica replaces the copy.
+    Overwrite,
+}
+
 impl Standing {
+    /// Compares this replica of `node` with the `copy` on the witness disk. `is_member`: the node
+    /// is active, or has installed the replica of its view's source.
+    #[must_use]
+    pub fn reconcile(&self, node: NodeId, is_member: bool, copy: &Self) -> Reconciliation {
+        if !is_member && copy > self {
+            Reconciliation::Adopt
+        } else if !is_member && copy.synchronised > self.synchronised {
+            Reconciliation::AdoptView
+        } else if is_member && copy.synchronised.is_beyond(node, self.synchronised) {
+            Reconciliation::Rejoin
+        } else if copy.tag <= self.tag {
+            Reconciliation::Overwrite
+        } else if self.prepared.is_some_and(|key| key.number == copy.applied) {
+            Reconciliation::Commit
+        } else {
+            Reconciliation::Rejoin
+        }
+    }
+
     /// Whether this replica shows that others went on without `node`, which is active and has
     /// `own`: it was brought to a later view that the node is not in (one that the node is in has
     /// not opened without it), took part in a later formation of the cluster, or holds an update
