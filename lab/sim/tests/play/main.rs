@@ -10,3 +10,4 @@ mod snapshot;
 mod steps;
 mod types;
 mod verdicts;
+mod weights;

@@ -33,6 +33,10 @@ pub fn adjust(
         .filter(|(node, known)| members.contains(**node) && known.weight > 0)
         .map(|(node, _)| *node)
         .collect();
+    if voters.is_empty() {
+        // Without a node that votes, nobody could form the cluster again.
+        return Vec::new();
+    }
     let has_witness = settings.witness != Witness::None;
     let witness_votes = has_witness && witness_serves;
     if settings.dynamic_witness && witness_votes && voters.len() == 1 {

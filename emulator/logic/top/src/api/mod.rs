@@ -229,6 +229,13 @@ impl AdminCommand {
             | Self::FailOverReplica { .. }
             | Self::ResumeReplica { .. }
             | Self::ReportReplicas { .. } => true,
+            Self::SetProperty { name, .. }
+                if property::VOTING
+                    .iter()
+                    .any(|it| it.eq_ignore_ascii_case(name)) =>
+            {
+                true
+            }
             other => other.changes_objects(),
         }
     }

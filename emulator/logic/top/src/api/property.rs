@@ -12,6 +12,9 @@ use middle::database::{Hive, Value};
 use super::{Object, hang, kept};
 use crate::rcm::model::{GroupSettings, ResourceSettings};
 
+/// The properties that change who votes.
+pub(crate) const VOTING: [&str; 2] = ["NodeWeight", "DynamicQuorum"];
+
 /// A [`Property`] as the cluster database stores it.
 pub trait Stored {
     /// The value in the hive, or what it is when nobody has set it.

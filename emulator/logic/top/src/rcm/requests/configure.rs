@@ -3,12 +3,13 @@
 //! Facts: reference section 4.1 (models). What a changed model means for the votes is quorum's.
 
 use base::{Feature, NodeId, QuorumModel};
-use middle::database::{Change, Value};
-use middle::quorum::{Configuration, Vote};
+use middle::database::{Change, Hive, HiveChange, Value};
+use middle::quorum::{Configuration, Tally, Vote};
 use middle::settings::{NodeSettings, Settings, Witness};
 
 use super::commands::Refusal;
 use super::draft::Draft;
+use super::evict::hand_votes_over;
 use super::versions::refuse_incompatible;
 use crate::api::code;
 use crate::rcm::Rcm;
@@ -92,12 +93,38 @@ impl Rcm {
             } else if after.model == QuorumModel::DiskOnly {
                 "make the disk the witness of a majority first, and online".to_owned()
             } else {
-                let (have, needed) = (tally.have, tally.needed);
-                format!("the members would have {have} votes of {needed} needed")
+                too_few(tally)
             };
             return Err(Refusal(code::INVALID_STATE, reason));
         }
         draft.finish(self, turn)
+    }
+
+    /// What has to go with a `change` of who votes so that the members keep quorum: nothing, or the
+    /// votes that dynamic quorum gives them. Without quorum they could commit no further update,
+    /// not even one that takes the change back.
+    pub(crate) fn votes_after(
+        &self,
+        turn: &Turn<'_, '_>,
+        change: &HiveChange,
+    ) -> Result<Vec<HiveChange>, Refusal> {
+        let facts = turn.middle();
+        let witness_serves = self.witness_out.is_none();
+        let count = |hive: &Hive| {
+            Configuration::of(&Settings::read(hive)).tally(members(turn), witness_serves)
+        };
+        let mut changed = (*facts.hive).clone();
+        changed.apply(change);
+        if facts.settings.fix_quorum || count(&changed).has_quorum() {
+            return Ok(Vec::new());
+        }
+        let mut adjusted = changed.clone();
+        hand_votes_over(turn, &mut adjusted, members(turn), witness_serves);
+        let tally = count(&adjusted);
+        if !tally.has_quorum() {
+            return Err(Refusal(code::INVALID_STATE, too_few(tally)));
+        }
+        Ok(changed.changes_to(&adjusted).collect())
     }
 
     /// The old witness leaves the core group. A disk of Available Storage takes its place, or else
@@ -128,4 +155,8 @@ impl Rcm {
         };
         draft.create_resource(&settings)
     }
+}
+
+fn too_few(Tally { have, needed, .. }: Tally) -> String {
+    format!("the members would have {have} votes of {needed} needed")
 }

@@ -88,7 +88,8 @@ impl Rcm {
         }
         self.forget_owner(&mut hive, node);
         FaultDomains::forget_node(&mut hive, node);
-        hand_votes_over(turn, &mut hive, node, self.witness_out.is_none());
+        let staying = members(turn).without(node);
+        hand_votes_over(turn, &mut hive, staying, self.witness_out.is_none());
         let rows = facts.objects.interfaces.keys();
         let rows =
             rows.filter(|(of, _)| *of == node)
@@ -176,14 +177,17 @@ fn votes_before_eviction(
     Some(changes)
 }
 
-/// The votes that dynamic quorum gives the members that stay, which may have had none beside the
-/// node's.
-fn hand_votes_over(turn: &Turn<'_, '_>, hive: &mut Hive, node: NodeId, witness_serves: bool) {
+/// Writes the votes that dynamic quorum gives the members that stay, which may have had none.
+pub(super) fn hand_votes_over(
+    turn: &Turn<'_, '_>,
+    hive: &mut Hive,
+    staying: NodeSet,
+    witness_serves: bool,
+) {
     let after = Settings::read(hive);
     if after.fix_quorum {
         return;
     }
-    let staying = members(turn).without(node);
     let mut rng = turn.cx.rng.clone();
     for change in adjust(&after, staying, witness_serves, &mut rng) {
         if let Change::Hive(change) = change {

@@ -16,7 +16,7 @@ use middle::topology;
 use super::commands::Refusal;
 use super::dependencies::EXPRESSION;
 use super::private::private_key;
-use crate::api::property::{Property, Stored};
+use crate::api::property::{Property, Stored, VOTING};
 use crate::api::{Entry, Object, code, private};
 use crate::rcm::Rcm;
 use crate::rcm::model::{Model, ResourceSettings};
@@ -221,6 +221,7 @@ impl Rcm {
         }
         let mut changes = match object {
             Object::Network { network } => entailed(turn, *network, &change)?,
+            _ if VOTING.contains(&property.name) => self.votes_after(turn, &change)?,
             _ => Vec::new(),
         };
         changes.insert(0, change);

@@ -1,0 +1,90 @@
+//! Changes of NodeWeight and DynamicQuorum never take quorum from the cluster that makes them.
+
+use base::{NodeId, NodeSet};
+use middle::database::Value;
+use middle::settings::{Settings, votes};
+use play::checkers::is_active;
+use play::Machines;
+use sim::shape::{Shape, WitnessShape};
+use sim::{Options, World};
+use top::api::{AdminCommand, AdminReply, Object};
+
+/// Two nodes without a witness, of which dynamic quorum lets one vote. Returns that one first.
+fn pair() -> (World, NodeId, NodeId) {
+    let shape = Shape {
+        nodes: 2,
+        witness: WitnessShape::None,
+        ..Shape::default()
+    };
+    let mut world = World::new(plan::Plan::new(&shape.lab()).unwrap(), Options::new(1));
+    run(&mut world);
+    let all = world.plan().all();
+    let voter = voters(&world).first().unwrap();
+    assert_eq!(voters(&world).len(), 1);
+    (world, voter, all.without(voter).first().unwrap())
+}
+
+fn run(world: &mut World) {
+    world.run_to(world.now() + std::time::Duration::from_secs(90));
+}
+
+/// The voters of a cluster that is active.
+fn voters(world: &World) -> NodeSet {
+    let picture = world.picture(world.live().first().unwrap()).unwrap();
+    assert!(is_active(picture));
+    votes::voters(&Settings::read(&picture.hive))
+}
+
+/// Sets a property to 0; whether that is accepted.
+fn clear(world: &mut World, object: Object, name: &str) -> bool {
+    let (name, value) = (name.to_owned(), Value::Dword(0));
+    let command = AdminCommand::SetProperty {
+        object,
+        name,
+        value,
+    };
+    let request = world.ask(world.live().first().unwrap(), command);
+    run(world);
+    world.asked(request).unwrap().reply == Some(AdminReply::Done)
+}
+
+#[test]
+fn the_vote_of_the_only_voter_goes_to_the_other_node_which_must_keep_it() {
+    let (mut world, voter, other) = pair();
+    assert!(clear(
+        &mut world,
+        Object::Node { node: voter },
+        "NodeWeight"
+    ));
+    assert_eq!(voters(&world), NodeSet::one(other));
+    assert!(!clear(
+        &mut world,
+        Object::Node { node: other },
+        "NodeWeight"
+    ));
+    assert_eq!(voters(&world), NodeSet::one(other));
+}
+
+#[test]
+fn the_last_node_cannot_turn_dynamic_quorum_off() {
+    let (mut world, voter, other) = pair();
+    world.stop(other);
+    run(&mut world);
+    assert!(!clear(&mut world, Object::Cluster, "DynamicQuorum"));
+    assert_eq!(voters(&world), NodeSet::one(voter));
+}
+
+#[test]
+fn a_node_that_stops_keeps_its_vote_if_no_other_may_have_one() {
+    let (mut world, voter, other) = pair();
+    assert!(clear(
+        &mut world,
+        Object::Node { node: other },
+        "NodeWeight"
+    ));
+    world.stop(voter);
+    run(&mut world);
+    world.start(voter);
+    run(&mut world);
+    assert_eq!(voters(&world), NodeSet::one(voter));
+}
