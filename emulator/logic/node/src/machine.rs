@@ -132,7 +132,7 @@ impl Node {
         if self.halted.is_some() {
             return;
         }
-        self.now = now;
+        self.set_time(now);
         if let Event::Frame {
             network,
             from,
@@ -191,10 +191,25 @@ impl Node {
         if self.halted.is_some() {
             return;
         }
-        self.now = now;
+        self.set_time(now);
         if self.deadline.is_some_and(|at| at <= now.mono) {
             self.expire();
             self.settle();
+        }
+    }
+
+    /// A deadline that has long passed shows a pause. Membership hears of it before the events that
+    /// have waited, which would let a view open.
+    fn set_time(&mut self, now: Now) {
+        self.now = now;
+        if let Some(due) = self
+            .deadline
+            .filter(|due| !self.middle.ready && *due < now.mono)
+        {
+            let after = now.mono.since(due);
+            let input = middle::membership::Input::Paused { after };
+            crate::route::middle!(self, membership, handle, input);
+            self.route();
         }
     }
 

@@ -66,6 +66,20 @@ impl Membership {
         }
     }
 
+    /// A view that was about to open is given up if the other nodes have had the time for a regroup
+    /// without this one: its quorum is of before the pause.
+    pub(super) fn paused(
+        &mut self,
+        cx: &mut Context<'_>,
+        after: Duration,
+        out: &mut Outbox<Output>,
+    ) {
+        let is_opening = cx.facts.quorum != base::QuorumState::Absent && !cx.facts.ready;
+        if self.state == State::Stable && is_opening && after >= cx.facts.settings.regroup.opening {
+            self.open(cx, self.epoch + 1, out);
+        }
+    }
+
     /// Remembers a member that is lost, in case it comes back before it is taken out.
     fn note_lost(&mut self, cx: &Context<'_>, peer: NodeId) {
         let view = cx.facts.view.as_ref().filter(|_| self.active);

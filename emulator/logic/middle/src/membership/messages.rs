@@ -1,6 +1,7 @@
 //! What membership hears, says and puts on the wire.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use base::{Incarnation, NodeId, NodeSet, Notice, ViewId};
 
@@ -72,6 +73,8 @@ pub enum Input {
     /// From messaging: the multicasts of the old view are repaired, so this node may promise itself
     /// to the view that was named.
     Repaired { next: ViewId },
+    /// From the node, before it handles anything else: it has stood still for this long.
+    Paused { after: Duration },
     /// From gum: this node is an active member now.
     Opened,
     /// From the router: the settings changed, so nodes may be configured or no longer.

@@ -241,6 +241,7 @@ impl Manager for Membership {
             }
             Input::QuorumHeld { .. } => {}
             Input::Repaired { next } => self.repaired(cx, next, out),
+            Input::Paused { after } => self.paused(cx, after, out),
             Input::Opened => {
                 self.active = true;
                 self.opened = cx.facts.view.as_ref().map_or(0, |view| view.id.epoch);
