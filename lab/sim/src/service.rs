@@ -12,6 +12,8 @@ pub trait Service: Sized {
     const HAS_BYTES: bool = false;
     /// Starts it.
     fn boot(config: NodeConfig, incarnation: Incarnation, entropy: [u8; 32], now: Now) -> Self;
+    /// Has it check its own invariants in every build.
+    fn enable_assertions(&mut self) {}
     /// Something happened outside.
     fn handle(&mut self, now: Now, event: Event);
     /// Runs what is due.
@@ -56,6 +58,10 @@ impl Service for Node {
 
     fn boot(config: NodeConfig, incarnation: Incarnation, entropy: [u8; 32], now: Now) -> Self {
         Self::boot(config, incarnation, entropy, now)
+    }
+
+    fn enable_assertions(&mut self) {
+        self.enable_assertions();
     }
 
     fn handle(&mut self, now: Now, event: Event) {

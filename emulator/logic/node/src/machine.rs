@@ -78,6 +78,8 @@ pub struct Node {
     pub(crate) eventlog: Slot<EventLog>,
     pub(crate) hops: VecDeque<Hop>,
     pub(crate) effects: Vec<Effect>,
+    /// Managers check their invariants after every call.
+    pub(crate) asserts: bool,
     deadline: Option<Timestamp>,
     halted: Option<HaltReason>,
 }
@@ -116,6 +118,7 @@ impl Node {
             eventlog: Slot::new(EventLog::default()),
             hops: VecDeque::new(),
             effects: Vec::new(),
+            asserts: cfg!(debug_assertions),
             deadline: None,
             halted: None,
             config,
@@ -125,6 +128,12 @@ impl Node {
         node.start();
         node.settle();
         node
+    }
+
+    /// From now on every manager checks its invariants after each call and panics if one is broken,
+    /// as it always does in a debug build.
+    pub fn enable_assertions(&mut self) {
+        self.asserts = true;
     }
 
     /// Takes in one event.

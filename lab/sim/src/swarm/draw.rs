@@ -103,6 +103,7 @@ pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
             0
         },
         keep: false,
+        assertions: true,
         // A stream of its own, so that what travels how leaves everything else as it is.
         by_bytes: Rng::new(seed, BYTES_STREAM).below(8) == 0,
         ..Options::new(seed)

@@ -67,6 +67,8 @@ pub struct Options {
     pub keep_states: bool,
     /// Nodes note every health check.
     pub trace_polls: bool,
+    /// Managers check their own invariants in release builds too.
+    pub assertions: bool,
     /// Datagrams travel as bytes, signed or encrypted, where the cluster has at most eight nodes.
     pub by_bytes: bool,
     /// Remember every frame that is not a heartbeat, for cases about how nodes speak.
@@ -87,6 +89,7 @@ impl Options {
             keep: true,
             keep_states: false,
             trace_polls: false,
+            assertions: false,
             by_bytes: true,
             record_frames: false,
         }
@@ -131,6 +134,7 @@ impl<S: Service> World<S> {
             changes: 0,
             deliveries: 0,
             trace_polls: options.trace_polls,
+            assertions: options.assertions,
             by_bytes: S::HAS_BYTES && (plan.has_narrow_lines || options.by_bytes && is_small),
             tap: options.record_frames.then(Tap::default),
             jury: Jury::standard(),

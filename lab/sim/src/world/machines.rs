@@ -100,7 +100,10 @@ impl<S: Service> Machines for World<S> {
             defaults: self.plan.defaults.clone(),
         };
         let incarnation = seat.incarnation;
-        let service = S::boot(config, incarnation, entropy, seat.clock.read(now));
+        let mut service = S::boot(config, incarnation, entropy, seat.clock.read(now));
+        if self.assertions {
+            service.enable_assertions();
+        }
         seat.service = Some(Box::new(service));
         seat.machine.runs = true;
         seat.machine.needs = NodeSet::EMPTY;

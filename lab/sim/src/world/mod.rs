@@ -145,6 +145,7 @@ pub struct World<S: Service = Node> {
     changes: u64,
     deliveries: u64,
     trace_polls: bool,
+    assertions: bool,
     /// Whether datagrams travel as bytes.
     by_bytes: bool,
     /// Frames as they were sent, if they are recorded.

@@ -60,11 +60,11 @@ macro_rules! top {
     }};
 }
 
-/// Calls one manager, lets it check itself in builds with assertions, and queues what it says.
+/// Calls one manager, lets it check itself if assertions are on, and queues what it says.
 macro_rules! call {
     ($node:ident, $cx:ident, $slot:ident, $call:ident $(, $input:expr)?) => {
         base::Manager::$call(&mut $node.$slot.manager, &mut $cx, $($input,)? &mut $node.$slot.out);
-        if cfg!(debug_assertions) {
+        if $node.asserts {
             base::Manager::check(&$node.$slot.manager, &$cx);
         }
         $node.hops.extend($node.$slot.out.drain().map(crate::route::Hop::from));
