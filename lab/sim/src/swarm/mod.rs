@@ -8,6 +8,7 @@ mod operations;
 mod outline;
 mod phases;
 mod products;
+mod properties;
 mod recovery;
 mod requests;
 mod shrink;
@@ -35,6 +36,7 @@ pub use draw::plan;
 pub use exempted::Exemptions;
 pub use operations::Operation;
 pub use phases::{run, run_kept, run_watched};
+pub use properties::Setting;
 pub use shrink::{Shrunk, shrink};
 
 /// What a swarm is about.
@@ -89,6 +91,8 @@ pub enum Deed {
     ResumeReplica(base::ResourceId, base::NodeId),
     /// Migrates the virtual machine of a group to the best node.
     Migrate(base::GroupId, base::migration::Migration),
+    /// Sets a property.
+    Set(Setting),
 }
 
 impl Deed {
@@ -120,6 +124,7 @@ impl Deed {
                 to: None,
                 migration,
             },
+            Self::Set(setting) => setting.command(),
             Self::Evict(node) => AdminCommand::EvictNode { node },
             Self::UpdateFunctionalLevel => AdminCommand::UpdateFunctionalLevel,
             Self::PreventQuorum(_)
