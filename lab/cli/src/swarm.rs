@@ -2,6 +2,7 @@
 //! that plays it again.
 
 mod progress;
+mod races;
 mod tally;
 
 use std::fmt::Write;
@@ -43,6 +44,10 @@ pub(crate) struct Swarm {
     /// Save results in this folder, for `merge`; an interrupted run resumes from it
     #[arg(long, value_name = "DIR")]
     report: Option<PathBuf>,
+    /// Instead of faults at random times, try every fault at every step of one update, regroup or
+    /// arbitration per seed, in the simulator
+    #[arg(long, conflicts_with_all = ["report", "length"])]
+    races: bool,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
@@ -131,6 +136,9 @@ impl Swarm {
         let shard = shard::own(self.shard);
         let (tally, journal) = self.before(lab.as_ref(), shard)?;
         let seeds = self.attack.seeds(lab, &tally, shard)?;
+        if self.races {
+            return races::run(&self.attack, &seeds, self.format);
+        }
         let all = seeds.own_seeds().count() as u64;
         let progress = Progress::new(&self.attack, (all, seeds.own_seeds()), (tally, journal));
         let outcomes = seeds.run(|outcome| progress.heard(outcome));
@@ -194,7 +202,10 @@ impl Swarm {
 
 /// What happened before a seed failed, played once more with everything kept.
 fn last_words(seeds: &Seeds, seed: u64) -> String {
-    let mut plan = plan(seed, seeds.lab.as_ref(), seeds.length);
+    last_events(plan(seed, seeds.lab.as_ref(), seeds.length))
+}
+
+fn last_events(mut plan: sim::swarm::SwarmPlan) -> String {
     plan.options.keep = true;
     let Ok(Ok((_, world))) = std::panic::catch_unwind(|| run_kept(&plan)) else {
         return String::new();

@@ -133,6 +133,20 @@ pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
     }
 }
 
+/// Two sets of nodes do not reach each other on these networks.
+pub(super) fn cut(
+    one: NodeSet,
+    other: NodeSet,
+    networks: impl IntoIterator<Item = NetworkId>,
+) -> Vec<Fault> {
+    let one_way = |from: NodeSet, to: NodeSet, network| {
+        let (from, to) = (from.into(), to.into());
+        Fault::Network(Rule::Cut { from, to, network })
+    };
+    let both_ways = |network| [one_way(one, other, network), one_way(other, one, network)];
+    networks.into_iter().flat_map(both_ways).collect()
+}
+
 struct Drawer<'a> {
     rng: &'a mut Rng,
     nodes: Vec<NodeId>,
@@ -284,17 +298,7 @@ impl<'a> Drawer<'a> {
         } else {
             self.pick_network().into_iter().collect()
         };
-        let cut = |from: NodeSet, to: NodeSet, network| {
-            Fault::Network(Rule::Cut {
-                from: from.into(),
-                to: to.into(),
-                network,
-            })
-        };
-        networks
-            .into_iter()
-            .flat_map(|network| [cut(one, other, network), cut(other, one, network)])
-            .collect()
+        cut(one, other, networks)
     }
 
     fn one_way(&mut self) -> Option<Fault> {

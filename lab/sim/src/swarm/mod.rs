@@ -9,6 +9,7 @@ mod outline;
 mod phases;
 mod products;
 mod properties;
+mod races;
 mod recovery;
 mod requests;
 mod shrink;
@@ -37,6 +38,7 @@ pub use exempted::Exemptions;
 pub use operations::Operation;
 pub use phases::{run, run_kept, run_watched};
 pub use properties::Setting;
+pub use races::{Race, RaceOutcome};
 pub use shrink::{Shrunk, shrink};
 
 /// What a swarm is about.
@@ -61,6 +63,8 @@ pub struct Swarm {
 pub enum Deed {
     /// Moves a group to the best node.
     MoveGroup(base::GroupId),
+    /// Takes a group offline.
+    OfflineGroup(base::GroupId),
     /// Pauses a node, and moves its groups away or not.
     Pause(base::NodeId, bool),
     /// Ends a pause.
@@ -102,6 +106,7 @@ impl Deed {
     pub fn command(self) -> Option<AdminCommand> {
         Some(match self {
             Self::MoveGroup(group) => AdminCommand::MoveGroup { group, to: None },
+            Self::OfflineGroup(group) => AdminCommand::OfflineGroup { group },
             Self::Pause(node, drain) => AdminCommand::PauseNode { node, drain },
             Self::Resume(node) => AdminCommand::ResumeNode {
                 node,
@@ -244,28 +249,34 @@ impl Swarm {
     /// Runs all seeds on all cores; `heard` hears of each as it ends, in no order. The outcomes
     /// come in the order of the seeds.
     pub fn run(&self, heard: impl Fn(&Outcome) + Sync) -> Vec<Outcome> {
+        self.for_each_seed(|seed| {
+            let outcome = run_caught(&plan(seed, self.lab.as_ref(), self.length));
+            heard(&outcome);
+            outcome
+        })
+    }
+
+    /// Does `work` for all seeds on all cores, and returns the results in the order of the seeds.
+    pub fn for_each_seed<T: Send>(&self, work: impl Fn(u64) -> T + Sync) -> Vec<T> {
         let seeds: Vec<u64> = self.own_seeds().collect();
         let next = AtomicU64::new(0);
-        let outcomes = Mutex::new(Vec::with_capacity(seeds.len()));
+        let results = Mutex::new(Vec::with_capacity(seeds.len()));
         let cores = std::thread::available_parallelism().ok();
         let threads = self.threads.or(cores).map_or(1, NonZeroUsize::get);
         std::thread::scope(|scope| {
             for _ in 0..threads.min(seeds.len()) {
                 scope.spawn(|| {
                     while let Some(seed) = take(&next, &seeds) {
-                        let outcome = run_caught(&plan(seed, self.lab.as_ref(), self.length));
-                        heard(&outcome);
-                        let mut all = outcomes.lock().unwrap_or_else(PoisonError::into_inner);
-                        all.push(outcome);
+                        let result = work(seed);
+                        let mut all = results.lock().unwrap_or_else(PoisonError::into_inner);
+                        all.push((seed, result));
                     }
                 });
             }
         });
-        let mut outcomes = outcomes
-            .into_inner()
-            .unwrap_or_else(PoisonError::into_inner);
-        outcomes.sort_by_key(|outcome| outcome.seed);
-        outcomes
+        let mut results = results.into_inner().unwrap_or_else(PoisonError::into_inner);
+        results.sort_by_key(|(seed, _)| *seed);
+        results.into_iter().map(|(_, result)| result).collect()
     }
 }
 
@@ -277,7 +288,11 @@ fn take(next: &AtomicU64, seeds: &[u64]) -> Option<u64> {
 /// Runs a plan; an assertion of a node is a failure of its seed and not of the whole swarm.
 #[must_use]
 pub fn run_caught(plan: &SwarmPlan) -> Outcome {
-    panic::catch_unwind(AssertUnwindSafe(|| run(plan))).unwrap_or_else(|payload| {
+    caught(plan, || run(plan))
+}
+
+fn caught(plan: &SwarmPlan, run: impl FnOnce() -> Outcome) -> Outcome {
+    panic::catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|payload| {
         let text = payload.downcast_ref::<String>().map(String::as_str);
         let text = text.or_else(|| payload.downcast_ref::<&str>().copied());
         phases::unplayed(plan, text.unwrap_or("a panic without a message"))

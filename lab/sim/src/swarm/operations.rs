@@ -116,9 +116,16 @@ fn is_enabled(seed: u64) -> bool {
     Rng::new(seed, ENABLED_STREAM).below(3) == 0
 }
 
-/// Gives a generated lab something to operate on: a spare server, a free disk and another share.
+/// Gives the generated lab of a seed with operations something to operate on.
 pub(super) fn equip(seed: u64, lab: &mut Lab) {
-    let Some(mut spare) = lab.nodes.last().cloned().filter(|_| is_enabled(seed)) else {
+    if is_enabled(seed) {
+        add_spares(lab);
+    }
+}
+
+/// Adds a spare server, a free disk and another share.
+pub(super) fn add_spares(lab: &mut Lab) {
+    let Some(mut spare) = lab.nodes.last().cloned() else {
         return;
     };
     spare.name = "spare".to_owned();
@@ -189,7 +196,7 @@ fn pick(lab: &Lab, plan: &Plan, rng: &mut Rng) -> Option<Deed> {
     }))
 }
 
-fn pick_endpoint(lab: &Lab, plan: &Plan, rng: &mut Rng) -> Option<Operation> {
+pub(super) fn pick_endpoint(lab: &Lab, plan: &Plan, rng: &mut Rng) -> Option<Operation> {
     let shares: Vec<_> = (0..).zip(&plan.witness_shares).collect();
     let (endpoint, share) = *rng.pick(&shares)?;
     let witness = match lab.endpoint(&share.endpoint)?.kind {

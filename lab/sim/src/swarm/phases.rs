@@ -54,28 +54,19 @@ pub fn run_watched(
     plan: &SwarmPlan,
     watch: &mut dyn FnMut(&World) -> bool,
 ) -> Result<(Outcome, World), PlanError> {
-    let mut cluster = plan::Plan::new(&plan.lab)?;
-    // Acts come fast: a node that is added at once meets more of them.
-    cluster.hive.set("", "AddEvictDelay", Value::Dword(0));
-    let mut run = Run {
-        world: World::new(cluster, plan.options),
-        open: Vec::new(),
-        watch,
-        stopped: false,
-        told_to_join: NodeSet::EMPTY,
-        another_quorum: false,
-    };
-    let failure = run.attack(plan).or_else(|| run.recover());
-    let failure = failure.or_else(|| run.end());
-    let outcome = Outcome {
-        seed: plan.seed,
-        trace: run.world.trace().hash(),
-        nodes: plan.lab.cluster.members.len(),
-        elapsed: run.world.now().into(),
-        exempted: Exemptions::of(&run.world),
-        failure,
-    };
+    let mut run = Run::new(plan, watch)?;
+    let outcome = run.finish(plan, in_order(&plan.acts));
     Ok((outcome, run.world))
+}
+
+/// Acts that are still to come, by time.
+pub(super) type Agenda<'a> = VecDeque<&'a (Duration, Act)>;
+
+/// Acts of the same time keep their order.
+pub(super) fn in_order<'a>(acts: impl IntoIterator<Item = &'a (Duration, Act)>) -> Agenda<'a> {
+    let mut acts: Vec<_> = acts.into_iter().collect();
+    acts.sort_by_key(|(at, _)| *at);
+    acts.into()
 }
 
 /// The outcome of a plan that could not be played to its end.
@@ -107,13 +98,52 @@ pub(super) struct Run<'w> {
     pub(super) another_quorum: bool,
 }
 
-impl Run<'_> {
-    /// The safety phase: anything may fail, no rule may break.
-    fn attack(&mut self, plan: &SwarmPlan) -> Option<Failure> {
-        let mut acts: Vec<&(Duration, Act)> = plan.acts.iter().collect();
-        acts.sort_by_key(|(at, _)| *at);
-        let mut acts = VecDeque::from(acts);
-        let end = Timestamp::ZERO + plan.length;
+impl<'w> Run<'w> {
+    pub(super) fn new(
+        plan: &SwarmPlan,
+        watch: &'w mut dyn FnMut(&World) -> bool,
+    ) -> Result<Self, PlanError> {
+        let mut cluster = plan::Plan::new(&plan.lab)?;
+        // Acts come fast: a node that is added at once meets more of them.
+        cluster.hive.set("", "AddEvictDelay", Value::Dword(0));
+        Ok(Self {
+            world: World::new(cluster, plan.options),
+            open: Vec::new(),
+            watch,
+            stopped: false,
+            told_to_join: NodeSet::EMPTY,
+            another_quorum: false,
+        })
+    }
+
+    /// A copy that goes on by itself.
+    pub(super) fn fork(other: &Run<'_>, watch: &'w mut dyn FnMut(&World) -> bool) -> Self {
+        Self {
+            world: other.world.clone(),
+            open: other.open.clone(),
+            watch,
+            stopped: other.stopped,
+            told_to_join: other.told_to_join,
+            another_quorum: other.another_quorum,
+        }
+    }
+
+    /// Plays the rest of the plan, of which `acts` are left, through both phases.
+    pub(super) fn finish(&mut self, plan: &SwarmPlan, mut acts: Agenda<'_>) -> Outcome {
+        let failure = self.attack(&mut acts, Timestamp::ZERO + plan.length);
+        let failure = failure.or_else(|| self.recover()).or_else(|| self.end());
+        Outcome {
+            seed: plan.seed,
+            trace: self.world.trace().hash(),
+            nodes: plan.lab.cluster.members.len(),
+            elapsed: self.world.now().into(),
+            exempted: Exemptions::of(&self.world),
+            failure,
+        }
+    }
+
+    /// The safety phase up to `end`: anything may fail, no rule may break.
+    pub(super) fn attack(&mut self, acts: &mut Agenda<'_>, end: Timestamp) -> Option<Failure> {
         loop {
             let next_act = acts.front().map(|(at, _)| Timestamp::ZERO + *at);
             let next_heal = self.open.iter().map(|(at, _)| *at).min();

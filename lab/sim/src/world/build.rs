@@ -139,6 +139,7 @@ impl<S: Service> World<S> {
             tap: options.record_frames.then(Tap::default),
             jury: Jury::standard(),
             review_at: Timestamp::ZERO,
+            event_times: None,
             stops_at_reviews: false,
             trace: Trace::new(options.keep_states),
             log: Log::new(options.keep),

@@ -100,6 +100,21 @@ pub(crate) enum Happening {
     SetClocks,
 }
 
+impl Happening {
+    /// Whether it can be a step of an update, a regroup or an arbitration.
+    fn is_of_protocol(&self) -> bool {
+        match self {
+            Self::Frames { frame, .. } => !matches!(frame, Frame::Heartbeat(_)),
+            Self::Scsi { .. } | Self::Share { .. } => true,
+            Self::Node { what, .. } => matches!(
+                **what,
+                ForNode::Disk { .. } | ForNode::Event(Event::Scsi { .. } | Event::Share { .. })
+            ),
+            _ => false,
+        }
+    }
+}
+
 /// Something for one life of a node.
 #[derive(Clone, Debug)]
 pub(crate) enum ForNode {
@@ -155,6 +170,8 @@ pub struct World<S: Service = Node> {
     review_at: Timestamp,
     /// Running stops at each review, as if something had changed.
     stops_at_reviews: bool,
+    /// When the steps of protocols happened, if that is recorded.
+    event_times: Option<Vec<Timestamp>>,
     trace: Trace,
     log: Log,
     effects: Vec<Effect>,

@@ -27,6 +27,9 @@ impl<S: Service> World<S> {
         }
         while let Some((at, what)) = self.queue.pop_until(limit) {
             self.now = at;
+            if let Some(times) = self.event_times.as_mut().filter(|_| what.is_of_protocol()) {
+                times.push(at);
+            }
             self.happen(what);
             let is_review = at >= self.review_at;
             if is_review {
@@ -49,6 +52,17 @@ impl<S: Service> World<S> {
     /// so that an idle run can be ended from outside.
     pub fn stop_while_idle(&mut self) {
         self.stops_at_reviews = true;
+    }
+
+    /// From now on the time of every message other than a heartbeat and of every operation on a
+    /// disk or share is recorded. Frames that travel as bytes are left out.
+    pub(crate) fn record_event_times(&mut self) {
+        self.event_times = Some(Vec::new());
+    }
+
+    /// What [`Self::record_event_times`] has recorded, in order.
+    pub(crate) fn event_times(&self) -> &[Timestamp] {
+        self.event_times.as_deref().unwrap_or_default()
     }
 
     /// Runs to `limit`.

@@ -5,7 +5,6 @@ mod leases;
 mod majority;
 mod operations;
 mod quarantine;
-mod races;
 mod sides;
 mod snapshot;
 mod steps;
