@@ -3,8 +3,8 @@
 use base::{NodeId, NodeSet};
 use middle::database::Value;
 use middle::settings::{Settings, votes};
-use play::checkers::is_active;
 use play::Machines;
+use play::checkers::is_active;
 use sim::shape::{Shape, WitnessShape};
 use sim::{Options, World};
 use top::api::{AdminCommand, AdminReply, Object};

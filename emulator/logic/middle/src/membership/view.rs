@@ -49,10 +49,11 @@ pub struct Synchronised {
 }
 
 impl Synchronised {
-    /// Whether this view came after `own` and did without `node`.
+    /// Whether this view did without `node` and may have come after `own`. Two views get the same
+    /// number if the first was given up before any member of the second had heard of it.
     #[must_use]
     pub fn is_beyond(self, node: NodeId, own: Self) -> bool {
-        self.epoch > own.epoch && !self.members.contains(node)
+        self.epoch >= own.epoch && self != own && !self.members.contains(node)
     }
 }
 

@@ -112,6 +112,13 @@ fn a_view_that_never_opened_because_a_member_did_not_come_makes_that_member_no_g
 }
 
 #[test]
+fn a_view_with_the_number_of_one_that_was_given_up_makes_a_ghost_too() {
+    let left = brought_to(report(true, 4, 4), 6, &[1, 2]);
+    let ahead = brought_to(report(false, 4, 4), 6, &[2]);
+    assert_eq!(of(&[left, ahead]).ghosts(None), NodeSet::one(node(1)));
+}
+
+#[test]
 fn the_copy_on_the_witness_tells_of_ghosts_too() {
     let left = brought_to(report(true, 4, 4), 5, &[1, 2]);
     let fresh = brought_to(report(false, 4, 4), 6, &[3]).standing();
