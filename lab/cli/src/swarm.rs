@@ -3,6 +3,7 @@
 
 mod live;
 mod progress;
+mod races;
 mod tally;
 
 use std::fmt::Write;
@@ -51,6 +52,10 @@ pub(crate) struct Swarm {
     /// and `docker` it also gets the report of each seed that did not pass
     #[arg(long, value_name = "DIR")]
     report: Option<PathBuf>,
+    /// Instead of faults at random times, try every fault at every step of one update, regroup or
+    /// arbitration per seed, in the simulator
+    #[arg(long, conflicts_with_all = ["report", "length"])]
+    races: bool,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
@@ -162,6 +167,9 @@ impl Swarm {
         let simulated = lab.as_ref().filter(|_| self.attack.live().is_none());
         tally.left_out = simulated.and_then(|it| LeftOut::of(it, true));
         let seeds = self.attack.seeds(lab, &tally, shard)?;
+        if self.races {
+            return races::run(&self.attack, &seeds, self.format);
+        }
         let all = seeds.own_seeds().count() as u64;
         let progress = Progress::new(&self.attack, (all, seeds.own_seeds()), (tally, journal));
         let outcomes = match seeds.lab.as_ref().zip(self.attack.live()) {
@@ -235,7 +243,10 @@ impl Swarm {
 
 /// What happened before a seed failed, played once more with everything kept.
 fn last_words(seeds: &Seeds, seed: u64) -> String {
-    let mut plan = plan(seed, seeds.lab.as_ref(), seeds.length);
+    last_events(plan(seed, seeds.lab.as_ref(), seeds.length))
+}
+
+fn last_events(mut plan: sim::swarm::SwarmPlan) -> String {
     plan.options.keep = true;
     let Ok(Ok((_, world))) = std::panic::catch_unwind(|| run_kept(&plan)) else {
         return String::new();

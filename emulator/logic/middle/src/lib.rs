@@ -23,6 +23,8 @@ use base::{
     WitnessLog,
 };
 
+use settings::votes::Configuration;
+
 /// What the middle tier knows and everybody above may read. Written by the router alone.
 #[derive(Clone, Debug)]
 pub struct Facts {
@@ -70,6 +72,28 @@ pub struct Facts {
 }
 
 impl Facts {
+    /// Who votes, by the settings and by the update that this node has agreed to.
+    #[must_use]
+    pub fn configuration(&self) -> Configuration {
+        let committed = Configuration::of(&self.settings);
+        let mut hive = Cow::Borrowed(&*self.hive);
+        for change in self
+            .prepared
+            .iter()
+            .flat_map(|update| update.changes.iter())
+        {
+            if let database::Change::Hive(change) = change
+                && change.concerns_settings()
+            {
+                hive.to_mut().apply(change);
+            }
+        }
+        match hive {
+            Cow::Borrowed(_) => committed,
+            Cow::Owned(next) => committed.with_pending(&settings::Settings::read(&next)),
+        }
+    }
+
     /// What a witness share has to remember of this node's replica, lest a node without what that
     /// has agreed to goes on alone.
     #[must_use]
@@ -80,7 +104,7 @@ impl Facts {
     /// Whether a witness share knows of an update that this replica neither has nor has agreed to.
     #[must_use]
     pub fn is_behind(&self, file: &WitnessLog) -> bool {
-        file.tag > self.tag && *file != self.promise()
+        database::is_behind(self.tag, self.prepared.as_ref(), file)
     }
 
     /// Whether `node` may be one of the cluster's, so that there may be a connection with it.

@@ -78,6 +78,8 @@ pub struct Node {
     pub(crate) eventlog: Slot<EventLog>,
     pub(crate) hops: VecDeque<Hop>,
     pub(crate) effects: Vec<Effect>,
+    /// Managers check their invariants after every call.
+    pub(crate) asserts: bool,
     deadline: Option<Timestamp>,
     halted: Option<HaltReason>,
 }
@@ -116,6 +118,7 @@ impl Node {
             eventlog: Slot::new(EventLog::default()),
             hops: VecDeque::new(),
             effects: Vec::new(),
+            asserts: cfg!(debug_assertions),
             deadline: None,
             halted: None,
             config,
@@ -127,12 +130,18 @@ impl Node {
         node
     }
 
+    /// From now on every manager checks its invariants after each call and panics if one is broken,
+    /// as it always does in a debug build.
+    pub fn enable_assertions(&mut self) {
+        self.asserts = true;
+    }
+
     /// Takes in one event.
     pub fn handle(&mut self, now: Now, event: Event) {
         if self.halted.is_some() {
             return;
         }
-        self.now = now;
+        self.set_time(now);
         if let Event::Frame {
             network,
             from,
@@ -191,10 +200,25 @@ impl Node {
         if self.halted.is_some() {
             return;
         }
-        self.now = now;
+        self.set_time(now);
         if self.deadline.is_some_and(|at| at <= now.mono) {
             self.expire();
             self.settle();
+        }
+    }
+
+    /// A deadline that has long passed shows a pause. Membership hears of it before the events that
+    /// have waited, which would let a view open.
+    fn set_time(&mut self, now: Now) {
+        self.now = now;
+        if let Some(due) = self
+            .deadline
+            .filter(|due| !self.middle.ready && *due < now.mono)
+        {
+            let after = now.mono.since(due);
+            let input = middle::membership::Input::Paused { after };
+            crate::route::middle!(self, membership, handle, input);
+            self.route();
         }
     }
 

@@ -11,7 +11,7 @@ use surroundings::script::Behaviour;
 use surroundings::{Fault, MachineFault, storage};
 
 use super::outline::{another_release, draw_shape};
-use super::{Act, Deed, SwarmPlan, hangs, operations, products, requests};
+use super::{Act, Deed, SwarmPlan, hangs, operations, products, properties, requests};
 use crate::shape::Shape;
 use crate::world::Options;
 
@@ -103,6 +103,7 @@ pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
             0
         },
         keep: false,
+        assertions: true,
         // A stream of its own, so that what travels how leaves everything else as it is.
         by_bytes: Rng::new(seed, BYTES_STREAM).below(8) == 0,
         ..Options::new(seed)
@@ -113,6 +114,7 @@ pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
     let mut acts: Vec<_> = [old, new].into_iter().flatten().flatten().collect();
     operations::draw(seed, &lab, length, &mut acts);
     acts.extend(hangs::draw(seed, &lab, length));
+    properties::draw(seed, &lab, length, &mut acts);
     let products = is_generated
         .then(|| products::draw(seed, &lab, length))
         .flatten();
@@ -129,6 +131,20 @@ pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
         length,
         acts,
     }
+}
+
+/// Two sets of nodes do not reach each other on these networks.
+pub(super) fn cut(
+    one: NodeSet,
+    other: NodeSet,
+    networks: impl IntoIterator<Item = NetworkId>,
+) -> Vec<Fault> {
+    let one_way = |from: NodeSet, to: NodeSet, network| {
+        let (from, to) = (from.into(), to.into());
+        Fault::Network(Rule::Cut { from, to, network })
+    };
+    let both_ways = |network| [one_way(one, other, network), one_way(other, one, network)];
+    networks.into_iter().flat_map(both_ways).collect()
 }
 
 struct Drawer<'a> {
@@ -282,17 +298,7 @@ impl<'a> Drawer<'a> {
         } else {
             self.pick_network().into_iter().collect()
         };
-        let cut = |from: NodeSet, to: NodeSet, network| {
-            Fault::Network(Rule::Cut {
-                from: from.into(),
-                to: to.into(),
-                network,
-            })
-        };
-        networks
-            .into_iter()
-            .flat_map(|network| [cut(one, other, network), cut(other, one, network)])
-            .collect()
+        cut(one, other, networks)
     }
 
     fn one_way(&mut self) -> Option<Fault> {

@@ -16,7 +16,7 @@ use super::Failure;
 /// and shorter than ShutdownTimeoutInMinutes, which would hide a stop that makes no progress.
 const END_MAX: Duration = Duration::from_secs(15 * 60);
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Open {
     request: RequestId,
     /// The start of the asked node's service; a request dies with it.
@@ -25,7 +25,7 @@ struct Open {
 }
 
 /// The operations of a run that have not ended.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct OpenOperations {
     requests: Vec<Open>,
     /// Since when each service is stopping.

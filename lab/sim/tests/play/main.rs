@@ -1,11 +1,13 @@
 //! What the words of scenarios mean, shown in the virtual world.
 
 mod administrators;
+mod leases;
+mod majority;
 mod operations;
 mod quarantine;
-mod races;
 mod sides;
 mod snapshot;
 mod steps;
 mod types;
 mod verdicts;
+mod weights;

@@ -29,7 +29,7 @@ use std::sync::Arc;
 use base::{Manager, NodeId, NodeSet, Notice, Outbox, RegroupStage, Timers, Timestamp, ViewId};
 
 pub use messages::{Input, Message, Output};
-pub use view::{MemberReport, Standing, Synchronised, View};
+pub use view::{MemberReport, Reconciliation, Standing, Synchronised, View};
 
 use crate::Context;
 use clique::Gossip;
@@ -241,6 +241,7 @@ impl Manager for Membership {
             }
             Input::QuorumHeld { .. } => {}
             Input::Repaired { next } => self.repaired(cx, next, out),
+            Input::Paused { after } => self.paused(cx, after, out),
             Input::Opened => {
                 self.active = true;
                 self.opened = cx.facts.view.as_ref().map_or(0, |view| view.id.epoch);

@@ -3,12 +3,13 @@
 //! Facts: reference section 4.1 (models). What a changed model means for the votes is quorum's.
 
 use base::{Feature, NodeId, QuorumModel};
-use middle::database::{Change, Value};
-use middle::quorum::count;
+use middle::database::{Change, Hive, HiveChange, Value};
+use middle::quorum::{Configuration, Tally, Vote};
 use middle::settings::{NodeSettings, Settings, Witness};
 
 use super::commands::Refusal;
 use super::draft::Draft;
+use super::evict::hand_votes_over;
 use super::versions::refuse_incompatible;
 use crate::api::code;
 use crate::rcm::Rcm;
@@ -34,13 +35,12 @@ impl Rcm {
             return Err(Refusal(code::NODE_ALREADY_MEMBER, reason));
         }
         refuse_incompatible(settings, facts.settings.generation)?;
-        let mut settings = settings.clone();
-        if facts.settings.dynamic_quorum {
-            // It votes once it is a member; a vote that nobody casts yet could be one too many.
-            settings.dynamic_weight = 0;
-        }
         let mut hive = (*facts.hive).clone();
         settings.write(&mut hive, node);
+        if facts.settings.dynamic_quorum {
+            // It votes once it is a member; a vote that nobody casts yet could be one too many.
+            hive.apply(&Vote::Node(node).set(false));
+        }
         NodeSettings::mark_newcomer(&mut hive, node);
         Ok(facts.hive.changes_to(&hive).map(Change::Hive).collect())
     }
@@ -80,12 +80,12 @@ impl Rcm {
         draft.hive.set("Quorum", "Type", Value::Text(kind.into()));
         if !same {
             // Its vote comes when dynamic quorum gives it one.
-            draft.hive.set("", "WitnessDynamicWeight", Value::Dword(0));
+            draft.hive.apply(&Vote::Witness.set(false));
             self.change_witness_resource(turn, &mut draft, witness)?;
         }
         let after = Settings::read(&draft.hive);
         let held = same && self.holds_witness(turn);
-        let tally = count(&after, members(turn), held);
+        let tally = Configuration::of(&after).tally(members(turn), held);
         // An administrator's word holds whatever the votes are.
         if !tally.has_quorum() && !facts.settings.fix_quorum {
             let reason = if after.generation.has(Feature::MscsStartOptions) {
@@ -93,12 +93,38 @@ impl Rcm {
             } else if after.model == QuorumModel::DiskOnly {
                 "make the disk the witness of a majority first, and online".to_owned()
             } else {
-                let (have, needed) = (tally.have, tally.needed);
-                format!("the members would have {have} votes of {needed} needed")
+                too_few(tally)
             };
             return Err(Refusal(code::INVALID_STATE, reason));
         }
         draft.finish(self, turn)
+    }
+
+    /// What has to go with a `change` of who votes so that the members keep quorum: nothing, or the
+    /// votes that dynamic quorum gives them. Without quorum they could commit no further update,
+    /// not even one that takes the change back.
+    pub(crate) fn votes_after(
+        &self,
+        turn: &Turn<'_, '_>,
+        change: &HiveChange,
+    ) -> Result<Vec<HiveChange>, Refusal> {
+        let facts = turn.middle();
+        let witness_serves = self.witness_out.is_none();
+        let count = |hive: &Hive| {
+            Configuration::of(&Settings::read(hive)).tally(members(turn), witness_serves)
+        };
+        let mut changed = (*facts.hive).clone();
+        changed.apply(change);
+        if facts.settings.fix_quorum || count(&changed).has_quorum() {
+            return Ok(Vec::new());
+        }
+        let mut adjusted = changed.clone();
+        hand_votes_over(turn, &mut adjusted, members(turn), witness_serves);
+        let tally = count(&adjusted);
+        if !tally.has_quorum() {
+            return Err(Refusal(code::INVALID_STATE, too_few(tally)));
+        }
+        Ok(changed.changes_to(&adjusted).collect())
     }
 
     /// The old witness leaves the core group. A disk of Available Storage takes its place, or else
@@ -129,4 +155,8 @@ impl Rcm {
         };
         draft.create_resource(&settings)
     }
+}
+
+fn too_few(Tally { have, needed, .. }: Tally) -> String {
+    format!("the members would have {have} votes of {needed} needed")
 }
