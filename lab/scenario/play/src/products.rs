@@ -52,6 +52,7 @@ fn look(world: &impl Breakable, products: &mut Products) -> Effects {
         powered: world.those(|it| it.powered),
         awake: world.awake(),
         killed: world.those(|it| it.was_killed && !it.runs),
+        hung: world.those(|it| it.hung),
         active: world.live().iter().filter(is_member).collect(),
         picture: &|node| world.picture(node),
         reply: &|request| world.asked(request)?.reply.as_ref(),

@@ -1,7 +1,6 @@
 //! What the words of scenarios mean, shown in the virtual world.
 
 mod administrators;
-mod leases;
 mod majority;
 mod operations;
 mod quarantine;

@@ -157,12 +157,6 @@ impl Exclusive {
         Ok(())
     }
 
-    /// What is checked goes on for this long after its cluster service was killed. A node that was
-    /// exempt until then stays so.
-    pub(super) fn outlives_service(&mut self, span: Duration) {
-        self.grace.pauses.outlives = span;
-    }
-
     pub(super) fn exempt(&self) -> &[Exempt] {
         &self.exempt
     }

@@ -3,8 +3,6 @@
 //! That holds as long as the lease of the old primary expires before the cluster brings the group
 //! online elsewhere (reference section 16). The exemptions are those of [`Exclusive`].
 
-use std::time::Duration;
-
 use super::grace::Exclusive;
 use super::{Change, Checker, Exempt, Scene};
 
@@ -27,16 +25,6 @@ impl Checker for OnePrimaryReplica {
         if scene.plan.products.sql.is_empty() {
             return Ok(());
         }
-        // The lease of a hung node is renewed until its service is killed, and ends only then.
-        let leases = scene
-            .plan
-            .products
-            .sql
-            .values()
-            .map(|it| it.lease_timeout / 2);
-        let lease = leases.max().unwrap_or_default();
-        self.exclusive
-            .outlives_service(lease + scene.lateness + Duration::from_nanos(1));
         // An update follows at once, and is shown as well.
         let products = scene.outside.products();
         let groups = products

@@ -12,7 +12,7 @@ use base::{NodeId, NodeSet, Timestamp};
 use middle::settings::Settings;
 use node::Picture;
 
-use super::{Change, Ended, Reason, Scene};
+use super::{Change, Reason, Scene};
 
 /// See the module. It describes the time since the last change that it was shown.
 #[derive(Clone, Debug, Default)]
@@ -20,10 +20,6 @@ pub(super) struct Pauses {
     frozen: NodeSet,
     hung: NodeSet,
     resuming: BTreeMap<NodeId, Resuming>,
-    /// How long what is checked outlives a cluster service that is killed.
-    pub(super) outlives: Duration,
-    /// Nodes whose service was killed while they were exempt: why they were, and until when.
-    killed: BTreeMap<NodeId, (Reason, Timestamp)>,
 }
 
 /// A node that has resumed.
@@ -37,15 +33,6 @@ struct Resuming {
 
 impl Pauses {
     pub(super) fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) {
-        if let Change::Ended {
-            node,
-            why: Ended::Killed,
-        } = *change
-            && let Some(reason) = self.reason(scene.now, node)
-        {
-            self.killed
-                .insert(node, (reason, scene.now + self.outlives));
-        }
         (self.frozen, self.hung) = (scene.frozen, scene.hung);
         match change {
             Change::Thawed { node } => {
@@ -71,9 +58,6 @@ impl Pauses {
         }
         if self.frozen.contains(node) {
             return Some(Reason::Paused);
-        }
-        if let Some((reason, _)) = self.killed.get(&node).filter(|(_, until)| now < *until) {
-            return Some(*reason);
         }
         let resuming = self.resuming.get(&node)?;
         (now <= resuming.knows_at + resuming.halt).then_some(Reason::Resuming)

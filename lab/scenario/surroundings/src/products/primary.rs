@@ -33,6 +33,8 @@ pub(super) struct Primary {
     pub authority: u64,
     /// Its resource runs in a resource host.
     pub has_host: bool,
+    /// Its node was removed while its service hangs. It stays so though the others regroup again.
+    pub is_removed: bool,
     pub is_committing: bool,
     pub sessions: BTreeMap<NodeId, Session>,
     /// What the cluster has confirmed last; `None` before the first time.
@@ -52,6 +54,7 @@ impl Primary {
             term,
             authority,
             has_host: true,
+            is_removed: false,
             is_committing: false,
             sessions: BTreeMap::new(),
             synchronized: None,

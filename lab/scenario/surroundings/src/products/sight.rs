@@ -31,6 +31,8 @@ pub struct Sight<'a> {
     pub awake: NodeSet,
     /// Machines whose cluster service was killed and has not started again.
     pub killed: NodeSet,
+    /// Machines whose cluster service hangs.
+    pub hung: NodeSet,
     /// Active members of a view with quorum, whose service neither hangs nor is frozen.
     pub active: NodeSet,
     /// What a node's cluster service shows.
@@ -49,6 +51,12 @@ impl<'a> Sight<'a> {
     /// What a node shows while it is a member of a cluster, a regroup included.
     pub(super) fn member(&self, node: NodeId) -> Option<&'a Picture> {
         (self.picture)(node).filter(|it| it.state != NodeState::Joining)
+    }
+
+    /// Whether a node has lost quorum without knowing it, because its cluster service hangs.
+    pub(super) fn is_removed(&self, node: NodeId) -> bool {
+        let mut views = self.active.iter().filter_map(|it| (self.picture)(it)?.view);
+        self.hung.contains(node) && views.any(|(_, members)| !members.contains(node))
     }
 
     pub(super) fn are_connected(&self, one: NodeId, other: NodeId) -> bool {
