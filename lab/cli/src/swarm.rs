@@ -54,7 +54,7 @@ pub(crate) struct Swarm {
     report: Option<PathBuf>,
     /// Instead of faults at random times, try every fault at every step of one update, regroup or
     /// arbitration per seed, in the simulator
-    #[arg(long, conflicts_with_all = ["report", "length"])]
+    #[arg(long, conflicts_with_all = ["report", "length", "backend"])]
     races: bool,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]

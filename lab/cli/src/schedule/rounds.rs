@@ -107,7 +107,7 @@ fn take_setup(steps: &[Step], setup: &mut Vec<Step>) -> bool {
 fn disrupts(step: &Step) -> bool {
     match &step.kind {
         StepKind::Fault(_) => true,
-        StepKind::Do(action) => play::is_disruptive(action),
+        StepKind::Do(action, _) => play::is_disruptive(action),
         other => other.inner().iter().any(disrupts),
     }
 }
@@ -162,7 +162,9 @@ impl Rounds<'_> {
         }
         let session = &drawer.session;
         let step = match kind {
-            Kind::Move => session.parse_action(&text).map(StepKind::Do),
+            Kind::Move => session
+                .parse_action(&text)
+                .map(|it| StepKind::Do(it, file::model::Ending::Accepted)),
             _ => session.parse_fault(&text).map(StepKind::Fault),
         };
         let step = drawer.step(&text, step.map_err(Error::msg)?);

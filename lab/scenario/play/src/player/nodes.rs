@@ -2,8 +2,8 @@
 
 use base::{NodeSet, NodeStanding, NodeState};
 use file::model::{NodeClaim, Selector};
-use middle::quorum::count;
 use middle::settings::Settings;
+use middle::settings::votes::Configuration;
 use surroundings::Life;
 
 use super::claim::{Found, Judge, text};
@@ -99,7 +99,11 @@ impl<W: Stage> Judge<'_, W> {
         let settings = Settings::read(&self.member()?.hive);
         nodes.into_iter().try_for_each(|node| {
             let name = self.session.world().plan().names.of_node(node);
-            match count(&settings, NodeSet::one(node), false).have > 0 {
+            match Configuration::of(&settings)
+                .tally(NodeSet::one(node), false)
+                .have
+                > 0
+            {
                 _ if !settings.nodes.contains_key(&node) => Err(format!("there is no node {name}")),
                 votes if votes == has_vote => Ok(()),
                 true => Err(format!("{name} has a vote")),

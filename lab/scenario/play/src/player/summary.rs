@@ -46,7 +46,7 @@ impl<W: Stage> Player<'_, W> {
         self.session.world_mut().end_lab();
         let violations = self.session.world().violations().iter().map(broken);
         report.violations.splice(0..0, violations);
-        (report.verdict, report.why) = self.verdict(lab, &report.workloads);
+        (report.verdict, report.why) = self.verdict(lab, &report);
         report.failure = match report.verdict {
             _ if !report.violations.is_empty() => Some(FailureKind::Safety),
             Verdict::Failed => Some(FailureKind::Expectation),
@@ -60,9 +60,12 @@ impl<W: Stage> Player<'_, W> {
     }
 
     /// The verdict of the steps, with the reason if none of them has it.
-    fn verdict(&self, lab: &Lab, workloads: &[WorkloadSeen]) -> (Verdict, Option<String>) {
+    fn verdict(&self, lab: &Lab, report: &RunReport) -> (Verdict, Option<String>) {
         let any = |verdict| self.rows.iter().any(|it| it.verdict == verdict);
-        match self.doubt(lab, workloads) {
+        match self
+            .doubt(lab, &report.workloads)
+            .or_else(|| self.unmeasured(lab, report))
+        {
             _ if any(Verdict::Failed) => (Verdict::Failed, None),
             _ if any(Verdict::Inconclusive) => (Verdict::Inconclusive, None),
             None => (Verdict::Passed, None),
@@ -90,6 +93,14 @@ impl<W: Stage> Player<'_, W> {
         let mut names = lab.workloads.iter().map(|it| &it.name);
         let unheard = names.find(|name| !self.clients.iter().any(|it| is_heard(name, it)));
         unheard.map(|name| format!("workload {name} never had an answer"))
+    }
+
+    /// A limit or `verify` rule of the lab file for which the run has no measurement.
+    fn unmeasured(&self, lab: &Lab, report: &RunReport) -> Option<String> {
+        let rules = self.clients.iter().flat_map(Record::unchecked);
+        let mut all = rules.chain(limits::unchecked(lab, &report.failovers));
+        let Unchecked { invariant, why } = all.next().filter(|_| lab.needs_measurements)?;
+        Some(format!("`{invariant}` was not checked: {why}"))
     }
 
     fn expectations(&self, verdict: Verdict) -> usize {
