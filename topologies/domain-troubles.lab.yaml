@@ -95,6 +95,7 @@ scenario:
   - name: fails-where-it-goes
     do: move
     group: fs1
+    fails: true
     expect:
       - { resource: fs1/name, is: failed, within: 120s }
       - { event: 1207, within: 60s }
@@ -111,5 +112,6 @@ scenario:
   - name: nobody-answers
     do: move
     group: fs1
+    fails: true
     expect:
       - { resource: fs1/name, is: failed, within: 120s }

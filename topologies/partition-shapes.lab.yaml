@@ -49,3 +49,11 @@ invariants:
     explain: >-
       What arrives damaged fails its check and is sent again. One heartbeat in twenty is missing,
       and it takes twenty in a row to lose a node.
+
+  - name: owner-alone
+    fault: { partition: { between: [owner-of(fs1), any 4] }, for: 60s }
+    expect:
+      - { group: fs1, is: online, node: changed, within: 60s }
+    explain: >-
+      This time it is certainly the owner of fs1 that is alone, so the limit for failovers has one to
+      measure.

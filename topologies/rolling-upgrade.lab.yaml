@@ -82,7 +82,7 @@ scenario:
 
   - name: no way back
     steps:
-      - { do: upgrade, node: n3, to: 2016 }
+      - { do: upgrade, node: n3, to: 2016, wait: false }
       - run: 2m
       - expect: [{ event: 1547 }, { node: n3, is: joining }, { cluster: quorate }]
     ask:

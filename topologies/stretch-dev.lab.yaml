@@ -184,6 +184,8 @@ scenario:
       pick: { crash: 4, pause: 2, partition: 4, one-way-partition: 2, clog: 2, clock-jump: 1, lun-offline: 1, witness-unreachable: 2, monitor-kill: 2, swizzle-clog: 1 }
       keep: { site: 1, members: 3 }
       heal: { all: true, then: { expect: [{ cluster: quorate, within: 10m }, { group: "*", is: online, within: 10m }] } }
+  # The calls of `admin` are verified only if it has an answer at the end.
+  - expect: { node: a2, is: up, within: 10m, for: 5s }
 
 report:
   formats: [junit, tap, libtest-json, html, bundle]

@@ -37,3 +37,5 @@ scenario:
       - run: 1s
   - { do: failover, group: db, to: n2 }
   - expect: { replica: db/ag, role: primary, node: n2, within: 1m }
+  # A write after the failover shows that none was lost in it.
+  - run: 2s
