@@ -104,7 +104,7 @@ function networkActions(run, _, name) {
     fault("It carries nothing any more", `network: ${name}, do: down`),
     other.length > 0 && fault(`Cut it between ${listed(one)} and ${listed(other)}`,
       `partition: { between: [[${one.join(", ")}], [${other.join(", ")}]], networks: ${name} }`),
-    fault("It loses a third of all packets", `network: ${name}, impair: { loss: 33% }`),
+    attached.length > 0 && fault("It loses a third of all packets", `network: ${name}, impair: { loss: 33% }`),
   ];
 }
 

@@ -322,7 +322,7 @@ fn untouchable(claim: &Claim, known: &Known<'_>, lab: &Lab) -> Option<String> {
         }
         Claim::Guest { boots, .. } => unbounded(*boots, "boots"),
         Claim::LunHolder { lun, .. } => {
-            let witness = known.witnesses.contains(&&Witness::Disk(lun.clone()));
+            let witness = known.witnesses.contains(&Witness::Disk(lun.clone()));
             let used = known.resources.iter().any(|kind| match kind {
                 ResourceKind::PhysicalDisk { lun: own }
                 | ResourceKind::ClusterSharedVolume { lun: own } => own == lun,

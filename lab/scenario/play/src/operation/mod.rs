@@ -1,7 +1,7 @@
 //! An administrator's operation from its request to its outcome, for steps, clients and the swarm.
 //!
 //! The cluster says what is left to do when it accepts a command, and how each such task ends
-//! ([`task`]). What happens to a cluster service is seen on its machine ([`service`]).
+//! (`task.rs`). What happens to a cluster service is seen on its machine (`service.rs`).
 
 mod service;
 mod task;

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use base::{Incarnation, NodeId, NodeState, StartMode, Timestamp, code};
+use middle::settings::Settings;
 use plan::Names;
 use surroundings::Life;
 
@@ -104,13 +105,32 @@ impl ServiceWait {
         world.picture(self.node).is_some_and(is_active) || members.all(|it| !counts(it))
     }
 
+    /// Whether the node is active, and every member has recorded the release that it runs: the
+    /// next operation may depend on that.
+    fn is_member(&self, world: &impl Stage) -> bool {
+        let Some(own) = world.picture(self.node).filter(|it| is_active(it)) else {
+            return false;
+        };
+        let members = own.view.map(|it| it.1).unwrap_or_default();
+        let members = members.intersection(world.live());
+        let mut pictures = members.iter().filter_map(|it| world.picture(it));
+        pictures.all(|it| {
+            let recorded = Settings::read(&it.hive)
+                .nodes
+                .get(&self.node)
+                .map(|it| it.version);
+            is_active(it) && recorded == Some(own.version)
+        })
+    }
+
     fn joined(&mut self, world: &impl Stage) -> Option<Outcome> {
         let (now, life) = (world.now(), world.life(self.node));
-        if life == Life::Running && world.picture(self.node).is_some_and(is_active) {
+        if life == Life::Running && self.is_member(world) {
             return Some(Outcome::Succeeded);
         }
         // Nodes are started one by one, and the first of them cannot have quorum.
-        let lacks_nodes = !world.plan().all().is_subset(world.live());
+        let nodes = world.plan().all();
+        let lacks_nodes = nodes.contains(self.node) && !nodes.is_subset(world.live());
         let may_wait = self.awaited == Awaited::Start && lacks_nodes;
         if life == Life::Running && may_wait && authority(world).is_none() {
             let has_tried = now >= *self.alone_since.get_or_insert(now) + FORM_MAX;

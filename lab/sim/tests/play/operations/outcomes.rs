@@ -142,6 +142,20 @@ fn a_start_without_quorum_passes_only_while_other_nodes_are_down() {
 }
 
 #[test]
+fn the_cluster_knows_a_new_release_when_the_upgrade_has_ended() {
+    let level = "do: update-functional-level";
+    fails(&["do: upgrade, node: n3, to: 2025", level], "error 5973");
+    let upgrade = ["n1", "n2", "n3"].map(|it| format!("do: upgrade, node: {it}, to: 2025"));
+    passes(&[
+        &upgrade[0],
+        &upgrade[1],
+        &upgrade[2],
+        level,
+        "expect: { event: 1594, within: 1s }",
+    ]);
+}
+
+#[test]
 fn a_move_to_the_owner_fails_if_the_group_has_failed_there() {
     let steps = [
         "do: offline, group: app",

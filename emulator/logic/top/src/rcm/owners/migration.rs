@@ -76,7 +76,7 @@ impl Rcm {
         let to = to.or_else(|| self.best_target(turn, group));
         match to.filter(|to| *to != turn.me()) {
             Some(to) => self.migrate(turn, group, (to, kind), StateChangeCause::Move, origin),
-            None => self.answer_done(turn, origin),
+            None => answer_moving(turn, origin, group, turn.me()),
         }
     }
 
@@ -244,7 +244,7 @@ impl Rcm {
     }
 }
 
-/// The guest is ready to leave; what is left is the move of its group.
+/// What is left of a migration is the move of its group.
 fn answer_moving(turn: &mut Turn<'_, '_>, origin: Origin, group: GroupId, to: NodeId) {
     let work = departure(turn, group, Some(to));
     answer_accepted(turn, origin, vec![work]);
