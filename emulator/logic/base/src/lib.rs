@@ -58,7 +58,7 @@ pub use states::{
     QuorumModel, QuorumState, ResourceState, StateChangeCause,
 };
 pub use time::{Now, Timestamp, WallTime};
-pub use timers::Timers;
+pub use timers::{TimerKind, Timers};
 pub use witness_log::{UpdateKey, WitnessLog};
 
 /// Name of the environment variable in which programs find the directory of the lab file.

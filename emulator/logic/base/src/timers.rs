@@ -1,44 +1,90 @@
 //! Named deadlines: one small table per manager instead of timer messages, so that a cancelled
 //! timer can never fire.
 
+use std::marker::PhantomData;
+
 use crate::Timestamp;
 
-/// A fixed table of optional deadlines, indexed by a manager's own timer enum cast to `usize`.
+/// The timers of a manager. Declare the enum with [`timers!`](crate::timers).
+pub trait TimerKind: Copy + 'static {
+    /// Every timer. Of two that are due at the same time, the earlier one here fires first.
+    const ALL: &'static [Self];
+
+    /// The place of this timer in [`Self::ALL`].
+    fn index(self) -> usize;
+}
+
+/// Declares an enum of timers, with their number as `COUNT`.
+#[macro_export]
+macro_rules! timers {
+    ($(#[$doc:meta])* $vis:vis enum $name:ident { $($(#[$about:meta])* $timer:ident,)+ }) => {
+        $(#[$doc])*
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        $vis enum $name {
+            $($(#[$about])* $timer,)+
+        }
+
+        impl $name {
+            $vis const COUNT: usize = <Self as $crate::TimerKind>::ALL.len();
+        }
+
+        impl $crate::TimerKind for $name {
+            const ALL: &'static [Self] = &[$(Self::$timer,)+];
+
+            #[inline]
+            fn index(self) -> usize {
+                self as usize
+            }
+        }
+    };
+}
+
+/// An optional deadline for each of the `N` timers of `T`.
 ///
 /// Setting replaces, clearing forgets; a wake-up that comes early finds nothing due.
 #[derive(Clone, Debug)]
-pub struct Timers<const N: usize> {
+pub struct Timers<T, const N: usize> {
     due: [Timestamp; N],
+    kind: PhantomData<T>,
 }
 
-impl<const N: usize> Default for Timers<N> {
+impl<T: TimerKind, const N: usize> Default for Timers<T, N> {
     fn default() -> Self {
+        const { assert!(N == T::ALL.len(), "one deadline for each timer") };
         Self {
             due: [Timestamp::NEVER; N],
+            kind: PhantomData,
         }
     }
 }
 
-impl<const N: usize> Timers<N> {
-    /// Arms timer `index` for `at`, replacing what was armed.
-    pub fn set(&mut self, index: usize, at: Timestamp) {
-        self.due[index] = at;
+impl<T: TimerKind, const N: usize> Timers<T, N> {
+    /// Arms a timer for `at`, replacing what was armed.
+    pub fn set(&mut self, timer: T, at: Timestamp) {
+        self.due[timer.index()] = at;
     }
 
-    /// Lets timer `index` fire at `at` at the latest.
-    pub fn hasten(&mut self, index: usize, at: Timestamp) {
-        self.due[index] = self.due[index].min(at);
+    /// Lets a timer fire at `at` at the latest.
+    pub fn hasten(&mut self, timer: T, at: Timestamp) {
+        self.set(timer, self.due[timer.index()].min(at));
     }
 
-    /// Disarms timer `index`.
-    pub fn clear(&mut self, index: usize) {
-        self.due[index] = Timestamp::NEVER;
+    /// Disarms a timer.
+    pub fn clear(&mut self, timer: T) {
+        self.set(timer, Timestamp::NEVER);
     }
 
-    /// Whether timer `index` is armed.
+    /// When a timer fires, if it is armed.
     #[must_use]
-    pub fn is_set(&self, index: usize) -> bool {
-        self.due[index] != Timestamp::NEVER
+    pub fn get(&self, timer: T) -> Option<Timestamp> {
+        let at = self.due[timer.index()];
+        (at != Timestamp::NEVER).then_some(at)
+    }
+
+    /// Whether a timer is armed.
+    #[must_use]
+    pub fn is_set(&self, timer: T) -> bool {
+        self.get(timer).is_some()
     }
 
     /// The earliest armed deadline.
@@ -49,13 +95,13 @@ impl<const N: usize> Timers<N> {
     }
 
     /// Disarms and names the earliest timer that is due at `now`; call until it answers `None`.
-    pub fn pop_due(&mut self, now: Timestamp) -> Option<usize> {
+    pub fn pop_due(&mut self, now: Timestamp) -> Option<T> {
         let (index, at) = self.earliest();
         if at > now || at == Timestamp::NEVER {
             return None;
         }
         self.due[index] = Timestamp::NEVER;
-        Some(index)
+        Some(T::ALL[index])
     }
 
     /// A plain loop: this runs several times per poll of every resource, and with iterator adapters
@@ -75,33 +121,40 @@ impl<const N: usize> Timers<N> {
 mod tests {
     use super::*;
 
+    timers! {
+        enum Timer {
+            First,
+            Second,
+        }
+    }
+
     #[test]
     fn due_timers_come_earliest_first_and_once() {
-        let mut timers = Timers::<3>::default();
-        timers.set(2, Timestamp(5));
-        timers.set(0, Timestamp(7));
+        let mut timers = Timers::<Timer, { Timer::COUNT }>::default();
+        timers.set(Timer::Second, Timestamp(5));
+        timers.set(Timer::First, Timestamp(7));
         assert_eq!(timers.deadline(), Some(Timestamp(5)));
         assert_eq!(timers.pop_due(Timestamp(4)), None);
-        assert_eq!(timers.pop_due(Timestamp(9)), Some(2));
-        assert_eq!(timers.pop_due(Timestamp(9)), Some(0));
+        assert_eq!(timers.pop_due(Timestamp(9)), Some(Timer::Second));
+        assert_eq!(timers.pop_due(Timestamp(9)), Some(Timer::First));
         assert_eq!(timers.pop_due(Timestamp(9)), None);
     }
 
     #[test]
     fn hastening_arms_a_timer_or_brings_it_forward() {
-        let mut timers = Timers::<1>::default();
-        timers.hasten(0, Timestamp(7));
-        timers.hasten(0, Timestamp(9));
+        let mut timers = Timers::<Timer, { Timer::COUNT }>::default();
+        timers.hasten(Timer::First, Timestamp(7));
+        timers.hasten(Timer::First, Timestamp(9));
         assert_eq!(timers.deadline(), Some(Timestamp(7)));
-        timers.hasten(0, Timestamp(3));
+        timers.hasten(Timer::First, Timestamp(3));
         assert_eq!(timers.deadline(), Some(Timestamp(3)));
     }
 
     #[test]
     fn a_cleared_timer_never_fires() {
-        let mut timers = Timers::<1>::default();
-        timers.set(0, Timestamp(1));
-        timers.clear(0);
+        let mut timers = Timers::<Timer, { Timer::COUNT }>::default();
+        timers.set(Timer::First, Timestamp(1));
+        timers.clear(Timer::First);
         assert_eq!(timers.pop_due(Timestamp::NEVER), None);
     }
 }

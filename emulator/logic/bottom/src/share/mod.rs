@@ -35,10 +35,12 @@ enum State {
     Held,
 }
 
-enum Timer {
-    Start,
-    Check,
-    Unlock,
+base::timers! {
+    enum Timer {
+        Start,
+        Check,
+        Unlock,
+    }
 }
 
 /// The client's state.
@@ -56,7 +58,7 @@ pub struct Share {
     /// What of that was told.
     told: Option<WitnessLog>,
     unwritten: Option<WitnessLog>,
-    timers: Timers<3>,
+    timers: Timers<Timer, { Timer::COUNT }>,
 }
 
 impl Share {
@@ -92,7 +94,7 @@ impl Share {
             State::Idle => {
                 self.state = State::Waiting;
                 self.timers
-                    .set(Timer::Start as usize, cx.now.mono + self.arbitration_delay);
+                    .set(Timer::Start, cx.now.mono + self.arbitration_delay);
             }
         }
     }
@@ -150,14 +152,12 @@ impl Share {
             (ShareRequest::Read | ShareRequest::Write(_), _) => {}
         }
         if self.state == State::Held {
-            self.timers
-                .set(Timer::Check as usize, cx.now.mono + CHECK_INTERVAL);
+            self.timers.set(Timer::Check, cx.now.mono + CHECK_INTERVAL);
         }
     }
 
     fn unlock_later(&mut self, cx: &Context<'_>) {
-        self.timers
-            .set(Timer::Unlock as usize, cx.now.mono + CHECK_INTERVAL);
+        self.timers.set(Timer::Unlock, cx.now.mono + CHECK_INTERVAL);
     }
 
     fn lose(&mut self, unreachable: bool, out: &mut Outbox<Output>) {
@@ -176,7 +176,7 @@ impl Share {
         }
         let request = match self.state {
             State::Idle | State::Waiting => {
-                if !self.locked || self.timers.is_set(Timer::Unlock as usize) {
+                if !self.locked || self.timers.is_set(Timer::Unlock) {
                     return;
                 }
                 ShareRequest::Unlock
@@ -237,15 +237,14 @@ impl Manager for Share {
 
     fn expire(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
         while let Some(timer) = self.timers.pop_due(cx.now.mono) {
-            if timer == Timer::Start as usize && self.state == State::Waiting {
-                self.state = State::ExpectLock;
-            } else if timer == Timer::Check as usize
-                && self.state == State::Held
-                && self.flight.is_none()
-            {
+            match timer {
+                Timer::Start if self.state == State::Waiting => self.state = State::ExpectLock,
                 // Through the open file: opening it again would work as well after another node has
                 // had it in between.
-                self.ask(ShareRequest::Read, out);
+                Timer::Check if self.state == State::Held && self.flight.is_none() => {
+                    self.ask(ShareRequest::Read, out);
+                }
+                Timer::Start | Timer::Check | Timer::Unlock => {}
             }
         }
         self.pump(out);

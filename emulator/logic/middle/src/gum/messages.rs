@@ -8,9 +8,22 @@ use crate::database::{Change, Snapshot, Update};
 use crate::membership::Standing;
 use crate::messaging::Service;
 
-/// Names a proposal of this node until it is done.
+/// Names a proposal of this node until it is done, and the manager that made it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Ticket(pub u64);
+pub enum Ticket {
+    /// Quorum adjusts the votes to the members and the witness.
+    Votes,
+    /// Quorum hands over the vote of this node, which stops.
+    HandOver,
+    /// Topology reports interfaces.
+    Topology,
+    /// Resilience isolates, quarantines or readmits nodes.
+    Resilience,
+    /// A proposal of resource control, by its own count.
+    Resources(u64),
+    /// A proposal of the checkpoint manager, by its own count.
+    Checkpoint(u64),
+}
 
 /// Why a proposal was not carried out here.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

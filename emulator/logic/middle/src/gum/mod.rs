@@ -61,8 +61,10 @@ enum Phase {
     Open,
 }
 
-enum Timer {
-    Reply,
+base::timers! {
+    enum Timer {
+        Reply,
+    }
 }
 
 /// The manager's state.
@@ -98,7 +100,7 @@ pub struct Gum {
     committed: u64,
     /// Updates that the local database has agreed to while the view's quorum was in doubt.
     withheld: BTreeSet<u64>,
-    timers: Timers<1>,
+    timers: Timers<Timer, { Timer::COUNT }>,
 }
 
 impl Gum {
@@ -119,8 +121,7 @@ impl Gum {
 
     fn arm(&mut self, cx: &Context<'_>) {
         let patience = cx.facts.settings.generation.defaults().update_reply_timeout;
-        self.timers
-            .set(Timer::Reply as usize, cx.now.mono + patience);
+        self.timers.set(Timer::Reply, cx.now.mono + patience);
     }
 
     /// Nothing of the old view is answered or sent from here on.
@@ -311,7 +312,7 @@ impl Manager for Gum {
     }
 
     fn expire(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
-        while self.timers.pop_due(cx.now.mono).is_some() {
+        while let Some(Timer::Reply) = self.timers.pop_due(cx.now.mono) {
             let agreed = self.current.as_ref().map(|current| current.agreed);
             let silent = agreed.map_or(self.awaiting, |nodes| Self::members(cx).difference(nodes));
             let nodes = silent.without(cx.facts.me);

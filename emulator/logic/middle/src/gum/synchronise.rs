@@ -186,7 +186,7 @@ impl Gum {
         if agreed.is_some_and(|update| update.key.epoch != self.number) {
             self.bring_together(cx, out);
         } else {
-            self.timers.clear(super::Timer::Reply as usize);
+            self.timers.clear(super::Timer::Reply);
             let agreed = u64::from(cx.facts.prepared.is_some());
             let next = cx.facts.applied + agreed + 1;
             Self::to_all(cx, Message::Open { next }, out);

@@ -247,7 +247,7 @@ impl Group {
 
     fn propose(&mut self, id: NodeId, ticket: u64, text: &str) {
         let input = Input::Propose {
-            ticket: Ticket(ticket),
+            ticket: Ticket::Resources(ticket),
             changes: change(text),
         };
         self.call(id, Some(input));
@@ -402,7 +402,7 @@ fn a_proposal_in_a_closed_view_is_refused_as_having_no_effect() {
     let mut group = Group::new(2, 1);
     group.propose(node(1), 9, "early");
     let done = &group.members[&node(1)].done;
-    assert_eq!(done[&Ticket(9)], Err(Failure::NotReady));
+    assert_eq!(done[&Ticket::Resources(9)], Err(Failure::NotReady));
 }
 
 #[test]

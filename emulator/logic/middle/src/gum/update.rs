@@ -142,7 +142,7 @@ impl Gum {
         let (members, agreed) = (Self::members(cx), current.agreed);
         if !current.committed && cx.facts.configuration().can_commit(members, agreed) {
             current.committed = true;
-            self.timers.clear(Timer::Reply as usize);
+            self.timers.clear(Timer::Reply);
             Self::to_all(cx, Message::Commit { number }, out);
         }
     }

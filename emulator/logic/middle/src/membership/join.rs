@@ -32,7 +32,7 @@ impl Membership {
             if !Self::members(cx).contains(peer) {
                 self.strangers.insert(peer);
                 self.timers
-                    .set(Timer::Exclude as usize, cx.now.mono + EXCLUDE_INTERVAL);
+                    .set(Timer::Exclude, cx.now.mono + EXCLUDE_INTERVAL);
             }
         } else if self.state == State::Stable {
             self.open(cx, self.epoch + 1, out);
@@ -322,7 +322,7 @@ impl Membership {
     fn exclude_soon(&mut self, cx: &Context<'_>, nodes: NodeSet) {
         self.strangers = self.strangers.union(nodes);
         // Not put off by every message of theirs.
-        if !self.timers.is_set(Timer::Exclude as usize) {
+        if !self.timers.is_set(Timer::Exclude) {
             self.arm(cx, Timer::Exclude, EXCLUDE_INTERVAL);
         }
     }
@@ -353,8 +353,7 @@ impl Membership {
     /// After a view: a node that is in no running cluster goes on looking for one.
     pub(super) fn rearm_join(&mut self, cx: &Context<'_>) {
         if !self.active {
-            self.timers
-                .set(Timer::Join as usize, cx.now.mono + JOIN_INTERVAL);
+            self.timers.set(Timer::Join, cx.now.mono + JOIN_INTERVAL);
         }
     }
 

@@ -58,20 +58,21 @@ enum State {
     ExpectInstall { view: ViewId },
 }
 
-#[derive(Clone, Copy)]
-enum Timer {
-    /// Repeat what is unanswered.
-    Tick,
-    /// The opening stage has lasted long enough.
-    Opening,
-    /// The closing stage has lasted long enough.
-    Stage,
-    /// A node outside any cluster looks for one again.
-    Join,
-    /// Tell active nodes outside the view that they are out.
-    Exclude,
-    /// An active node has been without quorum for as long as the others wait for it to end.
-    Undecided,
+base::timers! {
+    enum Timer {
+        /// Repeat what is unanswered.
+        Tick,
+        /// The opening stage has lasted long enough.
+        Opening,
+        /// The closing stage has lasted long enough.
+        Stage,
+        /// A node outside any cluster looks for one again.
+        Join,
+        /// Tell active nodes outside the view that they are out.
+        Exclude,
+        /// An active node has been without quorum for as long as the others wait for it to end.
+        Undecided,
+    }
 }
 
 /// The manager's state.
@@ -115,7 +116,7 @@ pub struct Membership {
     holds_witness: bool,
     /// The administrator's word that the cluster this node is active in rests on.
     forced: Option<NodeSet>,
-    timers: Timers<6>,
+    timers: Timers<Timer, { Timer::COUNT }>,
 }
 
 impl Membership {
@@ -132,7 +133,7 @@ impl Membership {
     }
 
     fn arm(&mut self, cx: &Context<'_>, timer: Timer, span: std::time::Duration) {
-        self.timers.set(timer as usize, cx.now.mono + span);
+        self.timers.set(timer, cx.now.mono + span);
     }
 
     /// Members of the installed view, or nobody.
@@ -167,9 +168,9 @@ impl Membership {
 
     fn install(&mut self, cx: &mut Context<'_>, view: &Arc<View>, out: &mut Outbox<Output>) {
         let gone = Self::members(cx).difference(view.members);
-        self.timers.clear(Timer::Stage as usize);
-        self.timers.clear(Timer::Opening as usize);
-        self.timers.clear(Timer::Tick as usize);
+        self.timers.clear(Timer::Stage);
+        self.timers.clear(Timer::Opening);
+        self.timers.clear(Timer::Tick);
         self.lost_at = None;
         self.state = State::Stable;
         // Former members that can still be reached may not have noticed that they are out, also
@@ -236,7 +237,7 @@ impl Manager for Membership {
             Input::Arbitrating => self.allow_arbitration(cx),
             // Of a view that this node has left already, the word comes too late.
             Input::QuorumHeld { forced } if self.state == State::Stable => {
-                self.timers.clear(Timer::Undecided as usize);
+                self.timers.clear(Timer::Undecided);
                 self.forced = forced;
             }
             Input::QuorumHeld { .. } => {}
@@ -245,7 +246,7 @@ impl Manager for Membership {
             Input::Opened => {
                 self.active = true;
                 self.opened = cx.facts.view.as_ref().map_or(0, |view| view.id.epoch);
-                self.timers.clear(Timer::Join as usize);
+                self.timers.clear(Timer::Join);
                 // The newest replica may not know a member that was evicted while it was away.
                 self.configured = self.configured.union(Self::members(cx));
                 self.seek_other_sides(cx);
@@ -261,25 +262,18 @@ impl Manager for Membership {
     }
 
     fn expire(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
-        const TICK: usize = Timer::Tick as usize;
-        const OPENING: usize = Timer::Opening as usize;
-        const STAGE: usize = Timer::Stage as usize;
-        const JOIN: usize = Timer::Join as usize;
-        const EXCLUDE: usize = Timer::Exclude as usize;
-        const UNDECIDED: usize = Timer::Undecided as usize;
         while let Some(timer) = self.timers.pop_due(cx.now.mono) {
             match timer {
-                TICK => self.tick(cx, out),
-                OPENING => self.opening_over(cx, out),
-                STAGE => {
+                Timer::Tick => self.tick(cx, out),
+                Timer::Opening => self.opening_over(cx, out),
+                Timer::Stage => {
                     self.notice_stage(RegroupStage::Pruning, out);
                     self.open(cx, self.epoch + 1, out);
                 }
-                JOIN => self.join_again(cx, out),
-                EXCLUDE => self.exclude(cx, out),
+                Timer::Join => self.join_again(cx, out),
+                Timer::Exclude => self.exclude(cx, out),
                 // The survivors may have gone on: what this node still runs must end with it.
-                UNDECIDED => out.push(Output::Excluded),
-                _ => {}
+                Timer::Undecided => out.push(Output::Excluded),
             }
         }
     }

@@ -18,7 +18,7 @@ impl Membership {
     /// Starts or joins the regroup numbered `epoch`.
     pub(super) fn open(&mut self, cx: &mut Context<'_>, epoch: u64, out: &mut Outbox<Output>) {
         let times = cx.facts.settings.regroup;
-        if self.active && !self.timers.is_set(Timer::Undecided as usize) {
+        if self.active && !self.timers.is_set(Timer::Undecided) {
             self.arm(cx, Timer::Undecided, times.undecided_max());
             self.undecided_since = cx.now.mono;
             out.push(Output::Undecided);
@@ -31,10 +31,10 @@ impl Membership {
         self.epoch = epoch;
         self.state = State::ExpectGossip;
         self.gossip.clear();
-        self.timers.clear(Timer::Stage as usize);
-        self.timers.clear(Timer::Join as usize);
+        self.timers.clear(Timer::Stage);
+        self.timers.clear(Timer::Join);
         self.opening_ends = cx.now.mono + times.opening;
-        self.timers.set(Timer::Opening as usize, self.opening_ends);
+        self.timers.set(Timer::Opening, self.opening_ends);
         self.notice_stage(RegroupStage::Opening, out);
         self.tick(cx, out);
         self.assess(cx, out);
@@ -42,12 +42,12 @@ impl Membership {
 
     /// The view needs the witness: QuorumArbitrationTimeMax comes on top, once.
     pub(super) fn allow_arbitration(&mut self, cx: &Context<'_>) {
-        if self.timers.is_set(Timer::Undecided as usize) {
+        if self.timers.is_set(Timer::Undecided) {
             let settings = &cx.facts.settings;
             let defaults = settings.generation.defaults();
             let regroup = settings.regroup.undecided_max();
             let until = self.undecided_since + regroup + defaults.quorum_arbitration_time_max;
-            self.timers.set(Timer::Undecided as usize, until);
+            self.timers.set(Timer::Undecided, until);
         }
     }
 
@@ -196,7 +196,7 @@ impl Membership {
     pub(super) fn assess(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
         let component = clique::component(cx.facts.me, &self.gossip);
         if !clique::is_complete(component, &self.gossip) || !self.may_end_early(cx) {
-            self.timers.set(Timer::Opening as usize, self.opening_ends);
+            self.timers.set(Timer::Opening, self.opening_ends);
             return;
         }
         // Others may not yet know that this node has heard them all: say so before closing.
@@ -205,8 +205,8 @@ impl Membership {
         out.push(Output::Send { to, message });
         let until = self.least_end(cx, component.len());
         if self.proposes(cx) && until > cx.now.mono {
-            self.timers.clear(Timer::Tick as usize);
-            self.timers.set(Timer::Opening as usize, until);
+            self.timers.clear(Timer::Tick);
+            self.timers.set(Timer::Opening, until);
         } else {
             self.close(cx, out);
         }
@@ -241,12 +241,12 @@ impl Membership {
     pub(super) fn close(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
         let me = cx.facts.me;
         self.own_gossip(cx);
-        self.timers.clear(Timer::Opening as usize);
+        self.timers.clear(Timer::Opening);
         let eligible = clique::eligible(&self.gossip);
         if !eligible.contains_key(&me) {
             // Nothing to join yet.
             self.state = State::Stable;
-            self.timers.clear(Timer::Tick as usize);
+            self.timers.clear(Timer::Tick);
             return self.rearm_join(cx);
         }
         let stage = cx.facts.settings.regroup.stage;
@@ -254,7 +254,7 @@ impl Membership {
         self.notice_stage(RegroupStage::Closing, out);
         if !self.proposes(cx) {
             self.state = State::ExpectProposal;
-            self.timers.clear(Timer::Tick as usize);
+            self.timers.clear(Timer::Tick);
             return;
         }
         let members = clique::clique(me, &eligible, cx.facts.settings.preferred_nodes());
@@ -336,11 +336,11 @@ impl Membership {
             return;
         }
         self.epoch = view.epoch;
-        self.timers.clear(Timer::Opening as usize);
+        self.timers.clear(Timer::Opening);
         let stage = cx.facts.settings.regroup.stage;
         self.arm(cx, Timer::Stage, stage);
         self.state = State::ExpectRepair { view, members };
-        self.timers.clear(Timer::Tick as usize);
+        self.timers.clear(Timer::Tick);
         let next = view;
         out.push(Output::Repair { next, members });
     }

@@ -23,7 +23,7 @@ impl Membership {
         if let Some(due) = self.sponsors_due.filter(|_| !self.may_end_early(cx)) {
             if cx.now.mono < due {
                 self.opening_ends = due.min(cx.now.mono + cx.facts.settings.regroup.opening);
-                return self.timers.set(Timer::Opening as usize, self.opening_ends);
+                return self.timers.set(Timer::Opening, self.opening_ends);
             }
             self.sponsors_due = None;
             out.push(Output::Notice(Notice::SponsorsSilent));

@@ -42,16 +42,17 @@ use unicast::Conversation;
 /// How long an acknowledgement waits for a message that can carry it.
 const ACKNOWLEDGE_DELAY: Duration = Duration::from_millis(20);
 
-#[derive(Clone, Copy)]
-enum Timer {
-    /// Send what is unacknowledged again.
-    Retransmit,
-    /// Acknowledge what nothing has carried.
-    Acknowledge,
-    /// A round has waited long enough for its first way.
-    Round,
-    /// Say again where this node stands in the repair.
-    Repair,
+base::timers! {
+    enum Timer {
+        /// Send what is unacknowledged again.
+        Retransmit,
+        /// Acknowledge what nothing has carried.
+        Acknowledge,
+        /// A round has waited long enough for its first way.
+        Round,
+        /// Say again where this node stands in the repair.
+        Repair,
+    }
 }
 
 /// The manager's state. `P` is what it carries.
@@ -70,7 +71,7 @@ pub struct Messaging<P> {
     repair: Option<Repair>,
     /// What each node last told of a repair, this node's or one that it has not heard of yet.
     reports: BTreeMap<NodeId, (ViewId, RepairReport)>,
-    timers: Timers<4>,
+    timers: Timers<Timer, { Timer::COUNT }>,
 }
 
 impl<P> Default for Messaging<P> {
@@ -144,8 +145,8 @@ impl<P> Messaging<P> {
         ];
         for (timer, at) in due {
             match at {
-                Some(at) => self.timers.set(timer as usize, at),
-                None => self.timers.clear(timer as usize),
+                Some(at) => self.timers.set(timer, at),
+                None => self.timers.clear(timer),
             }
         }
     }
@@ -236,15 +237,12 @@ impl<P> Manager for Messaging<P> {
     }
 
     fn expire(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output<P>>) {
-        const RETRANSMIT: usize = Timer::Retransmit as usize;
-        const ACKNOWLEDGE: usize = Timer::Acknowledge as usize;
-        const ROUND: usize = Timer::Round as usize;
         while let Some(timer) = self.timers.pop_due(cx.now.mono) {
             match timer {
-                RETRANSMIT => self.retransmit(cx, out),
-                ACKNOWLEDGE => self.acknowledge(out),
-                ROUND => self.repair_rounds(cx, cx.now.mono, out),
-                _ => self.tick_repair(cx, out),
+                Timer::Retransmit => self.retransmit(cx, out),
+                Timer::Acknowledge => self.acknowledge(out),
+                Timer::Round => self.repair_rounds(cx, cx.now.mono, out),
+                Timer::Repair => self.tick_repair(cx, out),
             }
             self.arm();
         }
@@ -252,7 +250,7 @@ impl<P> Manager for Messaging<P> {
 
     fn check(&self, cx: &Context<'_>) {
         self.gem.check(cx.facts.me);
-        let is_set = |timer: Timer| self.timers.is_set(timer as usize);
+        let is_set = |timer: Timer| self.timers.is_set(timer);
         for (peer, conversation) in &self.conversations {
             assert_ne!(*peer, cx.facts.me, "a conversation with itself");
             conversation.check();

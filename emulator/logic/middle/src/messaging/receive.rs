@@ -122,9 +122,9 @@ impl<P> Messaging<P> {
         if conversation.owes_much() {
             let segment = conversation.acknowledge();
             transmit(from, [segment], out);
-        } else if conversation.owes() && !self.timers.is_set(Timer::Acknowledge as usize) {
+        } else if conversation.owes() && !self.timers.is_set(Timer::Acknowledge) {
             let at = cx.now.mono + ACKNOWLEDGE_DELAY;
-            self.timers.set(Timer::Acknowledge as usize, at);
+            self.timers.set(Timer::Acknowledge, at);
         }
     }
 }

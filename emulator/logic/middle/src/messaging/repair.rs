@@ -130,7 +130,7 @@ impl<P> Messaging<P> {
             out.push(urgent(to, repair.next, report.clone()));
         }
         let tick = cx.facts.settings.regroup.tick;
-        self.timers.set(Timer::Repair as usize, cx.now.mono + tick);
+        self.timers.set(Timer::Repair, cx.now.mono + tick);
     }
 
     fn report(&self, cx: &Context<'_>, repair: &Repair) -> RepairReport {
@@ -197,7 +197,7 @@ impl<P> Messaging<P> {
             self.forward(cx, view, peer, &own, out);
         }
         if done {
-            self.timers.clear(Timer::Repair as usize);
+            self.timers.clear(Timer::Repair);
             out.push(Output::Repaired { next });
         }
     }

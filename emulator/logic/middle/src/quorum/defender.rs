@@ -31,7 +31,6 @@ impl Quorum {
         let Tally { have, needed, .. } = tally;
         self.arbitrating = true;
         out.push(Output::Notice(Notice::WitnessNeeded { have, needed }));
-        self.timers
-            .set(Timer::Defence as usize, self.contested_until);
+        self.timers.set(Timer::Defence, self.contested_until);
     }
 }

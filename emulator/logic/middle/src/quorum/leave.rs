@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use base::{NodeId, NodeSet, Outbox};
 
-use super::{Output, Purpose, Quorum, Timer};
+use super::{Output, Quorum, Timer};
 use crate::Context;
+use crate::gum::Ticket;
 
 /// How long a node that stops waits for that. Unsourced: a setting of this emulator.
 const LEAVE_PATIENCE: Duration = Duration::from_secs(5);
@@ -20,9 +21,9 @@ impl Quorum {
             return self.left(out);
         }
         let until = cx.now.mono + LEAVE_PATIENCE;
-        self.timers.set(Timer::Leave as usize, until);
-        let purpose = Purpose::HandOver;
-        out.push(Output::Claim { purpose });
+        self.timers.set(Timer::Leave, until);
+        let ticket = Ticket::HandOver;
+        out.push(Output::Claim { ticket });
     }
 
     /// Members of the view that are neither about to leave it nor evicted. A word of an earlier

@@ -3,6 +3,7 @@
 use base::{HaltReason, NodeId, NodeSet, Notice, PaxosTag, QuorumState};
 
 use crate::database::Change;
+use crate::gum::Ticket;
 use crate::quorum::Tally;
 use crate::settings::Witness;
 
@@ -63,18 +64,9 @@ pub enum Input {
     /// vote is with the others where votes are dynamic.
     Leave,
     /// From gum: the lock that was claimed is here. Answered by `Propose`.
-    Locked { purpose: Purpose },
-    /// From gum: the update for [`Purpose::HandOver`] is over.
+    Locked { ticket: Ticket },
+    /// From gum: the update for [`Ticket::HandOver`] is over.
     HandedOver,
-}
-
-/// What quorum changes the database for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Purpose {
-    /// Votes follow the members and the witness.
-    Upkeep,
-    /// This node stops, and its vote goes to the others.
-    HandOver,
 }
 
 /// What the quorum manager says.
@@ -106,10 +98,10 @@ pub enum Output {
     /// To the node: an active member is in a view without quorum.
     Halt { reason: HaltReason },
     /// To gum: an update is due. Answered by `Locked`.
-    Claim { purpose: Purpose },
+    Claim { ticket: Ticket },
     /// To gum: what it changes, which may have come to nothing.
     Propose {
-        purpose: Purpose,
+        ticket: Ticket,
         changes: Vec<Change>,
     },
     /// To the node: the cluster needs nothing more of this node; it may end.

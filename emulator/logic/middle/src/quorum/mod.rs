@@ -36,7 +36,7 @@ use base::{
 };
 
 pub use crate::settings::votes::{Configuration, Tally, Vote};
-pub use messages::{Input, Message, Output, Purpose};
+pub use messages::{Input, Message, Output};
 pub use weights::adjust;
 
 use crate::Context;
@@ -61,16 +61,18 @@ enum State {
     Held,
 }
 
-enum Timer {
-    /// The arbitration has lasted QuorumArbitrationTimeMax, or a waiting node tries again.
-    Arbitration,
-    Retry,
-    /// The witness that this node gave back must be with another member by now.
-    Vacancy,
-    /// A node that stops waits no longer for its vote to be with the others.
-    Leave,
-    /// The owner of the quorum disk has waited out QuorumArbitrationTimeMin.
-    Defence,
+base::timers! {
+    enum Timer {
+        /// The arbitration has lasted QuorumArbitrationTimeMax, or a waiting node tries again.
+        Arbitration,
+        Retry,
+        /// The witness that this node gave back must be with another member by now.
+        Vacancy,
+        /// A node that stops waits no longer for its vote to be with the others.
+        Leave,
+        /// The owner of the quorum disk has waited out QuorumArbitrationTimeMin.
+        Defence,
+    }
 }
 
 /// The manager's state.
@@ -113,7 +115,7 @@ pub struct Quorum {
     members: BTreeMap<NodeId, Incarnation>,
     /// Until when a member that was lost may challenge the quorum disk.
     contested_until: Timestamp,
-    timers: Timers<5>,
+    timers: Timers<Timer, { Timer::COUNT }>,
 }
 
 impl Quorum {
@@ -210,8 +212,7 @@ impl Quorum {
         {
             self.state = State::ExpectWitness;
             let limit = settings.generation.defaults().quorum_arbitration_time_max;
-            self.timers
-                .set(Timer::Arbitration as usize, cx.now.mono + limit);
+            self.timers.set(Timer::Arbitration, cx.now.mono + limit);
             let arbiter = view.witness_holder().unwrap_or(cx.facts.me);
             let tally = certain;
             out.push(Output::Send {
@@ -224,7 +225,7 @@ impl Quorum {
     }
 
     fn announce(&mut self, view: &View, tally: Tally, held: bool, out: &mut Outbox<Output>) {
-        self.timers.clear(Timer::Arbitration as usize);
+        self.timers.clear(Timer::Arbitration);
         self.state = State::ExpectDecision;
         let (to, message) = (view.members, self.decision(tally, held));
         out.push(Output::Send { to, message });
@@ -256,7 +257,7 @@ impl Quorum {
                 }
             }
             Message::WitnessWon { .. } if self.is_passing_on() => {
-                self.timers.clear(Timer::Arbitration as usize);
+                self.timers.clear(Timer::Arbitration);
                 self.state = State::Held;
                 self.publish(cx, out);
             }
@@ -328,7 +329,7 @@ impl Quorum {
             .generation
             .defaults()
             .quorum_arbitration_time_max;
-        self.timers.set(Timer::Retry as usize, cx.now.mono + pause);
+        self.timers.set(Timer::Retry, cx.now.mono + pause);
     }
 
     /// A cluster that does not form says why, once for each count (12 R2 and later).
@@ -412,7 +413,7 @@ impl Manager for Quorum {
                 self.publish(cx, out);
             }
             Input::Leave => self.leave(cx, out),
-            Input::Locked { purpose } => self.locked(cx, purpose, out),
+            Input::Locked { ticket } => self.locked(cx, ticket, out),
             Input::HandedOver => self.left(out),
             Input::Applied if self.stale => {
                 self.stale = false;
@@ -436,18 +437,19 @@ impl Manager for Quorum {
 
     fn expire(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
         while let Some(timer) = self.timers.pop_due(cx.now.mono) {
-            if timer == Timer::Arbitration as usize && self.state == State::ExpectWitness {
-                self.arbitrating = false;
-                self.give_up(cx, out);
-            } else if timer == Timer::Vacancy as usize {
-                self.vacant(cx, out);
-            } else if timer == Timer::Defence as usize && self.arbitrating {
-                out.push(Output::WitnessNeeded);
-            } else if timer == Timer::Leave as usize {
-                self.left(out);
-            } else if timer == Timer::Retry as usize && self.state == State::Absent {
-                self.tell_not_formed(cx, out);
-                self.consider(cx, out);
+            match timer {
+                Timer::Arbitration if self.state == State::ExpectWitness => {
+                    self.arbitrating = false;
+                    self.give_up(cx, out);
+                }
+                Timer::Retry if self.state == State::Absent => {
+                    self.tell_not_formed(cx, out);
+                    self.consider(cx, out);
+                }
+                Timer::Vacancy => self.vacant(cx, out),
+                Timer::Leave => self.left(out),
+                Timer::Defence if self.arbitrating => out.push(Output::WitnessNeeded),
+                Timer::Arbitration | Timer::Retry | Timer::Defence => {}
             }
         }
     }

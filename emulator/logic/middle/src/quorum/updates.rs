@@ -5,9 +5,10 @@
 
 use base::{NodeSet, Outbox, Rng};
 
-use super::{Output, Purpose, Quorum, adjust, weights};
+use super::{Output, Quorum, adjust, weights};
 use crate::Context;
 use crate::database::Change;
+use crate::gum::Ticket;
 use crate::membership::View;
 use crate::object::StateChange;
 use crate::settings::Witness;
@@ -21,19 +22,20 @@ impl Quorum {
         let tends = active.intersection(staying).first().or(staying.first());
         let is_due = || !self.upkeep(cx, &mut cx.rng.clone()).is_empty();
         if tends == Some(cx.facts.me) && cx.facts.ready && is_due() {
-            let purpose = Purpose::Upkeep;
-            out.push(Output::Claim { purpose });
+            let ticket = Ticket::Votes;
+            out.push(Output::Claim { ticket });
         }
     }
 
-    pub(super) fn locked(&self, cx: &mut Context<'_>, purpose: Purpose, out: &mut Outbox<Output>) {
+    pub(super) fn locked(&self, cx: &mut Context<'_>, ticket: Ticket, out: &mut Outbox<Output>) {
         let mut rng = cx.rng.clone();
-        let changes = match purpose {
-            Purpose::Upkeep => self.upkeep(cx, &mut rng),
-            Purpose::HandOver => self.hand_over(cx, &mut rng),
+        let changes = if ticket == Ticket::HandOver {
+            self.hand_over(cx, &mut rng)
+        } else {
+            self.upkeep(cx, &mut rng)
         };
         *cx.rng = rng;
-        out.push(Output::Propose { purpose, changes });
+        out.push(Output::Propose { ticket, changes });
     }
 
     fn upkeep(&self, cx: &Context<'_>, rng: &mut Rng) -> Vec<Change> {

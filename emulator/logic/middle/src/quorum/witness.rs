@@ -26,8 +26,7 @@ impl Quorum {
             // It was given back before the view needed it, so nobody watches its return.
             let first = Self::view(cx).and_then(|view| view.members.first());
             if first == Some(cx.facts.me) {
-                self.timers
-                    .set(Timer::Vacancy as usize, cx.now.mono + VACANCY);
+                self.timers.set(Timer::Vacancy, cx.now.mono + VACANCY);
             }
         }
     }
@@ -50,7 +49,7 @@ impl Quorum {
         if held {
             self.holders.insert(from);
             self.unforce(cx, out);
-            self.timers.clear(Timer::Vacancy as usize);
+            self.timers.clear(Timer::Vacancy);
         } else {
             self.holders.remove(from);
         }
@@ -119,7 +118,7 @@ impl Quorum {
         if std::mem::take(&mut self.retrying) {
             match message {
                 Message::WitnessWon { .. } => {
-                    self.timers.clear(Timer::Arbitration as usize);
+                    self.timers.clear(Timer::Arbitration);
                     self.state = State::Held;
                 }
                 _ => self.pass_on(cx, out),
@@ -228,8 +227,7 @@ impl Quorum {
     pub(super) fn witness_released(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         self.hold(cx, false, out);
         if self.arbitrating || (self.state == State::Held && self.needs_witness(cx)) {
-            self.timers
-                .set(Timer::Vacancy as usize, cx.now.mono + VACANCY);
+            self.timers.set(Timer::Vacancy, cx.now.mono + VACANCY);
         }
         self.doubt(cx, out);
         self.publish(cx, out);
@@ -267,8 +265,7 @@ impl Quorum {
         let defaults = cx.facts.settings.generation.defaults();
         let limit = defaults.quorum_arbitration_time_max;
         self.state = State::ExpectWitness;
-        self.timers
-            .set(Timer::Arbitration as usize, cx.now.mono + limit);
+        self.timers.set(Timer::Arbitration, cx.now.mono + limit);
         self.fresh = None;
         self.retrying = true;
         self.tried = NodeSet::one(cx.facts.me);

@@ -38,7 +38,12 @@ const DEPARTURES_KEPT: usize = 64;
 /// How long a group of virtual machines is left to a node that was lost (seconds).
 const GROUP_PERIOD: &str = "ResiliencyPeriod";
 
-const DUE: usize = 0;
+base::timers! {
+    enum Timer {
+        /// The first isolation or quarantine ends.
+        End,
+    }
+}
 
 /// The manager's state.
 #[derive(Clone, Debug, Default)]
@@ -55,7 +60,7 @@ pub struct Resilience {
     told: BTreeMap<NodeId, NodeStanding>,
     /// A proposal is on its way.
     proposed: bool,
-    timers: Timers<1>,
+    timers: Timers<Timer, { Timer::COUNT }>,
 }
 
 impl Resilience {
@@ -230,9 +235,9 @@ impl Resilience {
 
     fn arm(&mut self) {
         let ends = self.isolated.values().chain(self.quarantined.values());
-        self.timers.clear(DUE);
+        self.timers.clear(Timer::End);
         if let Some(at) = ends.filter(|at| **at != Timestamp::NEVER).min() {
-            self.timers.set(DUE, *at);
+            self.timers.set(Timer::End, *at);
         }
     }
 
@@ -273,7 +278,7 @@ impl Manager for Resilience {
     }
 
     fn expire(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
-        while self.timers.pop_due(cx.now.mono).is_some() {
+        while let Some(Timer::End) = self.timers.pop_due(cx.now.mono) {
             self.due(cx, out);
         }
     }

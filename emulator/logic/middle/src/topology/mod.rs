@@ -39,7 +39,12 @@ const REPORT_AFTER: Duration = Duration::from_millis(100);
 /// Unsourced like the other.
 const SETTLED_AFTER: Duration = Duration::from_secs(3);
 
-const REPORT: usize = 0;
+base::timers! {
+    enum Timer {
+        /// Report what has changed of the interfaces.
+        Report,
+    }
+}
 
 /// Interfaces that something is wrong with.
 type Rows = BTreeMap<(NodeId, NetworkId), InterfaceRow>;
@@ -121,7 +126,7 @@ pub struct Topology {
     states: BTreeMap<(NodeId, NetworkId), InterfaceState>,
     /// It was said that no network of the cluster is left.
     left_over: bool,
-    timers: Timers<1>,
+    timers: Timers<Timer, { Timer::COUNT }>,
 }
 
 impl Topology {
@@ -172,8 +177,8 @@ impl Topology {
 
     /// Looks again soon at what this node has to report.
     fn arm(&mut self, cx: &Context<'_>, after: Duration) {
-        if cx.facts.ready && !self.proposed && !self.timers.is_set(REPORT) {
-            self.timers.set(REPORT, cx.now.mono + after);
+        if cx.facts.ready && !self.proposed && !self.timers.is_set(Timer::Report) {
+            self.timers.set(Timer::Report, cx.now.mono + after);
         }
     }
 
@@ -369,7 +374,7 @@ impl Manager for Topology {
             Input::Route { network, peer, up } => self.route(cx, network, peer, up),
             Input::Opened => {
                 self.proposed = false;
-                self.timers.clear(REPORT);
+                self.timers.clear(Timer::Report);
                 self.arm(cx, SETTLED_AFTER);
                 self.tell(cx, out);
             }
@@ -386,7 +391,7 @@ impl Manager for Topology {
     }
 
     fn expire(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
-        while self.timers.pop_due(cx.now.mono).is_some() {
+        while let Some(Timer::Report) = self.timers.pop_due(cx.now.mono) {
             self.report(cx, out);
         }
     }

@@ -175,7 +175,7 @@ impl Cluster {
             persistent: kind != 0,
             volatile: kind < 2,
         };
-        let ticket = Ticket(self.proposals.into());
+        let ticket = Ticket::Resources(self.proposals.into());
         self.oracle.proposed(ticket, proposal);
         let changes = proposal.changes(node);
         member.tell_gum(Input::Propose { ticket, changes });

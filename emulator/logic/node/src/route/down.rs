@@ -54,22 +54,15 @@
 
 use std::sync::Arc;
 
-use base::{HaltReason, NodeId, NodeSet, Notice};
+use base::{HaltReason, NodeId, NodeSet, Notice, PaxosTag};
 use bottom::{clusdisk, csvfs, netft, partmgr, share};
+use middle::gum::Ticket;
 use middle::settings::Witness;
 use middle::{database, gum, membership, messaging, quorum, resilience, topology};
 use top::{checkpoint, eventlog, rcm};
 
-use super::standing::RESILIENCE_TICKET;
 use super::{bottom, middle, top};
 use crate::{Effect, Frame, Node, Payload};
-
-/// Proposals of quorum carry this ticket; nobody waits for their end, the next view counts again.
-const QUORUM_TICKET: gum::Ticket = gum::Ticket(u64::MAX);
-/// That of a node that stops, which waits for its end.
-const LEAVE_TICKET: gum::Ticket = gum::Ticket(u64::MAX - 2);
-/// Proposals of topology carry this one.
-pub(super) const TOPOLOGY_TICKET: gum::Ticket = gum::Ticket(u64::MAX - 1);
 
 impl Node {
     pub(super) fn carry_membership(&mut self, output: membership::Output) {
@@ -239,27 +232,7 @@ impl Node {
             }
             gum::Output::Opened { formed } => self.opened(formed),
             gum::Output::Locked { ticket } => self.locked(ticket),
-            gum::Output::Done { ticket, .. } if ticket == QUORUM_TICKET => {}
-            gum::Output::Done { ticket, .. } if ticket == LEAVE_TICKET => {
-                middle!(self, quorum, handle, quorum::Input::HandedOver);
-            }
-            gum::Output::Done { ticket, .. } if ticket == RESILIENCE_TICKET => {
-                self.tell_resilience(resilience::Input::Done);
-            }
-            gum::Output::Done { ticket, .. } if ticket == TOPOLOGY_TICKET => {
-                middle!(self, topology, handle, topology::Input::Done);
-            }
-            gum::Output::Done { ticket, result } if ticket.0 >= checkpoint::FIRST_TICKET => {
-                top!(
-                    self,
-                    checkpoint,
-                    handle,
-                    checkpoint::Input::Done { ticket, result }
-                );
-            }
-            gum::Output::Done { ticket, result } => {
-                top!(self, rcm, handle, rcm::Input::Done { ticket, result });
-            }
+            gum::Output::Done { ticket, result } => self.proposal_done(ticket, result),
             gum::Output::Remove { nodes } => {
                 middle!(
                     self,
@@ -320,12 +293,10 @@ impl Node {
                 let input = database::Input::WitnessReleased;
                 middle!(self, database, handle, input);
             }
-            quorum::Output::Claim { purpose } => {
-                let ticket = ticket_of(purpose);
+            quorum::Output::Claim { ticket } => {
                 middle!(self, gum, handle, gum::Input::Claim { ticket });
             }
-            quorum::Output::Propose { purpose, changes } => {
-                let ticket = ticket_of(purpose);
+            quorum::Output::Propose { ticket, changes } => {
                 middle!(self, gum, handle, gum::Input::Propose { ticket, changes });
             }
             quorum::Output::Left => self.depart(),
@@ -459,19 +430,29 @@ impl Node {
         }
     }
 
-    fn locked(&mut self, ticket: gum::Ticket) {
-        let purpose = match ticket {
-            QUORUM_TICKET => quorum::Purpose::Upkeep,
-            LEAVE_TICKET => quorum::Purpose::HandOver,
-            _ => return top!(self, rcm, handle, rcm::Input::Locked { ticket }),
-        };
-        middle!(self, quorum, handle, quorum::Input::Locked { purpose });
+    fn locked(&mut self, ticket: Ticket) {
+        match ticket {
+            Ticket::Votes | Ticket::HandOver => {
+                middle!(self, quorum, handle, quorum::Input::Locked { ticket });
+            }
+            Ticket::Resources(_) => top!(self, rcm, handle, rcm::Input::Locked { ticket }),
+            // These propose without claiming the lock first.
+            Ticket::Topology | Ticket::Resilience | Ticket::Checkpoint(_) => {}
+        }
     }
-}
 
-fn ticket_of(purpose: quorum::Purpose) -> gum::Ticket {
-    match purpose {
-        quorum::Purpose::Upkeep => QUORUM_TICKET,
-        quorum::Purpose::HandOver => LEAVE_TICKET,
+    fn proposal_done(&mut self, ticket: Ticket, result: Result<PaxosTag, gum::Failure>) {
+        match ticket {
+            // If it failed, the next view counts again.
+            Ticket::Votes => {}
+            Ticket::HandOver => middle!(self, quorum, handle, quorum::Input::HandedOver),
+            Ticket::Topology => middle!(self, topology, handle, topology::Input::Done),
+            Ticket::Resilience => self.tell_resilience(resilience::Input::Done),
+            Ticket::Resources(_) => top!(self, rcm, handle, rcm::Input::Done { ticket, result }),
+            Ticket::Checkpoint(_) => {
+                let input = checkpoint::Input::Done { ticket, result };
+                top!(self, checkpoint, handle, input);
+            }
+        }
     }
 }

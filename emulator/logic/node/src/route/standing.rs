@@ -13,15 +13,12 @@ use middle::{gum, object, resilience, topology};
 use super::middle;
 use crate::Node;
 
-/// Proposals of resilience carry this ticket.
-pub(super) const RESILIENCE_TICKET: gum::Ticket = gum::Ticket(u64::MAX - 3);
-
 impl Node {
     pub(super) fn carry_resilience(&mut self, output: resilience::Output) {
         match output {
             resilience::Output::Publish { isolated } => self.middle.isolated = isolated,
             resilience::Output::Propose { changes } => {
-                let ticket = RESILIENCE_TICKET;
+                let ticket = gum::Ticket::Resilience;
                 middle!(self, gum, handle, gum::Input::Propose { ticket, changes });
             }
             resilience::Output::Notice(notice) => self.notice(notice),

@@ -59,7 +59,6 @@ use middle::settings::{Settings, Witness};
 use middle::{database, gum, host, membership, object, quorum, topology};
 use top::rcm;
 
-use super::down::TOPOLOGY_TICKET;
 use super::{bottom, middle, top};
 use crate::{Effect, Frame, Node};
 
@@ -165,7 +164,7 @@ impl Node {
                 top!(self, rcm, handle, rcm::Input::Interface { network, up });
             }
             topology::Output::Propose { changes } => {
-                let ticket = TOPOLOGY_TICKET;
+                let ticket = gum::Ticket::Topology;
                 middle!(self, gum, handle, gum::Input::Propose { ticket, changes });
             }
             topology::Output::Notice(notice) => self.notice(notice),

@@ -7,9 +7,6 @@ use middle::gum;
 use crate::rcm::{HostCommand, HostReport};
 use crate::restype::CheckpointKey;
 
-/// Tickets of this manager's proposals start here; resource control's stay below.
-pub const FIRST_TICKET: u64 = 1 << 62;
-
 /// What the checkpoint manager hears.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {

@@ -18,7 +18,7 @@ use base::{HostId, Manager, Notice, Outbox, ResourceId, Timestamp};
 use middle::database::{Change, Hive, HiveChange, Value};
 use middle::gum::{Failure, Ticket};
 
-pub use messages::{FIRST_TICKET, Input, Output};
+pub use messages::{Input, Output};
 
 use crate::Context;
 use crate::rcm::{HostCommand, HostReport};
@@ -98,7 +98,7 @@ impl Checkpoints {
     }
 
     fn propose(&mut self, save: Save, out: &mut Outbox<Output>) {
-        let ticket = Ticket(FIRST_TICKET + self.tickets);
+        let ticket = Ticket::Checkpoint(self.tickets);
         self.tickets += 1;
         let change = HiveChange::Set {
             key: key_of(save.resource, save.key.kind),

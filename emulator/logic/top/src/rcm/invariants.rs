@@ -47,7 +47,7 @@ impl Rcm {
     }
 
     fn assert_timers(&self, record: &Resource) {
-        let is_set = |timer: Timer| record.timers.is_set(timer as usize);
+        let is_set = |timer: Timer| record.timers.is_set(timer);
         assert_eq!(
             record.armed,
             record.timers.deadline().unwrap_or(Timestamp::NEVER),

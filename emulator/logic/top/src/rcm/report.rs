@@ -177,7 +177,7 @@ impl Rcm {
 
     fn next_ticket(&mut self) -> Ticket {
         self.report.tickets += 1;
-        Ticket(self.report.tickets)
+        Ticket::Resources(self.report.tickets)
     }
 
     /// The cluster's lock is here, and with it all that was agreed on before: the command that it
@@ -193,23 +193,25 @@ impl Rcm {
             return turn.say(Output::Propose { ticket, changes });
         };
         let mut items = Vec::new();
-        let changes = match self.judge(turn, &command) {
-            _ if tasks::is_repeated(turn, origin.request, &command) => {
+        let changes = match (self.judge(turn, &command), origin) {
+            _ if tasks::is_repeated(turn, origin, &command) => {
                 self.accept(turn, origin, &command);
                 Vec::new()
             }
             // What this node had not heard when it was asked: the owner is another one by now.
-            Err(Refusal(code::NOT_GROUP_OWNER, _)) if origin.node == turn.me() => {
-                self.command(turn, origin.request, command);
+            (Err(Refusal(code::NOT_GROUP_OWNER, _)), Origin::Client { node, request })
+                if node == turn.me() =>
+            {
+                self.command(turn, request, command);
                 Vec::new()
             }
-            Err(refusal) => {
+            (Err(refusal), _) => {
                 self.refuse(turn, origin, refusal);
                 Vec::new()
             }
-            Ok(mut changes) => {
+            (Ok(mut changes), _) => {
                 if (1..CHANGES_MAX).contains(&changes.len()) {
-                    changes.extend(tasks::record(origin.request, &command));
+                    changes.extend(tasks::record(origin, &command));
                 }
                 items.push(Item {
                     changes: changes.clone(),

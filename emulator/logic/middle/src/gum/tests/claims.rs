@@ -13,7 +13,7 @@ pub(super) fn worked_out(applied: &[Update]) -> Vec<Change> {
 
 fn claim(group: &mut Group, ticket: u64) {
     for member in all(3).iter() {
-        let ticket = Ticket(ticket);
+        let ticket = Ticket::Resources(ticket);
         group.call(member, Some(Input::Claim { ticket }));
     }
 }

@@ -27,26 +27,18 @@ use crate::rcm::resources::resource::Resource;
 use crate::rcm::resources::state::Cause;
 use crate::rcm::turn::Turn;
 
-/// Timers of a group.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Timer {
-    /// The lost owner has certainly stopped.
-    Gate,
-    /// A failback window opens.
-    Failback,
-    /// The groups that start first are online for long enough, or were waited for long enough.
-    Dependencies,
-    /// A migration has copied memory, or has waited for its resource for too long.
-    Migration,
-}
-
-impl Timer {
-    pub(crate) const ALL: [Self; 4] = [
-        Self::Gate,
-        Self::Failback,
-        Self::Dependencies,
-        Self::Migration,
-    ];
+base::timers! {
+    /// Timers of a group.
+    pub(crate) enum Timer {
+        /// The lost owner has certainly stopped.
+        Gate,
+        /// A failback window opens.
+        Failback,
+        /// The groups that start first are online for long enough, or were waited for long enough.
+        Dependencies,
+        /// A migration has copied memory, or has waited for its resource for too long.
+        Migration,
+    }
 }
 
 /// A group on its way off this node.
@@ -100,7 +92,7 @@ pub(crate) struct Group {
     pub providers_since: Option<Timestamp>,
     /// The derived state that was last told.
     pub state: GroupState,
-    pub timers: Timers<{ Timer::ALL.len() }>,
+    pub timers: Timers<Timer, { Timer::COUNT }>,
     /// The time it is entered under in the deadlines.
     pub armed: Timestamp,
 }
@@ -146,15 +138,12 @@ impl Group {
     }
 
     pub(crate) fn set(&mut self, timer: Timer, at: Timestamp) {
-        self.timers.set(timer as usize, at);
+        self.timers.set(timer, at);
     }
 
     /// The earliest timer that is due.
     pub(crate) fn pop_due(&mut self, now: Timestamp) -> Option<Timer> {
-        let index = self.timers.pop_due(now)?;
-        Timer::ALL
-            .into_iter()
-            .find(|timer| *timer as usize == index)
+        self.timers.pop_due(now)
     }
 }
 

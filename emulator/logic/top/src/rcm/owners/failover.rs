@@ -139,9 +139,9 @@ impl Rcm {
             let given_up = self.resources.get(&resource).is_some_and(|record| {
                 record.state == ResourceState::Failed
                     && record.held
-                    && !record.timers.is_set(Timer::Restart as usize)
+                    && !record.timers.is_set(Timer::Restart)
                     // One that was given up before keeps the time of its own retry.
-                    && !record.timers.is_set(Timer::Retry as usize)
+                    && !record.timers.is_set(Timer::Retry)
             });
             if given_up {
                 self.give_up(turn, resource);

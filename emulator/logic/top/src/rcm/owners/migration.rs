@@ -18,7 +18,7 @@ use crate::api::{AdminReply, code, private};
 use crate::rcm::Rcm;
 use crate::rcm::groups::group::Timer;
 use crate::rcm::model::{Priority, types};
-use crate::rcm::requests::commands::{INTERNAL, Origin, Refusal, answer};
+use crate::rcm::requests::commands::{Origin, Refusal, answer};
 use crate::rcm::requests::tasks::{answer_accepted, departure};
 use crate::rcm::turn::Turn;
 
@@ -96,7 +96,7 @@ impl Rcm {
             return;
         }
         let kind = self.default_migration(turn, group);
-        self.migrate(turn, group, (to, kind), cause, internal(turn));
+        self.migrate(turn, group, (to, kind), cause, Origin::Internal);
     }
 
     /// From 2012 on, priorities from MoveTypeThreshold of the resource type migrate live.
@@ -178,7 +178,7 @@ impl Rcm {
         it.is_asked = true;
         self.await_migration(turn, id, it, self.pending_timeout(it.machine));
         let input = it.kind.input(it.to);
-        self.control(turn, internal(turn), it.machine, PREPARE_MOVE, input);
+        self.control(turn, Origin::Internal, it.machine, PREPARE_MOVE, input);
     }
 
     /// A virtual machine's resource has said whether it can move.
@@ -248,13 +248,6 @@ impl Rcm {
 fn answer_moving(turn: &mut Turn<'_, '_>, origin: Origin, group: GroupId, to: NodeId) {
     let work = departure(turn, group, Some(to));
     answer_accepted(turn, origin, vec![work]);
-}
-
-fn internal(turn: &Turn<'_, '_>) -> Origin {
-    Origin {
-        node: turn.me(),
-        request: INTERNAL,
-    }
 }
 
 fn tell(turn: &mut Turn<'_, '_>, resource: ResourceId, event: ProductEvent) {

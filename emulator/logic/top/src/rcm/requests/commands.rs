@@ -20,14 +20,13 @@ use crate::rcm::{Message, Output, Rcm};
 /// Most requests of this node that wait for an answer from another.
 const REQUESTS_MAX: usize = 1_024;
 
-/// The request of a command that this manager gives itself; nobody waits for the answer.
-pub(crate) const INTERNAL: RequestId = RequestId(u64::MAX - 1);
-
-/// Where a request came in.
+/// Who waits for the answer to a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Origin {
-    pub node: NodeId,
-    pub request: RequestId,
+pub(crate) enum Origin {
+    /// A client at this node or at another member.
+    Client { node: NodeId, request: RequestId },
+    /// Nobody: resource control has given the command to itself.
+    Internal,
 }
 
 /// A definite refusal.
@@ -52,14 +51,14 @@ impl Rcm {
         request: RequestId,
         command: AdminCommand,
     ) {
-        let origin = Origin {
+        let origin = Origin::Client {
             node: turn.me(),
             request,
         };
         if let AdminCommand::AwaitTask { task } = command {
             return self.await_task(turn, request, task);
         }
-        if is_repeated(turn, request, &command) {
+        if is_repeated(turn, origin, &command) {
             return self.accept(turn, origin, &command);
         }
         match self.handler(turn, &command) {
@@ -89,7 +88,7 @@ impl Rcm {
                 self.answer_call(turn);
             }
             Message::Command { request, command } => {
-                let origin = Origin {
+                let origin = Origin::Client {
                     node: from,
                     request,
                 };
@@ -388,14 +387,13 @@ fn no_quorum() -> Refusal {
 
 /// Answers a request where it came in.
 pub(crate) fn answer(turn: &mut Turn<'_, '_>, origin: Origin, reply: AdminReply) {
-    let request = origin.request;
-    if request == INTERNAL {
+    let Origin::Client { node, request } = origin else {
         return;
-    }
-    if origin.node == turn.me() {
+    };
+    if node == turn.me() {
         turn.say(Output::Reply { request, reply });
     } else {
-        let to = NodeSet::one(origin.node);
+        let to = NodeSet::one(node);
         let message = Message::Reply { request, reply };
         turn.say(Output::Send { to, message });
     }

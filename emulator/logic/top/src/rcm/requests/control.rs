@@ -8,7 +8,7 @@
 use base::migration::PREPARE_MOVE;
 use base::{CallId, NodeId, ResourceId};
 
-use super::commands::{INTERNAL, Origin, Refusal};
+use super::commands::{Origin, Refusal};
 use crate::api::{AdminReply, code};
 use crate::rcm::resources::resource::{Place, Timer};
 use crate::rcm::turn::Turn;
@@ -47,7 +47,7 @@ pub(crate) struct Control {
 
 impl Control {
     fn is_of_migration(&self) -> bool {
-        self.code == PREPARE_MOVE && self.origin.request == INTERNAL
+        self.code == PREPARE_MOVE && self.origin == Origin::Internal
     }
 }
 

@@ -11,7 +11,7 @@ use middle::object::{InterfaceRow, StateChange};
 use middle::quorum::adjust;
 use middle::settings::{NodeSettings, Settings};
 
-use super::commands::{INTERNAL, Origin, Refusal};
+use super::commands::{Origin, Refusal};
 use crate::api::fault_domains::FaultDomains;
 use crate::api::{AdminCommand, code};
 use crate::rcm::Rcm;
@@ -30,8 +30,7 @@ impl Rcm {
         for node in nodes.filter(|it| is_being_evicted(turn, *it)) {
             let (me, heir) = (turn.me(), heirs(turn, node).first());
             if heir == Some(me) {
-                let request = INTERNAL;
-                let origin = Origin { node: me, request };
+                let origin = Origin::Internal;
                 let command = AdminCommand::EvictNode { node };
                 self.report
                     .push(Vec::new(), Then::Judge { origin, command });

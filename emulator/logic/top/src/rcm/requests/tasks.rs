@@ -1,10 +1,10 @@
 //! Accepting a command: the tasks that are left of it, and requests that come a second time.
 
-use base::{GroupId, NodeId, RequestId, ResourceId, ResourceState};
+use base::{GroupId, NodeId, ResourceId, ResourceState};
 use middle::database::Change;
 use middle::object::StateChange;
 
-use super::commands::{INTERNAL, Origin, answer};
+use super::commands::{Origin, answer};
 use crate::api::{AdminCommand, AdminReply, Task, Work};
 use crate::rcm::Rcm;
 use crate::rcm::owners::queue::queued;
@@ -111,14 +111,20 @@ pub(crate) fn answer_accepted(turn: &mut Turn<'_, '_>, origin: Origin, work: Vec
 
 /// The change that records a request in its own update, if a second try would be refused because
 /// the first one has done the work.
-pub(crate) fn record(request: RequestId, command: &AdminCommand) -> Option<Change> {
-    let is_recorded = request != INTERNAL
-        && (command.changes_objects() || matches!(command, AdminCommand::EvictNode { .. }));
+pub(crate) fn record(origin: Origin, command: &AdminCommand) -> Option<Change> {
+    let Origin::Client { request, .. } = origin else {
+        return None;
+    };
+    let is_recorded =
+        command.changes_objects() || matches!(command, AdminCommand::EvictNode { .. });
     is_recorded.then_some(Change::State(StateChange::RequestCommitted { request }))
 }
 
 /// Whether an earlier try of this request was committed, whose answer the client has not received.
-pub(crate) fn is_repeated(turn: &Turn<'_, '_>, request: RequestId, command: &AdminCommand) -> bool {
+pub(crate) fn is_repeated(turn: &Turn<'_, '_>, origin: Origin, command: &AdminCommand) -> bool {
+    let Origin::Client { request, .. } = origin else {
+        return false;
+    };
     let facts = turn.middle();
     let is_complete = match command {
         // It may take two updates.

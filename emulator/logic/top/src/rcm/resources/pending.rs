@@ -127,7 +127,7 @@ impl Rcm {
         let timeout = self.pending_timeout(id);
         if let Some(resource) = self.resources.get_mut(&id)
             && resource.state.is_pending()
-            && !resource.timers.is_set(Timer::Pending as usize)
+            && !resource.timers.is_set(Timer::Pending)
         {
             resource.set(Timer::Pending, now + timeout);
         }

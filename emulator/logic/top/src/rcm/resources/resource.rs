@@ -20,35 +20,24 @@ use crate::rcm::requests::control::Control;
 use crate::rcm::turn::Turn;
 use crate::restype::{ResourceParameters, Runner};
 
-/// Timers of a resource.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Timer {
-    /// The next LooksAlive.
-    LooksAlive,
-    /// The next IsAlive.
-    IsAlive,
-    /// No status report for too long while pending.
-    Pending,
-    /// The entry point in flight takes too long.
-    Call,
-    /// Terminate takes too long.
-    Terminate,
-    /// The restart delay is over.
-    Restart,
-    /// The retry period after giving up is over.
-    Retry,
-}
-
-impl Timer {
-    pub(crate) const ALL: [Self; 7] = [
-        Self::LooksAlive,
-        Self::IsAlive,
-        Self::Pending,
-        Self::Call,
-        Self::Terminate,
-        Self::Restart,
-        Self::Retry,
-    ];
+base::timers! {
+    /// Timers of a resource.
+    pub(crate) enum Timer {
+        /// The next LooksAlive.
+        LooksAlive,
+        /// The next IsAlive.
+        IsAlive,
+        /// No status report for too long while pending.
+        Pending,
+        /// The entry point in flight takes too long.
+        Call,
+        /// Terminate takes too long.
+        Terminate,
+        /// The restart delay is over.
+        Restart,
+        /// The retry period after giving up is over.
+        Retry,
+    }
 }
 
 /// Who runs it on this node.
@@ -137,7 +126,7 @@ pub(crate) struct Resource {
     pub intervals: TypeSettings,
     /// Longest call of an entry point; `None`: nobody watches (2003 without deadlock detection).
     pub deadlock_timeout: Option<Duration>,
-    pub timers: Timers<{ Timer::ALL.len() }>,
+    pub timers: Timers<Timer, { Timer::COUNT }>,
     /// The time it is entered under in the deadlines.
     pub armed: Timestamp,
 }
@@ -156,29 +145,26 @@ impl Resource {
     }
 
     pub(crate) fn set(&mut self, timer: Timer, at: Timestamp) {
-        self.timers.set(timer as usize, at);
+        self.timers.set(timer, at);
     }
 
     pub(crate) fn clear(&mut self, timer: Timer) {
-        self.timers.clear(timer as usize);
+        self.timers.clear(timer);
     }
 
     /// Calls under way have to return by `at`, or their host is killed.
     pub(crate) fn hasten_calls(&mut self, at: Timestamp) {
         if self.call.is_some() {
-            self.timers.hasten(Timer::Call as usize, at);
+            self.timers.hasten(Timer::Call, at);
         }
         if self.terminating.is_some() {
-            self.timers.hasten(Timer::Terminate as usize, at);
+            self.timers.hasten(Timer::Terminate, at);
         }
     }
 
     /// The earliest timer that is due.
     pub(crate) fn pop_due(&mut self, now: Timestamp) -> Option<Timer> {
-        let index = self.timers.pop_due(now)?;
-        Timer::ALL
-            .into_iter()
-            .find(|timer| *timer as usize == index)
+        self.timers.pop_due(now)
     }
 
     /// Forgets whatever was in flight: it ended with its host.
