@@ -19,8 +19,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use base::{
-    Generation, Incarnation, NodeId, Now, PaxosTag, QuorumState, Rng, StartMode, Timestamp,
-    WitnessLog,
+    Generation, Incarnation, NodeId, NodeSet, Now, PaxosTag, QuorumState, Rng, StartMode,
+    Timestamp, WitnessLog,
 };
 
 use settings::votes::Configuration;
@@ -72,6 +72,41 @@ pub struct Facts {
 }
 
 impl Facts {
+    /// The facts of a node that has just started and has not read its database yet.
+    #[must_use]
+    pub fn new(me: NodeId, incarnation: Incarnation, version: Generation) -> Self {
+        Self {
+            me,
+            incarnation,
+            start: StartMode::Normal,
+            version,
+            view: None,
+            active: false,
+            quorum: QuorumState::Absent,
+            ready: false,
+            lock_owner: None,
+            hive: Arc::default(),
+            tag: PaxosTag::default(),
+            applied: 0,
+            prepared: None,
+            synchronised: membership::Synchronised::default(),
+            settings: Arc::new(settings::Settings::blank(version)),
+            introduced: BTreeMap::new(),
+            objects: Arc::default(),
+            last_seen: [Timestamp::ZERO; base::limits::NODES_MAX],
+            isolated: BTreeMap::new(),
+            view_at: Timestamp::ZERO,
+        }
+    }
+
+    /// The members of the current view; nobody before the first.
+    #[must_use]
+    pub fn members(&self) -> NodeSet {
+        self.view
+            .as_ref()
+            .map_or(NodeSet::EMPTY, |view| view.members)
+    }
+
     /// Who votes, by the settings and by the update that this node has agreed to.
     #[must_use]
     pub fn configuration(&self) -> Configuration {

@@ -1,15 +1,11 @@
 //! Facts of one node, for tests of managers.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use base::{
-    Generation, Incarnation, NodeId, NodeSet, Now, PaxosTag, QuorumState, Rng, StartMode,
-    Timestamp, ViewId,
-};
+use base::{Generation, Incarnation, NodeId, NodeSet, Now, PaxosTag, Rng, Timestamp, ViewId};
 
 use crate::membership::{MemberReport, Synchronised, View};
-use crate::settings::{NodeSettings, Settings};
+use crate::settings::NodeSettings;
 use crate::{Context, Facts};
 
 /// Node number `number`.
@@ -36,28 +32,7 @@ pub(crate) fn configured(number: u8) -> NodeSettings {
 
 /// Facts of a node that knows nothing yet.
 pub(crate) fn blank_facts(me: NodeId) -> Facts {
-    Facts {
-        me,
-        incarnation: Incarnation(1),
-        start: StartMode::Normal,
-        version: Generation::V2022,
-        view: None,
-        active: false,
-        quorum: QuorumState::Absent,
-        ready: false,
-        lock_owner: None,
-        hive: Arc::default(),
-        tag: PaxosTag::default(),
-        applied: 0,
-        prepared: None,
-        synchronised: Synchronised::default(),
-        settings: Arc::new(Settings::blank(Generation::V2022)),
-        introduced: BTreeMap::new(),
-        objects: Arc::default(),
-        last_seen: [Timestamp::ZERO; base::limits::NODES_MAX],
-        isolated: BTreeMap::new(),
-        view_at: Timestamp::ZERO,
-    }
+    Facts::new(me, Incarnation(1), Generation::V2022)
 }
 
 /// A report of a member that was not active and has nothing.

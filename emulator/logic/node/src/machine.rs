@@ -3,10 +3,9 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use base::limits::NODES_MAX;
 use base::{
     DiskId, HaltReason, Incarnation, Manager, NetworkId, NodeId, NodeStanding, NodeState, Notice,
-    Now, Outbox, PaxosTag, QuorumState, Rng, Timestamp,
+    Now, Outbox, QuorumState, Rng, Timestamp,
 };
 use bottom::clusdisk::Clusdisk;
 use bottom::csvfs::Csvfs;
@@ -18,12 +17,11 @@ use bottom::txlog::Txlog;
 use middle::database::Database;
 use middle::gum::Gum;
 use middle::host::Host;
-use middle::membership::{Membership, Synchronised};
+use middle::membership::Membership;
 use middle::messaging::Messaging;
 use middle::object::Objects;
 use middle::quorum::Quorum;
 use middle::resilience::Resilience;
-use middle::settings::Settings;
 use middle::topology::Topology;
 use top::checkpoint::Checkpoints;
 use top::eventlog::EventLog;
@@ -93,7 +91,10 @@ impl Node {
             now,
             rng: Rng::from_entropy(entropy),
             bottom: bottom::Facts::default(),
-            middle: blank_facts(&config, incarnation),
+            middle: middle::Facts {
+                start: config.start,
+                ..middle::Facts::new(me, incarnation, config.generation)
+            },
             top: top::Facts::default(),
             netft: Slot::new(Netft::default()),
             security: Slot::new(Security::new(entropy)),
@@ -393,30 +394,5 @@ impl Node {
             object by middle, quorum by middle, resilience by middle, topology by middle,
             rcm by top, checkpoint by top, eventlog by top
         );
-    }
-}
-
-fn blank_facts(config: &NodeConfig, incarnation: Incarnation) -> middle::Facts {
-    middle::Facts {
-        me: config.me,
-        incarnation,
-        start: config.start,
-        version: config.generation,
-        view: None,
-        active: false,
-        quorum: QuorumState::Absent,
-        ready: false,
-        lock_owner: None,
-        hive: Arc::default(),
-        tag: PaxosTag::default(),
-        applied: 0,
-        prepared: None,
-        synchronised: Synchronised::default(),
-        settings: Arc::new(Settings::blank(config.generation)),
-        introduced: BTreeMap::new(),
-        objects: Arc::default(),
-        last_seen: [Timestamp::ZERO; NODES_MAX],
-        isolated: BTreeMap::new(),
-        view_at: Timestamp::ZERO,
     }
 }

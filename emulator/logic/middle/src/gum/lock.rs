@@ -63,7 +63,7 @@ impl Gum {
         *wish += 1;
         let message = Message::LockWanted { request: *wish };
         out.push(Output::Send {
-            to: Self::members(cx).without(cx.facts.me),
+            to: cx.facts.members().without(cx.facts.me),
             message,
         });
     }

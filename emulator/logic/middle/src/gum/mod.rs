@@ -108,13 +108,9 @@ impl Gum {
         cx.facts.view.as_deref()
     }
 
-    fn members(cx: &Context<'_>) -> NodeSet {
-        Self::view(cx).map_or(NodeSet::EMPTY, |view| view.members)
-    }
-
     fn to_all(cx: &Context<'_>, message: Message, out: &mut Outbox<Output>) {
         out.push(Output::Send {
-            to: Self::members(cx),
+            to: cx.facts.members(),
             message,
         });
     }
@@ -314,7 +310,7 @@ impl Manager for Gum {
     fn expire(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
         while let Some(Timer::Reply) = self.timers.pop_due(cx.now.mono) {
             let agreed = self.current.as_ref().map(|current| current.agreed);
-            let silent = agreed.map_or(self.awaiting, |nodes| Self::members(cx).difference(nodes));
+            let silent = agreed.map_or(self.awaiting, |nodes| cx.facts.members().difference(nodes));
             let nodes = silent.without(cx.facts.me);
             if !nodes.is_empty() {
                 out.push(Output::Remove { nodes });

@@ -115,7 +115,7 @@ impl Gum {
             synchronised: self.synchronised_now(cx),
         };
         self.phase = Phase::ExpectSnapshot;
-        self.awaiting = Self::members(cx);
+        self.awaiting = cx.facts.members();
         self.arm(cx);
         Self::to_all(cx, Message::Synchronise { snapshot }, out);
     }
@@ -123,7 +123,7 @@ impl Gum {
     fn synchronised_now(&self, cx: &Context<'_>) -> Synchronised {
         Synchronised {
             epoch: self.number,
-            members: Self::members(cx),
+            members: cx.facts.members(),
         }
     }
 

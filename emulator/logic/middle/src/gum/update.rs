@@ -139,7 +139,7 @@ impl Gum {
             return;
         };
         current.agreed.insert(from);
-        let (members, agreed) = (Self::members(cx), current.agreed);
+        let (members, agreed) = (cx.facts.members(), current.agreed);
         if !current.committed && cx.facts.configuration().can_commit(members, agreed) {
             current.committed = true;
             self.timers.clear(Timer::Reply);

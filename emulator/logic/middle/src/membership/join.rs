@@ -29,7 +29,7 @@ impl Membership {
         } else if self.is_settled(cx) {
             // A joiner will gossip and be taken in then; a node that believes to be a member of
             // this cluster although the view has gone on without it must hear of that.
-            if !Self::members(cx).contains(peer) {
+            if !cx.facts.members().contains(peer) {
                 self.strangers.insert(peer);
                 self.timers
                     .set(Timer::Exclude, cx.now.mono + EXCLUDE_INTERVAL);
@@ -51,7 +51,7 @@ impl Membership {
             State::ExpectPromises { members, .. } => members.contains(peer),
             State::ExpectRepair { members, .. } => members.contains(peer),
             State::ExpectInstall { view } => view.coordinator == peer,
-            State::Stable => Self::members(cx).contains(peer),
+            State::Stable => cx.facts.members().contains(peer),
             State::ExpectGossip => {
                 self.gossip.remove(&peer);
                 self.tick(cx, out);
@@ -149,7 +149,7 @@ impl Membership {
                 // A cluster that formed from the witness's copy shares the forced start of the one
                 // that wrote it, but not its epochs. The one that still lacks votes gives way.
                 let yields = cx.facts.settings.fix_quorum
-                    && members.intersection(Self::members(cx)).is_empty();
+                    && members.intersection(cx.facts.members()).is_empty();
                 let left_out = (is_newer || yields) && !members.contains(cx.facts.me);
                 match authority.cmp(&cx.facts.tag.authority()) {
                     Ordering::Greater => out.push(Output::Superseded),
@@ -217,7 +217,7 @@ impl Membership {
         {
             return;
         }
-        let outsider = !Self::members(cx).contains(from) || self.is_new_life(cx, from, &gossip);
+        let outsider = !cx.facts.members().contains(from) || self.is_new_life(cx, from, &gossip);
         if self.is_settled(cx) && outsider {
             self.knocked(cx, from, epoch, &gossip, out);
             return;
@@ -284,7 +284,7 @@ impl Membership {
         }
         if evicted.contains(cx.facts.me) {
             out.push(Output::Evicted);
-        } else if !evicted.intersection(Self::members(cx)).is_empty() {
+        } else if !evicted.intersection(cx.facts.members()).is_empty() {
             self.remove(cx, evicted, out);
         }
     }
@@ -304,7 +304,7 @@ impl Membership {
             return;
         }
         self.strangers.remove(from);
-        let meshed = Self::members(cx).without(from).is_subset(gossip.reachable);
+        let meshed = cx.facts.members().without(from).is_subset(gossip.reachable);
         if meshed && cx.bottom.reachable.contains(from) && self.leads(cx) {
             self.open(cx, self.epoch.max(epoch) + 1, out);
         }
@@ -313,7 +313,7 @@ impl Membership {
     /// A view has opened. After a forced start another side may be active on nodes that were
     /// reachable all along, and two settled sides do not gossip.
     pub(super) fn seek_other_sides(&mut self, cx: &Context<'_>) {
-        let outside = cx.bottom.reachable.difference(Self::members(cx));
+        let outside = cx.bottom.reachable.difference(cx.facts.members());
         if cx.facts.tag.authority() > 0 && !outside.is_empty() {
             self.exclude_soon(cx, outside);
         }
@@ -368,7 +368,7 @@ impl Membership {
 
     /// Looks for a cluster, or for others to form one with.
     pub(super) fn join_again(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
-        let others: NodeSet = cx.bottom.reachable.difference(Self::members(cx));
+        let others: NodeSet = cx.bottom.reachable.difference(cx.facts.members());
         let waiting = cx.facts.quorum == base::QuorumState::Absent;
         if self.state == State::Stable && !self.active && waiting && !others.is_empty() {
             self.remove(cx, Self::useless(cx), out);

@@ -136,14 +136,6 @@ impl Membership {
         self.timers.set(timer, cx.now.mono + span);
     }
 
-    /// Members of the installed view, or nobody.
-    fn members(cx: &Context<'_>) -> NodeSet {
-        cx.facts
-            .view
-            .as_ref()
-            .map_or(NodeSet::EMPTY, |view| view.members)
-    }
-
     /// Whether this node is in a view that has quorum and is open.
     fn is_settled(&self, cx: &Context<'_>) -> bool {
         self.state == State::Stable && self.active && cx.facts.ready
@@ -167,7 +159,7 @@ impl Membership {
     }
 
     fn install(&mut self, cx: &mut Context<'_>, view: &Arc<View>, out: &mut Outbox<Output>) {
-        let gone = Self::members(cx).difference(view.members);
+        let gone = cx.facts.members().difference(view.members);
         self.timers.clear(Timer::Stage);
         self.timers.clear(Timer::Opening);
         self.timers.clear(Timer::Tick);
@@ -248,7 +240,7 @@ impl Manager for Membership {
                 self.opened = cx.facts.view.as_ref().map_or(0, |view| view.id.epoch);
                 self.timers.clear(Timer::Join);
                 // The newest replica may not know a member that was evicted while it was away.
-                self.configured = self.configured.union(Self::members(cx));
+                self.configured = self.configured.union(cx.facts.members());
                 self.seek_other_sides(cx);
                 self.reconfigured(cx, out);
             }

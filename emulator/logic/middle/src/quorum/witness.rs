@@ -215,7 +215,7 @@ impl Quorum {
     /// waits for a node that was added and has never been a member.
     fn is_retry_due(cx: &Context<'_>) -> bool {
         let settings = &cx.facts.settings;
-        let members = Self::view(cx).map_or(NodeSet::EMPTY, |view| view.members);
+        let members = cx.facts.members();
         let interval = settings.generation.defaults().witness_restart_interval;
         let not_awaited = members.union(settings.newcomers);
         settings.nodes.keys().all(|it| not_awaited.contains(*it))

@@ -12,10 +12,9 @@ use bottom::txlog::model::DiskModel;
 use bottom::txlog::{self, DiskRequest, Txlog};
 use middle::database::{self, Database, Hive, Update};
 use middle::gum::{self, Gum, Message, Ticket};
-use middle::membership::{Synchronised, View};
+use middle::membership::View;
 use middle::messaging::{self, Messaging, Segment};
 use middle::object::{self, Objects};
-use middle::settings::Settings;
 use middle::{Context, Facts};
 
 /// What the world learns of a member.
@@ -104,28 +103,7 @@ macro_rules! call {
 impl Member {
     /// Starts the node's service on `disk`.
     pub(crate) fn start(me: NodeId, life: u64, disk: DiskModel) -> Self {
-        let facts = Facts {
-            me,
-            start: base::StartMode::Normal,
-            version: Generation::V2022,
-            incarnation: Incarnation(life),
-            view: None,
-            active: false,
-            quorum: QuorumState::Absent,
-            ready: false,
-            lock_owner: None,
-            hive: Arc::default(),
-            tag: PaxosTag::default(),
-            applied: 0,
-            prepared: None,
-            synchronised: Synchronised::default(),
-            settings: Arc::new(Settings::blank(Generation::V2022)),
-            introduced: BTreeMap::new(),
-            objects: Arc::default(),
-            last_seen: [Timestamp::ZERO; base::limits::NODES_MAX],
-            isolated: BTreeMap::new(),
-            view_at: Timestamp::ZERO,
-        };
+        let facts = Facts::new(me, Incarnation(life), Generation::V2022);
         let mut member = Self {
             facts,
             active: false,

@@ -3,35 +3,56 @@
 
 use std::collections::BTreeSet;
 
-use base::{GroupId, ResourceId, Timestamp};
+use base::{GroupId, ResourceId, Timers, Timestamp};
+
+base::timers! {
+    /// The timers that belong to no group or resource.
+    pub(crate) enum NodeTimer {
+        /// The leader places groups that wait for a preferred owner.
+        Placement,
+        /// This node has been without quorum for as long as the others wait for it.
+        SelfFence,
+        /// The wait between an eviction and an addition is over.
+        Additions,
+        /// A stop has lasted for as long as it may.
+        Stop,
+        /// A proposal that met a full queue is sent again.
+        Proposal,
+    }
+}
 
 /// Whose timer it is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Due {
-    /// The leader's placement of groups that wait for a preferred owner.
-    Placement,
-    /// The wait for quorum has lasted for as long as others wait for this node to stop.
-    Limbo,
-    /// The wait between an eviction and an addition is over.
-    Additions,
-    /// A stop has lasted for as long as it may.
-    Stop,
-    /// A proposal that met a full queue is sent again.
-    Proposal,
+    /// One of this node.
+    Node(NodeTimer),
     /// A group's own timers.
     Group(GroupId),
     /// A resource's own timers.
     Resource(ResourceId),
 }
 
-/// The ordered index. Each record keeps the time it is entered under ([`Timestamp::NEVER`]: not at
-/// all).
+/// The ordered index. Each group and resource keeps the time it is entered under
+/// ([`Timestamp::NEVER`]: not at all).
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Deadlines {
     entries: BTreeSet<(Timestamp, Due)>,
+    node: Timers<NodeTimer, { NodeTimer::COUNT }>,
 }
 
 impl Deadlines {
+    /// Arms a timer of this node for `at`, or disarms it.
+    pub(crate) fn set(&mut self, timer: NodeTimer, at: Option<Timestamp>) {
+        let mut armed = self.get(timer).unwrap_or(Timestamp::NEVER);
+        self.arm(Due::Node(timer), &mut armed, at);
+        self.node.set(timer, armed);
+    }
+
+    /// When a timer of this node fires, if it is armed.
+    pub(crate) fn get(&self, timer: NodeTimer) -> Option<Timestamp> {
+        self.node.get(timer)
+    }
+
     /// Moves the entry of `due` from `armed` to `at`.
     pub(crate) fn arm(&mut self, due: Due, armed: &mut Timestamp, at: Option<Timestamp>) {
         let at = at.unwrap_or(Timestamp::NEVER);
@@ -52,9 +73,13 @@ impl Deadlines {
         self.entries.first().copied()
     }
 
-    /// How many entries there are.
+    /// How many groups and resources have an entry.
     pub(crate) fn len(&self) -> usize {
-        self.entries.len()
+        let of_records = self
+            .entries
+            .iter()
+            .filter(|(_, due)| !matches!(due, Due::Node(_)));
+        of_records.count()
     }
 }
 

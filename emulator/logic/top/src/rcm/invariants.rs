@@ -31,16 +31,8 @@ impl Rcm {
         }
         let armed = self.resources.values().map(|record| record.armed);
         let groups = self.groups.values().map(|group| group.armed);
-        let others = [
-            self.placement_armed,
-            self.limbo_armed,
-            self.stop_armed,
-            self.report.armed,
-            self.additions.armed,
-        ];
         let count = armed
             .chain(groups)
-            .chain(others)
             .filter(|at| *at != Timestamp::NEVER)
             .count();
         assert_eq!(count, self.deadlines.len(), "one deadline per armed record");

@@ -31,10 +31,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use base::{
-    Defaults, GroupId, Manager, NetworkId, NodeId, NodeSet, Outbox, RequestId, ResourceId,
-    ResourceState, SharedMap, Timestamp,
+    Defaults, GroupId, Manager, NodeId, NodeSet, Outbox, ResourceId, ResourceState, SharedMap,
+    Timestamp,
 };
-use middle::settings::Settings;
 
 pub use crate::restype::{
     NameReport, NameSettings, ResourceKind, ResourceParameters, ResourceSpec,
@@ -46,18 +45,22 @@ pub use messages::{
 pub use model::tree::{Dependencies, DependencyError};
 
 use crate::Context;
-use deadlines::{Deadlines, Due};
+use deadlines::{Deadlines, Due, NodeTimer};
 use groups::group::{self, Group};
 use groups::servers::Server;
+use groups::subnet::Networks;
 use model::Model;
-use owners::arrival::Arrival;
 pub use owners::balance::MEMORY_VALUE;
 pub use owners::drain::DrainStatus;
+use owners::fence::SelfFence;
+use owners::lost::LostNodes;
+use owners::ownership::Ownership;
 use report::Report;
 use requests::additions::Additions;
+use requests::clients::Clients;
 use resources::hosts::Hosts;
-use resources::policy::Window;
 use resources::resource::{Resource, Timer};
+use stop::Shutdown;
 use storage::volumes::Volumes;
 pub use storage::witness::witness_in;
 use turn::Turn;
@@ -77,40 +80,11 @@ pub struct Rcm {
     formed_at: Option<Timestamp>,
     /// Members of the last open view.
     members: NodeSet,
-    /// Owners as last seen in the object table.
-    owners: BTreeMap<GroupId, NodeId>,
-    /// Nodes outside the view that may still run a group, and until when it must not start because
-    /// of them; known to every member, because a group may move on before it has started anywhere.
-    haunted: BTreeMap<GroupId, BTreeMap<NodeId, Timestamp>>,
-    /// When the nodes that were outside the view as it opened have certainly stopped.
-    lost: BTreeMap<NodeId, Timestamp>,
-    /// The same without the allowance for a hung witness holder, while that is made.
-    unless_hung: BTreeMap<NodeId, Timestamp>,
-    /// The settings with which this node left the last open view.
-    left_with: Option<Arc<Settings>>,
-    /// Those that said a moment ago that they end, and when they have.
-    ended: BTreeMap<NodeId, Timestamp>,
-    /// Failovers of each group because of its resources.
-    failovers: BTreeMap<GroupId, Window>,
-    /// Rules of moves whose new owner the same update names.
-    arrivals: BTreeMap<GroupId, Arrival>,
+    ownership: Ownership,
     /// Owners chosen within one placement.
     planned: BTreeMap<GroupId, NodeId>,
-    /// Groups of which it was said that nobody can own them.
-    unplaceable: BTreeSet<GroupId>,
-    /// Groups whose virtual machines run on an isolated node, as last told.
-    unmonitored: BTreeSet<GroupId>,
-    /// What runs in hosts has ended because the rest of the cluster may be going on without this
-    /// node; see `gate`.
-    suspended: bool,
-    /// The time the end of the wait for quorum is entered under in the deadlines.
-    limbo_armed: Timestamp,
-    /// How long the latest pauses of this node lasted together.
-    paused_for: std::time::Duration,
-    /// Until when a loss that is detected may have begun before those pauses ended.
-    pause_counts_until: Timestamp,
-    /// The time the placement is entered under in the deadlines.
-    placement_armed: Timestamp,
+    lost: LostNodes,
+    self_fence: SelfFence,
     /// Groups that this node owns, or has just lost.
     groups: BTreeMap<GroupId, Group>,
     /// Their resources.
@@ -127,14 +101,8 @@ pub struct Rcm {
     deadlines: Deadlines,
     report: Report,
     additions: Additions,
-    /// Requests that came in here and wait for the answer of another node.
-    asked: BTreeMap<RequestId, NodeId>,
-    /// The tasks that clients wait for at this node.
-    awaited: BTreeMap<RequestId, crate::api::Task>,
-    /// Networks that this node is on; empty until the settings are known.
-    networks: Vec<NetworkId>,
-    /// Networks whose interface is down on this node.
-    networks_down: BTreeSet<NetworkId>,
+    clients: Clients,
+    networks: Networks,
     /// The lock on the witness share works, as far as is known.
     share_healthy: bool,
     /// The witness resource, while it has failed or is kept offline.
@@ -152,12 +120,7 @@ pub struct Rcm {
     servers: BTreeMap<ResourceId, Server>,
     volumes: Volumes,
     drain: DrainStatus,
-    /// The time the end of a stop is entered under in the deadlines.
-    stop_armed: Timestamp,
-    stopping: bool,
-    /// Members that have handed a group over in this view because their service stops.
-    stopping_members: NodeSet,
-    stopped: bool,
+    shutdown: Shutdown,
     /// What runs here changed in this call.
     changed: bool,
 }
@@ -168,6 +131,7 @@ impl Rcm {
     #[must_use]
     pub fn new(defaults: Defaults) -> Self {
         Self {
+            lost: LostNodes::new(defaults.share_arbitration_delay),
             defaults,
             trace_polls: false,
             model: Arc::default(),
@@ -175,22 +139,9 @@ impl Rcm {
             open: false,
             formed_at: None,
             members: NodeSet::EMPTY,
-            owners: BTreeMap::new(),
-            haunted: BTreeMap::new(),
-            lost: BTreeMap::new(),
-            unless_hung: BTreeMap::new(),
-            left_with: None,
-            ended: BTreeMap::new(),
-            failovers: BTreeMap::new(),
-            arrivals: BTreeMap::new(),
+            ownership: Ownership::default(),
             planned: BTreeMap::new(),
-            unplaceable: BTreeSet::new(),
-            unmonitored: BTreeSet::new(),
-            suspended: false,
-            limbo_armed: Timestamp::NEVER,
-            paused_for: std::time::Duration::ZERO,
-            pause_counts_until: Timestamp::ZERO,
-            placement_armed: Timestamp::NEVER,
+            self_fence: SelfFence::default(),
             groups: BTreeMap::new(),
             resources: BTreeMap::new(),
             running: SharedMap::default(),
@@ -199,12 +150,10 @@ impl Rcm {
             hosts: Hosts::new(),
             calls: 0,
             deadlines: Deadlines::default(),
-            report: Report::new(),
+            report: Report::default(),
             additions: Additions::default(),
-            asked: BTreeMap::new(),
-            awaited: BTreeMap::new(),
-            networks: Vec::new(),
-            networks_down: BTreeSet::new(),
+            clients: Clients::default(),
+            networks: Networks::default(),
             share_healthy: false,
             witness_out: None,
             witness_lent: false,
@@ -214,10 +163,7 @@ impl Rcm {
             servers: BTreeMap::new(),
             volumes: Volumes::default(),
             drain: DrainStatus::default(),
-            stop_armed: Timestamp::NEVER,
-            stopping: false,
-            stopping_members: NodeSet::EMPTY,
-            stopped: false,
+            shutdown: Shutdown::default(),
             changed: false,
         }
     }
@@ -226,12 +172,6 @@ impl Rcm {
     /// default: an idle cluster would say little else.
     pub fn set_trace_polls(&mut self, trace: bool) {
         self.trace_polls = trace;
-    }
-
-    /// Whether this node was told to stop in order.
-    #[must_use]
-    pub fn is_stopping(&self) -> bool {
-        self.stopping
     }
 
     /// What ends every call: groups settle, news is proposed, and what runs is published.
@@ -245,6 +185,18 @@ impl Rcm {
         if std::mem::take(&mut self.changed) {
             let running = self.running.clone();
             turn.say(Output::Publish { running });
+        }
+    }
+
+    fn node_timer_due(&mut self, turn: &mut Turn<'_, '_>, timer: NodeTimer) {
+        self.deadlines.set(timer, None);
+        match timer {
+            NodeTimer::Placement => self.place_orphans(turn),
+            NodeTimer::SelfFence => self.fence_self(),
+            NodeTimer::Additions => self.additions_due(turn),
+            NodeTimer::Stop => self.end_stop(turn),
+            // `finish` sends it.
+            NodeTimer::Proposal => {}
         }
     }
 
@@ -266,7 +218,7 @@ impl Rcm {
         let now = turn.now();
         while let Some(timer) = self.groups.get_mut(&id).and_then(|g| g.pop_due(now)) {
             match timer {
-                group::Timer::Gate => self.gate_due(turn, id),
+                group::Timer::LostOwner => self.lost_owner_stopped(turn, id),
                 group::Timer::Failback => self.failback_due(turn, id),
                 group::Timer::Migration => self.migration_due(turn, id),
                 group::Timer::Dependencies => {
@@ -322,14 +274,7 @@ impl Manager for Rcm {
             && at <= now
         {
             match due {
-                Due::Placement => {
-                    self.deadlines.arm(due, &mut self.placement_armed, None);
-                    self.place_orphans(turn);
-                }
-                Due::Limbo => self.limbo_due(),
-                Due::Additions => self.additions_due(turn),
-                Due::Stop => self.stop_anyway(turn),
-                Due::Proposal => self.deadlines.arm(due, &mut self.report.armed, None),
+                Due::Node(timer) => self.node_timer_due(turn, timer),
                 Due::Group(id) => self.group_due(turn, id),
                 Due::Resource(id) => self.resource_due(turn, id),
             }

@@ -12,7 +12,7 @@ use middle::database::Change;
 use middle::gum::{Failure, Ticket};
 use middle::object::{ObjectTable, StateChange};
 
-use super::deadlines::Due;
+use super::deadlines::NodeTimer;
 use super::turn::Turn;
 use super::{Output, Rcm};
 use crate::api::{AdminCommand, code};
@@ -67,18 +67,9 @@ pub(crate) struct Report {
     touched: BTreeSet<ResourceId>,
     /// No proposal before.
     pub(crate) not_before: Timestamp,
-    /// The time it is entered under in the deadlines.
-    pub(crate) armed: Timestamp,
 }
 
 impl Report {
-    pub(crate) fn new() -> Self {
-        Self {
-            armed: Timestamp::NEVER,
-            ..Self::default()
-        }
-    }
-
     /// A resource's state may have changed.
     pub(crate) fn touch(&mut self, id: ResourceId) {
         self.touched.insert(id);
@@ -232,7 +223,7 @@ impl Rcm {
                 continue;
             };
             let (group, state) = (record.group, record.state);
-            let owned = self.owners.get(&group) == Some(&turn.me())
+            let owned = self.ownership.owner(group) == Some(turn.me())
                 && self.groups.get(&group).is_some_and(|group| !group.foreign);
             let known = self.report.reported.get(&id).copied().unwrap_or_default();
             if state.is_pending() || !owned || known == state {
@@ -327,8 +318,7 @@ impl Rcm {
         self.reread_states(turn);
         self.report.not_before = turn.now() + BUSY_WAIT;
         let at = Some(self.report.not_before);
-        self.deadlines
-            .arm(Due::Proposal, &mut self.report.armed, at);
+        self.deadlines.set(NodeTimer::Proposal, at);
     }
 
     /// Nothing of these items happens, or nobody knows; commands are answered accordingly.
@@ -356,8 +346,7 @@ impl Rcm {
             self.end_items(turn, items, false);
         }
         self.report.not_before = Timestamp::ZERO;
-        self.deadlines
-            .arm(Due::Proposal, &mut self.report.armed, None);
+        self.deadlines.set(NodeTimer::Proposal, None);
     }
 
     fn reread_states(&mut self, turn: &Turn<'_, '_>) {

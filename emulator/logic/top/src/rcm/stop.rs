@@ -3,22 +3,62 @@
 //! Facts: reference section 3 (DrainOnShutdown, ShutdownTimeoutInMinutes) and section 1.3 (state
 //! change reason shutdown).
 
-use base::GroupId;
+use base::{GroupId, NodeId, NodeSet};
 
-use super::deadlines::Due;
+use super::deadlines::NodeTimer;
 use super::turn::Turn;
 use super::{Output, Rcm};
 
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum State {
+    #[default]
+    Running,
+    /// Groups are leaving or going offline.
+    Stopping,
+    /// Nothing runs here any more, or the time for that is over.
+    Stopped,
+}
+
+/// Which services are stopping: this node's, and those of other members.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Shutdown {
+    state: State,
+    /// Members that have handed a group over in this view because their service stops.
+    members: NodeSet,
+}
+
+impl Shutdown {
+    /// The members that get no group any more: if they stop together, they would pass their groups
+    /// to each other for ever.
+    pub(crate) fn stopping_members(&self) -> NodeSet {
+        self.members
+    }
+
+    pub(crate) fn member_stops(&mut self, node: NodeId) {
+        self.members.insert(node);
+    }
+
+    pub(crate) fn view_opened(&mut self) {
+        self.members = NodeSet::EMPTY;
+    }
+}
+
 impl Rcm {
+    /// Whether this node was told to stop gracefully.
+    #[must_use]
+    pub fn is_stopping(&self) -> bool {
+        self.shutdown.state != State::Running
+    }
+
     /// The service is to stop.
     pub(crate) fn stop(&mut self, turn: &mut Turn<'_, '_>) {
-        if self.stopping {
+        if self.is_stopping() {
             return;
         }
-        self.stopping = true;
+        self.shutdown.state = State::Stopping;
         let limit = self.model.cluster.shutdown_timeout;
         let at = limit.map(|limit| turn.now() + limit);
-        self.deadlines.arm(Due::Stop, &mut self.stop_armed, at);
+        self.deadlines.set(NodeTimer::Stop, at);
         let mut groups: Vec<GroupId> = self.groups.keys().copied().collect();
         groups.sort_by_key(|id| self.model.start_order(*id));
         for group in groups {
@@ -27,18 +67,10 @@ impl Rcm {
         self.changed = true;
     }
 
-    /// The owner of a group hands it over because it stops. It gets no group any more: members that
-    /// stop together would pass their groups to each other for ever.
-    pub(crate) fn note_stopping_owner(&mut self, group: GroupId) {
-        if let Some(owner) = self.owners.get(&group) {
-            self.stopping_members.insert(*owner);
-        }
-    }
-
     /// Says once that nothing runs here any more: every group is gone, or is offline and cannot be
     /// given to anybody.
     pub(crate) fn stop_if_done(&mut self, turn: &mut Turn<'_, '_>) {
-        if !self.stopping || self.stopped {
+        if self.shutdown.state != State::Stopping {
             return;
         }
         let done = self.groups.iter().all(|(id, group)| {
@@ -50,18 +82,11 @@ impl Rcm {
         }
     }
 
-    fn end_stop(&mut self, turn: &mut Turn<'_, '_>) {
-        self.stopped = true;
-        self.deadlines.arm(Due::Stop, &mut self.stop_armed, None);
+    /// Also when the stop has lasted for as long as it may: what still runs ends with the service.
+    pub(crate) fn end_stop(&mut self, turn: &mut Turn<'_, '_>) {
+        self.shutdown.state = State::Stopped;
+        self.deadlines.set(NodeTimer::Stop, None);
         self.give_witness_back(turn);
         turn.say(Output::Stopped);
-    }
-
-    /// The stop has lasted for as long as it may: what still runs ends with the service.
-    pub(crate) fn stop_anyway(&mut self, turn: &mut Turn<'_, '_>) {
-        self.deadlines.arm(Due::Stop, &mut self.stop_armed, None);
-        if !self.stopped {
-            self.end_stop(turn);
-        }
     }
 }

@@ -31,7 +31,7 @@ base::timers! {
     /// Timers of a group.
     pub(crate) enum Timer {
         /// The lost owner has certainly stopped.
-        Gate,
+        LostOwner,
         /// A failback window opens.
         Failback,
         /// The groups that start first are online for long enough, or were waited for long enough.
@@ -75,7 +75,7 @@ pub(crate) struct Group {
     /// decided.
     pub failover_wanted: bool,
     /// Somebody outside the view may still run it: see `gate`.
-    pub gated: bool,
+    pub awaits_lost_owner: bool,
     /// When it came here.
     pub since: Timestamp,
     /// A resource of it was started here.
@@ -108,7 +108,7 @@ impl Group {
             is_unqueuing: false,
             foreign: false,
             failover_wanted: false,
-            gated: false,
+            awaits_lost_owner: false,
             since: Timestamp::ZERO,
             started: false,
             cold: false,
@@ -189,7 +189,7 @@ impl Rcm {
             self.terminate_all(turn, &order);
             return;
         }
-        if self.suspended {
+        if self.self_fence.is_active() {
             self.terminate_hosted(turn, &order);
             return;
         }
@@ -252,7 +252,7 @@ impl Rcm {
             .resources
             .get(&id)
             .is_some_and(|record| record.is_down() && record.call.is_none());
-        if !startable || !ready.contains(&id) || self.is_gated(group, id) {
+        if !startable || !ready.contains(&id) || self.awaits_lost_owner(group, id) {
             return;
         }
         // What leant on it before it failed goes down first.

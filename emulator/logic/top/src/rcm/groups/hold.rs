@@ -209,7 +209,7 @@ impl Rcm {
             Some(ColdStart::DoNotStart) => group.cold = true,
             Some(ColdStart::Allowed) => {
                 group.cold = cold;
-                if cold && self.owners.get(&id) == Some(&turn.me()) {
+                if cold && self.ownership.owner(id) == Some(turn.me()) {
                     let change = persist::cold_start(id, ColdStart::DoNotStart);
                     self.report.push(vec![change], Then::Nothing);
                 }

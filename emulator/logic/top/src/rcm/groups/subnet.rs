@@ -5,6 +5,8 @@
 //! subnets)"). That such an address stays Offline and does not count for the state of its group is
 //! unsourced.
 
+use std::collections::BTreeSet;
+
 use base::{Feature, GroupId, GroupState, NetworkId, NodeId, ResourceId, ResourceState};
 use middle::settings::{NetworkRole, Settings};
 
@@ -13,10 +15,37 @@ use crate::rcm::turn::Turn;
 use crate::rcm::{Rcm, ResourceParameters};
 use crate::restype;
 
+/// The interfaces of this node.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Networks {
+    /// The networks that it is on; empty until the settings are known.
+    attached: Vec<NetworkId>,
+    down: BTreeSet<NetworkId>,
+}
+
+impl Networks {
+    /// Records the state of an interface. Returns whether it has just gone down.
+    pub(crate) fn goes_down(&mut self, network: NetworkId, up: bool) -> bool {
+        if up {
+            self.down.remove(&network);
+        }
+        !up && self.down.insert(network)
+    }
+}
+
 impl Rcm {
+    /// Whether it is an address on a network whose interface is down here.
+    pub(crate) fn interface_is_down(&self, id: ResourceId) -> bool {
+        let down = &self.networks.down;
+        !down.is_empty()
+            && self
+                .network_of(id)
+                .is_some_and(|network| down.contains(&network))
+    }
+
     /// Learns which networks this node is on.
     pub(crate) fn learn_networks(&mut self, turn: &Turn<'_, '_>) {
-        self.networks = networks_of(&turn.middle().settings, turn.me());
+        self.networks.attached = networks_of(&turn.middle().settings, turn.me());
     }
 
     /// Whether it is an address on a network that clients may not use (2008 and later; reference
@@ -46,7 +75,7 @@ impl Rcm {
     /// Whether a resource is one of several addresses and its network is not here.
     pub(crate) fn is_elsewhere(&self, id: ResourceId) -> bool {
         is_elsewhere(&self.model, id, |network| {
-            self.networks.is_empty() || self.networks.contains(&network)
+            self.networks.attached.is_empty() || self.networks.attached.contains(&network)
         })
     }
 

@@ -119,7 +119,7 @@ impl Rcm {
 
     fn returns(&self, turn: &Turn<'_, '_>, group: GroupId, failback: DrainFailback) -> bool {
         let possible = self.model.possible_owners(group, NodeSet::one(turn.me()));
-        let is_away = self.owners.get(&group) != Some(&turn.me());
+        let is_away = self.ownership.owner(group) != Some(turn.me());
         let is_due = failback == DrainFailback::Immediate
             || self
                 .until_failback(turn, group)

@@ -122,7 +122,7 @@ impl Rcm {
         let nodes = turn.middle().settings.nodes.len();
         let others = u32::try_from(nodes.saturating_sub(1)).unwrap_or(u32::MAX);
         let limit = settings.failover_threshold.unwrap_or(others);
-        let used = self.failovers.get(&id).map_or(0, |window| {
+        let used = self.ownership.failovers(id).map_or(0, |window| {
             window.count(turn.now(), settings.failover_period)
         });
         used >= limit

@@ -4,6 +4,8 @@
 //! nobody monitors; error numbers), section 3 (bit 0x100 of a group's StatusInformation), section 9
 //! (events 1681 and 1682).
 
+use std::collections::BTreeSet;
+
 use base::{GroupId, NodeId, NodeStanding, Notice, ResourceId, Timestamp};
 use middle::resilience::{longest_period, period_of};
 
@@ -52,12 +54,12 @@ impl Rcm {
     /// Says which groups nobody monitors now, and which are monitored again or have failed over.
     pub(crate) fn tell_unmonitored(&mut self, turn: &mut Turn<'_, '_>) {
         let groups = self.model.groups.keys().copied();
-        let now = groups.filter(|id| self.is_unmonitored(turn, *id)).collect();
-        let before = std::mem::replace(&mut self.unmonitored, now);
-        for group in before.difference(&self.unmonitored) {
+        let now: BTreeSet<GroupId> = groups.filter(|id| self.is_unmonitored(turn, *id)).collect();
+        let before = self.ownership.set_unmonitored(now.clone());
+        for group in before.difference(&now) {
             turn.notice(Notice::GroupMonitored { group: *group });
         }
-        for group in self.unmonitored.difference(&before) {
+        for group in now.difference(&before) {
             turn.notice(Notice::GroupUnmonitored { group: *group });
         }
     }

@@ -216,7 +216,7 @@ impl Rcm {
         }
         if result.is_ok() {
             self.leave(id, Some(it.to), it.cause);
-        } else if self.stopping {
+        } else if self.is_stopping() {
             // The guest cannot stay on a node that shuts down.
             self.leave(
                 id,

@@ -15,7 +15,7 @@ use super::owner::members;
 use super::placement::{self, Question, Reason};
 use super::preferences;
 use crate::rcm::Rcm;
-use crate::rcm::deadlines::Due;
+use crate::rcm::deadlines::NodeTimer;
 use crate::rcm::model::{CORE_GROUP, GroupSettings};
 use crate::rcm::report::Then;
 use crate::rcm::turn::Turn;
@@ -56,9 +56,7 @@ impl Rcm {
             }
         }
         self.planned.clear();
-        let mut armed = self.placement_armed;
-        self.deadlines.arm(Due::Placement, &mut armed, wake);
-        self.placement_armed = armed;
+        self.deadlines.set(NodeTimer::Placement, wake);
         if !changes.is_empty() {
             self.report.push(changes, Then::Placed);
         }
@@ -92,7 +90,7 @@ impl Rcm {
             self.choose(turn, group, reason)
         };
         let Some(owner) = owner else {
-            if self.unplaceable.insert(group) {
+            if self.ownership.set_unplaceable(group) {
                 turn.notice(Notice::NoOwnerAvailable { group });
             }
             return None;
@@ -204,9 +202,13 @@ impl Rcm {
 
     /// Possible owners of a group that are up, not paused and not known to stop.
     pub(crate) fn available(&self, turn: &Turn<'_, '_>, group: GroupId) -> NodeSet {
-        let unfit = turn.middle().objects.paused.union(self.stopping_members);
+        let unfit = turn
+            .middle()
+            .objects
+            .paused
+            .union(self.shutdown.stopping_members());
         let mut up = members(turn).difference(unfit);
-        if self.stopping {
+        if self.is_stopping() {
             up.remove(turn.me());
         }
         self.model.possible_owners(group, up)

@@ -17,7 +17,7 @@ use super::placement::Reason;
 use crate::api::MoveRules;
 use crate::rcm::Rcm;
 use crate::rcm::deadlines::Due;
-use crate::rcm::groups::group::{Group, Leaving, Timer};
+use crate::rcm::groups::group::{Group, Leaving};
 use crate::rcm::model::{CORE_GROUP, Priority, ResourceSettings};
 use crate::rcm::reload::is_ours;
 use crate::rcm::report::Then;
@@ -29,13 +29,18 @@ impl Rcm {
     /// The view is quorate and open: everything is compared with the object table.
     pub(crate) fn opened(&mut self, turn: &mut Turn<'_, '_>, formed: bool) {
         self.open = true;
-        self.stopping_members = NodeSet::EMPTY;
-        self.note_lost(turn, formed);
-        self.resume();
+        self.shutdown.view_opened();
+        if self
+            .lost
+            .view_opened(turn.middle(), turn.now(), self.members, formed)
+        {
+            self.rearm_waiting_groups();
+        }
+        self.lift_self_fence();
         self.reload_model(turn);
         if formed {
             self.formed_at = Some(turn.now());
-            self.failovers.clear();
+            self.ownership.clear_failovers();
         }
         self.learn_failovers(turn);
         self.try_for_room_again();
@@ -124,7 +129,7 @@ impl Rcm {
                     back: *back,
                     beside: *beside,
                 };
-                self.arrivals.insert(*group, arrival);
+                self.ownership.expect(*group, arrival);
             }
             Change::State(StateChange::GroupOwner {
                 group,
@@ -135,8 +140,10 @@ impl Rcm {
                     owner: *owner,
                     cause: *cause,
                 };
-                if *cause == StateChangeCause::Shutdown {
-                    self.note_stopping_owner(*group);
+                if *cause == StateChangeCause::Shutdown
+                    && let Some(previous) = self.ownership.owner(*group)
+                {
+                    self.shutdown.member_stops(previous);
                 }
                 self.owner_is(turn, *group, row);
                 self.count_offline(*group);
@@ -153,7 +160,7 @@ impl Rcm {
             Change::State(StateChange::NodePaused { .. }) => return true,
             Change::State(StateChange::GroupFailovers { group, count }) => {
                 let window = Window::resumed(turn.now(), count.count, count.age);
-                self.failovers.insert(*group, window);
+                self.ownership.set_failovers(*group, window);
             }
             Change::State(StateChange::Resource {
                 resource,
@@ -184,7 +191,7 @@ impl Rcm {
         if cause != StateChangeCause::Failover {
             return None;
         }
-        let mut window = self.failovers.get(&group).copied().unwrap_or_default();
+        let mut window = self.ownership.failovers(group).unwrap_or_default();
         let count = window.add(turn.now(), settings.failover_period);
         let age = window.age(turn.now());
         let count = FailoverCount { count, age };
@@ -197,8 +204,10 @@ impl Rcm {
         let now = turn.now();
         let counts = turn.middle().objects.failovers.iter();
         for (group, known) in counts.filter(|(group, _)| **group != CORE_GROUP) {
-            let window = || Window::resumed(now, known.count, known.age);
-            self.failovers.entry(*group).or_insert_with(window);
+            if self.ownership.failovers(*group).is_none() {
+                let window = Window::resumed(now, known.count, known.age);
+                self.ownership.set_failovers(*group, window);
+            }
         }
     }
 
@@ -212,12 +221,10 @@ impl Rcm {
 
     /// The object table names the owner of a group.
     fn owner_is(&mut self, turn: &mut Turn<'_, '_>, group: GroupId, row: GroupRow) {
-        let previous = self.owners.insert(group, row.owner);
-        let arrival = self.arrivals.remove(&group).unwrap_or_default();
+        let (previous, arrival) = self.ownership.set_owner(group, row.owner);
         if previous != Some(row.owner) {
-            self.haunt(turn, group, previous);
+            self.lost.owner_changed(turn.now(), group, previous);
         }
-        self.unplaceable.remove(&group);
         if row.owner != turn.me() {
             self.lose(group);
         } else if let Some(known) = self.groups.get_mut(&group) {
@@ -254,14 +261,10 @@ impl Rcm {
         let mut record = Group::new(&model, group, cause);
         record.since = turn.now();
         record.arrival = arrival;
-        if let Some((node, until)) = self.haunted_until(group) {
-            record.gated = true;
-            record.set(Timer::Gate, until);
-            self.tell_gated(turn, &record, group, (node, until));
-        }
+        self.await_lost_owner(turn, group, &mut record);
         for resource in &record.order {
             self.adopt_resource(&model, group, *resource);
-            self.leave_to_people(turn, *resource, cause);
+            self.suppress_auto_start(turn, *resource, cause);
         }
         if group == CORE_GROUP {
             // Its witness resource takes over what was lent to quorum.
@@ -272,7 +275,7 @@ impl Rcm {
         self.note_cold_start(turn, group);
         self.arm_group(group);
         self.unsettled.insert(group);
-        if self.stopping {
+        if self.is_stopping() {
             self.send_away(turn, group);
         } else if cause == StateChangeCause::Move {
             self.drain_late_arrival(turn, group);
@@ -281,7 +284,12 @@ impl Rcm {
 
     /// A group without automatic start comes online by a move, and else only by its administrator;
     /// so does whatever a cluster finds that forms without its quorum disk.
-    fn leave_to_people(&mut self, turn: &Turn<'_, '_>, id: ResourceId, cause: StateChangeCause) {
+    fn suppress_auto_start(
+        &mut self,
+        turn: &Turn<'_, '_>,
+        id: ResourceId,
+        cause: StateChangeCause,
+    ) {
         let moved = matches!(
             cause,
             StateChangeCause::Move | StateChangeCause::FailedMove | StateChangeCause::Shutdown
@@ -348,7 +356,7 @@ impl Rcm {
                 self.leave(id, Some(to), cause);
                 self.propose_owner(turn, id, to, cause);
             }
-            None if self.stopping => self.leave(id, None, cause),
+            None if self.is_stopping() => self.leave(id, None, cause),
             None => {
                 turn.notice(Notice::NoOwnerAvailable { group: id });
                 self.drain_failed(turn, id);
@@ -415,7 +423,7 @@ impl Rcm {
     /// Moves a group to the best possible node; if there is none, it stays, or goes offline when
     /// the service stops.
     pub(crate) fn send_away(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
-        if !self.stopping {
+        if !self.is_stopping() {
             if let Some(to) = self.best_target(turn, id) {
                 self.depart(turn, id, to, StateChangeCause::Move);
             }

@@ -13,27 +13,15 @@ use middle::database::{Change, HiveChange, Update};
 use super::commands::{Origin, Refusal};
 use crate::api::{AdminCommand, code};
 use crate::rcm::Rcm;
-use crate::rcm::deadlines::Due;
+use crate::rcm::deadlines::NodeTimer;
 use crate::rcm::turn::Turn;
 
 /// Additions that wait, and since when.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Additions {
     /// When the last node was evicted.
     evicted: Option<Timestamp>,
     waiting: Vec<(Origin, AdminCommand)>,
-    /// The time the end of the wait is entered under in the deadlines.
-    pub(crate) armed: Timestamp,
-}
-
-impl Default for Additions {
-    fn default() -> Self {
-        Self {
-            evicted: None,
-            waiting: Vec::new(),
-            armed: Timestamp::NEVER,
-        }
-    }
 }
 
 impl Rcm {
@@ -70,15 +58,12 @@ impl Rcm {
             return None;
         }
         self.additions.waiting.push((origin, command));
-        let armed = &mut self.additions.armed;
-        self.deadlines.arm(Due::Additions, armed, Some(until));
+        self.deadlines.set(NodeTimer::Additions, Some(until));
         None
     }
 
     /// The wait after an eviction is over.
     pub(crate) fn additions_due(&mut self, turn: &mut Turn<'_, '_>) {
-        let armed = &mut self.additions.armed;
-        self.deadlines.arm(Due::Additions, armed, None);
         for (origin, command) in std::mem::take(&mut self.additions.waiting) {
             self.carry_out(turn, origin, command);
         }

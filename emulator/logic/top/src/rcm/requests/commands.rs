@@ -17,9 +17,6 @@ use crate::rcm::storage::witness;
 use crate::rcm::turn::Turn;
 use crate::rcm::{Message, Output, Rcm};
 
-/// Most requests of this node that wait for an answer from another.
-const REQUESTS_MAX: usize = 1_024;
-
 /// Who waits for the answer to a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Origin {
@@ -64,15 +61,14 @@ impl Rcm {
         match self.handler(turn, &command) {
             Err(refusal) => self.refuse(turn, origin, refusal),
             Ok(node) if node == turn.me() => self.carry_out(turn, origin, command),
-            Ok(_) if self.asked.len() >= REQUESTS_MAX => {
-                let reason = "too many requests of this node are under way".to_owned();
-                self.refuse(turn, origin, Refusal(code::BUSY, reason));
-            }
-            Ok(node) => {
-                self.asked.insert(request, node);
+            Ok(node) if self.clients.forward(request, node) => {
                 let to = NodeSet::one(node);
                 let message = Message::Command { request, command };
                 turn.say(Output::Send { to, message });
+            }
+            Ok(_) => {
+                let reason = "too many requests of this node are under way".to_owned();
+                self.refuse(turn, origin, Refusal(code::BUSY, reason));
             }
         }
     }
@@ -95,8 +91,7 @@ impl Rcm {
                 self.carry_out(turn, origin, command);
             }
             Message::Reply { request, reply } => {
-                if self.asked.get(&request) == Some(&from) {
-                    self.asked.remove(&request);
+                if self.clients.replied(request, from) {
                     turn.say(Output::Reply { request, reply });
                 }
             }
@@ -348,8 +343,7 @@ impl Rcm {
 
     /// Members that were asked something and are gone: nobody knows how it ended.
     pub(crate) fn answer_unreachable(&mut self, turn: &mut Turn<'_, '_>) {
-        let asked = std::mem::take(&mut self.asked);
-        for (request, node) in asked {
+        for (request, node) in self.clients.take_forwarded() {
             let name = turn.middle().settings.node_name(node);
             let reply = AdminReply::Refused {
                 code: code::NODE_DOWN,

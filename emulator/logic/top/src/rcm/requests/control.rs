@@ -231,7 +231,7 @@ impl Rcm {
             .resources
             .iter()
             .filter(|(_, settings)| settings.type_name() == label)
-            .map(|(id, settings)| (id, self.owners.get(&settings.group) == Some(&here)))
+            .map(|(id, settings)| (id, self.ownership.owner(settings.group) == Some(here)))
             .max_by_key(|(id, here)| (*here, std::cmp::Reverse(**id)))
             .map(|(id, _)| *id)
     }

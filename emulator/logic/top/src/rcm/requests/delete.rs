@@ -90,7 +90,7 @@ impl Rcm {
         if from == to {
             return refuse(code::ALREADY_EXISTS, format!("{name} is in that group"));
         }
-        if self.owners.get(&to) != Some(&turn.me()) {
+        if self.ownership.owner(to) != Some(turn.me()) {
             let reason = format!("group {group} belongs to another node than {name}");
             return refuse(code::NOT_RESOURCE_OWNER, reason);
         }
@@ -120,7 +120,7 @@ impl Rcm {
             self.refuse_core(turn, id)?;
             self.refuse_taken_name(to, &settings.name)?;
             self.refuse_pending(id)?;
-            if self.is_gated(from, id) {
+            if self.awaits_lost_owner(from, id) {
                 let name = self.model.resource_name(id);
                 let reason = format!("{name} may still run on a node that was lost; try again");
                 return Err(Refusal(code::GROUP_NOT_AVAILABLE, reason));
@@ -187,11 +187,8 @@ impl Rcm {
     /// A group was deleted: nothing is remembered of it.
     pub(crate) fn group_deleted(&mut self, group: GroupId) {
         self.forget(group);
-        self.owners.remove(&group);
-        self.haunted.remove(&group);
-        self.failovers.remove(&group);
-        self.unplaceable.remove(&group);
-        self.unmonitored.remove(&group);
+        self.ownership.group_deleted(group);
+        self.lost.group_deleted(group);
         self.unsettled.remove(&group);
         self.report.forget_owner(group);
     }

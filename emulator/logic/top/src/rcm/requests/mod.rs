@@ -3,6 +3,7 @@
 pub(super) mod act;
 pub(super) mod additions;
 pub(super) mod ask_cluster;
+pub(super) mod clients;
 pub(super) mod commands;
 pub(super) mod configure;
 pub(super) mod control;

@@ -21,8 +21,6 @@ use crate::rcm::requests::evict::is_being_evicted;
 use crate::rcm::turn::Turn;
 use crate::rcm::{Output, Rcm};
 
-/// Most clients that wait for tasks at one node.
-const WAITING_MAX: usize = 1_024;
 /// Most groups that the reason of a failed drain names.
 const NAMED_MAX: usize = 5;
 
@@ -40,9 +38,7 @@ type Outcome = Result<Progress, Refusal>;
 impl Rcm {
     /// A client waits for a task at this node.
     pub(crate) fn await_task(&mut self, turn: &mut Turn<'_, '_>, request: RequestId, task: Task) {
-        if self.awaited.len() < WAITING_MAX {
-            self.awaited.insert(request, task);
-        } else {
+        if !self.clients.wait(request, task) {
             let reason = "too many clients wait for operations at this node".to_owned();
             let reply = Refusal(code::BUSY, reason).into();
             turn.say(Output::Reply { request, reply });
@@ -54,10 +50,10 @@ impl Rcm {
         if !self.open {
             return;
         }
-        for (request, task) in std::mem::take(&mut self.awaited) {
+        for (request, task) in self.clients.take_awaited() {
             let reply = match self.outcome(turn, task) {
                 Ok(UnderWay) => {
-                    self.awaited.insert(request, task);
+                    self.clients.wait(request, task);
                     continue;
                 }
                 Ok(Succeeded) => AdminReply::Done,

@@ -73,7 +73,7 @@ impl Rcm {
         let possible = self.model.resources.get(&id);
         let possible = possible.and_then(|it| it.possible_owners);
         let owners = possible.map(|it| possible_owners(id, it.with(turn.me())));
-        let moves = self.owners.get(&group).copied() != to;
+        let moves = self.ownership.owner(group) != to;
         let queue = moves.then_some(Change::State(StateChange::MoveQueued { group, to }));
         owners.into_iter().chain(queue).collect()
     }

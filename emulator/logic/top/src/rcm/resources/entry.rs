@@ -384,14 +384,6 @@ impl Rcm {
         self.apply_policy(turn, id);
     }
 
-    /// Whether it is an address on a network whose interface is down here.
-    pub(crate) fn interface_is_down(&self, id: ResourceId) -> bool {
-        !self.networks_down.is_empty()
-            && self
-                .network_of(id)
-                .is_some_and(|network| self.networks_down.contains(&network))
-    }
-
     /// The network of an address resource.
     pub(crate) fn network_of(&self, id: ResourceId) -> Option<NetworkId> {
         match self.model.resources.get(&id)?.parameters {

@@ -209,19 +209,8 @@ impl Rcm {
         network: NetworkId,
         up: bool,
     ) {
-        if up {
-            self.networks_down.remove(&network);
-            return;
-        }
-        if !self.networks_down.insert(network) {
-            return;
-        }
-        if turn
-            .middle()
-            .settings
-            .generation
-            .has(Feature::NetworkHealth)
-        {
+        let generation = turn.middle().settings.generation;
+        if self.networks.goes_down(network, up) && generation.has(Feature::NetworkHealth) {
             for id in self.online_addresses(network) {
                 self.tell_unhealthy(turn, id, 0);
                 self.fail(turn, id);

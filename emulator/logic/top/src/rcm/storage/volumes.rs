@@ -94,7 +94,7 @@ impl Rcm {
         let settings = self.model.resources.get(&id);
         let group = settings.map(|settings| settings.group);
         let row = group.and_then(|group| turn.middle().objects.groups.get(&group));
-        let lives = |owner: &NodeId| members.contains(*owner) && !self.suspended;
+        let lives = |owner: &NodeId| members.contains(*owner) && !self.self_fence.is_active();
         let owner = row.map(|row| row.owner).filter(lives);
         let state = if owner == Some(turn.me()) {
             self.state_of(id)

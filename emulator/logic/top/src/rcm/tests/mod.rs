@@ -2,7 +2,7 @@
 
 mod checker;
 mod contract;
-mod gate;
+mod fence;
 mod groups;
 mod health;
 mod ladder;

@@ -5,16 +5,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use base::limits::NODES_MAX;
 use base::{
-    DiskId, Generation, GroupId, HostId, Incarnation, Manager, NetworkId, NodeId, NodeSet, Notice,
-    Now, Outbox, PaxosTag, QuorumState, RequestId, ResourceId, ResourceState, Rng, Timestamp,
-    UpdateKey, WallTime,
+    DiskId, Generation, GroupId, HostId, Manager, NetworkId, NodeId, NodeSet, Notice, Now, Outbox,
+    PaxosTag, RequestId, ResourceId, ResourceState, Rng, Timestamp, UpdateKey, WallTime,
 };
 use bottom::{clusdisk, csvfs, share};
 use middle::database::{Change, Update};
 use middle::gum::{Failure, Ticket};
-use middle::membership::{Synchronised, View};
+use middle::membership::View;
 use middle::object::ObjectTable;
 use middle::settings::{NetworkRole, NetworkSettings, NodeSettings, Settings};
 
@@ -205,26 +203,9 @@ impl World {
     pub(crate) fn boot(&mut self, number: u8) {
         let me = node(number);
         let facts = middle::Facts {
-            me,
-            active: true,
-            start: base::StartMode::Normal,
             version: self.generation,
-            incarnation: Incarnation(1),
-            view: None,
-            quorum: QuorumState::Held,
-            ready: true,
-            lock_owner: None,
-            hive: Arc::clone(&self.hive),
-            tag: PaxosTag::default(),
-            applied: 0,
-            prepared: None,
-            synchronised: Synchronised::default(),
-            settings: Arc::clone(&self.settings),
-            introduced: BTreeMap::new(),
-            objects: Arc::default(),
-            last_seen: [Timestamp::ZERO; NODES_MAX],
-            isolated: BTreeMap::new(),
             view_at: self.now,
+            ..crate::testing::facts(me)
         };
         let live = Live {
             rcm: Rcm::new(self.generation.defaults()),

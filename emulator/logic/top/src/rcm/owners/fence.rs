@@ -1,0 +1,227 @@
+//! Fencing by time: a group waits until its lost owner has stopped, and a node without quorum stops
+//! what it runs before that wait is over (RCM-8).
+//!
+//! Disks start at once, because only one node gets their reservation, and what depends on a disk
+//! follows it. Everything else waits for the deadline that `lost` computes. A disk does not fence an
+//! address beside it: its old owner may have lost the path to the disk and still answer clients.
+//!
+//! A node terminates what runs in its hosts at once if it reaches too few others to have quorum even
+//! with the witness; when it has been without quorum for as long as a regroup and an arbitration may
+//! take; and when its view has lost the witness that it needs. It restarts everything once quorum is
+//! certain.
+
+use std::time::Duration;
+
+use base::{GroupId, NodeId, Notice, QuorumState, ResourceId, ResourceState, Timestamp};
+
+use crate::rcm::Rcm;
+use crate::rcm::deadlines::NodeTimer;
+use crate::rcm::groups::group::{Group, Timer};
+use crate::rcm::resources::resource::Place;
+use crate::rcm::resources::state::Cause;
+use crate::rcm::turn::Turn;
+use crate::restype::ResourceKind;
+
+/// How long the witness may be on its way from one member to another.
+const HANDOVER: Duration = Duration::from_secs(1);
+
+/// Whether this node has fenced itself, and how much of its time for that is used up.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct SelfFence {
+    is_active: bool,
+    /// How long the latest pauses of this node lasted together. The others' wait went on meanwhile.
+    paused_for: Duration,
+    /// Until when a loss that is detected may have begun before those pauses ended.
+    pause_counts_until: Timestamp,
+}
+
+impl SelfFence {
+    /// Whether nothing may run in hosts, because the cluster may be going on without this node.
+    pub(crate) fn is_active(&self) -> bool {
+        self.is_active
+    }
+
+    fn recent_pause(&self, now: Timestamp) -> Duration {
+        if now <= self.pause_counts_until {
+            self.paused_for
+        } else {
+            Duration::ZERO
+        }
+    }
+}
+
+impl Rcm {
+    /// A group has come here: it waits if a lost node may still run it.
+    pub(crate) fn await_lost_owner(
+        &self,
+        turn: &mut Turn<'_, '_>,
+        group: GroupId,
+        record: &mut Group,
+    ) {
+        let Some((node, until)) = self.lost.awaited_by(group) else {
+            return;
+        };
+        record.awaits_lost_owner = true;
+        record.set(Timer::LostOwner, until);
+        let span = until.since(turn.now());
+        if !span.is_zero() && record.order.iter().any(|id| !self.is_fenced_by_disk(*id)) {
+            turn.notice(Notice::LostOwnerAwaited { group, node, span });
+        }
+    }
+
+    /// A node announces that its service ends: nobody waits longer for it than that takes.
+    pub(crate) fn ended(&mut self, turn: &Turn<'_, '_>, node: NodeId) {
+        let by = turn.now() + turn.middle().settings.regroup.halt;
+        self.lost.announces_end(node, by);
+        self.rearm_waiting_groups();
+    }
+
+    /// The wait for a lost owner may have become shorter.
+    pub(crate) fn rearm_waiting_groups(&mut self) {
+        let waiting = self
+            .groups
+            .iter()
+            .filter(|(_, group)| group.awaits_lost_owner);
+        for id in waiting.map(|(id, _)| *id).collect::<Vec<_>>() {
+            if let Some((group, (_, until))) =
+                self.groups.get_mut(&id).zip(self.lost.awaited_by(id))
+            {
+                group.set(Timer::LostOwner, until);
+                self.arm_group(id);
+            }
+        }
+    }
+
+    /// Whether a resource has to wait for the lost owner of its group.
+    pub(crate) fn awaits_lost_owner(&self, group: GroupId, id: ResourceId) -> bool {
+        let waits = self
+            .groups
+            .get(&group)
+            .is_some_and(|group| group.awaits_lost_owner);
+        waits && !self.is_fenced_by_disk(id)
+    }
+
+    /// Whether it is a disk, or cannot be online without one.
+    fn is_fenced_by_disk(&self, id: ResourceId) -> bool {
+        let Some(settings) = self.model.resources.get(&id) else {
+            return false;
+        };
+        let fenced = |item: &Vec<ResourceId>| item.iter().all(|id| self.is_fenced_by_disk(*id));
+        settings.kind() == ResourceKind::PhysicalDisk || settings.dependencies.0.iter().any(fenced)
+    }
+
+    /// The lost owner has certainly stopped. A node between two views may be the lost one itself,
+    /// so it starts nothing.
+    pub(crate) fn lost_owner_stopped(&mut self, turn: &Turn<'_, '_>, id: GroupId) {
+        let Some(group) = self.groups.get_mut(&id) else {
+            return;
+        };
+        if self.open {
+            group.awaits_lost_owner = false;
+            self.unsettled.insert(id);
+        } else {
+            group.set(
+                Timer::LostOwner,
+                turn.now() + turn.middle().settings.regroup.halt,
+            );
+        }
+    }
+
+    /// This node has left its view and looks for one with quorum.
+    pub(crate) fn undecided(&mut self, turn: &Turn<'_, '_>) {
+        let (settings, now) = (&turn.middle().settings, turn.now());
+        self.lost.regroup_began(settings);
+        let timeout = settings.regroup.undecided_max() + self.lost.witness_time(settings);
+        let left = timeout.saturating_sub(self.self_fence.recent_pause(now));
+        self.deadlines.set(NodeTimer::SelfFence, Some(now + left));
+    }
+
+    /// This node was paused for this long, and detects lost peers that much later.
+    pub(crate) fn resumed(&mut self, turn: &Turn<'_, '_>, after: Duration) {
+        let (fence, now) = (&mut self.self_fence, turn.now());
+        fence.paused_for = fence.recent_pause(now) + after;
+        fence.pause_counts_until = now + turn.middle().settings.detection_by(turn.me());
+        // Messages that waited during the pause may have begun the search for quorum already.
+        let at = self.deadlines.get(NodeTimer::SelfFence);
+        self.deadlines
+            .set(NodeTimer::SelfFence, at.map(|at| (at - after).max(now)));
+    }
+
+    /// A peer cannot be reached any more. If the rest are too few, the others count on it that
+    /// nothing runs here from now on.
+    pub(crate) fn peer_lost(&mut self, turn: &Turn<'_, '_>, peer: NodeId) {
+        let (facts, reachable) = (turn.middle(), turn.cx.bottom.reachable);
+        let is_member = facts.active && facts.members().contains(peer);
+        if is_member && !facts.configuration().may_survive(reachable.with(turn.me())) {
+            self.fence_self();
+        }
+    }
+
+    /// The open view may have lost its quorum with the witness, or has it back. During a regroup the
+    /// quorum of the old view proves nothing: others may have gone on without this node.
+    pub(crate) fn quorum_changed(&mut self, turn: &Turn<'_, '_>, state: QuorumState) {
+        let is_due =
+            self.deadlines.get(NodeTimer::SelfFence).is_some() || self.self_fence.is_active;
+        match state {
+            QuorumState::Held if self.open && !self.lost.is_regrouping() => self.lift_self_fence(),
+            QuorumState::Arbitrating if self.open && !is_due => {
+                self.deadlines
+                    .set(NodeTimer::SelfFence, Some(turn.now() + HANDOVER));
+            }
+            _ => {}
+        }
+    }
+
+    pub(crate) fn fence_self(&mut self) {
+        self.self_fence.is_active = true;
+        self.unsettled.extend(self.groups.keys().copied());
+    }
+
+    /// Quorum is certain.
+    pub(crate) fn lift_self_fence(&mut self) {
+        self.deadlines.set(NodeTimer::SelfFence, None);
+        if std::mem::take(&mut self.self_fence.is_active) {
+            self.unsettled.extend(self.groups.keys().copied());
+        }
+    }
+
+    /// Ends at once whatever of a group runs in hosts. Disks and the witness stay: the target and
+    /// the share say whose they are. So do virtual machines where the others leave them to a lost
+    /// node for a while; whoever starts them then takes their files.
+    pub(crate) fn terminate_hosted(&mut self, turn: &mut Turn<'_, '_>, order: &[ResourceId]) {
+        let isolates = turn.middle().settings.resiliency.isolates();
+        for id in order.iter().rev() {
+            let known = self.model.resources.get(id);
+            let is_machine = known.is_some_and(|it| it.kind().is_machine());
+            let Some(resource) = self.resources.get(id) else {
+                continue;
+            };
+            let hosted = matches!(resource.place, Place::Host(_)) && !(is_machine && isolates);
+            match resource.state {
+                ResourceState::Online | ResourceState::OnlinePending if hosted => {
+                    self.transition(turn, *id, Cause::OfflineBegun);
+                    self.terminate_soon(turn, *id);
+                }
+                // A Terminate from before would otherwise have until the deadlock timeout.
+                _ if hosted && resource.terminating.is_some() => self.hasten(turn, *id),
+                ResourceState::OfflinePending if hosted => self.terminate_soon(turn, *id),
+                _ => {}
+            }
+        }
+    }
+
+    fn terminate_soon(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+        self.terminate(turn, id);
+        self.hasten(turn, id);
+    }
+
+    /// Others count on the end of what runs here: a call that hangs must not outlast the time that
+    /// a service may take to end.
+    fn hasten(&mut self, turn: &Turn<'_, '_>, id: ResourceId) {
+        let by = turn.now() + turn.middle().settings.regroup.halt / 2;
+        if let Some(resource) = self.resources.get_mut(&id) {
+            resource.hasten_calls(by);
+        }
+        self.arm_resource(id);
+    }
+}

@@ -1,0 +1,52 @@
+//! The requests of clients at this node that are not answered yet.
+
+use std::collections::BTreeMap;
+
+use base::{NodeId, RequestId};
+
+use crate::api::Task;
+
+/// Most requests that wait for an answer from another node.
+const FORWARDED_MAX: usize = 1_024;
+/// Most tasks that clients wait for at one node.
+const AWAITED_MAX: usize = 1_024;
+
+/// The open requests, in two bounded tables.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Clients {
+    /// Requests that were sent on, with the node that carries them out.
+    forwarded: BTreeMap<RequestId, NodeId>,
+    /// Requests that wait for the end of a task.
+    awaited: BTreeMap<RequestId, Task>,
+}
+
+impl Clients {
+    /// Records that a request goes to `node`. Returns false if there are too many.
+    pub(crate) fn forward(&mut self, request: RequestId, node: NodeId) -> bool {
+        let has_room = self.forwarded.len() < FORWARDED_MAX;
+        self.forwarded.extend(has_room.then_some((request, node)));
+        has_room
+    }
+
+    /// A reply has come `from` a node. Returns whether a client waits for it.
+    pub(crate) fn replied(&mut self, request: RequestId, from: NodeId) -> bool {
+        self.forwarded.get(&request) == Some(&from) && self.forwarded.remove(&request).is_some()
+    }
+
+    /// Removes and returns the requests that were sent on.
+    pub(crate) fn take_forwarded(&mut self) -> BTreeMap<RequestId, NodeId> {
+        std::mem::take(&mut self.forwarded)
+    }
+
+    /// Records that a request waits for a task. Returns false if there are too many.
+    pub(crate) fn wait(&mut self, request: RequestId, task: Task) -> bool {
+        let has_room = self.awaited.len() < AWAITED_MAX;
+        self.awaited.extend(has_room.then_some((request, task)));
+        has_room
+    }
+
+    /// Removes and returns the requests that wait for tasks.
+    pub(crate) fn take_awaited(&mut self) -> BTreeMap<RequestId, Task> {
+        std::mem::take(&mut self.awaited)
+    }
+}
