@@ -13,6 +13,7 @@ pub mod settings;
 #[cfg(test)]
 mod test_context;
 pub mod topology;
+pub mod witness;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -42,6 +43,8 @@ pub struct Facts {
     pub active: bool,
     /// quorum: whether the current view has it.
     pub quorum: QuorumState,
+    /// witness: how far this node has the witness, and what for.
+    pub witness: witness::Status,
     /// gum: the view is quorate and synchronised, so updates flow and this node is a member.
     pub ready: bool,
     /// gum: who may send updates now.
@@ -83,6 +86,7 @@ impl Facts {
             view: None,
             active: false,
             quorum: QuorumState::Absent,
+            witness: witness::Status::default(),
             ready: false,
             lock_owner: None,
             hive: Arc::default(),
@@ -107,6 +111,12 @@ impl Facts {
             .map_or(NodeSet::EMPTY, |view| view.members)
     }
 
+    /// Whether this node holds the witness that the settings name.
+    #[must_use]
+    pub fn holds_witness(&self) -> bool {
+        self.witness.is_held() && self.witness.id == self.settings.witness_id()
+    }
+
     /// Who votes, by the settings and by the update that this node has agreed to.
     #[must_use]
     pub fn configuration(&self) -> Configuration {
@@ -127,6 +137,12 @@ impl Facts {
             Cow::Borrowed(_) => committed,
             Cow::Owned(next) => committed.with_pending(&settings::Settings::read(&next)),
         }
+    }
+
+    /// Whether there is a view whose nodes have no quorum without the witness.
+    #[must_use]
+    pub fn needs_witness(&self) -> bool {
+        self.view.is_some() && !self.configuration().has_quorum(self.members(), false)
     }
 
     /// What a witness share has to remember of this node's replica, lest a node without what that

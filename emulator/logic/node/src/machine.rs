@@ -22,7 +22,9 @@ use middle::messaging::Messaging;
 use middle::object::Objects;
 use middle::quorum::Quorum;
 use middle::resilience::Resilience;
+use middle::settings::Witness;
 use middle::topology::Topology;
+use middle::witness::WitnessManager;
 use top::checkpoint::Checkpoints;
 use top::eventlog::EventLog;
 use top::rcm::Rcm;
@@ -69,6 +71,7 @@ pub struct Node {
     pub(crate) database: Slot<Database>,
     pub(crate) object: Slot<Objects>,
     pub(crate) quorum: Slot<Quorum>,
+    pub(crate) witness: Slot<WitnessManager>,
     pub(crate) resilience: Slot<Resilience>,
     pub(crate) topology: Slot<Topology>,
     pub(crate) rcm: Slot<Rcm>,
@@ -112,6 +115,7 @@ impl Node {
             database: Slot::new(Database::default()),
             object: Slot::new(Objects::default()),
             quorum: Slot::new(Quorum::default()),
+            witness: Slot::new(WitnessManager::default()),
             resilience: Slot::new(Resilience::default()),
             topology: Slot::new(Topology::new(&config.interfaces)),
             rcm: Slot::new(Rcm::new(config.defaults.clone())),
@@ -293,8 +297,8 @@ impl Node {
     }
 
     fn holds_witness_disk(&self) -> bool {
-        let witness = self.witness_disk();
-        witness.is_some_and(|disk| self.clusdisk.manager.held().any(|held| held == disk))
+        let is_witness = |disk| self.middle.settings.witness == Witness::Disk(disk);
+        self.clusdisk.manager.held().any(is_witness)
     }
 
     fn state(&self) -> NodeState {
@@ -367,6 +371,7 @@ impl Node {
             self.database.manager.deadline(),
             self.object.manager.deadline(),
             self.quorum.manager.deadline(),
+            self.witness.manager.deadline(),
             self.resilience.manager.deadline(),
             self.topology.manager.deadline(),
             self.rcm.manager.deadline(),
@@ -391,8 +396,8 @@ impl Node {
             netft by bottom, host by middle, clusdisk by bottom, partmgr by bottom,
             csvfs by bottom, share by bottom, txlog by bottom,
             membership by middle, messaging by middle, gum by middle, database by middle,
-            object by middle, quorum by middle, resilience by middle, topology by middle,
-            rcm by top, checkpoint by top, eventlog by top
+            object by middle, quorum by middle, witness by middle, resilience by middle,
+            topology by middle, rcm by top, checkpoint by top, eventlog by top
         );
     }
 }

@@ -234,6 +234,7 @@ fn payload_word(payload: &Payload) -> String {
         Payload::Quorum(_) => "quorum",
         Payload::Rcm(rcm::Message::Command { .. }) => "rcm command",
         Payload::Rcm(rcm::Message::Reply { .. }) => "rcm reply",
+        Payload::Rcm(rcm::Message::ClaimCoreGroup) => "rcm claim-core-group",
         Payload::EventLog(_) => "eventlog offer",
         Payload::Csvfs(csvfs::Message::Request { .. }) => "csvfs request",
         Payload::Csvfs(csvfs::Message::Reply { .. }) => "csvfs reply",

@@ -29,7 +29,7 @@ pub enum Repair {
     StaysOffline,
 }
 
-/// What rcm or quorum asks for.
+/// What rcm, csvfs, partmgr or witness asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
     /// Take the disk's reservation, by challenge if another node holds it, and defend it until

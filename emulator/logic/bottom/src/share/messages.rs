@@ -32,14 +32,14 @@ pub enum ShareOutcome {
 /// What the client of the witness share hears.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// From the settings: the share or cloud account that is the witness.
+    /// From witness: the share or cloud account that is the witness.
     Configure { endpoint: u8 },
-    /// From rcm: get the lock, waiting ArbitrationDelay first unless this node owns the core
+    /// From witness: get the lock, waiting ArbitrationDelay first unless this node owns the core
     /// group.
     Arbitrate { owns_core_group: bool },
-    /// From rcm: give the lock back.
+    /// From witness: give the lock back.
     Release,
-    /// From database: write this (no copy of the database is kept on a share). Answered by
+    /// From witness: write this (no copy of the database is kept on a share). Answered by
     /// `Remembers` once the file has it.
     Remember(WitnessLog),
     /// From the shell.
@@ -51,13 +51,13 @@ pub enum Input {
 pub enum Output {
     /// To the shell.
     Share { io: IoId, request: ShareRequest },
-    /// To quorum and rcm: locked; `log` is what the file says.
+    /// To witness: locked; `log` is what the file says.
     Held { log: Option<WitnessLog> },
-    /// To quorum and rcm: not to be had.
+    /// To witness: not to be had.
     Lost { unreachable: bool },
-    /// To quorum and rcm: a lock that was held is gone.
+    /// To witness: a lock that was held is gone.
     Failed,
-    /// To database: what the file says from now on while this node has it open; none: this node has
+    /// To witness: what the file says from now on while this node has it open; none: this node has
     /// it open no longer.
     Remembers { log: Option<WitnessLog> },
 }

@@ -65,15 +65,15 @@ pub enum Input {
     /// `forced` is an epoch by an administrator's word: this replica is of it from here on, so that
     /// it goes before every other one.
     BeginEpoch { forced: Option<u64> },
-    /// From the router: this node holds the witness disk now: read its replica and answer
+    /// From witness: this node holds the witness disk now: read its replica and answer
     /// `WitnessReplica`. From then on every commit is written there too, until `WitnessReleased`.
     WitnessHeld { disk: DiskId },
-    /// From the router: the witness disk is no longer this node's.
+    /// From witness: the witness disk is no longer this node's.
     WitnessReleased,
-    /// From the witness share's client: what the file remembers while this node has it open; none
+    /// From witness: what the share remembers while this node has it open; none
     /// once it has not.
     ShareRemembers { log: Option<WitnessLog> },
-    /// From clusdisk: reads and writes of the witness replica on a disk, which may not be the
+    /// From witness: reads and writes of the witness replica on a disk, which may not be the
     /// witness any more.
     WitnessReport {
         disk: DiskId,
@@ -98,11 +98,10 @@ pub enum Output {
     },
     /// To the node after `Start`: the local replica is open and published.
     Opened,
-    /// To the witness share's client: what the file has to say.
+    /// To witness: what the share has to say.
     Remember { log: WitnessLog },
-    /// To clusdisk, quorum and the event log: the copy on the witness disk is newer and without
-    /// this node. The disk is to be given back.
-    WitnessBeyond { disk: DiskId },
+    /// To witness: the copy on the witness disk is newer, and this node is not in it.
+    WitnessBeyond,
     /// To gum: the update is durable here.
     Prepared { number: u64 },
     /// To gum, object and rcm: the update is applied; facts are already written.
@@ -116,14 +115,14 @@ pub enum Output {
     /// To the node: the copy on the witness shows that others went on without this active member;
     /// the service must end and rejoin.
     LeftBehind,
-    /// To quorum: the witness replica was read; this node's replica is now at least as new.
+    /// To witness: the witness replica was read; this node's replica is now at least as new.
     /// `adopted` if the witness copy was newer and replaced the local one.
     WitnessReplica { tag: PaxosTag, adopted: bool },
     /// To the event log: what stands for the quorum log of 2003 is garbled, and is written anew.
     QuorumLogCorrupt,
-    /// To quorum and rcm: the replica on the witness could not be read or written; it is unloaded.
+    /// To witness: the replica on the witness could not be read or written; it is unloaded.
     WitnessFailed,
-    /// To clusdisk: reads and writes of the witness replica.
+    /// To witness: reads and writes of the witness replica.
     WitnessRequest {
         disk: DiskId,
         request: clusdisk::Request,

@@ -18,7 +18,7 @@ pub(super) enum Reconcile {
     /// The slots are being read.
     Reading,
     /// This was read, and the local replica it is compared with has to be settled.
-    Found { disk: DiskId, copy: Option<Replica> },
+    Found { copy: Option<Replica> },
     /// The copy was newer: the local replica has to become durably what it says.
     Adopting,
     /// The copy was older or absent: this version has to be on the disk.
@@ -78,7 +78,7 @@ impl Database {
                 if copy.is_none() && self.witness.is_garbled() && needs_log {
                     out.push(Output::QuorumLogCorrupt);
                 }
-                self.reconcile = Some(Reconcile::Found { disk, copy });
+                self.reconcile = Some(Reconcile::Found { copy });
             }
             Progress::Failed => self.witness_failed(cx, out),
         }
@@ -87,7 +87,7 @@ impl Database {
     /// Compares what was read with the local replica.
     pub(super) fn compare(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let found = |reconcile: &mut Reconcile| matches!(reconcile, Reconcile::Found { .. });
-        let Some(Reconcile::Found { disk, copy }) = self.reconcile.take_if(found) else {
+        let Some(Reconcile::Found { copy }) = self.reconcile.take_if(found) else {
             return;
         };
         self.reconcile = Some(Reconcile::Adopting);
@@ -97,7 +97,7 @@ impl Database {
         };
         if !is_member && leaves_out(cx, &copy) {
             self.witness_released(cx);
-            return out.push(Output::WitnessBeyond { disk });
+            return out.push(Output::WitnessBeyond);
         }
         let own = self.replica.standing();
         match own.reconcile(cx.facts.me, is_member, &copy.standing()) {

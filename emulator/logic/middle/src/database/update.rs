@@ -75,7 +75,7 @@ impl Database {
             }
             (None, None) if self.recheck.is_some() => return,
             // What is agreed to now must not be missing where the quorum is.
-            (None, None) if self.witness.is_loading() && rests_on_witness(cx) => return,
+            (None, None) if self.witness.is_loading() && cx.facts.needs_witness() => return,
             (None, None) => cx.facts.quorum == QuorumState::Held,
         };
         if safe {
@@ -144,10 +144,4 @@ impl Database {
             self.agree(next, out);
         }
     }
-}
-
-/// Whether the nodes of the view have no quorum by themselves.
-fn rests_on_witness(cx: &Context<'_>) -> bool {
-    let view = cx.facts.view.as_deref();
-    view.is_some_and(|view| !cx.facts.configuration().has_quorum(view.members, false))
 }

@@ -79,8 +79,6 @@ pub enum Input {
     Opened,
     /// From the router: the settings changed, so nodes may be configured or no longer.
     SettingsChanged,
-    /// From quorum: the witness was gained or lost, for this node's next report.
-    Witness { held: bool },
 }
 
 /// What membership says.

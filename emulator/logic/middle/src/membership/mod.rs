@@ -113,7 +113,6 @@ pub struct Membership {
     started: Timestamp,
     /// Until when it waits for a sponsor before it forms a cluster.
     sponsors_due: Option<Timestamp>,
-    holds_witness: bool,
     /// The administrator's word that the cluster this node is active in rests on.
     forced: Option<NodeSet>,
     timers: Timers<Timer, { Timer::COUNT }>,
@@ -245,7 +244,6 @@ impl Manager for Membership {
                 self.reconfigured(cx, out);
             }
             Input::SettingsChanged => self.reconfigured(cx, out),
-            Input::Witness { held } => self.holds_witness = held,
         }
     }
 

@@ -448,7 +448,7 @@ impl Membership {
             applied: cx.facts.applied,
             prepared: cx.facts.prepared.as_ref().map(|update| update.key),
             synchronised: cx.facts.synchronised,
-            holds_witness: self.holds_witness,
+            holds_witness: cx.facts.holds_witness(),
             forced: self.word(cx),
             silent: self.silent(cx),
         }

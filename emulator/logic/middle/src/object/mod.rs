@@ -22,6 +22,9 @@ pub use table::{FailoverCount, GroupRow, InterfaceRow, ObjectTable, StateChange}
 use crate::Context;
 use crate::database::{Change, Update};
 
+/// The core group ("Cluster Group").
+pub const CORE_GROUP: base::GroupId = base::GroupId(0);
+
 /// What the object manager hears.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {

@@ -1,7 +1,7 @@
-//! What the event log hears of a cluster that is not formed, and of its witness share (reference
-//! section 9: events 1092, 1562, 1564, 1573, 1652 and 1653).
+//! What the event log hears of a cluster that is not formed, and of its witness (reference
+//! section 9: events 1092, 1562, 1564, 1568, 1573, 1652 and 1653).
 //!
-//! When the product gives up is unsourced. Here a node says so when it has waited for as long as an
+//! When Windows gives up is unsourced. Here a node says so when it has waited for as long as an
 //! arbitration may take, once in each life, and goes on looking for a cluster.
 
 use base::{NodeSet, Notice, Outbox, ServiceEvent, WitnessVerdict};
@@ -35,30 +35,42 @@ impl Quorum {
         self.tell_once(ServiceEvent::FormFailed, out);
     }
 
-    /// The arbitration that this node was asked for is lost.
-    pub(super) fn tell_not_arbitrated(
+    /// Logs how an arbitration for the vote has ended.
+    pub(super) fn log_verdict(
         &mut self,
         cx: &Context<'_>,
         verdict: WitnessVerdict,
         out: &mut Outbox<Output>,
     ) {
-        if !self.arbitrating {
+        if self.arbitration.is_none() {
             return;
         }
-        if cx.facts.settings.witness == Witness::Share {
+        let (witness, is_unreachable) = (
+            cx.facts.settings.witness,
+            verdict == WitnessVerdict::Unreachable,
+        );
+        if witness == Witness::Share && verdict != WitnessVerdict::Won {
             let event = ServiceEvent::WitnessNotArbitrated;
             out.push(Output::Notice(Notice::OfService { event }));
         }
-        if verdict == WitnessVerdict::Unreachable && !cx.facts.active {
+        if is_unreachable && !cx.facts.active {
             self.tell_once(ServiceEvent::WitnessUnreachable, out);
+        }
+        out.push(Output::Notice(Notice::WitnessArbitrated { verdict }));
+        if is_unreachable && witness == Witness::Cloud {
+            out.push(Output::Notice(Notice::CloudWitnessUnreachable));
         }
     }
 
-    /// A witness that was held does not work any more.
-    pub(super) fn tell_unhealthy(cx: &Context<'_>, out: &mut Outbox<Output>) {
+    /// Logs that a witness that was held does not work any more.
+    pub(super) fn log_failure(cx: &Context<'_>, out: &mut Outbox<Output>) {
         if cx.facts.settings.witness == Witness::Share {
             let event = ServiceEvent::WitnessUnhealthy;
             out.push(Output::Notice(Notice::OfService { event }));
+        }
+        out.push(Output::Notice(Notice::WitnessFailed));
+        if cx.facts.settings.witness == Witness::Cloud {
+            out.push(Output::Notice(Notice::CloudWitnessUnreachable));
         }
     }
 }

@@ -1,5 +1,4 @@
-//! An administrator's word instead of votes or of the quorum disk (ForceQuorum, FixQuorum;
-//! reference section 4.3), and how it ends.
+//! Forced quorum (ForceQuorum, FixQuorum; reference section 4.3), and how it ends.
 
 use base::{Feature, Outbox, QuorumModel};
 
@@ -7,8 +6,8 @@ use super::{Output, Quorum, State, Tally};
 use crate::Context;
 use crate::membership::View;
 
-/// The count by an administrator's word and whether it holds; none without one. From 2008 on the
-/// word alone is enough, in 2003 for a quorum disk only: a majority node set needs the majority of
+/// The count of a view with forced quorum, and whether it has quorum so. From 2008 on
+/// forcing is enough, in 2003 for a quorum disk only: a majority node set needs the majority of
 /// the nodes that it names.
 pub(super) fn forced_count(cx: &Context<'_>, view: &View, certain: Tally) -> Option<(Tally, bool)> {
     let (settings, listed) = (&cx.facts.settings, view.forced()?);
@@ -22,8 +21,7 @@ pub(super) fn forced_count(cx: &Context<'_>, view: &View, certain: Tally) -> Opt
 }
 
 impl Quorum {
-    /// As decider of a view that rests on an administrator's word: whether it has enough votes by
-    /// now, with which the word ends by itself.
+    /// As decider: ends forced quorum once the view has enough votes.
     pub(super) fn unforce(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let Some(view) = Self::view(cx).filter(|_| self.forced.is_some()) else {
             return;

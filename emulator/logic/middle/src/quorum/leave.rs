@@ -10,7 +10,7 @@ use crate::Context;
 use crate::gum::Ticket;
 
 /// How long a node that stops waits for that. Unsourced: a setting of this emulator.
-const LEAVE_PATIENCE: Duration = Duration::from_secs(5);
+const LEAVE_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Quorum {
     /// This node stops and runs nothing any more.
@@ -20,14 +20,14 @@ impl Quorum {
         if staying.is_empty() || !cx.facts.ready {
             return self.left(out);
         }
-        let until = cx.now.mono + LEAVE_PATIENCE;
+        let until = cx.now.mono + LEAVE_TIMEOUT;
         self.timers.set(Timer::Leave, until);
         let ticket = Ticket::HandOver;
         out.push(Output::Claim { ticket });
     }
 
-    /// Members of the view that are neither about to leave it nor evicted. A word of an earlier
-    /// life counts for nothing: an update that carries it may be completed only now.
+    /// Members of the view that are neither about to leave it nor evicted. `NodeLeaving` of an
+    /// earlier incarnation is ignored: the update that carries it may be completed only now.
     pub(super) fn staying(cx: &Context<'_>) -> NodeSet {
         let leaving = &cx.facts.objects.leaving;
         let reports = Self::view(cx).into_iter().flat_map(|view| &view.reports);

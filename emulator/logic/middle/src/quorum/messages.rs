@@ -5,7 +5,7 @@ use base::{HaltReason, NodeId, NodeSet, Notice, PaxosTag, QuorumState};
 use crate::database::Change;
 use crate::gum::Ticket;
 use crate::quorum::Tally;
-use crate::settings::Witness;
+use crate::witness;
 
 /// What travels between quorum managers, within one view.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,7 +21,7 @@ pub enum Message {
     /// The sender holds the witness since now, or no longer.
     WitnessHolder { held: bool },
     /// The decider has counted. `fresh` is the member whose replica was reconciled with the
-    /// witness copy, and its tag now. `forced` if it is an administrator's word that holds: the
+    /// witness copy, and its tag now. `forced` is set if quorum is forced: the
     /// nodes that 2003 counts the majority among.
     Decision {
         tally: Tally,
@@ -38,22 +38,10 @@ pub enum Input {
     ViewInstalled,
     /// From another member of the view.
     Message { from: NodeId, message: Message },
-    /// From rcm (disk) or share: the witness is held by this node; for a disk, database reads its
-    /// replica next.
-    WitnessHeld,
-    /// From rcm or share: the arbitration this node was asked for is lost.
-    WitnessLost { unreachable: bool },
-    /// From clusdisk or share: the witness was given back on request, for another member or because
-    /// its resource went offline.
-    WitnessReleased,
+    /// From witness.
+    Witness(witness::Event),
     /// From rcm: the witness resource is online again, or has failed or is kept offline.
     WitnessServes { serves: bool },
-    /// From database: the witness replica was read, this node's replica is at least as new.
-    WitnessReconciled { tag: PaxosTag },
-    /// From clusdisk: the reservation of a witness disk that was held is gone.
-    ReservationLost,
-    /// From share or database: a witness that was held is gone or cannot be written.
-    WitnessFailed,
     /// From gum: the view is open; weights may be adjusted by an update (dynamic quorum).
     Opened,
     /// From the router: the hive changed, so votes and model may have.
@@ -79,18 +67,14 @@ pub enum Output {
     },
     /// To membership: the view's decision waits for the witness.
     Arbitrating,
-    /// To rcm: exactly one vote is missing and this node is the arbiter: get the witness.
-    WitnessNeeded,
-    /// To membership: whether this node holds the witness, for its next report.
-    WitnessHeld { held: bool },
-    /// To rcm: the witness was won but the copy on it shows that this view has no quorum: give it
-    /// back.
-    WitnessUnneeded,
+    /// To witness: exactly one vote is missing and this node is the arbiter, or the view has no
+    /// quorum even with the witness.
+    Witness(witness::Input),
     /// To the event log.
     Notice(Notice),
     /// To messaging.
     Send { to: NodeSet, message: Message },
-    /// To gum and membership: the view has quorum; by an administrator's word if `forced` says so.
+    /// To gum and membership: the view has quorum; by force if `forced` is set.
     QuorumHeld {
         witness: Option<(NodeId, PaxosTag)>,
         forced: Option<NodeSet>,
@@ -106,8 +90,6 @@ pub enum Output {
     },
     /// To the node: the cluster needs nothing more of this node; it may end.
     Left,
-    /// To database and whoever held it: `old` is no longer the witness.
-    WitnessReplaced { old: Witness },
 }
 
 wire::codec!(enum Message {

@@ -10,13 +10,14 @@
 //! online again (section 13). The database remembers that, so that a share that has failed forms no
 //! cluster before a retry is due; a disk does, with its copy of the database. 2003 always tries it.
 //!
-//! An administrator's word (ForceQuorum) stands for missing votes until there are enough; till then
-//! no weight is adjusted (reference section 4.3).
+//! Forced quorum (ForceQuorum) replaces missing votes until there are enough; until then no weight
+//! is adjusted (reference section 4.3).
 //!
-//! Publishes the quorum state and the tally. Deliberately not done here: what makes a node form a
-//! cluster by force or not at all (membership), the database of such a cluster (gum, database).
+//! Publishes the quorum state and the tally. Deliberately not done here: holding the witness
+//! (witness), forming a cluster by force or not at all (membership), and the database of such a
+//! cluster (gum, database).
 
-mod defender;
+mod arbitration;
 mod failures;
 mod forced;
 mod leave;
@@ -25,14 +26,12 @@ mod messages;
 mod tests;
 mod updates;
 mod weights;
-mod witness;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use base::{
     Feature, HaltReason, Incarnation, Manager, NodeId, NodeSet, Notice, Outbox, PaxosTag,
-    QuorumModel, QuorumState, ServiceEvent, Timers, Timestamp, WitnessVerdict,
+    QuorumModel, QuorumState, ServiceEvent, Timers, Timestamp,
 };
 
 pub use crate::settings::votes::{Configuration, Tally, Vote};
@@ -42,10 +41,9 @@ pub use weights::adjust;
 use crate::Context;
 use crate::membership::View;
 use crate::settings::votes::WitnessId;
+use crate::witness;
+use arbitration::Arbitration;
 use forced::forced_count;
-
-/// How soon a witness that was given back and is needed must be with another member.
-const VACANCY: Duration = Duration::from_secs(1);
 
 /// Where the decision on the current view stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
@@ -53,9 +51,9 @@ enum State {
     /// No view, or a view without quorum.
     #[default]
     Absent,
-    /// Waiting for the decider's word.
+    /// Waiting for the decider's count.
     ExpectDecision,
-    /// As decider: waiting for the arbiter's word.
+    /// Waiting for the arbiter's answer.
     ExpectWitness,
     /// The view has quorum.
     Held,
@@ -63,8 +61,9 @@ enum State {
 
 base::timers! {
     enum Timer {
-        /// The arbitration has lasted QuorumArbitrationTimeMax, or a waiting node tries again.
+        /// The arbitration has lasted QuorumArbitrationTimeMax.
         Arbitration,
+        /// A node that could not form a cluster tries again.
         Retry,
         /// The witness that this node gave back must be with another member by now.
         Vacancy,
@@ -79,25 +78,19 @@ base::timers! {
 #[derive(Clone, Debug, Default)]
 pub struct Quorum {
     state: State,
-    /// This node was asked to arbitrate and has not answered.
-    arbitrating: bool,
-    /// Who asked this node to arbitrate.
-    asked_by: Option<NodeId>,
-    /// The witness that voted for the current view was lost and is tried once more.
-    retrying: bool,
-    /// Members that have tried since, as the one that lost it knows.
+    /// What this node arbitrates for.
+    arbitration: Option<Arbitration>,
+    /// After this node has lost the witness of its open view: the members that have tried for it.
     tried: NodeSet,
-    /// The witness that voted for the current view was lost or given back, and nobody has said that
-    /// it is with a member again.
+    /// The open view needs the witness, and no member is known to hold it.
     doubted: bool,
-    /// The witness is this node's.
-    witness_held: bool,
     /// The witness resource has failed or is kept offline.
     witness_is_out: bool,
-    /// Other members of the view that hold the witness, as far as they said.
+    /// The members that have announced that they hold the witness, this node included.
     holders: NodeSet,
+    /// The arbiter that won the witness for this view, and the tag of its reconciled replica.
     fresh: Option<(NodeId, PaxosTag)>,
-    /// The administrator's word that the view rests on.
+    /// The nodes named when quorum was forced, while the view depends on that.
     forced: Option<NodeSet>,
     tally: Option<Tally>,
     /// The count with which no cluster was formed, as last told.
@@ -156,24 +149,49 @@ impl Quorum {
 
     /// Whether some member of the view holds the witness, as far as this node knows.
     fn witness_known_held(&self, cx: &Context<'_>) -> bool {
-        self.witness_held
-            || !self.holders.is_empty()
-            || self.fresh.is_some_and(|(node, _)| node != cx.facts.me)
+        !self.holders.is_empty() || self.fresh.is_some_and(|(node, _)| node != cx.facts.me)
     }
 
     fn view_installed(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
-        self.holders = Self::view(cx).map_or(NodeSet::EMPTY, |view| {
-            let holds = view
-                .reports
-                .iter()
-                .filter(|(_, report)| report.holds_witness);
-            holds
-                .map(|(node, _)| *node)
-                .filter(|node| *node != cx.facts.me)
-                .collect()
-        });
+        let me = cx.facts.me;
+        let reports = Self::view(cx).into_iter().flat_map(|view| &view.reports);
+        let others = reports.filter(|(node, report)| **node != me && report.holds_witness);
+        self.holders = others
+            .map(|(node, _)| *node)
+            .chain(self.holds(cx).then_some(me))
+            .collect();
         self.note_challengers(cx);
         self.consider(cx, out);
+    }
+
+    /// Votes or holders have changed: forced quorum may end, and the view may be in doubt or out of it.
+    fn reassess(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
+        self.unforce(cx, out);
+        let is_vacant = self.is_vacant(cx);
+        if std::mem::replace(&mut self.doubted, is_vacant) || self.state == State::Held {
+            self.publish(cx, out);
+        }
+    }
+
+    fn settings_changed(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
+        self.stale = true;
+        if self.state == State::ExpectWitness && !self.needs_witness(cx) {
+            self.give_up(cx, out);
+        }
+        let now = (cx.facts.settings.witness_id(), cx.facts.settings.model);
+        let (witness, model) = self.last_seen.replace(now).unwrap_or(now);
+        if witness != now.0 {
+            // What others have announced stands: they may have the new witness already.
+            self.announce_holding(cx, out);
+            self.fresh = None;
+        } else if model != now.1
+            && self.is_vacant(cx)
+            && cx.facts.members().first() == Some(cx.facts.me)
+        {
+            // It was released before the view needed it, so nobody waits for its next holder.
+            self.await_holder(cx);
+        }
+        self.reassess(cx, out);
     }
 
     /// Whether the view has quorum is open, or open again. Who holds the witness is known from the
@@ -181,8 +199,7 @@ impl Quorum {
     fn consider(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         self.timers = Timers::default();
         self.left(out);
-        self.arbitrating = false;
-        self.retrying = false;
+        self.arbitration = None;
         self.tried = NodeSet::EMPTY;
         self.doubted = false;
         self.fresh = None;
@@ -197,7 +214,6 @@ impl Quorum {
     /// As decider: count, and try the witness when exactly one vote is missing.
     fn decide(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let Some(view) = Self::view(cx) else { return };
-        let settings = &cx.facts.settings;
         let configuration = cx.facts.configuration();
         let certain = configuration.tally(view.members, self.fresh.is_some());
         let forming = view.active().is_empty();
@@ -210,9 +226,7 @@ impl Quorum {
             && self.may_vote(cx, forming)
             && self.fresh.is_none()
         {
-            self.state = State::ExpectWitness;
-            let limit = settings.generation.defaults().quorum_arbitration_time_max;
-            self.timers.set(Timer::Arbitration, cx.now.mono + limit);
+            self.await_witness(cx);
             let arbiter = view.witness_holder().unwrap_or(cx.facts.me);
             let tally = certain;
             out.push(Output::Send {
@@ -252,15 +266,10 @@ impl Quorum {
             Message::Arbitrate { arbiter, tally } => {
                 out.push(Output::Arbitrating);
                 if arbiter == cx.facts.me {
-                    self.asked_by = Some(from);
-                    self.arbitrate(cx, tally, out);
+                    self.asked_to_arbitrate(cx, from, tally, out);
                 }
             }
-            Message::WitnessWon { .. } if self.is_passing_on() => {
-                self.timers.clear(Timer::Arbitration);
-                self.state = State::Held;
-                self.publish(cx, out);
-            }
+            Message::WitnessWon { .. } if self.is_passing_on() => self.regained(cx, out),
             Message::WitnessLost if self.is_passing_on() => self.pass_on(cx, out),
             Message::WitnessWon { tag } if self.state == State::ExpectWitness => {
                 self.fresh = Some((from, tag));
@@ -269,7 +278,13 @@ impl Quorum {
             Message::WitnessLost if self.state == State::ExpectWitness => self.give_up(cx, out),
             Message::WitnessWon { .. } | Message::WitnessLost => {}
             Message::WitnessHolder { held } => {
-                self.holder_changed(cx, from, held, out);
+                if held {
+                    self.holders.insert(from);
+                    self.timers.clear(Timer::Vacancy);
+                } else {
+                    self.holders.remove(from);
+                }
+                self.reassess(cx, out);
             }
             Message::Decision {
                 tally,
@@ -320,16 +335,10 @@ impl Quorum {
             return;
         }
         self.tell_unformed(cx, tally, out);
-        if self.witness_held {
-            out.push(Output::WitnessUnneeded);
+        if self.holds(cx) {
+            out.push(Output::Witness(witness::Input::Release));
         }
-        let pause = cx
-            .facts
-            .settings
-            .generation
-            .defaults()
-            .quorum_arbitration_time_max;
-        self.timers.set(Timer::Retry, cx.now.mono + pause);
+        self.timers.set(Timer::Retry, arbitration::deadline(cx));
     }
 
     /// A cluster that does not form says why, once for each count (12 R2 and later).
@@ -382,32 +391,15 @@ impl Manager for Quorum {
         match input {
             Input::ViewInstalled => self.view_installed(cx, out),
             Input::Message { from, message } => self.message(cx, from, message, out),
-            Input::WitnessHeld => self.arbitrated(cx, WitnessVerdict::Won, out),
-            Input::WitnessReconciled { tag } => {
-                // The copy on a former witness names its successor, and then has no vote.
-                let won = self.witness_held.then_some(Message::WitnessWon { tag });
-                self.answer(cx, won.unwrap_or(Message::WitnessLost), out);
-                self.unforce(cx, out);
-                self.doubt(cx, out);
+            Input::Witness(event) => self.witness_event(cx, event, out),
+            Input::WitnessServes { serves } => {
+                self.witness_is_out = !serves;
+                // If this change meets another one, the next update brings it about.
+                self.stale = true;
                 if self.state == State::Held {
-                    self.publish(cx, out);
+                    self.tend(cx, out);
                 }
             }
-            Input::WitnessLost { unreachable } => {
-                let lost = WitnessVerdict::Lost;
-                let verdict = if unreachable {
-                    WitnessVerdict::Unreachable
-                } else {
-                    lost
-                };
-                self.tell_not_arbitrated(cx, verdict, out);
-                self.arbitrated(cx, verdict, out);
-                self.answer(cx, Message::WitnessLost, out);
-            }
-            Input::ReservationLost => self.reservation_lost(cx, out),
-            Input::WitnessFailed => self.witness_failed(cx, out),
-            Input::WitnessReleased => self.witness_released(cx, out),
-            Input::WitnessServes { serves } => self.witness_serves(cx, serves, out),
             Input::Opened => {
                 self.tend(cx, out);
                 self.publish(cx, out);
@@ -420,14 +412,7 @@ impl Manager for Quorum {
                 self.tend(cx, out);
             }
             Input::Applied => {}
-            Input::SettingsChanged => {
-                self.settings_changed(cx, out);
-                self.unforce(cx, out);
-                self.doubt(cx, out);
-                if self.state == State::Held {
-                    self.publish(cx, out);
-                }
-            }
+            Input::SettingsChanged => self.settings_changed(cx, out),
         }
     }
 
@@ -439,16 +424,16 @@ impl Manager for Quorum {
         while let Some(timer) = self.timers.pop_due(cx.now.mono) {
             match timer {
                 Timer::Arbitration if self.state == State::ExpectWitness => {
-                    self.arbitrating = false;
+                    self.arbitration = None;
                     self.give_up(cx, out);
                 }
                 Timer::Retry if self.state == State::Absent => {
                     self.tell_not_formed(cx, out);
                     self.consider(cx, out);
                 }
-                Timer::Vacancy => self.vacant(cx, out),
+                Timer::Vacancy => self.still_vacant(cx, out),
                 Timer::Leave => self.left(out),
-                Timer::Defence if self.arbitrating => out.push(Output::WitnessNeeded),
+                Timer::Defence if self.arbitration.is_some() => arbitration::acquire(cx, out),
                 Timer::Arbitration | Timer::Retry | Timer::Defence => {}
             }
         }

@@ -9,6 +9,7 @@ use base::{
 use super::{Configuration, Input, Message, Output, Quorum, Tally};
 use crate::settings::{NodeSettings, Settings, Witness};
 use crate::test_context::{blank_facts, node, nodes, view, with_context};
+use crate::witness::{Event, State};
 
 fn settings(nodes: u8, model: QuorumModel, witness: Witness) -> Settings {
     let mut settings = Settings::blank(Generation::V2008);
@@ -297,6 +298,23 @@ fn tell(quorum: &mut Quorum, facts: &crate::Facts, input: Input) -> Vec<Output> 
     out.drain().collect()
 }
 
+fn witness(quorum: &mut Quorum, facts: &mut crate::Facts, event: Event) -> Vec<Output> {
+    facts.witness.id = facts.settings.witness_id();
+    facts.witness.state = if event == Event::Acquired {
+        State::Held
+    } else {
+        State::Free
+    };
+    tell(quorum, facts, Input::Witness(event))
+}
+
+fn acquires(output: &Output) -> bool {
+    matches!(
+        output,
+        Output::Witness(crate::witness::Input::Acquire { .. })
+    )
+}
+
 /// Node 1 of two is alone and asks for the witness disk; then the last update of the view before
 /// comes through, which gave it the vote of the other one.
 #[test]
@@ -410,7 +428,7 @@ fn a_holder_does_not_try_the_witness_again_when_more_than_its_vote_is_missing() 
         let mut quorum = Quorum::default();
         tell(&mut quorum, &facts, Input::SettingsChanged);
         tell(&mut quorum, &facts, Input::ViewInstalled);
-        tell(&mut quorum, &facts, Input::WitnessHeld);
+        witness(&mut quorum, &mut facts, Event::Acquired);
         let message = Message::Decision {
             tally: count(&facts.settings, nodes(&[1]), true),
             held: true,
@@ -421,8 +439,8 @@ fn a_holder_does_not_try_the_witness_again_when_more_than_its_vote_is_missing() 
         tell(&mut quorum, &facts, Input::Message { from, message });
         facts.settings = of(count_after).into();
         tell(&mut quorum, &facts, Input::SettingsChanged);
-        let said = tell(&mut quorum, &facts, Input::WitnessFailed);
-        let asks = said.iter().any(|it| matches!(it, Output::WitnessNeeded));
+        let said = witness(&mut quorum, &mut facts, Event::Failed);
+        let asks = said.iter().any(acquires);
         assert_eq!(asks, tries, "{said:?}");
     }
 }
@@ -437,7 +455,7 @@ fn a_quorum_disk_that_is_lost_is_tried_by_the_others_before_all_services_end() {
     let mut quorum = Quorum::default();
     tell(&mut quorum, &facts, Input::SettingsChanged);
     tell(&mut quorum, &facts, Input::ViewInstalled);
-    tell(&mut quorum, &facts, Input::WitnessHeld);
+    witness(&mut quorum, &mut facts, Event::Acquired);
     let message = Message::Decision {
         tally: count(&facts.settings, nodes(&[1, 2]), true),
         held: true,
@@ -446,10 +464,10 @@ fn a_quorum_disk_that_is_lost_is_tried_by_the_others_before_all_services_end() {
     };
     let from = node(1);
     tell(&mut quorum, &facts, Input::Message { from, message });
-    let said = tell(&mut quorum, &facts, Input::WitnessFailed);
-    assert!(said.contains(&Output::WitnessNeeded), "tries itself first");
+    let said = witness(&mut quorum, &mut facts, Event::Failed);
+    assert!(said.iter().any(acquires), "tries itself first");
     let unreachable = true;
-    let said = tell(&mut quorum, &facts, Input::WitnessLost { unreachable });
+    let said = witness(&mut quorum, &mut facts, Event::NotAcquired { unreachable });
     let asks = |it: &Output| {
         let asked =
             |it: &Message| matches!(it, Message::Arbitrate { arbiter, .. } if *arbiter == node(2));

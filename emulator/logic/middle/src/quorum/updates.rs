@@ -53,7 +53,7 @@ impl Quorum {
         changes
     }
 
-    /// Who goes without a word is lost: that is an event, and counts as unplanned from 2016 on.
+    /// An unannounced stop logs event 1135, and counts as unplanned from 2016 on.
     fn hand_over(&self, cx: &Context<'_>, rng: &mut Rng) -> Vec<Change> {
         let (node, life) = (cx.facts.me, cx.facts.incarnation);
         let mut changes = self.votes_for(cx, Self::staying(cx).without(node), rng);
@@ -61,7 +61,7 @@ impl Quorum {
         changes
     }
 
-    /// Votes are left alone while an administrator's word stands for them, and when nobody stays.
+    /// Votes are left alone while quorum is forced, and when nobody stays.
     fn votes_for(&self, cx: &Context<'_>, staying: NodeSet, rng: &mut Rng) -> Vec<Change> {
         if self.forced.is_some() || staying.is_empty() {
             return Vec::new();

@@ -326,7 +326,7 @@ impl Member {
             }
             // Nobody has a witness share or a quorum log here, and nobody is evicted.
             database::Output::Remember { .. }
-            | database::Output::WitnessBeyond { .. }
+            | database::Output::WitnessBeyond
             | database::Output::QuorumLogCorrupt => {}
             database::Output::WitnessFailed => {
                 self.lose_witness();

@@ -25,13 +25,10 @@
 //! | gum Remove | membership |
 //! | quorum Publish | facts, gum, rcm |
 //! | quorum Arbitrating | membership |
-//! | quorum WitnessNeeded | rcm |
-//! | quorum WitnessHeld | membership |
-//! | quorum WitnessUnneeded | clusdisk or share |
+//! | quorum Witness | witness |
 //! | quorum Send | messaging |
 //! | quorum QuorumHeld | gum, membership |
 //! | quorum Halt, Left | node |
-//! | quorum WitnessReplaced | clusdisk or share, database |
 //! | quorum Claim, Propose | gum |
 //! | quorum Notice | event log |
 //! | rcm Propose, Claim | gum |
@@ -39,12 +36,13 @@
 //! | rcm Disk | clusdisk |
 //! | rcm Disks | partmgr |
 //! | rcm Roles, VolumeIo | csvfs |
-//! | rcm Share | share; a release also quorum |
+//! | rcm Witness | witness |
 //! | rcm Send | messaging; to the owner by object, if it is about one |
 //! | rcm Publish | facts |
 //! | rcm Restore | checkpoint |
 //! | rcm Notice | event log |
-//! | rcm WitnessServes, Stopped | quorum |
+//! | rcm WitnessServes | quorum |
+//! | rcm Stopped | witness, quorum |
 //! | checkpoint Host | shell |
 //! | checkpoint Restored | rcm |
 //! | checkpoint Propose | gum |
@@ -55,10 +53,9 @@
 use std::sync::Arc;
 
 use base::{HaltReason, NodeId, NodeSet, Notice, PaxosTag};
-use bottom::{clusdisk, csvfs, netft, partmgr, share};
+use bottom::{csvfs, netft, partmgr};
 use middle::gum::Ticket;
-use middle::settings::Witness;
-use middle::{database, gum, membership, messaging, quorum, resilience, topology};
+use middle::{database, gum, membership, messaging, quorum, resilience, topology, witness};
 use top::{checkpoint, eventlog, rcm};
 
 use super::{bottom, middle, top};
@@ -274,25 +271,7 @@ impl Node {
             quorum::Output::Arbitrating => {
                 middle!(self, membership, handle, membership::Input::Arbitrating);
             }
-            quorum::Output::WitnessNeeded => {
-                top!(self, rcm, handle, rcm::Input::WitnessNeeded);
-            }
-            quorum::Output::WitnessHeld { held } => {
-                middle!(
-                    self,
-                    membership,
-                    handle,
-                    membership::Input::Witness { held }
-                );
-            }
-            quorum::Output::WitnessUnneeded => {
-                self.release_witness(self.middle.settings.witness);
-            }
-            quorum::Output::WitnessReplaced { old } => {
-                self.release_witness(old);
-                let input = database::Input::WitnessReleased;
-                middle!(self, database, handle, input);
-            }
+            quorum::Output::Witness(input) => self.tell_witness(input),
             quorum::Output::Claim { ticket } => {
                 middle!(self, gum, handle, gum::Input::Claim { ticket });
             }
@@ -319,19 +298,6 @@ impl Node {
         }
     }
 
-    fn release_witness(&mut self, witness: Witness) {
-        match witness {
-            Witness::None => {}
-            Witness::Disk(disk) => {
-                let request = clusdisk::Request::Release;
-                self.ask_disk(disk, request);
-            }
-            Witness::Share | Witness::Cloud => {
-                bottom!(self, share, handle, share::Input::Release);
-            }
-        }
-    }
-
     pub(super) fn carry_rcm(&mut self, output: rcm::Output) {
         match output {
             rcm::Output::Propose { ticket, changes } => {
@@ -355,12 +321,7 @@ impl Node {
             rcm::Output::VolumeIo { ticket, disk, io } => {
                 bottom!(self, csvfs, handle, csvfs::Input::Io { ticket, disk, io });
             }
-            rcm::Output::Share { request } => {
-                bottom!(self, share, handle, request);
-                if request == share::Input::Release {
-                    middle!(self, quorum, handle, quorum::Input::WitnessReleased);
-                }
-            }
+            rcm::Output::Witness(input) => self.tell_witness(input),
             rcm::Output::Send { to, message } => {
                 let to = self.owner_of(&message).map_or(to, NodeSet::one);
                 self.post(messaging::Service::Unicast, to, Payload::Rcm(message));
@@ -386,7 +347,10 @@ impl Node {
                 let input = quorum::Input::WitnessServes { serves };
                 middle!(self, quorum, handle, input);
             }
-            rcm::Output::Stopped => middle!(self, quorum, handle, quorum::Input::Leave),
+            rcm::Output::Stopped => {
+                self.tell_witness(witness::Input::Stop);
+                middle!(self, quorum, handle, quorum::Input::Leave);
+            }
         }
     }
 

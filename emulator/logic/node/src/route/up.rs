@@ -21,7 +21,7 @@
 //! | clusdisk FileSystem | shell |
 //! | clusdisk Publish | facts |
 //! | clusdisk Notice | event log |
-//! | clusdisk Report | partmgr, csvfs, rcm; of the witness also quorum and database |
+//! | clusdisk Report | witness, partmgr, csvfs, rcm |
 //! | partmgr Disk | clusdisk |
 //! | partmgr Publish | facts |
 //! | partmgr Notice | event log |
@@ -33,19 +33,16 @@
 //! | txlog Disk | shell |
 //! | txlog Recovered, Durable, CheckpointDone, Failed, Unreadable | database |
 //! | database Log | txlog |
-//! | database Publish | facts; topology, security, clusdisk, quorum, membership on change |
+//! | database Publish | facts; topology, security, witness, clusdisk, quorum, membership on change |
 //! | database Opened | membership |
-//! | database Remember | share |
-//! | database WitnessBeyond | clusdisk, quorum, event log |
 //! | database Prepared | gum |
-//! | database Applied | object, quorum, gum, rcm |
+//! | database Applied | object, quorum, gum, witness, rcm |
 //! | database Replaced | object |
 //! | database Installed | gum |
 //! | database LocalFailed, LeftBehind | node |
-//! | database WitnessReplica | quorum |
-//! | database WitnessFailed | quorum, rcm |
+//! | database Remember, WitnessRequest, WitnessReplica, WitnessBeyond | witness |
+//! | database WitnessFailed | event log, witness |
 //! | database QuorumLogCorrupt | event log |
-//! | database WitnessRequest | clusdisk |
 //! | topology Configure | netft |
 //! | topology Interface | rcm |
 //! | topology Propose | gum |
@@ -54,9 +51,9 @@
 use std::sync::Arc;
 
 use base::{DiskId, HaltReason, NetworkId, NodeId, Notice, ServiceEvent};
-use bottom::{clusdisk, csvfs, netft, partmgr, security, share, txlog};
-use middle::settings::{Settings, Witness};
-use middle::{database, gum, host, membership, object, quorum, topology};
+use bottom::{clusdisk, csvfs, netft, partmgr, security, txlog};
+use middle::settings::Settings;
+use middle::{database, gum, host, membership, object, quorum, topology, witness};
 use top::rcm;
 
 use super::{bottom, middle, top};
@@ -198,13 +195,6 @@ impl Node {
         middle!(self, topology, handle, input);
     }
 
-    pub(crate) fn witness_disk(&self) -> Option<DiskId> {
-        match self.middle.settings.witness {
-            Witness::Disk(disk) => Some(disk),
-            Witness::None | Witness::Share | Witness::Cloud => None,
-        }
-    }
-
     pub(super) fn carry_clusdisk(&mut self, output: clusdisk::Output) {
         match output {
             clusdisk::Output::Scsi { io, disk, command } => {
@@ -221,11 +211,7 @@ impl Node {
             }
             clusdisk::Output::Notice(notice) => self.notice(notice),
             clusdisk::Output::Report(report) => {
-                if Some(report.disk) == self.witness_disk() {
-                    self.witness_report(&report);
-                } else if report.is_transfer() {
-                    self.transferred(&report);
-                }
+                self.tell_witness(witness::Input::Disk(report.clone()));
                 let for_partitions = partmgr::Input::Disk {
                     report: report.clone(),
                 };
@@ -272,50 +258,6 @@ impl Node {
         }
     }
 
-    fn witness_report(&mut self, report: &clusdisk::DiskReport) {
-        use clusdisk::Report;
-        let disk = report.disk;
-        let (for_quorum, for_database) = match &report.report {
-            Report::Held => (
-                Some(quorum::Input::WitnessHeld),
-                Some(database::Input::WitnessHeld { disk }),
-            ),
-            Report::ArbitrationLost { unreachable } => (
-                Some(quorum::Input::WitnessLost {
-                    unreachable: *unreachable,
-                }),
-                None,
-            ),
-            Report::Lost => (
-                Some(quorum::Input::ReservationLost),
-                Some(database::Input::WitnessReleased),
-            ),
-            Report::Released => (
-                Some(quorum::Input::WitnessReleased),
-                Some(database::Input::WitnessReleased),
-            ),
-            Report::Checked { .. }
-            | Report::Attached { .. }
-            | Report::Fenced
-            | Report::Table { .. }
-            | Report::SharedFile(_) => (None, None),
-            Report::Read { .. } | Report::Written { .. } => return self.transferred(report),
-        };
-        if let Some(input) = for_quorum {
-            middle!(self, quorum, handle, input);
-        }
-        if let Some(input) = for_database {
-            middle!(self, database, handle, input);
-        }
-    }
-
-    /// A read or write that database asked for has ended.
-    fn transferred(&mut self, report: &clusdisk::DiskReport) {
-        let (disk, report) = (report.disk, report.report.clone());
-        let input = database::Input::WitnessReport { disk, report };
-        middle!(self, database, handle, input);
-    }
-
     pub(super) fn carry_txlog(&mut self, output: txlog::Output) {
         if let txlog::Output::Disk { io, request } = output {
             self.effects.push(Effect::Disk { io, request });
@@ -342,13 +284,9 @@ impl Node {
                 middle!(self, membership, handle, membership::Input::Start);
             }
             database::Output::Remember { log } => {
-                bottom!(self, share, handle, share::Input::Remember(log));
+                self.tell_witness(witness::Input::Remember { log })
             }
-            database::Output::WitnessBeyond { disk } => {
-                let request = clusdisk::Request::Release;
-                self.ask_disk(disk, request);
-                self.witness_is_beyond();
-            }
+            database::Output::WitnessBeyond => self.tell_witness(witness::Input::Outdated),
             database::Output::Prepared { number } => {
                 middle!(self, gum, handle, gum::Input::Prepared { number });
             }
@@ -372,12 +310,7 @@ impl Node {
             }
             database::Output::LeftBehind => self.halt(HaltReason::RemovedFromMembership),
             database::Output::WitnessReplica { tag, .. } => {
-                middle!(
-                    self,
-                    quorum,
-                    handle,
-                    quorum::Input::WitnessReconciled { tag }
-                );
+                self.tell_witness(witness::Input::Reconciled { tag })
             }
             database::Output::QuorumLogCorrupt => {
                 let event = ServiceEvent::QuorumLogCorrupt;
@@ -386,11 +319,10 @@ impl Node {
             database::Output::WitnessFailed => {
                 let event = ServiceEvent::WitnessNotUpdated;
                 self.notice(Notice::OfService { event });
-                middle!(self, quorum, handle, quorum::Input::WitnessFailed);
-                top!(self, rcm, handle, rcm::Input::WitnessFailed);
+                self.tell_witness(witness::Input::CopyFailed);
             }
             database::Output::WitnessRequest { disk, request } => {
-                self.ask_disk(disk, request);
+                self.tell_witness(witness::Input::Transfer { disk, request });
             }
         }
     }
@@ -440,6 +372,9 @@ impl Node {
                 update: update.clone()
             }
         );
+        self.tell_witness(witness::Input::Applied {
+            update: update.clone(),
+        });
         top!(self, rcm, handle, rcm::Input::Applied { update });
     }
 
@@ -452,7 +387,7 @@ impl Node {
         }
     }
 
-    /// Tells topology, security, share and clusdisk what the settings say.
+    /// Tells topology, security, witness and clusdisk what the settings say.
     pub(super) fn configure(&mut self) {
         let settings = self.middle.neighbourhood().into_owned();
         middle!(self, topology, handle, topology::Input::SettingsChanged);
@@ -464,8 +399,7 @@ impl Node {
             names: names.map(|(id, node)| (*id, node.name.clone())).collect(),
         };
         bottom!(self, security, handle, input);
-        let endpoint = settings.witness_endpoint;
-        bottom!(self, share, handle, share::Input::Configure { endpoint });
+        self.tell_witness(witness::Input::SettingsChanged);
         let input = clusdisk::Input::Configure {
             interval: settings.disk_arbitration_interval,
             challenge_wait: settings.disk_challenge_wait,

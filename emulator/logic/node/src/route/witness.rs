@@ -1,69 +1,48 @@
-//! What the client of the witness share says, and what becomes of a witness that knows more than
-//! this node.
+//! The witness manager, and the client of the witness share below it.
 //!
 //! | output | goes to |
 //! | --- | --- |
 //! | share Share | shell |
-//! | share Held, Lost, Failed | quorum, rcm |
-//! | share Remembers | database |
+//! | share Held, Lost, Failed, Remembers | witness |
+//! | witness Publish | facts |
+//! | witness Event | quorum, rcm |
+//! | witness Disk | clusdisk |
+//! | witness Share | share |
+//! | witness Database | database |
+//! | witness Notice | event log |
 
-use base::{Notice, ServiceEvent};
 use bottom::share;
-use middle::{database, quorum};
+use middle::{quorum, witness};
 use top::rcm;
 
 use super::{bottom, middle, top};
 use crate::{Effect, Node};
 
 impl Node {
+    pub(super) fn tell_witness(&mut self, input: witness::Input) {
+        middle!(self, witness, handle, input);
+    }
+
     pub(super) fn carry_share(&mut self, output: share::Output) {
         match output {
             share::Output::Share { io, request } => {
-                self.effects.push(Effect::Share { io, request });
-                return;
+                self.effects.push(Effect::Share { io, request })
             }
-            share::Output::Remembers { log } => {
-                let input = database::Input::ShareRemembers { log };
-                middle!(self, database, handle, input);
-                return;
-            }
-            share::Output::Held { log: Some(log) } if self.middle.is_behind(&log) => {
-                bottom!(self, share, handle, share::Input::Release);
-                self.witness_is_beyond();
-                let report = share::Output::Lost { unreachable: false };
-                top!(self, rcm, handle, rcm::Input::Share { report });
-                return;
-            }
-            share::Output::Held { .. } => {
-                let tag = self.middle.tag;
-                middle!(self, quorum, handle, quorum::Input::WitnessHeld);
-                middle!(
-                    self,
-                    quorum,
-                    handle,
-                    quorum::Input::WitnessReconciled { tag }
-                );
-            }
-            share::Output::Lost { unreachable } => {
-                middle!(
-                    self,
-                    quorum,
-                    handle,
-                    quorum::Input::WitnessLost { unreachable }
-                );
-            }
-            share::Output::Failed => {
-                middle!(self, quorum, handle, quorum::Input::WitnessFailed);
-            }
+            report => self.tell_witness(witness::Input::Share(report)),
         }
-        top!(self, rcm, handle, rcm::Input::Share { report: output });
     }
 
-    /// The witness knows a newer configuration, so that its vote is not this node's to use.
-    pub(super) fn witness_is_beyond(&mut self) {
-        let event = ServiceEvent::ConfigurationOutdated;
-        self.notice(Notice::OfService { event });
-        let lost = quorum::Input::WitnessLost { unreachable: false };
-        middle!(self, quorum, handle, lost);
+    pub(super) fn carry_witness(&mut self, output: witness::Output) {
+        match output {
+            witness::Output::Publish(status) => self.middle.witness = status,
+            witness::Output::Event(event) => {
+                middle!(self, quorum, handle, quorum::Input::Witness(event));
+                top!(self, rcm, handle, rcm::Input::Witness(event));
+            }
+            witness::Output::Disk { disk, request } => self.ask_disk(disk, request),
+            witness::Output::Share(input) => bottom!(self, share, handle, input),
+            witness::Output::Database(input) => middle!(self, database, handle, input),
+            witness::Output::Notice(notice) => self.notice(notice),
+        }
     }
 }

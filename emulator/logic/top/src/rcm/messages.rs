@@ -7,10 +7,10 @@ use base::{
     CallId, DiskId, EntryName, HostId, NetworkId, NodeId, NodeSet, Notice, PaxosTag, QuorumState,
     RequestId, ResourceId, ResourceState, ServerChange,
 };
-use bottom::{clusdisk, csvfs, share};
+use bottom::{clusdisk, csvfs};
 use middle::database::{Change, Update};
-use middle::gum;
 use middle::object::Object;
+use middle::{gum, witness};
 
 use crate::api::{AdminCommand, AdminReply};
 use crate::restype::{Checkpoint, CheckpointKey, NameReport, ResourceSpec};
@@ -156,6 +156,9 @@ pub enum Message {
         request: RequestId,
         reply: AdminReply,
     },
+    /// To the owner of the core group: the sender holds the witness for the view, so the group is
+    /// to move there.
+    ClaimCoreGroup,
 }
 
 /// What the resource control manager hears.
@@ -197,8 +200,8 @@ pub enum Input {
         ticket: u64,
         result: csvfs::IoResult,
     },
-    /// From the witness share's client.
-    Share { report: share::Output },
+    /// From witness.
+    Witness(witness::Event),
     /// From an administrator at this node.
     Command {
         request: RequestId,
@@ -206,13 +209,6 @@ pub enum Input {
     },
     /// From another member.
     Message { from: NodeId, message: Message },
-    /// From quorum: get the witness for this node; answered by the report of clusdisk or of the
-    /// share's client, which the router shows to quorum as well. The core group may still be
-    /// elsewhere or nowhere; when it comes online here, its witness resource finds the witness
-    /// held.
-    WitnessNeeded,
-    /// From database: the replica on the witness disk failed; fail the witness resource.
-    WitnessFailed,
     /// From the node: the service is to stop. Groups move away, or go offline where nobody can
     /// take them; ends in `Stopped`.
     Stop,
@@ -255,8 +251,8 @@ pub enum Output {
         disk: DiskId,
         io: csvfs::PageIo,
     },
-    /// To the witness share's client.
-    Share { request: share::Input },
+    /// To witness: the witness resource comes online or goes offline.
+    Witness(witness::Input),
     /// To messaging.
     Send { to: NodeSet, message: Message },
     /// To the administrator at this node.
@@ -270,7 +266,7 @@ pub enum Output {
     },
     /// To quorum: the witness resource is online again, or has failed or is kept offline.
     WitnessServes { serves: bool },
-    /// To the node after `Stop`: nothing runs here any more; the service may end.
+    /// To witness and quorum after `Stop`: nothing runs here any more; the service may end.
     Stopped,
     /// To the event log.
     Notice(Notice),
@@ -279,6 +275,7 @@ pub enum Output {
 wire::codec!(enum Message {
     0 = Command { request, command },
     1 = Reply { request, reply },
+    2 = ClaimCoreGroup,
 });
 wire::codec!(enum EntryPoint {
     0 = Open(spec),

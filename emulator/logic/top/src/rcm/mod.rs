@@ -62,6 +62,7 @@ use resources::hosts::Hosts;
 use resources::resource::{Resource, Timer};
 use stop::Shutdown;
 use storage::volumes::Volumes;
+use storage::witness::WitnessResource;
 pub use storage::witness::witness_in;
 use turn::Turn;
 
@@ -103,19 +104,7 @@ pub struct Rcm {
     additions: Additions,
     clients: Clients,
     networks: Networks,
-    /// The lock on the witness share works, as far as is known.
-    share_healthy: bool,
-    /// The witness resource, while it has failed or is kept offline.
-    witness_out: Option<ResourceId>,
-    /// The witness was got for quorum and not through its resource.
-    witness_lent: bool,
-    /// The view was open when quorum wanted the witness.
-    lent_while_open: bool,
-    /// The core group came here while the witness was lent, and its resource has not started since.
-    witness_unclaimed: bool,
-    /// A member that holds the witness has called for the core group before this one had opened
-    /// the view.
-    called_by: Option<NodeId>,
+    witness: WitnessResource,
     /// Virtual servers that are online, by their name resource.
     servers: BTreeMap<ResourceId, Server>,
     volumes: Volumes,
@@ -154,12 +143,7 @@ impl Rcm {
             additions: Additions::default(),
             clients: Clients::default(),
             networks: Networks::default(),
-            share_healthy: false,
-            witness_out: None,
-            witness_lent: false,
-            lent_while_open: false,
-            witness_unclaimed: false,
-            called_by: None,
+            witness: WitnessResource::default(),
             servers: BTreeMap::new(),
             volumes: Volumes::default(),
             drain: DrainStatus::default(),
@@ -252,11 +236,9 @@ impl Manager for Rcm {
             Input::Restored { resource } => self.restored(turn, resource),
             Input::Disk { report } => self.disk_report(turn, &report),
             Input::VolumeIo { ticket, result } => self.volume_io_done(turn, ticket, result),
-            Input::Share { report } => self.share_report(turn, report),
+            Input::Witness(event) => self.witness_event(turn, event),
             Input::Command { request, command } => self.command(turn, request, command),
             Input::Message { from, message } => self.message(turn, from, message),
-            Input::WitnessNeeded => self.witness_needed(turn),
-            Input::WitnessFailed => self.witness_failed(turn),
             Input::Stop => self.stop(turn),
             Input::Interface { network, up } => self.interface_changed(turn, network, up),
         }

@@ -86,7 +86,6 @@ impl Rcm {
     pub(crate) fn end_stop(&mut self, turn: &mut Turn<'_, '_>) {
         self.shutdown.state = State::Stopped;
         self.deadlines.set(NodeTimer::Stop, None);
-        self.give_witness_back(turn);
         turn.say(Output::Stopped);
     }
 }

@@ -1,6 +1,6 @@
 //! The copy on the witness disk: reconciling, following, failing.
 
-use base::{DiskId, Manager, PaxosTag, QuorumState, StartMode};
+use base::{Manager, PaxosTag, QuorumState, StartMode};
 
 use super::rig::{Rig, WitnessDisk, brought_to, moved, set, snapshot_of, tag_after};
 use crate::Facts;
@@ -59,8 +59,7 @@ fn a_newer_copy_without_this_node_is_left_to_those_that_may_have_added_it_again(
     let newer = written(3);
     rig.hold_witness(newer.clone());
     rig.run_all();
-    let disk = DiskId(0);
-    assert!(rig.said(&Output::WitnessBeyond { disk }));
+    assert!(rig.said(&Output::WitnessBeyond));
     assert_eq!((rig.value(), rig.witness.pages), (None, newer.pages));
 }
 

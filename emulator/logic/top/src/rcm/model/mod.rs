@@ -30,8 +30,7 @@ pub use types::{Registration, TypeSettings};
 
 use crate::restype::ResourceKind;
 
-/// The core group ("Cluster Group").
-pub const CORE_GROUP: GroupId = GroupId(0);
+pub use middle::object::CORE_GROUP;
 
 const PENDING_TIMEOUT: &str = "PendingTimeout";
 const DEADLOCK_TIMEOUT: &str = "DeadlockTimeout";

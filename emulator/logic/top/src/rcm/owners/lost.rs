@@ -123,7 +123,7 @@ impl LostNodes {
             .view
             .as_ref()
             .is_some_and(|view| view.reports.values().any(|report| report.forced.is_some()));
-        if !is_forced && !facts.configuration().has_quorum(facts.members(), false) {
+        if !is_forced && facts.needs_witness() {
             let timeout = HangPolicy::read(&facts.hive, facts.settings.generation).timeout;
             self.without_hang = self.stopped_by.clone();
             for by in self.stopped_by.values_mut() {

@@ -72,8 +72,8 @@ impl Rcm {
         }
         self.answer_unreachable(turn);
         self.look_at_servers(turn);
-        self.call_core_group(turn);
-        self.answer_call(turn);
+        self.claim_core_group(turn);
+        self.yield_core_group(turn);
         self.members = members(turn);
         self.unsettled.extend(self.groups.keys().copied());
         self.tell_witness(turn);
@@ -103,7 +103,7 @@ impl Rcm {
             self.place_orphans(turn);
             self.spread_conflicts(turn);
         }
-        self.answer_call(turn);
+        self.yield_core_group(turn);
         self.try_queued_moves(turn);
         self.wake_waiting_for_room();
         self.tell_witness(turn);
@@ -147,10 +147,6 @@ impl Rcm {
                 }
                 self.owner_is(turn, *group, row);
                 self.count_offline(*group);
-                // An update of a view before may name a node that is gone.
-                if *owner != turn.me() && members(turn).contains(*owner) {
-                    self.lend_witness_out(turn, *group);
-                }
             }
             Change::State(StateChange::GroupDeleted { group }) => self.group_deleted(*group),
             Change::State(StateChange::NodeStanding { .. }) => {
@@ -265,10 +261,6 @@ impl Rcm {
         for resource in &record.order {
             self.adopt_resource(&model, group, *resource);
             self.suppress_auto_start(turn, *resource, cause);
-        }
-        if group == CORE_GROUP {
-            // Its witness resource takes over what was lent to quorum.
-            self.witness_unclaimed = std::mem::take(&mut self.witness_lent);
         }
         self.groups.insert(group, record);
         self.tell_elsewhere(turn, group);

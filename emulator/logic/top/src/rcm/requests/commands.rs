@@ -13,7 +13,6 @@ use crate::rcm::model::CORE_GROUP;
 use crate::rcm::owners::isolated;
 use crate::rcm::owners::owner::members;
 use crate::rcm::report::Then;
-use crate::rcm::storage::witness;
 use crate::rcm::turn::Turn;
 use crate::rcm::{Message, Output, Rcm};
 
@@ -76,13 +75,7 @@ impl Rcm {
     /// A peer sent a command or answered one.
     pub(crate) fn message(&mut self, turn: &mut Turn<'_, '_>, from: NodeId, message: Message) {
         match message {
-            Message::Command {
-                request: witness::CALL,
-                ..
-            } => {
-                self.called_by = Some(from);
-                self.answer_call(turn);
-            }
+            Message::ClaimCoreGroup => self.core_group_claimed(turn, from),
             Message::Command { request, command } => {
                 let origin = Origin::Client {
                     node: from,

@@ -84,7 +84,7 @@ impl Rcm {
             self.change_witness_resource(turn, &mut draft, witness)?;
         }
         let after = Settings::read(&draft.hive);
-        let held = same && self.holds_witness(turn);
+        let held = same && turn.middle().holds_witness();
         let tally = Configuration::of(&after).tally(members(turn), held);
         // An administrator's word holds whatever the votes are.
         if !tally.has_quorum() && !facts.settings.fix_quorum {
@@ -109,7 +109,7 @@ impl Rcm {
         change: &HiveChange,
     ) -> Result<Vec<HiveChange>, Refusal> {
         let facts = turn.middle();
-        let witness_serves = self.witness_out.is_none();
+        let witness_serves = self.witness.serves();
         let count = |hive: &Hive| {
             Configuration::of(&Settings::read(hive)).tally(members(turn), witness_serves)
         };

@@ -76,7 +76,7 @@ impl Rcm {
                           evicted; try again";
             return Err(Refusal(code::INVALID_STATE, reason.to_owned()));
         }
-        if let Some(first) = votes_before_eviction(turn, node, self.witness_out.is_none()) {
+        if let Some(first) = votes_before_eviction(turn, node, self.witness.serves()) {
             return Ok(first);
         }
         let mut hive = (*facts.hive).clone();
@@ -88,7 +88,7 @@ impl Rcm {
         self.forget_owner(&mut hive, node);
         FaultDomains::forget_node(&mut hive, node);
         let staying = members(turn).without(node);
-        hand_votes_over(turn, &mut hive, staying, self.witness_out.is_none());
+        hand_votes_over(turn, &mut hive, staying, self.witness.serves());
         let rows = facts.objects.interfaces.keys();
         let rows =
             rows.filter(|(of, _)| *of == node)

@@ -7,7 +7,6 @@
 //! its lock.
 
 use base::{CallId, EntryName, NetworkId, Notice, ResourceEvent, ResourceId, ResourceState};
-use bottom::{clusdisk, share};
 
 use super::hosts;
 use super::names::with_node_addresses;
@@ -15,7 +14,7 @@ use super::resource::{Call, Phase, Place, Resource, Restoring, Timer};
 use super::state::Cause;
 use crate::api::private;
 use crate::rcm::model::ResourceSettings;
-use crate::rcm::storage::devices::owns_core_group;
+use crate::rcm::storage::devices;
 use crate::rcm::turn::Turn;
 use crate::rcm::{EntryPoint, EntryResult, HostCommand, Output, Rcm};
 use crate::restype::{self, Checks, ResourceKind, ResourceParameters, ResourceSpec};
@@ -53,23 +52,15 @@ impl Rcm {
         if self.refuses_script(turn, id) {
             return;
         }
-        self.witness_unclaimed = self.witness_unclaimed && self.witness_resource(turn) != Some(id);
         let interface_is_down = self.interface_is_down(id);
         let clients_are_out = self.is_not_for_clients(turn, id);
         let Some(resource) = self.resources.get_mut(&id) else {
             return;
         };
         match resource.place {
-            Place::Disk(disk) => {
+            place @ (Place::Disk(_) | Place::Share) => {
                 resource.phase = Phase::Working;
-                let request = clusdisk::Request::Arbitrate { for_quorum: false };
-                turn.say(Output::Disk { disk, request });
-            }
-            Place::Share => {
-                resource.phase = Phase::Working;
-                let owns_core_group = owns_core_group(turn);
-                let request = share::Input::Arbitrate { owns_core_group };
-                turn.say(Output::Share { request });
+                devices::acquire(turn, place);
             }
             Place::Host(_) if clients_are_out => {
                 let event = ResourceEvent::NetworkNotForClients;
@@ -185,14 +176,12 @@ impl Rcm {
         };
         match resource.place {
             Place::Host(_) => self.call(turn, id, EntryPoint::Offline),
-            Place::Disk(disk) => {
+            place @ Place::Disk(_) => {
                 resource.phase = Phase::Working;
-                let request = clusdisk::Request::Release;
-                turn.say(Output::Disk { disk, request });
+                devices::release(turn, place);
             }
             Place::Share => {
-                let request = share::Input::Release;
-                turn.say(Output::Share { request });
+                devices::release(turn, Place::Share);
                 self.transition(turn, id, Cause::WentOffline);
             }
         }
@@ -272,13 +261,9 @@ impl Rcm {
                 };
                 turn.say(Output::Host { host, command });
             }
-            Place::Disk(disk) => {
-                let request = clusdisk::Request::Release;
-                turn.say(Output::Disk { disk, request });
-            }
+            place @ Place::Disk(_) => devices::release(turn, place),
             Place::Share => {
-                let request = share::Input::Release;
-                turn.say(Output::Share { request });
+                devices::release(turn, Place::Share);
                 self.terminated(turn, id);
                 return;
             }

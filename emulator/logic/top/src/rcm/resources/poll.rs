@@ -86,7 +86,7 @@ impl Rcm {
                 turn.say(Output::Disk { disk, request });
             }
             (Place::Share, _) => {
-                let healthy = self.share_healthy || is_asked_on_demand(turn);
+                let healthy = turn.middle().holds_witness() || is_asked_on_demand(turn);
                 self.answer_at_once(turn, id, entry, healthy);
             }
             (Place::Host(_), _) if down => self.answer_at_once(turn, id, entry, false),

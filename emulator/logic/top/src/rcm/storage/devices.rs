@@ -1,15 +1,15 @@
-//! What the cluster disk driver and the client of the witness share report, as answers to entry
-//! points: a Physical Disk and a File Share Witness are not run by hosts.
+//! The entry points of a Physical Disk and of a witness, which no host runs: requests to the cluster
+//! disk driver and to the witness manager, and their answers.
 //!
 //! Facts: reference sections 2 (Physical Disk, File Share Witness) and 5; events 1038, 1562.
 
 use base::{EntryName, ResourceId, ResourceState};
-use bottom::{clusdisk, share};
+use bottom::clusdisk;
 use middle::settings::Witness;
+use middle::witness::{self, Claim, Event};
 
 use super::mount::mount;
 use super::witness::is_asked_on_demand;
-use crate::rcm::model::CORE_GROUP;
 use crate::rcm::resources::resource::{Place, Timer};
 use crate::rcm::turn::Turn;
 use crate::rcm::{EntryResult, Output, Rcm};
@@ -23,10 +23,6 @@ impl Rcm {
 
     /// The cluster disk driver reports on a disk that a resource here may stand for.
     pub(crate) fn disk_report(&mut self, turn: &mut Turn<'_, '_>, report: &clusdisk::DiskReport) {
-        let is_witness = turn.middle().settings.witness == Witness::Disk(report.disk);
-        if is_witness && report.report == clusdisk::Report::Held {
-            self.witness_got(turn);
-        }
         let Some(id) = self.resource_at(Place::Disk(report.disk)) else {
             return;
         };
@@ -92,33 +88,35 @@ impl Rcm {
         }
     }
 
-    /// The client of the witness share reports.
-    pub(crate) fn share_report(&mut self, turn: &mut Turn<'_, '_>, report: share::Output) {
-        let result = match report {
-            share::Output::Held { .. } => {
-                self.share_healthy = true;
-                self.witness_got(turn);
-                EntryResult::Success
+    /// The resource of a witness disk follows the reports of the disk, like any other.
+    pub(crate) fn witness_event(&mut self, turn: &mut Turn<'_, '_>, event: Event) {
+        if event == Event::Acquired {
+            self.claim_core_group(turn);
+        }
+        let Some(id) = self.witness_resource(turn) else {
+            return;
+        };
+        match (
+            event,
+            turn.middle().settings.witness.is_file(),
+            self.state_of(id),
+        ) {
+            (Event::Acquired, true, ResourceState::OnlinePending) => {
+                self.worked(turn, id, EntryResult::Success);
             }
-            // Also when a hold was to be confirmed: the next check of the resource finds out.
-            share::Output::Lost { .. } => {
-                self.share_healthy = false;
-                if is_asked_on_demand(turn) {
+            (Event::NotAcquired { .. }, true, ResourceState::OnlinePending) => {
+                let failure = EntryResult::Failure { code: 0 };
+                let result = if is_asked_on_demand(turn) {
                     EntryResult::Success
                 } else {
-                    EntryResult::Failure { code: 0 }
-                }
+                    failure
+                };
+                self.worked(turn, id, result);
             }
-            share::Output::Failed => {
-                self.share_healthy = false;
-                return;
-            }
-            share::Output::Share { .. } | share::Output::Remembers { .. } => return,
-        };
-        if let Some(id) = self.resource_at(Place::Share)
-            && self.state_of(id) == ResourceState::OnlinePending
-        {
-            self.worked(turn, id, result);
+            // The copy of the database cannot be written: the resource fails, the node does not.
+            (Event::Failed, false, ResourceState::Online) => self.fail(turn, id),
+            // A share that was lost fails at its next health check.
+            _ => {}
         }
     }
 
@@ -130,7 +128,37 @@ impl Rcm {
     }
 }
 
-pub(crate) fn owns_core_group(turn: &Turn<'_, '_>) -> bool {
-    let row = turn.middle().objects.groups.get(&CORE_GROUP);
-    row.is_some_and(|row| row.owner == turn.me())
+/// Gets the device of a resource for this node.
+pub(crate) fn acquire(turn: &mut Turn<'_, '_>, place: Place) {
+    let request = clusdisk::Request::Arbitrate { for_quorum: false };
+    ask(
+        turn,
+        place,
+        request,
+        witness::Input::Acquire {
+            claim: Claim::Resource,
+        },
+    );
+}
+
+/// Gives the device of a resource back.
+pub(crate) fn release(turn: &mut Turn<'_, '_>, place: Place) {
+    ask(
+        turn,
+        place,
+        clusdisk::Request::Release,
+        witness::Input::Release,
+    );
+}
+
+fn ask(turn: &mut Turn<'_, '_>, place: Place, request: clusdisk::Request, input: witness::Input) {
+    let witness = turn.middle().settings.witness;
+    match place {
+        Place::Disk(disk) if witness != Witness::Disk(disk) => {
+            turn.say(Output::Disk { disk, request })
+        }
+        // It has been replaced, and the witness manager has released it.
+        Place::Share if !witness.is_file() => {}
+        _ => turn.say(Output::Witness(input)),
+    }
 }

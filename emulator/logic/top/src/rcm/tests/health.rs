@@ -410,14 +410,3 @@ fn an_address_whose_interface_is_down_moves_to_another_node() {
     world.run(seconds(2));
     assert_eq!(world.owner(group), Some(2));
 }
-
-#[test]
-fn a_witness_whose_replica_fails_is_failed_and_the_node_goes_on() {
-    let mut build = Build::new(Generation::V2022);
-    let core = base::GroupId(0);
-    build.disk(core, 1);
-    let app = build.app(core, "");
-    let mut world = World::formed(1, build);
-    world.tell(node(1), Input::WitnessFailed);
-    assert_eq!(world.state(app), ResourceState::Online);
-}

@@ -4,7 +4,6 @@ use base::{GroupId, ResourceState};
 
 use super::world::{World, node, seconds};
 use crate::api::AdminCommand;
-use crate::rcm::storage::witness::CALL;
 use crate::rcm::{Input, Message};
 
 const CORE: GroupId = GroupId(0);
@@ -27,7 +26,7 @@ fn quorum_gets_the_witness_for_the_asking_even_where_the_core_group_is_not() {
     let (mut world, _) = without_hold(2);
     world.close();
     let asked = u8::from(world.owner(CORE) == Some(1)) + 1;
-    world.tell(node(asked), Input::WitnessNeeded);
+    world.needs_witness(asked);
     world.run(seconds(1));
     assert_eq!(world.holder(1), Some(asked));
 }
@@ -37,7 +36,7 @@ fn the_core_group_moves_to_the_node_that_got_the_witness_for_quorum() {
     let (mut world, witness) = without_hold(2);
     let asked = u8::from(world.owner(CORE) == Some(1)) + 1;
     world.close();
-    world.tell(node(asked), Input::WitnessNeeded);
+    world.needs_witness(asked);
     world.run(seconds(1));
     world.install(&[1, 2], false);
     world.run(seconds(2));
@@ -48,17 +47,10 @@ fn the_core_group_moves_to_the_node_that_got_the_witness_for_quorum() {
 #[test]
 fn a_call_for_the_core_group_may_overtake_the_update_that_gives_it_away() {
     let (mut world, _) = World::with_witness(2);
-    let call = |to| AdminCommand::MoveGroup {
-        group: CORE,
-        to: Some(node(to)),
-    };
-    let message = Message::Command {
-        request: CALL,
-        command: call(1),
-    };
-    let from = node(1);
+    let (from, message) = (node(1), Message::ClaimCoreGroup);
     world.tell(node(2), Input::Message { from, message });
-    world.admin(1, call(2));
+    let (group, to) = (CORE, Some(node(2)));
+    world.admin(1, AdminCommand::MoveGroup { group, to });
     world.run(seconds(2));
     assert_eq!(world.owner(CORE), Some(1), "called back");
 }
@@ -69,7 +61,7 @@ fn a_witness_that_comes_too_late_for_its_view_is_given_back() {
     let owner = world.owner(CORE).expect("owned");
     let asked = u8::from(owner == 1) + 1;
     world.close();
-    world.tell(node(asked), Input::WitnessNeeded);
+    world.needs_witness(asked);
     world.install(&[1, 2], false);
     world.run(seconds(1));
     assert_eq!(world.holder(1), None);
@@ -128,4 +120,13 @@ fn a_witness_that_moves_keeps_its_vote_and_one_that_is_taken_offline_has_none() 
     world.admin(2, AdminCommand::OfflineResource { resource });
     world.run(seconds(1));
     assert_eq!(world.witness_serves, [(node(1), false), (node(2), false)]);
+}
+
+#[test]
+fn a_witness_whose_replica_fails_is_failed_and_the_node_goes_on() {
+    let (mut world, witness) = World::with_witness(1);
+    world.tell_witness(node(1), middle::witness::Input::CopyFailed);
+    assert_eq!(world.state(witness), ResourceState::Failed);
+    world.run(seconds(2));
+    assert_eq!(world.state(witness), ResourceState::Online, "restarted");
 }

@@ -9,18 +9,20 @@ use base::{
     DiskId, Generation, GroupId, HostId, Manager, NetworkId, NodeId, NodeSet, Notice, Now, Outbox,
     PaxosTag, RequestId, ResourceId, ResourceState, Rng, Timestamp, UpdateKey, WallTime,
 };
-use bottom::{clusdisk, csvfs, share};
+use bottom::{clusdisk, csvfs};
 use middle::database::{Change, Update};
 use middle::gum::{Failure, Ticket};
 use middle::membership::View;
 use middle::object::ObjectTable;
 use middle::settings::{NetworkRole, NetworkSettings, NodeSettings, Settings};
+use middle::witness::WitnessManager;
 
 mod build;
 mod look;
 mod membership;
 mod script;
 mod shell;
+mod witness;
 
 pub(crate) use build::Build;
 pub(crate) use script::{Answer, Script, Work};
@@ -40,6 +42,7 @@ enum Event {
 
 struct Live {
     rcm: Rcm,
+    witness: WitnessManager,
     rng: Rng,
     facts: middle::Facts,
     bottom: bottom::Facts,
@@ -209,6 +212,7 @@ impl World {
         };
         let live = Live {
             rcm: Rcm::new(self.generation.defaults()),
+            witness: WitnessManager::default(),
             rng: Rng::new(7, number.into()),
             facts,
             bottom: bottom::Facts::default(),
@@ -270,12 +274,18 @@ impl World {
         }
     }
 
-    fn call(&mut self, me: NodeId, input: Option<Input>) {
+    fn refresh_facts(&mut self, me: NodeId) {
         let live = self.lives.get_mut(&me).expect("a live node");
+        live.facts.ready = self.open;
         live.facts.hive = Arc::clone(&self.hive);
         live.facts.objects = Arc::new(self.objects.clone());
         live.facts.view = self.view.clone();
         live.facts.settings = Arc::clone(&self.settings);
+    }
+
+    fn call(&mut self, me: NodeId, input: Option<Input>) {
+        self.refresh_facts(me);
+        let live = self.lives.get_mut(&me).expect("a live node");
         let mut out = Outbox::default();
         let mut cx = crate::Context {
             now: Now {
@@ -333,12 +343,7 @@ impl World {
                     Event::Input(me, Input::VolumeIo { ticket, result }),
                 );
             }
-            Output::Share { request } => {
-                if matches!(request, share::Input::Arbitrate { .. }) {
-                    let report = share::Output::Held { log: None };
-                    self.at(millis(10), Event::Input(me, Input::Share { report }));
-                }
-            }
+            Output::Witness(input) => self.tell_witness(me, input),
             Output::Send { to, message } => {
                 for receiver in to.iter() {
                     let message = message.clone();
@@ -414,6 +419,12 @@ impl World {
             .as_ref()
             .map_or(NodeSet::EMPTY, |view| view.members);
         for member in members.iter() {
+            self.tell_witness(
+                member,
+                middle::witness::Input::Applied {
+                    update: update.clone(),
+                },
+            );
             let update = update.clone();
             self.tell(member, Input::Applied { update });
         }

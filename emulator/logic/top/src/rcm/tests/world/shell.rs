@@ -166,6 +166,7 @@ impl World {
             _ => {}
         }
         let report = clusdisk::DiskReport { disk, report };
+        self.tell_witness(me, middle::witness::Input::Disk(report.clone()));
         self.tell(me, Input::Disk { report });
     }
 

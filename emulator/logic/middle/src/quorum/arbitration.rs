@@ -1,0 +1,292 @@
+//! The vote of the witness: who arbitrates for it, and what a view does that loses it (QRM-3 to
+//! QRM-5; reference sections 5.1 and 13).
+
+use std::time::Duration;
+
+use base::{
+    Feature, HaltReason, NodeId, NodeSet, Notice, Outbox, QuorumModel, Timestamp, WitnessVerdict,
+};
+
+use super::{Message, Output, Quorum, State, Tally, Timer};
+use crate::Context;
+use crate::witness::{self, Claim, Event};
+
+/// How soon a witness that was released and is needed must be with another member.
+const VACANCY: Duration = Duration::from_secs(1);
+
+/// Why this node arbitrates.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Arbitration {
+    /// This member has asked for it, and waits for the answer.
+    For(NodeId),
+    /// This node has lost the witness of its open view, and is the first to try again.
+    Retry,
+}
+
+/// When an arbitration that begins now has lasted QuorumArbitrationTimeMax.
+pub(super) fn deadline(cx: &Context<'_>) -> Timestamp {
+    cx.now.mono
+        + cx.facts
+            .settings
+            .generation
+            .defaults()
+            .quorum_arbitration_time_max
+}
+
+/// Claims the witness for the current view.
+pub(super) fn acquire(cx: &Context<'_>, out: &mut Outbox<Output>) {
+    let claim = if cx.facts.ready {
+        Claim::OpenView
+    } else {
+        Claim::OpeningView
+    };
+    out.push(Output::Witness(witness::Input::Acquire { claim }));
+}
+
+fn log_needed(Tally { have, needed, .. }: Tally, out: &mut Outbox<Output>) {
+    out.push(Output::Notice(Notice::WitnessNeeded { have, needed }));
+}
+
+/// The votes of the view without the witness, if they are one short.
+fn one_short(cx: &Context<'_>) -> Option<Tally> {
+    let tally = cx.facts.configuration().tally(cx.facts.members(), false);
+    tally.is_one_short().then_some(tally)
+}
+
+impl Quorum {
+    /// Whether this node has announced that it holds the witness.
+    pub(super) fn holds(&self, cx: &Context<'_>) -> bool {
+        self.holders.contains(cx.facts.me)
+    }
+
+    /// Tells the other members if this node has gained or lost the witness.
+    pub(super) fn announce_holding(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
+        let (me, held) = (cx.facts.me, cx.facts.holds_witness());
+        if held != self.holds(cx) {
+            self.holders = if held {
+                self.holders.with(me)
+            } else {
+                self.holders.without(me)
+            };
+            let (to, message) = (
+                cx.facts.members().without(me),
+                Message::WitnessHolder { held },
+            );
+            out.push(Output::Send { to, message });
+        }
+    }
+
+    /// Whether the view has no quorum by its nodes alone.
+    pub(super) fn needs_witness(&self, cx: &Context<'_>) -> bool {
+        self.forced.is_none() && cx.facts.needs_witness()
+    }
+
+    /// Whether the view has quorum by the vote of the witness, and nobody is known to hold that.
+    pub(super) fn is_vacant(&self, cx: &Context<'_>) -> bool {
+        self.state == State::Held && self.holders.is_empty() && self.needs_witness(cx)
+    }
+
+    /// Whether the witness may be tried for its vote. A quorum disk that counts alone always is, and
+    /// any disk by nodes that form a cluster. A failed witness that a member holds is back, even if
+    /// the update that says so has not come yet.
+    pub(super) fn may_vote(&self, cx: &Context<'_>, forming: bool) -> bool {
+        let settings = &cx.facts.settings;
+        let is_out = if forming {
+            settings.witness_failed && settings.witness.is_file() && !is_restart_due(cx)
+        } else {
+            self.witness_is_out && !self.witness_known_held(cx)
+        };
+        !is_out || settings.model == QuorumModel::DiskOnly
+    }
+
+    /// A view was installed. Former members challenge the quorum disk of 2003, unless they have
+    /// announced that they stop.
+    pub(super) fn note_challengers(&mut self, cx: &Context<'_>) {
+        let settings = &cx.facts.settings;
+        let reports = Self::view(cx).into_iter().flat_map(|view| &view.reports);
+        let members = reports.map(|(node, report)| (*node, report.incarnation));
+        let before = std::mem::replace(&mut self.members, members.collect());
+        let challenges = |(node, incarnation)| {
+            !self.members.contains_key(node)
+                && cx.facts.knows(*node)
+                && cx.facts.objects.leaving.get(node) != Some(incarnation)
+        };
+        if let Some(least) = settings.generation.defaults().quorum_arbitration_time_min
+            && settings.model == QuorumModel::DiskOnly
+            && before.iter().any(challenges)
+        {
+            self.contested_until = cx.now.mono + least;
+        }
+    }
+
+    pub(super) fn await_witness(&mut self, cx: &Context<'_>) {
+        self.state = State::ExpectWitness;
+        self.timers.set(Timer::Arbitration, deadline(cx));
+    }
+
+    pub(super) fn await_holder(&mut self, cx: &Context<'_>) {
+        self.timers.set(Timer::Vacancy, cx.now.mono + VACANCY);
+    }
+
+    /// As arbiter: gets the witness. The owner of a contested quorum disk has won only when the
+    /// challengers have had their time (QuorumArbitrationTimeMin).
+    pub(super) fn asked_to_arbitrate(
+        &mut self,
+        cx: &Context<'_>,
+        by: NodeId,
+        tally: Tally,
+        out: &mut Outbox<Output>,
+    ) {
+        if self.arbitration != Some(Arbitration::Retry) {
+            self.arbitration = Some(Arbitration::For(by));
+        }
+        log_needed(tally, out);
+        if self.holds(cx) && cx.now.mono < self.contested_until {
+            self.timers.set(Timer::Defence, self.contested_until);
+        } else {
+            acquire(cx, out);
+        }
+    }
+
+    pub(super) fn witness_event(
+        &mut self,
+        cx: &Context<'_>,
+        event: Event,
+        out: &mut Outbox<Output>,
+    ) {
+        let was_held = self.holds(cx);
+        self.announce_holding(cx, out);
+        match event {
+            Event::Acquired => self.log_verdict(cx, WitnessVerdict::Won, out),
+            Event::Reconciled { tag } => {
+                // The copy on a former witness names its successor, and then has no vote.
+                let won = self.holds(cx).then_some(Message::WitnessWon { tag });
+                self.answer(cx, won.unwrap_or(Message::WitnessLost), out);
+                self.reassess(cx, out);
+            }
+            Event::NotAcquired { unreachable } => {
+                let verdict = if unreachable {
+                    WitnessVerdict::Unreachable
+                } else {
+                    WitnessVerdict::Lost
+                };
+                self.log_verdict(cx, verdict, out);
+                self.answer(cx, Message::WitnessLost, out);
+            }
+            Event::ReservationLost if was_held && self.ends_with_quorum_disk(cx) => {
+                out.push(Output::Notice(Notice::WitnessFailed));
+                out.push(Output::Halt {
+                    reason: HaltReason::QuorumLost,
+                });
+            }
+            Event::ReservationLost | Event::Failed if was_held => {
+                Self::log_failure(cx, out);
+                if self.state == State::Held && self.needs_witness(cx) {
+                    self.retry(cx, out);
+                }
+                self.publish(cx, out);
+            }
+            Event::ReservationLost | Event::Failed => {}
+            // If the view needs it, another member has it soon, or this one takes it again.
+            Event::Released => {
+                if self.arbitration.is_some() || self.state == State::Held && self.needs_witness(cx)
+                {
+                    self.await_holder(cx);
+                }
+                self.doubted = self.is_vacant(cx);
+                self.publish(cx, out);
+            }
+        }
+    }
+
+    /// In 2003 the owner of the quorum disk is the cluster, and ends at once without its
+    /// reservation. Later releases try once more.
+    fn ends_with_quorum_disk(&self, cx: &Context<'_>) -> bool {
+        let settings = &cx.facts.settings;
+        let is_cluster = settings.model == QuorumModel::DiskOnly && self.forced.is_none();
+        settings.generation.has(Feature::QuorumDevice) && is_cluster && cx.facts.active
+    }
+
+    fn answer(&mut self, cx: &Context<'_>, message: Message, out: &mut Outbox<Output>) {
+        match (self.arbitration.take(), message) {
+            (None, _) => {}
+            (Some(Arbitration::For(node)), message) => {
+                out.push(Output::Send {
+                    to: NodeSet::one(node),
+                    message,
+                });
+            }
+            (Some(Arbitration::Retry), Message::WitnessWon { .. }) => self.regained(cx, out),
+            (Some(Arbitration::Retry), _) => {
+                self.pass_on(cx, out);
+                self.publish(cx, out);
+            }
+        }
+    }
+
+    /// The open view has lost the witness, and this node tries for it first.
+    fn retry(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
+        // Votes may have come to the cluster since, so that the witness alone does not help.
+        let Some(tally) = one_short(cx) else {
+            return self.give_up(cx, out);
+        };
+        self.await_witness(cx);
+        (self.arbitration, self.fresh) = (Some(Arbitration::Retry), None);
+        self.tried = NodeSet::one(cx.facts.me);
+        log_needed(tally, out);
+        acquire(cx, out);
+    }
+
+    /// Whether this member has lost the witness of its open view and waits for others to get it.
+    pub(super) fn is_passing_on(&self) -> bool {
+        let retries = self.arbitration == Some(Arbitration::Retry);
+        self.state == State::ExpectWitness && !retries && !self.tried.is_empty()
+    }
+
+    /// Asks the next member to try: the services end only if none gets the witness in time.
+    pub(super) fn pass_on(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
+        let next = cx.facts.members().difference(self.tried).first();
+        let Some((arbiter, tally)) = next.zip(one_short(cx)) else {
+            return self.give_up(cx, out);
+        };
+        self.tried.insert(arbiter);
+        let (to, message) = (NodeSet::one(arbiter), Message::Arbitrate { arbiter, tally });
+        out.push(Output::Send { to, message });
+    }
+
+    /// A member has the witness of the open view again.
+    pub(super) fn regained(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
+        self.timers.clear(Timer::Arbitration);
+        self.state = State::Held;
+        self.publish(cx, out);
+    }
+
+    /// No member has announced in time that it holds the witness that was released.
+    pub(super) fn still_vacant(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
+        if self.arbitration.is_none() {
+            if self.is_vacant(cx) {
+                self.retry(cx, out);
+                self.publish(cx, out);
+            }
+        } else if let Some(tally) = one_short(cx) {
+            log_needed(tally, out);
+            acquire(cx, out);
+        } else {
+            self.answer(cx, Message::WitnessLost, out);
+        }
+    }
+}
+
+/// Where no cluster runs, nobody restarts a share that has failed. Nodes that would form one try it
+/// when they have nobody to wait for, or have waited for WitnessRestartInterval. Nobody waits for a
+/// node that was added and has never been a member.
+fn is_restart_due(cx: &Context<'_>) -> bool {
+    let settings = &cx.facts.settings;
+    let interval = settings.generation.defaults().witness_restart_interval;
+    let not_awaited = cx.facts.members().union(settings.newcomers);
+    settings
+        .nodes
+        .keys()
+        .all(|node| not_awaited.contains(*node))
+        || cx.now.mono.since(cx.facts.view_at) >= interval
+}
