@@ -212,18 +212,16 @@ impl Node {
         }
     }
 
-    /// A deadline that has long passed shows a pause. Membership hears of it before the events that
-    /// have waited, which would let a view open.
+    /// A deadline that has long passed shows a pause. The managers hear of it before the events that
+    /// have waited, which could let a view open or a resource start.
     fn set_time(&mut self, now: Now) {
-        self.now = now;
-        if let Some(due) = self
-            .deadline
-            .filter(|due| !self.middle.ready && *due < now.mono)
-        {
-            let after = now.mono.since(due);
-            let input = middle::membership::Input::Paused { after };
-            crate::route::middle!(self, membership, handle, input);
-            self.route();
+        let before = std::mem::replace(&mut self.now, now).mono;
+        if let Some(due) = self.deadline.filter(|due| *due < now.mono) {
+            let by = now.mono.since(due.max(before));
+            crate::route::bottom!(self, netft, handle, bottom::netft::Input::Overdue { by });
+            if !self.hops.is_empty() {
+                self.settle();
+            }
         }
     }
 

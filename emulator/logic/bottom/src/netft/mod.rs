@@ -107,8 +107,6 @@ impl Netft {
         out: &mut Outbox<Output>,
     ) {
         self.lives.resize(NODES_MAX, Lives::default());
-        // An update that waited during a pause may come before the overdue heartbeat.
-        self.report_pause(cx, out);
         self.rhythms.clear();
         for peer in peers.iter().filter(|peer| peer.node != cx.me) {
             let same = |r: &&mut Rhythm| (r.delay, r.threshold) == (peer.delay, peer.threshold);
@@ -134,14 +132,6 @@ impl Netft {
             out.push(Output::Publish {
                 reachable: self.reachable,
             });
-        }
-    }
-
-    /// A heartbeat that is a whole period late shows that this node has stood still.
-    fn report_pause(&self, cx: &Context<'_>, out: &mut Outbox<Output>) {
-        let late = |it: &Rhythm| Some(cx.now.mono.since(it.next)).filter(|late| *late >= it.delay);
-        if let Some(after) = self.rhythms.iter().filter_map(late).max() {
-            out.push(Output::Resumed { after });
         }
     }
 
@@ -421,6 +411,11 @@ impl Manager for Netft {
             } => {
                 self.heard(cx, network, from, heartbeat, out);
             }
+            // Less than a heartbeat period is the usual lateness of a busy machine.
+            Input::Overdue { by } if self.rhythms.iter().any(|rhythm| by >= rhythm.delay) => {
+                out.push(Output::Resumed { after: by });
+            }
+            Input::Overdue { .. } => {}
             Input::Admit { peer, life } => self.admit(cx, peer, life, out),
             Input::Left { peer, life } => self.left(peer, life, out),
             Input::Interface { network, up } => self.interface(network, up, out),
@@ -432,7 +427,6 @@ impl Manager for Netft {
     }
 
     fn expire(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
-        self.report_pause(cx, out);
         for index in 0..self.rhythms.len() {
             if self.rhythms[index].next <= cx.now.mono {
                 // A node that was frozen beats once, not once for every beat it slept through.

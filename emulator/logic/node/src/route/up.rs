@@ -10,7 +10,7 @@
 //! | netft PeerFound | event log, membership, rcm |
 //! | netft PeerLost | event log, membership, rcm |
 //! | netft PeerLeft | membership |
-//! | netft Resumed | rcm |
+//! | netft Resumed | membership, rcm |
 //! | netft PeerSeen, Publish | facts |
 //! | security Send | shell, over the network on which the peer was heard |
 //! | security Secured | host |
@@ -135,6 +135,12 @@ impl Node {
             }
             netft::Output::Resumed { after } => {
                 top!(self, rcm, handle, rcm::Input::Resumed { after });
+                middle!(
+                    self,
+                    membership,
+                    handle,
+                    membership::Input::Paused { after }
+                );
             }
             netft::Output::PeerSeen { peer, at } => self.middle.last_seen[peer.index()] = at,
             netft::Output::Publish { reachable } => self.bottom.reachable = reachable,
