@@ -1,6 +1,7 @@
 //! What the words of scenarios mean, shown in the virtual world.
 
 mod administrators;
+mod eviction;
 mod majority;
 mod operations;
 mod quarantine;

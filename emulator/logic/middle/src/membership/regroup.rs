@@ -449,14 +449,14 @@ impl Membership {
             prepared: cx.facts.prepared.as_ref().map(|update| update.key),
             synchronised: cx.facts.synchronised,
             holds_witness: cx.facts.holds_witness(),
-            forced: self.word(cx),
+            forced: self.forced_quorum_nodes(cx),
             silent: self.silent(cx),
         }
     }
 
-    /// The administrator's word that this node brings along. In 2003 a list of nodes stands for the
+    /// The nodes with which this node forces quorum, if it does. In 2003 a list of nodes stands for the
     /// votes of a majority node set, and FixQuorum for a quorum disk.
-    pub(super) fn word(&self, cx: &Context<'_>) -> Option<NodeSet> {
+    pub(super) fn forced_quorum_nodes(&self, cx: &Context<'_>) -> Option<NodeSet> {
         if self.active {
             return self.forced;
         }
@@ -472,9 +472,18 @@ impl Membership {
 
     fn silent(&self, cx: &Context<'_>) -> BTreeMap<NodeId, Duration> {
         let (now, facts) = (cx.now.mono, cx.facts);
-        let lost = facts.settings.nodes.keys().copied();
-        let lost = lost.filter(|node| !cx.bottom.reachable.contains(*node));
-        let seen = |node: &NodeId| facts.last_seen[node.index()].max(self.started);
-        lost.map(|node| (node, now.since(seen(&node)))).collect()
+        let settings = &facts.settings;
+        let silence = |node: NodeId| now.since(facts.last_seen[node.index()].max(self.started));
+        // A node that has missed its eviction runs until it finds that it has no quorum.
+        let arbitration = settings.generation.defaults().quorum_arbitration_time_max;
+        let stop = settings.detection_max() + settings.regroup.undecided_max() + arbitration;
+        let may_run =
+            |node: NodeId| facts.last_seen[node.index()] > self.started && silence(node) < stop;
+        NodeSet(u64::MAX)
+            .difference(cx.bottom.reachable)
+            .iter()
+            .filter(|node| settings.nodes.contains_key(node) || may_run(*node))
+            .map(|node| (node, silence(node)))
+            .collect()
     }
 }

@@ -11,7 +11,8 @@ impl Membership {
     pub(super) fn ask_sponsors(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let settings = &cx.facts.settings;
         let nodes = self.configured.without(cx.facts.me);
-        let asks = !nodes.is_empty() && !settings.regroup.early && self.word(cx).is_none();
+        let asks =
+            !nodes.is_empty() && !settings.regroup.early && self.forced_quorum_nodes(cx).is_none();
         if let Some(wait) = settings.generation.defaults().sponsor_wait.filter(|_| asks) {
             self.sponsors_due = Some(cx.now.mono + wait);
             out.push(Output::Notice(Notice::SponsorsAsked { nodes }));

@@ -30,7 +30,7 @@ pub struct MemberReport {
     /// that 2003 counts the majority among.
     pub forced: Option<NodeSet>,
     /// How long nothing has come from each node that it cannot reach; since its own start, if it
-    /// never heard that node.
+    /// never heard that node. A node that was evicted is listed for as long as it may still run.
     pub silent: BTreeMap<NodeId, Duration>,
 }
 

@@ -72,12 +72,15 @@ impl LostNodes {
     ) -> bool {
         let (settings, present) = (&facts.settings, facts.members());
         let configured: NodeSet = settings.nodes.keys().copied().collect();
-        // A node that joins knows of one that was just evicted only as the owner of its groups.
-        let rows = facts.objects.groups.values();
-        let owners = rows.filter(|_| !self.is_regrouping()).map(|row| row.owner);
+        // A node that joins knows of one that was just evicted only from the other members, or as the
+        // owner of its groups.
+        let reports = facts.view.iter().flat_map(|view| view.reports.values());
+        let unheard = reports.flat_map(|report| report.silent.keys().copied());
+        let owners = facts.objects.groups.values().map(|row| row.owner);
+        let hinted = unheard.chain(owners).filter(|_| !self.is_regrouping());
         let missing = configured
             .union(before)
-            .union(owners.collect())
+            .union(hinted.collect())
             .difference(present);
         let may_run = |node: NodeId, until: Timestamp| until > now && !present.contains(node);
         // An announcement that came during the regroup still counts.
