@@ -272,6 +272,9 @@ pub struct Wounds {
     /// The networks that something is wrong with.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     networks: BTreeMap<String, Wound>,
+    /// Machines outside the cluster that are `off` or `frozen`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    stopped: BTreeMap<String, &'static str>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -307,7 +310,16 @@ impl Wounds {
             let islands = islands.iter().map(|it| it.iter().map(name).collect());
             islands.collect()
         };
+        let stopped = all.iter().filter_map(|station| {
+            let states = [
+                (Rule::Off(*station), "off"),
+                (Rule::Paused(*station), "frozen"),
+            ];
+            let (_, state) = states.into_iter().find(|(rule, _)| networks.has(*rule))?;
+            Some((names.of_machine(usize::from(station.0)), state))
+        });
         let mut wounds = Self {
+            stopped: stopped.collect(),
             islands: named(islands(&all, |a, b| networks.exchange(a, b))),
             networks: BTreeMap::new(),
         };

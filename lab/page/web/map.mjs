@@ -102,7 +102,9 @@ function NodeCard({ run, now, name }) {
 /** @param {Scene & { machine: Machine }} props */
 function MachineBox({ machine: { name, kind }, ...scene }) {
   if (scene.now.cluster.members.includes(name)) return html`<${NodeCard} ...${scene} name=${name} />`;
-  return html`<div class="outside">${name} <small>${MACHINES[kind] ?? kind}</small></div>`;
+  const state = scene.now.wounds.stopped?.[name];
+  return html`<div class="outside" data-machine=${name}>${name} <small>${MACHINES[kind] ?? kind}</small>
+    ${state && html` <small class="state bad">${state}</small>`}</div>`;
 }
 
 /** @param {Scene & { kind: string, name: string, what: string }} props */

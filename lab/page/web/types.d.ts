@@ -90,7 +90,7 @@ export interface Snapshot {
   groups: ByName<RoleState | null>;
   disks: ByName<string | null>;
   dead: ByName<boolean>;
-  wounds: { islands?: string[][]; networks?: ByName<NetworkFault> };
+  wounds: { islands?: string[][]; networks?: ByName<NetworkFault>; stopped?: ByName<string> };
   cluster: { members: string[]; witness?: Witness; networks: ByName<string> };
   silences: Silence[];
   /** The numbers of the faults that are not healed. */

@@ -15,7 +15,7 @@ use base::{
 };
 use plan::{Names, Plan};
 use serde::Serialize;
-use surroundings::net::Rule;
+use surroundings::net::{Rule, Stations};
 use surroundings::{Fault, MachineFault};
 
 use crate::faults::keeps_off;
@@ -68,6 +68,8 @@ pub struct Story {
     challenged: Vec<base::DiskId>,
     /// The latest fault of each machine, which says why its power goes.
     machine_faults: BTreeMap<NodeId, MachineFault>,
+    /// When each machine was last thawed.
+    thawed: BTreeMap<NodeId, Timestamp>,
 }
 
 /// A sentence without its topic.
@@ -130,6 +132,7 @@ impl Story {
                 )
             }
             WorldEvent::Thawed(node) => {
+                self.thawed.insert(*node, at);
                 let why = "For itself no time has passed, so it believes what it last knew.";
                 (
                     Topic::Repair,
@@ -179,6 +182,15 @@ impl Story {
         notice: &Notice,
         plan: &Plan,
     ) -> Option<(Topic, Said)> {
+        // The heartbeats that a node has missed while it was frozen say nothing about the peer.
+        if let Notice::PeerLost { last_heard, .. } = notice
+            && self
+                .thawed
+                .get(&node)
+                .is_some_and(|thawed| last_heard < thawed)
+        {
+            return None;
+        }
         of_member(at, node, notice, plan)
             .map(|said| (Topic::Node, said))
             .or_else(|| Some((Topic::Votes, self.of_count(node, notice, plan)?)))
@@ -381,7 +393,14 @@ fn breaks(fault: &Fault, words: &str, names: &Names) -> Option<Said> {
             ),
             "Each partition has to count its votes.",
         ),
-        Fault::Network(Rule::Off(_) | Rule::Paused(_)) => plainly(format!("{words}.")),
+        Fault::Network(Rule::Off(station)) => plainly(format!(
+            "{} loses power.",
+            stations_words(Stations::one(*station), names)
+        )),
+        Fault::Network(Rule::Paused(station)) => plainly(format!(
+            "{} freezes.",
+            stations_words(Stations::one(*station), names)
+        )),
         _ => plainly(format!("Something breaks: {words}.")),
     }
 }
