@@ -5,6 +5,7 @@ mod eviction;
 mod majority;
 mod operations;
 mod quarantine;
+mod secondaries;
 mod sides;
 mod snapshot;
 mod steps;

@@ -1,7 +1,8 @@
 //! An availability group: which replica may become primary, and which writes each one has.
 //!
-//! Facts: reference section 16. A replica decides by its own node's copy of the cluster database.
-//! What the lab knows beyond that, such as the acknowledged writes, serves only to judge it.
+//! Facts: reference section 16. A replica decides by its own node and by what the replicas that it
+//! reaches tell it. The exception is the lease of a hung primary ([`super::Sight::is_removed`]).
+//! What else the lab knows, such as the acknowledged writes, serves only the checkers.
 
 use std::collections::BTreeMap;
 
@@ -34,6 +35,8 @@ struct Replica {
     /// Its node's copy, as last seen, and the forced start that the node descends from.
     record: ReplicaRecord,
     authority: u64,
+    /// The latest recorded term that it has led or followed. It follows no earlier one.
+    known_term: u32,
     /// Its SQL Server runs and answers.
     works: bool,
     /// Why it would not come online.
@@ -240,10 +243,19 @@ impl AvailabilityGroup {
     }
 
     fn note_confirmation(&mut self, id: ResourceId, node: NodeId, turn: &mut Turn<'_>) {
-        let primary = self.primaries.get(&node).filter(|it| it.is_confirmed());
-        if let Some((primary, replica)) = primary.zip(self.replicas.get_mut(&node)) {
-            self.confirmed_term = self.confirmed_term.max(primary.term);
-            if std::mem::take(&mut replica.lacks_writes) {
+        let Some(primary) = self.primaries.get(&node).filter(|it| it.is_confirmed()) else {
+            return;
+        };
+        self.confirmed_term = self.confirmed_term.max(primary.term);
+        for (other, replica) in &mut self.replicas {
+            let follows = matches!(
+                primary.sessions.get(other),
+                Some(Session::Current | Session::CatchingUp(_))
+            );
+            if follows || *other == node {
+                replica.known_term = replica.known_term.max(primary.term);
+            }
+            if *other == node && std::mem::take(&mut replica.lacks_writes) {
                 turn.log(node, id, ProductEvent::DataLost);
             }
         }
@@ -255,22 +267,55 @@ impl AvailabilityGroup {
         turn.sight
             .member(node)
             .filter(|_| !self.primaries.contains_key(&node))?;
-        let (at, primary) = self.latest_for(secondary)?;
+        let (at, primary) = self.latest_for(node, |at, _| self.answers(at, node, turn))?;
         // No writes are dropped for a primary that the cluster may never record.
         let is_safe = |it: &&Replica| primary.is_confirmed() || it.log == secondary.log;
         let own = self.replicas.get(&at).filter(is_safe)?;
         let is_suspended = own.record.suspended.contains(node) || own.is_forced_on(at);
-        (own.works && !is_suspended && turn.sight.are_connected(at, node)).then_some(at)
+        (!is_suspended).then_some(at)
     }
 
-    fn latest_for(&self, replica: &Replica) -> Option<(NodeId, &Primary)> {
-        let all = self.primaries.iter().map(|(node, it)| (*node, it));
-        let own = all.filter(|it| it.1.authority == replica.authority);
-        own.max_by_key(|it| (it.1.is_confirmed(), it.1.term))
+    /// Whether the SQL Server on `other` answers that on `node`.
+    fn answers(&self, other: NodeId, node: NodeId, turn: &Turn<'_>) -> bool {
+        self.replicas.get(&other).is_some_and(|it| it.works)
+            && turn.sight.are_connected(other, node)
+    }
+
+    /// The latest primary that a replica accepts, of those that it `knows` of.
+    fn latest_for(
+        &self,
+        node: NodeId,
+        knows: impl Fn(NodeId, &Primary) -> bool,
+    ) -> Option<(NodeId, &Primary)> {
+        let replica = self.replicas.get(&node)?;
+        let all = self.primaries.iter().map(|(at, primary)| (*at, primary));
+        all.filter(|(_, it)| it.authority == replica.authority && it.term >= replica.known_term)
+            .filter(|(at, primary)| knows(*at, primary))
+            .max_by_key(|(_, primary)| (primary.is_confirmed(), primary.term))
+    }
+
+    /// Whether a secondary gets no answer from its primary, which is still a member and owns the
+    /// group as far as its own node knows.
+    fn awaits_primary(&self, id: ResourceId, node: NodeId, turn: &Turn<'_>) -> bool {
+        let owner = || {
+            let group = turn.sight.plan.model.resources.get(&id)?.group;
+            let own = turn.sight.member(node)?;
+            let (owner, (_, members)) = (own.groups.get(&group)?.owner, own.view?);
+            members.contains(owner).then_some(owner)
+        };
+        let replica = self.replicas.get(&node);
+        let secondary = replica.filter(|it| it.role == Some(ReplicaRole::Secondary));
+        let primary = secondary.and_then(|it| it.record.primary);
+        primary.is_some_and(|at| at != node && owner() == Some(at) && !self.answers(at, node, turn))
     }
 
     /// The role and the state of a replica whose SQL Server runs.
-    fn standing(&self, node: NodeId, turn: &Turn<'_>) -> (ReplicaRole, ReplicaState) {
+    fn standing(
+        &self,
+        id: ResourceId,
+        node: NodeId,
+        turn: &Turn<'_>,
+    ) -> (ReplicaRole, ReplicaState) {
         if self.primaries.contains_key(&node) {
             return (ReplicaRole::Primary, ReplicaState::Synchronized);
         }
@@ -278,7 +323,9 @@ impl AvailabilityGroup {
             .replicas
             .get(&node)
             .filter(|_| turn.sight.member(node).is_some());
-        let primary = replica.and_then(|it| self.latest_for(it)).map(|it| it.1);
+        let knows =
+            |at, it: &Primary| it.sessions.contains_key(&node) || self.answers(at, node, turn);
+        let primary = replica.and(self.latest_for(node, knows)).map(|it| it.1);
         let is_recorded = primary
             .and_then(|it| it.synchronized)
             .is_some_and(|it| it.contains(node));
@@ -292,15 +339,16 @@ impl AvailabilityGroup {
             Some(_) => ReplicaState::Synchronizing,
             None => ReplicaState::NotSynchronizing,
         };
-        (
-            primary.map_or(ReplicaRole::Resolving, |_| ReplicaRole::Secondary),
-            state,
-        )
+        if primary.is_some() || self.awaits_primary(id, node, turn) {
+            (ReplicaRole::Secondary, state)
+        } else {
+            (ReplicaRole::Resolving, state)
+        }
     }
 
     fn show(&mut self, id: ResourceId, node: NodeId, turn: &mut Turn<'_>) {
         let (role, state) = is_up(id, node, turn)
-            .then(|| self.standing(node, turn))
+            .then(|| self.standing(id, node, turn))
             .unzip();
         let Some(replica) = self.replicas.get_mut(&node) else {
             return;
@@ -320,7 +368,10 @@ impl Replica {
     fn look(&mut self, id: ResourceId, node: NodeId, of: &SqlServer, turn: &Turn<'_>) {
         if let Some(picture) = (turn.sight.picture)(node) {
             self.record = ReplicaRecord::read(&picture.hive, id);
-            self.authority = picture.tag.authority();
+            let authority = picture.tag.authority();
+            if std::mem::replace(&mut self.authority, authority) != authority {
+                self.known_term = 0;
+            }
         }
         let runs = turn.sight.awake.contains(node) && !turn.has(id, node, SqlFault::Stalled);
         self.works = runs && is_up(id, node, turn);
