@@ -305,7 +305,7 @@ impl Live {
     }
 
     /// How much later than usual a disk answers, by the lab's clock.
-    pub(super) fn latency_of(&self, disk: DiskId) -> Duration {
+    fn latency_of(&self, disk: DiskId) -> Duration {
         let slow = self
             .storage_rules
             .iter()

@@ -41,9 +41,6 @@ pub(super) enum Event {
     Reserved {
         disk: DiskId,
         holder: Option<NodeId>,
-        by_fault: bool,
-        /// How long the answer to the command may take.
-        latency: Duration,
     },
 }
 
@@ -134,12 +131,7 @@ impl History {
                 };
                 self.update_running(instance);
             }
-            Event::Reserved {
-                disk,
-                holder,
-                by_fault,
-                latency,
-            } => self.reserved((disk, holder, by_fault), latency, plan),
+            Event::Reserved { disk, holder } => self.check(&Change::Holder { disk, holder }, plan),
         }
         for run in self.outside.take_changes() {
             self.check(&Change::Runs(run), plan);
@@ -185,20 +177,6 @@ impl History {
     fn update_running(&mut self, instance @ (node, resource): Instance) {
         let runs = self.served.contains_key(&instance) || self.with_processes.contains(&instance);
         self.outside.set_running(node, resource, runs);
-    }
-
-    /// No node can know of the change before an answer of the target has reached it.
-    fn reserved(&mut self, what: (DiskId, Option<NodeId>, bool), latency: Duration, plan: &Plan) {
-        let ((disk, holder, outsider), until) = (what, self.now + latency + self.lateness);
-        for node in plan.all().iter() {
-            self.check(&Change::SlowAnswer { disk, node, until }, plan);
-        }
-        let change = Change::Holder {
-            disk,
-            holder,
-            outsider,
-        };
-        self.check(&change, plan);
     }
 
     fn check(&mut self, change: &Change<'_>, plan: &Plan) {

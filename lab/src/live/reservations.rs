@@ -12,7 +12,6 @@ pub(crate) struct Reserved {
     lun: u16,
     /// The iSCSI name of the holder.
     holder: Option<String>,
-    by_fault: bool,
     monotonic_ns: u64,
 }
 
@@ -26,8 +25,6 @@ impl Live {
         let event = Event::Reserved {
             disk: disk.id,
             holder: logged.holder.as_deref().and_then(node_of),
-            by_fault: logged.by_fault,
-            latency: self.latency_of(disk.id),
         };
         let at = self.clock.at(logged.monotonic_ns);
         self.checks.history.record(at, event);

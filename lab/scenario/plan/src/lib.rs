@@ -281,7 +281,7 @@ impl Plan {
         }
     }
 
-    /// The witness may be another, and a spare server a member.
+    /// The witness may be another, a spare server a member, and detection slower.
     fn follow_settings(&mut self, now: &Settings) {
         let settings = &mut self.settings;
         (settings.witness, settings.witness_endpoint) = (now.witness, now.witness_endpoint);
@@ -290,7 +290,10 @@ impl Plan {
             let added = member.spare.take_if(|_| now.nodes.contains_key(&member.id));
             settings.nodes.extend(added.map(|it| (member.id, it)));
         }
-        self.detection_max = self.detection_max.max(settings.detection_max());
+        self.detection_max = self
+            .detection_max
+            .max(settings.detection_max())
+            .max(now.detection_max());
     }
 
     /// The share or cloud account that is the witness, or else the first that could be.

@@ -116,7 +116,7 @@ impl<S: Service> Breakable for World<S> {
                 self.storage.power_cycle(place);
                 let disks: Vec<DiskId> = self.storage.disks().collect();
                 for disk in disks {
-                    self.holder_seen(disk, self.storage.holder(disk), true);
+                    self.holder_seen(disk, self.storage.holder(disk));
                 }
             }
             Fault::ShareRemoved(resource) => self.outside.remove_share(resource),
@@ -151,7 +151,7 @@ impl<S: Service> World<S> {
 
     fn intrude(&mut self, by: NodeId, disk: DiskId, how: Intrusion) {
         self.storage.intrude(by, disk, how);
-        self.holder_seen(disk, self.storage.holder(disk), true);
+        self.holder_seen(disk, self.storage.holder(disk));
     }
 
     /// The adapters of members that have a link, and whether outside hosts are silent there.

@@ -90,16 +90,12 @@ impl<S: Service> World<S> {
         }
     }
 
-    /// The target was asked to change a reservation; `outsider` if no node's driver asked.
-    pub(super) fn holder_seen(&mut self, disk: DiskId, holder: Option<NodeId>, outsider: bool) {
+    /// The target was asked to change a reservation.
+    pub(super) fn holder_seen(&mut self, disk: DiskId, holder: Option<NodeId>) {
         if self.holders.insert(disk, holder) != Some(holder) {
             self.changes += 1;
             self.trace.world(self.now, &format!("{disk:?} {holder:?}"));
-            self.judge(&Change::Holder {
-                disk,
-                holder,
-                outsider,
-            });
+            self.judge(&Change::Holder { disk, holder });
         }
     }
 

@@ -147,14 +147,10 @@ impl<S: Service> World<S> {
             self.file_system_written(node, disk, command);
         }
         if let Some(holder) = executed.holder {
-            self.holder_seen(disk, holder, false);
+            self.holder_seen(disk, holder);
         }
         if current != life {
             return;
-        }
-        if executed.after >= Duration::from_secs(1) {
-            let until = self.now + executed.after + PATH_DELAY;
-            self.judge(&Change::SlowAnswer { disk, node, until });
         }
         let outcome = executed.outcome;
         let event = Event::Scsi { io, outcome };

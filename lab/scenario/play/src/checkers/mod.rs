@@ -125,17 +125,6 @@ pub enum Change<'a> {
         disk: DiskId,
         /// Who.
         holder: Option<NodeId>,
-        /// Not by a node's driver, but by a fault.
-        outsider: bool,
-    },
-    /// A slow disk keeps a node waiting for the answer to a command.
-    SlowAnswer {
-        /// Which disk.
-        disk: DiskId,
-        /// Who waits.
-        node: NodeId,
-        /// When the answer comes.
-        until: Timestamp,
     },
     /// A node wrote to the file system of a cluster shared volume, and the disk took it.
     FileSystemWritten {

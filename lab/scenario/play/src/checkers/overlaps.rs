@@ -17,11 +17,11 @@ pub enum Reason {
     Resuming,
     /// An administrator has forced quorum in one partition.
     ForcedQuorum,
-    /// One of the views has just lost a member, so it can commit nothing.
+    /// Only in stored results of earlier releases: a view had just lost a member.
     MemberLost,
-    /// One of the views depends on a witness that one of its members has just released or lost.
+    /// Only in stored results of earlier releases: a view had just lost its witness.
     WitnessLost,
-    /// A fault has just cleared or preempted the reservation of the witness disk.
+    /// Only in stored results of earlier releases: a fault had taken the witness disk.
     WitnessTaken,
 }
 

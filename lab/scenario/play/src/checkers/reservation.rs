@@ -108,7 +108,6 @@ mod tests {
         let held_by = |number| Change::Holder {
             disk: DiskId(0),
             holder: Some(node(number)),
-            outsider: false,
         };
         stage.sees(&held_by(1));
         stage.shows(holds(1, 1));
