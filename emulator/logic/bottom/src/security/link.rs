@@ -1,6 +1,6 @@
 //! The secured connections with one peer.
 //!
-//! The words of a handshake may overtake each other, so that one end secures a connection that the
+//! The messages of a handshake may overtake each other, so that one end secures a connection that the
 //! other never hears of. Each end therefore hears the last few, and speaks on the newest of which
 //! it knows that the other end has it too.
 
@@ -24,6 +24,8 @@ struct Connection {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Link {
     connections: Vec<Connection>,
+    /// As connector: the challenges answered since the newest connection was made.
+    unfinished: usize,
     /// The level that the peer says it is set to.
     pub(super) peer_level: SecurityLevel,
 }
@@ -31,6 +33,7 @@ pub(super) struct Link {
 impl Link {
     /// The handshake with this life of the peer has ended. `shared`: the peer has the keys already.
     pub(super) fn add(&mut self, life: Incarnation, channel: Channel, shared: bool) {
+        self.unfinished = 0;
         if self.connections.len() >= HEARD {
             let spoken = self.spoken();
             self.connections.remove(usize::from(spoken == 0));
@@ -40,6 +43,13 @@ impl Link {
             channel,
             shared,
         });
+    }
+
+    /// Counts an answer to a challenge, of which the acceptor may make a connection. Returns whether
+    /// these may have displaced every connection that this end has.
+    pub(super) fn is_displaced_by_answer(&mut self) -> bool {
+        self.unfinished += 1;
+        self.unfinished >= HEARD
     }
 
     /// Which life of the peer the newest connection is with.

@@ -173,7 +173,20 @@ impl Security {
         out: &mut Outbox<Output>,
     ) {
         let ends = handshake.ends;
-        let nonce = handshake.nonce.unwrap_or_else(|| self.draw());
+        // Each challenge gets a nonce of its own, so that only the latest answer can be finished. Its
+        // keys are then the newest that the acceptor has.
+        let known = handshake.nonce.filter(|_| handshake.theirs == Some(theirs));
+        let nonce = known.unwrap_or_else(|| self.draw());
+        if known.is_none()
+            && self
+                .links
+                .get_mut(&to)
+                .is_some_and(Link::is_displaced_by_answer)
+        {
+            self.links.remove(&to);
+            let secured = self.secured();
+            out.push(Output::Publish { secured });
+        }
         handshake.nonce = Some(nonce);
         handshake.theirs = Some(theirs);
         self.handshakes.insert(to, handshake);

@@ -59,7 +59,7 @@ impl End {
                 Output::Send { message, .. } => sent.push(message),
                 Output::Secured { peer, .. } => self.secured.push(peer),
                 Output::Refused { refusal, .. } => self.refused.push(refusal),
-                Output::Publish { .. } => {}
+                Output::Publish { secured } => self.secured.retain(|it| secured.contains(*it)),
             }
         }
         sent
@@ -183,6 +183,51 @@ fn frames_of_the_connection_before_are_heard_while_a_new_one_begins() {
         Err(Refusal::Tampered),
         "four connections ago"
     );
+}
+
+/// A handshake up to the acceptor's last message. Returns its challenge and that message.
+fn unfinished(a: &mut End, b: &mut End) -> [Message; 2] {
+    let from = a.me;
+    let ends = Ends {
+        connector: (a.me, Incarnation(1)),
+        acceptor: (b.me, Incarnation(1)),
+    };
+    a.tell(Input::Secure { ends });
+    let challenge = b.tell(Input::Secure { ends }).remove(0);
+    let message = a
+        .tell(Input::Message {
+            from: b.me,
+            message: challenge.clone(),
+        })
+        .remove(0);
+    [
+        challenge,
+        b.tell(Input::Message { from, message }).remove(0),
+    ]
+}
+
+#[test]
+fn a_late_handshake_secures_nothing_that_the_acceptor_has_dropped() {
+    let [mut a, mut b] = [1, 2].map(|it| End::new(it, 7, SecurityLevel::Sign));
+    let late = unfinished(&mut a, &mut b);
+    (0..4).for_each(|_| drop(unfinished(&mut a, &mut b)));
+    for message in late {
+        a.tell(Input::Message {
+            from: b.me,
+            message,
+        });
+    }
+    assert!(a.secured.is_empty());
+}
+
+#[test]
+fn a_connector_is_secured_only_while_the_acceptor_still_has_its_keys() {
+    let (mut a, mut b) = pair(SecurityLevel::Sign);
+    (0..4).for_each(|_| drop(unfinished(&mut a, &mut b)));
+    assert!(a.secured.is_empty());
+    let (mut a, mut b) = pair(SecurityLevel::Sign);
+    (0..3).for_each(|_| drop(unfinished(&mut a, &mut b)));
+    assert!(b.open(&a.protect(&b, b"still")).is_ok());
 }
 
 /// Words of handshakes on their way, each with where it goes.
