@@ -47,6 +47,7 @@ pub(super) fn run_seed(
         nodes: lab.cluster.members.len(),
         elapsed: report.elapsed,
         exempted: overlaps.map(|it| (it.reason, it.took.duration())).collect(),
+        reached: sim::swarm::Reached::default(),
         failure: failures(&report).into_iter().next(),
         trace: report.trace,
     };

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use play::report::Millis;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sim::swarm::{Exemptions, Failure, Outcome};
+use sim::swarm::{Exemptions, Failure, Outcome, Reached};
 
 use super::Attack;
 use super::live::Evidence;
@@ -30,6 +30,9 @@ pub(crate) struct Tally {
     /// Absent in the results of earlier releases.
     #[serde(default)]
     exempted: Exemptions,
+    /// Absent in the results of earlier releases.
+    #[serde(default)]
+    reached: Reached,
     /// The first of those that failed.
     failures: Vec<Failed>,
     /// How many proved nothing, which happens only on real processes.
@@ -70,6 +73,7 @@ impl Tally {
             failed: 0,
             virtual_ms: Millis(0.0),
             exempted: Exemptions::default(),
+            reached: Reached::default(),
             failures: Vec::new(),
             inconclusive: 0,
             doubts: Vec::new(),
@@ -85,6 +89,7 @@ impl Tally {
         self.seeds += 1;
         self.virtual_ms.0 += outcome.elapsed.0;
         self.exempted.add(&outcome.exempted);
+        self.reached.add(&outcome.reached);
         self.inconclusive += u64::from(doubt.is_some());
         self.doubts.extend(doubt.map(|why| (outcome.seed, why)));
         self.doubts.truncate(FAILURES_MAX);
@@ -113,6 +118,7 @@ impl Tally {
         self.failed = self.failed.saturating_add(other.failed);
         self.virtual_ms.0 += other.virtual_ms.0;
         self.exempted.add(&other.exempted);
+        self.reached.add(&other.reached);
         self.failures.extend(other.failures);
         self.failures.sort_by_key(|it| it.seed);
         self.failures.truncate(FAILURES_MAX);
@@ -122,6 +128,11 @@ impl Tally {
         self.count_failovers(other.failovers);
         self.doubts.truncate(FAILURES_MAX);
         self.left_out = self.left_out.take().or(other.left_out);
+    }
+
+    /// The rare conditions that were reached, which only the simulator observes.
+    fn reached(&self, attack: &Attack) -> Option<&Reached> {
+        attack.live().is_none().then_some(&self.reached)
     }
 
     /// Failures as JSON has them, each with the command that replays it.
@@ -144,6 +155,7 @@ impl Tally {
             "seeds": self.seeds,
             "failed": self.failed,
             "exempted": self.exempted,
+            "not_reached": self.reached(attack).map(Reached::missing),
             "failures": self.failures.iter().map(failure).collect::<Vec<_>>(),
         })
     }
@@ -158,6 +170,7 @@ impl Tally {
             let _ = writeln!(text, "seed {seed} is inconclusive: {why}\n    {replay}");
         }
         text.push_str(&self.exempted.to_string());
+        text.extend(self.reached(attack).map(ToString::to_string));
         text.extend(self.left_out.as_ref().map(ToString::to_string));
         text.extend(self.failovers.map(|count| match count {
             0 => "no fault has led to a failover, so no write could be lost\n".to_owned(),

@@ -11,7 +11,7 @@ use surroundings::script::Behaviour;
 use surroundings::{Fault, MachineFault, storage};
 
 use super::outline::{another_release, draw_shape};
-use super::{Act, Deed, SwarmPlan, hangs, operations, products, properties, requests};
+use super::{Act, Deed, SwarmPlan, commands, hangs, operations, products, properties, requests};
 use crate::shape::Shape;
 use crate::world::Options;
 
@@ -114,7 +114,6 @@ pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
     let mut acts: Vec<_> = [old, new].into_iter().flatten().flatten().collect();
     operations::draw(seed, &lab, length, &mut acts);
     acts.extend(hangs::draw(seed, &lab, length));
-    properties::draw(seed, &lab, length, &mut acts);
     let products = is_generated
         .then(|| products::draw(seed, &lab, length))
         .flatten();
@@ -123,6 +122,10 @@ pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
         acts.extend(own);
         (std::mem::replace(&mut lab, with_products), count)
     });
+    if let Ok(cluster) = Plan::new(&lab) {
+        properties::draw(seed, &cluster, length, &mut acts);
+        commands::draw(seed, &cluster, length, &mut acts);
+    }
     SwarmPlan {
         without_products,
         seed,

@@ -1,6 +1,8 @@
 //! Many seeds with random faults: each expands to a printable plan, runs through a safety phase in
 //! which anything may fail and a liveness phase in which nothing does, and leaves a trace.
 
+mod commands;
+mod conditions;
 mod draw;
 mod exempted;
 mod hangs;
@@ -34,6 +36,8 @@ use top::api::AdminCommand;
 
 use crate::world::Options;
 
+pub use commands::Command;
+pub use conditions::Reached;
 pub use draw::plan;
 pub use exempted::Exemptions;
 pub use operations::Operation;
@@ -98,6 +102,8 @@ pub enum Deed {
     Migrate(base::GroupId, base::migration::Migration),
     /// Sets a property.
     Set(Setting),
+    /// Gives one of the remaining commands.
+    Command(Command),
 }
 
 impl Deed {
@@ -137,6 +143,7 @@ impl Deed {
             | Self::ForceQuorum(_)
             | Self::Add(_)
             | Self::Upgrade(_)
+            | Self::Command(_)
             | Self::Operate(_) => {
                 return None;
             }
@@ -232,6 +239,8 @@ pub struct Outcome {
     pub elapsed: Millis,
     /// The overlaps that invariants have exempted.
     pub exempted: Exemptions,
+    /// The rare conditions that it has reached.
+    pub reached: Reached,
     /// Why it failed, if it did.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<Failure>,

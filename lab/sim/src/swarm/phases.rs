@@ -17,7 +17,7 @@ use surroundings::{FaultId, Life};
 use top::api::AdminCommand;
 
 use super::open_operations::OpenOperations;
-use super::{Act, Deed, Exemptions, Failure, Operation, Outcome, SwarmPlan};
+use super::{Act, Deed, Exemptions, Failure, Operation, Outcome, Reached, SwarmPlan};
 use crate::world::World;
 
 /// Runs a plan.
@@ -78,6 +78,7 @@ pub(super) fn unplayed(plan: &SwarmPlan, why: &str) -> Outcome {
         nodes: plan.lab.cluster.members.len(),
         elapsed: Timestamp::ZERO.into(),
         exempted: Exemptions::default(),
+        reached: Reached::default(),
         failure: Some(Failure {
             kind: FailureKind::Assertion,
             invariant: None,
@@ -97,7 +98,10 @@ pub(super) struct Run<'w> {
     pub(super) told_to_join: NodeSet,
     /// The cluster was asked for another quorum than the lab has.
     pub(super) another_quorum: bool,
+    /// The commands that take back what would keep the cluster from recovering.
+    pub(super) undo: Vec<AdminCommand>,
     operations: OpenOperations,
+    reached: Reached,
 }
 
 impl<'w> Run<'w> {
@@ -116,6 +120,8 @@ impl<'w> Run<'w> {
             told_to_join: NodeSet::EMPTY,
             another_quorum: false,
             operations: OpenOperations::default(),
+            undo: Vec::new(),
+            reached: Reached::default(),
         })
     }
 
@@ -129,6 +135,8 @@ impl<'w> Run<'w> {
             told_to_join: other.told_to_join,
             another_quorum: other.another_quorum,
             operations: other.operations.clone(),
+            undo: other.undo.clone(),
+            reached: other.reached.clone(),
         }
     }
 
@@ -144,6 +152,7 @@ impl<'w> Run<'w> {
             nodes: plan.lab.cluster.members.len(),
             elapsed: self.world.now().into(),
             exempted: Exemptions::of(&self.world),
+            reached: self.reached.clone(),
             failure,
         }
     }
@@ -201,6 +210,7 @@ impl<'w> Run<'w> {
             if let Some(violation) = self.world.jury().violations().first() {
                 return Some(unsafe_at(violation));
             }
+            self.reached.observe(&self.world);
             self.stopped |= !(self.watch)(&self.world);
             let unended = self.operations.poll(&mut self.world, !self.open.is_empty());
             if unended.is_some() || (stop == Stop::Time && limit == until) || self.stopped {
@@ -229,12 +239,21 @@ impl<'w> Run<'w> {
                     self.ask(command);
                 }
             }
+            Act::Deed(Deed::Command(command)) => {
+                if let Some(command) = command.command(self.world.plan()) {
+                    self.ask(command);
+                }
+            }
             Act::Deed(deed) => self.do_deed(*deed),
         }
     }
 
     fn do_deed(&mut self, deed: Deed) {
         self.another_quorum |= matches!(deed, Deed::SetQuorum(..));
+        if let Deed::Set(setting) = deed {
+            let undo = setting.undo().filter(|undo| !self.undo.contains(undo));
+            self.undo.extend(undo);
+        }
         if let Some(command) = deed.command() {
             self.ask(command);
         }

@@ -1,12 +1,11 @@
 //! Properties that an administrator sets while faults go on.
 //!
 //! They have a random stream of their own, so a seed keeps its other acts. Every common property
-//! that has an effect is drawn, or is listed in the test with the reason why not.
+//! that has an effect is drawn, which a test checks.
 
 use std::time::Duration;
 
-use base::{GroupId, NodeId, ResourceId, Rng};
-use file::model::Lab;
+use base::{GroupId, NetworkId, NodeId, ResourceId, Rng};
 use middle::database::Value;
 use plan::Plan;
 use top::api::{AdminCommand, Object};
@@ -16,59 +15,114 @@ use super::{Act, Deed};
 
 const STREAM: u64 = 0x450;
 
-/// Properties with the values that are drawn for them.
-type Table = &'static [(&'static str, &'static [u32])];
+/// Properties with the values that are drawn for them, as an administrator types them.
+type Table = &'static [(&'static str, &'static [&'static str])];
 
 /// Half of all draws are of these and of NodeWeight.
 const QUORUM: Table = &[
-    ("DatabaseReadWriteMode", &[0, 1, 2]),
-    ("DynamicQuorum", &[0, 1]),
-    ("LowerQuorumPriorityNodeID", &[0, 1, 2]),
+    ("DatabaseReadWriteMode", &["0", "1", "2"]),
+    ("DynamicQuorum", &["0", "1"]),
+    ("LowerQuorumPriorityNodeID", &["0", "1", "2"]),
 ];
 
-const NODE: Table = &[("NodeWeight", &[0, 1, 1])];
+const WEIGHT: Table = &[("NodeWeight", &["0", "1", "1"])];
+
+const NODE: Table = &[
+    ("FaultDomain", &["", "east"]),
+    ("NeedsPreventQuorum", &["0", "1"]),
+];
 
 const CLUSTER: Table = &[
-    ("ClusterEnforcedAntiaffinity", &[0, 1]),
-    ("ClusterGroupWaitDelay", &[0, 30, 120]),
-    ("DisableGroupPreferredOwnerRandomization", &[0, 1]),
-    ("DrainOnShutdown", &[0, 1]),
-    ("GroupDependencyTimeout", &[30, 600]),
-    ("MessageBufferLength", &[5, 50, 1_000]),
-    ("MinimumNeverPreemptPriority", &[1_000, 3_000]),
-    ("MinimumPreemptorPriority", &[1, 3_000]),
-    ("QuarantineDuration", &[60, 7_200]),
-    ("QuarantineThreshold", &[0, 1, 3]),
-    ("ShutdownTimeoutInMinutes", &[1, 20]),
-    ("SwapNameAndAddressChecks", &[0, 1]),
-    ("VerifySignalledFailures", &[0, 1]),
+    ("AddEvictDelay", &["0", "60"]),
+    ("ClusterEnforcedAntiaffinity", &["0", "1"]),
+    ("ClusterGroupWaitDelay", &["0", "30", "120"]),
+    ("DisableGroupPreferredOwnerRandomization", &["0", "1"]),
+    ("DrainOnShutdown", &["0", "1"]),
+    ("EnableResourceDllDeadlockDetection", &["0", "1"]),
+    ("GroupDependencyTimeout", &["30", "600"]),
+    ("MessageBufferLength", &["5", "50", "1000"]),
+    ("MinimumNeverPreemptPriority", &["1000", "3000"]),
+    ("MinimumPreemptorPriority", &["1", "3000"]),
+    ("PlumbAllCrossSubnetRoutes", &["0", "1"]),
+    ("PreferredSite", &["", "east"]),
+    ("QuarantineDuration", &["60", "7200"]),
+    ("QuarantineThreshold", &["0", "1", "3"]),
+    ("ResourceDllDeadlockTimeout", &["180", "240"]),
+    ("SecurityLevel", &["0", "1", "2"]),
+    ("ShutdownTimeoutInMinutes", &["1", "20"]),
+    ("SwapNameAndAddressChecks", &["0", "1"]),
+    ("VerifySignalledFailures", &["0", "1"]),
+];
+
+/// Detection takes at least ten seconds with any of these, so that the leases of the lab still fit.
+const TIMERS: Table = &[
+    ("ClusSvcHangTimeout", &["30", "60", "90"]),
+    ("ClusSvcHeartbeatTimeout", &["30", "60", "90"]),
+    ("ClusSvcRegroupOpeningTimeout", &["3", "5", "10"]),
+    ("ClusSvcRegroupStageTimeout", &["3", "5", "10"]),
+    ("ClusSvcRegroupTickInMilliseconds", &["200", "300", "500"]),
+    ("CrossSiteDelay", &["1000", "2000"]),
+    ("CrossSiteThreshold", &["10", "20"]),
+    ("CrossSubnetDelay", &["1000", "2000"]),
+    ("CrossSubnetThreshold", &["10", "20"]),
+    ("HangRecoveryAction", &["1", "2", "3"]),
+    ("ResiliencyDefaultPeriod", &["0", "60", "240"]),
+    ("ResiliencyLevel", &["1", "2"]),
+    ("SameSubnetDelay", &["1000", "2000"]),
+    ("SameSubnetThreshold", &["10", "20"]),
 ];
 
 const GROUP: Table = &[
-    ("AutoFailbackType", &[0, 1]),
-    ("FailbackWindowEnd", &[2, u32::MAX]),
-    ("FailbackWindowStart", &[0, u32::MAX]),
-    ("FailoverPeriod", &[1, 6]),
-    ("FailoverThreshold", &[0, 1, 10]),
-    ("Priority", &[1_000, 2_000, 3_000]),
+    ("AntiAffinityClassNames", &["", "apart"]),
+    ("AutoFailbackType", &["0", "1"]),
+    ("ColdStartSetting", &["0", "1", "2"]),
+    ("FailbackWindowEnd", &["2", "4294967295"]),
+    ("FailbackWindowStart", &["0", "4294967295"]),
+    ("FailoverPeriod", &["1", "6"]),
+    ("FailoverThreshold", &["0", "1", "10"]),
+    ("LockedFromMoving", &["0", "1"]),
+    ("PreferredOwners", &["", "1", "2,1"]),
+    ("PreferredSite", &["", "west"]),
+    ("Priority", &["1000", "2000", "3000"]),
+    ("ResiliencyPeriod", &["0", "30"]),
 ];
 
 const RESOURCE: Table = &[
-    ("IsAlivePollInterval", &[10_000, 60_000]),
-    ("LooksAlivePollInterval", &[2_000, 5_000]),
-    ("RestartAction", &[0, 1, 2]),
-    ("RestartDelay", &[0, 500, 5_000]),
-    ("RestartPeriod", &[60_000, 600_000]),
-    ("RestartThreshold", &[0, 1, 3]),
-    ("RetryPeriodOnFailure", &[600_000, 3_600_000]),
+    ("DeadlockTimeout", &["60000", "300000"]),
+    ("DependencyExpression", &[""]),
+    ("IsAlivePollInterval", &["10000", "60000"]),
+    ("LooksAlivePollInterval", &["2000", "5000"]),
+    ("Name", &["renamed"]),
+    ("PendingTimeout", &["60000", "180000"]),
+    ("RedirectedAccess", &["0", "1"]),
+    ("RestartAction", &["0", "1", "2"]),
+    ("RestartDelay", &["0", "500", "5000"]),
+    ("RestartPeriod", &["60000", "600000"]),
+    ("RestartThreshold", &["0", "1", "3"]),
+    ("RetryPeriodOnFailure", &["600000", "3600000"]),
+    ("SeparateMonitor", &["0", "1"]),
 ];
+
+const NETWORK: Table = &[
+    ("AutoMetric", &["0", "1"]),
+    ("Metric", &["100", "50000"]),
+    ("Role", &["3", "1"]),
+];
+
+const TYPE: Table = &[
+    ("DisplayName", &["Program"]),
+    ("MaximumMonitors", &["1", "4294967295"]),
+];
+
+/// Properties that can keep groups offline, with the value that ends that.
+const UNDO: &[(&str, &str)] = &[("AntiAffinityClassNames", ""), ("Role", "3")];
 
 /// A property of an object, and its new value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Setting {
     target: Target,
     name: &'static str,
-    value: u32,
+    value: &'static str,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,6 +131,9 @@ enum Target {
     Node(NodeId),
     Group(GroupId),
     Resource(ResourceId),
+    Network(NetworkId),
+    /// The resource type that most labs have.
+    Type,
 }
 
 impl Target {
@@ -86,6 +143,10 @@ impl Target {
             Self::Node(node) => Object::Node { node },
             Self::Group(group) => Object::Group { group },
             Self::Resource(resource) => Object::Resource { resource },
+            Self::Network(network) => Object::Network { network },
+            Self::Type => Object::Type {
+                label: "Generic Application".to_owned(),
+            },
         }
     }
 }
@@ -95,13 +156,13 @@ impl Setting {
     pub(super) fn of_quorum(plan: &Plan, rng: &mut Rng) -> Option<Self> {
         let nodes: Vec<NodeId> = plan.all().iter().collect();
         match rng.below(3) {
-            0 => Self::pick(plan, Target::Node(*rng.pick(&nodes)?), NODE, rng),
+            0 => Self::pick(plan, Target::Node(*rng.pick(&nodes)?), WEIGHT, rng),
             _ => Self::pick(plan, Target::Cluster, QUORUM, rng),
         }
     }
 
     /// DatabaseReadWriteMode.
-    pub(super) fn of_mode(value: u32) -> Self {
+    pub(super) fn of_mode(value: &'static str) -> Self {
         let (target, name) = (Target::Cluster, QUORUM[0].0);
         Self {
             target,
@@ -113,10 +174,16 @@ impl Setting {
     fn any(plan: &Plan, rng: &mut Rng) -> Option<Self> {
         let groups: Vec<GroupId> = plan.model.groups.keys().copied().collect();
         let resources: Vec<ResourceId> = plan.model.resources.keys().copied().collect();
-        let (target, table) = match rng.below(6) {
-            0 => (Target::Cluster, CLUSTER),
-            1 => (Target::Group(*rng.pick(&groups)?), GROUP),
-            2 => (Target::Resource(*rng.pick(&resources)?), RESOURCE),
+        let nodes: Vec<NodeId> = plan.all().iter().collect();
+        let networks: Vec<NetworkId> = plan.settings.networks.keys().copied().collect();
+        let (target, table) = match rng.below(22) {
+            0 | 1 => (Target::Cluster, CLUSTER),
+            2 | 3 => (Target::Cluster, TIMERS),
+            4 | 5 => (Target::Group(*rng.pick(&groups)?), GROUP),
+            6 | 7 => (Target::Resource(*rng.pick(&resources)?), RESOURCE),
+            8 => (Target::Node(*rng.pick(&nodes)?), NODE),
+            9 => (Target::Network(*rng.pick(&networks)?), NETWORK),
+            10 => (Target::Type, TYPE),
             _ => return Self::of_quorum(plan, rng),
         };
         Self::pick(plan, target, table, rng)
@@ -135,21 +202,34 @@ impl Setting {
     }
 
     pub(super) fn command(self) -> AdminCommand {
+        let items = self.value.split_terminator(',').map(str::to_owned);
+        let value = match (self.name, self.value.parse()) {
+            ("AntiAffinityClassNames" | "PreferredOwners", _) => Value::Texts(items.collect()),
+            (_, Ok(number)) => Value::Dword(number),
+            (_, Err(_)) => Value::Text(self.value.to_owned()),
+        };
+        let (object, name) = (self.target.object(), self.name.to_owned());
         AdminCommand::SetProperty {
-            object: self.target.object(),
-            name: self.name.to_owned(),
-            value: Value::Dword(self.value),
+            object,
+            name,
+            value,
         }
+    }
+
+    /// The command with which the cluster can recover from this one, if it needs any.
+    pub(super) fn undo(self) -> Option<AdminCommand> {
+        let (_, value) = *UNDO.iter().find(|(name, _)| *name == self.name)?;
+        Some(Self { value, ..self }.command())
     }
 }
 
 /// Appends settings to the acts of one seed in four. A seed with evictions or forced quorum keeps
 /// its NodeWeights, because either can leave a cluster in which no node has a vote.
-pub(super) fn draw(seed: u64, lab: &Lab, length: Duration, acts: &mut Vec<(Duration, Act)>) {
+pub(super) fn draw(seed: u64, plan: &Plan, length: Duration, acts: &mut Vec<(Duration, Act)>) {
     let mut rng = Rng::new(seed, STREAM);
-    let Some(plan) = (rng.below(4) == 0).then(|| Plan::new(lab).ok()).flatten() else {
+    if rng.below(4) != 0 {
         return;
-    };
+    }
     let removes_voters =
         |act: &Act| matches!(act, Act::Deed(Deed::Evict(_) | Deed::ForceQuorum(_)));
     let keeps_weights = acts.iter().any(|(_, act)| removes_voters(act));
@@ -159,8 +239,8 @@ pub(super) fn draw(seed: u64, lab: &Lab, length: Duration, acts: &mut Vec<(Durat
         if at >= length {
             return;
         }
-        let setting = Setting::any(&plan, &mut rng);
-        let setting = setting.filter(|it| !(keeps_weights && matches!(it.target, Target::Node(_))));
+        let setting = Setting::any(plan, &mut rng);
+        let setting = setting.filter(|it| !(keeps_weights && it.name == "NodeWeight"));
         acts.extend(setting.map(|it| (at, Act::Deed(Deed::Set(it)))));
     }
 }
@@ -169,41 +249,12 @@ pub(super) fn draw(seed: u64, lab: &Lab, length: Duration, acts: &mut Vec<(Durat
 mod tests {
     use std::collections::BTreeSet;
 
-    use base::{Generation, NetworkId};
+    use base::Generation;
 
     use super::*;
 
-    /// Properties with an effect that are not drawn, by reason.
-    const NOT_DRAWN: &[(&str, &str)] = &[
-        (
-            "the invariants take their time limits from the lab file",
-            "SameSubnetDelay SameSubnetThreshold CrossSubnetDelay CrossSubnetThreshold \
-             CrossSiteDelay CrossSiteThreshold ClusSvcRegroupTickInMilliseconds \
-             ClusSvcRegroupOpeningTimeout ClusSvcRegroupStageTimeout ClusSvcHangTimeout \
-             ClusSvcHeartbeatTimeout \
-             HangRecoveryAction ResiliencyLevel ResiliencyDefaultPeriod ResiliencyPeriod \
-             PendingTimeout DeadlockTimeout EnableResourceDllDeadlockDetection \
-             ResourceDllDeadlockTimeout",
-        ),
-        (
-            "a value can keep nodes out or groups offline, and recovery does not take it back",
-            "SecurityLevel AddEvictDelay NeedsPreventQuorum Role ColdStartSetting \
-             LockedFromMoving",
-        ),
-        (
-            "its value is a text or a list, and only numbers are drawn",
-            "Name DisplayName PreferredSite PreferredOwners AntiAffinityClassNames \
-             DependencyExpression FaultDomain",
-        ),
-        (
-            "nothing draws networks, resource types or the layout of resource hosts yet",
-            "Metric AutoMetric PlumbAllCrossSubnetRoutes MaximumMonitors SeparateMonitor \
-             RedirectedAccess",
-        ),
-    ];
-
     #[test]
-    fn every_property_with_an_effect_is_drawn_or_has_a_reason_not_to_be() {
+    fn every_property_with_an_effect_is_drawn() {
         let objects = [
             Object::Cluster,
             Target::Node(NodeId::new(1).unwrap()).object(),
@@ -225,13 +276,10 @@ mod tests {
             let acting = properties.filter(|it| it.writable && !object.only_keeps(it.name));
             effective.extend(acting.map(|it| it.name));
         }
-        let drawn = [QUORUM, NODE, CLUSTER, GROUP, RESOURCE]
-            .into_iter()
-            .flatten();
-        let excused = NOT_DRAWN
-            .iter()
-            .flat_map(|(_, names)| names.split_whitespace());
-        let listed: BTreeSet<&str> = drawn.map(|(name, _)| *name).chain(excused).collect();
+        let drawn = [
+            QUORUM, WEIGHT, NODE, CLUSTER, TIMERS, GROUP, RESOURCE, NETWORK, TYPE,
+        ];
+        let listed: BTreeSet<&str> = drawn.into_iter().flatten().map(|(name, _)| *name).collect();
         let differing: Vec<_> = effective.symmetric_difference(&listed).collect();
         assert!(differing.is_empty(), "{differing:?}");
     }

@@ -124,7 +124,8 @@ impl Run<'_> {
         let broken =
             groups.filter(|(_, it)| it.resources > 0 && it.state != Some(GroupState::Online));
         let online = broken.map(|(group, _)| AdminCommand::OnlineGroup { group: *group });
-        let mut commands: Vec<AdminCommand> = out.chain(resume).chain(online).collect();
+        let mut commands: Vec<AdminCommand> = self.undo.clone();
+        commands.extend(out.chain(resume).chain(online));
         let plan = self.world.plan();
         commands.extend(forced_failovers(seen, plan, unknown));
         let quorum = self.another_quorum.then(|| planned_quorum(plan));

@@ -104,6 +104,7 @@ mod tests {
             what: String::new(),
         };
         Outcome {
+            reached: crate::swarm::Reached::default(),
             exempted: Default::default(),
             seed: 1,
             trace: String::new(),

@@ -62,3 +62,65 @@ fn a_plan_reads_as_sentences_with_the_names_of_its_lab() {
         "{text}"
     );
 }
+
+/// Every operation of an administrator is one of these commands, or starts or stops a service.
+#[test]
+fn every_command_is_sent_by_some_seed() {
+    use wire::Sample;
+    let name = |command: &AdminCommand| {
+        let text = format!("{command:?}");
+        text.split(' ').next().unwrap().to_owned()
+    };
+    let mut rng = base::Rng::new(1, 0);
+    let mut sample = || [(); 8].map(|()| rng.bits().to_le_bytes()).concat();
+    let mut unsent: std::collections::BTreeSet<String> = (0..2_000)
+        .map(|_| name(&AdminCommand::from_entropy(&sample())))
+        .collect();
+    assert!(unsent.len() > 40, "{unsent:?}");
+    for seed in 1..=100 {
+        let mut plan = plan(seed, None, Duration::from_secs(3_600));
+        let direct = |act: &Act| match act {
+            Act::Deed(deed) => deed.command(),
+            Act::Break { .. } => None,
+        };
+        for command in plan.acts.iter().filter_map(|(_, act)| direct(act)) {
+            unsent.remove(&name(&command));
+        }
+        // The others depend on what the cluster has by then, so they are played, without faults.
+        plan.acts
+            .retain(|(_, act)| matches!(act, Act::Deed(_)) && direct(act).is_none());
+        if !plan.acts.is_empty() || plan.without_products.is_some() {
+            let (_, world) = run_kept(&plan).unwrap();
+            for asked in (1..).map_while(|id| world.asked(base::RequestId(id))) {
+                unsent.remove(&name(&asked.command));
+            }
+        }
+        if unsent.is_empty() {
+            break;
+        }
+    }
+    assert!(unsent.is_empty(), "{unsent:?}");
+}
+
+#[test]
+fn a_seed_without_faults_reaches_no_rare_condition_and_one_with_a_pause_does() {
+    let lab = crate::shape::Shape::default().lab();
+    let mut plan = plan(1, Some(&lab), SHORT).only(&[]);
+    let all = Reached::default().missing();
+    assert_eq!(run(&plan).reached.missing(), all);
+    let freeze = |node| {
+        Fault::Machine(
+            base::NodeId::new(node).unwrap(),
+            surroundings::MachineFault::Freeze,
+        )
+    };
+    let (faults, lasts) = ((1..=2).map(freeze).collect(), Duration::from_secs(5));
+    plan.acts
+        .push((Duration::from_secs(100), Act::Break { faults, lasts }));
+    assert!(
+        !run(&plan)
+            .reached
+            .missing()
+            .contains(&"a paused witness holder")
+    );
+}

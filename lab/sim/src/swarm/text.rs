@@ -29,7 +29,7 @@ impl fmt::Display for SwarmPlan {
         let mut acts: Vec<_> = (1..).zip(&self.acts).collect();
         acts.sort_by_key(|(_, (at, _))| *at);
         for (number, (at, act)) in acts {
-            let act = act_words(act, names, cluster.members.len());
+            let act = act_words(act, plan.as_ref(), names, cluster.members.len());
             writeln!(f, "{number:>4} {:>10.3} s  {act}", at.as_secs_f64())?;
         }
         Ok(())
@@ -48,7 +48,7 @@ fn options_words(options: Options) -> String {
     }
 }
 
-fn act_words(act: &Act, names: &Names, members: usize) -> String {
+fn act_words(act: &Act, plan: Option<&Plan>, names: &Names, members: usize) -> String {
     match act {
         Act::Break { faults, lasts } => {
             let faults: Vec<String> = faults.iter().map(|it| fault_words(it, names)).collect();
@@ -74,6 +74,7 @@ fn act_words(act: &Act, names: &Names, members: usize) -> String {
             format!("an administrator gives {node} the next release")
         }
         Act::Deed(Deed::Operate(it)) => format!("an administrator asks: {}", it.words(names)),
+        Act::Deed(Deed::Command(it)) => format!("an administrator asks: {}", it.words(plan)),
         Act::Deed(deed) => {
             let command = deed.command();
             let command = command.map(|command| command_words(&command, names));

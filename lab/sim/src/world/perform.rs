@@ -1,7 +1,5 @@
 //! What becomes of a node's effects.
 
-use std::time::Duration;
-
 use base::{DiskId, IoId, NodeId, NodeSet};
 use bottom::share::{ShareOutcome, ShareRequest};
 use node::{Effect, Event, Frame};

@@ -47,8 +47,8 @@ impl Race {
             lab
         });
         let cluster = Plan::new(&lab)?;
-        let mode = rng.pick(&[0, 0, 1, 2]).filter(|mode| **mode > 0);
-        let mode = mode.map(|mode| (QUIET, Act::Deed(Deed::Set(Setting::of_mode(*mode)))));
+        let mode = rng.pick(&["0", "0", "1", "2"]).filter(|mode| **mode != "0");
+        let mode = mode.map(|mode| (QUIET, Act::Deed(Deed::Set(Setting::of_mode(mode)))));
         let faults = faults(&cluster);
         let trigger = std::iter::repeat_with(|| trigger(&lab, &cluster, &faults, &mut rng));
         let trigger = trigger.flatten().next().map(|act| (TRIGGER_AT, act));

@@ -1,0 +1,176 @@
+//! Rare conditions in which defects have been found. A swarm that reaches none of one kind has not
+//! tested it, so its summary names those.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use base::{NodeSet, NodeStanding, NodeState, QuorumState};
+use middle::database::Hive;
+use middle::settings::Settings;
+use middle::settings::votes::{self, WitnessId};
+use node::Picture;
+use play::Machines;
+use play::checkers::is_active;
+use serde::{Deserialize, Serialize};
+
+use crate::World;
+
+/// One such condition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Condition {
+    WitnessChangeDuringRegroup,
+    VoteChangeDuringRegroup,
+    WitnessInDoubt,
+    PausedWitnessHolder,
+    PauseWhileViewOpens,
+    StopDuringRegroup,
+    DisjointViews,
+    ForcedQuorum,
+    MixedReleases,
+    Isolation,
+    Quarantine,
+}
+
+const CONDITIONS: [(Condition, &str); 11] = [
+    (
+        Condition::WitnessChangeDuringRegroup,
+        "a witness change during a regroup",
+    ),
+    (
+        Condition::VoteChangeDuringRegroup,
+        "a change of votes during a regroup",
+    ),
+    (
+        Condition::WitnessInDoubt,
+        "an open view without the witness that it needs",
+    ),
+    (Condition::PausedWitnessHolder, "a paused witness holder"),
+    (Condition::PauseWhileViewOpens, "a pause while a view opens"),
+    (
+        Condition::StopDuringRegroup,
+        "a graceful stop during a regroup",
+    ),
+    (
+        Condition::DisjointViews,
+        "two active views without a common member",
+    ),
+    (Condition::ForcedQuorum, "forced quorum"),
+    (Condition::MixedReleases, "members of two releases"),
+    (Condition::Isolation, "an isolated node"),
+    (Condition::Quarantine, "a quarantined node"),
+];
+
+/// The conditions that one seed or many have reached.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Reached(BTreeSet<Condition>);
+
+impl Reached {
+    /// Adds those of other seeds.
+    pub fn add(&mut self, other: &Self) {
+        self.0.extend(&other.0);
+    }
+
+    /// The conditions that were not reached, in words.
+    #[must_use]
+    pub fn missing(&self) -> Vec<&'static str> {
+        let missing = CONDITIONS
+            .iter()
+            .filter(|(condition, _)| !self.0.contains(condition));
+        missing.map(|(_, words)| *words).collect()
+    }
+
+    /// Adds those that hold now.
+    pub(super) fn observe(&mut self, world: &World) {
+        let pictures = || {
+            world
+                .plan()
+                .servers()
+                .iter()
+                .filter_map(|node| world.picture(node))
+        };
+        for (condition, _) in CONDITIONS {
+            if !self.0.contains(&condition)
+                && pictures().any(|own| condition.holds(world, own, pictures()))
+            {
+                self.0.insert(condition);
+            }
+        }
+    }
+}
+
+/// A line that names the missing conditions; nothing if there are none.
+impl fmt::Display for Reached {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.missing().as_slice() {
+            [] => Ok(()),
+            missing => writeln!(f, "no seed reached: {}", missing.join("; ")),
+        }
+    }
+}
+
+impl Condition {
+    /// Whether it holds at the node that shows `own`.
+    fn holds<'a>(
+        self,
+        world: &World,
+        own: &Picture,
+        all: impl Iterator<Item = &'a Picture>,
+    ) -> bool {
+        let members =
+            |picture: &Picture| picture.view.map(|(_, members)| members).unwrap_or_default();
+        let mut peers = all.filter(|other| other.node != own.node);
+        let regroups = own.state != NodeState::Joining && !own.ready;
+        // Within a view that has ended, some members have applied the change and others have not.
+        let is_behind = |other: &Picture| members(own).contains(other.node) && other.tag > own.tag;
+        let machine = || world.machine(own.node);
+        let is_frozen = || machine().is_some_and(|machine| machine.frozen);
+        let has = |standing| own.standings.values().any(|known| *known == standing);
+        match self {
+            Self::WitnessChangeDuringRegroup => {
+                regroups
+                    && peers
+                        .any(|other| is_behind(other) && witness(&other.hive) != witness(&own.hive))
+            }
+            Self::VoteChangeDuringRegroup => {
+                regroups
+                    && peers
+                        .any(|other| is_behind(other) && voters(&other.hive) != voters(&own.hive))
+            }
+            Self::WitnessInDoubt => own.ready && own.quorum == QuorumState::Arbitrating,
+            Self::PausedWitnessHolder => own.witness_held && is_frozen(),
+            Self::PauseWhileViewOpens => {
+                !own.ready && own.quorum == QuorumState::Held && is_frozen()
+            }
+            Self::StopDuringRegroup => {
+                regroups && machine().is_some_and(|machine| machine.stopping)
+            }
+            Self::DisjointViews => {
+                is_active(own)
+                    && peers.any(|other| {
+                        is_active(other) && members(own).intersection(members(other)).is_empty()
+                    })
+            }
+            Self::ForcedQuorum => {
+                own.ready
+                    && own.tally.is_some_and(|tally| !tally.has_quorum())
+                    && own.tag.authority() > 0
+            }
+            Self::MixedReleases => {
+                own.ready
+                    && peers.any(|other| other.view == own.view && other.version != own.version)
+            }
+            Self::Isolation => has(NodeStanding::Isolated),
+            Self::Quarantine => has(NodeStanding::Quarantined),
+        }
+    }
+}
+
+fn witness(hive: &Hive) -> WitnessId {
+    Settings::read(hive).witness_id()
+}
+
+fn voters(hive: &Hive) -> NodeSet {
+    votes::voters(&Settings::read(hive))
+}
