@@ -275,9 +275,7 @@ impl Stage for Live {
 
     fn ask(&mut self, node: NodeId, command: AdminCommand) -> RequestId {
         self.say(WorldEvent::Asked(node, command.clone()));
-        if command.changes_objects() {
-            self.plan.expect_changes();
-        }
+        self.plan.expect_changes(&command);
         self.call(node, command)
     }
 

@@ -24,6 +24,7 @@ use base::{Defaults, Generation, NetworkId, NodeId, NodeSet, PaxosTag, ResourceI
 use file::model::{AccessPoint, Directory, Lab, NodeKind};
 use middle::database::{Hive, Value};
 use middle::settings::{NodeSettings, Settings};
+use top::api::AdminCommand;
 use top::api::private;
 use top::rcm::model::{GroupSettings, Model, ResourceSettings};
 use top::restype::{ResourceParameters, Runner};
@@ -258,10 +259,12 @@ impl Plan {
         groups::later_resource(self, lab, group, resource)
     }
 
-    /// From now on [`Self::follow`] has something to do: an administrator makes or deletes groups
-    /// or resources.
-    pub fn expect_changes(&mut self) {
-        self.followed.get_or_insert_default();
+    /// From now on [`Self::follow`] has something to do, if this command changes objects or their
+    /// properties.
+    pub fn expect_changes(&mut self, command: &AdminCommand) {
+        if command.changes_objects() || matches!(command, AdminCommand::SetProperty { .. }) {
+            self.followed.get_or_insert_default();
+        }
     }
 
     /// Takes over what administrators have made of groups and resources, from the cluster database
@@ -281,11 +284,15 @@ impl Plan {
         }
     }
 
-    /// The witness may be another, a spare server a member, and detection slower.
+    /// The witness and the roles of networks may be others, a spare server a member, and detection
+    /// slower.
     fn follow_settings(&mut self, now: &Settings) {
         let settings = &mut self.settings;
         (settings.witness, settings.witness_endpoint) = (now.witness, now.witness_endpoint);
         self.witness_resource = top::rcm::witness_in(&self.model, now.witness);
+        for (id, network) in &mut settings.networks {
+            network.role = now.networks.get(id).map_or(network.role, |it| it.role);
+        }
         for member in &mut self.members {
             let added = member.spare.take_if(|_| now.nodes.contains_key(&member.id));
             settings.nodes.extend(added.map(|it| (member.id, it)));

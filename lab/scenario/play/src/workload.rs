@@ -17,10 +17,12 @@ mod lost;
 mod resolver;
 mod roles;
 mod sql;
+#[cfg(test)]
+mod tests;
 
 use std::time::Duration;
 
-use base::{NetworkId, NodeId, ResourceId, Timestamp};
+use base::{NetworkId, NodeId, ResourceId, ResourceState, Timestamp};
 use by_name::Connector;
 use calls::Caller;
 use command::CommandClient;
@@ -37,6 +39,8 @@ use surroundings::net::Station;
 use surroundings::outside::Thing;
 use top::rcm::ResourceParameters;
 
+use crate::log::{What, WorldEvent};
+use crate::observation::Observer;
 use crate::report::writes::Writes;
 use crate::report::{Broken, Millis, Outage, Unchecked, WorkloadSeen};
 use crate::stage::Stage;
@@ -74,20 +78,22 @@ impl Client {
 
     /// Whether the target would answer now, as the lab's model has it.
     pub fn is_answered(&self, stage: &(impl Stage + ?Sized)) -> bool {
-        let (network, address) = &self.target;
-        answering(stage, self.station, *network, address).is_some()
+        answering(stage, self.station, self.resource).is_some()
     }
 }
 
-/// The node that answers a machine at an address, as the lab's model has it.
+/// The node that answers a machine at the address of a resource, as the lab's model has it.
 fn answering(
     stage: &(impl Stage + ?Sized),
     station: Station,
-    network: NetworkId,
-    address: &str,
+    resource: ResourceId,
 ) -> Option<NodeId> {
+    let (network, address) = address_of(&stage.plan().model.resources.get(&resource)?.parameters)?;
     let thing = Thing::Address(network, address.to_owned());
-    let awake = |node: &NodeId| matches!(stage.life(*node), Life::Running | Life::Stopped);
+    let works = |node: &NodeId| {
+        matches!(stage.life(*node), Life::Running | Life::Stopped)
+            && !stage.is_broken(*node, resource)
+    };
     let networks = stage.networks();
     let answers = |node: &NodeId| {
         let there = Station::from(*node);
@@ -98,17 +104,23 @@ fn answering(
         }
     };
     let served = stage.outside().served(&thing);
-    served.iter().filter(awake).find(answers)
+    served.iter().filter(works).find(answers)
 }
 
 /// The same for an address of any network.
 fn server_at(stage: &impl Stage, station: Station, wanted: &str) -> Option<NodeId> {
-    let resources = stage.plan().model.resources.values();
-    let network = resources.into_iter().find_map(|it| match &it.parameters {
-        ResourceParameters::IpAddress { network, address } if address == wanted => Some(*network),
+    let mut resources = stage.plan().model.resources.iter();
+    let (resource, _) = resources
+        .find(|(_, it)| address_of(&it.parameters).is_some_and(|(_, address)| address == wanted))?;
+    answering(stage, station, *resource)
+}
+
+fn address_of(parameters: &ResourceParameters) -> Option<(NetworkId, &str)> {
+    match parameters {
+        ResourceParameters::IpAddress { network, address }
+        | ResourceParameters::Ipv6Address { network, address } => Some((*network, address)),
         _ => None,
-    });
-    answering(stage, station, network?, wanted)
+    }
 }
 
 /// What a client does.
@@ -131,9 +143,11 @@ pub(crate) struct Record {
     worker: Worker,
     /// Those of the roles that it verifies.
     failovers: Failovers,
-    /// The target has answered once; what came before is no outage.
+    /// The target has answered once.
     answered: bool,
-    /// When it last did.
+    /// Before that: the length of the log when its target was first seen online.
+    online_from: Option<usize>,
+    /// When it last answered.
     answered_at: Timestamp,
     /// Since when there is no answer.
     silent_since: Option<Timestamp>,
@@ -185,6 +199,7 @@ impl Record {
             worker,
             failovers: Failovers::default(),
             answered: false,
+            online_from: None,
             answered_at: Timestamp::ZERO,
             silent_since: None,
             outages: Vec::new(),
@@ -202,6 +217,9 @@ impl Record {
     pub(crate) fn work(&mut self, stage: &mut impl Stage) {
         let now = stage.now();
         self.follow_failovers(stage);
+        if !self.answered && self.silent_since.is_none() {
+            self.note_early_fault(stage);
+        }
         let looks = match &mut self.worker {
             Worker::Looking(client) => stage.look(client),
             Worker::Connecting(client) => client.work(stage),
@@ -217,6 +235,27 @@ impl Record {
         looks.into_iter().for_each(|look| self.see(look));
         // An outage goes on between two attempts, however long one of them takes.
         self.last = self.last.max(stage.now());
+    }
+
+    /// The wait for the first answer is no outage, except from a fault on that comes after the target
+    /// was online.
+    fn note_early_fault(&mut self, stage: &impl Stage) {
+        let entries = stage.log().entries();
+        let Some(from) = self.online_from else {
+            let (observer, target) = (Observer::of(stage), self.workload.target.as_ref());
+            let is_online = match target
+                .and_then(|(group, name)| stage.plan().names.resource(group, name))
+            {
+                Some(target) => observer.resource(target).state() == Some(ResourceState::Online),
+                None => !observer.quorate().is_empty(),
+            };
+            self.online_from = is_online.then_some(entries.len());
+            return;
+        };
+        let mut news = entries.iter().skip(from);
+        let fault = news.find(|entry| matches!(entry.what, What::World(WorldEvent::Fault(..))));
+        self.silent_since = fault.map(|entry| entry.at);
+        self.online_from = Some(entries.len());
     }
 
     /// Tells a `command` workload of a failover, and when to go on to its final read.
@@ -249,6 +288,16 @@ impl Record {
 
     pub(crate) fn runs_commands(&self) -> bool {
         matches!(self.worker, Worker::Commands(_))
+    }
+
+    /// The run ends: an `smb-io` workload reads back what was acknowledged.
+    pub(crate) fn read_back(&mut self, stage: &mut impl Stage) {
+        if let Worker::Writing(writer) = &mut self.worker
+            && !self.workload.verify.is_empty()
+            && let look @ (_, false) = writer.finish(stage)
+        {
+            self.see(look);
+        }
     }
 
     /// Whether a `command` write that began at this time or later was acknowledged.
@@ -401,66 +450,5 @@ impl Record {
                 })
                 .collect(),
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn at(millis: u64) -> Timestamp {
-        Timestamp::ZERO + Duration::from_millis(millis)
-    }
-
-    fn record(looks: &[(u64, bool)]) -> Record {
-        let workload = Workload {
-            name: "pings".to_owned(),
-            position: file::position::Position::default(),
-            from: "cli".to_owned(),
-            kind: file::model::WorkloadKind::Ping,
-            target: Some(("app".to_owned(), "ip".to_owned())),
-            every: Duration::from_millis(100),
-            mix: (9, 1),
-            verify: Vec::new(),
-            commands: None,
-        };
-        let client = Client {
-            workload: workload.clone(),
-            station: Station(3),
-            resource: ResourceId(0),
-            target: (NetworkId(0), "10.0.0.1".to_owned()),
-        };
-        let mut record = Record::new(workload, Worker::Looking(Box::new(client)));
-        for (millis, answers) in looks {
-            record.see((at(*millis), *answers));
-        }
-        record
-    }
-
-    #[test]
-    fn an_outage_lasts_from_the_first_look_without_an_answer_to_the_next_with_one() {
-        let record = record(&[
-            (0, true),
-            (100, false),
-            (200, false),
-            (300, true),
-            (400, true),
-        ]);
-        assert_eq!(record.outages, [(at(100), Duration::from_millis(200))]);
-        assert_eq!(record.longest(), Some(Duration::from_millis(200)));
-    }
-
-    #[test]
-    fn what_comes_before_the_first_answer_is_no_outage() {
-        assert_eq!(record(&[(0, false), (500, false)]).longest(), None);
-        let later = record(&[(0, false), (500, true)]);
-        assert_eq!(later.longest(), Some(Duration::ZERO));
-    }
-
-    #[test]
-    fn an_outage_that_goes_on_counts_as_well() {
-        let record = record(&[(0, true), (100, false), (900, false)]);
-        assert_eq!(record.longest(), Some(Duration::from_millis(800)));
-        assert_eq!(record.seen().outages.len(), 1);
     }
 }

@@ -310,9 +310,7 @@ impl<S: Service> World<S> {
     /// An administrator asks a node. Without a live service there, no answer ever comes.
     pub fn ask(&mut self, node: NodeId, command: AdminCommand) -> RequestId {
         self.say(WorldEvent::Asked(node, command.clone()));
-        if command.changes_objects() {
-            self.plan.expect_changes();
-        }
+        self.plan.expect_changes(&command);
         self.call(node, command)
     }
 

@@ -377,9 +377,20 @@ impl<'p, W: Stage> Player<'p, W> {
             record.finish(self.session.world_mut());
         }
         loop {
-            checks.retain_mut(|check| !check.close(self));
-            let is_over = checks.is_empty() && self.clients.iter().all(Record::is_done);
-            if (self.has_evidence(ended) && is_over) || !self.goes_on() {
+            // What must always hold is watched for as long as the run goes on.
+            let is_over = self.has_evidence(ended) && self.clients.iter().all(Record::is_done);
+            checks.retain_mut(|check| {
+                if is_over {
+                    !check.close(self)
+                } else {
+                    !check.poll(self)
+                }
+            });
+            if (is_over && checks.is_empty()) || !self.goes_on() {
+                checks.retain_mut(|check| !check.close(self));
+                for record in &mut self.clients {
+                    record.read_back(self.session.world_mut());
+                }
                 return self.give_up_evidence();
             }
             // A client may be done without any change in the lab.

@@ -57,6 +57,8 @@ pub(super) struct Caller {
     object: Object,
     value: u32,
     pending: Vec<Pending>,
+    /// When a call was last answered.
+    answered_at: Timestamp,
     history: History,
     wrong: Findings,
 }
@@ -75,6 +77,7 @@ impl Caller {
             },
             value: FIRST_VALUE,
             pending: Vec::new(),
+            answered_at: Timestamp::ZERO,
             history: History::default(),
             wrong: Findings::new(Verify::Linearizable, workload),
         }
@@ -100,6 +103,16 @@ impl Caller {
                 reply => looks.push((now, self.answered(pending, reply.as_ref(), now))),
             }
         }
+        if looks.iter().any(|(_, is_answered)| *is_answered) {
+            self.answered_at = now;
+        }
+        // A call that is still open when the next ones are due is an outage, unless those are answered.
+        let open = self
+            .pending
+            .iter()
+            .find(|call| call.began >= self.answered_at);
+        let late = open.filter(|call| now > call.began + self.every);
+        looks.extend(late.map(|call| (call.began, false)));
         if now >= self.next {
             self.next = now + self.every;
             match self.node(stage) {

@@ -1,5 +1,6 @@
 //! A client that writes to a share and reads from it, one request at a time.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use base::{NodeId, ResourceId, Timestamp};
@@ -61,30 +62,57 @@ impl Writer {
         }
         self.next = now + self.every;
         let io = self.request();
-        let server = self.server(stage);
-        let answer = server.and_then(|at| stage.file_io(self.share.share, at, io).ok().flatten());
-        let Some(answer) = answer else {
+        // A write would hide that the number before it in this place was lost.
+        if let FileIo::Write { slot, .. } = io {
+            self.read_back(stage, slot..slot + 1);
+        }
+        let Some(took) = self.send(stage, io) else {
             return vec![(now, false)];
         };
         self.answered += 1;
-        self.next = self.next.max(now + answer.after);
+        self.next = self.next.max(now + took);
+        let wait = (took > self.every).then_some((now, false));
+        wait.into_iter().chain([(now + took, true)]).collect()
+    }
+
+    /// The run ends: everything that was acknowledged is read once more.
+    pub(super) fn finish(&mut self, stage: &mut impl Stage) -> Look {
+        (stage.now(), self.read_back(stage, 0..SLOTS))
+    }
+
+    /// Checks what was written to these places; whether all of it could be read.
+    fn read_back(&mut self, stage: &mut impl Stage, mut slots: Range<usize>) -> bool {
+        slots.all(|slot| {
+            self.acknowledged[slot] == 0 || self.send(stage, FileIo::Read { slot }).is_some()
+        })
+    }
+
+    /// Makes a request and checks its answer; how long that took, if there is one.
+    fn send(&mut self, stage: &mut impl Stage, io: FileIo) -> Option<Duration> {
+        let (now, share, at) = (stage.now(), self.share.share, self.server(stage)?);
+        if stage.is_broken(at, share) {
+            return None;
+        }
+        let answer = stage.file_io(share, at, io).ok()??;
         match io {
             FileIo::Write { slot, value } => self.acknowledged[slot] = value,
-            FileIo::Read { slot } => {
-                let wanted = self.acknowledged[slot];
-                if answer.value < wanted {
-                    // Nobody waits for it a second time.
-                    self.acknowledged[slot] = answer.value;
-                    let (read, place) = (answer.value, slot);
-                    let what = format!("{wanted} was acknowledged, and {read} read at {place}");
-                    match answer.newest < wanted {
-                        true => self.lost.add(now, what),
-                        false => self.stale.add(now, what),
-                    }
-                }
+            FileIo::Read { slot } if answer.value < self.acknowledged[slot] => {
+                // Nobody waits for it a second time.
+                let wanted = std::mem::replace(&mut self.acknowledged[slot], answer.value);
+                let what = format!(
+                    "{wanted} was acknowledged, and {} read at {slot}",
+                    answer.value
+                );
+                let findings = if answer.newest < wanted {
+                    &mut self.lost
+                } else {
+                    &mut self.stale
+                };
+                findings.add(now, what);
             }
+            FileIo::Read { .. } => {}
         }
-        vec![(now + answer.after, true)]
+        Some(answer.after)
     }
 
     /// Writes and reads in turn: what was written last, and one place after the other. One that was

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use base::Timestamp;
 use surroundings::net::Station;
+use top::rcm::ResourceParameters;
 
 use crate::stage::Stage;
 
@@ -38,7 +39,17 @@ impl Resolver {
                 true => outside.resolve(&self.name),
                 false => Vec::new(),
             };
-            self.until = stage.now() + self.ttl;
+            // An administrator may have set another HostRecordTTL.
+            let mut resources = stage.plan().model.resources.values();
+            let ttl = resources.find_map(|resource| match &resource.parameters {
+                ResourceParameters::NetworkName { name, settings, .. }
+                    if name.eq_ignore_ascii_case(&self.name) =>
+                {
+                    Some(Duration::from_secs(settings.host_record_ttl.into()))
+                }
+                _ => None,
+            });
+            self.until = stage.now() + ttl.unwrap_or(self.ttl);
         }
         &self.addresses
     }

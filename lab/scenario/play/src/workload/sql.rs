@@ -10,7 +10,7 @@ use surroundings::products::Commit;
 use top::rcm::ResourceParameters;
 
 use super::lost::{Lost, Suspects};
-use super::{Look, answering};
+use super::{Look, address_of, answering};
 use crate::report::writes::{LostWrites, Writes};
 use crate::stage::Stage;
 
@@ -52,10 +52,10 @@ impl SqlClient {
     fn server(&self, stage: &impl Stage) -> Option<NodeId> {
         let model = stage.outside().products().availability_group(self.group)?;
         let addresses = listener(stage.plan(), self.group);
-        model.primaries().iter().find(|node| {
-            let answers = |(network, address): &(_, &str)| {
-                answering(stage, self.station, *network, address) == Some(*node)
-            };
+        let works = |node: &NodeId| !stage.is_broken(*node, self.group);
+        model.primaries().iter().filter(works).find(|node| {
+            let answers =
+                |address: &ResourceId| answering(stage, self.station, *address) == Some(*node);
             match addresses.is_empty() {
                 true => stage.networks().exchange(self.station, (*node).into()),
                 false => addresses.iter().any(answers),
@@ -102,13 +102,10 @@ impl SqlClient {
 }
 
 /// The addresses in the group of an availability group.
-fn listener(plan: &Plan, resource: ResourceId) -> Vec<(base::NetworkId, &str)> {
+fn listener(plan: &Plan, resource: ResourceId) -> Vec<ResourceId> {
     let group = plan.model.resources.get(&resource).map(|it| it.group);
     let resources = group.into_iter().flat_map(|it| plan.model.of_group(it));
-    let addresses = resources.filter_map(|(_, it)| match &it.parameters {
-        ResourceParameters::IpAddress { network, address }
-        | ResourceParameters::Ipv6Address { network, address } => Some((*network, &address[..])),
-        _ => None,
-    });
-    addresses.collect()
+    resources
+        .filter_map(|(id, it)| address_of(&it.parameters).map(|_| id))
+        .collect()
 }

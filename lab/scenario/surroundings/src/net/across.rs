@@ -4,7 +4,7 @@
 use base::{NetworkId, NodeId, NodeSet};
 
 use super::lines::Line;
-use super::{Arrival, Load, Networks, Router, Station, Stations, Way};
+use super::{Arrival, Impairment, Load, Networks, Router, Station, Stations, Way};
 
 impl Networks {
     /// Everybody with whom a machine's traffic crosses a network when nothing is wrong.
@@ -39,10 +39,23 @@ impl Networks {
         beyond
     }
 
+    /// What the router between two segments does to packets.
+    fn router_link(&self, one: NetworkId, other: NetworkId) -> Impairment {
+        let joins = |it: &&Router| it.joins.contains(&one) && it.joins.contains(&other);
+        self.routers
+            .iter()
+            .find(joins)
+            .map(|router| router.link)
+            .unwrap_or_default()
+    }
+
     /// Whom a machine reaches from a segment through routers, those on the segment left out.
     pub(super) fn reach_across(&self, network: NetworkId, me: Station) -> Stations {
         let mut reach = Stations::default();
         for far in self.beyond(network) {
+            if self.router_link(network, far).loses_all() {
+                continue;
+            }
             let cut = self.cut_from(me, network).union(self.cut_from(me, far));
             reach.0 |= self.linked[usize::from(far.0)].0 & !cut.0;
         }
@@ -90,12 +103,10 @@ impl Networks {
         (from, to): (Station, Station),
         load: Load,
     ) -> Vec<Way> {
-        let joins = |it: &&Router| it.joins.contains(&network) && it.joins.contains(&far);
-        let link = self.routers.iter().find(joins).map(|router| router.link);
         let near = self.impairment(network, from, to);
         let all = near
             .and(self.impairment(far, from, to))
-            .and(link.unwrap_or_default());
+            .and(self.router_link(network, far));
         let line = Line::Between(network, far);
         let Some(waits) = self.lines.carry(line, load, all.rate) else {
             return Vec::new();

@@ -1,0 +1,59 @@
+//! How looks add up to outages.
+
+use super::*;
+
+fn at(millis: u64) -> Timestamp {
+    Timestamp::ZERO + Duration::from_millis(millis)
+}
+
+fn record(looks: &[(u64, bool)]) -> Record {
+    let workload = Workload {
+        name: "pings".to_owned(),
+        position: file::position::Position::default(),
+        from: "cli".to_owned(),
+        kind: file::model::WorkloadKind::Ping,
+        target: Some(("app".to_owned(), "ip".to_owned())),
+        every: Duration::from_millis(100),
+        mix: (9, 1),
+        verify: Vec::new(),
+        commands: None,
+    };
+    let client = Client {
+        workload: workload.clone(),
+        station: Station(3),
+        resource: ResourceId(0),
+        target: (NetworkId(0), "10.0.0.1".to_owned()),
+    };
+    let mut record = Record::new(workload, Worker::Looking(Box::new(client)));
+    for (millis, answers) in looks {
+        record.see((at(*millis), *answers));
+    }
+    record
+}
+
+#[test]
+fn an_outage_lasts_from_the_first_look_without_an_answer_to_the_next_with_one() {
+    let record = record(&[
+        (0, true),
+        (100, false),
+        (200, false),
+        (300, true),
+        (400, true),
+    ]);
+    assert_eq!(record.outages, [(at(100), Duration::from_millis(200))]);
+    assert_eq!(record.longest(), Some(Duration::from_millis(200)));
+}
+
+#[test]
+fn what_comes_before_the_first_answer_is_no_outage() {
+    assert_eq!(record(&[(0, false), (500, false)]).longest(), None);
+    let later = record(&[(0, false), (500, true)]);
+    assert_eq!(later.longest(), Some(Duration::ZERO));
+}
+
+#[test]
+fn an_outage_that_goes_on_counts_as_well() {
+    let record = record(&[(0, true), (100, false), (900, false)]);
+    assert_eq!(record.longest(), Some(Duration::from_millis(800)));
+    assert_eq!(record.seen().outages.len(), 1);
+}
