@@ -5,6 +5,7 @@
 
 mod contents;
 
+use std::mem::discriminant;
 use std::sync::Arc;
 
 use base::{DiskId, NodeId, NodeSet, PaxosTag, ResourceId, Timestamp};
@@ -226,10 +227,25 @@ pub trait Breakable: Machines {
         }
         match fault {
             MachineFault::PowerOff | MachineFault::ShutDown => self.power_on(node),
-            MachineFault::Freeze | MachineFault::ServiceHangs => self.thaw(node)?,
+            // A watchdog or a reboot may have ended this one, and the other kind begun since.
+            MachineFault::Freeze | MachineFault::ServiceHangs => {
+                let is_hung = self.machine(node).is_some_and(|it| it.hung);
+                if is_hung == (fault == MachineFault::ServiceHangs) {
+                    self.thaw(node)?;
+                }
+            }
             MachineFault::StopService => self.start(node),
             MachineFault::DiskFails | MachineFault::ClockRuns(_) | MachineFault::ClockJumps(_) => {
                 self.break_inside(node, fault, false)?;
+                let is_same_kind =
+                    |other: &MachineFault| discriminant(other) == discriminant(&fault);
+                let mut standing = self.standing().machines.iter().rev();
+                if let Some((_, other, _)) = standing
+                    .find(|it| it.2 == node && is_same_kind(&it.1))
+                    .copied()
+                {
+                    self.break_inside(node, other, true)?;
+                }
             }
             MachineFault::DatabaseDamaged(_) => {
                 if let Some(machine) = self.machine_mut(node) {

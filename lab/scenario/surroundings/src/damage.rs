@@ -19,9 +19,12 @@ pub fn damaged(what: DatabaseDamage, file: FileName, content: Vec<u8>, image: &[
         (DatabaseDamage::Stale, FileName::Log) => content.clear(),
         (DatabaseDamage::Corrupt, FileName::Hive) => {
             let middle = content.len() / 2;
-            if let Some(byte) = content.get_mut(middle) {
-                *byte ^= 0xff;
-            }
+            // A fixed pattern, so that doing it twice does not undo it.
+            content
+                .iter_mut()
+                .skip(middle)
+                .take(8)
+                .for_each(|byte| *byte = 0xa5);
         }
         (DatabaseDamage::Truncated, FileName::Hive) | (DatabaseDamage::Corrupt, FileName::Log) => {}
     }

@@ -226,6 +226,8 @@ pub enum FaultKind {
     WitnessUnreachable {
         /// The nodes.
         from: Selector,
+        /// The disk or endpoint that the step names, which has to be the witness still.
+        named: Option<String>,
     },
 }
 

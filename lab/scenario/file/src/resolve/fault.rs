@@ -9,8 +9,8 @@ use super::scenario::resource;
 use super::selector::{Domain, Selecting};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    DirectoryFault, Fault, FaultKind, Lab, LunFault, NodeFault, PathEnds, ProductFault, Resource,
-    ResourceFault, ResourceKind, Selector, Witness,
+    ArrayFault, DirectoryFault, Fault, FaultKind, Lab, LunFault, NodeFault, PathEnds, ProductFault,
+    Resource, ResourceFault, ResourceKind, Selector, UpDown, Witness,
 };
 use crate::rule::Rule;
 use crate::syntax::{
@@ -35,11 +35,44 @@ pub(crate) fn resolve(
         let message = format!("{what} does not heal by itself: leave `for` out");
         decoder.sink.error(Rule::BadFault, time.span, message);
     }
+    if let Some(time) = spec.r#for.as_ref().filter(|_| is_over_at_once(&kind)) {
+        let message = "this fault is over at once, so `for` has no effect";
+        let problem = if cx.lab.needs_measurements {
+            Diagnostic::error(Rule::BadFault, time.span, message)
+        } else {
+            Diagnostic::warning(Rule::NoEffect, time.span, message)
+        };
+        decoder.sink.report(problem.hint(
+            "leave `for` out, or use a fault that lasts, such as `power-off` or `stop-service`",
+        ));
+    }
     Some(Fault {
         position: decoder.position(spec.span),
         kind,
         heal_after: spec.r#for.as_ref().map(|one| one.value),
     })
+}
+
+fn is_over_at_once(kind: &FaultKind) -> bool {
+    use NodeFault::{KillMonitors, KillService, PowerOn, Reboot};
+    matches!(
+        kind,
+        FaultKind::Node {
+            fault: PowerOn | Reboot | KillService | KillMonitors,
+            ..
+        } | FaultKind::Array {
+            fault: ArrayFault::Restart,
+            ..
+        } | FaultKind::Lun {
+            fault: LunFault::PreemptReservation { .. } | LunFault::ClearReservations,
+            ..
+        } | FaultKind::Resource {
+            fault: ResourceFault::RemoveShare,
+            ..
+        } | FaultKind::Network { to: UpDown::Up, .. }
+            | FaultKind::Nic { to: UpDown::Up, .. }
+            | FaultKind::Link { to: UpDown::Up, .. }
+    )
 }
 
 /// What no time repairs.
@@ -147,8 +180,8 @@ fn kind(spec: &FaultSpec, cx: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Opti
     }
     if let Some(from) = &spec.witness {
         WitnessFaults::read(happens, cx, decoder)?;
-        let from = of_witness(from, cx, decoder)?;
-        return Some(FaultKind::WitnessUnreachable { from });
+        let (from, named) = of_witness(from, cx, decoder)?;
+        return Some(FaultKind::WitnessUnreachable { from, named });
     }
     of_storage(spec, cx, decoder)
 }
@@ -256,12 +289,13 @@ fn of_product(
     })
 }
 
-/// The nodes that lose their way to the witness: all of them where it is named itself.
+/// The nodes that lose their way to the witness: all of them where it is named itself. With them
+/// comes its disk or endpoint, if that is the name.
 fn of_witness(
     from: &WitnessFrom,
     cx: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
-) -> Option<Selector> {
+) -> Option<(Selector, Option<String>)> {
     let span = from.span();
     let witness = &cx.lab.cluster.witness;
     let names = [
@@ -280,14 +314,20 @@ fn of_witness(
         let name = name.strip_prefix("Cluster Group/").unwrap_or(name);
         names.iter().any(|it| it == name)
     };
+    let all = |name: &str| {
+        (
+            Selector::All,
+            Some(names[0].clone()).filter(|it| it == name),
+        )
+    };
     match from {
         WitnessFrom::Nodes(spec) => match &spec.selector {
             Selector::Name(name) if cx.lab.node(name).is_none() && is_witness(name) => {
-                Some(Selector::All)
+                Some(all(name))
             }
-            _ => Some(cx.check(spec, Domain::Nodes, decoder)),
+            _ => Some((cx.check(spec, Domain::Nodes, decoder), None)),
         },
-        WitnessFrom::Named(name) if is_witness(&name.value.0) => Some(Selector::All),
+        WitnessFrom::Named(name) if is_witness(&name.value.0) => Some(all(&name.value.0)),
         WitnessFrom::Named(name) => {
             let message = format!("the witness is not called `{}`", name.value.0);
             let problem = Diagnostic::error(Rule::UnknownName, span, message);

@@ -7,6 +7,7 @@ use file::model::{
     self, ArrayFault, FaultKind, Impairment, LunFault, LunRef, NicSelector, ResourceFault,
     Selector, Sides, UpDown, Ways,
 };
+use middle::settings::Witness;
 use plan::Names;
 use surroundings::net::{Rule, Station, Stations};
 use surroundings::products::ProductFault;
@@ -165,7 +166,20 @@ impl<W: Stage> Session<W> {
             FaultKind::Directory(fault) => {
                 vec![Made::Fault(Fault::Directory(self.directory(fault)?))]
             }
-            FaultKind::WitnessUnreachable { from } => {
+            FaultKind::WitnessUnreachable { from, named } => {
+                let plan = self.world.plan();
+                let witness = match plan.settings.witness {
+                    Witness::None => None,
+                    Witness::Disk(disk) => Some(plan.names.of_disk(disk)),
+                    Witness::Share | Witness::Cloud => {
+                        plan.witness_share().map(|it| it.endpoint.clone())
+                    }
+                };
+                if let Some(name) = named.as_ref().filter(|_| *named != witness) {
+                    return Err(Unfit::Unplanned(format!(
+                        "{name} is not the witness any more"
+                    )));
+                }
                 let from = self.victims(from)?.into_iter().collect();
                 vec![Made::Fault(Fault::WitnessUnreachable(from))]
             }

@@ -287,7 +287,7 @@ impl<W: Stage> Session<W> {
             (RandomFault::WitnessUnreachable, _) => {
                 let from = Selector::All;
                 let text = "witness: all, do: unreachable".to_owned();
-                (FaultKind::WitnessUnreachable { from }, text)
+                (FaultKind::WitnessUnreachable { from, named: None }, text)
             }
             (
                 RandomFault::Partition | RandomFault::OneWayPartition | RandomFault::Clog,

@@ -20,7 +20,7 @@ pub(super) enum Draw {
 /// What a selector that draws means.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Drawn {
-    /// A draw of its own: actions, and faults that repair something.
+    /// A draw of its own: actions.
     Anew,
     /// The same among the members that are neither off nor frozen: faults.
     Victims,

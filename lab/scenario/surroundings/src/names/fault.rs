@@ -58,6 +58,11 @@ impl Names {
     /// Something goes wrong until it is healed.
     pub fn add_fault(&mut self, id: FaultId, fault: DirectoryFault, clocks: Clocks) {
         self.faults.push((id, fault));
+        self.make(id, fault, clocks);
+        self.apply_faults();
+    }
+
+    fn make(&mut self, id: FaultId, fault: DirectoryFault, clocks: Clocks) {
         match fault {
             DirectoryFault::Quota(count) => self.set_quota(count, clocks),
             DirectoryFault::Account(resource, what) => {
@@ -67,7 +72,6 @@ impl Names {
             DirectoryFault::NameTaken(resource) => self.take_name(resource, clocks),
             _ => {}
         }
-        self.apply_faults();
     }
 
     /// What was made under this number is over. What the cluster or an administrator has mended
@@ -76,14 +80,32 @@ impl Names {
         let faults = std::mem::take(&mut self.faults);
         let (healed, kept): (Vec<_>, Vec<_>) = faults.into_iter().partition(|(it, _)| *it == id);
         self.faults = kept;
-        for (_, fault) in healed {
-            self.undo(fault, clocks);
+        for (_, fault) in &healed {
+            self.undo(*fault, clocks);
         }
         if self.damage.iter().any(|(it, _)| *it == id) {
             self.services.accounts(&mut |store, entropy| {
                 let mut call = Call::new(Caller::System, clocks.directory, entropy);
                 store.heal(&mut self.damage, |it| *it == id, &mut call);
             });
+        }
+        // Another fault may still stand for what has just been undone.
+        let was_undone = |fault: DirectoryFault| {
+            healed.iter().any(|(_, other)| {
+                *other == fault
+                    || matches!(
+                        (other, fault),
+                        (DirectoryFault::Quota(_), DirectoryFault::Quota(_))
+                    )
+            })
+        };
+        for (id, fault) in self
+            .faults
+            .clone()
+            .into_iter()
+            .filter(|(_, fault)| was_undone(*fault))
+        {
+            self.make(id, fault, clocks);
         }
         self.apply_faults();
     }
@@ -103,15 +125,18 @@ impl Names {
         }
     }
 
-    /// Faults that last stand as long as one of their kind does; of each kind the latest counts.
+    /// Faults that last stand as long as one of their kind does; of each kind the latest counts. A
+    /// name server that is down stays so.
     fn apply_faults(&mut self) {
         let faults = || self.faults.iter().rev().map(|(_, fault)| *fault);
         let dns = faults().find_map(|fault| match fault {
             DirectoryFault::Dns(fault) => Some(fault),
             _ => None,
         });
+        let is_down = faults().any(|fault| fault == DirectoryFault::Dns(dns::Fault::Down));
         let wins_down = faults().any(|fault| fault == DirectoryFault::WinsDown);
-        self.services.set_dns_fault(dns);
+        self.services
+            .set_dns_fault(is_down.then_some(dns::Fault::Down).or(dns));
         self.services.set_netbios_down(wins_down);
     }
 

@@ -19,8 +19,12 @@ impl<W: Stage> Session<W> {
         stays_off: bool,
     ) -> Result<Vec<Made>, Unfit> {
         let fault = machine_fault(fault, stays_off);
-        let how = fault.map_or(Drawn::Anew, |_| Drawn::Victims);
-        let picked = self.stations(nodes, how)?.iter();
+        // `power-on` means the nodes that the same selector has switched off.
+        let picked = match self.stations(nodes, fault.map_or(Drawn::Before, |_| Drawn::Victims)) {
+            Err(Unfit::NotDrawn(_)) => self.stations(nodes, Drawn::Anew)?,
+            picked => picked?,
+        };
+        let picked = picked.iter();
         let mut made: Vec<Made> = picked.map(|it| self.node_fault(it, fault)).collect();
         if made.iter().any(|it| !matches!(it, Made::Nothing(..))) {
             let names = &self.world.plan().names;

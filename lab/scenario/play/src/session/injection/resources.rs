@@ -76,10 +76,22 @@ pub(super) fn of_directory(fault: DirectoryFault, world: &impl Stage) -> Named {
     let has_domain = plan.directory.as_ref().is_some_and(|it| it.has_accounts);
     let (name, exists, lack) = match fault {
         DirectoryFault::Dns(_) | DirectoryFault::DnsSlow(_) => ("dns", true, ""),
+        DirectoryFault::NameTaken(resource) if directory.has_netbios() => {
+            let is_free = world.outside().runs(resource).is_empty();
+            (
+                "netbios",
+                is_free,
+                "the cluster holds the name; take it offline first",
+            )
+        }
+        DirectoryFault::Account(resource, AccountFault::Taken) if has_domain => {
+            let lack = "the cluster has its computer object already";
+            ("ad", !directory.has_account(resource), lack)
+        }
         DirectoryFault::WinsDown | DirectoryFault::NameTaken(_) => {
             ("netbios", directory.has_netbios(), "the lab has no NetBIOS")
         }
-        DirectoryFault::Account(resource, what) if has_domain && what != AccountFault::Taken => {
+        DirectoryFault::Account(resource, _) if has_domain => {
             let lack = "the domain has no computer object of that name";
             ("ad", directory.has_account(resource), lack)
         }
