@@ -3,6 +3,7 @@
 mod claims;
 mod generated;
 mod metamorphic;
+mod not_passed;
 mod targets;
 
 use file::model::Lab;

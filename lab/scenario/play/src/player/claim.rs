@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use base::{Generation, GroupId, NodeId, NodeSet, NodeState, ResourceState};
+use base::{Generation, GroupId, GroupState, NodeId, NodeSet, NodeState, ResourceState};
 use file::model::{
     Bounds, Claim, ClusterState, GroupClaim, LunRef, NodeChange, Selector, WitnessState,
 };
@@ -172,7 +172,14 @@ impl<W: Stage> Judge<'_, W> {
             };
             return Err(format!("{name} is {found}"));
         }
-        let serving = self.serving(group).unwrap_or(seen.owners);
+        let hung = self.hung_owners(group);
+        if claim.is == Some(GroupState::Offline) && !hung.is_empty() {
+            return Err(format!(
+                "{name} still runs{}, whose cluster service hangs",
+                self.where_(hung)
+            ));
+        }
+        let serving = self.serving(group).unwrap_or(seen.owners).union(hung);
         if let Some(owners) = claim.owners
             && !within(owners, serving.len())
         {
@@ -198,6 +205,25 @@ impl<W: Stage> Judge<'_, W> {
             }
         }
         Ok(())
+    }
+
+    /// The nodes that go on running a resource of the group while their cluster service hangs.
+    fn hung_owners(&self, group: GroupId) -> NodeSet {
+        let world = self.session.world();
+        let is_hung = |node: &NodeId| {
+            world.life(*node) == Life::Frozen && world.inspect((*node).into()).is_hung
+        };
+        let runs = |node: &NodeId| {
+            let mut resources = world.plan().model.of_group(group);
+            resources.any(|(id, _)| world.outside().runs(id).contains(*node))
+        };
+        world
+            .plan()
+            .all()
+            .iter()
+            .filter(is_hung)
+            .filter(runs)
+            .collect()
     }
 
     fn change(

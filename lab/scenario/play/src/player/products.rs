@@ -77,17 +77,17 @@ impl<W: Stage> Judge<'_, W> {
     }
 
     pub(super) fn pool(&self, array: &str, is: PoolState) -> Found {
-        let place = self.session.array(array).map_err(text)?;
-        match self
-            .session
-            .world()
-            .outside()
-            .products()
-            .spaces()
-            .pool(place)
-        {
-            state if state == is => Ok(()),
-            state => Err(format!("pool {array} is {state}")),
+        let (place, world) = (
+            self.session.array(array).map_err(text)?,
+            self.session.world(),
+        );
+        let mut disks = world.plan().disks.iter().filter(|disk| disk.array == place);
+        match world.outside().products().spaces().pool(place) {
+            state if state != is => Err(format!("pool {array} is {state}")),
+            PoolState::Healthy if disks.all(|disk| self.serves_nobody(disk.id)) => {
+                Err(format!("pool {array} serves no node"))
+            }
+            _ => Ok(()),
         }
     }
 
@@ -101,8 +101,21 @@ impl<W: Stage> Judge<'_, W> {
             .spaces()
             .disk(disk)
         {
-            state if state == is => Ok(()),
-            state => Err(format!("virtual disk {lun} is {state}")),
+            state if state != is => Err(format!("virtual disk {lun} is {state}")),
+            VirtualDiskState::Healthy if self.serves_nobody(disk) => {
+                Err(format!("virtual disk {lun} serves no node"))
+            }
+            _ => Ok(()),
         }
+    }
+
+    /// The model of a pool knows its members and drives, but no faults of arrays, LUNs and paths.
+    fn serves_nobody(&self, disk: base::DiskId) -> bool {
+        let world = self.session.world();
+        !world
+            .plan()
+            .all()
+            .iter()
+            .any(|node| world.serves(node, disk))
     }
 }

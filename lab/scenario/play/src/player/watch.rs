@@ -11,6 +11,9 @@ use crate::session::Session;
 use crate::stage::Stage;
 use crate::workload::Record;
 
+/// How long after `within` the success of a command still counts.
+const LAST_RUN: Duration = Duration::from_secs(1);
+
 /// What claims are checked against.
 pub(super) struct Facts<'a, W: Stage> {
     pub(super) session: &'a mut Session<W>,
@@ -134,7 +137,10 @@ impl Watch {
             self.blocker = GroupId(0);
         }
         let found = match &mut self.probe {
-            Some(probe) => probe.result(facts.session.world_mut().shell()?)?,
+            Some(probe) => {
+                let found = probe.result(facts.session.world_mut().shell()?)?;
+                found.and_then(|()| self.check_in_time(facts.session))
+            }
             None => facts.check(&self.expectation.claim, &mut self.blocker),
         };
         let is_limited = matches!(
@@ -157,6 +163,18 @@ impl Watch {
         }
         let is_broken = self.holds_since.take().is_some() && self.expectation.timing.always;
         (is_broken || (now >= self.first_by() && !self.is_running())).then_some(found)
+    }
+
+    /// From `lab: 3`, a command that has waited past `within` for its success does not count. The last
+    /// run starts at the end of `within`, and has [`LAST_RUN`].
+    fn check_in_time<W: Stage>(&self, session: &Session<W>) -> Found {
+        let (world, within) = (session.world(), self.expectation.timing.within);
+        let is_late = world.now() > self.first_by() + LAST_RUN + world.lateness();
+        if within.is_some() && is_late && !self.holds() && session.lab().needs_measurements {
+            let took = world.now().since(self.began).as_secs_f64();
+            return Err(format!("the command succeeded only after {took:.1} s"));
+        }
+        Ok(())
     }
 
     /// By when it must begin to hold.

@@ -7,7 +7,6 @@ use base::{NodeId, ResourceId, Timestamp};
 use plan::Plan;
 use surroundings::net::Station;
 use surroundings::products::Commit;
-use top::rcm::ResourceParameters;
 
 use super::lost::{Lost, Suspects};
 use super::{Look, address_of, answering};
