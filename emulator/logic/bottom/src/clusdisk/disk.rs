@@ -252,6 +252,8 @@ impl Disk {
                     self.unreserve();
                 }
             }
+            // It has waited behind the release, and the disk may be another node's by now.
+            Request::Write { .. } if self.phase == Phase::Idle => self.refuse(&request),
             Request::Attach => self.attach(),
             Request::Share { with } => self.share(with),
             Request::Check
