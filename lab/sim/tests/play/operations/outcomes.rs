@@ -284,3 +284,13 @@ fn members_that_stop_together_do_not_pass_their_groups_around() {
         assert!(moves.count() <= 3, "{nodes}");
     }
 }
+
+#[test]
+fn a_group_without_an_owner_can_be_given_a_possible_one() {
+    passes(&[
+        "do: own, resource: app/prog, node: [n2, n3], remove: true",
+        "fault: { node: n1, do: power-off }, run: 1m",
+        "do: own, resource: app/prog, node: n2",
+        "expect: { group: app, is: online, node: n2, within: 2m }",
+    ]);
+}

@@ -150,9 +150,15 @@ impl Rcm {
             | AdminCommand::SetSharedVolume { resource, .. }
             | AdminCommand::AddDependency { resource, .. }
             | AdminCommand::RemoveDependency { resource, .. }
-            | AdminCommand::AddPossibleOwner { resource, .. }
             | AdminCommand::RemovePossibleOwner { resource, .. } => {
                 self.owner_of(turn, self.group_of(*resource)?)
+            }
+            // A group without an owner may need this to get one.
+            AdminCommand::AddPossibleOwner { resource, .. } => {
+                match self.owner_of(turn, self.group_of(*resource)?) {
+                    Err(Refusal(code::GROUP_NOT_AVAILABLE, _)) => Ok(turn.me()),
+                    owner => owner,
+                }
             }
             // Who owns the core group knows whether the witness is online.
             AdminCommand::SetQuorum { .. } => self.owner_of(turn, CORE_GROUP),
