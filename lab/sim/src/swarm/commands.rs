@@ -238,6 +238,16 @@ impl Command {
     }
 }
 
+/// The command with which the cluster can recover from this one, if it needs any.
+pub(super) fn undo(command: &AdminCommand) -> Option<AdminCommand> {
+    match *command {
+        AdminCommand::RemovePossibleOwner { resource, node } => {
+            Some(AdminCommand::AddPossibleOwner { resource, node })
+        }
+        _ => None,
+    }
+}
+
 fn scratch_group(plan: &Plan) -> Option<GroupId> {
     let mut groups = plan.model.groups.iter();
     groups.find_map(|(id, settings)| (settings.name == SCRATCH).then_some(*id))

@@ -241,6 +241,7 @@ impl<'w> Run<'w> {
             }
             Act::Deed(Deed::Command(command)) => {
                 if let Some(command) = command.command(self.world.plan()) {
+                    self.undo_later(super::commands::undo(&command));
                     self.ask(command);
                 }
             }
@@ -251,12 +252,16 @@ impl<'w> Run<'w> {
     fn do_deed(&mut self, deed: Deed) {
         self.another_quorum |= matches!(deed, Deed::SetQuorum(..));
         if let Deed::Set(setting) = deed {
-            let undo = setting.undo().filter(|undo| !self.undo.contains(undo));
-            self.undo.extend(undo);
+            self.undo_later(setting.undo());
         }
         if let Some(command) = deed.command() {
             self.ask(command);
         }
+    }
+
+    fn undo_later(&mut self, command: Option<AdminCommand>) {
+        let command = command.filter(|command| !self.undo.contains(command));
+        self.undo.extend(command);
     }
 
     /// Whoever runs in a cluster is left alone.

@@ -115,7 +115,11 @@ const TYPE: Table = &[
 ];
 
 /// Properties that can keep groups offline, with the value that ends that.
-const UNDO: &[(&str, &str)] = &[("AntiAffinityClassNames", ""), ("Role", "3")];
+const UNDO: &[(&str, &str)] = &[
+    ("AntiAffinityClassNames", ""),
+    ("LockedFromMoving", "0"),
+    ("Role", "3"),
+];
 
 /// A property of an object, and its new value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -117,7 +117,9 @@ fn judge(scene: &Scene<'_>, promise: &Promise) -> Result<(), String> {
 /// The node that a command pauses or resumes.
 fn subject(command: &AdminCommand) -> Option<(NodeId, bool)> {
     match command {
-        AdminCommand::PauseNode { node, .. } => Some((*node, true)),
+        AdminCommand::PauseNode { node, .. } | AdminCommand::DrainTo { node, .. } => {
+            Some((*node, true))
+        }
         AdminCommand::ResumeNode { node, .. } => Some((*node, false)),
         _ => None,
     }
