@@ -98,16 +98,14 @@ it 'refuses a wrong namespace, class or query' {
     (refuses { Get-CimInstance -Query 'drop table' } 'HRESULT 0x80041017')
 }
 it 'calls methods of CIM and WMI instances' {
-    $to = if ((Add-ClusterGroup moved).OwnerNode -eq 'n3') { 'n1' } else { 'n3' }
-    $null = one ResourceGroup moved |
+    $to = if ((Get-ClusterGroup fs1).OwnerNode -eq 'n3') { 'n1' } else { 'n3' }
+    $null = one ResourceGroup fs1 |
         Invoke-CimMethod -MethodName MoveToNewNode -Arguments @{ NodeName = $to; TimeOut = 60 }
     $node = Get-WmiObject MSCluster_Node @cluster -Filter "Name='n2'"
     $null = $node.Pause()
     $state = (Get-ClusterNode n2).State
     $null = $node.Resume()
-    $owner = (Get-ClusterGroup moved).OwnerNode
-    Remove-ClusterGroup moved -Force
-    same "$owner $state $((Get-ClusterNode n2).State)" "$to Paused Up"
+    same "$((Get-ClusterGroup fs1).OwnerNode) $state $((Get-ClusterNode n2).State)" "$to Paused Up"
 }
 it 'stores changed properties of an instance' {
     $name = Get-WmiObject MSCluster_Resource @cluster -Filter "Name='name'"
