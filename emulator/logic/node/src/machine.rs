@@ -212,8 +212,8 @@ impl Node {
         }
     }
 
-    /// A deadline that has long passed shows a pause. The managers hear of it before the events that
-    /// have waited, which could let a view open or a resource start.
+    /// A deadline that has long passed shows a pause. The managers hear of it before the events
+    /// that have waited, which could let a view open or a resource start.
     fn set_time(&mut self, now: Now) {
         let before = std::mem::replace(&mut self.now, now).mono;
         if let Some(due) = self.deadline.filter(|due| *due < now.mono) {

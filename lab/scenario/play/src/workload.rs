@@ -237,8 +237,8 @@ impl Record {
         self.last = self.last.max(stage.now());
     }
 
-    /// The wait for the first answer is no outage, except from a fault on that comes after the target
-    /// was online.
+    /// The wait for the first answer is no outage, except from a fault on that comes after the
+    /// target was online.
     fn note_early_fault(&mut self, stage: &impl Stage) {
         let entries = stage.log().entries();
         let Some(from) = self.online_from else {

@@ -1,9 +1,9 @@
 //! The commands that no other part of the swarm draws: on resources, moves with options, control
 //! codes, reads, and objects that come and go.
 //!
-//! What is created, linked and deleted lives in a group of its own, so that the groups of the lab can
-//! still recover. Seeds with forced quorum have none of these commands: two partitions would give the
-//! same numbers to different objects.
+//! What is created, linked and deleted lives in a group of its own, so that the groups of the lab
+//! can still recover. Seeds with forced quorum have none of these commands: two partitions would
+//! give the same numbers to different objects.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,6 +15,7 @@ use surroundings::{Fault, MachineFault};
 use top::api::fault_domains::FaultDomainChange;
 use top::api::{AdminCommand, MoveRules, Object};
 use top::rcm::model::{GroupSettings, ResourceSettings};
+use top::restype::{ResourceKind, Runner};
 
 use super::draw::QUIET;
 use super::{Act, Deed};
@@ -199,8 +200,7 @@ impl Command {
             let name = SCRATCH_RESOURCES
                 .into_iter()
                 .find(|name| find(name).is_none())?;
-            let settings =
-                ResourceSettings::bare(name, group, "Generic Application", &plan.defaults);
+            let settings = ResourceSettings::bare(name, group, program_type(), &plan.defaults);
             return Some(AdminCommand::CreateResource {
                 settings: Box::new(settings),
             });
@@ -246,6 +246,13 @@ pub(super) fn undo(command: &AdminCommand) -> Option<AdminCommand> {
         }
         _ => None,
     }
+}
+
+/// The resource type that runs a program, which needs no other resource.
+pub(super) fn program_type() -> &'static str {
+    let mut kinds = ResourceKind::ALL.iter();
+    let kind = kinds.find(|kind| matches!(kind.runner(), Runner::Program { .. }));
+    kind.map_or("", |kind| kind.label())
 }
 
 fn scratch_group(plan: &Plan) -> Option<GroupId> {

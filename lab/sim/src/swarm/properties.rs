@@ -149,7 +149,7 @@ impl Target {
             Self::Resource(resource) => Object::Resource { resource },
             Self::Network(network) => Object::Network { network },
             Self::Type => Object::Type {
-                label: "Generic Application".to_owned(),
+                label: super::commands::program_type().to_owned(),
             },
         }
     }

@@ -62,7 +62,8 @@ pub struct Network {
 /// What netft hears.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// From the node, before it handles anything else: its earliest deadline has passed `by` so long.
+    /// From the node, before it handles anything else: its earliest deadline has passed `by` so
+    /// long.
     Overdue { by: Duration },
     /// From the router: peers and networks, at boot and whenever settings change.
     Configure {
@@ -133,7 +134,8 @@ pub enum Output {
     PeerLeft { peer: NodeId, last_seen: Timestamp },
     /// To the facts: a peer that is lost still sends.
     PeerSeen { peer: NodeId, at: Timestamp },
-    /// To membership and rcm: heartbeats went out this late, by a whole interval or more: the node stood still.
+    /// To membership and rcm: heartbeats went out this late, by a whole interval or more: the node
+    /// stood still.
     Resumed { after: Duration },
     /// To the facts: the reachable set changed.
     Publish { reachable: NodeSet },

@@ -1,8 +1,8 @@
 //! The secured connections with one peer.
 //!
-//! The messages of a handshake may overtake each other, so that one end secures a connection that the
-//! other never hears of. Each end therefore hears the last few, and speaks on the newest of which
-//! it knows that the other end has it too.
+//! The messages of a handshake may overtake each other, so that one end secures a connection that
+//! the other never hears of. Each end therefore hears the last few, and speaks on the newest of
+//! which it knows that the other end has it too.
 
 use base::Incarnation;
 
@@ -45,8 +45,8 @@ impl Link {
         });
     }
 
-    /// Counts an answer to a challenge, of which the acceptor may make a connection. Returns whether
-    /// these may have displaced every connection that this end has.
+    /// Counts an answer to a challenge, of which the acceptor may make a connection. Returns
+    /// whether these may have displaced every connection that this end has.
     pub(super) fn is_displaced_by_answer(&mut self) -> bool {
         self.unfinished += 1;
         self.unfinished >= HEARD

@@ -454,8 +454,8 @@ impl Membership {
         }
     }
 
-    /// The nodes with which this node forces quorum, if it does. In 2003 a list of nodes stands for the
-    /// votes of a majority node set, and FixQuorum for a quorum disk.
+    /// The nodes with which this node forces quorum, if it does. In 2003 a list of nodes stands for
+    /// the votes of a majority node set, and FixQuorum for a quorum disk.
     pub(super) fn forced_quorum_nodes(&self, cx: &Context<'_>) -> Option<NodeSet> {
         if self.active {
             return self.forced;

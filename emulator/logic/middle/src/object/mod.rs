@@ -17,13 +17,10 @@ use base::{Manager, Outbox, Timestamp};
 
 pub use owner::Object;
 pub use resource_rows::{ResourceRow, ResourceRows};
-pub use table::{FailoverCount, GroupRow, InterfaceRow, ObjectTable, StateChange};
+pub use table::{CORE_GROUP, FailoverCount, GroupRow, InterfaceRow, ObjectTable, StateChange};
 
 use crate::Context;
 use crate::database::{Change, Update};
-
-/// The core group ("Cluster Group").
-pub const CORE_GROUP: base::GroupId = base::GroupId(0);
 
 /// What the object manager hears.
 #[derive(Clone, Debug, PartialEq, Eq)]

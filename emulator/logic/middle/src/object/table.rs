@@ -10,6 +10,9 @@ use base::{
 
 use super::resource_rows::{ResourceRow, ResourceRows};
 
+/// The core group ("Cluster Group").
+pub const CORE_GROUP: GroupId = GroupId(0);
+
 /// How many committed requests are remembered.
 const REQUESTS_MAX: usize = 64;
 

@@ -9,7 +9,7 @@ use base::{
 
 use super::{Message, Output, Quorum, State, Tally, Timer};
 use crate::Context;
-use crate::witness::{self, Claim, Event};
+use crate::witness::{Claim, Event, Input as WitnessInput};
 
 /// How soon a witness that was released and is needed must be with another member.
 const VACANCY: Duration = Duration::from_secs(1);
@@ -40,7 +40,7 @@ pub(super) fn acquire(cx: &Context<'_>, out: &mut Outbox<Output>) {
     } else {
         Claim::OpeningView
     };
-    out.push(Output::Witness(witness::Input::Acquire { claim }));
+    out.push(Output::Witness(WitnessInput::Acquire { claim }));
 }
 
 fn log_needed(Tally { have, needed, .. }: Tally, out: &mut Outbox<Output>) {
@@ -86,9 +86,9 @@ impl Quorum {
         self.state == State::Held && self.holders.is_empty() && self.needs_witness(cx)
     }
 
-    /// Whether the witness may be tried for its vote. A quorum disk that counts alone always is, and
-    /// any disk by nodes that form a cluster. A failed witness that a member holds is back, even if
-    /// the update that says so has not come yet.
+    /// Whether the witness may be tried for its vote. A quorum disk that counts alone always is,
+    /// and any disk by nodes that form a cluster. A failed witness that a member holds is back,
+    /// even if the update that says so has not come yet.
     pub(super) fn may_vote(&self, cx: &Context<'_>, forming: bool) -> bool {
         let settings = &cx.facts.settings;
         let is_out = if forming {

@@ -5,7 +5,7 @@ use base::{HaltReason, NodeId, NodeSet, Notice, PaxosTag, QuorumState};
 use crate::database::Change;
 use crate::gum::Ticket;
 use crate::quorum::Tally;
-use crate::witness;
+use crate::witness::{Event, Input as WitnessInput};
 
 /// What travels between quorum managers, within one view.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,7 +39,7 @@ pub enum Input {
     /// From another member of the view.
     Message { from: NodeId, message: Message },
     /// From witness.
-    Witness(witness::Event),
+    Witness(Event),
     /// From rcm: the witness resource is online again, or has failed or is kept offline.
     WitnessServes { serves: bool },
     /// From gum: the view is open; weights may be adjusted by an update (dynamic quorum).
@@ -69,7 +69,7 @@ pub enum Output {
     Arbitrating,
     /// To witness: exactly one vote is missing and this node is the arbiter, or the view has no
     /// quorum even with the witness.
-    Witness(witness::Input),
+    Witness(WitnessInput),
     /// To the event log.
     Notice(Notice),
     /// To messaging.

@@ -41,7 +41,7 @@ pub use weights::adjust;
 use crate::Context;
 use crate::membership::View;
 use crate::settings::votes::WitnessId;
-use crate::witness;
+use crate::witness::Input as WitnessInput;
 use arbitration::Arbitration;
 use forced::forced_count;
 
@@ -164,7 +164,8 @@ impl Quorum {
         self.consider(cx, out);
     }
 
-    /// Votes or holders have changed: forced quorum may end, and the view may be in doubt or out of it.
+    /// Votes or holders have changed: forced quorum may end, and the view may be in doubt or out of
+    /// it.
     fn reassess(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         self.unforce(cx, out);
         let is_vacant = self.is_vacant(cx);
@@ -336,7 +337,7 @@ impl Quorum {
         }
         self.tell_unformed(cx, tally, out);
         if self.holds(cx) {
-            out.push(Output::Witness(witness::Input::Release));
+            out.push(Output::Witness(WitnessInput::Release));
         }
         self.timers.set(Timer::Retry, arbitration::deadline(cx));
     }

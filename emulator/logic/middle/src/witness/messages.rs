@@ -3,7 +3,7 @@
 use base::{DiskId, Notice, PaxosTag, WitnessLog};
 use bottom::{clusdisk, share};
 
-use crate::database::{self, Update};
+use crate::database::{Input as DatabaseInput, Update};
 use crate::settings::votes::WitnessId;
 
 /// How far this node has the witness.
@@ -138,7 +138,7 @@ pub enum Output {
     /// To the client of the share.
     Share(share::Input),
     /// To database: the copy on the disk, and what the share remembers.
-    Database(database::Input),
+    Database(DatabaseInput),
     /// To the event log.
     Notice(Notice),
 }

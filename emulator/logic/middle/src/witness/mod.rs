@@ -1,12 +1,12 @@
 //! The witness manager: acquires and releases the witness of this node (QRM-3 to QRM-5, DM-8).
 //!
-//! Duty: be the only one to reserve the witness disk or lock the share, and give every other manager
-//! one account of who has it. Quorum claims it for its vote, and the witness resource of the core
-//! group for as long as it is online. A witness that only a view has claimed is released when the
-//! core group goes to another member, whose resource then takes it.
+//! Duty: be the only one to reserve the witness disk or lock the share, and give every other
+//! manager one account of who has it. Quorum claims it for its vote, and the witness resource of
+//! the core group for as long as it is online. A witness that only a view has claimed is released
+//! when the core group goes to another member, whose resource then takes it.
 //!
-//! Publishes [`Status`]. Deliberately not done here: when the vote is needed (quorum), what the copy
-//! of the database holds (database), and moving the core group to the holder (rcm).
+//! Publishes [`Status`]. Deliberately not done here: when the vote is needed (quorum), what the
+//! copy of the database holds (database), and moving the core group to the holder (rcm).
 
 mod messages;
 #[cfg(test)]
@@ -18,7 +18,7 @@ use bottom::{clusdisk, share};
 pub use messages::{Claim, Event, Input, Output, State, Status};
 
 use crate::Context;
-use crate::database::{self, Change, Update};
+use crate::database::{Change, Input as DatabaseInput, Update};
 use crate::object::{CORE_GROUP, StateChange};
 use crate::settings::Witness;
 
@@ -88,7 +88,7 @@ impl WitnessManager {
             self.status.id = id;
             self.set(State::Free, None, out);
             out.push(Output::Share(share::Input::Configure { endpoint: id.1 }));
-            out.push(Output::Database(database::Input::WitnessReleased));
+            out.push(Output::Database(DatabaseInput::WitnessReleased));
         }
     }
 
@@ -109,7 +109,7 @@ impl WitnessManager {
         match report {
             // Also of a disk that has been the witness: database waits for each answer.
             _ if is_transfer => {
-                out.push(Output::Database(database::Input::WitnessReport {
+                out.push(Output::Database(DatabaseInput::WitnessReport {
                     disk,
                     report,
                 }));
@@ -120,20 +120,20 @@ impl WitnessManager {
             Report::Held if self.comes_too_late(cx) => self.release(out),
             Report::Held => {
                 self.report(State::Reconciling, Event::Acquired, out);
-                out.push(Output::Database(database::Input::WitnessHeld { disk }));
+                out.push(Output::Database(DatabaseInput::WitnessHeld { disk }));
             }
             Report::ArbitrationLost { unreachable } => {
                 self.report(State::Free, Event::NotAcquired { unreachable }, out);
             }
             Report::Lost => {
                 self.report(State::Free, Event::ReservationLost, out);
-                out.push(Output::Database(database::Input::WitnessReleased));
+                out.push(Output::Database(DatabaseInput::WitnessReleased));
             }
             Report::Released => {
                 // A claim that came after the release waits behind it.
                 let state = self.status.claim.map_or(State::Free, |_| State::Acquiring);
                 self.report(state, Event::Released, out);
-                out.push(Output::Database(database::Input::WitnessReleased));
+                out.push(Output::Database(DatabaseInput::WitnessReleased));
             }
             // The rest is about the volume on the disk.
             _ => {}
@@ -155,7 +155,7 @@ impl WitnessManager {
             }
             share::Output::Failed => self.report(State::Free, Event::Failed, out),
             share::Output::Remembers { log } => {
-                out.push(Output::Database(database::Input::ShareRemembers { log }));
+                out.push(Output::Database(DatabaseInput::ShareRemembers { log }));
             }
             // The router takes these to the shell.
             share::Output::Share { .. } => {}

@@ -33,7 +33,7 @@
 //! | txlog Disk | shell |
 //! | txlog Recovered, Durable, CheckpointDone, Failed, Unreadable | database |
 //! | database Log | txlog |
-//! | database Publish | facts; topology, security, witness, clusdisk, quorum, membership on change |
+//! | database Publish | facts; topology, security, witness, clusdisk, quorum, membership |
 //! | database Opened | membership |
 //! | database Prepared | gum |
 //! | database Applied | object, quorum, gum, witness, rcm |

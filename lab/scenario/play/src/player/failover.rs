@@ -1,5 +1,7 @@
 //! How long each failover took, by phase, from what was logged.
 
+mod trigger;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -7,15 +9,11 @@ use base::{
     DiskId, GroupId, GroupState, NodeId, Notice, ResourceState, StateChangeCause, Timestamp,
 };
 use plan::Plan;
-use surroundings::Fault;
 use top::rcm::ResourceParameters;
 use top::rcm::model::ResourceSettings;
 
-use crate::log::{Entry, What, WorldEvent};
+use crate::log::{Entry, What};
 use crate::report::{Failover, Millis, Phases};
-
-/// The longest interval between heartbeats that can be configured (CrossSubnetDelay).
-const HEARTBEAT_MAX: Duration = Duration::from_secs(4);
 
 /// Every move of a group from one node to another, with its place in the log.
 fn moves(
@@ -208,90 +206,6 @@ impl Move<'_> {
         ends.last().filter(|it| *it <= until)
     }
 
-    /// What led to the move: the fault behind a failover, or else the latest fault, healing or step,
-    /// or else the latest symptom.
-    fn trigger(&self, cause: StateChangeCause) -> usize {
-        let before = &self.entries[..self.place];
-        let is_failover = cause == StateChangeCause::Failover;
-        is_failover
-            .then(|| self.fault_behind_failover())
-            .flatten()
-            .or_else(|| before.iter().rposition(|entry| is_stimulus(entry)))
-            .or_else(|| before.iter().rposition(|entry| self.is_symptom(entry)))
-            .unwrap_or(self.place)
-    }
-
-    /// Later faults and heals, which the cluster did not fail over for, do not restart the clock.
-    fn fault_behind_failover(&self) -> Option<usize> {
-        let before = &self.entries[..self.place];
-        let was_well = |entry: &&Entry| match &entry.what {
-            What::Notice(node, Notice::GroupState { group, state }) => {
-                (*node, *group, *state) == (self.from, self.group, GroupState::Online)
-            }
-            What::Notice(_, Notice::GroupMoved { group, .. }) => *group == self.group,
-            _ => false,
-        };
-        let well = before.iter().rposition(was_well).unwrap_or_default();
-        let is_cause = |entry: &&Entry| {
-            is_stimulus(entry) && !matches!(entry.what, What::World(WorldEvent::Healed(_)))
-        };
-        let is_gone = before[well..]
-            .iter()
-            .rev()
-            .find_map(|entry| match &entry.what {
-                What::Notice(node, Notice::ViewInstalled { members, .. }) if *node == self.to => {
-                    Some(!members.contains(self.from))
-                }
-                _ => None,
-            });
-        let lost = (well..self.place)
-            .rev()
-            .find_map(|place| match &before[place].what {
-                What::Notice(node, Notice::PeerLost { peer, last_heard })
-                    if (*node, *peer) == (self.to, self.from) =>
-                {
-                    Some((place, *last_heard))
-                }
-                _ => None,
-            });
-        let is_of_resource = |place: &usize| {
-            self.is_symptom(before[*place])
-                && !matches!(
-                    before[*place].what,
-                    What::Notice(_, Notice::PeerLost { .. })
-                )
-        };
-        let failed = (well..self.place).find(is_of_resource);
-        if let Some((noticed, last_heard)) =
-            lost.filter(|_| failed.is_none() || is_gone == Some(true))
-        {
-            // The owner went silent soon after the last heartbeat that it answered, unless a hang or a
-            // shutdown had begun before.
-            let silent = before[..noticed].partition_point(|entry| entry.at < last_heard);
-            let first = (silent..noticed).find(|place| is_cause(&before[*place]));
-            let first = first.filter(|place| before[*place].at <= last_heard + HEARTBEAT_MAX);
-            return first.or_else(|| before[..silent].iter().rposition(is_cause));
-        }
-        let until = &before[..failed?];
-        let own = until[well..]
-            .iter()
-            .rposition(|entry| self.is_own_fault(entry));
-        own.map(|place| well + place)
-            .or_else(|| until.iter().rposition(is_cause))
-    }
-
-    /// Whether it is a fault that names a resource of the group.
-    fn is_own_fault(&self, entry: &Entry) -> bool {
-        use Fault::{BreakOnce, HangOnce, Lost, Resource, ShareRemoved};
-        match &entry.what {
-            What::World(WorldEvent::Fault(
-                _,
-                Resource(id, _) | Lost(id, _) | BreakOnce(id) | HangOnce(id) | ShareRemoved(id),
-            )) => self.has(*id),
-            _ => false,
-        }
-    }
-
     /// When the group moves again.
     fn next_move(&self) -> Timestamp {
         let again = |entry: &&&Entry| {
@@ -353,14 +267,6 @@ impl Move<'_> {
         let of_group = self.plan.model.of_group(self.group);
         of_group.filter_map(|(_, settings)| disk_of(settings))
     }
-}
-
-/// Whether it is something that the scenario did.
-fn is_stimulus(entry: &Entry) -> bool {
-    matches!(
-        entry.what,
-        What::World(WorldEvent::Fault(..) | WorldEvent::Healed(_) | WorldEvent::Asked(..))
-    )
 }
 
 /// Measures one phase after the other; one that did not occur leaves the time to the next.

@@ -165,8 +165,8 @@ impl Watch {
         (is_broken || (now >= self.first_by() && !self.is_running())).then_some(found)
     }
 
-    /// From `lab: 3`, a command that has waited past `within` for its success does not count. The last
-    /// run starts at the end of `within`, and has [`LAST_RUN`].
+    /// From `lab: 3`, a command that has waited past `within` for its success does not count. The
+    /// last run starts at the end of `within`, and has [`LAST_RUN`].
     fn check_in_time<W: Stage>(&self, session: &Session<W>) -> Found {
         let (world, within) = (session.world(), self.expectation.timing.within);
         let is_late = world.now() > self.first_by() + LAST_RUN + world.lateness();

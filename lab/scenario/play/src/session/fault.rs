@@ -167,23 +167,27 @@ impl<W: Stage> Session<W> {
                 vec![Made::Fault(Fault::Directory(self.directory(fault)?))]
             }
             FaultKind::WitnessUnreachable { from, named } => {
-                let plan = self.world.plan();
-                let witness = match plan.settings.witness {
-                    Witness::None => None,
-                    Witness::Disk(disk) => Some(plan.names.of_disk(disk)),
-                    Witness::Share | Witness::Cloud => {
-                        plan.witness_share().map(|it| it.endpoint.clone())
-                    }
-                };
-                if let Some(name) = named.as_ref().filter(|_| *named != witness) {
-                    return Err(Unfit::Unplanned(format!(
-                        "{name} is not the witness any more"
-                    )));
-                }
+                named
+                    .iter()
+                    .try_for_each(|name| self.check_is_witness(name))?;
                 let from = self.victims(from)?.into_iter().collect();
                 vec![Made::Fault(Fault::WitnessUnreachable(from))]
             }
         })
+    }
+
+    fn check_is_witness(&self, name: &str) -> Result<(), Unfit> {
+        let plan = self.world.plan();
+        let is_it = match plan.settings.witness {
+            Witness::None => false,
+            Witness::Disk(disk) => plan.names.of_disk(disk) == name,
+            Witness::Share | Witness::Cloud => {
+                plan.witness_share().is_some_and(|it| it.endpoint == name)
+            }
+        };
+        is_it
+            .then_some(())
+            .ok_or_else(|| Unfit::Unplanned(format!("{name} is not the witness any more")))
     }
 
     fn impair_nics(

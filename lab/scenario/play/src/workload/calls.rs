@@ -106,7 +106,8 @@ impl Caller {
         if looks.iter().any(|(_, is_answered)| *is_answered) {
             self.answered_at = now;
         }
-        // A call that is still open when the next ones are due is an outage, unless those are answered.
+        // A call that is still open when the next ones are due is an outage, unless those are
+        // answered.
         let open = self
             .pending
             .iter()

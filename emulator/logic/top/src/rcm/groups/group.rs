@@ -74,7 +74,7 @@ pub(crate) struct Group {
     /// A resource has used up its restarts; the group goes elsewhere as soon as that can be
     /// decided.
     pub failover_wanted: bool,
-    /// Somebody outside the view may still run it: see `gate`.
+    /// Somebody outside the view may still run it: see `fence`.
     pub awaits_lost_owner: bool,
     /// When it came here.
     pub since: Timestamp,

@@ -2,13 +2,13 @@
 //! what it runs before that wait is over (RCM-8).
 //!
 //! Disks start at once, because only one node gets their reservation, and what depends on a disk
-//! follows it. Everything else waits for the deadline that `lost` computes. A disk does not fence an
-//! address beside it: its old owner may have lost the path to the disk and still answer clients.
+//! follows it. Everything else waits for the deadline that `lost` computes. A disk does not fence
+//! an address beside it: its old owner may have lost the path to the disk and still answer clients.
 //!
-//! A node terminates what runs in its hosts at once if it reaches too few others to have quorum even
-//! with the witness; when it has been without quorum for as long as a regroup and an arbitration may
-//! take; and when its view has lost the witness that it needs. It restarts everything once quorum is
-//! certain.
+//! A node terminates what runs in its hosts at once if it reaches too few others to have quorum
+//! even with the witness; when it has been without quorum for as long as a regroup and an
+//! arbitration may take; and when its view has lost the witness that it needs. It restarts
+//! everything once quorum is certain.
 
 use std::time::Duration;
 
@@ -157,8 +157,8 @@ impl Rcm {
         }
     }
 
-    /// The open view may have lost its quorum with the witness, or has it back. During a regroup the
-    /// quorum of the old view proves nothing: others may have gone on without this node.
+    /// The open view may have lost its quorum with the witness, or has it back. During a regroup
+    /// the quorum of the old view proves nothing: others may have gone on without this node.
     pub(crate) fn quorum_changed(&mut self, turn: &Turn<'_, '_>, state: QuorumState) {
         let is_due =
             self.deadlines.get(NodeTimer::SelfFence).is_some() || self.self_fence.is_active;

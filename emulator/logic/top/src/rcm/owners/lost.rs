@@ -72,8 +72,8 @@ impl LostNodes {
     ) -> bool {
         let (settings, present) = (&facts.settings, facts.members());
         let configured: NodeSet = settings.nodes.keys().copied().collect();
-        // A node that joins knows of one that was just evicted only from the other members, or as the
-        // owner of its groups.
+        // A node that joins knows of one that was just evicted only from the other members, or as
+        // the owner of its groups.
         let reports = facts.view.iter().flat_map(|view| view.reports.values());
         let unheard = reports.flat_map(|report| report.silent.keys().copied());
         let owners = facts.objects.groups.values().map(|row| row.owner);
@@ -226,7 +226,8 @@ impl LostNodes {
     }
 
     /// How long the `missing` nodes may arbitrate for the witness, if it could give them quorum by
-    /// the present votes or by those that they last heard of. A node that joins does not know these.
+    /// the present votes or by those that they last heard of. A node that joins does not know
+    /// these.
     fn arbitration_time(
         &self,
         settings: &Settings,

@@ -1,0 +1,105 @@
+//! When a move began: the entry of the log that led to it.
+
+use std::time::Duration;
+
+use base::{GroupState, Notice, StateChangeCause, Timestamp};
+use surroundings::Fault;
+
+use super::Move;
+use crate::log::{Entry, What, WorldEvent};
+
+/// The longest interval between heartbeats that can be configured (CrossSubnetDelay).
+const HEARTBEAT_MAX: Duration = Duration::from_secs(4);
+
+impl Move<'_> {
+    /// The fault behind a failover, or else the latest fault, heal or request, or else the latest
+    /// symptom. Later faults and heals, which the cluster did not fail over for, do not restart the
+    /// clock.
+    pub(super) fn trigger(&self, cause: StateChangeCause) -> usize {
+        let before = &self.entries[..self.place];
+        let is_stimulus = |entry: &&Entry| {
+            is_cause(entry) || matches!(entry.what, What::World(WorldEvent::Healed(_)))
+        };
+        (cause == StateChangeCause::Failover)
+            .then(|| self.cause_of_failover())
+            .flatten()
+            .or_else(|| before.iter().rposition(is_stimulus))
+            .or_else(|| before.iter().rposition(|entry| self.is_symptom(entry)))
+            .unwrap_or(self.place)
+    }
+
+    fn cause_of_failover(&self) -> Option<usize> {
+        let before = &self.entries[..self.place];
+        let well = before
+            .iter()
+            .rposition(|entry| self.is_settled(entry))
+            .unwrap_or_default();
+        let since = well..self.place;
+        let lost = since
+            .clone()
+            .rev()
+            .find_map(|place| Some((place, self.last_heard(before[place])?)));
+        let failed = since.clone().find(|place| {
+            let entry = before[*place];
+            self.is_symptom(entry)
+                && !matches!(entry.what, What::Notice(_, Notice::PeerLost { .. }))
+        });
+        let is_removed = before[since].iter().any(|entry| self.is_view(entry));
+        if let Some((noticed, last_heard)) = lost.filter(|_| failed.is_none() || is_removed) {
+            // The owner went silent soon after the last heartbeat that it answered, unless a hang
+            // or a shutdown had begun before.
+            let silent = before[..noticed].partition_point(|entry| entry.at < last_heard);
+            return (silent..noticed)
+                .take_while(|place| before[*place].at <= last_heard + HEARTBEAT_MAX)
+                .find(|place| is_cause(before[*place]))
+                .or_else(|| before[..silent].iter().rposition(|entry| is_cause(entry)));
+        }
+        let until = &before[..failed?];
+        let own = until[well..]
+            .iter()
+            .rposition(|entry| self.is_own_fault(entry));
+        own.map(|place| well + place)
+            .or_else(|| until.iter().rposition(|entry| is_cause(entry)))
+    }
+
+    /// Whether the group has just come to its old owner, or online there.
+    fn is_settled(&self, entry: &Entry) -> bool {
+        match &entry.what {
+            What::Notice(node, Notice::GroupState { group, state }) => {
+                (*node, *group, *state) == (self.from, self.group, GroupState::Online)
+            }
+            What::Notice(_, Notice::GroupMoved { group, .. }) => *group == self.group,
+            _ => false,
+        }
+    }
+
+    /// If the new owner reports the loss of the old one: when that last answered a heartbeat.
+    fn last_heard(&self, entry: &Entry) -> Option<Timestamp> {
+        match &entry.what {
+            What::Notice(node, Notice::PeerLost { peer, last_heard }) => {
+                ((*node, *peer) == (self.to, self.from)).then_some(*last_heard)
+            }
+            _ => None,
+        }
+    }
+
+    /// Whether it is a fault that names a resource of the group.
+    fn is_own_fault(&self, entry: &Entry) -> bool {
+        use Fault::{BreakOnce, HangOnce, Lost, Resource, ShareRemoved};
+        match &entry.what {
+            What::World(WorldEvent::Fault(
+                _,
+                Resource(id, _) | Lost(id, _) | BreakOnce(id) | HangOnce(id) | ShareRemoved(id),
+            )) => self.has(*id),
+            _ => false,
+        }
+    }
+}
+
+/// Whether it is a fault or an administrator's request.
+fn is_cause(entry: &Entry) -> bool {
+    matches!(
+        entry.what,
+        What::World(WorldEvent::Fault(..) | WorldEvent::Asked(..))
+    )
+}
