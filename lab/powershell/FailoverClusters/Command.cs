@@ -90,8 +90,13 @@ public abstract class ReportingCommand : PSCmdlet
             return null;
         }
         Snapshot now = null;
-        bool HaveJoined() =>
-            (now = lab.Look()).Nodes.All(it => it.IsUp || !nodes.Contains(it.Name));
+        // Until they have regrouped, the members show a node as up that has just been stopped.
+        bool HaveJoined()
+        {
+            var active = lab.Status().Nodes.Where(it => it.Quorate).Select(it => it.Name);
+            return (now = lab.Look()).Nodes.Where(it => nodes.Contains(it.Name))
+                .All(it => it.IsUp && active.Contains(it.Name));
+        }
         if (!Computer.Until(HaveJoined, wait) && wait > 0) { WarnUnfinished(wait); }
         return now;
     }
