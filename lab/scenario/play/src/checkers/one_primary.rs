@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{NodeId, NodeSet, Timestamp};
+use middle::quorum::Configuration;
 use middle::settings::Settings;
 use node::Picture;
 
@@ -85,6 +86,9 @@ impl Checker for OnePrimary {
                 views: new.views,
                 ..*known
             });
+            if !is_forced && pair.into_iter().any(has_too_few_votes) {
+                return Err(split.describe(scene, "are active at once"));
+            }
             if split.has_diverged(sequences) {
                 return Err(split.describe(scene, "have both committed updates"));
             }
@@ -142,6 +146,13 @@ fn split_views<'a>(scene: &Scene<'a>, change: &'a Change<'a>) -> Vec<[&'a Pictur
             one.node < other.node && members(one).intersection(members(other)).is_empty()
         })
         .collect()
+}
+
+/// Whether a node is active in a view that could have no quorum by its own database, even with the
+/// witness. It has no loss to detect, and so gets no time.
+fn has_too_few_votes(picture: &Picture) -> bool {
+    let settings = Settings::read(&picture.hive);
+    !settings.nodes.is_empty() && !Configuration::of(&settings).may_survive(members(picture))
 }
 
 /// A node has its detection time and one regroup, by the settings that it knows.
