@@ -5,7 +5,7 @@ use std::marker::PhantomData;
 
 use crate::Timestamp;
 
-/// The timers of a manager. Declare the enum with [`timers!`](crate::timers).
+/// The timers of a manager. Declare the enum with [`timers!`](crate::timers!).
 pub trait TimerKind: Copy + 'static {
     /// Every timer. Of two that are due at the same time, the earlier one here fires first.
     const ALL: &'static [Self];
