@@ -52,7 +52,7 @@ cargo xtask CHORE
   dist [--tested|--rust FOLDER]     the packages and the static page, in target/dist; quickly,
                                     with the program that the tests have built
   lint                              parsers, linters and type checkers for all but Rust
-  tests GROUP                       the tests of a group: virtual-time, wall-clock or docker
+  tests GROUP                       the tests of a group: virtual-time, wall-clock, slow, docker
   ci [ARGS]                         what scripts/test runs; its head describes the arguments
   suites [ARGS]                     the same, but only the suites around third-party tools
 ";

@@ -10,7 +10,7 @@ use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-const GROUPS: [&str; 3] = ["virtual-time", "wall-clock", "docker"];
+const GROUPS: [&str; 4] = ["virtual-time", "wall-clock", "slow", "docker"];
 const NOT_ON_SIM: &str = "ignored (not applicable: backend `sim` cannot do this: ";
 
 /// A program of tests.
@@ -57,7 +57,9 @@ impl Tests {
     fn group(&self) -> &'static str {
         match (self.package.to_str(), self.name.as_str()) {
             (Some("lab/cli"), "docker") => "docker",
-            (Some("lab/sim" | "lab/import" | "lab/audit"), _) => "virtual-time",
+            (Some("lab/cli"), "nics" | "sabotaged") => "slow",
+            (Some("lab/sim"), "published") | (Some("lab/audit"), _) => "slow",
+            (Some("lab/sim" | "lab/import"), _) => "virtual-time",
             (Some("conformance" | "xtask"), _) => "virtual-time",
             _ if self.package.starts_with("emulator/logic") => "virtual-time",
             _ => "wall-clock",
@@ -117,6 +119,7 @@ mod tests {
         let group = |package, name| announced(package, name, true).unwrap().group();
         assert_eq!(group("emulator/logic/top", "top"), "virtual-time");
         assert_eq!(group("lab/cli", "docker"), "docker");
+        assert_eq!(group("lab/cli", "nics"), "slow");
         assert_eq!(group("conformance/remote", "remote"), "wall-clock");
         assert_eq!(group("new/package", "docker"), "wall-clock");
         assert!(announced("lab/cli", "looksalive", false).is_none());
