@@ -9,8 +9,11 @@ use std::time::Duration;
 use base::{
     DiskId, GroupId, NodeId, NodeSet, NodeStanding, ResourceId, ResourceState, StartMode, Timestamp,
 };
+use play::backend::FaultCommand;
+use play::faults;
 use play::log::{What, WorldEvent};
-use play::{Breakable, Machines, Session, Stage};
+use play::machines;
+use play::{Backend, Session};
 use surroundings::{Fault, Life};
 use top::api::AdminCommand;
 
@@ -23,10 +26,10 @@ const LOOK_EVERY: Duration = Duration::from_secs(2);
 
 /// Ends the faults of one node's machine, and does nothing else.
 pub(crate) fn machine(world: &mut Live, name: &str) -> Result<(), String> {
-    let node = world.plan().names.node(name);
+    let node = world.plan.names.node(name);
     let node = node.ok_or_else(|| format!("there is no node `{name}`"))?;
     let mut standing = Vec::new();
-    for entry in world.log().entries() {
+    for entry in world.log.entries() {
         match &entry.what {
             What::World(WorldEvent::Fault(id, Fault::Machine(of, _))) if *of == node => {
                 standing.push(*id);
@@ -35,7 +38,7 @@ pub(crate) fn machine(world: &mut Live, name: &str) -> Result<(), String> {
             _ => {}
         }
     }
-    standing.into_iter().for_each(|id| world.heal(id));
+    standing.into_iter().for_each(|id| faults::heal(world, id));
     Ok(())
 }
 
@@ -52,8 +55,8 @@ impl Mending {
     /// Begins now: machines that lost their power behind the lab's back get it again.
     pub(crate) fn begin(session: &mut Session<Live>) -> Self {
         let world = session.world_mut();
-        for node in world.plan().all().iter() {
-            world.power_on(node);
+        for node in world.plan.all().iter() {
+            machines::power_on(world, node);
         }
         world.end_hangs();
         let now = world.now();
@@ -95,10 +98,12 @@ impl Mending {
     /// disks that fail time and again have that done.
     fn restart_arrays(&mut self, session: &mut Session<Live>, given_up: &[ResourceId]) {
         let world = session.world_mut();
-        let failed = given_up.iter().filter_map(|it| world.disk_of(*it));
+        let failed = given_up
+            .iter()
+            .filter_map(|it| faults::disk_of(&world.plan, *it));
         let failed: BTreeSet<DiskId> = failed.collect();
         let again = |it: &&plan::Disk| failed.contains(&it.id) && self.failed.contains(&it.id);
-        let arrays = world.plan().disks.iter().filter(again).map(|it| it.array);
+        let arrays = world.plan.disks.iter().filter(again).map(|it| it.array);
         let arrays: BTreeSet<usize> = arrays.collect();
         // Whoever has just been started again is given some time.
         self.failed = if arrays.is_empty() {
@@ -107,8 +112,7 @@ impl Mending {
             BTreeSet::new()
         };
         for array in arrays {
-            let done = world.strike(Fault::ArrayPower(array));
-            world.admit(done);
+            faults::apply(world, FaultCommand::CycleArray(array));
         }
     }
 }
@@ -124,7 +128,7 @@ fn all_are_members(session: &Session<Live>) -> bool {
     let world = session.world();
     let seen = session.observe();
     let runs = |node: &NodeId| world.life(*node) != Life::Stopped;
-    let wanted: NodeSet = world.plan().all().iter().filter(runs).collect();
+    let wanted: NodeSet = world.plan.all().iter().filter(runs).collect();
     wanted.is_subset(seen.quorate())
 }
 
@@ -138,7 +142,7 @@ fn free_from_quarantine(session: &mut Session<Live>) -> usize {
     let quarantined: Vec<NodeId> = quarantined.map(|(node, _)| *node).collect();
     for node in &quarantined {
         let world = session.world_mut();
-        world.start_with(*node, StartMode::ClearQuarantine);
+        machines::start_with(world, *node, StartMode::ClearQuarantine);
     }
     quarantined.len()
 }
@@ -147,7 +151,7 @@ fn free_from_quarantine(session: &mut Session<Live>) -> usize {
 /// wants them online.
 fn given_up(session: &Session<Live>) -> Vec<ResourceId> {
     let seen = session.observe();
-    let model = &session.world().plan().model;
+    let model = &session.world().plan.model;
     if seen.quorate().is_empty() {
         return Vec::new();
     }

@@ -305,11 +305,11 @@ scenario:
     /// What was said in a run, with the plan of its lab.
     fn played(seed: u64) -> (Vec<Entry>, Plan) {
         let lab = file::check("parity.lab.yaml", LAB.as_bytes()).lab.unwrap();
-        let session = sim::open(lab, Options::new(seed)).unwrap();
-        let (report, session) = play::play_watched(session, seed, &mut |_| {}, &mut |_| true);
+        let mut session = sim::open(lab, Options::new(seed)).unwrap();
+        let report = play::play_watched(&mut session, seed, &mut |_| {}, &mut |_| true);
         assert_eq!(report.verdict, play::report::Verdict::Passed);
         let world = session.world();
-        (world.log().entries().to_vec(), world.plan().clone())
+        (world.log.entries().to_vec(), world.plan.clone())
     }
 
     fn difference(change: impl FnOnce(&mut Vec<Entry>)) -> Vec<Difference> {

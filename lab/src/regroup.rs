@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use base::{NodeState, Timestamp};
-use play::Stage;
+use play::Backend;
 use play::checkers::is_active;
 
 /// How long an order waits for a regroup. Members that get no quorum end before that, unless
@@ -14,13 +14,13 @@ use play::checkers::is_active;
 pub(crate) const REGROUP_MAX: Duration = Duration::from_secs(80);
 
 /// Whether there are members, and none of them is active.
-pub(crate) fn is_regrouping(world: &impl Stage) -> bool {
+pub(crate) fn is_regrouping(world: &dyn Backend) -> bool {
     let live = world.live();
     let shown = || live.iter().filter_map(|node| world.picture(node));
     !shown().any(is_active) && shown().any(|it| it.state != NodeState::Joining)
 }
 
 /// Whether what was asked for at some time still waits for a regroup.
-pub(crate) fn holds_up(world: &impl Stage, since: Timestamp) -> bool {
+pub(crate) fn holds_up(world: &dyn Backend, since: Timestamp) -> bool {
     is_regrouping(world) && world.now() < since + REGROUP_MAX
 }

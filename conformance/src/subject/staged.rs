@@ -9,8 +9,8 @@ use play::checkers::Violation;
 use play::log::What;
 use play::observation::{authority, running_on};
 use play::session::{Session, Unfit};
-use play::{CORE_GROUP, Picture, Stage, is_elsewhere};
-use surroundings::tap::FrameSeen;
+use play::{Backend, CORE_GROUP, Picture, is_elsewhere};
+use surroundings::tap::{FrameSeen, Tap};
 use surroundings::{Check, Life};
 
 use super::{Database, Health, Of, Refusal, Subject, Told, invariants};
@@ -23,7 +23,7 @@ use crate::observation::{
 type Build<W> = Box<dyn FnMut(file::model::Lab, &str) -> Result<Session<W>, Refusal>>;
 
 /// One lab on one stage.
-pub struct Staged<W: Stage> {
+pub struct Staged<W: Backend> {
     build: Build<W>,
     session: Option<Session<W>>,
     seen: Observation,
@@ -37,13 +37,13 @@ pub struct Staged<W: Stage> {
     pub(super) shape: Option<crate::Shape>,
 }
 
-impl<W: Stage> std::fmt::Debug for Staged<W> {
+impl<W: Backend> std::fmt::Debug for Staged<W> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Staged").finish_non_exhaustive()
     }
 }
 
-impl<W: Stage> Staged<W> {
+impl<W: Backend> Staged<W> {
     /// A subject with nothing formed yet.
     pub fn new(
         build: impl FnMut(file::model::Lab, &str) -> Result<Session<W>, Refusal> + 'static,
@@ -59,15 +59,15 @@ impl<W: Stage> Staged<W> {
         }
     }
 
-    fn session(&mut self) -> Result<&mut Session<W>, Refusal> {
+    fn session(&mut self) -> Result<&mut Session, Refusal> {
         let missing = || Refusal::Broken("no lab was formed".to_owned());
-        self.session.as_mut().ok_or_else(missing)
+        self.session.as_deref_mut().ok_or_else(missing)
     }
 
     /// The lab with a resource in it, given as `group/resource`.
-    fn resource(&mut self, path: &str) -> Result<(&mut Session<W>, ResourceId), Refusal> {
+    fn resource(&mut self, path: &str) -> Result<(&mut Session, ResourceId), Refusal> {
         let session = self.session()?;
-        let names = &session.world().plan().names;
+        let names = &session.world().plan.names;
         let found = path.split_once('/');
         let found = found.and_then(|(group, name)| names.resource(group, name));
         let id = found.ok_or_else(|| Refusal::Broken(format!("no resource {path}")))?;
@@ -82,7 +82,7 @@ impl<W: Stage> Staged<W> {
     }
 }
 
-impl<W: Stage> Subject for Staged<W> {
+impl<W: Backend> Subject for Staged<W> {
     fn form(&mut self, lab: &str) -> Result<(), Refusal> {
         let checked = file::check("case.lab.yaml", lab.as_bytes());
         let rendered = || Refusal::Broken(file::render::render(&checked, false));
@@ -110,13 +110,16 @@ impl<W: Stage> Subject for Staged<W> {
     }
 
     fn violations(&self) -> Vec<Violation> {
-        let here = self.session.iter().flat_map(|it| it.world().violations());
+        let here = self
+            .session
+            .iter()
+            .flat_map(|it| it.world().jury.violations());
         self.violations.iter().chain(here).cloned().collect()
     }
 
     fn unchecked(&self) -> Vec<&'static str> {
         let session = self.session.as_ref();
-        session.map_or_else(invariants, |it| it.world().unchecked())
+        session.map_or_else(invariants, |it| it.world().jury.unchecked().to_vec())
     }
 
     fn fault(&mut self, fault: &str) -> Result<(), Refusal> {
@@ -163,22 +166,22 @@ impl<W: Stage> Subject for Staged<W> {
     }
 
     fn resolve(&mut self, name: &str) -> Result<Vec<String>, Refusal> {
-        Ok(self.session()?.world().outside().resolve(name))
+        Ok(self.session()?.world().outside.resolve(name))
     }
 
     fn account_of(&mut self, service: &str) -> Result<Option<String>, Refusal> {
         Ok(self
             .session()?
             .world()
-            .outside()
+            .outside
             .names()
             .account_with_service(service))
     }
 
     fn cluster_log(&mut self, node: &str) -> Result<Vec<String>, Refusal> {
         let world = self.session()?.world();
-        let (entries, start) = (world.log().entries(), world.wall_start());
-        let logs = play::cluster_log::of_all(world.plan(), entries, start);
+        let (entries, start) = (world.log.entries(), world.wall_start());
+        let logs = play::cluster_log::of_all(&world.plan, entries, start);
         let log = logs.into_iter().find(|(name, _)| name == node);
         let (_, log) = log.ok_or_else(|| Refusal::Broken(format!("no node {node}")))?;
         Ok(log.lines().map(str::to_owned).collect())
@@ -219,7 +222,7 @@ impl<W: Stage> Subject for Staged<W> {
 
     fn lateness(&self) -> Duration {
         let session = self.session.as_ref();
-        session.map_or(Duration::ZERO, |it| it.world().lateness())
+        session.map_or(Duration::ZERO, |it| it.world().info.lateness)
     }
 
     fn observe(&mut self) -> &Observation {
@@ -254,8 +257,8 @@ fn refusal(why: Unfit) -> Refusal {
 }
 
 /// Brings `seen` up to date with the world; `read` counts the log entries taken over.
-fn observe(world: &impl Stage, seen: &mut Observation, read: &mut usize) {
-    let plan = world.plan();
+fn observe(world: &dyn Backend, seen: &mut Observation, read: &mut usize) {
+    let plan = &world.plan;
     seen.at = since_start(world.now());
     let before = std::mem::take(&mut seen.nodes);
     let node = |member: &plan::Member| {
@@ -283,7 +286,7 @@ fn observe(world: &impl Stage, seen: &mut Observation, read: &mut usize) {
         (plan.names.of_disk(disk.id), holder)
     };
     seen.holders = plan.disks.iter().map(holder).collect();
-    let entries = world.log().entries();
+    let entries = world.log.entries();
     for entry in entries.get(*read..).unwrap_or_default() {
         if let What::Notice(node, notice) = &entry.what {
             let (at, node) = (since_start(entry.at), plan.names.of_node(*node));
@@ -296,15 +299,15 @@ fn observe(world: &impl Stage, seen: &mut Observation, read: &mut usize) {
         }
     }
     *read = entries.len();
-    if let Some(all) = world.frames() {
+    if let Some(all) = world.tap.as_ref().map(Tap::frames) {
         let frames = seen.frames.get_or_insert_default();
         let new = all.get(frames.len()..).unwrap_or_default();
         frames.extend(new.iter().map(|frame| frame_seen(world, frame)));
     }
 }
 
-fn frame_seen(world: &impl Stage, frame: &FrameSeen) -> Frame {
-    let name = |node| world.plan().names.of_node(node);
+fn frame_seen(world: &dyn Backend, frame: &FrameSeen) -> Frame {
+    let name = |node| world.plan.names.of_node(node);
     Frame {
         at: since_start(frame.at),
         from: name(frame.from),
@@ -329,21 +332,21 @@ fn since_start(at: Timestamp) -> Duration {
     at.since(Timestamp::ZERO)
 }
 
-fn names_of(world: &impl Stage, nodes: NodeSet) -> BTreeSet<String> {
+fn names_of(world: &dyn Backend, nodes: NodeSet) -> BTreeSet<String> {
     nodes
         .iter()
-        .map(|node| world.plan().names.of_node(node))
+        .map(|node| world.plan.names.of_node(node))
         .collect()
 }
 
-fn node_seen(world: &impl Stage, id: NodeId, before: Option<&NodeSeen>) -> NodeSeen {
+fn node_seen(world: &dyn Backend, id: NodeId, before: Option<&NodeSeen>) -> NodeSeen {
     let service = match world.life(id) {
         Life::Off | Life::Stopped => Service::Stopped,
         Life::Running => Service::Running,
         Life::Frozen => Service::Frozen,
     };
     let picture = world.picture(id).filter(|_| service != Service::Stopped);
-    let model = world.plan().settings.model;
+    let model = world.plan.settings.model;
     NodeSeen {
         id,
         service,
@@ -372,9 +375,9 @@ fn node_seen(world: &impl Stage, id: NodeId, before: Option<&NodeSeen>) -> NodeS
             })
         }),
         tag: picture.map(|picture| picture.tag),
-        cluster_state: world.cluster_state(id).map(|it| it.number()),
+        cluster_state: world.inspect(id.into()).cluster_state.map(|it| it.number()),
         log: picture.map_or_else(Vec::new, |picture| {
-            let seen = |it: &play::EventRecord| (world.plan().names.of_node(it.node), it.id);
+            let seen = |it: &play::EventRecord| (world.plan.names.of_node(it.node), it.id);
             picture.events.iter().map(seen).collect()
         }),
         has_witness_hive: picture.is_some_and(|picture| picture.witness_hive),
@@ -387,8 +390,8 @@ fn node_seen(world: &impl Stage, id: NodeId, before: Option<&NodeSeen>) -> NodeS
     }
 }
 
-fn group_seen(world: &impl Stage, authority: Option<&Picture>, group: base::GroupId) -> GroupSeen {
-    let plan = world.plan();
+fn group_seen(world: &dyn Backend, authority: Option<&Picture>, group: base::GroupId) -> GroupSeen {
+    let plan = &world.plan;
     let owner = authority
         .and_then(|picture| picture.groups.get(&group))
         .map(|row| row.owner);
@@ -413,13 +416,17 @@ fn group_seen(world: &impl Stage, authority: Option<&Picture>, group: base::Grou
                     id: *id,
                     state: state_of(id),
                     running_on,
-                    share_flags: world.share_flags(*id),
+                    // Only the simulator serves shares itself.
+                    share_flags: world
+                        .outside
+                        .share_flags(*id)
+                        .filter(|_| world.info.is_simulated),
                 },
             )
         })
         .collect();
     let plugged = |network| {
-        owner.is_some_and(|owner| world.networks().of(owner.into()).any(|it| it == network))
+        owner.is_some_and(|owner| world.networks.of(owner.into()).any(|it| it == network))
     };
     // An address of another subnet is not to be online here.
     let here = members
@@ -432,8 +439,8 @@ fn group_seen(world: &impl Stage, authority: Option<&Picture>, group: base::Grou
     }
 }
 
-fn witness_seen(world: &impl Stage, authority: Option<&Picture>) -> Option<WitnessSeen> {
-    let plan = world.plan();
+fn witness_seen(world: &dyn Backend, authority: Option<&Picture>) -> Option<WitnessSeen> {
+    let plan = &world.plan;
     let resource = plan.witness_resource?;
     let owner = authority
         .and_then(|picture| picture.groups.get(&CORE_GROUP))

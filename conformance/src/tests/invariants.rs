@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use play::Breakable;
+use play::Backend;
 
 use super::*;
 use crate::{Kept, Staged, Table};
@@ -20,13 +20,16 @@ impl Doubled {
     fn build(&self, lab: file::model::Lab) -> sim::Session {
         let mut session = sim::open(lab, sim::Options::new(1)).unwrap();
         let world = session.world_mut();
-        world.keep_checkers(|name| Some(name) != self.without);
+        world
+            .state_mut()
+            .jury
+            .keep(|name| Some(name) != self.without);
         if self.in_lab == Some(self.built.fetch_add(1, Ordering::Relaxed)) {
-            let plan = world.plan().clone();
+            let plan = world.plan.clone();
             let program = plan.names.resource("app", "prog").unwrap();
             let parameters = &plan.model.resources[&program].parameters;
             for node in plan.all().iter() {
-                world.outside_mut().serve(node, program, parameters);
+                world.state_mut().outside.serve(node, program, parameters);
             }
         }
         session

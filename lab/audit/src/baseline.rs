@@ -8,7 +8,7 @@ use admin::Snapshot;
 use base::restype::Runner;
 use base::{GroupId, GroupState, ResourceId, ResourceState};
 use file::model::{GuestState, Lab, Seed};
-use play::Stage;
+use play::Backend;
 use play::observation::Observer;
 use play::report::Verdict;
 use sim::{Options, Session, World};
@@ -38,10 +38,10 @@ pub(crate) struct Role {
 impl Role {
     /// A virtual machine counts by its guest, which runs on through a live migration and may be
     /// paused while its resource is online.
-    pub(crate) fn is_up(&self, id: GroupId, world: &World, observer: &Observer<'_, World>) -> bool {
+    pub(crate) fn is_up(&self, id: GroupId, world: &World, observer: &Observer<'_>) -> bool {
         let runs = |it: &ResourceId| {
             world
-                .outside()
+                .outside
                 .products()
                 .guest(*it)
                 .is_some_and(|it| it.state() == GuestState::Running)
@@ -94,8 +94,8 @@ impl Baseline {
             by_bytes: false,
             ..Options::new(seed)
         };
-        let session = sim::open(lab.clone(), options).map_err(|why| Error(why.to_string()))?;
-        let (steps, session) = play::prepare(session);
+        let mut session = sim::open(lab.clone(), options).map_err(|why| Error(why.to_string()))?;
+        let steps = play::prepare(&mut session);
         let failed = steps
             .iter()
             .filter(|it| matches!(it.verdict, Verdict::Failed | Verdict::Inconclusive));
@@ -110,6 +110,7 @@ impl Baseline {
             .chain(
                 session
                     .world()
+                    .jury
                     .violations()
                     .iter()
                     .map(|it| it.what.clone()),
@@ -121,7 +122,7 @@ impl Baseline {
             overlays.iter().any(|it| it.contains("do: quorum")),
             describe(session.clone()),
         );
-        let plan = session.world().plan();
+        let plan = &session.world().plan;
         Ok(Self {
             witness_node: subject
                 .model()
@@ -153,7 +154,8 @@ impl Baseline {
 
 fn describe(mut session: Session) -> Option<Snapshot> {
     let inquiry = session.inquire().ok()?;
-    session.run_to(session.world().now() + Duration::from_secs(1));
+    let until = session.world().now() + Duration::from_secs(1);
+    session.run_to(until);
     let mut snapshot = None;
     session.run_until(ANSWER_MAX, |it| {
         snapshot = it.learned(&inquiry, true);
@@ -172,8 +174,8 @@ fn isolation(snapshot: &Snapshot) -> Duration {
 }
 
 fn roles(session: &Session) -> BTreeMap<GroupId, Role> {
-    let (model, observer) = (&session.world().plan().model, session.observer());
-    let machines = &session.world().plan().products.machines;
+    let (model, observer) = (&session.world().plan.model, session.observer());
+    let machines = &session.world().plan.products.machines;
     let role = |(id, settings): (&GroupId, &top::rcm::model::GroupSettings)| {
         let state = observer
             .group(*id)

@@ -164,7 +164,7 @@ fn groups_by_owner(
     snapshot: &Snapshot,
 ) -> BTreeMap<String, Vec<(String, GroupId)>> {
     let session = baseline.session();
-    let (plan, observer) = (session.world().plan(), session.observer());
+    let (plan, observer) = (&session.world().plan, session.observer());
     let listed: BTreeMap<&String, _> = snapshot
         .groups
         .iter()

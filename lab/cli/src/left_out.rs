@@ -23,7 +23,7 @@ impl LeftOut {
     /// What is left out of a lab's scenario, or of a swarm seed, which has no workloads at all.
     pub(crate) fn of(lab: &Lab, is_swarm: bool) -> Option<Self> {
         let session = sim::open(lab.clone(), sim::Options::new(0)).ok()?;
-        let programs = session.world().plan().program_names();
+        let programs = session.world().plan.program_names();
         let workloads = lab.workloads.iter();
         let workloads = workloads.filter(|it| is_swarm || it.commands.is_some());
         let workloads: Vec<&str> = workloads.map(|it| it.name.as_str()).collect();

@@ -21,8 +21,8 @@ use clap::Args;
 use file::model::{Keep, Lab, ReportFormat, Seed};
 use page::film::{Film, Recorder};
 use page::html::{self, Contents};
+use play::Session;
 use play::report::{RunReport, Step, Verdict};
-use play::{Session, Stage};
 use sim::Options;
 
 use crate::backend::{Backend, Expose};
@@ -130,10 +130,10 @@ impl Run {
                 // Nobody's answers change what happens, so it can be filmed by itself.
                 let session = || open(lab.clone(), seed, true);
                 let film = filmed.then(session).transpose()?;
-                let film = film.and_then(|session| play_session(session, seed, true).1);
+                let film = film.and_then(|mut session| play_session(&mut session, seed, true).1);
                 (teach(lab, seed)?, film)
             }
-            Backend::Sim => play_session(open(lab, seed, filmed)?, seed, filmed),
+            Backend::Sim => play_session(&mut open(lab, seed, filmed)?, seed, filmed),
             _ => {
                 let is_kept = folder.is_some() && lab.report.keep_capture != Keep::Never;
                 let pcap = is_kept.then_some(&mut wanted.capture);
@@ -248,28 +248,28 @@ fn page_of(film: &Film) -> anyhow::Result<String> {
 /// Plays a lab in the simulator, and returns the page of that run.
 pub(crate) fn filmed_page(lab: Lab) -> anyhow::Result<String> {
     let (seed, mut recorder) = (seed(&lab, None), Recorder::default());
-    let mut watch = |world: &sim::World| {
+    let mut watch = |world: &dyn play::Backend| {
         recorder.look(world);
         true
     };
-    let session = open(lab, seed, true)?;
-    let (report, session) = play::play_watched(session, seed, &mut |_| {}, &mut watch);
+    let mut session = open(lab, seed, true)?;
+    let report = play::play_watched(&mut session, seed, &mut |_| {}, &mut watch);
     page_of(&recorder.end(&session, report))
 }
 
 /// Plays a lab and puts its questions to who sits at the terminal.
 pub(crate) fn teach(lab: Lab, seed: u64) -> anyhow::Result<RunReport> {
     let mut reader = lesson::Reader::begin(lab.clone(), seed);
-    let session = sim::open(lab, Options::new(seed))?;
-    let report = play::play_lesson(session, seed, &mut reader);
+    let mut session = sim::open(lab, Options::new(seed))?;
+    let report = play::play_lesson(&mut session, seed, &mut reader);
     reader.end()?;
     Ok(report)
 }
 
 /// Plays a session to its end, and films it if that is wanted; on a terminal it says where it is
 /// when that takes long.
-pub(crate) fn play_session<W: Stage>(
-    session: Session<W>,
+pub(crate) fn play_session(
+    session: &mut Session,
     seed: u64,
     filmed: bool,
 ) -> (RunReport, Option<Film>) {
@@ -289,12 +289,12 @@ pub(crate) fn play_session<W: Stage>(
         return (play::play_in(session, seed, &mut progress), None);
     }
     let mut recorder = Recorder::default();
-    let mut watch = |world: &W| {
+    let mut watch = |world: &dyn play::Backend| {
         recorder.look(world);
         true
     };
-    let (report, session) = play::play_watched(session, seed, &mut progress, &mut watch);
-    let film = recorder.end(&session, report.clone());
+    let report = play::play_watched(session, seed, &mut progress, &mut watch);
+    let film = recorder.end(session, report.clone());
     (report, Some(film))
 }
 

@@ -5,6 +5,7 @@
 
 mod rounds;
 
+use play::Backend;
 use std::fmt;
 use std::time::Duration;
 
@@ -183,7 +184,7 @@ impl Drawer<'_> {
                 last = at;
             }
         }
-        let tail = TAIL + self.session.world().plan().detection_max;
+        let tail = TAIL + self.session.world().plan.detection_max;
         let end = self.only.map_or(Timestamp::NEVER, |_| healed + tail);
         steps.push(self.wait(end.min(now(&self.session)).since(last)));
         steps

@@ -251,11 +251,11 @@ fn last_events(mut plan: sim::swarm::SwarmPlan) -> String {
     let Ok(Ok((_, world))) = std::panic::catch_unwind(|| run_kept(&plan)) else {
         return String::new();
     };
-    let entries = world.log().entries();
+    let entries = world.log.entries();
     let last = &entries[entries.len().saturating_sub(EVENTS_SHOWN)..];
     let mut text = format!("the last {} events, virtual milliseconds:\n", last.len());
     for entry in last {
-        let event = words::event(entry, &world.plan().names);
+        let event = words::event(entry, &world.plan.names);
         let who = event.node.as_deref().unwrap_or("-");
         let _ = writeln!(text, "{:>14.3}  {who:<4}  {}", event.at.0, event.text);
     }

@@ -44,8 +44,8 @@ impl Outcome {
 /// What is wrong with the orders, ready to print.
 pub fn attempt(lab: &Lab, seed: u64, question: Position, orders: &str) -> Result<Outcome, String> {
     let lab = with_orders(lab, question, orders)?;
-    let session = sim::open(lab, Options::new(seed)).map_err(|why| why.to_string())?;
-    let (report, session) = play::play_watched(session, seed, &mut |_| {}, &mut |_| true);
+    let mut session = sim::open(lab, Options::new(seed)).map_err(|why| why.to_string())?;
+    let report = play::play_watched(&mut session, seed, &mut |_| {}, &mut |_| true);
     Ok(Outcome::of(&report, &session))
 }
 

@@ -7,7 +7,7 @@ use file::model::{Lab, Level};
 use play::log::{Entry, What, WorldEvent};
 use play::report::{Event, RunReport, StepWord};
 use play::story::{Sentence, Story, Topic};
-use play::{Session, Stage, words};
+use play::{Backend, Session, words};
 use serde::Serialize;
 
 use crate::ask::{self, Ask};
@@ -196,7 +196,7 @@ pub struct Said {
 }
 
 impl Film {
-    fn new<W: Stage>(lab: &Lab, world: &W, report: RunReport, frames: Vec<Frame>) -> Self {
+    fn new(lab: &Lab, world: &dyn Backend, report: RunReport, frames: Vec<Frame>) -> Self {
         Self {
             version: VERSION,
             program: env!("CARGO_PKG_VERSION"),
@@ -240,11 +240,11 @@ impl Recorder {
 
     /// Looks at the world after something may have changed. A film that is full stays as it is,
     /// however long the run goes on.
-    pub fn look<W: Stage>(&mut self, world: &W) {
+    pub fn look(&mut self, world: &dyn Backend) {
         if !self.has_room() {
             return;
         }
-        let before = self.seen.replace(world.changes());
+        let before = self.seen.replace(world.changes);
         let events = self.hear(world);
         if before == self.seen && events.is_empty() {
             return;
@@ -254,7 +254,7 @@ impl Recorder {
             return;
         }
         let at = millis(world.now());
-        let asks = !events.is_empty() && world.log().entries().last().is_some_and(is_question);
+        let asks = !events.is_empty() && world.log.entries().last().is_some_and(is_question);
         let has_news = events.iter().any(|it| it.news.is_some());
         let frame = Frame {
             at,
@@ -262,7 +262,7 @@ impl Recorder {
             changes,
             asks,
         };
-        let is_coarse = !self.is_live && world.plan().members.len() > FINE_NODES_MAX;
+        let is_coarse = !self.is_live && world.plan.members.len() > FINE_NODES_MAX;
         match self.frames.last_mut() {
             Some(last) if last.takes(&frame, is_coarse) => last.extend(frame),
             _ => self.frames.push(frame),
@@ -274,21 +274,21 @@ impl Recorder {
 
     /// The film of a run that is over.
     #[must_use]
-    pub fn end<W: Stage>(mut self, session: &Session<W>, report: RunReport) -> Film {
+    pub fn end(mut self, session: &Session, report: RunReport) -> Film {
         let (lab, world) = (session.lab(), session.world());
         self.look(world);
         Film {
             asks: ask::all(lab, &report, &self.frames),
-            copy: copy::lab_file(lab, &report, &session.observe(), &world.plan().names),
+            copy: copy::lab_file(lab, &report, &session.observe(), &world.plan.names),
             ..Film::new(lab, world, report, self.frames)
         }
     }
 
-    fn hear<W: Stage>(&mut self, world: &W) -> Vec<Said> {
-        let entries = world.log().entries();
+    fn hear(&mut self, world: &dyn Backend) -> Vec<Said> {
+        let entries = world.log.entries();
         let new = entries.get(self.heard..).unwrap_or_default();
         self.heard = entries.len();
-        let plan = world.plan();
+        let plan = &world.plan;
         let said = |entry: &Entry| Said {
             event: words::event(entry, &plan.names),
             told: as_it_stands(entry, world).and_then(|it| self.story.tell(&it, plan)),

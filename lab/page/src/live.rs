@@ -1,6 +1,6 @@
 //! The film of a lab that is up: it has no end, and a page gets it piece by piece.
 
-use play::{Session, Stage};
+use play::{Backend, Session};
 use serde::Serialize;
 
 use crate::film::{Card, Frame, Recorder, millis};
@@ -29,7 +29,7 @@ pub struct News<'r> {
 
 impl Reel {
     /// Looks at the world after something may have changed.
-    pub fn look<W: Stage>(&mut self, world: &W) {
+    pub fn look(&mut self, world: &dyn Backend) {
         self.0.is_live = true;
         self.0.look(world);
         shorten(&mut self.0.frames, FRAMES_MAX);
@@ -37,11 +37,11 @@ impl Reel {
 
     /// The moments after a time in milliseconds. The first one that is kept has all that there is.
     #[must_use]
-    pub fn since<W: Stage>(&self, time: f64, session: &Session<W>) -> News<'_> {
+    pub fn since(&self, time: f64, session: &Session) -> News<'_> {
         let (lab, world, frames) = (session.lab(), session.world(), &self.0.frames);
         News {
             lab: Card::of(lab),
-            backend: world.backend(),
+            backend: world.info.name,
             generation: world.functional_level().label(),
             topology: Topology::of(lab, world),
             now: millis(world.now()),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use base::{GroupId, GroupState, HaltReason, NodeId, NodeSet, Notice};
-use play::Stage;
+use play::Backend;
 use play::log::{Entry, What, WorldEvent};
 use play::observation::{Observation, Observer};
 use serde::Serialize;
@@ -149,7 +149,7 @@ impl News {
 
 /// An entry as it is true now: a count of votes gains the witness if the node has learned of that
 /// since, and a group is not online while a fault that its node has not noticed has stopped it.
-pub(crate) fn as_it_stands<W: Stage>(entry: &Entry, world: &W) -> Option<Entry> {
+pub(crate) fn as_it_stands(entry: &Entry, world: &dyn Backend) -> Option<Entry> {
     let mut entry = entry.clone();
     match &mut entry.what {
         What::Notice(

@@ -6,7 +6,7 @@ use std::time::Duration;
 use base::{NodeId, NodeSet, Notice, Timestamp};
 use middle::settings::{Distance, Heartbeat, Settings};
 use plan::Plan;
-use play::Stage;
+use play::Backend;
 use play::log::{Entry, What, WorldEvent};
 use serde::Serialize;
 use surroundings::{Fault, Life, MachineFault};
@@ -56,15 +56,15 @@ impl Heartbeats {
     }
 
     /// The silences, if they are not those of the last call.
-    pub(crate) fn changes<W: Stage>(&mut self, world: &W) -> Option<Vec<Silence>> {
+    pub(crate) fn changes(&mut self, world: &dyn Backend) -> Option<Vec<Silence>> {
         let pairs = self.silent_pairs(world).into_iter();
         let since = |pair| (pair, *self.since.get(&pair).unwrap_or(&world.now()));
         let now: BTreeMap<_, _> = pairs.map(since).collect();
         (std::mem::replace(&mut self.since, now) != self.since).then(|| self.silences(world))
     }
 
-    fn silent_pairs<W: Stage>(&self, world: &W) -> Vec<(NodeId, NodeId)> {
-        let (live, networks) = (world.live(), world.networks());
+    fn silent_pairs(&self, world: &dyn Backend) -> Vec<(NodeId, NodeId)> {
+        let (live, networks) = (world.live(), &world.networks);
         let is_hung = |node| self.hung.contains(node) && world.life(node) == Life::Frozen;
         let hears = |me: NodeId, peer: NodeId| {
             (live.contains(peer) || is_hung(peer))
@@ -82,7 +82,7 @@ impl Heartbeats {
     }
 
     /// One for all nodes that miss the same peers since the same time.
-    fn silences<W: Stage>(&self, world: &W) -> Vec<Silence> {
+    fn silences(&self, world: &dyn Backend) -> Vec<Silence> {
         let first = self.since.keys().next().and_then(|it| world.picture(it.0));
         let Some(settings) = first.map(|it| Settings::read(&it.hive)) else {
             return Vec::new();
@@ -97,11 +97,7 @@ impl Heartbeats {
         for ((terms, me), peers) in by_listener {
             by_peers.entry((terms, peers)).or_default().push(me);
         }
-        let names = |all: Vec<NodeId>| {
-            all.iter()
-                .map(|it| world.plan().names.of_node(*it))
-                .collect()
-        };
+        let names = |all: Vec<NodeId>| all.iter().map(|it| world.plan.names.of_node(*it)).collect();
         let silence = |(((since, property, delay, threshold), of), at)| Silence {
             of: names(of),
             at: names(at),
@@ -161,9 +157,9 @@ pub(crate) struct Polls {
 
 impl Polls {
     /// Those of a run, by `group/resource`.
-    pub(crate) fn all<W: Stage>(world: &W) -> BTreeMap<String, Self> {
+    pub(crate) fn all(world: &dyn Backend) -> BTreeMap<String, Self> {
         let polls = world
-            .log()
+            .log
             .notices(0)
             .filter_map(|(at, _, notice)| match notice {
                 Notice::LooksAliveAsked { resource } => Some((at, *resource, false)),
@@ -180,7 +176,7 @@ impl Polls {
             };
             times.push(at.0 / 1_000_000);
         }
-        let named = |(id, polls)| (world.plan().names.of_resource(id), polls);
+        let named = |(id, polls)| (world.plan.names.of_resource(id), polls);
         all.into_iter().map(named).collect()
     }
 }

@@ -9,7 +9,7 @@ use file::model::ReplicaRole;
 use middle::quorum;
 use middle::settings::Settings;
 use plan::Names;
-use play::Stage;
+use play::Backend;
 use play::log::Entry;
 use play::observation::{NodeSeen, Observation};
 use serde::Serialize;
@@ -180,10 +180,10 @@ impl Scenery {
     }
 
     /// Looks at the world; what is not as it was at the last look.
-    pub(crate) fn look<W: Stage>(&mut self, world: &W) -> Changes {
+    pub(crate) fn look(&mut self, world: &dyn Backend) -> Changes {
         let mut seen = Observation::of(world);
         self.logged.complete(&mut seen);
-        let names = &world.plan().names;
+        let names = &world.plan.names;
         let mut nodes = BTreeMap::new();
         for (node, of_node) in &seen.nodes {
             if self.is_new(world, *node, of_node) {
@@ -197,7 +197,7 @@ impl Scenery {
             groups.entry(known.clone()).or_insert(None);
         }
         let (disks, dead) = disks(world, &seen);
-        let rules = world.networks().rules();
+        let rules = world.networks.rules();
         let is_new = rules != self.rules.as_slice();
         if is_new {
             self.rules = rules.to_vec();
@@ -217,7 +217,7 @@ impl Scenery {
         }
     }
 
-    fn is_new<W: Stage>(&mut self, world: &W, node: NodeId, seen: &NodeSeen) -> bool {
+    fn is_new(&mut self, world: &dyn Backend, node: NodeId, seen: &NodeSeen) -> bool {
         let picture = world.picture(node);
         let source = (
             seen.clone(),
@@ -226,8 +226,8 @@ impl Scenery {
         self.sources.insert(node, source.clone()) != Some(source)
     }
 
-    fn node<W: Stage>(&mut self, world: &W, node: NodeId, seen: &NodeSeen) -> NodeScene {
-        let names = &world.plan().names;
+    fn node(&mut self, world: &dyn Backend, node: NodeId, seen: &NodeSeen) -> NodeScene {
+        let names = &world.plan.names;
         let picture = world.picture(node);
         let voters = picture.map(|picture| {
             let known = self.voters.entry(picture.tag);
@@ -276,11 +276,11 @@ impl Scenery {
 }
 
 /// Who holds each disk and the witness share, and whether each disk serves no node.
-fn disks<W: Stage>(
-    world: &W,
+fn disks(
+    world: &dyn Backend,
     seen: &Observation,
 ) -> (BTreeMap<String, Option<String>>, BTreeMap<String, bool>) {
-    let names = &world.plan().names;
+    let names = &world.plan.names;
     let name = |node: NodeId| names.of_node(node);
     let (mut holders, mut dead) = (BTreeMap::new(), BTreeMap::new());
     for (disk, holder) in &seen.holders {
@@ -315,8 +315,8 @@ fn news<T: Clone + PartialEq>(
     now
 }
 
-fn group_scene<W: Stage>(world: &W, seen: &Observation, group: base::GroupId) -> GroupScene {
-    let plan = world.plan();
+fn group_scene(world: &dyn Backend, seen: &Observation, group: base::GroupId) -> GroupScene {
+    let plan = &world.plan;
     let resources = plan.model.of_group(group).map(|(id, settings)| {
         let state = seen.resources.get(&id).map(|it| it.state());
         let state = state.map_or(ResourceState::Offline.label(), |state| {
@@ -335,7 +335,7 @@ fn group_scene<W: Stage>(world: &W, seen: &Observation, group: base::GroupId) ->
         .of_group(group)
         .filter_map(|it| seen.resources.get(&it.0));
     let ids = || plan.model.of_group(group).map(|it| it.0);
-    let guest = ids().find_map(|it| world.outside().products().guest(it));
+    let guest = ids().find_map(|it| world.outside.products().guest(it));
     GroupScene {
         replicas: ids().flat_map(|it| replicas(world, it)).collect(),
         guest: guest.map(|it| it.state().label()),
@@ -352,14 +352,14 @@ fn group_scene<W: Stage>(world: &W, seen: &Observation, group: base::GroupId) ->
 }
 
 /// The replicas of a resource that is an availability group, as SQL Server spells their states.
-fn replicas<W: Stage>(world: &W, resource: ResourceId) -> Vec<(String, String)> {
-    let Some(group) = world.outside().products().availability_group(resource) else {
+fn replicas(world: &dyn Backend, resource: ResourceId) -> Vec<(String, String)> {
+    let Some(group) = world.outside.products().availability_group(resource) else {
         return Vec::new();
     };
     let state = |node| match group.role(node) {
         ReplicaRole::Secondary => format!("Secondary, {}", group.state(node).label()),
         role => role.label().to_owned(),
     };
-    let replica = |node| (world.plan().names.of_node(node), state(node).to_uppercase());
+    let replica = |node| (world.plan.names.of_node(node), state(node).to_uppercase());
     group.replicas().iter().map(replica).collect()
 }

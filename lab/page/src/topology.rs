@@ -7,7 +7,7 @@ use file::model::{Lab, NetworkRole, Witness};
 use middle::settings;
 use plan::Plan;
 use play::observation::authority;
-use play::{CORE_GROUP, Stage};
+use play::{Backend, CORE_GROUP};
 use serde::Serialize;
 use surroundings::net::{Networks, Rule, Station};
 use top::rcm::ResourceParameters;
@@ -103,8 +103,8 @@ pub(crate) struct Configuration {
 }
 
 impl Configuration {
-    pub(crate) fn of<W: Stage>(world: &W) -> Self {
-        let (plan, authority) = (world.plan(), authority(world));
+    pub(crate) fn of(world: &dyn Backend) -> Self {
+        let (plan, authority) = (&world.plan, authority(world));
         let state = |(id, name): (NetworkId, &String)| {
             let state = authority?.networks.get(&id).copied();
             Some((name.clone(), state.unwrap_or(NetworkState::Up).label()))
@@ -145,10 +145,10 @@ fn current_witness(plan: &Plan) -> Option<WitnessPlace> {
 impl Topology {
     /// That of a lab.
     #[must_use]
-    pub fn of<W: Stage>(lab: &Lab, world: &W) -> Self {
+    pub fn of(lab: &Lab, world: &dyn Backend) -> Self {
         let witness = witness(lab);
         let voting = witness.as_ref().map(|it| it.name.clone());
-        let disks = world.plan().names.disks.iter().map(ToString::to_string);
+        let disks = world.plan.names.disks.iter().map(ToString::to_string);
         Self {
             sites: lab.sites.iter().map(site).collect(),
             networks: lab.networks.iter().map(network).collect(),
@@ -157,7 +157,7 @@ impl Topology {
             disks: disks.filter(|disk| Some(disk) != voting.as_ref()).collect(),
             witness,
             groups: groups(world),
-            capacities: capacities(world.plan()),
+            capacities: capacities(&world.plan),
         }
     }
 }
@@ -238,8 +238,8 @@ fn witness(lab: &Lab) -> Option<WitnessPlace> {
 }
 
 /// Those that are there at the end of a run: some may have been made meanwhile.
-fn groups<W: Stage>(world: &W) -> Vec<Group> {
-    let model = &world.plan().model;
+fn groups(world: &dyn Backend) -> Vec<Group> {
+    let model = &world.plan.model;
     let resources = |id| {
         let resources = model.of_group(id);
         let resources = resources.map(|(_, settings)| Resource {
@@ -247,7 +247,7 @@ fn groups<W: Stage>(world: &W) -> Vec<Group> {
             r#type: settings.type_name().to_owned(),
             disk: match settings.parameters {
                 ResourceParameters::PhysicalDisk { disk, .. } => {
-                    Some(world.plan().names.of_disk(disk))
+                    Some(world.plan.names.of_disk(disk))
                 }
                 _ => None,
             },
@@ -299,9 +299,9 @@ struct Wound {
 impl Wounds {
     /// Those of now.
     #[must_use]
-    pub fn of<W: Stage>(world: &W) -> Self {
-        let networks = world.networks();
-        let names = &world.plan().names;
+    pub fn of(world: &dyn Backend) -> Self {
+        let networks = &world.networks;
+        let names = &world.plan.names;
         let count = names.nodes.len() + names.others.len();
         let all = (0..count).filter_map(|place| u8::try_from(place).ok());
         let all: Vec<Station> = all.map(Station).collect();

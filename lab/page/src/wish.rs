@@ -6,7 +6,6 @@ use base::Timestamp;
 use file::model::{Lab, Seed, StepKind};
 use play::{Act, Acts, play_with};
 use serde::{Deserialize, Serialize};
-use sim::Session;
 
 use crate::ask;
 use crate::deed::{self, Outcome};
@@ -88,7 +87,7 @@ impl Wish {
         let mut recorder = Recorder::default();
         let (mut looks, mut ask_at) = (0_u64, Timestamp::ZERO);
         let (mut is_left, mut is_too_long) = (false, false);
-        let (report, session): (_, Session) = play_with(session, seed, &acts, &mut |world| {
+        let report = play_with(&mut session, seed, &acts, &mut |world| {
             recorder.look(world);
             if looks.is_multiple_of(ASKED_EVERY) || world.now() >= ask_at {
                 is_left |= !is_awaited();

@@ -168,8 +168,8 @@ fn every_question_of_the_release_is_still_asked() {
 #[test]
 fn a_run_that_notes_its_polls_is_the_same_run() {
     let (film, lab) = (film(LESSONS[1]), page::course::lesson("2").unwrap());
-    let session = sim::open(lab, sim::Options::new(1)).unwrap();
-    let (report, _) = play::play_watched(session, 1, &mut |_| {}, &mut |_| true);
+    let mut session = sim::open(lab, sim::Options::new(1)).unwrap();
+    let report = play::play_watched(&mut session, 1, &mut |_| {}, &mut |_| true);
     assert_eq!(film["report"]["trace"], report.trace);
     let polls = list(&film["polls"]["web/ip"]["looks_alive"]);
     assert_eq!(

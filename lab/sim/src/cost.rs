@@ -3,7 +3,9 @@
 //! Counts are deterministic, so tests hold them to a bound; what they cost in processor time is the
 //! benchmarks' to measure.
 
-use play::Machines;
+use play::Backend;
+use play::machines;
+use play::requests;
 use std::time::Duration;
 
 use base::{GroupId, NodeId, Timestamp};
@@ -46,7 +48,7 @@ pub fn regroup_messages(nodes: u8) -> Result<usize, PlanError> {
     let mut world = settled(nodes, 0, true)?;
     let before = world.frames().len();
     if let Some(last) = NodeId::new(nodes) {
-        world.power_off(last);
+        machines::power_off(&mut world, last);
     }
     let until = world.now() + SETTLING;
     world.run_to(until);
@@ -66,7 +68,7 @@ pub fn updates(world: &mut World, span: Duration) -> u64 {
     let group = GroupId(1);
     while world.now() < end {
         if let Some(node) = world.live().first() {
-            world.ask(node, AdminCommand::MoveGroup { group, to: None });
+            requests::ask(world, node, AdminCommand::MoveGroup { group, to: None });
         }
         let next = world.now() + Duration::from_secs(2);
         world.run_to(next.min(end));

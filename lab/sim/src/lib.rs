@@ -10,14 +10,12 @@ mod hosts;
 mod queue;
 mod service;
 pub mod shape;
-mod stage;
 pub mod storage;
 pub mod swarm;
 pub mod trace;
 pub mod world;
 
 use file::model::Lab;
-use node::Node;
 use plan::{Plan, PlanError};
 use play::report::RunReport;
 
@@ -25,7 +23,7 @@ pub use service::Service;
 pub use world::{Options, World};
 
 /// A lab in the virtual world.
-pub type Session<S = Node> = play::Session<World<S>>;
+pub type Session = play::Session<World>;
 
 /// Builds the world of a lab; its machines start at once.
 ///
@@ -41,6 +39,6 @@ pub fn open(lab: Lab, options: Options) -> Result<Session, PlanError> {
 /// # Errors
 /// What the lab file may say and this version cannot build.
 pub fn play(lab: &Lab, options: Options) -> Result<RunReport, PlanError> {
-    let session = open(lab.clone(), options)?;
-    Ok(play::play_in(session, options.seed, &mut |_| {}))
+    let mut session = open(lab.clone(), options)?;
+    Ok(play::play_in(&mut session, options.seed, &mut |_| {}))
 }

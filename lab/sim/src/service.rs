@@ -1,17 +1,28 @@
 //! The cluster service as the world drives it. `node::Node` is the one that matters; tests of the
 //! world itself use smaller ones.
 
+use std::fmt;
+
 use base::{Incarnation, NetworkId, NodeId, Now, QuorumState, Timestamp};
 use bottom::netft::{Heartbeat, Routine};
+use dyn_clone::DynClone;
 use node::{Effect, Event, Frame, Node, NodeConfig, Picture};
 
 /// One life of a cluster service. The driving rule: after any call, take all effects, then come
 /// back at the deadline or with the next event.
-pub trait Service: Sized {
+pub trait Service: DynClone + Send {
     /// Whether it can turn frames into bytes and back.
-    const HAS_BYTES: bool = false;
+    #[must_use]
+    fn has_bytes() -> bool
+    where
+        Self: Sized,
+    {
+        false
+    }
     /// Starts it.
-    fn boot(config: NodeConfig, incarnation: Incarnation, entropy: [u8; 32], now: Now) -> Self;
+    fn boot(config: NodeConfig, incarnation: Incarnation, entropy: [u8; 32], now: Now) -> Self
+    where
+        Self: Sized;
     /// Has it check its own invariants in every build.
     fn enable_assertions(&mut self) {}
     /// Something happened outside.
@@ -53,8 +64,21 @@ pub trait Service: Sized {
     }
 }
 
+dyn_clone::clone_trait_object!(Service);
+
+impl fmt::Debug for dyn Service {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.picture().fmt(f)
+    }
+}
+
+/// Starts a service of one type.
+pub(crate) type Boot = fn(NodeConfig, Incarnation, [u8; 32], Now) -> Box<dyn Service>;
+
 impl Service for Node {
-    const HAS_BYTES: bool = true;
+    fn has_bytes() -> bool {
+        true
+    }
 
     fn boot(config: NodeConfig, incarnation: Incarnation, entropy: [u8; 32], now: Now) -> Self {
         Self::boot(config, incarnation, entropy, now)
@@ -68,7 +92,6 @@ impl Service for Node {
         self.handle(now, event);
     }
 
-    #[inline]
     fn routine(
         &mut self,
         now: Timestamp,

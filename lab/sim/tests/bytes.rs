@@ -1,7 +1,9 @@
 //! A cluster whose frames travel as bytes, signed or encrypted, behaves as one whose frames are
 //! values, and what is tampered with on the way does no harm.
 
-use play::Stage;
+use play::Backend;
+use play::faults;
+use play::requests;
 use std::time::Duration;
 
 use base::{NetworkId, NodeId, NodeSet, Notice, Now, Timestamp};
@@ -29,7 +31,7 @@ fn plan() -> Plan {
     Plan::new(&shape.lab()).expect("the outline can be planned")
 }
 
-fn run_for<S: Service>(world: &mut World<S>, seconds: u64) {
+fn run_for(world: &mut World, seconds: u64) {
     let until = world.now() + Duration::from_secs(seconds);
     world.run_to(until);
 }
@@ -44,16 +46,23 @@ fn history(by_bytes: bool) -> World {
     let mut world: World = World::new(plan(), options);
     run_for(&mut world, 40);
     let group = base::GroupId(1);
-    world.ask(node(1), AdminCommand::MoveGroup { group, to: None });
+    requests::ask(
+        &mut world,
+        node(1),
+        AdminCommand::MoveGroup { group, to: None },
+    );
     run_for(&mut world, 40);
-    let fault = world.next_fault();
-    world
-        .make(fault, Fault::Machine(node(2), MachineFault::PowerOff))
-        .unwrap();
+    let fault = faults::next_id(&mut world);
+    faults::inject(
+        &mut world,
+        fault,
+        Fault::Machine(node(2), MachineFault::PowerOff),
+    )
+    .unwrap();
     run_for(&mut world, 60);
-    let fault = world.next_fault();
+    let fault = faults::next_id(&mut world);
     let rule = Rule::NetworkDown(NetworkId(1));
-    world.make(fault, Fault::Network(rule)).unwrap();
+    faults::inject(&mut world, fault, Fault::Network(rule)).unwrap();
     run_for(&mut world, 60);
     world
 }
@@ -61,11 +70,11 @@ fn history(by_bytes: bool) -> World {
 #[test]
 fn frames_as_bytes_lead_to_the_same_trace_as_frames_as_values() {
     let (values, bytes) = (history(false), history(true));
-    assert_eq!(values.jury().violations(), []);
+    assert_eq!(values.jury.violations(), []);
     let lines = |world: &World| world.trace().lines().to_vec();
     assert_eq!(lines(&values), lines(&bytes));
     let notices = |world: &World| {
-        let notices = world.log().notices(0);
+        let notices = world.log.notices(0);
         notices
             .map(|(at, node, it)| (at, node, it.clone()))
             .collect::<Vec<_>>()
@@ -121,7 +130,7 @@ fn security_level_decides_how_every_word_between_members_travels() {
 
 /// A node that a bad network stands before: it changes a byte in some of what arrives, and repeats
 /// some.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Tampered {
     node: Node,
     arrived: u64,
@@ -129,7 +138,9 @@ struct Tampered {
 }
 
 impl Service for Tampered {
-    const HAS_BYTES: bool = true;
+    fn has_bytes() -> bool {
+        true
+    }
 
     fn boot(
         config: NodeConfig,
@@ -194,7 +205,7 @@ impl Service for Tampered {
 
 #[test]
 fn a_network_that_tampers_and_repeats_costs_time_and_nothing_else() {
-    let mut world: World<Tampered> = World::new(plan(), Options::new(1));
+    let mut world = World::with_service::<Tampered>(plan(), Options::new(1));
     run_for(&mut world, 60);
     let group = base::GroupId(1);
     let to = node(2);
@@ -202,10 +213,10 @@ fn a_network_that_tampers_and_repeats_costs_time_and_nothing_else() {
         group,
         to: Some(to),
     };
-    world.ask(node(1), command);
+    requests::ask(&mut world, node(1), command);
     run_for(&mut world, 60);
-    assert_eq!(world.jury().violations(), []);
-    let all: NodeSet = world.plan().all();
+    assert_eq!(world.jury.violations(), []);
+    let all: NodeSet = world.plan.all();
     for node in all.iter() {
         let picture = world.picture(node).expect("it runs");
         assert_eq!(picture.view.map(|(_, members)| members), Some(all));
@@ -213,7 +224,7 @@ fn a_network_that_tampers_and_repeats_costs_time_and_nothing_else() {
     }
     let counted =
         |notice: &Notice| matches!(notice, Notice::FramesRefused { total } if *total >= 64);
-    let told = world.log().notices(0);
+    let told = world.log.notices(0);
     let told = told.filter(|(_, _, notice)| counted(notice));
     assert!(told.count() >= 3, "every node counts what it dropped");
 }

@@ -1,6 +1,7 @@
 //! Whole clusters of real nodes in the world.
 
-use play::Machines;
+use play::Backend;
+use play::machines;
 use std::time::Duration;
 
 use base::{NodeId, ResourceState, Timestamp};
@@ -22,7 +23,7 @@ fn world(shape: &Shape, seed: u64) -> World {
 
 /// Every group is online on exactly one node, by the nodes' own states.
 fn all_online(world: &World) -> bool {
-    let resources = world.plan().model.resources.keys();
+    let resources = world.plan.model.resources.keys();
     let online = |resource: &base::ResourceId| {
         let states = world.live().iter().filter_map(|node| world.picture(node));
         let states = states.filter_map(|picture| picture.running.get(resource));
@@ -38,7 +39,7 @@ fn show(world: &World) {
     for line in world.trace().lines() {
         eprintln!("{}", line.0);
     }
-    for violation in world.jury().violations() {
+    for violation in world.jury.violations() {
         eprintln!("{violation:?}");
     }
 }
@@ -60,7 +61,7 @@ fn a_cluster_of_every_model_forms_and_brings_its_groups_online() {
             };
             let mut world = world(&shape, 1);
             let formed = world.run_until(seconds(120), all_online);
-            if !formed || !world.jury().violations().is_empty() {
+            if !formed || !world.jury.violations().is_empty() {
                 show(&world);
                 panic!("{witness:?} with {nodes} nodes");
             }
@@ -75,11 +76,11 @@ fn the_group_of_a_node_that_loses_power_fails_over() {
     let group = base::GroupId(1);
     let first = NodeId::new(1).unwrap();
     let owner = world.picture(first).unwrap().groups[&group].owner;
-    world.power_off(owner);
+    machines::power_off(&mut world, owner);
     let before = world.now();
     let limit = before + Duration::from_secs(120);
     let moved = world.run_until(limit, all_online);
-    if !moved || !world.jury().violations().is_empty() {
+    if !moved || !world.jury.violations().is_empty() {
         show(&world);
         panic!("no failover");
     }

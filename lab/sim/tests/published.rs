@@ -12,7 +12,8 @@ use base::{Generation, NodeId, NodeSet, Timestamp};
 use middle::settings::votes::voters;
 use middle::settings::{Settings, Witness};
 use plan::Plan;
-use play::Stage;
+use play::Backend;
+use play::faults;
 use sim::shape::{Shape, WitnessShape};
 use sim::{Options, World};
 use surroundings::{Fault, MachineFault, storage};
@@ -138,13 +139,13 @@ fn is_quorate(world: &World) -> bool {
 }
 
 fn make(world: &mut World, fault: Fault) {
-    let id = world.next_fault();
-    world.make(id, fault).expect("a fault of every backend");
+    let id = faults::next_id(world);
+    faults::inject(world, id, fault).expect("a fault of every backend");
 }
 
 fn lose_witness(world: &mut World) {
-    let all: NodeSet = world.plan().all();
-    let fault = match world.plan().settings.witness {
+    let all: NodeSet = world.plan.all();
+    let fault = match world.plan.settings.witness {
         Witness::Disk(disk) => Fault::Storage(storage::Rule::UnitUnreachable(disk, all)),
         _ => Fault::WitnessUnreachable(all),
     };

@@ -1,7 +1,10 @@
 //! Named scenarios: what a seed of the swarm once failed with, without its other faults.
 
-use play::Machines;
-use play::Stage;
+use play::Backend;
+use play::backend::MachineCommand;
+use play::faults;
+use play::machines;
+use play::requests;
 use std::time::Duration;
 
 use base::{DiskId, NetworkId, NodeId, NodeSet, Notice, QuorumState, ResourceState, Timestamp};
@@ -35,7 +38,7 @@ fn all_online(world: &World) -> bool {
         let mut states = shown.filter_map(|picture| picture.running.get(resource));
         states.any(|state| *state == ResourceState::Online)
     };
-    world.plan().model.resources.keys().all(online)
+    world.plan.model.resources.keys().all(online)
 }
 
 fn runs(world: &mut World, seconds: u64) {
@@ -44,13 +47,13 @@ fn runs(world: &mut World, seconds: u64) {
 }
 
 fn make(world: &mut World, fault: Fault) {
-    let id = world.next_fault();
-    world.make(id, fault).unwrap();
+    let id = faults::next_id(world);
+    faults::inject(world, id, fault).unwrap();
 }
 
 /// Nothing gets through between these nodes and the others.
 fn cut_off(world: &mut World, inside: NodeSet) {
-    let outside = world.plan().all().difference(inside);
+    let outside = world.plan.all().difference(inside);
     for (from, to) in [(inside, outside), (outside, inside)] {
         let (from, to) = (from.into(), to.into());
         let network = NetworkId(0);
@@ -59,14 +62,14 @@ fn cut_off(world: &mut World, inside: NodeSet) {
 }
 
 fn witness(world: &World) -> DiskId {
-    match world.plan().settings.witness {
+    match world.plan.settings.witness {
         Witness::Disk(disk) => disk,
         other => panic!("{other:?} is no disk"),
     }
 }
 
 fn assert_sound(world: &World) {
-    let broken = world.jury().violations();
+    let broken = world.jury.violations();
     assert!(broken.is_empty(), "{broken:?}");
 }
 
@@ -82,13 +85,13 @@ fn an_array_that_loses_power_does_not_hide_a_challenger_from_the_owner() {
     });
     let disk = witness(&world);
     let owner = world.storage().holder(disk).unwrap();
-    let other = world.plan().all().without(owner).first().unwrap();
+    let other = world.plan.all().without(owner).first().unwrap();
     make(&mut world, Fault::ArrayPower(SAN));
     runs(&mut world, 10);
     cut_off(&mut world, NodeSet::one(other));
     let limit = world.now() + Duration::from_secs(60);
     let challenged = world.run_until(limit, |world| {
-        let notices = world.log().notices(0);
+        let notices = world.log.notices(0);
         let mut of_other = notices.filter(|(_, node, _)| *node == other);
         of_other.any(|(_, _, notice)| *notice == Notice::DiskChallenged { disk })
     });
@@ -113,9 +116,9 @@ fn a_node_that_wakes_up_in_a_view_that_is_long_gone_takes_nothing_back() {
         ..Shape::default()
     });
     let newcomer = node(5);
-    world.power_off(newcomer);
+    machines::power_off(&mut world, newcomer);
     runs(&mut world, 60);
-    world.power_on(newcomer);
+    machines::power_on(&mut world, newcomer);
     let limit = world.now() + Duration::from_secs(120);
     let before = world.picture(node(1)).and_then(|it| it.view);
     let installed = world.run_until(limit, |world| {
@@ -123,10 +126,10 @@ fn a_node_that_wakes_up_in_a_view_that_is_long_gone_takes_nothing_back() {
         shown.is_some_and(|it| it.view != before && !it.ready)
     });
     assert!(installed);
-    world.freeze(node(1)).unwrap();
+    machines::freeze(&mut world, node(1)).unwrap();
     runs(&mut world, 60);
     let tag = world.picture(node(2)).unwrap().tag;
-    world.thaw(node(1)).unwrap();
+    machines::thaw(&mut world, node(1)).unwrap();
     runs(&mut world, 300);
     assert!(world.picture(node(1)).unwrap().tag >= tag);
     assert!(all_online(&world));
@@ -135,7 +138,8 @@ fn a_node_that_wakes_up_in_a_view_that_is_long_gone_takes_nothing_back() {
 
 /// Asks for another witness and lets the cluster take it over.
 fn change_witness(world: &mut World, at: NodeId, witness: Witness, disk_only: bool) {
-    world.ask(
+    requests::ask(
+        world,
         at,
         AdminCommand::SetQuorum {
             witness,
@@ -175,10 +179,10 @@ fn a_node_that_was_away_when_a_witness_came_knows_who_holds_it() {
     });
     let disk = Witness::Disk(witness(&world));
     change_witness(&mut world, node(1), Witness::None, false);
-    world.power_off(node(3));
+    machines::power_off(&mut world, node(3));
     runs(&mut world, 60);
     change_witness(&mut world, node(1), disk, false);
-    world.power_on(node(3));
+    machines::power_on(&mut world, node(3));
     runs(&mut world, 120);
     change_witness(&mut world, node(1), disk, true);
     for member in 1..=3 {
@@ -199,7 +203,7 @@ fn the_vote_of_a_node_that_is_evicted_is_with_the_others() {
             ..Shape::default()
         });
         let (node, other) = (node(evicted), node(3 - evicted));
-        world.ask(other, AdminCommand::EvictNode { node });
+        requests::ask(&mut world, other, AdminCommand::EvictNode { node });
         runs(&mut world, 30);
         let shown = world.picture(other);
         assert!(shown.is_some_and(|it| it.ready), "without node {evicted}");
@@ -222,12 +226,16 @@ fn an_eviction_that_its_other_member_cannot_write_leaves_a_cluster_that_forms() 
                 ..Shape::default()
             });
             let (node, other) = (node(evicted), node(3 - evicted));
-            world.ask(other, AdminCommand::EvictNode { node });
+            requests::ask(&mut world, other, AdminCommand::EvictNode { node });
             let until = world.now() + Duration::from_millis(after);
             world.run_to(until);
-            world.set_disk_failing(other, true);
+            world
+                .control(other, MachineCommand::FailDisk(true))
+                .unwrap();
             runs(&mut world, 30);
-            world.set_disk_failing(other, false);
+            world
+                .control(other, MachineCommand::FailDisk(false))
+                .unwrap();
             runs(&mut world, 300);
             let ready = world.picture(other).is_some_and(|it| it.ready);
             assert!(ready, "without node {evicted}, {witness:?}, {after} ms");
@@ -245,7 +253,7 @@ fn the_groups_of_an_evicted_node_start_soon_on_another() {
         unfenced_groups: 1,
         ..Shape::default()
     });
-    let resources = &world.plan().model.resources;
+    let resources = &world.plan.model.resources;
     let mut programs = resources
         .iter()
         .filter(|(_, it)| it.kind() == ResourceKind::GenericApplication);
@@ -259,8 +267,8 @@ fn the_groups_of_an_evicted_node_start_soon_on_another() {
     let nodes = || (1..=3).map(node);
     let owner = nodes().find(|node| runs(&world, *node)).unwrap();
     let other = nodes().find(|node| *node != owner).unwrap();
-    world.ask(other, AdminCommand::EvictNode { node: owner });
-    let regroup = world.plan().settings.regroup.least(2);
+    requests::ask(&mut world, other, AdminCommand::EvictNode { node: owner });
+    let regroup = world.plan.settings.regroup.least(2);
     let limit = world.now() + regroup + Duration::from_secs(4);
     let elsewhere = |world: &World| nodes().any(|node| node != owner && runs(world, node));
     assert!(world.run_until(limit, elsewhere));

@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use admin::{Event, EventLevel, LoggedEvent, Response};
 use base::{Timestamp, WallTime};
-use play::{Stage, cluster_log, words};
+use play::{Backend, cluster_log, words};
 use top::eventlog::level;
 
 /// The events in the log of a node, oldest first; of all nodes, where none is named.
-pub(super) fn events<W: Stage>(world: &W, node: Option<&str>) -> Response {
+pub(super) fn events(world: &dyn Backend, node: Option<&str>) -> Response {
     let node = node.unwrap_or_default();
-    let names = &world.plan().names;
+    let names = &world.plan.names;
     let start = world.wall_start().0;
-    let own = world.log().notices(0).filter_map(|(at, by, notice)| {
+    let own = world.log.notices(0).filter_map(|(at, by, notice)| {
         let name = names.of_node(by);
         let id = notice
             .event_id()
@@ -47,28 +47,28 @@ pub(super) fn events<W: Stage>(world: &W, node: Option<&str>) -> Response {
 }
 
 /// The cluster log of each node, as Windows Server writes it; with `minutes` only the last ones.
-pub(super) fn cluster<W: Stage>(
-    world: &W,
+pub(super) fn cluster(
+    world: &dyn Backend,
     wanted: Option<&str>,
     minutes: Option<u32>,
     with_sections: bool,
 ) -> Response {
-    if let Some(name) = wanted.filter(|it| world.plan().names.node(it).is_none()) {
+    if let Some(name) = wanted.filter(|it| world.plan.names.node(it).is_none()) {
         return Response::refused(format!("there is no node `{name}`"));
     }
-    let entries = world.log().entries();
+    let entries = world.log.entries();
     let span = minutes.map(|it| Duration::from_secs(u64::from(it) * 60));
     let from = span.map_or(Timestamp::ZERO, |span| world.now() - span);
     let first = entries.partition_point(|entry| entry.at < from);
     let recent = entries.get(first..).unwrap_or_default();
     let start = WallTime(world.wall_start().0);
-    let logs = cluster_log::of_all(world.plan(), recent, start);
+    let logs = cluster_log::of_all(&world.plan, recent, start);
     let logs = logs
         .into_iter()
-        .zip(&world.plan().members)
+        .zip(&world.plan.members)
         .map(|((name, rows), member)| {
-            let head = with_sections
-                .then(|| cluster_log::sections(world.plan(), member.id, recent, start));
+            let head =
+                with_sections.then(|| cluster_log::sections(&world.plan, member.id, recent, start));
             (name, head.unwrap_or_default() + &rows)
         });
     let logs = logs.filter(|(node, _)| wanted.is_none_or(|it| it == node));
@@ -95,13 +95,12 @@ impl Follower {
     }
 
     /// Sends the new entries; false when the client wants no more.
-    pub(super) fn catch_up<W: Stage>(&mut self, world: &W) -> bool {
-        let entries = world.log().entries();
+    pub(super) fn catch_up(&mut self, world: &dyn Backend) -> bool {
+        let entries = world.log.entries();
         let new = entries.get(self.sent..).unwrap_or_default();
         self.sent = entries.len();
         let is_connected = new.iter().filter(|it| !it.is_routine()).all(|entry| {
-            let play::report::Event { at, node, id, text } =
-                words::event(entry, &world.plan().names);
+            let play::report::Event { at, node, id, text } = words::event(entry, &world.plan.names);
             let event = Event {
                 at: at.0,
                 node,

@@ -16,7 +16,7 @@ use std::time::Duration;
 use admin::{Operation, Request, Response, Status};
 use base::Timestamp;
 use file::model::Lab;
-use play::{Expecting, Session, Stage};
+use play::{Backend, Expecting, Session};
 
 use crate::Live;
 use crate::capacity::Capacity;
@@ -127,7 +127,8 @@ impl Daemon {
 
     /// Runs until something changes and answers all clients; true once the lab is to go down.
     fn turn(&mut self, limit: Timestamp) -> bool {
-        self.session.run_to_change(self.due(limit));
+        let until = self.due(limit);
+        self.session.run_to_change(until);
         self.mending.take_if(|it| !it.go_on(&mut self.session));
         self.release_held();
         while let Some(call) = self.session.world_mut().next_call() {

@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use admin::{Kind, ObjectEntry, Operation, Refusal, Response};
 use base::Timestamp;
+use play::Session;
 use play::operation::{Outcome, Underway};
+use play::requests;
 use play::session::{self, Unfit};
-use play::{Session, Stage};
 use top::api::{AdminReply, Entry, Object};
 
 use super::respond;
@@ -97,9 +98,9 @@ impl Pending {
 
     /// Responds, or has one of `watches` respond with a snapshot; whether it did. `stopping` says
     /// that a cluster service is stopping.
-    pub(super) fn serve<W: Stage>(
+    pub(super) fn serve(
         &mut self,
-        session: &mut Session<W>,
+        session: &mut Session,
         stopping: bool,
         watches: &mut Vec<Watch>,
     ) -> bool {
@@ -126,19 +127,19 @@ impl Pending {
     }
 
     /// The first refusal, or the first reply once all have come.
-    fn answer<W: Stage>(&self, session: &mut Session<W>, stopping: bool) -> Option<Response> {
+    fn answer(&self, session: &mut Session, stopping: bool) -> Option<Response> {
         let answer = self.replied(session, stopping).or_else(|| {
             let seconds = TIMEOUT.as_secs();
             let why = || format!("no answer came within {seconds} s; it may still be done");
             (session.world().now() >= self.until).then(|| Response::refused(why()))
         })?;
         for request in self.underway.requests().iter().filter(|_| self.is_read) {
-            session.world_mut().forget(*request);
+            requests::forget(session.world_mut(), *request);
         }
         Some(answer)
     }
 
-    fn replied<W: Stage>(&self, session: &Session<W>, stopping: bool) -> Option<Response> {
+    fn replied(&self, session: &Session, stopping: bool) -> Option<Response> {
         let requests = self.underway.requests();
         let replies = || requests.iter().filter_map(|it| session.answer(*it));
         if let Some(refused) = replies().find(|it| matches!(it, AdminReply::Refused { .. })) {
@@ -201,6 +202,8 @@ mod tests {
 
     use sim::Options;
 
+    use play::Backend;
+
     use super::*;
 
     const LAB: &str = "
@@ -227,7 +230,8 @@ cluster:
         let mut session = sim::open(lab, Options::new(1)).unwrap();
         session.run_to(Timestamp::ZERO + MINUTE);
         for fault in faults {
-            session.fault(&session.parse_fault(fault).unwrap()).unwrap();
+            let fault = session.parse_fault(fault).unwrap();
+            session.fault(&fault).unwrap();
         }
         let (operation, (client, responses)) =
             (serde_json::from_str(operation).unwrap(), mpsc::channel());
@@ -239,7 +243,8 @@ cluster:
         }
         for mut watch in watches {
             while !watch.serve(&mut session) {
-                session.run_to_change(watch.due(session.world().now()));
+                let until = watch.due(session.world().now());
+                session.run_to_change(until);
             }
         }
         responses.try_recv().unwrap()

@@ -6,7 +6,7 @@ use std::time::Duration;
 use base::{GroupId, GroupState, NodeState, ResourceId, ResourceState};
 use file::model::{ColdStart, Priority};
 use play::observation::Observation;
-use play::{Session, Stage};
+use play::{Backend, Session};
 use top::rcm::model::ResourceSettings;
 use top::restype::Runner;
 
@@ -51,7 +51,7 @@ pub(super) fn readiness() -> impl FnMut(&Session<Live>) -> bool {
         let ready_for = lab.now().since(*ready_since.get_or_insert(lab.now()));
         let steady = STEADY * lab.speed();
         let is_checked = |it: &&ResourceSettings| {
-            let intervals = lab.plan().model.intervals(it, &lab.plan().defaults);
+            let intervals = lab.plan.model.intervals(it, &lab.plan.defaults);
             ready_for >= intervals.looks_alive_interval.saturating_add(steady)
         };
         ready_for >= steady && without_process(lab, &seen).iter().all(is_checked)
@@ -76,7 +76,7 @@ pub(super) fn not_ready(session: &Session<Live>) -> Vec<String> {
 /// The programs that count as online, but of which this computer shows no process.
 fn without_process<'l>(lab: &'l Live, seen: &Observation) -> Vec<&'l ResourceSettings> {
     let running = lab.running_programs();
-    let gone = lab.plan().model.resources.iter().filter(|(id, it)| {
+    let gone = lab.plan.model.resources.iter().filter(|(id, it)| {
         let state = seen.resources.get(id).and_then(|it| it.state());
         matches!(it.parameters.runner(), Runner::Program { .. })
             && state == Some(ResourceState::Online)
@@ -86,7 +86,7 @@ fn without_process<'l>(lab: &'l Live, seen: &Observation) -> Vec<&'l ResourceSet
 }
 
 fn late_nodes(session: &Session<Live>, seen: &Observation) -> Vec<String> {
-    let members = session.world().plan().members.iter();
+    let members = session.world().plan.members.iter();
     let late = members.filter(|it| {
         let seen = seen.nodes.get(&it.id);
         it.spare.is_none() && !seen.is_some_and(|it| it.quorate && it.state == NodeState::Up)
@@ -95,7 +95,7 @@ fn late_nodes(session: &Session<Live>, seen: &Observation) -> Vec<String> {
 }
 
 fn late_groups(session: &Session<Live>, seen: &Observation) -> Vec<GroupId> {
-    let names = &session.world().plan().names;
+    let names = &session.world().plan.names;
     let starting = session.lab().cluster.groups.iter().filter(|it| {
         it.start && it.priority != Priority::NoAutoStart && it.cold_start != ColdStart::DoNotStart
     });
@@ -108,14 +108,14 @@ fn late_groups(session: &Session<Live>, seen: &Observation) -> Vec<GroupId> {
 }
 
 fn describe(lab: &Live, seen: &Observation, group: GroupId) -> Vec<String> {
-    let names = &lab.plan().names;
+    let names = &lab.plan.names;
     let state = seen.groups.get(&group).and_then(|it| it.state);
     let state = state.map_or("not online".to_owned(), |it| it.to_string());
     let owner = seen.owner(group).map(|it| names.of_node(it));
     let on = owner.as_ref().map(|it| format!(" on {it}"));
     let (name, on) = (names.of_group(group), on.unwrap_or_default());
     let mut lines = vec![format!("group {name} is {state}{on}")];
-    let resources = lab.plan().model.of_group(group);
+    let resources = lab.plan.model.of_group(group);
     lines.extend(resources.filter_map(|(id, it)| resource(lab, seen, id, &it.name)));
     lines.extend(owner.iter().flat_map(|it| log_tail(lab, it)));
     lines
@@ -124,7 +124,7 @@ fn describe(lab: &Live, seen: &Observation, group: GroupId) -> Vec<String> {
 /// `None` for one that is online.
 fn resource(lab: &Live, seen: &Observation, id: ResourceId, name: &str) -> Option<String> {
     let state = seen.resources.get(&id)?.state()?;
-    let status = play::status_messages(lab.log().entries(), lab.plan(), id);
+    let status = play::status_messages(lab.log.entries(), &lab.plan, id);
     let status: String = status.iter().map(|it| format!("; {it}")).collect();
     (state != ResourceState::Online).then(|| format!("  {name} is {}{status}", state.label()))
 }

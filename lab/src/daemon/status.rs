@@ -9,7 +9,7 @@ use base::{NodeId, NodeSet, NodeStanding, ResourceState};
 use middle::settings::{Settings, votes};
 use play::description::machine_state;
 use play::observation::{NodeSeen, Observation};
-use play::{Session, Stage};
+use play::{Backend, Session};
 
 use crate::Live;
 use crate::regroup::is_regrouping;
@@ -19,13 +19,13 @@ use crate::regroup::is_regrouping;
 pub(super) fn of(session: &Session<Live>) -> Status {
     let seen = session.observe();
     let live = session.world();
-    let plan = live.plan();
+    let plan = &live.plan;
     let quorate = seen.quorate();
     Status {
         version: status::VERSION,
         lab: plan.lab.clone(),
         uid: live.folder().uid().to_string(),
-        backend: live.backend().to_owned(),
+        backend: live.info.name.to_owned(),
         generation: live.functional_level().to_string(),
         folder: live.folder().path().display().to_string(),
         up_ms: live.now().as_millis(),
@@ -60,7 +60,7 @@ fn votes(seen: &Observation, quorate: NodeSet) -> Option<Votes> {
 fn voters(live: &Live, quorate: NodeSet) -> Option<Voters> {
     let picture = live.picture(quorate.first()?)?;
     let settings = Settings::read(&picture.hive);
-    let names = &live.plan().names;
+    let names = &live.plan.names;
     let nodes = votes::voters(&settings).iter();
     Some(Voters {
         nodes: nodes.map(|node| names.of_node(node)).collect(),
@@ -70,7 +70,7 @@ fn voters(live: &Live, quorate: NodeSet) -> Option<Voters> {
 
 /// The witness resource, and the node that holds it; nothing where the cluster has none.
 fn witness(live: &Live, seen: &Observation) -> Option<WitnessStatus> {
-    let plan = live.plan();
+    let plan = &live.plan;
     let id = plan.witness_resource?;
     let (settings, seen) = (plan.model.resources.get(&id)?, seen.resources.get(&id)?);
     let online = |(node, state): (&NodeId, &ResourceState)| {
@@ -85,7 +85,7 @@ fn witness(live: &Live, seen: &Observation) -> Option<WitnessStatus> {
 
 fn node(live: &Live, seen: &Observation, member: &plan::Member) -> NodeStatus {
     let known = seen.nodes.get(&member.id);
-    let networks = &live.plan().names;
+    let networks = &live.plan.names;
     let adapters = member
         .machine
         .adapters
@@ -93,7 +93,7 @@ fn node(live: &Live, seen: &Observation, member: &plan::Member) -> NodeStatus {
         .map(|(network, address)| AdapterStatus {
             network: networks.of_network(*network),
             address: address.to_string(),
-            linked: live.networks().is_linked(member.id.into(), *network),
+            linked: live.networks.is_linked(member.id.into(), *network),
         });
     NodeStatus {
         name: member.machine.name.clone(),
@@ -121,7 +121,7 @@ fn resource_state(state: ResourceState) -> admin::ResourceState {
 }
 
 fn groups(live: &Live, seen: &Observation) -> Vec<GroupStatus> {
-    let plan = live.plan();
+    let plan = &live.plan;
     let names = &plan.names;
     let on = |nodes: NodeSet| -> Vec<String> {
         nodes
@@ -151,7 +151,7 @@ fn groups(live: &Live, seen: &Observation) -> Vec<GroupStatus> {
 }
 
 fn disks(live: &Live, seen: &Observation) -> Vec<DiskStatus> {
-    let names = &live.plan().names;
+    let names = &live.plan.names;
     let disk = |disk: &plan::Disk| {
         let holder = seen.holders.get(&disk.id).copied().flatten();
         DiskStatus {
@@ -160,17 +160,17 @@ fn disks(live: &Live, seen: &Observation) -> Vec<DiskStatus> {
             portal: live.portal_of(disk).map(|it| it.to_string()),
             target: live.target_name_of(disk),
             lun: disk.lun,
-            chap: live.plan().arrays.get(disk.array).is_some_and(|it| it.chap),
+            chap: live.plan.arrays.get(disk.array).is_some_and(|it| it.chap),
         }
     };
-    live.plan().disks.iter().map(disk).collect()
+    live.plan.disks.iter().map(disk).collect()
 }
 
 fn faults(live: &Live) -> Vec<String> {
     use play::log::{What, WorldEvent};
-    let names = &live.plan().names;
+    let names = &live.plan.names;
     let mut standing: Vec<(surroundings::FaultId, String)> = Vec::new();
-    for entry in live.log().entries() {
+    for entry in live.log.entries() {
         match &entry.what {
             What::World(WorldEvent::Fault(id, _)) => {
                 standing.push((*id, play::words::event(entry, names).text));

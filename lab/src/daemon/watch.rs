@@ -6,7 +6,7 @@ use std::time::Duration;
 use admin::{Refusal, Response, Snapshot};
 use base::Timestamp;
 use play::session::Inquiry;
-use play::{Session, Stage};
+use play::{Backend, Session};
 
 use super::respond;
 use crate::regroup::{REGROUP_MAX, is_regrouping};
@@ -71,7 +71,7 @@ impl Watch {
     }
 
     /// Asks, takes answers in, and answers; whether it is over.
-    pub(super) fn serve<W: Stage>(&mut self, session: &mut Session<W>) -> bool {
+    pub(super) fn serve(&mut self, session: &mut Session) -> bool {
         let now = session.world().now();
         if let Some((inquiry, at)) = self.asked.take() {
             let patiently = now < at + OTHERS_MAX;
@@ -107,7 +107,7 @@ impl Watch {
     }
 
     /// Whether nobody can be asked for good: no service runs, or for too long none is a member.
-    fn is_silence(&self, now: Timestamp, world: &impl Stage) -> bool {
+    fn is_silence(&self, now: Timestamp, world: &dyn Backend) -> bool {
         world.live().is_empty() || (now >= self.since + SILENCE_MAX && !is_regrouping(world))
     }
 

@@ -10,7 +10,7 @@ use file::model::DatabaseDamage;
 use middle::database::Hive;
 use middle::settings::NodeSettings;
 use node::Picture;
-use play::{Machines, Stage};
+use play::{Backend, machines};
 use surroundings::damage::damaged;
 use top::api::{AdminCommand, AdminReply};
 
@@ -32,7 +32,7 @@ impl Live {
         applied: u64,
         until: Timestamp,
     ) {
-        let Some(asked) = self.asked.get(&request) else {
+        let Some(asked) = self.state.asked.get(&request) else {
             return;
         };
         let (node, command) = (asked.node, asked.command.clone());
@@ -46,8 +46,8 @@ impl Live {
             };
             return self.do_later(SHOWN_EVERY, again);
         }
-        self.changes += 1;
-        if let Some(asked) = self.asked.get_mut(&request) {
+        self.state.changes += 1;
+        if let Some(asked) = self.state.asked.get_mut(&request) {
             asked.reply = Some(reply.clone());
         }
         self.answered(node, &command, &reply);
@@ -88,15 +88,15 @@ impl Live {
     pub(super) fn set_up_once_shown(&mut self, asked: NodeId, node: NodeId, until: Timestamp) {
         let has = |it: &Picture| has_node(&it.hive, node);
         let shown = self.picture(asked).is_some_and(has);
-        let over = self.seat(node).is_some_and(|seat| !seat.state.runs);
+        let over = self.machine(node).is_some_and(|machine| !machine.runs);
         if !(shown && over) && self.now() < until {
             let again = Later::SetUp { asked, node, until };
             return self.do_later(SHOWN_EVERY, again);
         }
         if !shown {
-            let name = self.plan.names.of_node(node);
+            let name = self.state.plan.names.of_node(node);
             let why = format!("{name} was not set up: the node that was asked does not show it");
-            return self.note(&why);
+            return self.note_step(&why);
         }
         self.set_up(asked, node);
     }
@@ -107,7 +107,7 @@ impl Live {
         node: NodeId,
         damage: DatabaseDamage,
     ) -> Result<(), LabError> {
-        let image = self.plan.database_image();
+        let image = self.state.plan.database_image();
         let Some(seat) = self.seat(node) else {
             return Ok(());
         };
@@ -126,10 +126,7 @@ impl Live {
             return;
         };
         let image = middle::database::image(&picture.hive, picture.tag);
-        if self.seat(node).is_some_and(|seat| !seat.state.runs) {
-            self.install_database(node, &image);
-            self.is_set_up(node);
-        }
+        machines::set_up(self, node, &image);
     }
 }
 

@@ -59,8 +59,8 @@ impl Live {
 impl Applications for Live {
     fn failures(&self) -> Vec<ProgramFailure> {
         let row = |it: &Reported| ProgramFailure {
-            resource: self.plan.names.of_resource(it.of.1),
-            node: self.plan.names.of_node(it.of.0),
+            resource: self.state.plan.names.of_resource(it.of.1),
+            node: self.state.plan.names.of_node(it.of.0),
             at: it.at.into(),
             count: it.count,
             what: ProgramFailure::lines_of(&it.failure.what).join(" "),
@@ -76,7 +76,7 @@ impl Applications for Live {
             copy_log(&self.folder.log(name), &mut bytes).ok()?;
             (!bytes.is_empty()).then(|| (name.clone(), bytes))
         };
-        let machines = every_machine(&self.plan);
+        let machines = every_machine(&self.state.plan);
         machines.filter_map(|it| log(&it.name)).collect()
     }
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use base::code::{CALL_FAILED, NO_QUORUM, NODE_DOWN};
 use base::{NodeId, NodeSet, RequestId};
-use play::Stage;
+use play::Backend;
 use play::checkers::is_active;
 use runtime::control::{self, Answer, Request};
 use top::api::{AdminCommand, AdminReply};
@@ -69,10 +69,10 @@ impl Live {
 
     /// A node has ended before it answered, or before it heard the request.
     pub(super) fn unanswered(&mut self, request: RequestId, unheard: bool) {
-        let Some(asked) = self.asked.get(&request).filter(|_| self.is_kept) else {
+        let Some(asked) = self.state.asked.get(&request).filter(|_| self.is_kept) else {
             return;
         };
-        let name = self.plan.names.of_node(asked.node);
+        let name = self.state.plan.names.of_node(asked.node);
         let reply = AdminReply::Refused {
             code: CALL_FAILED,
             reason: format!("{name} ended before it answered"),
@@ -83,7 +83,7 @@ impl Live {
 
     /// Takes an answer as the last word, unless it is one that passes with a regroup.
     pub(super) fn heard_reply(&mut self, request: RequestId, reply: AdminReply) {
-        let Some(asked) = self.asked.get(&request) else {
+        let Some(asked) = self.state.asked.get(&request) else {
             return;
         };
         let is_patient = self.is_kept && self.now() < asked.at + REGROUP_MAX;
@@ -101,7 +101,7 @@ impl Live {
     /// Asks a member once more, as soon as there is one.
     pub(super) fn ask_again(&mut self, request: RequestId) {
         let members = self.members();
-        let Some(asked) = self.asked.get_mut(&request) else {
+        let Some(asked) = self.state.asked.get_mut(&request) else {
             return;
         };
         let (since, command) = (asked.at, asked.command.clone());

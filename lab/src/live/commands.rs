@@ -72,21 +72,21 @@ impl Live {
     pub(super) fn command_ended(&mut self, id: CommandId, at: Timestamp, finished: Finished) {
         if self.commands.running.remove(&id).is_some() {
             self.commands.results.insert(id, (at, finished));
-            self.changes += 1;
+            self.state.changes += 1;
         }
     }
 
     fn spawn(&self, machine: Station, line: &str) -> Result<Child, String> {
         let place = usize::from(machine.0);
-        match self.seats.get(place).map(|it| &it.state) {
+        match self.state.machines.get(place) {
             Some(state) if !state.powered => return Err("the machine has no power".to_owned()),
             Some(state) if !state.is_awake() => return Err("the machine is paused".to_owned()),
-            None if !self.networks.is_running(machine) => {
+            None if !self.state.networks.is_running(machine) => {
                 return Err("the machine is off or paused".to_owned());
             }
             _ => {}
         }
-        let name = self.plan.machine_name(place).unwrap_or_default();
+        let name = self.state.plan.machine_name(place).unwrap_or_default();
         if !self.folder.launch_file(name).exists() {
             return Err("the machine has no container; use `--expose tun`".to_owned());
         }

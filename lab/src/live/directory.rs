@@ -228,8 +228,8 @@ pub(super) fn password() -> Result<String, LabError> {
 impl Live {
     /// The domain controller's machine, if it has adapters.
     fn place(&self) -> Option<Place> {
-        let name = self.plan.directory.as_ref()?.controllers.first()?;
-        let mut machines = every_machine(&self.plan).zip(0..);
+        let name = self.state.plan.directory.as_ref()?.controllers.first()?;
+        let mut machines = every_machine(&self.state.plan).zip(0..);
         let (machine, station) = machines.find(|(machine, _)| machine.name == *name)?;
         let (network, address) = *machine.adapters.first()?;
         Some(Place {
@@ -243,30 +243,35 @@ impl Live {
     /// Starts the services of the directory, once machines have their adapters.
     pub(super) fn start_directory(&mut self) -> Result<(), LabError> {
         let place = self.place();
-        if place.is_some() && self.plan.controllers.len() > 1 {
+        if place.is_some() && self.state.plan.controllers.len() > 1 {
             let backend = self.machines.backend();
             let what = Unsupported::SEVERAL_CONTROLLERS;
             return Err(LabError::NotHere { backend, what });
         }
         // Resolvers know no other port than 53.
-        let port_base = self.plan.directory.as_ref().and_then(|it| it.port_base);
+        let port_base = self
+            .state
+            .plan
+            .directory
+            .as_ref()
+            .and_then(|it| it.port_base);
         let server = place.as_ref().filter(|_| port_base.unwrap_or(0) == 0);
         self.resolver.server = server.map(|it| it.address);
         let progress = self.options.progress;
-        let names = match &self.plan.directory {
-            None => Names::of(&self.plan),
+        let names = match &self.state.plan.directory {
+            None => Names::of(&self.state.plan),
             Some(directory) => {
-                let of = (&self.plan, directory);
+                let of = (&self.state.plan, directory);
                 let running = start(of, &self.folder, place.as_ref(), progress)?;
                 self.controller = place.map(|it| Controller {
                     running: running.clone(),
                     station: it.station,
                     network: it.network,
                 });
-                Names::behind(&self.plan, directory, Box::new(running))
+                Names::behind(&self.state.plan, directory, Box::new(running))
             }
         };
-        self.outside = Outside::with(names).beside(&self.plan);
+        self.state.outside = Outside::with(names).beside(&self.state.plan);
         self.configure_resolvers()
     }
 
@@ -279,8 +284,8 @@ impl Live {
         resource: ResourceId,
         serves: &mut Option<ResourceParameters>,
     ) {
-        let again = self.outside.registered_again_after(resource);
-        let Some(outcome) = self.outside.take_report(resource) else {
+        let again = self.state.outside.registered_again_after(resource);
+        let Some(outcome) = self.state.outside.take_report(resource) else {
             return;
         };
         self.follow_network_names();

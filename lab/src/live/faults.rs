@@ -1,5 +1,4 @@
-//! How a live lab breaks its parts; what a fault comes to is decided for every backend by
-//! [`Breakable`].
+//! What a live lab does to networks, disks and resources; [`play::faults`] has the rules.
 
 use std::fs::OpenOptions;
 use std::os::unix::fs::FileExt;
@@ -7,17 +6,13 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use base::{DiskId, NodeId, ResourceId};
-use play::{Breakable, Machines, Standing, Unable};
+use play::Unable;
+use play::backend::FaultCommand;
 use rhs::outside::FromLab;
 use runtime::control::DiskCondition;
 use scsi::Lun;
-use surroundings::names::Clocks;
-use surroundings::net;
-use surroundings::outside::Outside;
 use surroundings::script::Behaviour;
-use surroundings::share::Shares;
-use surroundings::storage::Portals;
-use surroundings::{Fault, FaultId, MachineFault, storage};
+use surroundings::storage::Rule;
 
 use super::Live;
 use super::targets::{Target, disk_file};
@@ -26,45 +21,52 @@ use super::time::Later;
 /// When targets are told again what ails their units.
 const TELL_AGAIN: Duration = Duration::from_secs(2);
 
-impl Breakable for Live {
-    fn standing(&mut self) -> &mut Standing {
-        &mut self.standing
-    }
-
-    fn outside_mut(&mut self) -> &mut Outside {
-        &mut self.outside
-    }
-
-    fn shares_mut(&mut self) -> &mut Shares {
-        &mut self.shares
-    }
-
-    /// The nodes of a live lab share the clock of this computer.
-    fn clocks(&self) -> Clocks {
-        let now = self.clock.now();
-        Clocks {
-            node: now.wall,
-            directory: now.wall,
-            mono: now.mono,
+impl Live {
+    pub(super) fn apply_fault(&mut self, command: FaultCommand<'_>) -> Result<(), Unable> {
+        match command {
+            FaultCommand::AddNetworkRules(id, rules) => {
+                self.change_networks(|networks| networks.add_all(id, rules.to_vec()))
+            }
+            FaultCommand::LiftNetworkRules(rules) => {
+                self.change_networks(|networks| networks.retain(|_, rule| !rules.contains(rule)))
+            }
+            FaultCommand::Heal(id) => {
+                self.change_networks(|networks| networks.heal(id));
+                for resource in self.state.scripts.heal(id) {
+                    self.tell_script(resource);
+                }
+            }
+            FaultCommand::UpdatePaths => {
+                self.state.changes += 1;
+                (0..self.seats.len()).for_each(|place| self.tell_disks(place));
+                self.tell_units();
+            }
+            FaultCommand::WriteDisk(disk, offset, bytes) => self.write_disk(disk, offset, bytes)?,
+            FaultCommand::Preempt(_, disk) => self.intrude(disk, "preempt-reservation")?,
+            FaultCommand::ClearReservations(disk) => self.intrude(disk, "clear-reservations")?,
+            FaultCommand::CycleArray(place) => self.cut_array(place)?,
+            FaultCommand::Script(_, _, Behaviour::Refusing(_)) => {
+                return Err(self.unable("have Online fail with a given error"));
+            }
+            FaultCommand::Script(id, resource, behaviour) => {
+                self.state.scripts.add(id, resource, behaviour);
+                self.tell_script(resource);
+            }
+            FaultCommand::BreakOnce(resource) => self.break_resource(resource),
+            FaultCommand::HangOnce(resource) => self.tell_hosts(&FromLab::Hang(resource)),
+            FaultCommand::RemoveShare(resource) => {
+                self.state.outside.remove_share(resource);
+                self.tell_hosts(&FromLab::RemoveShare(resource));
+            }
+            FaultCommand::Lose(..) => {
+                return Err(self.unable("take away what one health check looks at"));
+            }
         }
-    }
-
-    fn break_networks(&mut self, id: FaultId, rules: Vec<net::Rule>) {
-        self.change_networks(|it| it.add_all(id, rules));
-        self.surroundings_changed();
-    }
-
-    fn break_disk(&mut self, id: FaultId, rule: storage::Rule) {
-        self.storage_rules.push((id, rule));
-        self.surroundings_changed();
-    }
-
-    fn heal_disks(&mut self, id: FaultId) {
-        self.storage_rules.retain(|(owner, _)| *owner != id);
+        Ok(())
     }
 
     /// The target reads what its file holds.
-    fn write_disk(&mut self, disk: DiskId, offset: u64, bytes: &[u8]) -> Result<(), Unable> {
+    fn write_disk(&self, disk: DiskId, offset: u64, bytes: &[u8]) -> Result<(), Unable> {
         let path = self.disk_path(disk);
         let file = path.and_then(|path| OpenOptions::new().write(true).open(path).ok());
         let file = file.ok_or_else(|| self.unable("open the file of the disk"))?;
@@ -72,119 +74,11 @@ impl Breakable for Live {
         written.map_err(|why| self.unable(&format!("write to a disk: {why}")))
     }
 
-    fn heal_parts(&mut self, id: FaultId) {
-        self.change_networks(|it| it.heal(id));
-        self.heal_disks(id);
-        let scripts = std::mem::take(&mut self.scripts).into_iter();
-        let (healed, kept): (Vec<_>, Vec<_>) = scripts.partition(|it| it.0 == id);
-        self.scripts = kept;
-        for (_, resource, _) in healed {
-            self.tell_script(resource);
-        }
-    }
-
-    fn script(&mut self, id: FaultId, of: ResourceId, to: Behaviour) -> Result<(), Unable> {
-        if let Behaviour::Refusing(_) = to {
-            return Err(self.unable("have Online fail with a given error"));
-        }
-        self.scripts.push((id, of, to));
-        self.tell_script(of);
-        Ok(())
-    }
-
-    fn break_once(&mut self, resource: ResourceId, behaviour: Behaviour) {
-        match behaviour {
-            Behaviour::Hung => self.tell_hosts(&FromLab::Hang(resource)),
-            _ => self.break_resource(resource),
-        }
-    }
-
-    fn break_inside(&mut self, node: NodeId, what: MachineFault, on: bool) -> Result<(), Unable> {
-        let Some(seat) = self.seat(node) else {
-            return Ok(());
-        };
-        match what {
-            MachineFault::KillMonitors => seat.end_hosts(),
-            MachineFault::DiskFails => seat.tell_own_disk(on),
-            MachineFault::DatabaseDamaged(damage) => {
-                let damaged = self.damage_database(node, damage);
-                damaged.map_err(|why| self.unable(&why.to_string()))?;
-            }
-            MachineFault::ClockRuns(_) | MachineFault::ClockJumps(_) => {
-                return Err(self.unable("set the clock of one node alone"));
-            }
-            MachineFault::PowerOff
-            | MachineFault::Crash
-            | MachineFault::Freeze
-            | MachineFault::Reboot
-            | MachineFault::ShutDown
-            | MachineFault::StopService
-            | MachineFault::KillService
-            | MachineFault::ServiceHangs => {}
-        }
-        Ok(())
-    }
-
-    fn strike(&mut self, fault: Fault) -> Result<(), Unable> {
-        match fault {
-            Fault::Preempt(_, disk) => self.intrude(disk, "preempt-reservation"),
-            Fault::ClearReservations(disk) => self.intrude(disk, "clear-reservations"),
-            Fault::ArrayPower(place) => self.cut_array(place),
-            Fault::ShareRemoved(resource) => {
-                self.outside.remove_share(resource);
-                self.tell_hosts(&FromLab::RemoveShare(resource));
-                Ok(())
-            }
-            Fault::Lost(..) => Err(self.unable("take away what one health check looks at")),
-            Fault::Machine(..)
-            | Fault::Network(_)
-            | Fault::Storage(_)
-            | Fault::Resource(..)
-            | Fault::VolumeCorrupted(_)
-            | Fault::RootCorrupted(_)
-            | Fault::FirstFileCorrupted(..)
-            | Fault::BreakOnce(_)
-            | Fault::HangOnce(_)
-            | Fault::WitnessUnreachable(_)
-            | Fault::Product(_)
-            | Fault::Directory(_) => Ok(()),
-        }
-    }
-}
-
-impl Live {
     /// Calls of resources that a fault has made hang return.
     pub(crate) fn end_hangs(&mut self) {
-        let resources: Vec<ResourceId> = self.plan.model.resources.keys().copied().collect();
+        let resources: Vec<ResourceId> = self.state.plan.model.resources.keys().copied().collect();
         for resource in resources {
             self.tell_hosts(&FromLab::Recover(resource));
-        }
-    }
-
-    /// Refuses a fault that needs the lab's own target, on an external array.
-    pub(super) fn refuse_on_external(&self, fault: Fault) -> Result<(), Unable> {
-        let place = match fault {
-            Fault::ArrayPower(place) => Some(place),
-            Fault::Storage(storage::Rule::Slow(disk, _) | storage::Rule::Full(disk))
-            | Fault::Preempt(_, disk)
-            | Fault::ClearReservations(disk)
-            | Fault::VolumeCorrupted(disk)
-            | Fault::RootCorrupted(disk)
-            | Fault::FirstFileCorrupted(_, disk) => self
-                .plan
-                .disks
-                .iter()
-                .find(|it| it.id == disk)
-                .map(|it| it.array),
-            _ => None,
-        };
-        let array = place.and_then(|it| self.plan.arrays.get(it));
-        match array.filter(|it| it.external.is_some()) {
-            Some(array) => Err(self.unable(&format!(
-                "inject this fault into external array `{}`",
-                array.name
-            ))),
-            None => Ok(()),
         }
     }
 
@@ -203,8 +97,8 @@ impl Live {
 
     /// The file in which a target keeps the blocks of a disk.
     pub(super) fn disk_path(&self, disk: DiskId) -> Option<PathBuf> {
-        let disk = self.plan.disks.iter().find(|it| it.id == disk)?;
-        let array = &self.plan.arrays.get(disk.array)?.name;
+        let disk = self.state.plan.disks.iter().find(|it| it.id == disk)?;
+        let array = &self.state.plan.arrays.get(disk.array)?.name;
         Some(disk_file(&self.folder.array(array), disk.lun))
     }
 
@@ -224,7 +118,7 @@ impl Live {
         let Some(seat) = self.seats.get(place) else {
             return;
         };
-        let node = seat.state.id;
+        let (node, runs) = (seat.id, self.state.machines[place].runs);
         let of_disk = |disk: &plan::Disk| {
             let both = [
                 self.condition(node, disk.id),
@@ -232,12 +126,19 @@ impl Live {
             ];
             both.map(|it| Some((disk.id, it?)))
         };
-        let conditions: Vec<_> = self.plan.disks.iter().flat_map(of_disk).flatten().collect();
-        if seat.state.runs {
+        let conditions: Vec<_> = self
+            .state
+            .plan
+            .disks
+            .iter()
+            .flat_map(of_disk)
+            .flatten()
+            .collect();
+        if runs {
             self.end_lost_sessions(node, &seat.conditions, &conditions);
         }
         let seat = &mut self.seats[place];
-        if seat.state.runs && seat.conditions != conditions {
+        if runs && seat.conditions != conditions {
             seat.conditions.clone_from(&conditions);
             seat.tell_disks(conditions);
         }
@@ -245,45 +146,29 @@ impl Live {
 
     /// What is wrong with a disk as a node sees it.
     pub(super) fn condition(&self, node: NodeId, disk: DiskId) -> Option<DiskCondition> {
-        let is = |wanted: storage::Rule| self.storage_rules.iter().any(|(_, it)| *it == wanted);
-        if !self.has_path(node, disk) {
+        let paths = &self.state.disk_paths;
+        if !paths.reaches(node, disk, &self.state.networks) {
             Some(DiskCondition::Unreachable)
-        } else if is(storage::Rule::Silent(disk)) {
+        } else if paths.has(Rule::Silent(disk)) {
             Some(DiskCondition::Silent)
-        } else if is(storage::Rule::Broken(disk)) {
+        } else if paths.has(Rule::Broken(disk)) {
             Some(DiskCondition::Broken)
         } else {
             None
         }
     }
 
-    fn has_path(&self, node: NodeId, disk: DiskId) -> bool {
-        let Some(array) = self
-            .plan
-            .disks
-            .iter()
-            .find(|it| it.id == disk)
-            .map(|it| it.array)
-        else {
-            return false;
-        };
-        let rules = || self.storage_rules.iter().map(|(_, rule)| rule);
-        let cut = |rule: &storage::Rule| match rule {
-            storage::Rule::UnitUnreachable(unit, from) => *unit == disk && from.contains(node),
-            _ => false,
-        };
-        !rules().any(cut) && self.open_portal(node, array).is_some()
-    }
-
-    /// The first portal of an array that a node has a path to.
-    pub(super) fn open_portal(&self, node: NodeId, array: usize) -> Option<usize> {
-        Portals::of(&self.plan, array).first_open(node, &self.storage_rules, &self.networks)
-    }
-
     /// Tells the targets which units are slow, and which have no room left.
     pub(super) fn tell_units(&mut self) {
         let mut is_left = false;
-        for disk in self.plan.disks.iter().map(|it| it.id).collect::<Vec<_>>() {
+        for disk in self
+            .state
+            .plan
+            .disks
+            .iter()
+            .map(|it| it.id)
+            .collect::<Vec<_>>()
+        {
             let wanted = self.ailment(disk);
             let known = self.ailing.get(&disk).copied().unwrap_or_default();
             let target = self.targets.iter().find_map(|it| Some((it, it.lun(disk)?)));
@@ -304,31 +189,10 @@ impl Live {
         }
     }
 
-    /// How much later than usual a disk answers, by the lab's clock.
-    fn latency_of(&self, disk: DiskId) -> Duration {
-        let slow = self
-            .storage_rules
-            .iter()
-            .filter_map(|(_, rule)| match *rule {
-                storage::Rule::Slow(slow, latency) if slow == disk => Some(latency),
-                _ => None,
-            });
-        slow.sum()
-    }
-
     pub(super) fn ailment(&self, disk: DiskId) -> Ailment {
-        let rules = || self.storage_rules.iter().map(|(_, rule)| *rule);
         Ailment {
-            latency: self.clock.real(self.latency_of(disk)),
-            full: rules().any(|rule| rule == storage::Rule::Full(disk)),
-        }
-    }
-
-    /// What this backend cannot do, or did not manage to do.
-    pub(super) fn unable(&self, what: &str) -> Unable {
-        Unable {
-            backend: self.machines.backend(),
-            what: what.to_owned(),
+            latency: self.clock.real(self.state.disk_paths.latency(disk)),
+            full: self.state.disk_paths.has(Rule::Full(disk)),
         }
     }
 }

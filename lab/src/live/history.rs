@@ -6,12 +6,11 @@
 //! while, and shown to the checkers in the order of their stamps.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use base::{DiskId, NodeId, NodeSet, ResourceId, Timestamp};
 use node::Picture;
-use plan::Plan;
-use play::checkers::{Change, Ended, Jury, Scene};
+use play::LabState;
+use play::checkers::{Change, Ended, Scene};
 use surroundings::outside::Outside;
 use top::rcm::ResourceParameters;
 
@@ -44,11 +43,9 @@ pub(super) enum Event {
     },
 }
 
-/// The events of a lab in the order in which they happened, and the checkers that see them so.
+/// The events of a lab in the order in which they happened.
 #[derive(Debug)]
 pub(super) struct History {
-    pub(super) jury: Jury,
-    lateness: Duration,
     /// By their time, and by their arrival where that is equal.
     pending: BTreeMap<(Timestamp, u64), Event>,
     recorded: u64,
@@ -64,11 +61,8 @@ pub(super) struct History {
 }
 
 impl History {
-    /// `lateness` is how much longer than its timers say a node may take.
-    pub(super) fn new(jury: Jury, nodes: usize, lateness: Duration) -> Self {
+    pub(super) fn new(nodes: usize) -> Self {
         Self {
-            jury,
-            lateness,
             pending: BTreeMap::new(),
             recorded: 0,
             now: Timestamp::ZERO,
@@ -89,35 +83,35 @@ impl History {
     }
 
     /// Checks what has happened until this time.
-    pub(super) fn check_until(&mut self, until: Timestamp, plan: &Plan) {
+    pub(super) fn check_until(&mut self, until: Timestamp, lab: &mut LabState) {
         while let Some(first) = self.pending.first_entry().filter(|it| it.key().0 <= until) {
             self.now = self.now.max(first.key().0);
             let event = first.remove();
-            self.replay(event, plan);
+            self.replay(event, lab);
         }
         self.now = self.now.max(until);
-        self.check(&Change::Time, plan);
+        self.check(&Change::Time, lab);
     }
 
-    fn replay(&mut self, event: Event, plan: &Plan) {
+    fn replay(&mut self, event: Event, lab: &mut LabState) {
         match event {
             Event::State(picture) => {
                 self.running.insert(picture.node);
-                self.check(&Change::Picture(&picture), plan);
+                self.check(&Change::Picture(&picture), lab);
                 self.show(picture.node, Some(*picture));
             }
             Event::Halted(node) => {
                 self.show(node, None);
-                self.check(&Change::Time, plan);
+                self.check(&Change::Time, lab);
             }
-            Event::Ended(node) => self.ended(node, plan),
+            Event::Ended(node) => self.ended(node, lab),
             Event::Paused { node, hung } => {
                 self.set_paused(node, true, hung);
-                self.check(&Change::Frozen { node }, plan);
+                self.check(&Change::Frozen { node }, lab);
             }
             Event::Resumed(node) => {
                 self.set_paused(node, false, false);
-                self.check(&Change::Thawed { node }, plan);
+                self.check(&Change::Thawed { node }, lab);
             }
             Event::Started(instance @ (node, resource), parameters) => {
                 self.outside.serve(node, resource, &parameters);
@@ -131,10 +125,10 @@ impl History {
                 };
                 self.update_running(instance);
             }
-            Event::Reserved { disk, holder } => self.check(&Change::Holder { disk, holder }, plan),
+            Event::Reserved { disk, holder } => self.check(&Change::Holder { disk, holder }, lab),
         }
         for run in self.outside.take_changes() {
-            self.check(&Change::Runs(run), plan);
+            self.check(&Change::Runs(run), lab);
         }
     }
 
@@ -152,7 +146,7 @@ impl History {
         (self.frozen, self.hung) = (set(self.frozen, frozen), set(self.hung, hung));
     }
 
-    fn ended(&mut self, node: NodeId, plan: &Plan) {
+    fn ended(&mut self, node: NodeId, lab: &mut LabState) {
         let own = self.served.keys().filter(|(on, _)| *on == node);
         for instance in own.copied().collect::<Vec<_>>() {
             self.stopped(instance);
@@ -163,7 +157,7 @@ impl History {
             self.running.remove(node);
             // None of the checkers here asks why.
             let why = Ended::Killed;
-            self.check(&Change::Ended { node, why }, plan);
+            self.check(&Change::Ended { node, why }, lab);
         }
     }
 
@@ -179,25 +173,33 @@ impl History {
         self.outside.set_running(node, resource, runs);
     }
 
-    fn check(&mut self, change: &Change<'_>, plan: &Plan) {
+    fn check(&mut self, change: &Change<'_>, lab: &mut LabState) {
         let scene = Scene {
             now: self.now,
-            plan,
+            plan: &lab.plan,
             pictures: &self.pictures,
             outside: &self.outside,
             asked: &BTreeMap::new(),
             running: self.running,
             frozen: self.frozen,
             hung: self.hung,
-            lateness: self.lateness,
+            lateness: lab.info.lateness,
             queued: 0,
         };
-        self.jury.see(&scene, change);
+        lab.jury.see_ordered(&scene, change);
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
+    use base::Rng;
+    use plan::Plan;
+    use play::backend::BackendInfo;
+    use play::log::Log;
+    use surroundings::net::Networks;
+
     use super::*;
 
     const LAB: &str = "
@@ -221,12 +223,22 @@ cluster: { name: C1, address: 10.0.0.100 }
     /// Whether two owners are found in events that arrive in this order, each with its time.
     fn finds_two_owners<const N: usize>(events: [(u64, Event); N]) -> bool {
         let plan = Plan::new(&file::check("lab", LAB.as_bytes()).lab.unwrap()).unwrap();
-        let mut history = History::new(Jury::standard(), 3, Duration::ZERO);
+        let networks = Networks::planned(&plan, Duration::ZERO, Rng::new(1, 1));
+        let info = BackendInfo {
+            name: "test",
+            is_simulated: false,
+            has_virtual_nics: false,
+            boot_time: Duration::ZERO,
+            lateness: Duration::ZERO,
+        };
+        let mut lab = LabState::new(info, plan, networks, Log::new(false));
+        lab.jury.defer(&["single-owner"]);
+        let mut history = History::new(3);
         for (at, event) in events {
             history.record(Timestamp(at), event);
         }
-        history.check_until(Timestamp(100), &plan);
-        let mut found = history.jury.violations().iter();
+        history.check_until(Timestamp(100), &mut lab);
+        let mut found = lab.jury.violations().iter();
         found.any(|it| it.checker == "single-owner")
     }
 

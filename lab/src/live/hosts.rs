@@ -1,6 +1,6 @@
 //! Resource hosts as the lab knows them: what each holds, and what they are told to break.
 
-use play::{Breakable, Machines};
+use play::Backend;
 use std::io::Write;
 use std::os::unix::net::UnixStream;
 use std::sync::Arc;
@@ -199,32 +199,40 @@ impl Live {
         request: ToLab,
     ) -> Result<FromLab, u32> {
         let (awake, clocks) = (self.awake(), self.clocks());
-        let (networks, left_over) = (&self.networks, self.virtual_machine(resource));
+        let (networks, left_over) = (&self.state.networks, self.virtual_machine(resource));
         match request {
             ToLab::Acquire(parameters) => {
                 let limit = self
+                    .state
                     .plan
                     .member(node)
                     .and_then(|it| it.machine.memory_bytes);
-                let memory = (&self.plan.memory, limit);
-                if self.outside.is_crowded(memory, node, resource) {
+                let memory = (&self.state.plan.memory, limit);
+                if self.state.outside.is_crowded(memory, node, resource) {
                     return Err(code::NO_SYSTEM_RESOURCES);
                 }
-                self.outside
+                self.state
+                    .outside
                     .acquire(node, resource, &parameters, networks, awake, clocks)?;
                 *serves = Some(parameters);
             }
             ToLab::Release => {
                 if let Some(parameters) = serves.take().or(left_over) {
-                    self.outside
+                    self.state
+                        .outside
                         .retire(node, resource, &parameters, networks, clocks);
                 }
             }
             ToLab::Works => {
                 let parameters = serves.as_ref().ok_or(code::RESOURCE_FAILED)?;
-                self.outside
+                self.state
+                    .outside
                     .examine(node, resource, parameters, networks, clocks);
-                if !self.outside.works(node, resource, parameters, networks) {
+                if !self
+                    .state
+                    .outside
+                    .works(node, resource, parameters, networks)
+                {
                     return Err(Outside::failure(parameters));
                 }
             }
@@ -236,6 +244,7 @@ impl Live {
                 let asked = (code, input.as_slice());
                 let parameters = serves.as_ref().unwrap_or(&parameters);
                 return self
+                    .state
                     .outside
                     .control(node, resource, parameters, asked, networks, clocks)
                     .map(FromLab::Controlled);
@@ -260,8 +269,9 @@ impl Live {
             && let Some(serves) = parameters
         {
             let (clocks, asks) = (self.clocks(), (*node, *resource));
-            self.outside
-                .register_again(asks.0, asks.1, serves, &self.networks, clocks);
+            self.state
+                .outside
+                .register_again(asks.0, asks.1, serves, &self.state.networks, clocks);
             self.name_told(id, asks.0, asks.1, parameters);
         }
         self.connections.insert(id, connection);
@@ -320,7 +330,11 @@ impl Live {
 
     /// The guests of a machine outlive its hosts, and end with its power.
     pub(super) fn stop_guests(&mut self, node: NodeId) {
-        let here = self.outside.running().filter(|(_, on)| on.contains(node));
+        let here = self
+            .state
+            .outside
+            .running()
+            .filter(|(_, on)| on.contains(node));
         let guests = here.filter_map(|(id, _)| Some((id, self.virtual_machine(id)?)));
         for (resource, parameters) in guests.collect::<Vec<_>>() {
             self.stop_serving(self.clock.mono(), (node, resource), &parameters);
@@ -328,7 +342,7 @@ impl Live {
     }
 
     fn virtual_machine(&self, resource: ResourceId) -> Option<ResourceParameters> {
-        let settings = self.plan.model.resources.get(&resource);
+        let settings = self.state.plan.model.resources.get(&resource);
         settings
             .filter(|it| it.kind().is_machine())
             .map(|it| it.parameters.clone())
@@ -347,21 +361,21 @@ impl Live {
     }
 
     fn stop_serving(&mut self, at: Timestamp, of: Instance, served: &ResourceParameters) {
-        self.outside.release(of.0, of.1, served);
+        self.state.outside.release(of.0, of.1, served);
         self.record_hold(at, of, None);
         self.count_runs();
     }
 
     fn count_runs(&mut self) {
-        self.changes += u64::from(!self.outside.take_changes().is_empty());
+        self.state.changes += u64::from(!self.state.outside.take_changes().is_empty());
     }
 
     /// What a resource does instead of behaving, all faults together; the latest answers count.
     fn script_of(&self, resource: ResourceId) -> Script {
         let mut script = Script::default();
-        for (_, _, behaviour) in self.scripts.iter().filter(|(_, it, _)| *it == resource) {
+        for (_, behaviour) in self.state.scripts.all().filter(|(of, _)| *of == resource) {
             match behaviour {
-                Behaviour::Slow(by) => script.slow += *by,
+                Behaviour::Slow(by) => script.slow += by,
                 Behaviour::Hung => script.hung = true,
                 // No live lab takes this one on.
                 Behaviour::Refusing(_) => {}
@@ -370,7 +384,7 @@ impl Live {
                 Behaviour::Answers {
                     looks_alive,
                     is_alive,
-                } => script.answers = Some((*looks_alive, *is_alive)),
+                } => script.answers = Some((looks_alive, is_alive)),
             }
         }
         script.slow = self.clock.real(script.slow).min(SLOW_MAX);
@@ -378,7 +392,7 @@ impl Live {
     }
 
     fn scripted(&self) -> Vec<ResourceId> {
-        let mut resources: Vec<ResourceId> = self.scripts.iter().map(|it| it.1).collect();
+        let mut resources: Vec<ResourceId> = self.state.scripts.all().map(|(of, _)| of).collect();
         resources.sort();
         resources.dedup();
         resources
@@ -413,15 +427,14 @@ impl Live {
         for connection in connections.filter(|it| it.resource() == Some(resource)) {
             connection.is_broken = true;
         }
-        self.changes += 1;
+        self.state.changes += 1;
         self.tell_hosts(&FromLab::Break(resource));
     }
 
     /// Whether a fault keeps a resource from working on a node, which may not have noticed yet.
     pub(super) fn is_faulted(&self, node: NodeId, resource: ResourceId) -> bool {
-        let is_scripted = |(_, of, how): &(_, _, _)| (*of, *how) == (resource, Behaviour::BROKEN);
         let mut broken = self.connections.values().filter(|it| it.is_broken);
-        self.scripts.iter().any(is_scripted)
+        self.state.scripts.has(resource, Behaviour::BROKEN)
             || broken.any(|it| (it.node(), it.resource()) == (Some(node), Some(resource)))
     }
 }

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use base::Timestamp;
-use play::Machines;
-use play::checkers::{Change, Jury, Violation};
+use play::Backend;
+use play::checkers::{Change, Jury};
 use rhs::family;
 use rustix::process::Pid;
 
@@ -37,13 +37,16 @@ const TRANSIT_MAX: Duration = Duration::from_secs(1);
 /// How often programs that no host serves are looked for while there are any, in real time.
 const SCAN_EVERY: Duration = Duration::from_millis(100);
 
-/// The checkers of a lab, and what they need.
+/// Turns off the checkers that need the simulator, and defers those that need events in order.
+pub(super) fn select_checkers(jury: &mut Jury) {
+    jury.keep(|name| IN_ANY_ORDER.contains(&name) || IN_ORDER.contains(&name));
+    jury.defer(&IN_ORDER);
+}
+
+/// The evidence that the checkers of a live lab need.
 #[derive(Debug)]
 pub(super) struct Checks {
-    pub(super) jury: Jury,
     pub(super) history: History,
-    /// What both have found.
-    pub(super) violations: Vec<Violation>,
     pub(super) strays: Strays,
     /// The children that this process had before the lab, such as those of a shell's pipeline.
     pub(super) children_before: Vec<Pid>,
@@ -51,34 +54,11 @@ pub(super) struct Checks {
 
 impl Checks {
     /// For a lab of so many nodes that has started nothing yet.
-    pub(super) fn new(nodes: usize, lateness: Duration) -> Self {
+    pub(super) fn new(nodes: usize) -> Self {
         Self {
-            jury: jury(&IN_ANY_ORDER),
-            history: History::new(jury(&IN_ORDER), nodes, lateness),
-            violations: Vec::new(),
+            history: History::new(nodes),
             strays: Strays::default(),
             children_before: family::children(),
-        }
-    }
-
-    pub(super) fn keep(&mut self, keep: &dyn Fn(&str) -> bool) {
-        self.jury.keep(keep);
-        self.history.jury.keep(keep);
-    }
-
-    pub(super) fn unchecked(&self) -> Vec<&'static str> {
-        let names = self.jury.unchecked().iter().copied();
-        names
-            .filter(|it| self.history.jury.unchecked().contains(it))
-            .collect()
-    }
-
-    /// Brings [`Self::violations`] up to date.
-    pub(super) fn collect(&mut self) {
-        let found = [self.jury.violations(), self.history.jury.violations()];
-        if found[0].len() + found[1].len() > self.violations.len() {
-            self.violations = found.concat();
-            self.violations.sort_by_key(|it| it.at);
         }
     }
 
@@ -89,12 +69,6 @@ impl Checks {
             false => SCAN_EVERY,
         }
     }
-}
-
-fn jury(names: &[&str]) -> Jury {
-    let mut jury = Jury::standard();
-    jury.keep(|name| names.contains(&name));
-    jury
 }
 
 impl Live {
@@ -119,8 +93,7 @@ impl Live {
     }
 
     fn check_history_until(&mut self, until: Timestamp) {
-        self.checks.history.check_until(until, &self.plan);
-        self.checks.collect();
+        self.checks.history.check_until(until, &mut self.state);
     }
 
     /// Takes the lab down, and checks that nothing is left of it.
@@ -137,7 +110,7 @@ impl Live {
                 .then(|| format!("folder {}", folder.display())),
         );
         let leftovers = &leftovers;
-        self.judge(&Change::LabEnded { leftovers });
+        self.check(&Change::LabEnded { leftovers });
     }
 }
 
@@ -147,11 +120,12 @@ mod tests {
 
     #[test]
     fn every_invariant_is_either_checked_or_listed_as_unchecked() {
-        let mut checks = Checks::new(3, Duration::ZERO);
-        let named = [&IN_ANY_ORDER[..], &IN_ORDER, &checks.unchecked()].concat();
+        let mut jury = Jury::standard();
+        select_checkers(&mut jury);
+        let named = [&IN_ANY_ORDER[..], &IN_ORDER, jury.unchecked()].concat();
         assert_eq!(named.len(), Jury::standard().rules().count());
-        assert!(!checks.unchecked().contains(&"single-owner"));
-        checks.keep(&|name| name != "single-owner");
-        assert!(checks.unchecked().contains(&"single-owner"));
+        assert!(!jury.unchecked().contains(&"single-owner"));
+        jury.keep(|name| name != "single-owner");
+        assert!(jury.unchecked().contains(&"single-owner"));
     }
 }

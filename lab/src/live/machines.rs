@@ -1,12 +1,12 @@
-//! What a live lab does to its machines; how they live is decided for every backend by
-//! [`Machines`].
+//! What a live lab does to its machines; [`play::machines`] has the rules.
 
 use std::time::Duration;
 
 use base::{NodeId, Timestamp};
-use play::checkers::{Change, Scene};
+use play::backend::MachineCommand;
 use play::log::WorldEvent;
-use play::{Backup, Due, MachineState, Machines, Unable};
+use play::{Backend, Due, MachineState, Unable, faults, machines};
+use rhs::registry::Registry;
 
 use super::Live;
 use super::history::Event;
@@ -14,178 +14,97 @@ use super::seat::{self, Seat, Start};
 use super::time::Later;
 use crate::LabError;
 use crate::ledger::Deed;
+use crate::start::REGISTRY_FOLDER;
 
-impl Machines for Live {
-    /// A process starts at once; this stands for the firmware and the operating system that it does
-    /// not have.
-    const BOOT: Duration = Duration::from_secs(2);
-
-    fn machine(&self, node: NodeId) -> Option<&MachineState> {
-        self.seat(node).map(|seat| &seat.state)
-    }
-
-    fn machine_mut(&mut self, node: NodeId) -> Option<&mut MachineState> {
-        self.seat_mut(node).map(|seat| &mut seat.state)
-    }
-
-    fn schedule(&mut self, after: Duration, node: NodeId, what: Due) {
-        self.do_later(after, Later::Due(node, what));
-    }
-
-    fn say(&mut self, event: WorldEvent) {
-        self.changes += 1;
-        let now = self.clock.mono();
-        if let Some(event) = self.in_history(&event) {
-            self.checks.history.record(now, event);
-        }
-        tracing::info!("{}", play::words::world_words(&event, &self.plan.names));
-        self.log.world(now, event);
-    }
-
-    fn judge(&mut self, change: &Change<'_>) {
-        // Lent, because a copy of all pictures for each word of each node grows with their cube.
-        let pictures = self.seats.iter_mut().map(|seat| seat.picture.take());
-        let pictures: Vec<_> = pictures.collect();
-        let scene = Scene {
-            now: self.clock.mono(),
-            plan: &self.plan,
-            pictures: &pictures,
-            outside: &self.outside,
-            asked: &self.asked,
-            running: self.those(|it| it.runs),
-            frozen: self.those(|it| it.frozen),
-            hung: self.those(|it| it.hung),
-            lateness: play::Stage::lateness(self),
-            queued: 0,
+impl Live {
+    pub(super) fn control_machine(
+        &mut self,
+        node: NodeId,
+        command: MachineCommand<'_>,
+    ) -> Result<(), Unable> {
+        let Some(seat) = self.seats.get_mut(node.index()) else {
+            return Err(self.unable("control a machine that is not there"));
         };
-        self.checks.jury.see(&scene, change);
-        self.checks.collect();
-        for (seat, picture) in self.seats.iter_mut().zip(pictures) {
-            seat.picture = picture;
-        }
-    }
-
-    fn surroundings_changed(&mut self) {
-        self.changes += 1;
-        for place in 0..self.seats.len() {
-            self.tell_disks(place);
-        }
-        self.tell_units();
-        let awake = self.awake();
-        self.shares
-            .refresh(self.clock.mono(), awake, &self.networks);
-    }
-
-    fn cut_power(&mut self, node: NodeId) {
-        if let Some(seat) = self.seat_mut(node) {
-            seat.power_off();
-        }
-        self.power_nic_off(node.index());
-        self.forget_hosts(node);
-        self.stop_guests(node);
-        let now = self.clock.mono();
-        self.shares.abandon(now, node);
-    }
-
-    fn give_power(&mut self, node: NodeId) {
-        if let Some(seat) = self.seat_mut(node) {
-            seat.power_on();
-        }
-        self.power_nic_on(node.index());
-    }
-
-    fn bury(&mut self, node: NodeId) {
-        if let Some(seat) = self.seat_mut(node) {
-            seat.bury();
-        }
-        self.forget_hosts(node);
-        self.shares.close(node);
-        self.surroundings_changed();
-    }
-
-    fn ask_to_stop(&mut self, node: NodeId) {
-        if let Some(seat) = self.seat_mut(node) {
-            seat.ask_to_stop();
-        }
-    }
-
-    fn boot(&mut self, node: NodeId) -> bool {
-        let launched = self.launch(node);
-        launched.map_err(|error| self.complain(&error)).is_ok()
-    }
-
-    fn log_notice(&mut self, node: NodeId, notice: base::Notice) {
-        self.changes += 1;
-        let now = self.clock.mono();
-        self.log.notice(now, node, notice);
-    }
-
-    fn keep_for_later(&mut self, node: NodeId, what: Due) {
-        if let Some(seat) = self.seat_mut(node) {
-            seat.kept.push(what);
-        }
-    }
-
-    fn set_frozen(&mut self, node: NodeId, frozen: bool, alone: bool) -> Result<(), Unable> {
-        let Some(seat) = self.seat_mut(node) else {
-            return Ok(());
-        };
-        let done = match alone {
-            true => {
-                seat.set_hung(frozen);
-                Ok(())
+        let folder = self.folder.node(&seat.name);
+        match command {
+            MachineCommand::PowerOff => {
+                seat.power_off();
+                self.state.pictures[node.index()] = None;
+                self.power_nic_off(node.index());
+                self.forget_hosts(node);
+                self.stop_guests(node);
+                self.state.shares.abandon(self.clock.mono(), node);
             }
-            false => seat.set_frozen(frozen),
-        };
-        let kept = if frozen {
-            Vec::new()
-        } else {
-            std::mem::take(&mut seat.kept)
-        };
-        done.map_err(|why| self.unable(&why.to_string()))?;
-        if !alone {
-            self.freeze_nic(node, frozen);
-        }
-        for what in kept {
-            self.schedule(Duration::ZERO, node, what);
+            MachineCommand::PowerOn => {
+                seat.power_on();
+                self.power_nic_on(node.index());
+            }
+            MachineCommand::StartService => {
+                if let Err(error) = self.launch(node) {
+                    self.complain(&error);
+                    return Err(self.unable("start the cluster service"));
+                }
+            }
+            MachineCommand::StopService => seat.ask_to_stop(),
+            MachineCommand::ReapService => {
+                seat.bury();
+                self.state.pictures[node.index()] = None;
+                self.forget_hosts(node);
+                self.state.shares.close(node);
+                faults::update_paths(self);
+            }
+            MachineCommand::Pause { service_only } => self.set_paused(node, true, service_only)?,
+            MachineCommand::Resume { service_only } => {
+                let deferred = std::mem::take(&mut seat.kept);
+                self.set_paused(node, false, service_only)?;
+                for due in deferred {
+                    self.do_later(Duration::ZERO, Later::Due(node, due));
+                }
+            }
+            MachineCommand::Schedule(after, due) => self.do_later(after, Later::Due(node, due)),
+            MachineCommand::Defer(due) => seat.kept.push(due),
+            MachineCommand::RemoveDatabase => {
+                seat::wipe(&folder).unwrap_or_else(|error| self.complain(&error))
+            }
+            MachineCommand::InstallDatabase(image) => {
+                let done = seat::wipe(&folder).and_then(|()| seat::install(&folder, image));
+                done.unwrap_or_else(|error| self.complain(&error));
+            }
+            MachineCommand::DamageDatabase(damage) => {
+                let damaged = self.damage_database(node, damage);
+                damaged.map_err(|why| self.unable(&why.to_string()))?;
+            }
+            MachineCommand::KillHosts => seat.end_hosts(),
+            MachineCommand::FailDisk(fails) => seat.tell_own_disk(fails),
+            MachineCommand::SetClockRate(_) | MachineCommand::SetWallClock(_) => {
+                return Err(self.unable("set the clock of one node alone"));
+            }
+            MachineCommand::WriteRegistry(key, data) => {
+                let written = Registry::of(&folder.join(REGISTRY_FOLDER)).write(key, data);
+                written.map_err(|error| self.unable(&format!("write `{}`: {error}", key.name)))?;
+            }
         }
         Ok(())
     }
 
-    fn clean_up(&mut self, node: NodeId) {
-        let folder = self.seat(node).map(|seat| self.folder.node(&seat.name));
-        let wiped = folder.map_or(Ok(()), |folder| seat::wipe(&folder));
-        if let Err(error) = wiped {
-            self.complain(&error);
+    fn set_paused(&mut self, node: NodeId, paused: bool, service_only: bool) -> Result<(), Unable> {
+        let seat = &mut self.seats[node.index()];
+        if service_only {
+            seat.set_hung(paused);
+        } else {
+            let done = seat.set_frozen(paused);
+            done.map_err(|why| self.unable(&why.to_string()))?;
+            self.freeze_nic(node, paused);
         }
+        Ok(())
     }
 
-    fn install_database(&mut self, node: NodeId, image: &[u8]) {
-        let Some(folder) = self.seat(node).map(|seat| self.folder.node(&seat.name)) else {
-            return;
-        };
-        let done = seat::wipe(&folder).and_then(|()| seat::install(&folder, image));
-        if let Err(error) = done {
-            self.complain(&error);
-        }
-    }
-
-    fn backup(&mut self) -> &mut Option<Backup> {
-        &mut self.standing.backup
-    }
-}
-
-impl Live {
     pub(super) fn seat(&self, node: NodeId) -> Option<&Seat> {
         self.seats.get(node.index())
     }
 
-    pub(super) fn seat_mut(&mut self, node: NodeId) -> Option<&mut Seat> {
-        self.seats.get_mut(node.index())
-    }
-
     /// What the checkers of the history have to know of something that happened to a machine.
-    fn in_history(&self, event: &WorldEvent) -> Option<Event> {
+    pub(super) fn in_history(&self, event: &WorldEvent) -> Option<Event> {
         Some(match *event {
             WorldEvent::PowerOff(node) | WorldEvent::ServiceKilled(node) => Event::Ended(node),
             WorldEvent::Frozen(node) => {
@@ -199,7 +118,7 @@ impl Live {
 
     /// Whether a cluster service was asked to stop and has not ended yet.
     pub(crate) fn is_stopping(&self) -> bool {
-        self.seats.iter().any(|seat| seat.state.stopping)
+        self.state.machines.iter().any(|machine| machine.stopping)
     }
 
     /// Whether a cluster service that does not run is about to be started.
@@ -210,15 +129,15 @@ impl Live {
 
     /// Starts the machines that need no others; nobody waits longer for one than its health says.
     pub(super) fn start_all(&mut self) -> Result<(), LabError> {
-        let members = self.plan.members.iter();
+        let members = self.state.plan.members.iter();
         let limits = members.filter_map(|it| Some((it.id, it.health_timeout?)));
         for (node, timeout) in limits.collect::<Vec<_>>() {
-            self.schedule(timeout, node, Due::NotHealthy);
+            self.do_later(timeout, Later::Due(node, Due::NotHealthy));
         }
         for node in self.those(MachineState::starts_with_lab).iter() {
             self.launch(node)?;
         }
-        self.start_waiting();
+        machines::start_waiting(self);
         Ok(())
     }
 
@@ -230,7 +149,7 @@ impl Live {
             nic,
             portals: self.first_portals(),
             clock: self.clock,
-            names: &self.plan.names.nodes,
+            names: &self.state.plan.names.nodes,
             environment: &self.options.environment,
             trace_polls: self.options.trace_polls,
             trace_frames: self.options.record_frames,
@@ -241,20 +160,24 @@ impl Live {
         };
         let what = format!("node {}", seat.name);
         let deed = Deed::Process { what };
-        let started = self.ledger.enter(&deed, || Ok(seat.start(&start)));
+        let started = self.ledger.enter(&deed, || {
+            Ok(seat.start(&mut self.state.machines[node.index()], &start))
+        });
         started.map_err(LabError::system("cannot write the ledger"))??;
-        self.say(WorldEvent::ServiceStarted(node));
-        self.surroundings_changed();
+        self.record(WorldEvent::ServiceStarted(node));
+        faults::update_paths(self);
         Ok(())
     }
 
     /// The process of a life is gone.
     pub(super) fn life_ended(&mut self, node: NodeId, life: u32, at: Timestamp) {
-        let current = |seat: &&Seat| seat.state.life == life && seat.state.runs;
-        let halted = self.seat(node).filter(current).map(|seat| seat.halted);
-        if let Some(halted) = halted {
+        if self
+            .machine(node)
+            .is_some_and(|machine| machine.life == life && machine.runs)
+        {
+            let halted = self.seats[node.index()].halted;
             self.checks.history.record(at, Event::Ended(node));
-            self.ended(node, halted);
+            machines::service_ended(self, node, halted);
         }
     }
 }

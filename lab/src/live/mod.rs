@@ -7,6 +7,7 @@
 mod administered;
 mod applications;
 pub(crate) mod asking;
+mod backend;
 mod catch_up;
 mod commands;
 mod directory;
@@ -25,12 +26,12 @@ mod outside;
 mod packets;
 mod portals;
 mod processes;
+mod receive;
 mod registration;
 mod reservations;
 pub(crate) mod resolver;
 mod seat;
 mod setup;
-mod stage;
 mod targets;
 mod time;
 mod told;
@@ -40,8 +41,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs;
 use std::path::PathBuf;
 use std::sync::mpsc::{self, Receiver, Sender};
+use std::time::Duration;
 
-use base::{DiskId, NodeId, RequestId, ResourceId, Rng, Timestamp};
+use base::{DiskId, NodeId, RequestId, Rng, Timestamp};
 use fabric::Fabric;
 use faults::Ailment;
 use hosts::Connection;
@@ -49,17 +51,14 @@ use input::{ConnectionId, Input};
 use jury::Checks;
 use nics::Nic;
 use plan::Plan;
+use play::LabState;
+use play::backend::BackendInfo;
 use play::log::Log;
-use play::{Asked, Standing};
 use runtime::Clock;
 use seat::Seat;
 use setup::{begin, make_folder};
 use surroundings::net::Networks;
-use surroundings::outside::Outside;
-use surroundings::script::Behaviour;
-use surroundings::share::Shares;
 use surroundings::tap::Tap;
-use surroundings::{FaultId, storage};
 use targets::Target;
 
 use crate::daemon::{self, Call};
@@ -111,7 +110,7 @@ pub struct LiveOptions {
     pub speed: u32,
     /// Nodes note every health check.
     pub trace_polls: bool,
-    /// Nodes tell what they send, which [`play::Stage::frames`] then shows.
+    /// Nodes tell what they send, which [`LabState::tap`] then records.
     pub record_frames: bool,
     /// The folder below which labs are.
     pub root: PathBuf,
@@ -136,7 +135,7 @@ type ArrayParts = (Box<dyn Machine>, Option<external::Array>);
 /// A lab on the wall clock.
 #[derive(Debug)]
 pub struct Live {
-    plan: Plan,
+    state: LabState,
     options: LiveOptions,
     folder: LabFolder,
     ledger: Ledger,
@@ -152,35 +151,22 @@ pub struct Live {
     watchers: Vec<Watcher>,
     targets: Vec<Target>,
     machines: Box<dyn Machines>,
-    networks: Networks,
     fabric: Fabric,
-    shares: Shares,
-    outside: Outside,
     resolver: resolver::Resolver,
     controller: Option<registration::Controller>,
     connections: BTreeMap<ConnectionId, Connection>,
-    scripts: Vec<(FaultId, ResourceId, Behaviour)>,
-    storage_rules: Vec<(FaultId, storage::Rule)>,
     /// What ails disks, as their targets were told.
     ailing: BTreeMap<DiskId, Ailment>,
-    standing: Standing,
     holders: BTreeMap<DiskId, Option<NodeId>>,
-    asked: BTreeMap<RequestId, Asked>,
     /// Requests that an earlier try may have carried out.
     may_be_done: BTreeSet<RequestId>,
-    /// How many requests there were.
-    requests: u64,
     later: Vec<(Timestamp, Later)>,
-    log: Log,
-    tap: Option<Tap>,
     checks: Checks,
     calls: VecDeque<Call>,
     /// Whoever waits for the end of the lab.
     until_gone: Option<Sender<admin::Response>>,
     /// Locked as long as this process keeps the lab.
     _lock: fs::File,
-    /// Counts everything that could be seen.
-    changes: u64,
     commands: commands::Commands,
     /// Of the programs of resources, oldest first.
     failures: Vec<applications::Reported>,
@@ -231,7 +217,7 @@ impl Live {
         let external = external::check(&plan, &folder, options.progress)?;
         let (sender, inbox) = mpsc::channel();
         let clock = Clock::start().at_speed(options.speed);
-        let checks = Checks::new(plan.members.len(), stage::lateness(clock));
+        let checks = Checks::new(plan.members.len());
         let (networks, fabric) = connect(&plan, &folder, &options, clock, &sender)?;
         let mounts = crate::mounts::start(&plan, &folder, &mut ledger, mount_log(&sender))?;
         let mut machines = machines(&options, &plan, &sender)?;
@@ -242,11 +228,9 @@ impl Live {
         let seats = plan.members.iter().zip(made);
         let seats = seats.map(|(member, machine)| Seat::new(member, machine, &folder));
         let mut lab = Self {
-            tap: options.record_frames.then(Tap::default),
             _cutter: Cutter::start(folder.path().join("logs")),
             seats: seats.collect::<Result<_, _>>()?,
-            shares: Shares::of(&plan),
-            plan,
+            state: state(plan, networks, &options, clock),
             options,
             folder,
             ledger,
@@ -259,27 +243,18 @@ impl Live {
             watchers: Vec::new(),
             targets: Vec::new(),
             machines,
-            networks,
             fabric,
-            outside: Outside::default(),
             resolver: resolver::Resolver::default(),
             controller: None,
             connections: BTreeMap::new(),
-            scripts: Vec::new(),
-            storage_rules: Vec::new(),
             ailing: BTreeMap::new(),
-            standing: Standing::default(),
             holders: BTreeMap::new(),
-            asked: BTreeMap::new(),
             may_be_done: BTreeSet::new(),
-            requests: 0,
             later: Vec::new(),
-            log: Log::new(true),
             checks,
             calls: VecDeque::new(),
             until_gone: None,
             _lock: lock,
-            changes: 0,
             commands: commands::Commands::default(),
             failures: Vec::new(),
             mounts,
@@ -296,9 +271,15 @@ impl Live {
         self.start_directory()?;
         self.start_targets(arrays)?;
         self.start_portals()?;
-        if self.plan.arrays.iter().any(|it| it.external.is_some()) {
+        if self
+            .state
+            .plan
+            .arrays
+            .iter()
+            .any(|it| it.external.is_some())
+        {
             // It needs the target's log of reservations.
-            self.checks.keep(&|name| name != "reservation");
+            self.state.jury.keep(|name| name != "reservation");
         }
         self.start_all()
     }
@@ -338,7 +319,8 @@ impl Live {
 
     /// The process of a node's cluster service.
     pub(crate) fn process_of(&self, node: NodeId) -> Option<u32> {
-        self.seat(node).and_then(Seat::pid)
+        self.machine(node).filter(|machine| machine.runs)?;
+        self.seat(node)?.pid()
     }
 
     /// The container that a node's machine is.
@@ -354,7 +336,7 @@ impl Live {
 
     /// The iSCSI name of a disk's target.
     pub(crate) fn target_name_of(&self, disk: &plan::Disk) -> Option<String> {
-        self.plan.arrays.get(disk.array).map(iqn)
+        self.state.plan.arrays.get(disk.array).map(iqn)
     }
 
     /// Ends everything but the nodes, and removes what the lab has made.
@@ -368,12 +350,12 @@ impl Live {
 
     fn start_targets(&mut self, machines: Vec<ArrayParts>) -> Result<(), LabError> {
         let lab = targets::Lab {
-            plan: &self.plan,
+            plan: &self.state.plan,
             folder: &self.folder,
             inbox: &self.sender,
             environment: &self.options.environment,
         };
-        for (place, (array, machine)) in self.plan.arrays.iter().zip(machines).enumerate() {
+        for (place, (array, machine)) in self.state.plan.arrays.iter().zip(machines).enumerate() {
             let what = format!("target {}", array.name);
             let made_by = self.machines.as_mut();
             let start = || Ok(Target::start(&lab, place, machine, made_by));
@@ -394,6 +376,22 @@ impl Drop for Live {
     }
 }
 
+/// The shared state of a lab that has started nothing yet.
+fn state(plan: Plan, networks: Networks, options: &LiveOptions, clock: Clock) -> LabState {
+    let info = BackendInfo {
+        name: options.backend.label(),
+        is_simulated: false,
+        has_virtual_nics: options.expose_tun,
+        // A process starts at once; this stands for the firmware and the operating system.
+        boot_time: Duration::from_secs(2),
+        lateness: Duration::from_millis(50) * clock.speed(),
+    };
+    let mut state = LabState::new(info, plan, networks, Log::new(true));
+    state.tap = options.record_frames.then(Tap::default);
+    jury::select_checkers(&mut state.jury);
+    state
+}
+
 /// Makes what machines find when they start: the fabric, the socket for resource hosts, and the
 /// files of their resolvers.
 fn connect(
@@ -407,7 +405,7 @@ fn connect(
         resolver::create(plan, folder, options.backend)?;
     }
     // What sockets and scheduling take is all the delay there is.
-    let networks = Networks::planned(plan, std::time::Duration::ZERO, Rng::new(options.seed, 1));
+    let networks = Networks::planned(plan, Duration::ZERO, Rng::new(options.seed, 1));
     let socket = folder.part_socket("fabric")?;
     let fabric = Fabric::start(&socket, plan, networks.clone(), clock, inbox.clone());
     let fabric = fabric.map_err(LabError::path("listen at", &socket))?;

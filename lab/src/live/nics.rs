@@ -5,7 +5,7 @@
 //! the last process in it, and every process is in the ledger. A link in the lab's folder leads to
 //! it while it is there.
 
-use play::Machines;
+use play::Backend;
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader};
@@ -246,22 +246,22 @@ impl Live {
         if !self.options.expose_tun {
             return Ok(());
         }
-        if self.plan.array_station(self.plan.arrays.len()) > usize::from(STATIONS_MAX) {
+        if self.state.plan.array_station(self.state.plan.arrays.len()) > usize::from(STATIONS_MAX) {
             let why = format!("a lab can have {STATIONS_MAX} machines and arrays with adapters");
             return Err(LabError::NoAdapters(why));
         }
         if let Some(capture) = &self.options.capture {
-            capture.start(crate::nic_start::adapter_names(&self.plan));
+            capture.start(crate::nic_start::adapter_names(&self.state.plan));
             self.fabric.record(capture.clone());
         }
         if self.options.has_own_networks() {
             // Containers have theirs from the beginning.
-            let others = self.seats.len()..every_machine(&self.plan).count();
+            let others = self.seats.len()..every_machine(&self.state.plan).count();
             return others
                 .into_iter()
                 .try_for_each(|it| self.find_network(it).map(drop));
         }
-        let names = every_machine(&self.plan).map(|it| it.name.clone());
+        let names = every_machine(&self.state.plan).map(|it| it.name.clone());
         let nics = (0..)
             .zip(names)
             .map(|(at, name)| Nic::new(&name, at, &self.folder));
@@ -316,7 +316,7 @@ impl Live {
     }
 
     fn station_name(&self, station: usize) -> Option<&str> {
-        let machine = every_machine(&self.plan).nth(station);
+        let machine = every_machine(&self.state.plan).nth(station);
         machine.map(|it| it.name.as_str())
     }
 
@@ -327,11 +327,11 @@ impl Live {
             None => {
                 self.network_lost(station);
                 self.end_watchers(station);
-                self.note(&format!("{name} has lost power"));
+                self.note_step(&format!("{name} has lost power"));
             }
             Some(Ok(true)) => {
                 self.end_watchers(station);
-                self.note(&format!("{name} has power again"));
+                self.note_step(&format!("{name} has power again"));
             }
             Some(Ok(false)) => {}
             Some(Err(error)) => self.complain(&error),
@@ -371,7 +371,7 @@ impl Live {
         if let Some(nic) = self.nics.get_mut(station) {
             nic.stop();
         }
-        if let Some(member) = self.plan.members.get(station) {
+        if let Some(member) = self.state.plan.members.get(station) {
             self.end_sessions(member.id);
         }
     }
@@ -389,10 +389,10 @@ impl Live {
         };
         nic.stop();
         let text = format!("the adapters of {} are gone; it starts again", nic.name);
-        self.note(&text);
+        self.note_step(&text);
         self.network_lost(station);
-        match self.plan.members.get(station).map(|member| member.id) {
-            Some(node) => self.crash(node),
+        match self.state.plan.members.get(station).map(|member| member.id) {
+            Some(node) => play::machines::crash(self, node),
             None => self.do_later(RESTART, Later::StartNic(station)),
         }
     }

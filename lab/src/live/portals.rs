@@ -14,7 +14,7 @@ impl Live {
     /// Where a node that starts looks for each array: `ARRAY=ADDRESS:PORT`.
     pub(super) fn first_portals(&self) -> Vec<String> {
         let portal = |(place, target): (usize, &super::Target)| {
-            let on_adapters = nic_start::portal(&self.plan, place);
+            let on_adapters = nic_start::portal(&self.state.plan, place);
             let portal: SocketAddr = on_adapters
                 .filter(|_| self.options.expose_tun)
                 .unwrap_or(target.reach().from_nodes);
@@ -25,11 +25,15 @@ impl Live {
 
     /// Which of several portals a node uses for a disk: the first that it has a path to.
     pub(super) fn portal_in_use(&self, node: NodeId, disk: &plan::Disk) -> Option<DiskCondition> {
-        let addresses = &self.plan.arrays.get(disk.array)?.addresses;
+        let addresses = &self.state.plan.arrays.get(disk.array)?.addresses;
         if !self.options.expose_tun || addresses.len() < 2 {
             return None;
         }
-        let address = addresses.get(self.open_portal(node, disk.array)?)?;
+        let portal = self
+            .state
+            .disk_paths
+            .open_portal(node, disk.array, &self.state.networks)?;
+        let address = addresses.get(portal)?;
         Some(DiskCondition::Through(address.octets()))
     }
 
@@ -41,9 +45,9 @@ impl Live {
         before: &[(DiskId, DiskCondition)],
         now: &[(DiskId, DiskCondition)],
     ) {
-        for place in 0..self.plan.arrays.len() {
+        for place in 0..self.state.plan.arrays.len() {
             let is_lost = |conditions: &[_]| {
-                let mut disks = self.plan.disks.iter().filter(|it| it.array == place);
+                let mut disks = self.state.plan.disks.iter().filter(|it| it.array == place);
                 disks.all(|it| conditions.contains(&(it.id, DiskCondition::Unreachable)))
             };
             if is_lost(now) && !is_lost(before) {
@@ -54,11 +58,11 @@ impl Live {
 
     /// Ends all sessions of a node that has lost its adapters.
     pub(super) fn end_sessions(&self, node: NodeId) {
-        (0..self.plan.arrays.len()).for_each(|place| self.end_session(node, place));
+        (0..self.state.plan.arrays.len()).for_each(|place| self.end_session(node, place));
     }
 
     fn end_session(&self, node: NodeId, place: usize) {
-        if let Ok(station) = u8::try_from(self.plan.array_station(place)) {
+        if let Ok(station) = u8::try_from(self.state.plan.array_station(place)) {
             let message = FromFabric::Disconnect { node };
             self.fabric.tell(Station(station), &message);
         }

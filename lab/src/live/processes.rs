@@ -28,7 +28,7 @@ impl Live {
     /// Whether a resource has processes exactly while it is online. Scripts and plug-ins also run
     /// on nodes where they are offline.
     pub(super) fn is_program(&self, resource: ResourceId) -> bool {
-        let settings = self.plan.model.resources.get(&resource);
+        let settings = self.state.plan.model.resources.get(&resource);
         settings.map(|it| &it.parameters).is_some_and(|it| {
             matches!(it.runner(), Runner::Program { .. }) || it.service().is_some()
         })
@@ -39,7 +39,8 @@ impl Live {
     pub(super) fn scan_programs(&mut self) {
         let at = self.clock.mono();
         let programs = self.running_programs().into_iter();
-        let is_stray = |(node, resource): &Instance| !self.outside.runs(*resource).contains(*node);
+        let is_stray =
+            |(node, resource): &Instance| !self.state.outside.runs(*resource).contains(*node);
         let found: BTreeSet<Instance> = programs.filter(is_stray).collect();
         let (before, history) = (&self.checks.strays, &mut self.checks.history);
         for gone in before.found.difference(&found) {
@@ -63,7 +64,7 @@ impl Live {
         let resource = all.resource_of(process).filter(|it| self.is_program(*it))?;
         let mark = all.mark(process, family::NODE)?;
         let seat = self.seats.iter().find(|it| it.mark == mark)?;
-        family::lives(process).then_some((seat.state.id, resource))
+        family::lives(process).then_some((seat.id, resource))
     }
 
     /// Kills the processes that have survived the lab, and names them. Those are the programs that

@@ -9,7 +9,7 @@ use std::sync::Weak;
 use std::thread;
 
 use base::{NetworkId, NodeId, ResourceId, code};
-use play::Breakable;
+use play::Backend;
 use rhs::outside::ToLab;
 use surroundings::names::{Done, Job, Task};
 use surroundings::net::Station;
@@ -86,14 +86,14 @@ impl Live {
         };
         let holder = self.holder_of_connection(connection);
         if holder.is_none_or(|it| request.is_none() && it.serves.is_none()) {
-            return self.outside.names_mut().abandon(&done);
+            return self.state.outside.names_mut().abandon(&done);
         }
-        self.outside.names_mut().finish(done);
+        self.state.outside.names_mut().finish(done);
         match request {
             Some(request) => self.answer(connection, request, self.clock.mono()),
             None => self.register_again(connection),
         }
-        self.outside.names_mut().discard_result();
+        self.state.outside.names_mut().discard_result();
     }
 
     /// A machine has lost its network namespace. If the directory's sockets were in it, names call
@@ -124,9 +124,9 @@ impl Live {
         let ResourceParameters::NetworkName { name, .. } = parameters else {
             return None;
         };
-        let sends_netbios = self.outside.names().answers_netbios(name);
+        let sends_netbios = self.state.outside.names().answers_netbios(name);
         let running = self.controller_for(holder.node)?.running.clone();
-        let domain = &self.plan.directory.as_ref()?.domain;
+        let domain = &self.state.plan.directory.as_ref()?.domain;
         let services = Box::new(Packets::new(
             running,
             domain,
@@ -135,9 +135,12 @@ impl Live {
         ));
         let network = self.network_of(holder.node)?;
         let (of, clocks) = ((holder.node, holder.resource), self.clocks());
-        let job = self
-            .outside
-            .job(of, (parameters, task), (&self.networks, clocks), services);
+        let job = self.state.outside.job(
+            of,
+            (parameters, task),
+            (&self.state.networks, clocks),
+            services,
+        );
         Some((job, network))
     }
 
@@ -145,7 +148,7 @@ impl Live {
     /// networks decides at once, as in the simulator.
     fn controller_for(&self, node: NodeId) -> Option<&Controller> {
         let (controller, me) = (self.controller.as_ref()?, Station::from(node));
-        let networks = &self.networks;
+        let networks = &self.state.networks;
         let there = networks
             .of(me)
             .any(|it| networks.reaches(it, me, controller.station));

@@ -18,7 +18,7 @@ pub(crate) struct Reserved {
 impl Live {
     /// Records an entry of the target of the array at this place of the plan.
     pub(super) fn reserved(&mut self, place: usize, logged: &Reserved) {
-        let mut disks = self.plan.disks.iter();
+        let mut disks = self.state.plan.disks.iter();
         let Some(disk) = disks.find(|it| it.array == place && it.lun == logged.lun) else {
             return;
         };

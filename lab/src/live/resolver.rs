@@ -93,7 +93,7 @@ impl Live {
             return Ok(());
         }
         let realm = fs::read_to_string(self.folder.directory().join(KERBEROS));
-        for machine in every_machine(&self.plan) {
+        for machine in every_machine(&self.state.plan) {
             self.write_etc(machine, RESOLVER, &self.resolver_configuration())?;
             self.write_etc(machine, SWITCH, &self.switch())?;
             if let Ok(realm) = &realm {
@@ -118,13 +118,13 @@ impl Live {
     }
 
     fn network_names(&self) -> BTreeMap<String, Vec<String>> {
-        let resources = self.plan.model.resources.values();
+        let resources = self.state.plan.model.resources.values();
         let labels = resources.filter_map(|it| match &it.parameters {
             ResourceParameters::NetworkName { name, .. } => Some(name.to_lowercase()),
             _ => None,
         });
         let entry = |label: String| {
-            let registered = Some(self.outside.resolve(&label)).filter(|it| !it.is_empty());
+            let registered = Some(self.state.outside.resolve(&label)).filter(|it| !it.is_empty());
             let addresses = registered.or_else(|| self.resolver.names.get(&label).cloned())?;
             Some((label, addresses))
         };
@@ -132,20 +132,21 @@ impl Live {
     }
 
     fn write_hosts(&self) -> Result<(), LabError> {
-        every_machine(&self.plan).try_for_each(|it| self.write_etc(it, HOSTS, &self.hosts_of(it)))
+        every_machine(&self.state.plan)
+            .try_for_each(|it| self.write_etc(it, HOSTS, &self.hosts_of(it)))
     }
 
     fn hosts_of(&self, own: &Machine) -> String {
         let mut text = "127.0.0.1 localhost\n::1 localhost\n".to_owned();
         let mut line = |address: &dyn std::fmt::Display, label: &str| {
-            let _infallible = match &self.plan.directory {
+            let _infallible = match &self.state.plan.directory {
                 Some(it) => writeln!(text, "{address} {label}.{} {label}", it.domain),
                 None => writeln!(text, "{address} {label}"),
             };
         };
         let is_listed = |it: &&Machine| it.name == own.name || self.resolver.server.is_none();
-        for machine in every_machine(&self.plan).filter(is_listed) {
-            let addresses = addresses_of(&self.plan, machine);
+        for machine in every_machine(&self.state.plan).filter(is_listed) {
+            let addresses = addresses_of(&self.state.plan, machine);
             addresses.iter().for_each(|it| line(it, &machine.name));
         }
         for (label, addresses) in &self.resolver.names {
@@ -155,7 +156,7 @@ impl Live {
     }
 
     fn resolver_configuration(&self) -> String {
-        match self.resolver.server.zip(self.plan.directory.as_ref()) {
+        match self.resolver.server.zip(self.state.plan.directory.as_ref()) {
             Some((server, it)) => format!("search {}\nnameserver {server}\n", it.domain),
             None => "# This lab has no name server; see /etc/hosts.\n".to_owned(),
         }

@@ -9,7 +9,6 @@ use std::{fs, thread};
 
 use base::{DiskId, HaltReason, NodeId, NodeSet, StartMode};
 use bottom::txlog::FileName;
-use node::Picture;
 use plan::Member;
 use play::{Due, MachineState};
 use rhs::{family, frames, launch};
@@ -27,13 +26,12 @@ use crate::{LabError, LabFolder};
 #[derive(Debug)]
 pub(super) struct Seat {
     pub(super) name: String,
-    pub(super) state: MachineState,
+    pub(super) id: NodeId,
     machine: Box<dyn Machine>,
     /// What was due while it was frozen.
     pub(super) kept: Vec<Due>,
     /// What the life said about its end.
     pub(super) halted: Option<HaltReason>,
-    pub(super) picture: Option<Picture>,
     /// Links that its service believes to be down are told by the fabric; disks are told by us.
     pub(super) conditions: Vec<(DiskId, DiskCondition)>,
     /// Of the latest process of its service.
@@ -71,11 +69,10 @@ impl Seat {
     ) -> Result<Self, LabError> {
         let name = member.machine.name.clone();
         Ok(Self {
-            state: MachineState::new(member),
+            id: member.id,
             machine,
             kept: Vec::new(),
             halted: None,
-            picture: None,
             conditions: Vec::new(),
             control: folder.part_socket(&format!("node-{}", member.id))?,
             mark: folder.mark(&name),
@@ -86,9 +83,9 @@ impl Seat {
         })
     }
 
-    /// The process of its cluster service.
+    /// The latest process of its cluster service.
     pub(super) fn pid(&self) -> Option<u32> {
-        self.machine.process().filter(|_| self.state.runs)
+        self.machine.process()
     }
 
     /// The lives of its service whose processes have not ended.
@@ -123,9 +120,13 @@ impl Seat {
     }
 
     /// Starts a life of the cluster service.
-    pub(super) fn start(&mut self, with: &Start<'_>) -> Result<(), LabError> {
+    pub(super) fn start(
+        &mut self,
+        state: &mut MachineState,
+        with: &Start<'_>,
+    ) -> Result<(), LabError> {
         let mut part = Part {
-            arguments: self.arguments(with)?,
+            arguments: self.arguments(state, with)?,
             environment: vec![
                 (family::LAB, with.folder.uid().to_string()),
                 (family::NODE, self.mark.clone()),
@@ -138,26 +139,26 @@ impl Seat {
         let said = self.machine.start(&part)?;
         let heard = self.heard.insert(Heard::new(self.control.clone())).clone();
         let is_open = hear(
-            self.state.id,
-            self.state.life,
+            self.id,
+            state.life,
             said,
             with.clock,
             with.inbox.clone(),
             heard,
         );
         self.outputs.retain(|(_, it)| it.strong_count() > 0);
-        self.outputs.push((self.state.life, is_open));
-        self.state.runs = true;
-        self.state.needs = NodeSet::EMPTY;
+        self.outputs.push((state.life, is_open));
+        state.runs = true;
+        state.needs = NodeSet::EMPTY;
         // The option holds for one start.
-        self.state.start = StartMode::Normal;
+        state.start = StartMode::Normal;
         self.halted = None;
         self.conditions.clear();
         self.faults = Some(Told::start(self.control.clone()));
         Ok(())
     }
 
-    fn arguments(&self, with: &Start<'_>) -> Result<Vec<OsString>, LabError> {
+    fn arguments(&self, state: &MachineState, with: &Start<'_>) -> Result<Vec<OsString>, LabError> {
         let folder = with.folder;
         let mut arguments: Vec<OsString> = vec![
             "node".into(),
@@ -170,7 +171,7 @@ impl Seat {
             "--control".into(),
             (&self.control).into(),
             "--server-service".into(),
-            folder.server_service(self.state.id)?.into(),
+            folder.server_service(self.id)?.into(),
             "--mount-service".into(),
             folder.part_socket(crate::mounts::SOCKET)?.into(),
             "--epoch".into(),
@@ -180,7 +181,7 @@ impl Seat {
             "--mark".into(),
             (&self.mark).into(),
             "--release".into(),
-            self.state.version.label().into(),
+            state.version.label().into(),
         ];
         match &with.nic {
             Some(nic) => arguments.extend(nic.arguments()),
@@ -198,20 +199,20 @@ impl Seat {
         if with.trace_frames {
             arguments.push("--trace-frames".into());
         }
-        arguments.extend(option(self.state.start, with.names));
+        arguments.extend(option(state.start, with.names));
         Ok(arguments)
     }
 
     /// The life is over; what is left of it is ended too.
     pub(super) fn bury(&mut self) {
         self.machine.kill();
-        self.forget_life();
+        self.faults = None;
     }
 
     /// The machine loses its power, and the life with it.
     pub(super) fn power_off(&mut self) {
         self.machine.power_off();
-        self.forget_life();
+        self.faults = None;
     }
 
     /// The lab ends: nothing runs on the machine any more, and what it last showed stays.
@@ -222,11 +223,6 @@ impl Seat {
     /// The machine gets its power back.
     pub(super) fn power_on(&mut self) {
         self.machine.power_on();
-    }
-
-    fn forget_life(&mut self) {
-        self.picture = None;
-        self.faults = None;
     }
 
     /// Asks the service to stop.

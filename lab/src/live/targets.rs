@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 use base::DiskId;
 use file::model::CacheLoss;
 use plan::Plan;
-use play::Machines as _;
+use play::{Backend, faults};
 use rhs::family;
 use scsi::Lun;
 use serde_json::{Value, json};
@@ -279,10 +279,10 @@ impl Live {
         target.ends = target.ends.saturating_add(1);
         let (name, ends) = (target.name().to_owned(), target.ends);
         match ends {
-            1 => self.note(&format!("array {name} has lost power")),
+            1 => self.note_step(&format!("array {name} has lost power")),
             2 => {
                 let why = reason(&self.folder.log(&format!("array-{name}")));
-                self.note(&format!(
+                self.note_step(&format!(
                     "array {name} does not start, and is retried: {why}"
                 ));
             }
@@ -294,7 +294,7 @@ impl Live {
     /// Starts a target that has ended. It says itself when it is ready, or ends once more.
     pub(super) fn restart_target(&mut self, place: usize) {
         let lab = Lab {
-            plan: &self.plan,
+            plan: &self.state.plan,
             folder: &self.folder,
             inbox: &self.sender,
             environment: &self.options.environment,
@@ -323,8 +323,8 @@ impl Live {
             self.complain(&error);
         }
         self.ailing.clear();
-        self.note(&format!("array {name} has power again"));
-        self.surroundings_changed();
+        self.note_step(&format!("array {name} has power again"));
+        faults::update_paths(self);
     }
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use base::{IoId, NodeId, RequestId, ResourceId, Timestamp};
 use bottom::share::ShareOutcome;
-use play::{Breakable, Due, Machines, Stop};
+use play::{Backend, Due, Stop, machines};
 use runtime::fabric::FromFabric;
 use top::api::AdminReply;
 use top::rcm::NameReport;
@@ -58,7 +58,7 @@ pub(super) enum Later {
 
 impl Live {
     pub(super) fn run(&mut self, limit: Timestamp) -> Stop {
-        let before = self.changes;
+        let before = self.state.changes;
         play::update_products(self);
         loop {
             let heard_until = self.clock.mono();
@@ -66,7 +66,7 @@ impl Live {
             self.check_history(heard_until);
             self.do_due();
             play::update_products(self);
-            if self.changes != before {
+            if self.state.changes != before {
                 return Stop::Changed;
             }
             let now = self.clock.mono();
@@ -121,10 +121,7 @@ impl Live {
                     until,
                 } => self.replied(request, reply, applied, until),
                 Later::AskAgain(request) => self.ask_again(request),
-                Later::Due(node, what) => {
-                    let done = self.is_due(node, what);
-                    self.admit(done);
-                }
+                Later::Due(node, what) => machines::on_due(self, node, what),
                 Later::StartNic(station) => self.power_nic_on(station),
                 Later::TellUnits => self.tell_units(),
                 Later::StartTarget(place) => self.restart_target(place),
@@ -148,6 +145,6 @@ impl Live {
 
     /// Says in the lab's own log what went wrong with a part of it.
     pub(super) fn complain(&mut self, error: &LabError) {
-        self.note(&error.to_string());
+        self.note_step(&error.to_string());
     }
 }

@@ -66,7 +66,7 @@ impl Live {
         watcher.looks.push(look);
         if watcher.answered != Some(look.1) {
             watcher.answered = Some(look.1);
-            self.changes += 1;
+            self.state.changes += 1;
         }
     }
 

@@ -5,7 +5,7 @@ use std::fmt::Debug;
 use node::{Effect, Picture};
 
 /// Sees what a node wants and shows before its machine does.
-pub trait Between: Debug {
+pub trait Between: Debug + Send {
     /// What becomes of an effect; none when it is swallowed.
     fn effect(&mut self, effect: Effect) -> Option<Effect> {
         Some(effect)

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{GroupId, GroupState, NodeSet, RequestId, Timestamp};
-use play::{Stage, Stop};
+use play::{Backend, Stop};
 use sim::Session;
 use top::api::AdminReply;
 
@@ -233,13 +233,14 @@ impl<'a> Trial<'a> {
 
     fn step(&mut self, step: &Step) -> Result<(), String> {
         match step {
-            Step::Fault(text) => self
-                .session
-                .fault(&self.session.parse_fault(text)?)
-                .map_err(|it| it.to_string())?,
+            Step::Fault(text) => {
+                let fault = self.session.parse_fault(text)?;
+                self.session.fault(&fault).map_err(|it| it.to_string())?
+            }
             Step::Do(text) => {
+                let action = self.session.parse_action(text)?;
                 // After a first failure there may be nobody to ask.
-                if let Ok(underway) = self.session.act(&self.session.parse_action(text)?) {
+                if let Ok(underway) = self.session.act(&action) {
                     let requests = underway.requests().iter();
                     requests.for_each(|it| self.await_answer(*it));
                 }
@@ -266,7 +267,8 @@ impl<'a> Trial<'a> {
     /// Runs to the next change and a little beyond, so that one look sees many changes.
     fn advance(&mut self, limit: Timestamp) {
         if self.session.run_to_change(limit) == Stop::Changed {
-            self.session.run_to(limit.min(self.now() + RESOLUTION));
+            let until = limit.min(self.now() + RESOLUTION);
+            self.session.run_to(until);
             self.look();
         }
     }
@@ -309,7 +311,7 @@ impl<'a> Trial<'a> {
             .parts
             .first()
             .filter(|_| failure.kind() == FailureKind::Drain);
-        if let Some(node) = drained.and_then(|it| world.plan().names.node(it.node()?)) {
+        if let Some(node) = drained.and_then(|it| world.plan.names.node(it.node()?)) {
             let (roles, observer) = (self.baseline.roles.keys().copied(), self.session.observer());
             self.outcome.undrained = roles
                 .filter(|it| {
@@ -321,6 +323,7 @@ impl<'a> Trial<'a> {
             .quorum_lost_at
             .is_some_and(|it| now.since(it) >= STABLE / 2);
         self.outcome.violation = world
+            .jury
             .violations()
             .first()
             .map(|it| format!("{}: {}", it.checker, it.what));

@@ -1,5 +1,6 @@
 //! Seeded properties of generated clusters. `LOOKSALIVE_CLUSTERS` sets how many are tried.
 
+use play::Backend;
 use std::time::Duration;
 
 use admin::Snapshot;
@@ -193,10 +194,11 @@ impl Generator {
 
 /// What the members of a generated cluster report after its history, if it still has quorum.
 fn snapshot(seed: u64) -> Option<Snapshot> {
-    let session = sim::open(lab(&Generator::lab(seed)), sim::Options::new(seed)).unwrap();
-    let (_, mut session) = play::prepare(session);
+    let mut session = sim::open(lab(&Generator::lab(seed)), sim::Options::new(seed)).unwrap();
+    play::prepare(&mut session);
     let inquiry = session.inquire().ok()?;
-    session.run_to(session.world().now() + Duration::from_secs(2));
+    let until = session.world().now() + Duration::from_secs(2);
+    session.run_to(until);
     session.learned(&inquiry, true)
 }
 
@@ -212,9 +214,11 @@ fn the_lab_of_a_snapshot_has_that_snapshot() {
         let text = model
             .setup_file()
             .unwrap_or_else(|why| panic!("seed {seed}: {why}"));
-        let (_, mut session) = play::prepare(sim::open(lab(&text), sim::Options::new(1)).unwrap());
+        let mut session = sim::open(lab(&text), sim::Options::new(1)).unwrap();
+        play::prepare(&mut session);
         let inquiry = session.inquire().unwrap();
-        session.run_to(session.world().now() + Duration::from_secs(2));
+        let until = session.world().now() + Duration::from_secs(2);
+        session.run_to(until);
         let again = session.learned(&inquiry, true).unwrap();
         assert_eq!(
             model.differences(&again),

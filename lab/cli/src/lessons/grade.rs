@@ -94,8 +94,8 @@ fn grade(path: &Path, labs: &Labs, rows: &mut Vec<Row>) -> anyhow::Result<()> {
         .iter()
         .for_each(|it| left_out(&format!("{it}; it is left out")));
     for mut student in students {
-        let session = sim::open(student.lab.clone(), Options::new(student.seed))?;
-        let _verdict_of_the_lab = play::play_lesson(session, student.seed, &mut student);
+        let mut session = sim::open(student.lab.clone(), Options::new(student.seed))?;
+        let _verdict_of_the_lab = play::play_lesson(&mut session, student.seed, &mut student);
         student.unused().for_each(|it| left_out(&it));
         output::error_text(&student.score());
         rows.extend(student.rows);

@@ -3,6 +3,8 @@
 
 mod failover;
 
+use play::Backend;
+use play::requests;
 use std::time::Duration;
 
 use base::Timestamp;
@@ -174,7 +176,11 @@ fn once(situation: &Situation, seed: u64) -> anyhow::Result<f64> {
             while world.now() < end {
                 if let Some(node) = world.live().first() {
                     let group = base::GroupId(1);
-                    world.ask(node, play::AdminCommand::MoveGroup { group, to: None });
+                    requests::ask(
+                        &mut world,
+                        node,
+                        play::AdminCommand::MoveGroup { group, to: None },
+                    );
                 }
                 let next = world.now() + Duration::from_secs(pause);
                 world.run_to(next.min(end));

@@ -139,7 +139,7 @@ pub(crate) fn play(
     descriptors::allow_many();
     let capture = pcap.is_some().then(lab::Capture::default);
     let live = local::build(&lab, seed, (machines, expose), 1, capture.clone())?;
-    let played = run::play_session(Session::on(lab, live, seed), seed, filmed);
+    let played = run::play_session(&mut Session::on(lab, live, seed), seed, filmed);
     if let Some((pcap, capture)) = pcap.zip(capture) {
         *pcap = capture.file();
         if let dropped @ 1.. = capture.dropped() {

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum};
 use file::model::Lab;
 use lab::parity::{Difference, Piece, differences, outline};
+use play::Session;
 use play::report::{RunReport, Verdict};
-use play::{Session, Stage};
 use serde_json::{Value, json};
 use sim::Options;
 
@@ -80,8 +80,8 @@ impl Parity {
 
     fn compare(&self, lab: &Lab) -> anyhow::Result<Vec<Compared>> {
         let seed = run::seed(lab, self.seed);
-        let session = sim::open(lab.clone(), Options::new(seed))?;
-        let expected = played(session, seed);
+        let mut session = sim::open(lab.clone(), Options::new(seed))?;
+        let expected = played(&mut session, seed);
         let mut compared = Vec::new();
         for backend in &self.backend {
             let machines = backend.machines();
@@ -91,7 +91,7 @@ impl Parity {
                     let live = local::build_silently(lab, seed, machines)?;
                     judge(
                         &expected,
-                        &played(Session::on(lab.clone(), live, seed), seed),
+                        &played(&mut Session::on(lab.clone(), live, seed), seed),
                     )
                 }
             };
@@ -123,10 +123,10 @@ fn lacking(backend: lab::Backend) -> Option<String> {
 }
 
 /// A run's report with its pieces.
-fn played<W: Stage>(session: Session<W>, seed: u64) -> (RunReport, Vec<Piece>) {
-    let (report, session) = play::play_watched(session, seed, &mut |_| {}, &mut |_| true);
+fn played(session: &mut Session, seed: u64) -> (RunReport, Vec<Piece>) {
+    let report = play::play_watched(session, seed, &mut |_| {}, &mut |_| true);
     let world = session.world();
-    let pieces = outline(world.log().entries(), world.plan());
+    let pieces = outline(world.log.entries(), &world.plan);
     (report, pieces)
 }
 

@@ -1,5 +1,6 @@
 //! A run that can be played any number of times, and the same with one more fault or order.
 
+use std::any::Any;
 use std::time::Duration;
 
 use anyhow::{Error, bail, ensure};
@@ -42,8 +43,10 @@ impl Run {
         };
         match self {
             Self::Scenario(lab, seed, acts) => {
-                let session = sim::open((**lab).clone(), Options::new(*seed))?;
-                let (report, session) = play::play_with(session, *seed, acts, &mut watch);
+                let mut session = sim::open((**lab).clone(), Options::new(*seed))?;
+                let report = play::play_with(&mut session, *seed, acts, &mut |backend| {
+                    (backend as &dyn Any).downcast_ref().is_some_and(&mut watch)
+                });
                 watch(session.world());
                 Ok(end_of(&report))
             }
@@ -101,9 +104,9 @@ fn of_swarm(plan: &SwarmPlan, step: &Step, place: usize) -> anyhow::Result<swarm
     let mut before = 0..place;
     let (_, world) = run_watched(plan, &mut |_| before.next().is_some())?;
     let mut session = Session::on(plan.lab.clone(), world, plan.seed);
-    let said = session.world().log().entries().len();
+    let said = session.world().log.entries().len();
     session.fault(fault)?;
-    let news = session.world().log().entries().iter().skip(said);
+    let news = session.world().log.entries().iter().skip(said);
     let faults = news.filter_map(|entry| match entry.what {
         What::World(WorldEvent::Fault(_, fault)) => Some(fault),
         _ => None,

@@ -1,5 +1,6 @@
 //! What was said in a run, look by look: enough to move through it without playing it.
 
+use play::Backend;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use base::Timestamp;
@@ -38,13 +39,13 @@ impl Tape {
     pub(super) fn of(run: &Run, goes_on: impl Fn(&Look) -> bool) -> anyhow::Result<Self> {
         let (mut looks, mut heard, mut told) = (Vec::new(), 0, 0);
         let mut watch = |world: &World| {
-            let broken = world.jury().violations();
+            let broken = world.jury.violations();
             looks.push(Look {
                 at: world.now(),
                 lines: lines(world, heard),
                 broken: broken.iter().skip(told).map(rule_words).collect(),
             });
-            (heard, told) = (world.log().entries().len(), broken.len());
+            (heard, told) = (world.log.entries().len(), broken.len());
             looks.last().is_some_and(&goes_on)
         };
         let end = catch_unwind(AssertUnwindSafe(|| run.play(&mut watch))).ok();
@@ -83,10 +84,10 @@ impl Tape {
 
 /// The lines of the timeline from an entry of the log on.
 fn lines(world: &World, from: usize) -> Vec<String> {
-    let entries = world.log().entries().iter().skip(from);
+    let entries = world.log.entries().iter().skip(from);
     let told = entries.filter(|entry| !entry.is_routine());
     let line = |entry| {
-        let event = words::event(entry, &world.plan().names);
+        let event = words::event(entry, &world.plan.names);
         let who = event.node.as_deref().unwrap_or("-");
         format!("{:>14.3}  {who:<4}  {}", event.at.0, event.text)
     };

@@ -54,7 +54,7 @@ pub(super) fn replace_scenario(
     seed: u64,
     length: Duration,
 ) -> anyhow::Result<()> {
-    let detection = drawer.session.world().plan().detection_max;
+    let detection = drawer.session.world().plan.detection_max;
     let rounds = Rounds {
         roles: roles(lab, drawer),
         limit: longest_wait(&lab.scenario).max(RECOVERY + detection * 4),
@@ -123,7 +123,7 @@ fn longest_wait(steps: &[Step]) -> Duration {
 
 /// The roles that start with the cluster, each with its programs; if any has one, only those.
 fn roles<'a>(lab: &'a Lab, drawer: &Drawer<'_>) -> Vec<(&'a Group, Vec<String>)> {
-    let plan = drawer.session.world().plan();
+    let plan = &drawer.session.world().plan;
     let role = |group: &'a Group| {
         let all = plan.programs_of_resources();
         let own = all.filter(|(_, it)| plan.names.of_group(it.group) == group.name);

@@ -37,8 +37,8 @@ fn lab(scenario: &str) -> Lab {
 }
 
 fn play(lab: Lab, seed: u64) -> RunReport {
-    let session = sim::open(lab, sim::Options::new(seed)).unwrap();
-    play::play_in(session, seed, &mut |_| {})
+    let mut session = sim::open(lab, sim::Options::new(seed)).unwrap();
+    play::play_in(&mut session, seed, &mut |_| {})
 }
 
 fn faults(report: &RunReport) -> Vec<(f64, &str)> {

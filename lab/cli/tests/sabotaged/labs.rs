@@ -1,6 +1,7 @@
 //! Plays lab files on nodes with a planted fault, in the simulator or as processes.
 
 use std::cell::Cell;
+use std::sync::{Arc, Mutex};
 
 use base::{Incarnation, Now, Timestamp};
 use lab::{Live, LiveOptions};
@@ -39,8 +40,8 @@ pub(crate) fn play_at(on: On, fault: &'static str, text: &str, speed: u32) -> Ru
     let plan = Plan::new(&lab).unwrap();
     if on == On::Sim {
         FAULT.set(fault);
-        let world = World::<Meddled>::new(plan, Options::new(1));
-        return play_in(Session::on(lab, world, 1), 1, &mut |_| {});
+        let world = World::with_service::<Meddled>(plan, Options::new(1));
+        return play_in(&mut Session::on(lab, world, 1), 1, &mut |_| {});
     }
     let folder = tempfile::tempdir().unwrap();
     let options = LiveOptions {
@@ -50,7 +51,7 @@ pub(crate) fn play_at(on: On, fault: &'static str, text: &str, speed: u32) -> Ru
         ..options(&Nodes::new(folder.path(), fault).unwrap())
     };
     let live = Live::build(plan, text, options).unwrap();
-    play_in(Session::on(lab, live, 1), 1, &mut |_| {})
+    play_in(&mut Session::on(lab, live, 1), 1, &mut |_| {})
 }
 
 /// The names of the rules that a run has broken.
@@ -77,12 +78,13 @@ thread_local! {
 }
 
 /// A simulated node whose effects go through a planted fault.
-struct Meddled(Node, Box<dyn Between>);
+#[derive(Clone)]
+struct Meddled(Node, Arc<Mutex<Box<dyn Between>>>);
 
 impl Service for Meddled {
     fn boot(config: NodeConfig, incarnation: Incarnation, entropy: [u8; 32], now: Now) -> Self {
         let node = Node::boot(config, incarnation, entropy, now);
-        Self(node, meddle::with(FAULT.get()))
+        Self(node, Arc::new(Mutex::new(meddle::with(FAULT.get()))))
     }
 
     fn handle(&mut self, now: Now, event: Event) {
@@ -98,7 +100,11 @@ impl Service for Meddled {
     }
 
     fn drain(&mut self, effects: &mut Vec<Effect>) {
-        effects.extend(self.0.effects().filter_map(|it| self.1.effect(it)));
+        effects.extend(
+            self.0
+                .effects()
+                .filter_map(|it| self.1.lock().unwrap().effect(it)),
+        );
     }
 
     fn picture(&self) -> Picture {

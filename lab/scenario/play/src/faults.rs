@@ -1,339 +1,332 @@
-//! Faults, made and healed by number: one set of rules for every backend.
+//! The rules of faults: what each one does, how long it lasts, and what heals it.
 //!
-//! What a fault comes to, how long it lasts and what repairs it is decided here. How a machine, a
-//! disk or a resource is made to fail is up to the hands of [`Breakable`].
+//! They keep the list of active faults and send the backend a [`FaultCommand`] or a
+//! [`MachineCommand`].
 
 mod contents;
 
 use std::mem::discriminant;
 use std::sync::Arc;
 
-use base::{DiskId, NodeId, NodeSet, PaxosTag, ResourceId, Timestamp};
+use base::{DiskId, NodeId, NodeSet, PaxosTag, ResourceId};
 use middle::database::Hive;
 use middle::settings::Witness;
+use plan::Plan;
 use surroundings::contents::Corruption;
-use surroundings::names::Clocks;
-use surroundings::outside::Outside;
 use surroundings::script::Behaviour;
-use surroundings::share::Shares;
 use surroundings::{Fault, FaultId, MachineFault, net, storage};
 use top::rcm::ResourceParameters;
 use top::restype::Runner;
 
+use crate::backend::{Backend, FaultCommand, MachineCommand, Unable};
 use crate::log::WorldEvent;
-use crate::machines::Machines;
-use crate::stage::Unable;
+use crate::machines;
 
-/// A cluster database as a member had it, with its version.
-pub type Backup = (PaxosTag, Arc<Hive>);
-
-/// The faults that are in force, as far as healing them takes more than their number.
+/// The active faults, as far as healing them takes more than their id.
 #[derive(Clone, Debug, Default)]
-pub struct Standing {
-    made: u64,
+pub(crate) struct ActiveFaults {
+    last_id: u64,
     machines: Vec<(FaultId, MachineFault, NodeId)>,
     /// Faults of disks and shares that end when their resource is started again.
     until_restart: Vec<(FaultId, ResourceId)>,
     /// What faults have overwritten on disks.
     corruptions: Vec<(FaultId, DiskId, Corruption)>,
     /// The newest cluster database before one was damaged.
-    pub backup: Option<Backup>,
-    /// When the products are woken next.
-    pub(crate) products_wake_at: Option<Timestamp>,
+    pub(crate) backup: Option<(PaxosTag, Arc<Hive>)>,
 }
 
-impl Standing {
-    /// A number for a fault that is about to be made.
-    pub fn number(&mut self) -> FaultId {
-        self.made += 1;
-        FaultId(self.made)
-    }
+/// An id for faults that are about to be injected. All faults with one id heal together.
+pub fn next_id(lab: &mut dyn Backend) -> FaultId {
+    let faults = &mut lab.state_mut().faults;
+    faults.last_id += 1;
+    FaultId(faults.last_id)
+}
 
-    /// Takes out what a fault did to machines.
-    fn heal_machines(&mut self, id: FaultId) -> Vec<(MachineFault, NodeId)> {
-        let all = std::mem::take(&mut self.machines).into_iter();
-        let (healed, kept): (Vec<_>, Vec<_>) = all.partition(|it| it.0 == id);
-        self.machines = kept;
-        healed.into_iter().map(|it| (it.1, it.2)).collect()
+/// Injects a fault.
+///
+/// # Errors
+/// The backend cannot do it.
+pub fn inject(lab: &mut dyn Backend, id: FaultId, fault: Fault) -> Result<(), Unable> {
+    refuse_on_external_array(lab, fault)?;
+    lab.record(WorldEvent::Fault(id, fault));
+    match fault {
+        Fault::Machine(node, fault) => break_machine(lab, id, node, fault)?,
+        Fault::Network(rule) => change_networks(lab, FaultCommand::AddNetworkRules(id, &[rule])),
+        Fault::Storage(rule) => break_disk(lab, id, rule),
+        Fault::Resource(resource, behaviour) => break_resource(lab, id, resource, behaviour)?,
+        Fault::BreakOnce(resource) => until_restart(lab, id, resource, Behaviour::BROKEN)?,
+        Fault::HangOnce(resource) => until_restart(lab, id, resource, Behaviour::Hung)?,
+        Fault::WitnessUnreachable(from) => cut_witness(lab, id, from),
+        Fault::Directory(fault) => {
+            let clocks = lab.clocks();
+            lab.state_mut()
+                .outside
+                .names_mut()
+                .add_fault(id, fault, clocks);
+        }
+        Fault::Product(fault) => lab.state_mut().outside.products_mut().add_fault(id, fault),
+        Fault::VolumeCorrupted(disk) => contents::mark_corrupt(lab, disk)?,
+        Fault::RootCorrupted(disk) => contents::corrupt_root(lab, id, disk)?,
+        Fault::FirstFileCorrupted(share, disk) => {
+            contents::corrupt_first_file(lab, id, share, disk)?
+        }
+        Fault::Preempt(by, disk) => lab.apply(FaultCommand::Preempt(by, disk))?,
+        Fault::ClearReservations(disk) => lab.apply(FaultCommand::ClearReservations(disk))?,
+        Fault::ArrayPower(place) => lab.apply(FaultCommand::CycleArray(place))?,
+        Fault::ShareRemoved(resource) => lab.apply(FaultCommand::RemoveShare(resource))?,
+        Fault::Lost(resource, check) => lab.apply(FaultCommand::Lose(resource, check))?,
     }
+    Ok(())
+}
 
-    fn repair(&mut self, resource: ResourceId) -> Vec<FaultId> {
-        let all = std::mem::take(&mut self.until_restart).into_iter();
-        let (repaired, kept): (Vec<_>, Vec<_>) = all.partition(|it| it.1 == resource);
-        self.until_restart = kept;
-        repaired.into_iter().map(|it| it.0).collect()
+/// Injects many network faults at once.
+pub fn add_network_rules(lab: &mut dyn Backend, id: FaultId, rules: &[net::Rule]) {
+    for rule in rules {
+        lab.record(WorldEvent::Fault(id, Fault::Network(*rule)));
+    }
+    change_networks(lab, FaultCommand::AddNetworkRules(id, rules));
+}
+
+/// Removes these network rules, whatever fault added them.
+pub fn lift_network_rules(lab: &mut dyn Backend, rules: &[net::Rule]) {
+    change_networks(lab, FaultCommand::LiftNetworkRules(rules));
+}
+
+/// Undoes everything that the faults with this id did.
+pub fn heal(lab: &mut dyn Backend, id: FaultId) {
+    lab.record(WorldEvent::Healed(id));
+    let (clocks, state) = (lab.clocks(), lab.state_mut());
+    state.outside.names_mut().heal(id, clocks);
+    state.outside.products_mut().heal(id);
+    state.disk_paths.heal(id);
+    apply(lab, FaultCommand::Heal(id));
+    let restored = contents::restore(lab, id);
+    lab.log_failure(restored);
+    lab.state_mut().shares.heal(id);
+    update_paths(lab);
+    let active = &mut lab.state_mut().faults.machines;
+    for (_, fault, node) in active.extract_if(.., |it| it.0 == id).collect::<Vec<_>>() {
+        let healed = heal_machine(lab, node, fault);
+        lab.log_failure(healed);
     }
 }
 
-/// A backend whose parts can be broken.
-pub trait Breakable: Machines {
-    /// The faults that are in force.
-    fn standing(&mut self) -> &mut Standing;
-    /// What resources have put into the world.
-    fn outside_mut(&mut self) -> &mut Outside;
-    /// The servers of file share and cloud witnesses.
-    fn shares_mut(&mut self) -> &mut Shares;
-    /// What clocks show that are right.
-    fn clocks(&self) -> Clocks;
+/// Boots a machine that is off, and ends the faults that keep it off, for this machine only.
+pub(crate) fn switch_on(lab: &mut dyn Backend, node: NodeId) {
+    let active = &mut lab.state_mut().faults.machines;
+    active.retain(|(_, fault, of)| *of != node || !keeps_off(*fault));
+    machines::power_on(lab, node);
+}
 
-    /// Networks fail like this.
-    fn break_networks(&mut self, id: FaultId, rules: Vec<net::Rule>);
-    /// Disks fail like this.
-    fn break_disk(&mut self, id: FaultId, rule: storage::Rule);
-    /// What a fault did to disks is over.
-    fn heal_disks(&mut self, id: FaultId);
-    /// Bytes of a disk change behind everybody's back.
-    ///
-    /// # Errors
-    /// The backend cannot get at the disk.
-    fn write_disk(&mut self, disk: DiskId, offset: u64, bytes: &[u8]) -> Result<(), Unable>;
-    /// What a fault did to networks, disks and resources is over.
-    fn heal_parts(&mut self, id: FaultId);
-    /// A resource does this instead of behaving.
-    ///
-    /// # Errors
-    /// The backend has no way to make it.
-    fn script(&mut self, id: FaultId, of: ResourceId, to: Behaviour) -> Result<(), Unable>;
-    /// A resource does this where it runs, until it is started again.
-    fn break_once(&mut self, resource: ResourceId, behaviour: Behaviour);
-    /// Hosts, own disk, database or clock of a machine fail, or with `on` unset no longer do.
-    ///
-    /// # Errors
-    /// The backend has no way to make it.
-    fn break_inside(&mut self, node: NodeId, what: MachineFault, on: bool) -> Result<(), Unable>;
-    /// Something happens that is over at once: a reservation, the power of an array, a share, or
-    /// what a health check looks at.
-    ///
-    /// # Errors
-    /// The backend has no way to make it.
-    fn strike(&mut self, fault: Fault) -> Result<(), Unable>;
+/// A resource is started again, which heals the faults that last until then.
+pub fn on_restart(lab: &mut dyn Backend, resource: ResourceId) {
+    let active = &mut lab.state_mut().faults.until_restart;
+    for (id, _) in active
+        .extract_if(.., |it| it.1 == resource)
+        .collect::<Vec<_>>()
+    {
+        lab.state_mut().disk_paths.heal(id);
+        lab.state_mut().shares.heal(id);
+        update_paths(lab);
+    }
+}
 
-    /// Makes a fault.
-    ///
-    /// # Errors
-    /// The backend has no way to make it.
-    fn break_it(&mut self, id: FaultId, fault: Fault) -> Result<(), Unable> {
-        self.say(WorldEvent::Fault(id, fault));
-        match fault {
-            Fault::Machine(node, fault) => self.break_machine(id, node, fault)?,
-            Fault::Network(rule) => self.break_networks(id, vec![rule]),
-            Fault::Storage(rule) => self.break_disk(id, rule),
-            Fault::Resource(resource, behaviour) => self.break_resource(id, resource, behaviour)?,
-            Fault::BreakOnce(resource) => self.until_restart(id, resource, Behaviour::BROKEN)?,
-            Fault::HangOnce(resource) => self.until_restart(id, resource, Behaviour::Hung)?,
-            Fault::WitnessUnreachable(from) => self.cut_witness(id, from),
-            Fault::Directory(fault) => {
-                let clocks = self.clocks();
-                self.outside_mut().names_mut().add_fault(id, fault, clocks);
+/// Power, processes, networks or disk paths have changed: sessions with arrays and with the witness
+/// share may end.
+pub fn update_paths(lab: &mut dyn Backend) {
+    apply(lab, FaultCommand::UpdatePaths);
+    let (now, awake, state) = (lab.now(), lab.awake(), lab.state_mut());
+    state.shares.refresh(now, awake, &state.networks);
+}
+
+/// Sends a command whose failure is only logged.
+pub fn apply(lab: &mut dyn Backend, command: FaultCommand<'_>) {
+    let result = lab.apply(command);
+    lab.log_failure(result);
+}
+
+fn change_networks(lab: &mut dyn Backend, command: FaultCommand<'_>) {
+    apply(lab, command);
+    update_paths(lab);
+}
+
+fn break_disk(lab: &mut dyn Backend, id: FaultId, rule: storage::Rule) {
+    lab.state_mut().disk_paths.add(id, rule);
+    update_paths(lab);
+}
+
+/// Refuses a fault that needs the lab's own target. The simulator imitates external arrays.
+fn refuse_on_external_array(lab: &dyn Backend, fault: Fault) -> Result<(), Unable> {
+    let place = match fault {
+        Fault::ArrayPower(place) => Some(place),
+        Fault::Storage(storage::Rule::Slow(disk, _) | storage::Rule::Full(disk))
+        | Fault::Preempt(_, disk)
+        | Fault::ClearReservations(disk)
+        | Fault::VolumeCorrupted(disk)
+        | Fault::RootCorrupted(disk)
+        | Fault::FirstFileCorrupted(_, disk) => lab
+            .plan
+            .disks
+            .iter()
+            .find(|it| it.id == disk)
+            .map(|it| it.array),
+        _ => None,
+    };
+    match place.and_then(|place| lab.plan.arrays.get(place)) {
+        Some(array) if array.external.is_some() && !lab.info.is_simulated => {
+            let name = &array.name;
+            Err(lab.unable(&format!("inject this fault into external array `{name}`")))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn break_machine(
+    lab: &mut dyn Backend,
+    id: FaultId,
+    node: NodeId,
+    fault: MachineFault,
+) -> Result<(), Unable> {
+    begin_machine_fault(lab, node, fault)?;
+    lab.state_mut().faults.machines.push((id, fault, node));
+    Ok(())
+}
+
+fn begin_machine_fault(
+    lab: &mut dyn Backend,
+    node: NodeId,
+    fault: MachineFault,
+) -> Result<(), Unable> {
+    match fault {
+        MachineFault::PowerOff => machines::power_off(lab, node),
+        MachineFault::Crash => machines::crash(lab, node),
+        MachineFault::Freeze => machines::freeze(lab, node)?,
+        MachineFault::Reboot => machines::reboot(lab, node),
+        MachineFault::ShutDown => machines::shut_down(lab, node),
+        MachineFault::StopService => machines::stop(lab, node),
+        MachineFault::KillService => machines::kill_service(lab, node),
+        MachineFault::ServiceHangs => machines::hang(lab, node)?,
+        MachineFault::DatabaseDamaged(damage) => {
+            machines::back_up_database(lab);
+            if let Some(machine) = lab.state_mut().machine_mut(node) {
+                machine.restores = false;
             }
-            Fault::Product(fault) => self.outside_mut().products_mut().add_fault(id, fault),
-            Fault::VolumeCorrupted(disk) => contents::mark_corrupt(self, disk)?,
-            Fault::RootCorrupted(disk) => contents::corrupt_root(self, id, disk)?,
-            Fault::FirstFileCorrupted(share, disk) => {
-                contents::corrupt_first_file(self, id, share, disk)?;
+            lab.control(node, MachineCommand::DamageDatabase(damage))?;
+        }
+        MachineFault::KillMonitors => lab.control(node, MachineCommand::KillHosts)?,
+        MachineFault::DiskFails => lab.control(node, MachineCommand::FailDisk(true))?,
+        MachineFault::ClockRuns(ppm) => lab.control(node, MachineCommand::SetClockRate(ppm))?,
+        MachineFault::ClockJumps(by) => lab.control(node, MachineCommand::SetWallClock(by))?,
+    }
+    Ok(())
+}
+
+/// A fault of a machine is over, unless another one does the same.
+fn heal_machine(lab: &mut dyn Backend, node: NodeId, fault: MachineFault) -> Result<(), Unable> {
+    let active = lab.faults.machines.iter().filter(|it| it.2 == node);
+    let mut others = active.map(|it| it.1);
+    if others
+        .clone()
+        .any(|other| other == fault || (keeps_off(other) && keeps_off(fault)))
+    {
+        return Ok(());
+    }
+    let same_kind = others.rfind(|other| discriminant(other) == discriminant(&fault));
+    let mut reset = |command| {
+        lab.control(node, command)?;
+        same_kind.map_or(Ok(()), |other| begin_machine_fault(lab, node, other))
+    };
+    match fault {
+        MachineFault::DiskFails => reset(MachineCommand::FailDisk(false))?,
+        MachineFault::ClockRuns(_) => reset(MachineCommand::SetClockRate(0))?,
+        MachineFault::ClockJumps(_) => reset(MachineCommand::SetWallClock(0))?,
+        MachineFault::PowerOff | MachineFault::ShutDown => machines::power_on(lab, node),
+        // A watchdog or a reboot may have ended this one, and the other kind begun since.
+        MachineFault::Freeze | MachineFault::ServiceHangs => {
+            let is_hung = lab.machine(node).is_some_and(|machine| machine.hung);
+            if is_hung == (fault == MachineFault::ServiceHangs) {
+                machines::thaw(lab, node)?;
             }
-            Fault::Preempt(..)
-            | Fault::ClearReservations(_)
-            | Fault::ArrayPower(_)
-            | Fault::ShareRemoved(_)
-            | Fault::Lost(..) => self.strike(fault)?,
         }
-        Ok(())
-    }
-
-    /// Makes many network faults of one number at once.
-    fn break_all(&mut self, id: FaultId, rules: Vec<net::Rule>) {
-        for rule in &rules {
-            self.say(WorldEvent::Fault(id, Fault::Network(*rule)));
-        }
-        self.break_networks(id, rules);
-    }
-
-    /// Takes everything away that faults of this number did.
-    fn heal_it(&mut self, id: FaultId) {
-        self.say(WorldEvent::Healed(id));
-        let clocks = self.clocks();
-        self.outside_mut().names_mut().heal(id, clocks);
-        self.outside_mut().products_mut().heal(id);
-        self.heal_parts(id);
-        let restored = contents::restore(self, id);
-        self.admit(restored);
-        self.shares_mut().heal(id);
-        self.surroundings_changed();
-        for (fault, node) in self.standing().heal_machines(id) {
-            let healed = self.heal_machine(node, fault);
-            self.admit(healed);
-        }
-    }
-
-    /// Says in the lab's own log what did not work.
-    fn admit(&mut self, done: Result<(), Unable>) {
-        if let Err(why) = done {
-            self.say(WorldEvent::Step(why.to_string()));
-        }
-    }
-
-    /// Something goes wrong with a member's machine.
-    ///
-    /// # Errors
-    /// The backend has no way to make it.
-    fn break_machine(
-        &mut self,
-        id: FaultId,
-        node: NodeId,
-        fault: MachineFault,
-    ) -> Result<(), Unable> {
-        match fault {
-            MachineFault::PowerOff => self.power_off(node),
-            MachineFault::Crash => self.crash(node),
-            MachineFault::Freeze => self.freeze(node)?,
-            MachineFault::Reboot => self.reboot(node),
-            MachineFault::ShutDown => self.shut_down(node),
-            MachineFault::StopService => self.stop(node),
-            MachineFault::KillService => self.kill_service(node),
-            MachineFault::ServiceHangs => self.hang(node)?,
-            MachineFault::DatabaseDamaged(_) => {
-                self.back_up();
-                if let Some(machine) = self.machine_mut(node) {
-                    machine.restores = false;
-                }
-                self.break_inside(node, fault, true)?;
+        MachineFault::StopService => machines::start(lab, node),
+        MachineFault::DatabaseDamaged(_) => {
+            if let Some(machine) = lab.state_mut().machine_mut(node) {
+                machine.restores = true;
             }
-            MachineFault::KillMonitors
-            | MachineFault::DiskFails
-            | MachineFault::ClockRuns(_)
-            | MachineFault::ClockJumps(_) => self.break_inside(node, fault, true)?,
+            // A service that runs reads it at its next start, and then it is restored.
+            machines::restore_database(lab, node);
         }
-        self.standing().machines.push((id, fault, node));
-        Ok(())
+        MachineFault::Crash
+        | MachineFault::Reboot
+        | MachineFault::KillService
+        | MachineFault::KillMonitors => {}
     }
+    Ok(())
+}
 
-    /// Ends the faults that keep one machine off, though they hit other machines as well.
-    fn end_power_faults(&mut self, node: NodeId) {
-        let faults = &mut self.standing().machines;
-        faults.retain(|(_, fault, of)| *of != node || !keeps_off(*fault));
-        self.power_on(node);
+/// Faults of disk resources become faults of their disks, and those of the witness share cut it
+/// off; everything else is scripted at the hosts.
+fn break_resource(
+    lab: &mut dyn Backend,
+    id: FaultId,
+    resource: ResourceId,
+    behaviour: Behaviour,
+) -> Result<(), Unable> {
+    let all = lab.plan.all();
+    match (disk_of(&lab.plan, resource), behaviour) {
+        (Some(disk), Behaviour::Hung) => break_disk(lab, id, storage::Rule::Silent(disk)),
+        (Some(disk), Behaviour::Slow(by)) => break_disk(lab, id, storage::Rule::Slow(disk, by)),
+        (Some(disk), _) => break_disk(lab, id, storage::Rule::Broken(disk)),
+        (None, _) if is_share(&lab.plan, resource) => cut_witness(lab, id, all),
+        (None, _) => lab.apply(FaultCommand::Script(id, resource, behaviour))?,
     }
+    Ok(())
+}
 
-    /// A fault of a machine is over, unless another one does the same.
-    ///
-    /// # Errors
-    /// The backend has no way to end it.
-    fn heal_machine(&mut self, node: NodeId, fault: MachineFault) -> Result<(), Unable> {
-        let is_alike = |other| other == fault || (keeps_off(other) && keeps_off(fault));
-        let still = |it: &(FaultId, MachineFault, NodeId)| is_alike(it.1) && it.2 == node;
-        if self.standing().machines.iter().any(still) {
-            return Ok(());
-        }
-        match fault {
-            MachineFault::PowerOff | MachineFault::ShutDown => self.power_on(node),
-            // A watchdog or a reboot may have ended this one, and the other kind begun since.
-            MachineFault::Freeze | MachineFault::ServiceHangs => {
-                let is_hung = self.machine(node).is_some_and(|it| it.hung);
-                if is_hung == (fault == MachineFault::ServiceHangs) {
-                    self.thaw(node)?;
-                }
-            }
-            MachineFault::StopService => self.start(node),
-            MachineFault::DiskFails | MachineFault::ClockRuns(_) | MachineFault::ClockJumps(_) => {
-                self.break_inside(node, fault, false)?;
-                let is_same_kind =
-                    |other: &MachineFault| discriminant(other) == discriminant(&fault);
-                let mut standing = self.standing().machines.iter().rev();
-                if let Some((_, other, _)) = standing
-                    .find(|it| it.2 == node && is_same_kind(&it.1))
-                    .copied()
-                {
-                    self.break_inside(node, other, true)?;
-                }
-            }
-            MachineFault::DatabaseDamaged(_) => {
-                if let Some(machine) = self.machine_mut(node) {
-                    machine.restores = true;
-                }
-                // One that runs reads it at its next start, and then it is restored.
-                self.restore(node);
-            }
-            MachineFault::Crash
-            | MachineFault::Reboot
-            | MachineFault::KillService
-            | MachineFault::KillMonitors => {}
-        }
-        Ok(())
+/// A resource fails until its restart. A disk or a share has no host to notice that, so the backend
+/// calls [`on_restart`].
+fn until_restart(
+    lab: &mut dyn Backend,
+    id: FaultId,
+    resource: ResourceId,
+    behaviour: Behaviour,
+) -> Result<(), Unable> {
+    if disk_of(&lab.plan, resource).is_some() || is_share(&lab.plan, resource) {
+        lab.state_mut().faults.until_restart.push((id, resource));
+        return break_resource(lab, id, resource, behaviour);
     }
+    lab.apply(match behaviour {
+        Behaviour::Hung => FaultCommand::HangOnce(resource),
+        _ => FaultCommand::BreakOnce(resource),
+    })
+}
 
-    /// Faults of disks become faults of their units, those of the share cut it off; everything
-    /// else is scripted at the hosts.
-    ///
-    /// # Errors
-    /// The backend has no way to make it.
-    fn break_resource(
-        &mut self,
-        id: FaultId,
-        resource: ResourceId,
-        behaviour: Behaviour,
-    ) -> Result<(), Unable> {
-        match (self.disk_of(resource), behaviour) {
-            (Some(disk), Behaviour::Hung) => self.break_disk(id, storage::Rule::Silent(disk)),
-            (Some(disk), Behaviour::Slow(by)) => self.break_disk(id, storage::Rule::Slow(disk, by)),
-            (Some(disk), _) => self.break_disk(id, storage::Rule::Broken(disk)),
-            (None, _) if self.is_share(resource) => self.cut_witness(id, self.plan().all()),
-            (None, _) => self.script(id, resource, behaviour)?,
-        }
-        Ok(())
+/// These nodes do not reach the witness.
+fn cut_witness(lab: &mut dyn Backend, id: FaultId, from: NodeSet) {
+    let state = lab.state_mut();
+    let settings = &state.plan.settings;
+    match settings.witness {
+        Witness::Disk(disk) => state
+            .disk_paths
+            .add(id, storage::Rule::UnitUnreachable(disk, from)),
+        _ => state.shares.cut_off(id, settings.witness_endpoint, from),
     }
+    update_paths(lab);
+}
 
-    /// A resource fails until its restart. A disk or a share has no host, so its restart is what
-    /// the node says.
-    ///
-    /// # Errors
-    /// The backend has no way to make it.
-    fn until_restart(
-        &mut self,
-        id: FaultId,
-        resource: ResourceId,
-        behaviour: Behaviour,
-    ) -> Result<(), Unable> {
-        if self.disk_of(resource).is_some() || self.is_share(resource) {
-            self.standing().until_restart.push((id, resource));
-            return self.break_resource(id, resource, behaviour);
-        }
-        self.break_once(resource, behaviour);
-        Ok(())
+/// The disk that a resource stands for.
+#[must_use]
+pub fn disk_of(plan: &Plan, resource: ResourceId) -> Option<DiskId> {
+    match plan.model.resources.get(&resource)?.parameters {
+        ResourceParameters::PhysicalDisk { disk, .. } => Some(disk),
+        _ => None,
     }
+}
 
-    /// A resource is started again, which repairs what was broken only once.
-    fn repair(&mut self, resource: ResourceId) {
-        for fault in self.standing().repair(resource) {
-            self.heal_disks(fault);
-            self.shares_mut().heal(fault);
-            self.surroundings_changed();
-        }
-    }
-
-    /// These nodes do not reach the witness.
-    fn cut_witness(&mut self, id: FaultId, from: NodeSet) {
-        let endpoint = self.plan().settings.witness_endpoint;
-        match self.plan().settings.witness {
-            Witness::Disk(disk) => self.break_disk(id, storage::Rule::UnitUnreachable(disk, from)),
-            _ => self.shares_mut().cut_off(id, endpoint, from),
-        }
-        self.surroundings_changed();
-    }
-
-    /// The disk that a resource stands for.
-    fn disk_of(&self, resource: ResourceId) -> Option<DiskId> {
-        match self.plan().model.resources.get(&resource)?.parameters {
-            ResourceParameters::PhysicalDisk { disk, .. } => Some(disk),
-            _ => None,
-        }
-    }
-
-    /// Whether a resource is the witness share.
-    fn is_share(&self, resource: ResourceId) -> bool {
-        let settings = self.plan().model.resources.get(&resource);
-        settings.is_some_and(|it| it.kind().runner() == Runner::Witness)
-    }
+/// Whether a resource is the witness share.
+fn is_share(plan: &Plan, resource: ResourceId) -> bool {
+    let settings = plan.model.resources.get(&resource);
+    settings.is_some_and(|it| it.kind().runner() == Runner::Witness)
 }
 
 /// Whether a machine stays off until this fault ends.

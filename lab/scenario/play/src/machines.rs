@@ -1,7 +1,6 @@
-//! How members' machines live: power, starts and stops of the cluster service, hangs, reboots.
+//! The rules of the nodes' machines: power, starts and stops of the cluster service, hangs, reboots.
 //!
-//! One set of rules for every backend. A [`MachineState`] is what a member's machine is in; what a
-//! backend does to it, in virtual time or with processes, are the hands of [`Machines`].
+//! They change a machine's [`MachineState`] and send the backend a [`MachineCommand`].
 
 use std::time::Duration;
 
@@ -10,11 +9,11 @@ use middle::database::Hive;
 use surroundings::Life;
 use top::api::{HangPolicy, HangRecovery};
 
+use crate::backend::{Backend, MachineCommand, Unable};
 use crate::checkers::{Change, Ended};
-use crate::faults::Backup;
+use crate::faults::update_paths;
 use crate::log::WorldEvent;
 use crate::machine_state::MachineState;
-use crate::stage::{Stage, Unable};
 
 /// How long a machine that shuts down in order waits for the cluster service.
 pub(crate) const SHUTDOWN_PATIENCE: Duration = Duration::from_secs(120);
@@ -45,424 +44,365 @@ pub enum Due {
     Products,
 }
 
-/// A backend's machines. What it has to provide are its hands; how machines live follows from them.
-pub trait Machines: Stage {
-    /// How long a machine takes from power to the start of the cluster service.
-    const BOOT: Duration;
+/// A node's machine, if it is like this.
+fn machine_if(
+    lab: &mut dyn Backend,
+    node: NodeId,
+    wanted: impl FnOnce(&MachineState) -> bool,
+) -> Option<&mut MachineState> {
+    lab.state_mut()
+        .machine_mut(node)
+        .filter(|machine| wanted(machine))
+}
 
-    /// A member's machine.
-    fn machine(&self, node: NodeId) -> Option<&MachineState>;
-    /// A member's machine.
-    fn machine_mut(&mut self, node: NodeId) -> Option<&mut MachineState>;
-    /// Calls [`Machines::is_due`] a while later.
-    fn schedule(&mut self, after: Duration, node: NodeId, what: Due);
-    /// Notes what has happened to a machine.
-    fn say(&mut self, event: WorldEvent);
+/// Sends a command whose failure is only logged.
+pub(crate) fn control(lab: &mut dyn Backend, node: NodeId, command: MachineCommand<'_>) {
+    let result = lab.control(node, command);
+    lab.log_failure(result);
+}
 
-    /// Logs an event of a node's machine that its cluster service cannot log itself.
-    fn log_event(&mut self, node: NodeId, event: ServiceEvent) {
-        self.log_notice(node, Notice::OfService { event });
+/// The machine loses its power.
+pub fn power_off(lab: &mut dyn Backend, node: NodeId) {
+    let Some(machine) = machine_if(lab, node, |machine| machine.powered) else {
+        return;
+    };
+    let was_running = machine.runs;
+    machine.end_life();
+    machine.powered = false;
+    machine.frozen = false;
+    machine.hung = false;
+    machine.start_after_stop = false;
+    machine.next_order();
+    control(lab, node, MachineCommand::PowerOff);
+    lab.record(WorldEvent::PowerOff(node));
+    if was_running {
+        let why = Ended::Power;
+        lab.check(&Change::Ended { node, why });
     }
+    update_paths(lab);
+}
 
-    /// Logs what a program on a node's machine says.
-    fn log_notice(&mut self, node: NodeId, notice: Notice);
-    /// Shows a change to the checkers.
-    fn judge(&mut self, change: &Change<'_>);
-    /// Power, processes or networks changed: sessions of shared disks and of the witness share may
-    /// end.
-    fn surroundings_changed(&mut self);
-
-    /// Nothing runs on the machine any more, and what it had in memory is gone.
-    fn cut_power(&mut self, node: NodeId);
-    /// The machine has power again.
-    fn give_power(&mut self, _node: NodeId) {}
-    /// A life of the service is over; what is left of it ends too.
-    fn bury(&mut self, node: NodeId);
-    /// The service is asked to stop.
-    fn ask_to_stop(&mut self, node: NodeId);
-    /// Starts a life of the service with the options of its machine; whether that worked.
-    fn boot(&mut self, node: NodeId) -> bool;
-    /// A frozen machine keeps what was due on it until it goes on.
-    fn keep_for_later(&mut self, node: NodeId, what: Due);
-    /// Stops what runs on a machine, or with `alone` only its cluster service, or lets it go on.
-    ///
-    /// # Errors
-    /// The backend has no way to do it.
-    fn set_frozen(&mut self, node: NodeId, frozen: bool, alone: bool) -> Result<(), Unable>;
-    /// Removes the cluster database from the machine's disk, as the clean-up after an eviction
-    /// does.
-    fn clean_up(&mut self, node: NodeId);
-    /// Puts this file of the cluster database on the machine's disk in place of what is there.
-    fn install_database(&mut self, node: NodeId, image: &[u8]);
-    /// The newest cluster database that was shown before something happened to one.
-    fn backup(&mut self) -> &mut Option<Backup>;
-
-    /// Members whose machines answer others.
-    fn awake(&self) -> NodeSet {
-        self.those(MachineState::is_awake)
+/// The machine gets its power back; it boots, and its cluster service starts.
+pub fn power_on(lab: &mut dyn Backend, node: NodeId) {
+    let Some(machine) = lab.state_mut().machine_mut(node) else {
+        return;
+    };
+    machine.stays_off = false;
+    if std::mem::replace(&mut machine.powered, true) {
+        return;
     }
-
-    /// Members whose machines are like this.
-    fn those(&self, wanted: impl Fn(&MachineState) -> bool) -> NodeSet {
-        let all = self.plan().servers();
-        let fits = |node: &NodeId| self.machine(*node).is_some_and(&wanted);
-        all.iter().filter(fits).collect()
+    machine.boots = machine.boots.wrapping_add(1);
+    let starts = !machine.evicted;
+    control(lab, node, MachineCommand::PowerOn);
+    if starts {
+        let boot_time = lab.info.boot_time;
+        start_after(lab, node, boot_time);
     }
+    lab.record(WorldEvent::PowerOn(node));
+    update_paths(lab);
+}
 
-    /// The power of a member goes.
-    fn power_off(&mut self, node: NodeId) {
-        let Some(machine) = self.machine_mut(node).filter(|it| it.powered) else {
-            return;
-        };
-        let was_running = machine.runs;
-        machine.end_life();
-        machine.powered = false;
-        machine.frozen = false;
-        machine.hung = false;
-        machine.start_after_stop = false;
-        machine.next_order();
-        self.cut_power(node);
-        self.say(WorldEvent::PowerOff(node));
-        if was_running {
-            let why = Ended::Power;
-            self.judge(&Change::Ended { node, why });
-        }
-        self.surroundings_changed();
-    }
-
-    /// The power of a member comes back; it boots, and its cluster service starts.
-    fn power_on(&mut self, node: NodeId) {
-        if let Some(machine) = self.machine_mut(node) {
-            machine.stays_off = false;
-        }
-        let Some(machine) = self.machine_mut(node).filter(|it| !it.powered) else {
-            return;
-        };
-        machine.powered = true;
-        machine.boots = machine.boots.wrapping_add(1);
-        let starts = !machine.evicted;
-        self.give_power(node);
-        if starts {
-            self.order_start(node, Self::BOOT);
-        }
-        self.say(WorldEvent::PowerOn(node));
-        self.surroundings_changed();
-    }
-
-    /// The machine stops at once and boots again, unless it was being shut down.
-    fn crash(&mut self, node: NodeId) {
-        if let Some(machine) = self.machine_mut(node).filter(|it| it.powered) {
-            machine.reboots = false;
-            let boots = !machine.stays_off;
-            self.power_off(node);
-            if boots {
-                self.power_on(node);
-            }
+/// The machine stops at once and boots again, unless it was being shut down.
+pub fn crash(lab: &mut dyn Backend, node: NodeId) {
+    if let Some(machine) = machine_if(lab, node, |machine| machine.powered) {
+        machine.reboots = false;
+        let boots = !machine.stays_off;
+        power_off(lab, node);
+        if boots {
+            power_on(lab, node);
         }
     }
+}
 
-    /// The machine shuts down gracefully and boots again.
-    fn reboot(&mut self, node: NodeId) {
-        let Some(machine) = self.machine_mut(node).filter(|it| it.powered) else {
-            return;
-        };
-        machine.reboots = true;
-        let runs = machine.runs;
-        self.stop(node);
-        let order = self.machine(node).map_or(0, |it| it.order);
-        let patience = if runs {
-            SHUTDOWN_PATIENCE
-        } else {
-            Duration::ZERO
-        };
-        self.schedule(patience, node, Due::ForceOff { order });
+/// The machine shuts down gracefully and boots again.
+pub fn reboot(lab: &mut dyn Backend, node: NodeId) {
+    let Some(machine) = machine_if(lab, node, |machine| machine.powered) else {
+        return;
+    };
+    machine.reboots = true;
+    let timeout = if machine.runs {
+        SHUTDOWN_PATIENCE
+    } else {
+        Duration::ZERO
+    };
+    stop(lab, node);
+    let order = lab.machine(node).map_or(0, |machine| machine.order);
+    control(
+        lab,
+        node,
+        MachineCommand::Schedule(timeout, Due::ForceOff { order }),
+    );
+}
+
+/// The machine shuts down gracefully and stays off.
+pub(crate) fn shut_down(lab: &mut dyn Backend, node: NodeId) {
+    if let Some(machine) = lab.state_mut().machine_mut(node) {
+        machine.stays_off = true;
+        reboot(lab, node);
     }
+}
 
-    /// The operating system shuts down: the service stops in order, and then the machine is off.
-    fn shut_down(&mut self, node: NodeId) {
-        if let Some(machine) = self.machine_mut(node) {
-            machine.stays_off = true;
-            self.reboot(node);
+/// The machine restarts with another release, and keeps its cluster database.
+pub fn install(lab: &mut dyn Backend, node: NodeId, to: Generation) {
+    if let Some(machine) = lab.state_mut().machine_mut(node) {
+        machine.version = to;
+        reboot(lab, node);
+    }
+}
+
+/// Nothing runs on the machine until [`thaw`].
+///
+/// # Errors
+/// The backend cannot do it.
+pub fn freeze(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> {
+    match lab.machine(node) {
+        Some(machine) if machine.powered && !machine.frozen => pause(lab, node, false),
+        _ => Ok(()),
+    }
+}
+
+/// The process of the cluster service hangs; everything else on the machine goes on, and its
+/// network driver answers heartbeats. After ClusSvcHangTimeout the machine acts.
+pub(crate) fn hang(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> {
+    let Some(machine) = machine_if(lab, node, |machine| machine.runs && !machine.frozen) else {
+        return Ok(());
+    };
+    let due = Due::HungTooLong { life: machine.life };
+    pause(lab, node, true)?;
+    lab.control(
+        node,
+        MachineCommand::Schedule(hang_policy(lab, node).timeout, due),
+    )
+}
+
+fn pause(lab: &mut dyn Backend, node: NodeId, service_only: bool) -> Result<(), Unable> {
+    lab.control(node, MachineCommand::Pause { service_only })?;
+    if let Some(machine) = lab.state_mut().machine_mut(node) {
+        machine.frozen = true;
+        machine.hung = service_only;
+    }
+    lab.record(WorldEvent::Frozen(node));
+    lab.check(&Change::Frozen { node });
+    update_paths(lab);
+    Ok(())
+}
+
+/// Ends a freeze or a hang.
+///
+/// # Errors
+/// The backend cannot do it.
+pub fn thaw(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> {
+    let Some(machine) = machine_if(lab, node, |machine| machine.frozen) else {
+        return Ok(());
+    };
+    machine.frozen = false;
+    let service_only = std::mem::take(&mut machine.hung);
+    lab.control(node, MachineCommand::Resume { service_only })?;
+    lab.record(WorldEvent::Thawed(node));
+    lab.check(&Change::Thawed { node });
+    update_paths(lab);
+    Ok(())
+}
+
+fn hang_policy(lab: &dyn Backend, node: NodeId) -> HangPolicy {
+    let hive = lab.picture(node).map(|picture| &*picture.hive);
+    HangPolicy::read(hive.unwrap_or(&Hive::default()), lab.plan.generation)
+}
+
+/// HangRecoveryAction: the machine stops and boots again, or the process is killed.
+fn recover_from_hang(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> {
+    let (recovery, now) = (hang_policy(lab, node).recovery, lab.now());
+    let event = match recovery {
+        HangRecovery::Nothing => return Ok(()),
+        HangRecovery::Log => ServiceEvent::ServiceHung,
+        HangRecovery::StopMachine | HangRecovery::KillService => ServiceEvent::HangRecovery,
+    };
+    lab.state_mut()
+        .log_notice(now, node, Notice::OfService { event });
+    match recovery {
+        HangRecovery::Nothing | HangRecovery::Log => {}
+        HangRecovery::StopMachine => crash(lab, node),
+        HangRecovery::KillService => {
+            thaw(lab, node)?;
+            kill_service(lab, node);
         }
     }
+    Ok(())
+}
 
-    /// The machine restarts with another release. What it keeps of the cluster stays.
-    fn install(&mut self, node: NodeId, to: Generation) {
-        if let Some(machine) = self.machine_mut(node) {
-            machine.version = to;
-            self.reboot(node);
+/// The process of the cluster service dies, and the service control manager starts it again.
+pub fn kill_service(lab: &mut dyn Backend, node: NodeId) {
+    if lab.life(node) == Life::Running {
+        service_ended(lab, node, None);
+    }
+}
+
+/// The cluster service has ended: for the reason `halted`, or because its process died.
+pub fn service_ended(lab: &mut dyn Backend, node: NodeId, halted: Option<HaltReason>) {
+    let Some(machine) = lab.state_mut().machine_mut(node) else {
+        return;
+    };
+    machine.end_life();
+    let (restart, reboots) = (machine.service_restart, machine.reboots);
+    let start_again = std::mem::take(&mut machine.start_after_stop);
+    machine.was_killed = halted.is_none();
+    machine.evicted |= halted == Some(HaltReason::Evicted);
+    machine.unreadable = halted == Some(HaltReason::DatabaseUnreadable);
+    control(lab, node, MachineCommand::ReapService);
+    let (event, why) = match halted {
+        Some(why) => (WorldEvent::ServiceEnded(node, why), Ended::Halted(why)),
+        None => (WorldEvent::ServiceKilled(node), Ended::Killed),
+    };
+    lab.check(&Change::Ended { node, why });
+    lab.record(event);
+    if halted == Some(HaltReason::Evicted) {
+        control(lab, node, MachineCommand::RemoveDatabase);
+    }
+    restore_database(lab, node);
+    if reboots {
+        crash(lab, node);
+    } else if halted.is_none_or(HaltReason::is_unplanned) {
+        start_after(lab, node, restart);
+    } else if start_again {
+        start(lab, node);
+    }
+}
+
+/// The service control manager asks the cluster service to stop; it stays stopped.
+pub fn stop(lab: &mut dyn Backend, node: NodeId) {
+    lab.record(WorldEvent::StopAsked(node));
+    let Some(machine) = lab.state_mut().machine_mut(node) else {
+        return;
+    };
+    machine.next_order();
+    machine.start_after_stop = false;
+    if machine.runs {
+        machine.stopping = true;
+        control(lab, node, MachineCommand::StopService);
+    }
+}
+
+/// The cluster service is started, unless it runs.
+pub fn start(lab: &mut dyn Backend, node: NodeId) {
+    start_after(lab, node, Duration::ZERO);
+}
+
+/// The cluster service is started with an option; one that runs is stopped for that.
+pub fn start_with(lab: &mut dyn Backend, node: NodeId, mode: StartMode) {
+    if lab.life(node) == Life::Running {
+        stop(lab, node);
+    }
+    if let Some(machine) = lab.state_mut().machine_mut(node) {
+        machine.start = mode;
+    }
+    start(lab, node);
+}
+
+/// Sets up a node that was added, unless its service runs: it gets this file of the cluster
+/// database, and its service starts.
+pub fn set_up(lab: &mut dyn Backend, node: NodeId, image: &[u8]) {
+    if let Some(machine) = machine_if(lab, node, |machine| !machine.runs) {
+        machine.evicted = false;
+        control(lab, node, MachineCommand::InstallDatabase(image));
+        start(lab, node);
+    }
+}
+
+/// Cancels earlier starts and stops that are still to come.
+fn start_after(lab: &mut dyn Backend, node: NodeId, after: Duration) {
+    if let Some(machine) = lab.state_mut().machine_mut(node) {
+        let order = machine.next_order();
+        control(
+            lab,
+            node,
+            MachineCommand::Schedule(after, Due::Start { order }),
+        );
+    }
+}
+
+/// Does what was scheduled, unless it has been cancelled.
+pub fn on_due(lab: &mut dyn Backend, node: NodeId, due: Due) {
+    let Some(machine) = lab.machine(node) else {
+        return;
+    };
+    match due {
+        Due::Start { order } if machine.order == order => start_now(lab, node, due),
+        Due::ForceOff { order } if machine.order == order && machine.reboots => crash(lab, node),
+        Due::HungTooLong { life } if machine.life == life && machine.hung => {
+            let result = recover_from_hang(lab, node);
+            lab.log_failure(result);
         }
+        Due::NotHealthy => start_without(lab, node),
+        Due::Start { .. } | Due::ForceOff { .. } | Due::HungTooLong { .. } | Due::Products => {}
     }
+}
 
-    /// Nothing runs on the machine until it thaws.
-    ///
-    /// # Errors
-    /// The backend has no way to do it.
-    fn freeze(&mut self, node: NodeId) -> Result<(), Unable> {
-        match self.machine(node) {
-            Some(machine) if machine.powered && !machine.frozen => self.stand_still(node, false),
-            _ => Ok(()),
-        }
+fn start_now(lab: &mut dyn Backend, node: NodeId, due: Due) {
+    let Some(machine) = machine_if(lab, node, |machine| machine.powered) else {
+        return;
+    };
+    let restart = machine.service_restart;
+    if machine.runs {
+        machine.start_after_stop = machine.stopping;
+    } else if machine.frozen {
+        control(lab, node, MachineCommand::Defer(due));
+    } else if lab.control(node, MachineCommand::StartService).is_ok() {
+        start_waiting(lab);
+    } else {
+        // The disk may have room again by then.
+        start_after(lab, node, restart.max(START_AGAIN));
     }
+}
 
-    /// The process of the cluster service hangs; everything else on the machine goes on, and its
-    /// network driver answers heartbeats. After ClusSvcHangTimeout the machine acts.
-    ///
-    /// # Errors
-    /// The backend has no way to do it.
-    fn hang(&mut self, node: NodeId) -> Result<(), Unable> {
-        let hangs = |it: &&MachineState| it.runs && !it.frozen;
-        let Some(life) = self.machine(node).filter(hangs).map(|it| it.life) else {
-            return Ok(());
-        };
-        self.stand_still(node, true)?;
-        let timeout = self.hang_policy(node).timeout;
-        self.schedule(timeout, node, Due::HungTooLong { life });
-        Ok(())
+/// Replaces a cluster database that cannot be read, once its damage was healed, by the newest one
+/// that there is, as an administrator does with a backup.
+pub(crate) fn restore_database(lab: &mut dyn Backend, node: NodeId) {
+    let is_due = |machine: &MachineState| machine.restores && machine.unreadable && !machine.runs;
+    let Some(machine) = machine_if(lab, node, is_due) else {
+        return;
+    };
+    machine.restores = false;
+    machine.unreadable = false;
+    back_up_database(lab);
+    if let Some((tag, hive)) = &lab.faults.backup {
+        let image = middle::database::image(hive, *tag);
+        control(lab, node, MachineCommand::InstallDatabase(&image));
+        let name = lab.plan.names.of_node(node);
+        let text = format!("the cluster database of {name} is restored from a backup");
+        lab.record(WorldEvent::Step(text));
     }
+}
 
-    /// Does what [`Self::freeze`] and [`Self::hang`] have in common.
-    ///
-    /// # Errors
-    /// The backend has no way to do it.
-    fn stand_still(&mut self, node: NodeId, alone: bool) -> Result<(), Unable> {
-        self.set_frozen(node, true, alone)?;
-        if let Some(machine) = self.machine_mut(node) {
-            machine.frozen = true;
-            machine.hung = alone;
-        }
-        self.say(WorldEvent::Frozen(node));
-        self.judge(&Change::Frozen { node });
-        self.surroundings_changed();
-        Ok(())
+/// Keeps the newest cluster database that a member has.
+pub(crate) fn back_up_database(lab: &mut dyn Backend) {
+    let members = lab.plan.all();
+    let shown = members.iter().filter_map(|node| lab.picture(node));
+    let newest = shown
+        .max_by_key(|it| it.tag)
+        .map(|it| (it.tag, it.hive.clone()));
+    let backup = &mut lab.state_mut().faults.backup;
+    if newest.as_ref().map(|it| it.0) > backup.as_ref().map(|it| it.0) {
+        *backup = newest;
     }
+}
 
-    /// The machine goes on where it was.
-    ///
-    /// # Errors
-    /// The backend has no way to do it.
-    fn thaw(&mut self, node: NodeId) -> Result<(), Unable> {
-        let Some(machine) = self.machine_mut(node).filter(|it| it.frozen) else {
-            return Ok(());
-        };
-        machine.frozen = false;
-        let alone = std::mem::take(&mut machine.hung);
-        self.set_frozen(node, false, alone)?;
-        self.say(WorldEvent::Thawed(node));
-        self.judge(&Change::Thawed { node });
-        self.surroundings_changed();
-        Ok(())
+/// Starts the machines that have waited for others, which run now.
+pub fn start_waiting(lab: &mut dyn Backend) {
+    let running = lab.those(|machine| machine.runs);
+    let ready = lab.those(|machine| !machine.needs.is_empty() && machine.needs.is_subset(running));
+    for node in ready.iter() {
+        lab.state_mut().machines[node.index()].needs = NodeSet::EMPTY;
+        start(lab, node);
     }
+}
 
-    /// What the database of a node has of a service that hangs.
-    fn hang_policy(&self, node: NodeId) -> HangPolicy {
-        let hive = self.picture(node).map(|picture| &*picture.hive);
-        HangPolicy::read(hive.unwrap_or(&Hive::default()), self.plan().generation)
-    }
-
-    /// HangRecoveryAction: the machine stops and boots again, or the process is killed.
-    ///
-    /// # Errors
-    /// The backend has no way to do it.
-    fn hung_too_long(&mut self, node: NodeId, life: u32) -> Result<(), Unable> {
-        let still = |it: &&MachineState| it.hung && it.life == life;
-        if self.machine(node).filter(still).is_none() {
-            return Ok(());
-        }
-        match self.hang_policy(node).recovery {
-            HangRecovery::Nothing => {}
-            HangRecovery::Log => self.log_event(node, ServiceEvent::ServiceHung),
-            HangRecovery::StopMachine => {
-                self.log_event(node, ServiceEvent::HangRecovery);
-                self.crash(node);
-            }
-            HangRecovery::KillService => {
-                self.log_event(node, ServiceEvent::HangRecovery);
-                self.thaw(node)?;
-                self.kill_service(node);
-            }
-        }
-        Ok(())
-    }
-
-    /// The process of the cluster service dies; the machine stays, and the service control manager
-    /// starts it again.
-    fn kill_service(&mut self, node: NodeId) {
-        let dies = |it: &&MachineState| it.runs && !it.frozen;
-        if self.machine(node).filter(dies).is_some() {
-            self.ended(node, None);
-        }
-    }
-
-    /// A life of the service has ended, by its own decision or because its process died.
-    fn ended(&mut self, node: NodeId, halted: Option<HaltReason>) {
-        let Some(machine) = self.machine_mut(node) else {
-            return;
-        };
-        machine.end_life();
-        let (restart, reboots) = (machine.service_restart, machine.reboots);
-        let start_again = std::mem::take(&mut machine.start_after_stop);
-        machine.was_killed = halted.is_none();
-        machine.evicted |= halted == Some(HaltReason::Evicted);
-        machine.unreadable = halted == Some(HaltReason::DatabaseUnreadable);
-        self.bury(node);
-        let (event, why) = match halted {
-            Some(why) => (WorldEvent::ServiceEnded(node, why), Ended::Halted(why)),
-            None => (WorldEvent::ServiceKilled(node), Ended::Killed),
-        };
-        self.judge(&Change::Ended { node, why });
-        self.say(event);
-        if halted == Some(HaltReason::Evicted) {
-            self.clean_up(node);
-        }
-        self.restore(node);
-        if reboots {
-            self.crash(node);
-        } else if halted.is_none_or(HaltReason::is_unplanned) {
-            self.order_start(node, restart);
-        } else if start_again {
-            self.order_start(node, Duration::ZERO);
-        }
-    }
-
-    /// The service control manager asks the cluster service to stop; it stays stopped.
-    fn stop(&mut self, node: NodeId) {
-        self.say(WorldEvent::StopAsked(node));
-        let Some(machine) = self.machine_mut(node) else {
-            return;
-        };
-        machine.next_order();
-        machine.start_after_stop = false;
-        if machine.runs {
-            machine.stopping = true;
-            self.ask_to_stop(node);
-        }
-    }
-
-    /// The cluster service is started, unless it runs.
-    fn start(&mut self, node: NodeId) {
-        self.order_start(node, Duration::ZERO);
-    }
-
-    /// The cluster service is started with an option; where it runs already, and only waits for
-    /// others, it is stopped for that.
-    fn start_with(&mut self, node: NodeId, start: StartMode) {
-        if self.life(node) == Life::Running {
-            self.stop(node);
-        }
-        if let Some(machine) = self.machine_mut(node) {
-            machine.start = start;
-        }
-        self.start(node);
-    }
-
-    /// An administrator has set the machine up for the cluster that took it in.
-    fn is_set_up(&mut self, node: NodeId) {
-        if let Some(machine) = self.machine_mut(node) {
-            machine.evicted = false;
-        }
-        self.start(node);
-    }
-
-    /// The cluster service starts a while later; earlier orders are void.
-    fn order_start(&mut self, node: NodeId, after: Duration) {
-        if let Some(machine) = self.machine_mut(node) {
-            let order = machine.next_order();
-            self.schedule(after, node, Due::Start { order });
-        }
-    }
-
-    /// What was to be done later is due.
-    ///
-    /// # Errors
-    /// The backend has no way to do it.
-    fn is_due(&mut self, node: NodeId, what: Due) -> Result<(), Unable> {
-        match what {
-            Due::Start { order } => self.start_ordered(node, order),
-            Due::ForceOff { order } => {
-                let still = |it: &&MachineState| it.order == order && it.reboots;
-                if self.machine(node).filter(still).is_some() {
-                    self.crash(node);
-                }
-            }
-            Due::HungTooLong { life } => self.hung_too_long(node, life)?,
-            Due::NotHealthy => self.start_without(node),
-            Due::Products => {}
-        }
-        Ok(())
-    }
-
-    /// An order to start is due.
-    fn start_ordered(&mut self, node: NodeId, order: u32) {
-        let fits = |it: &&mut MachineState| it.order == order && it.powered;
-        let Some(machine) = self.machine_mut(node).filter(fits) else {
-            return;
-        };
-        let restart = machine.service_restart;
-        if machine.runs {
-            machine.start_after_stop = machine.stopping;
-        } else if machine.frozen {
-            self.keep_for_later(node, Due::Start { order });
-        } else if self.boot(node) {
-            self.start_waiting();
-        } else {
-            // The disk may have room again by then.
-            self.order_start(node, restart.max(START_AGAIN));
-        }
-    }
-
-    /// Replaces a cluster database that cannot be read, once its damage was healed, by the newest
-    /// one that there is, as an administrator does with a backup.
-    fn restore(&mut self, node: NodeId) {
-        let wanted = |it: &&mut MachineState| it.restores && it.unreadable && !it.runs;
-        let Some(machine) = self.machine_mut(node).filter(wanted) else {
-            return;
-        };
-        machine.restores = false;
-        machine.unreadable = false;
-        self.back_up();
-        if let Some((tag, hive)) = self.backup().clone() {
-            self.install_database(node, &middle::database::image(&hive, tag));
-            let name = self.plan().names.of_node(node);
-            let text = format!("the cluster database of {name} is restored from a backup");
-            self.say(WorldEvent::Step(text));
-        }
-    }
-
-    /// Keeps the newest cluster database that a member shows.
-    fn back_up(&mut self) {
-        let members = self.plan().all();
-        let shown = members.iter().filter_map(|it| self.picture(it));
-        let newest = shown.max_by_key(|it| it.tag);
-        let newest = newest.map(|it| (it.tag, it.hive.clone()));
-        let backup = self.backup();
-        if newest.as_ref().map(|it| it.0) > backup.as_ref().map(|it| it.0) {
-            *backup = newest;
-        }
-    }
-
-    /// Starts the machines that have waited for others, which run now.
-    fn start_waiting(&mut self) {
-        let running = self.those(|it| it.runs);
-        let ready = |it: &MachineState| !it.needs.is_empty() && it.needs.is_subset(running);
-        for node in self.those(ready).iter() {
-            if let Some(machine) = self.machine_mut(node) {
-                machine.needs = NodeSet::EMPTY;
-            }
-            self.start(node);
-        }
-    }
-
-    /// Machines that have waited for one that does not come wait for it no longer.
-    fn start_without(&mut self, missing: NodeId) {
-        for node in self.those(|it| it.needs.contains(missing)).iter() {
-            let Some(machine) = self.machine_mut(node) else {
-                continue;
-            };
-            machine.needs = machine.needs.without(missing);
-            if machine.needs.is_empty() {
-                self.start(node);
-            }
+/// Machines that have waited for one that does not come wait for it no longer.
+fn start_without(lab: &mut dyn Backend, missing: NodeId) {
+    for node in lab.those(|machine| machine.needs.contains(missing)).iter() {
+        let needs = &mut lab.state_mut().machines[node.index()].needs;
+        needs.remove(missing);
+        if needs.is_empty() {
+            start(lab, node);
         }
     }
 }

@@ -14,8 +14,8 @@ use node::Picture;
 use surroundings::Life;
 use top::rcm::{ResourceParameters, is_elsewhere};
 
+use crate::backend::Backend;
 use crate::checkers::is_active;
-use crate::stage::Stage;
 
 /// One node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -91,8 +91,8 @@ pub struct Observation {
 impl Observation {
     /// Looks at the world.
     #[must_use]
-    pub fn of<W: Stage>(world: &W) -> Self {
-        let (observer, plan) = (Observer::of(world), world.plan());
+    pub fn of(world: &dyn Backend) -> Self {
+        let (observer, plan) = (Observer::of(world), &world.plan);
         let (groups, resources) = (plan.model.groups.keys(), plan.model.resources.keys());
         Self {
             at: world.now(),
@@ -104,7 +104,7 @@ impl Observation {
             groups: groups.map(|it| (*it, observer.group(*it))).collect(),
             resources: resources.map(|it| (*it, observer.resource(*it))).collect(),
             holders: world
-                .plan()
+                .plan
                 .disks
                 .iter()
                 .map(|disk| (disk.id, world.holder(disk.id)))
@@ -143,17 +143,17 @@ impl GroupSeen {
 
 /// Looks at single objects of the world, at a cost that does not grow with their number.
 #[derive(Debug)]
-pub struct Observer<'a, W> {
-    world: &'a W,
+pub struct Observer<'a> {
+    world: &'a dyn Backend,
     /// Of the live nodes.
     pictures: Vec<&'a Picture>,
     authority: Option<&'a Picture>,
 }
 
-impl<'a, W: Stage> Observer<'a, W> {
+impl<'a> Observer<'a> {
     /// An observer of the world as it is now.
     #[must_use]
-    pub fn of(world: &'a W) -> Self {
+    pub fn of(world: &'a dyn Backend) -> Self {
         let pictures: Vec<&Picture> = world
             .live()
             .iter()
@@ -175,7 +175,7 @@ impl<'a, W: Stage> Observer<'a, W> {
         active
             .map(|it| it.node)
             .collect::<NodeSet>()
-            .intersection(self.world.plan().all())
+            .intersection(self.world.plan.all())
     }
 
     /// A member.
@@ -214,11 +214,11 @@ impl<'a, W: Stage> Observer<'a, W> {
 }
 
 /// The node whose tables count: a live active member of the newest view.
-pub fn authority<W: Stage>(world: &W) -> Option<&Picture> {
+pub fn authority(world: &dyn Backend) -> Option<&Picture> {
     Observer::of(world).authority
 }
 
-fn see_node<W: Stage>(observer: &Observer<'_, W>, node: NodeId) -> NodeSeen {
+fn see_node(observer: &Observer<'_>, node: NodeId) -> NodeSeen {
     let (life, pictures) = (observer.world.life(node), &observer.pictures);
     let picture = pictures.iter().find(|picture| picture.node == node);
     let counted_in = |it: &&&Picture| {
@@ -248,10 +248,10 @@ fn see_node<W: Stage>(observer: &Observer<'_, W>, node: NodeId) -> NodeSeen {
     }
 }
 
-fn see_resource<W: Stage>(world: &W, pictures: &[&Picture], resource: ResourceId) -> ResourceSeen {
+fn see_resource(world: &dyn Backend, pictures: &[&Picture], resource: ResourceId) -> ResourceSeen {
     let mut seen = ResourceSeen::default();
     let (really, is_hosted) = (really_on(world, resource), is_hosted(world, resource));
-    let has_ended = |node| world.outside().products().is_failing(node, resource);
+    let has_ended = |node| world.outside.products().is_failing(node, resource);
     for picture in pictures {
         let believed = picture.running.get(&resource).copied().unwrap_or_default();
         let runs = really.contains(picture.node);
@@ -279,32 +279,27 @@ fn see_resource<W: Stage>(world: &W, pictures: &[&Picture], resource: ResourceId
 }
 
 /// Where a resource really runs: on live nodes, and on machines that lost their cluster service.
-pub fn running_on<W: Stage>(world: &W, resource: ResourceId) -> NodeSet {
+pub fn running_on(world: &dyn Backend, resource: ResourceId) -> NodeSet {
     let live = world.live().intersection(really_on(world, resource));
     live.union(left_alone(world, resource))
 }
 
 /// Machines without a cluster service that go on running a virtual machine.
-fn left_alone<W: Stage>(world: &W, resource: ResourceId) -> NodeSet {
+fn left_alone(world: &dyn Backend, resource: ResourceId) -> NodeSet {
     match parameters(world, resource) {
         Some(parameters) if parameters.kind().is_machine() => {
             let alone = |node: &NodeId| {
                 has_no_service(world, *node)
-                    && !world.outside().products().is_failing(*node, resource)
+                    && !world.outside.products().is_failing(*node, resource)
             };
-            world
-                .outside()
-                .runs(resource)
-                .iter()
-                .filter(alone)
-                .collect()
+            world.outside.runs(resource).iter().filter(alone).collect()
         }
         _ => NodeSet::EMPTY,
     }
 }
 
 /// A real process reports no state while it starts, or after the service in it has halted.
-fn has_no_service<W: Stage>(world: &W, node: NodeId) -> bool {
+fn has_no_service(world: &dyn Backend, node: NodeId) -> bool {
     match world.life(node) {
         Life::Stopped => true,
         Life::Running => world.picture(node).is_none(),
@@ -312,8 +307,8 @@ fn has_no_service<W: Stage>(world: &W, node: NodeId) -> bool {
     }
 }
 
-fn see_group<W: Stage>(observer: &Observer<'_, W>, group: GroupId) -> GroupSeen {
-    let (world, model) = (observer.world, &observer.world.plan().model);
+fn see_group(observer: &Observer<'_>, group: GroupId) -> GroupSeen {
+    let (world, model) = (observer.world, &observer.world.plan.model);
     let members = model
         .of_group(group)
         .map(|(id, _)| (id, observer.resource(id)));
@@ -323,7 +318,7 @@ fn see_group<W: Stage>(observer: &Observer<'_, W>, group: GroupId) -> GroupSeen 
         .flat_map(|it| it.1.on.keys().copied())
         .collect();
     let on = |node: NodeId| {
-        let plugged = |network| world.networks().of(node.into()).any(|it| it == network);
+        let plugged = |network| world.networks.of(node.into()).any(|it| it == network);
         let here = members
             .iter()
             .filter(|it| !is_elsewhere(model, it.0, plugged));
@@ -345,12 +340,12 @@ fn see_group<W: Stage>(observer: &Observer<'_, W>, group: GroupId) -> GroupSeen 
     }
 }
 
-fn parameters<W: Stage>(world: &W, resource: ResourceId) -> Option<&ResourceParameters> {
-    let settings = world.plan().model.resources.get(&resource)?;
+fn parameters(world: &dyn Backend, resource: ResourceId) -> Option<&ResourceParameters> {
+    let settings = world.plan.model.resources.get(&resource)?;
     Some(&settings.parameters)
 }
 
-fn is_hosted<W: Stage>(world: &W, resource: ResourceId) -> bool {
+fn is_hosted(world: &dyn Backend, resource: ResourceId) -> bool {
     !matches!(
         parameters(world, resource),
         Some(
@@ -362,29 +357,29 @@ fn is_hosted<W: Stage>(world: &W, resource: ResourceId) -> bool {
 }
 
 /// The nodes that really have what the resource stands for.
-fn really_on<W: Stage>(world: &W, resource: ResourceId) -> NodeSet {
+fn really_on(world: &dyn Backend, resource: ResourceId) -> NodeSet {
     let holder = match parameters(world, resource) {
         Some(ResourceParameters::PhysicalDisk { disk, .. }) => world.holder(*disk),
         Some(ResourceParameters::FileShareWitness | ResourceParameters::CloudWitness) => {
             world.share().and_then(surroundings::share::Share::holder)
         }
-        _ => return world.outside().runs(resource),
+        _ => return world.outside.runs(resource),
     };
     holder.into_iter().collect()
 }
 
 /// Whether a client could use it.
-fn works<W: Stage>(world: &W, node: NodeId, resource: ResourceId) -> bool {
-    if world.is_broken(node, resource) || world.outside().products().is_failing(node, resource) {
+fn works(world: &dyn Backend, node: NodeId, resource: ResourceId) -> bool {
+    if world.is_broken(node, resource) || world.outside.products().is_failing(node, resource) {
         return false;
     }
     match parameters(world, resource) {
         Some(ResourceParameters::PhysicalDisk { disk, .. }) => world.serves(node, *disk),
         Some(ResourceParameters::FileShareWitness | ResourceParameters::CloudWitness) => world
             .share()
-            .is_some_and(|share| share.reaches(node, world.networks())),
+            .is_some_and(|share| share.reaches(node, &world.networks)),
         Some(ResourceParameters::IpAddress { network, .. }) => {
-            world.networks().is_linked(node.into(), *network)
+            world.networks.is_linked(node.into(), *network)
         }
         _ => true,
     }

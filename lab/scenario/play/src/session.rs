@@ -19,6 +19,7 @@ mod sides;
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
+use std::ops::{Deref, DerefMut};
 use std::time::Duration;
 
 pub use ask::{Of, Told, page_text, text};
@@ -30,9 +31,10 @@ pub use random::{Drawing, Drawn};
 pub use sides::Cut;
 use top::restype::Check;
 
+use crate::backend::Stop;
+use crate::backend::{Backend, Unable};
+use crate::faults;
 use crate::observation::{Observation, Observer};
-use crate::stage::Stop;
-use crate::stage::{Stage, Unable};
 use surroundings::Fault;
 use surroundings::FaultId;
 use surroundings::script::Behaviour;
@@ -92,13 +94,15 @@ struct Open {
     heals_at: Option<Timestamp>,
 }
 
-/// A lab with its world.
+/// A lab with its backend.
+///
+/// Nearly everything is written for any backend, as `Session<dyn Backend>`, and so is compiled once.
+/// A session that owns a particular backend dereferences to that.
 #[derive(Clone, Debug)]
-pub struct Session<W: Stage> {
+pub struct Session<W: ?Sized = dyn Backend> {
     lab: Lab,
     /// The lab file as typed faults and steps refer to it; read when the first one comes.
     context: OnceCell<Result<file::words::Context, String>>,
-    world: W,
     rng: Rng,
     drawn: BTreeMap<select::Draw, NodeSet>,
     open: Vec<Open>,
@@ -107,10 +111,25 @@ pub struct Session<W: Stage> {
     is_mark_current: bool,
     health: BTreeMap<ResourceId, FaultId>,
     own_disks: BTreeMap<NodeId, FaultId>,
+    world: W,
 }
 
-impl<W: Stage> Session<W> {
-    /// A session on a stage that was built from the lab; `seed` decides what selectors draw.
+impl<W: Backend> Deref for Session<W> {
+    type Target = Session;
+
+    fn deref(&self) -> &Session {
+        self
+    }
+}
+
+impl<W: Backend> DerefMut for Session<W> {
+    fn deref_mut(&mut self) -> &mut Session {
+        self
+    }
+}
+
+impl<W: Backend> Session<W> {
+    /// A session on a backend that was built from the lab; `seed` decides what selectors draw.
     #[must_use]
     pub fn on(lab: Lab, world: W, seed: u64) -> Self {
         let mut session = Self {
@@ -128,7 +147,9 @@ impl<W: Stage> Session<W> {
         session.impair_for_good();
         session
     }
+}
 
+impl<W: ?Sized> Session<W> {
     /// The lab.
     #[must_use]
     pub fn lab(&self) -> &Lab {
@@ -145,7 +166,9 @@ impl<W: Stage> Session<W> {
     pub fn world_mut(&mut self) -> &mut W {
         &mut self.world
     }
+}
 
+impl Session {
     /// What can be seen now.
     #[must_use]
     pub fn observe(&self) -> Observation {
@@ -154,7 +177,7 @@ impl<W: Stage> Session<W> {
 
     /// Looks at single objects, which is quicker than [`Self::observe`].
     #[must_use]
-    pub fn observer(&self) -> Observer<'_, W> {
+    pub fn observer(&self) -> Observer<'_> {
         Observer::of(&self.world)
     }
 
@@ -238,17 +261,17 @@ impl<W: Stage> Session<W> {
     /// # Errors
     /// The backend has no way to do it.
     pub fn lose(&mut self, resource: ResourceId, what: Check) -> Result<(), Unable> {
-        let id = self.world.next_fault();
-        self.world.make(id, Fault::Lost(resource, what))
+        let id = faults::next_id(&mut self.world);
+        faults::inject(&mut self.world, id, Fault::Lost(resource, what))
     }
 
     /// In place of what it was told before.
     fn set_behaviour(&mut self, resource: ResourceId, behaviour: Behaviour) -> Result<(), Unable> {
         if let Some(before) = self.health.remove(&resource) {
-            self.world.heal(before);
+            faults::heal(&mut self.world, before);
         }
-        let id = self.world.next_fault();
-        self.world.make(id, Fault::Resource(resource, behaviour))?;
+        let id = faults::next_id(&mut self.world);
+        faults::inject(&mut self.world, id, Fault::Resource(resource, behaviour))?;
         self.health.insert(resource, id);
         Ok(())
     }
@@ -256,12 +279,12 @@ impl<W: Stage> Session<W> {
     /// Undoes every fault still in force.
     pub fn heal(&mut self) {
         for open in std::mem::take(&mut self.open) {
-            self.world.heal(open.id);
+            faults::heal(&mut self.world, open.id);
         }
         let unnamed = std::mem::take(&mut self.health).into_values();
         let unnamed = unnamed.chain(std::mem::take(&mut self.own_disks).into_values());
         for id in unnamed {
-            self.world.heal(id);
+            faults::heal(&mut self.world, id);
         }
     }
 
@@ -277,7 +300,7 @@ impl<W: Stage> Session<W> {
         let (due, open) = std::mem::take(&mut self.open).into_iter().partition(due);
         self.open = open;
         for open in due {
-            self.world.heal(open.id);
+            faults::heal(&mut self.world, open.id);
         }
     }
 
@@ -287,11 +310,11 @@ impl<W: Stage> Session<W> {
             return self.mark.moved_from.clear();
         }
         let seen = self.observer();
-        let groups = self.world.plan().model.groups.keys();
+        let groups = self.world.plan.model.groups.keys();
         let owners = groups.filter_map(|group| Some((*group, seen.group(*group).owner()?)));
         self.mark = Mark {
             at: self.world.now(),
-            entry: self.world.log().entries().len(),
+            entry: self.world.log.entries().len(),
             owners: owners.collect(),
             moved_from: BTreeMap::new(),
         };

@@ -8,8 +8,8 @@ use node::Picture;
 use plan::Names;
 use surroundings::Life;
 
+use crate::backend::Backend;
 use crate::observation::{Observation, ResourceSeen};
-use crate::stage::Stage;
 
 /// The world at one moment, as lines of `subject: value` with the names of the lab.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -22,9 +22,9 @@ pub struct Snapshot {
 impl Snapshot {
     /// Takes one.
     #[must_use]
-    pub fn of<W: Stage>(world: &W) -> Self {
+    pub fn of(world: &dyn Backend) -> Self {
         let seen = Observation::of(world);
-        let names = &world.plan().names;
+        let names = &world.plan.names;
         let mut rows = BTreeMap::new();
         for (node, of_node) in &seen.nodes {
             let name = names.of_node(*node);

@@ -39,11 +39,11 @@ use surroundings::net::Station;
 use surroundings::outside::Thing;
 use top::rcm::ResourceParameters;
 
+use crate::backend::Backend;
 use crate::log::{What, WorldEvent};
 use crate::observation::Observer;
 use crate::report::writes::Writes;
 use crate::report::{Broken, Millis, Outage, Unchecked, WorkloadSeen};
-use crate::stage::Stage;
 
 /// One look of a client: when, and whether there was an answer.
 pub type Look = (Timestamp, bool);
@@ -77,24 +77,20 @@ impl Client {
     }
 
     /// Whether the target would answer now, as the lab's model has it.
-    pub fn is_answered(&self, stage: &(impl Stage + ?Sized)) -> bool {
+    pub fn is_answered(&self, stage: &dyn Backend) -> bool {
         answering(stage, self.station, self.resource).is_some()
     }
 }
 
 /// The node that answers a machine at the address of a resource, as the lab's model has it.
-fn answering(
-    stage: &(impl Stage + ?Sized),
-    station: Station,
-    resource: ResourceId,
-) -> Option<NodeId> {
-    let (network, address) = address_of(&stage.plan().model.resources.get(&resource)?.parameters)?;
+fn answering(stage: &dyn Backend, station: Station, resource: ResourceId) -> Option<NodeId> {
+    let (network, address) = address_of(&stage.plan.model.resources.get(&resource)?.parameters)?;
     let thing = Thing::Address(network, address.to_owned());
     let works = |node: &NodeId| {
         matches!(stage.life(*node), Life::Running | Life::Stopped)
             && !stage.is_broken(*node, resource)
     };
-    let networks = stage.networks();
+    let networks = &stage.networks;
     let answers = |node: &NodeId| {
         let there = Station::from(*node);
         if networks.attached(network).contains(station) {
@@ -103,13 +99,13 @@ fn answering(
             networks.exchange(station, there)
         }
     };
-    let served = stage.outside().served(&thing);
+    let served = stage.outside.served(&thing);
     served.iter().filter(works).find(answers)
 }
 
 /// The same for an address of any network.
-fn server_at(stage: &impl Stage, station: Station, wanted: &str) -> Option<NodeId> {
-    let mut resources = stage.plan().model.resources.iter();
+fn server_at(stage: &dyn Backend, station: Station, wanted: &str) -> Option<NodeId> {
+    let mut resources = stage.plan.model.resources.iter();
     let (resource, _) = resources
         .find(|(_, it)| address_of(&it.parameters).is_some_and(|(_, address)| address == wanted))?;
     answering(stage, station, *resource)
@@ -214,14 +210,16 @@ impl Record {
     }
 
     /// The client does what is due, and sees what comes of it.
-    pub(crate) fn work(&mut self, stage: &mut impl Stage) {
+    pub(crate) fn work(&mut self, stage: &mut dyn Backend) {
         let now = stage.now();
         self.follow_failovers(stage);
         if !self.answered && self.silent_since.is_none() {
             self.note_early_fault(stage);
         }
         let looks = match &mut self.worker {
-            Worker::Looking(client) => stage.look(client),
+            Worker::Looking(client) => stage
+                .probes(client)
+                .unwrap_or_else(|| vec![(stage.now(), client.is_answered(stage))]),
             Worker::Connecting(client) => client.work(stage),
             Worker::Writing(writer) => writer.work(stage),
             Worker::Sql(client) => client.work(stage),
@@ -239,12 +237,12 @@ impl Record {
 
     /// The wait for the first answer is no outage, except from a fault on that comes after the
     /// target was online.
-    fn note_early_fault(&mut self, stage: &impl Stage) {
-        let entries = stage.log().entries();
+    fn note_early_fault(&mut self, stage: &dyn Backend) {
+        let entries = stage.log.entries();
         let Some(from) = self.online_from else {
             let (observer, target) = (Observer::of(stage), self.workload.target.as_ref());
             let is_online = match target
-                .and_then(|(group, name)| stage.plan().names.resource(group, name))
+                .and_then(|(group, name)| stage.plan.names.resource(group, name))
             {
                 Some(target) => observer.resource(target).state() == Some(ResourceState::Online),
                 None => !observer.quorate().is_empty(),
@@ -259,15 +257,15 @@ impl Record {
     }
 
     /// Tells a `command` workload of a failover, and when to go on to its final read.
-    fn follow_failovers(&mut self, stage: &mut impl Stage) {
-        let (now, entries) = (stage.now(), stage.log().entries());
-        let failed_over = self.failovers.follow(&self.workload, entries, stage.plan());
+    fn follow_failovers(&mut self, stage: &mut dyn Backend) {
+        let (now, entries) = (stage.now(), stage.log.entries());
+        let failed_over = self.failovers.follow(&self.workload, entries, &stage.plan);
         let Worker::Commands(client) = &mut self.worker else {
             return;
         };
         failed_over.inspect(|at| client.note_failover(*at));
         // An owner that is cut off still serves for a while, and a read from it proves nothing.
-        let is_settled = || self.failovers.expected_until(entries, stage.plan()) <= Some(now);
+        let is_settled = || self.failovers.expected_until(entries, &stage.plan) <= Some(now);
         if self.is_finishing
             && is_settled()
             && let Some(shell) = stage.shell()
@@ -279,7 +277,7 @@ impl Record {
 
     /// The scenario is over: a `command` workload goes on to its final read, after a failover that
     /// the last steps may still cause.
-    pub(crate) fn finish(&mut self, stage: &mut impl Stage) {
+    pub(crate) fn finish(&mut self, stage: &mut dyn Backend) {
         if self.runs_commands() {
             self.is_finishing = true;
             self.work(stage);
@@ -291,7 +289,7 @@ impl Record {
     }
 
     /// The run ends: an `smb-io` workload reads back what was acknowledged.
-    pub(crate) fn read_back(&mut self, stage: &mut impl Stage) {
+    pub(crate) fn read_back(&mut self, stage: &mut dyn Backend) {
         if let Worker::Writing(writer) = &mut self.worker
             && !self.workload.verify.is_empty()
             && let look @ (_, false) = writer.finish(stage)
@@ -313,9 +311,9 @@ impl Record {
     /// Compares the writes of a `command` or `sql-writes` workload with its final read, and checks
     /// that a verified workload has written around each failover. `steps` are in the order of
     /// their times.
-    pub(crate) fn assess(&mut self, steps: &[Disruption], stage: &impl Stage) {
+    pub(crate) fn assess(&mut self, steps: &[Disruption], stage: &dyn Backend) {
         self.failovers
-            .follow(&self.workload, stage.log().entries(), stage.plan());
+            .follow(&self.workload, stage.log.entries(), &stage.plan);
         let failovers = &evidence::explained(&self.failovers, steps, stage);
         let suspects = Suspects { steps, failovers };
         self.writes = match &self.worker {
@@ -326,7 +324,7 @@ impl Record {
                 let mut writes = client.assess(suspects, stage);
                 if writes.lost == Some(0) && writes.inconclusive.is_none() {
                     let has_write = |time| client.has_written_within(&time);
-                    let unverified = self.failovers.unverified(stage.plan(), has_write);
+                    let unverified = self.failovers.unverified(&stage.plan, has_write);
                     writes.inconclusive = unverified.map(|(why, _)| why);
                 }
                 Some(writes)
@@ -334,7 +332,7 @@ impl Record {
             Worker::Unable => Some(Writes {
                 inconclusive: Some(format!(
                     "backend `{}` cannot run commands; use `--backend local` or `docker`",
-                    stage.backend()
+                    stage.info.name
                 )),
                 ..Writes::default()
             }),

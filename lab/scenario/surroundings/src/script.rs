@@ -49,11 +49,18 @@ impl Scripts {
         self.scripts.push((fault, resource, behaviour));
     }
 
-    /// Takes the scripts of a fault away.
-    pub fn heal(&mut self, fault: FaultId) {
-        self.scripts.retain(|(owner, _, _)| *owner != fault);
+    /// Removes the scripts of a fault, and returns their resources.
+    pub fn heal(&mut self, fault: FaultId) -> Vec<ResourceId> {
+        let healed = self.scripts.extract_if(.., |(owner, _, _)| *owner == fault);
+        healed.map(|(_, resource, _)| resource).collect()
     }
 
+    /// All scripts, oldest first.
+    pub fn all(&self) -> impl Iterator<Item = (ResourceId, Behaviour)> {
+        self.scripts.iter().map(|(_, of, does)| (*of, *does))
+    }
+
+    /// Whether a resource does this wherever it runs.
     pub fn has(&self, resource: ResourceId, behaviour: Behaviour) -> bool {
         self.scripts
             .iter()

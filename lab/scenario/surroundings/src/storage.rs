@@ -1,5 +1,6 @@
 //! What may be wrong with shared disks and the paths to them.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use base::{DiskId, NetworkId, NodeId, NodeSet};
@@ -39,47 +40,112 @@ pub enum Rule {
 /// Where an array is on the networks.
 #[derive(Clone, Debug)]
 pub struct Portals {
-    /// The array, by its place.
-    pub array: usize,
     /// Its station.
     pub station: Station,
     /// The network of each portal; none at all: one path that crosses no network.
     pub networks: Vec<NetworkId>,
 }
 
-impl Portals {
-    /// Those of an array of a plan.
+/// The paths from nodes to shared disks, and what is wrong with them and with the disks.
+#[derive(Clone, Debug, Default)]
+pub struct DiskPaths {
+    /// By the place of their array.
+    portals: Vec<Portals>,
+    /// The place of each disk's array.
+    arrays: BTreeMap<DiskId, usize>,
+    rules: Vec<(FaultId, Rule)>,
+    /// Virtual disks of Storage Spaces Direct that no node can reach.
+    detached: BTreeSet<DiskId>,
+}
+
+impl DiskPaths {
+    /// The paths to arrays with these portals, which hold these disks; all of them work.
     #[must_use]
-    pub fn of(plan: &Plan, array: usize) -> Self {
-        let networks = plan.arrays.get(array).map(|it| it.portals.clone());
+    pub fn new(portals: Vec<Portals>, arrays: BTreeMap<DiskId, usize>) -> Self {
         Self {
-            array,
-            station: Station::at(plan.array_station(array)),
-            networks: networks.unwrap_or_default(),
+            portals,
+            arrays,
+            ..Self::default()
         }
     }
 
-    /// The first portal that a node has a path to.
+    /// Those of a plan.
     #[must_use]
-    pub fn first_open(
-        &self,
-        node: NodeId,
-        rules: &[(FaultId, Rule)],
-        networks: &Networks,
-    ) -> Option<usize> {
+    pub fn of(plan: &Plan) -> Self {
+        let portals = plan
+            .arrays
+            .iter()
+            .enumerate()
+            .map(|(place, array)| Portals {
+                station: Station::at(plan.array_station(place)),
+                networks: array.portals.clone(),
+            });
+        let arrays = plan.disks.iter().map(|disk| (disk.id, disk.array));
+        Self::new(portals.collect(), arrays.collect())
+    }
+
+    /// Adds a rule of a fault.
+    pub fn add(&mut self, fault: FaultId, rule: Rule) {
+        self.rules.push((fault, rule));
+    }
+
+    /// Removes all rules of a fault.
+    pub fn heal(&mut self, fault: FaultId) {
+        self.rules.retain(|(owner, _)| *owner != fault);
+    }
+
+    /// From now on these virtual disks are detached, and no others.
+    pub fn set_detached(&mut self, disks: BTreeSet<DiskId>) {
+        self.detached = disks;
+    }
+
+    /// Whether a fault has added this rule.
+    #[must_use]
+    pub fn has(&self, wanted: Rule) -> bool {
+        self.rules.iter().any(|(_, rule)| *rule == wanted)
+    }
+
+    /// Whether a disk answers the commands that reach it, and without a hardware error.
+    #[must_use]
+    pub fn is_healthy(&self, disk: DiskId) -> bool {
+        !self.has(Rule::Silent(disk)) && !self.has(Rule::Broken(disk))
+    }
+
+    /// How much later than usual a disk answers.
+    #[must_use]
+    pub fn latency(&self, disk: DiskId) -> Duration {
+        let delays = self.rules.iter().filter_map(|(_, rule)| match *rule {
+            Rule::Slow(slow, latency) if slow == disk => Some(latency),
+            _ => None,
+        });
+        delays.sum()
+    }
+
+    /// Whether a node's commands get to a disk.
+    #[must_use]
+    pub fn reaches(&self, node: NodeId, disk: DiskId, networks: &Networks) -> bool {
+        let is_cut = self.rules.iter().any(|(_, rule)| {
+            matches!(*rule, Rule::UnitUnreachable(unit, from) if unit == disk && from.contains(node))
+        });
+        let has_path = |array: &usize| self.open_portal(node, *array, networks).is_some();
+        !is_cut && !self.detached.contains(&disk) && self.arrays.get(&disk).is_some_and(has_path)
+    }
+
+    /// The first portal of an array that a node has a path to, both by their places.
+    #[must_use]
+    pub fn open_portal(&self, node: NodeId, array: usize, networks: &Networks) -> Option<usize> {
+        let portals = self.portals.get(array)?;
         let is_dropped = |through: usize| {
-            rules.iter().any(|(_, rule)| {
-                matches!(*rule, Rule::PathDown { array, portal, from }
-                    if array == self.array
-                        && from.contains(node)
-                        && portal.is_none_or(|it| it == through))
+            self.rules.iter().any(|(_, rule)| {
+                matches!(*rule, Rule::PathDown { array: to, portal, from }
+                    if to == array && from.contains(node) && portal.is_none_or(|it| it == through))
             })
         };
-        if self.networks.is_empty() {
+        if portals.networks.is_empty() {
             return (!is_dropped(0)).then_some(0);
         }
-        let is_reached = |on| networks.exchange_at(node.into(), self.station, on);
-        let mut portals = self.networks.iter().enumerate();
-        portals.position(|(at, on)| !is_dropped(at) && is_reached(*on))
+        let is_reached = |on| networks.exchange_at(node.into(), portals.station, on);
+        let mut all = portals.networks.iter().enumerate();
+        all.position(|(at, on)| !is_dropped(at) && is_reached(*on))
     }
 }

@@ -12,10 +12,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{DiskId, NodeId};
+use play::LabState;
 use scsi::{Command, InitiatorPort, Isid, Lun, NexusId, Outcome, Sense, SenseKey, asc};
-use surroundings::FaultId;
 use surroundings::net::Networks;
-use surroundings::storage::{ANSWER_DEADLINE, Portals, Rule};
+use surroundings::storage::{ANSWER_DEADLINE, DiskPaths, Rule};
 use target::{Array, Intrusion, PortId};
 
 /// One way of a command or its outcome between node and array.
@@ -36,7 +36,6 @@ const NODE_NAME: &str = "iqn.2026-01.example.looksalive:node-";
 #[derive(Clone, Debug)]
 struct Shelf {
     array: Array,
-    portals: Portals,
     sessions: BTreeMap<NodeId, NexusId>,
     /// Knows no persistent reservations at all.
     refuses_reservations: bool,
@@ -60,23 +59,16 @@ pub(crate) struct Executed {
 pub struct Storage {
     shelves: Vec<Shelf>,
     disks: BTreeMap<DiskId, (usize, Lun)>,
-    rules: Vec<(FaultId, Rule)>,
 }
 
 impl Storage {
     /// Adds an array. Its disks are numbered by the caller.
-    pub fn add_array(
-        &mut self,
-        array: Array,
-        portals: Portals,
-        disks: impl IntoIterator<Item = (DiskId, Lun)>,
-    ) {
+    pub fn add_array(&mut self, array: Array, disks: impl IntoIterator<Item = (DiskId, Lun)>) {
         let place = self.shelves.len();
         self.disks
             .extend(disks.into_iter().map(|(disk, lun)| (disk, (place, lun))));
         self.shelves.push(Shelf {
             array,
-            portals,
             sessions: BTreeMap::new(),
             refuses_reservations: false,
             keeps_cache: false,
@@ -108,27 +100,12 @@ impl Storage {
         self.shelves.len()
     }
 
-    /// Adds a rule of a fault. Sessions whose path is gone end by [`Self::drop_sessions`].
-    pub fn add(&mut self, fault: FaultId, rule: Rule) {
-        self.rules.push((fault, rule));
-    }
-
-    /// The rules in force.
-    pub(crate) fn rules(&self) -> &[(FaultId, Rule)] {
-        &self.rules
-    }
-
-    /// Takes all rules of a fault away.
-    pub fn heal(&mut self, fault: FaultId) {
-        self.rules.retain(|(owner, _)| *owner != fault);
-    }
-
     /// Ends the sessions of nodes that have no path any more.
-    pub fn drop_sessions(&mut self, networks: &Networks) {
+    pub fn drop_sessions(&mut self, paths: &DiskPaths, networks: &Networks) {
         for place in 0..self.shelves.len() {
             let nodes: Vec<NodeId> = self.shelves[place].sessions.keys().copied().collect();
             for node in nodes {
-                if !self.has_path(node, place, networks) {
+                if paths.open_portal(node, place, networks).is_none() {
                     self.logout(node, place);
                 }
             }
@@ -140,27 +117,10 @@ impl Storage {
         (0..self.shelves.len()).for_each(|place| self.logout(node, place));
     }
 
-    /// Whether a command of the node can get to the disk.
-    #[must_use]
-    pub fn reaches(&self, node: NodeId, disk: DiskId, networks: &Networks) -> bool {
-        let cut = |(_, rule): &(_, Rule)| match rule {
-            Rule::UnitUnreachable(unit, from) => *unit == disk && from.contains(node),
-            _ => false,
-        };
-        let place = self.disks.get(&disk).map(|(place, _)| *place);
-        place.is_some_and(|place| self.has_path(node, place, networks))
-            && !self.rules.iter().any(cut)
-    }
-
-    /// Whether the unit answers commands as it should.
-    #[must_use]
-    pub fn is_healthy(&self, disk: DiskId) -> bool {
-        !self.has_rule(Rule::Silent(disk)) && !self.has_rule(Rule::Broken(disk))
-    }
-
     /// A command arrives at the array and is carried out; without one, a reset of the unit.
     pub(crate) fn execute(
         &mut self,
+        paths: &DiskPaths,
         node: NodeId,
         disk: DiskId,
         command: Option<&Command>,
@@ -176,16 +136,15 @@ impl Storage {
         let Some(nexus) = self.login(node, place) else {
             return lost;
         };
-        if self.has_rule(Rule::Silent(disk)) {
+        if paths.has(Rule::Silent(disk)) {
             return lost;
         }
-        let outcome = if self.has_rule(Rule::Broken(disk)) {
+        let outcome = if paths.has(Rule::Broken(disk)) {
             Outcome::CheckCondition(Sense::new(
                 SenseKey::HardwareError,
                 asc::INTERNAL_TARGET_FAILURE,
             ))
-        } else if self.has_rule(Rule::Full(disk)) && matches!(command, Some(Command::Write { .. }))
-        {
+        } else if paths.has(Rule::Full(disk)) && matches!(command, Some(Command::Write { .. })) {
             Outcome::CheckCondition(Sense::new(
                 SenseKey::DataProtect,
                 asc::SPACE_ALLOCATION_FAILED,
@@ -208,7 +167,7 @@ impl Storage {
             None | Some(Command::PersistentReserveOut(_) | Command::Reserve6 | Command::Release6)
         );
         let holder = changes.then(|| self.holder(disk));
-        let after = self.latency(disk);
+        let after = paths.latency(disk);
         if after >= ANSWER_DEADLINE {
             return Executed { holder, ..lost };
         }
@@ -249,18 +208,6 @@ impl Storage {
         }
     }
 
-    /// How long a unit takes to do something for a node; nothing while it does not.
-    pub(crate) fn served_after(
-        &self,
-        node: NodeId,
-        disk: DiskId,
-        networks: &Networks,
-    ) -> Option<Duration> {
-        let after = self.latency(disk) + 2 * PATH_DELAY;
-        let serves = self.reaches(node, disk, networks) && self.is_healthy(disk);
-        (serves && after < ANSWER_DEADLINE).then_some(after)
-    }
-
     /// A node writes to a unit, which takes it only from the holder of its reservation; durably, or
     /// into the array's cache.
     pub(crate) fn put(
@@ -271,7 +218,7 @@ impl Storage {
         bytes: &[u8],
         durably: bool,
     ) -> bool {
-        if self.holder(disk) != Some(node) || self.has_rule(Rule::Full(disk)) {
+        if self.holder(disk) != Some(node) {
             return false;
         }
         let Some((place, lun)) = self.disks.get(&disk).copied() else {
@@ -327,25 +274,12 @@ impl Storage {
             shelf.array.detach(nexus);
         }
     }
+}
 
-    fn has_path(&self, node: NodeId, place: usize, networks: &Networks) -> bool {
-        let portals = &self.shelves[place].portals;
-        portals.first_open(node, &self.rules, networks).is_some()
-    }
-
-    fn latency(&self, disk: DiskId) -> Duration {
-        self.rules
-            .iter()
-            .filter_map(|(_, rule)| match rule {
-                Rule::Slow(slow, latency) if *slow == disk => Some(*latency),
-                _ => None,
-            })
-            .sum()
-    }
-
-    fn has_rule(&self, wanted: Rule) -> bool {
-        self.rules.iter().any(|(_, rule)| *rule == wanted)
-    }
+/// How long a disk takes to do something for a node; nothing while it does not.
+pub(crate) fn served_after(lab: &LabState, node: NodeId, disk: DiskId) -> Option<Duration> {
+    let after = lab.disk_paths.latency(disk) + 2 * PATH_DELAY;
+    (lab.serves(node, disk) && after < ANSWER_DEADLINE).then_some(after)
 }
 
 fn initiator_name(node: NodeId) -> String {

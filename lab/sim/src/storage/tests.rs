@@ -3,7 +3,9 @@ use std::num::NonZeroU64;
 use base::{NetworkId, NodeSet, Rng};
 use scsi::pr::Out;
 use scsi::{ReservationKey, ReservationType};
+use surroundings::FaultId;
 use surroundings::net::{Segment, Station};
+use surroundings::storage::Portals;
 use target::{Config, UnitConfig};
 
 use super::*;
@@ -26,23 +28,37 @@ fn networks() -> Networks {
     Networks::new(vec![segment], Rng::new(1, 0))
 }
 
-fn storage(networks: Vec<NetworkId>) -> Storage {
+/// One array with one disk, and the paths to it.
+struct Bench {
+    arrays: Storage,
+    paths: DiskPaths,
+}
+
+impl Bench {
+    fn execute(&mut self, node: NodeId, disk: DiskId, command: Option<&Command>) -> Executed {
+        self.arrays.execute(&self.paths, node, disk, command)
+    }
+}
+
+fn storage(networks: Vec<NetworkId>) -> Bench {
     let config = Config {
         name: "iqn.2026-01.example.looksalive:san".to_owned(),
         port_groups: vec![1],
         units: vec![UnitConfig::disk(Lun(0), 1_024, "disk-0")],
     };
     let portals = Portals {
-        array: 0,
         station: ARRAY,
         networks,
     };
     let mut storage = Storage::default();
-    storage.add_array(Array::new(config).unwrap(), portals, [(DISK, Lun(0))]);
-    storage
+    storage.add_array(Array::new(config).unwrap(), [(DISK, Lun(0))]);
+    Bench {
+        arrays: storage,
+        paths: DiskPaths::new(vec![portals], [(DISK, 0)].into()),
+    }
 }
 
-fn insist(storage: &mut Storage, by: u8, out: Out) -> Executed {
+fn insist(storage: &mut Bench, by: u8, out: Out) -> Executed {
     let command = Command::PersistentReserveOut(out);
     loop {
         let executed = storage.execute(node(by), DISK, Some(&command));
@@ -56,7 +72,7 @@ fn insist(storage: &mut Storage, by: u8, out: Out) -> Executed {
 fn a_full_unit_is_read_and_not_written() {
     let mut storage = storage(Vec::new());
     reserve(&mut storage, 1);
-    storage.add(FAULT, Rule::Full(DISK));
+    storage.paths.add(FAULT, Rule::Full(DISK));
     let write = Command::Write {
         lba: 0,
         blocks: 1,
@@ -72,12 +88,12 @@ fn a_full_unit_is_read_and_not_written() {
     assert!(matches!(refused, Outcome::CheckCondition(_)), "{refused:?}");
     let read = storage.execute(node(1), DISK, Some(&read)).outcome;
     assert_eq!(read, Outcome::Good(vec![0; 512]));
-    storage.heal(FAULT);
+    storage.paths.heal(FAULT);
     let written = storage.execute(node(1), DISK, Some(&write)).outcome;
     assert_eq!(written, Outcome::Good(Vec::new()));
 }
 
-fn reserve(storage: &mut Storage, by: u8) -> Executed {
+fn reserve(storage: &mut Bench, by: u8) -> Executed {
     let key = ReservationKey(NonZeroU64::new(by.into()).unwrap());
     let kind = ReservationType::WriteExclusiveRegistrantsOnly;
     insist(storage, by, Out::register_and_ignore(Some(key)));
@@ -90,11 +106,11 @@ fn the_target_says_who_holds_a_disk() {
     assert_eq!(reserve(&mut storage, 1).holder, Some(Some(node(1))));
     let second = reserve(&mut storage, 2);
     assert_eq!(second.outcome, Outcome::ReservationConflict);
-    assert_eq!(storage.holder(DISK), Some(node(1)));
-    storage.intrude(node(2), DISK, Intrusion::Preempt);
-    assert_eq!(storage.holder(DISK), Some(node(2)));
-    storage.intrude(node(1), DISK, Intrusion::Clear);
-    assert_eq!(storage.holder(DISK), None);
+    assert_eq!(storage.arrays.holder(DISK), Some(node(1)));
+    storage.arrays.intrude(node(2), DISK, Intrusion::Preempt);
+    assert_eq!(storage.arrays.holder(DISK), Some(node(2)));
+    storage.arrays.intrude(node(1), DISK, Intrusion::Clear);
+    assert_eq!(storage.arrays.holder(DISK), None);
 }
 
 #[test]
@@ -105,17 +121,17 @@ fn the_target_says_who_holds_a_disk_by_reserve() {
         .outcome
         .is_unit_attention()
     {}
-    assert_eq!(storage.holder(DISK), Some(node(1)));
+    assert_eq!(storage.arrays.holder(DISK), Some(node(1)));
     storage.execute(node(2), DISK, None);
-    assert_eq!(storage.holder(DISK), None, "a reset takes it away");
+    assert_eq!(storage.arrays.holder(DISK), None, "a reset takes it away");
 }
 
 #[test]
 fn an_array_without_reservations_does_not_know_the_commands() {
     let mut storage = storage(vec![]);
-    storage.refuse_reservations();
+    storage.arrays.refuse_reservations();
     assert!(reserve(&mut storage, 1).outcome.is_invalid_operation());
-    assert_eq!(storage.holder(DISK), None);
+    assert_eq!(storage.arrays.holder(DISK), None);
     let mut ready = || storage.execute(node(1), DISK, Some(&Command::TestUnitReady));
     assert!(ready().outcome.is_unit_attention(), "a new session");
     assert_eq!(ready().outcome, Outcome::Good(Vec::new()));
@@ -125,8 +141,8 @@ fn an_array_without_reservations_does_not_know_the_commands() {
 fn reservations_outlive_the_node_that_holds_them() {
     let mut storage = storage(vec![]);
     reserve(&mut storage, 1);
-    storage.lose_node(node(1));
-    assert_eq!(storage.holder(DISK), Some(node(1)));
+    storage.arrays.lose_node(node(1));
+    assert_eq!(storage.arrays.holder(DISK), Some(node(1)));
     let again = storage.execute(node(1), DISK, Some(&Command::TestUnitReady));
     assert!(again.outcome.is_unit_attention());
 }
@@ -135,12 +151,12 @@ fn reservations_outlive_the_node_that_holds_them() {
 fn a_path_follows_its_portals_and_their_networks() {
     let mut networks = networks();
     let mut storage = storage(vec![SAN]);
-    assert!(storage.reaches(node(1), DISK, &networks));
+    assert!(storage.paths.reaches(node(1), DISK, &networks));
     networks.add(FAULT, surroundings::net::Rule::NicDown(node(1).into(), SAN));
-    assert!(!storage.reaches(node(1), DISK, &networks));
-    assert!(storage.reaches(node(2), DISK, &networks));
+    assert!(!storage.paths.reaches(node(1), DISK, &networks));
+    assert!(storage.paths.reaches(node(2), DISK, &networks));
     let from = NodeSet::one(node(2));
-    storage.add(
+    storage.paths.add(
         FAULT,
         Rule::PathDown {
             array: 0,
@@ -148,9 +164,9 @@ fn a_path_follows_its_portals_and_their_networks() {
             from,
         },
     );
-    assert!(!storage.reaches(node(2), DISK, &networks));
-    storage.heal(FAULT);
-    assert!(storage.reaches(node(2), DISK, &networks));
+    assert!(!storage.paths.reaches(node(2), DISK, &networks));
+    storage.paths.heal(FAULT);
+    assert!(storage.paths.reaches(node(2), DISK, &networks));
 }
 
 #[test]
@@ -164,9 +180,9 @@ fn a_lost_path_ends_the_session_and_a_new_one_meets_an_attention() {
         portal: None,
         from,
     };
-    storage.add(FAULT, rule);
-    storage.drop_sessions(&networks);
-    storage.heal(FAULT);
+    storage.paths.add(FAULT, rule);
+    storage.arrays.drop_sessions(&storage.paths, &networks);
+    storage.paths.heal(FAULT);
     let first = storage.execute(node(1), DISK, Some(&Command::TestUnitReady));
     assert!(first.outcome.is_unit_attention());
 }
@@ -174,15 +190,17 @@ fn a_lost_path_ends_the_session_and_a_new_one_meets_an_attention() {
 #[test]
 fn a_silent_unit_and_one_slower_than_the_deadline_are_lost_paths() {
     let mut storage = storage(vec![]);
-    storage.add(FAULT, Rule::Silent(DISK));
+    storage.paths.add(FAULT, Rule::Silent(DISK));
     let silent = storage.execute(node(1), DISK, Some(&Command::TestUnitReady));
     assert_eq!(silent.outcome, Outcome::PathLost);
-    storage.heal(FAULT);
-    storage.add(FAULT, Rule::Slow(DISK, Duration::from_millis(900)));
+    storage.paths.heal(FAULT);
+    storage
+        .paths
+        .add(FAULT, Rule::Slow(DISK, Duration::from_millis(900)));
     assert_eq!(reserve(&mut storage, 1).after, Duration::from_millis(900));
-    storage.add(FAULT, Rule::Slow(DISK, ANSWER_DEADLINE));
+    storage.paths.add(FAULT, Rule::Slow(DISK, ANSWER_DEADLINE));
     let late = reserve(&mut storage, 2);
     assert_eq!(late.outcome, Outcome::PathLost);
-    storage.add(FAULT, Rule::Broken(DISK));
+    storage.paths.add(FAULT, Rule::Broken(DISK));
     assert_eq!(late.holder, Some(Some(node(1))));
 }

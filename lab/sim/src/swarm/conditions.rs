@@ -9,7 +9,6 @@ use middle::database::Hive;
 use middle::settings::Settings;
 use middle::settings::votes::{self, WitnessId};
 use node::Picture;
-use play::Machines;
 use play::checkers::is_active;
 use serde::{Deserialize, Serialize};
 
@@ -85,7 +84,7 @@ impl Reached {
     pub(super) fn observe(&mut self, world: &World) {
         let pictures = || {
             world
-                .plan()
+                .plan
                 .servers()
                 .iter()
                 .filter_map(|node| world.picture(node))

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-use play::Stage;
+use play::Backend;
 use play::checkers::Reason;
 use serde::{Deserialize, Serialize};
 
@@ -23,8 +23,8 @@ struct Total {
 
 impl Exemptions {
     /// Those of a run so far.
-    pub(super) fn of(world: &impl Stage) -> Self {
-        let overlaps = world.overlaps().into_iter();
+    pub(super) fn of(world: &dyn Backend) -> Self {
+        let overlaps = world.jury.overlaps().cloned();
         overlaps
             .map(|it| (it.exempt.reason, it.length(world.now())))
             .collect()

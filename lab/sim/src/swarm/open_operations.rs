@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{NodeId, RequestId, Timestamp};
-use play::Machines;
+use play::Backend;
 use play::operation::Underway;
 use play::report::FailureKind;
 use play::words::command_words;
@@ -36,7 +36,7 @@ pub(super) struct OpenOperations {
 
 impl OpenOperations {
     /// Follows a request that was just made at a node.
-    pub(super) fn follow(&mut self, world: &impl Machines, node: NodeId, request: RequestId) {
+    pub(super) fn follow(&mut self, world: &dyn Backend, node: NodeId, request: RequestId) {
         self.requests.push(Open {
             request,
             life: world.machine(node).map_or(0, |it| it.life),
@@ -55,7 +55,7 @@ impl OpenOperations {
     }
 
     /// Drops what has ended. Fails for an operation that has had [`END_MAX`] without any fault.
-    pub(super) fn poll(&mut self, world: &mut impl Machines, is_broken: bool) -> Option<Failure> {
+    pub(super) fn poll(&mut self, world: &mut dyn Backend, is_broken: bool) -> Option<Failure> {
         let now = world.now();
         if is_broken {
             self.broken_at = now;
@@ -68,7 +68,7 @@ impl OpenOperations {
             self.stops.entry(node).or_insert(now);
         }
         let is_late = |since: Timestamp| now >= since.max(self.broken_at) + END_MAX;
-        let names = &world.plan().names;
+        let names = &world.plan.names;
         let request = self.requests.iter().find_map(|it| {
             let asked = world.asked(it.request).filter(|it| is_late(it.at))?;
             let (command, what) = (
@@ -93,7 +93,7 @@ impl OpenOperations {
 
 impl Open {
     /// Whether the node that was asked has ended without an answer.
-    fn is_lost(&self, world: &impl Machines) -> bool {
+    fn is_lost(&self, world: &dyn Backend) -> bool {
         let unanswered = world.asked(self.request).filter(|it| it.reply.is_none());
         unanswered.is_some_and(|it| world.machine(it.node).is_none_or(|it| it.life != self.life))
     }
@@ -103,6 +103,8 @@ impl Open {
 mod tests {
     use base::GroupId;
     use top::api::AdminCommand;
+
+    use play::requests;
 
     use super::*;
     use crate::Options;
@@ -125,7 +127,7 @@ mod tests {
             session.fault(&hang.unwrap()).unwrap();
             let world = session.world_mut();
             let (node, group) = (world.live().first().unwrap(), GroupId(1));
-            let request = world.ask(node, AdminCommand::OfflineGroup { group });
+            let request = requests::ask(world, node, AdminCommand::OfflineGroup { group });
             let mut open = OpenOperations::default();
             open.follow(world, node, request);
             let end = world.now() + END_MAX;

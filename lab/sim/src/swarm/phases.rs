@@ -1,6 +1,9 @@
 //! One seed, from its plan to its outcome.
 
-use play::{Breakable, Machines};
+use play::Backend;
+use play::faults;
+use play::machines;
+use play::requests;
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -12,7 +15,6 @@ use play::Stop;
 use play::checkers::{Violation, is_active};
 use play::observation::Observation;
 use play::report::FailureKind;
-use play::stage::Stage;
 use surroundings::{FaultId, Life};
 use top::api::AdminCommand;
 
@@ -200,14 +202,14 @@ impl<'w> Run<'w> {
             self.world.finish_checks();
             self.world.end_lab();
         }
-        self.world.violations().first().map(unsafe_at)
+        self.world.jury.violations().first().map(unsafe_at)
     }
 
     fn run_to(&mut self, until: Timestamp) -> Option<Failure> {
         loop {
             let limit = until.min(self.operations.deadline().max(self.world.now()));
             let stop = self.world.run_to_change(limit);
-            if let Some(violation) = self.world.jury().violations().first() {
+            if let Some(violation) = self.world.jury.violations().first() {
                 return Some(unsafe_at(violation));
             }
             self.reached.observe(&self.world);
@@ -222,10 +224,10 @@ impl<'w> Run<'w> {
     fn act(&mut self, act: &Act) {
         match act {
             Act::Break { faults, lasts } => {
-                let id = self.world.standing().number();
+                let id = faults::next_id(&mut self.world);
                 for fault in faults {
-                    let done = self.world.break_it(id, *fault);
-                    self.world.admit(done);
+                    let done = faults::inject(&mut self.world, id, *fault);
+                    <dyn Backend>::log_failure(&mut self.world, done);
                 }
                 self.open.push((self.world.now() + *lasts, id));
             }
@@ -235,12 +237,12 @@ impl<'w> Run<'w> {
             Act::Deed(Deed::Upgrade(node)) => self.upgrade(*node),
             Act::Deed(Deed::Operate(operation)) => {
                 self.another_quorum |= matches!(operation, Operation::SetWitness(..));
-                if let Some(command) = operation.command(self.world.plan()) {
+                if let Some(command) = operation.command(&self.world.plan) {
                     self.ask(command);
                 }
             }
             Act::Deed(Deed::Command(command)) => {
-                if let Some(command) = command.command(self.world.plan()) {
+                if let Some(command) = command.command(&self.world.plan) {
                     self.undo_later(super::commands::undo(&command));
                     self.ask(command);
                 }
@@ -269,7 +271,7 @@ impl<'w> Run<'w> {
         if self.is_waiting(node) {
             self.told_to_join.insert(node);
             let start = StartMode::PreventQuorum;
-            self.world.start_with(node, start);
+            machines::start_with(&mut self.world, node, start);
         }
     }
 
@@ -277,8 +279,7 @@ impl<'w> Run<'w> {
     fn force_quorum(&mut self, node: NodeId) {
         if self.is_waiting(node) {
             let nodes = NodeSet::one(node);
-            self.world
-                .start_with(node, StartMode::ForceQuorum { nodes });
+            machines::start_with(&mut self.world, node, StartMode::ForceQuorum { nodes });
         }
     }
 
@@ -293,7 +294,7 @@ impl<'w> Run<'w> {
         if self.world.version(node) == level
             && let Some(next) = level.next()
         {
-            self.world.install(node, next);
+            machines::install(&mut self.world, node, next);
         }
     }
 
@@ -308,13 +309,12 @@ impl<'w> Run<'w> {
         }
         let level = self.world.functional_level();
         if !self.world.version(node).fits(level) {
-            // The cluster was upgraded without it.
-            self.world.install(node, level);
+            // The cluster was upgraded without machines::install(&mut it.self.world, node, level);
             return;
         }
         if let Some((asked, command)) = seen.quorate().first().zip(self.world.addition(node)) {
-            self.world.stop(node);
-            self.world.ask(asked, command);
+            machines::stop(&mut self.world, node);
+            requests::ask(&mut self.world, asked, command);
         }
     }
 
@@ -333,7 +333,7 @@ impl<'w> Run<'w> {
     /// Asks the lowest live node, whether it is a member or not: an answer is a matter of luck.
     fn ask(&mut self, command: AdminCommand) {
         if let Some(node) = self.world.live().first() {
-            let request = self.world.ask(node, command);
+            let request = requests::ask(&mut self.world, node, command);
             self.operations.follow(&self.world, node, request);
         }
     }
@@ -345,7 +345,7 @@ impl<'w> Run<'w> {
             .partition(|(at, _)| *at <= now);
         self.open = open;
         for (_, fault) in due {
-            self.world.heal_it(fault);
+            faults::heal(&mut self.world, fault);
         }
     }
 }

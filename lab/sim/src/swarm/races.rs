@@ -14,6 +14,7 @@ use std::time::Duration;
 
 use base::{Rng, Timestamp};
 use plan::PlanError;
+use play::Backend;
 use surroundings::Fault;
 
 use super::phases::{Agenda, Run, in_order};
@@ -98,7 +99,7 @@ impl Race {
     fn steps(&self) -> Result<Vec<Duration>, PlanError> {
         let (mut changes, mut seen) = (BTreeSet::new(), 0);
         let mut watch = |world: &crate::World| {
-            if std::mem::replace(&mut seen, world.changes()) != seen {
+            if std::mem::replace(&mut seen, world.changes) != seen {
                 changes.insert(world.now());
             }
             true

@@ -1,7 +1,10 @@
 //! The liveness phase of a seed: nothing fails any more, and a patient administrator brings back
 //! what does not come by itself.
 
-use play::{Breakable, Machines};
+use play::Backend;
+use play::faults;
+use play::machines;
+use play::requests;
 use std::time::Duration;
 
 use base::{
@@ -35,23 +38,23 @@ impl Run<'_> {
             return None;
         }
         for (_, fault) in std::mem::take(&mut self.open) {
-            self.world.heal_it(fault);
+            faults::heal(&mut self.world, fault);
         }
-        let nodes: Vec<_> = self.world.plan().all().iter().collect();
+        let nodes: Vec<_> = self.world.plan.all().iter().collect();
         for node in nodes {
             match self.world.life(node) {
-                Life::Off => self.world.power_on(node),
+                Life::Off => machines::power_on(&mut self.world, node),
                 Life::Frozen => {
-                    let done = self.world.thaw(node);
-                    self.world.admit(done);
+                    let done = machines::thaw(&mut self.world, node);
+                    <dyn Backend>::log_failure(&mut self.world, done);
                 }
-                Life::Stopped => self.world.start(node),
+                Life::Stopped => machines::start(&mut self.world, node),
                 Life::Running => self.start_to_form(node),
             }
         }
         let mut limit = self.world.now() + LIVENESS_MAX;
         // Whoever was evicted comes back in a round of its own, after others that prepare it.
-        let mut rounds_more = ROUNDS_PER_NODE * self.world.plan().all().len();
+        let mut rounds_more = ROUNDS_PER_NODE * self.world.plan.all().len();
         while self.world.now() < limit {
             if self.bring_back() && rounds_more > 0 {
                 rounds_more -= 1;
@@ -63,11 +66,10 @@ impl Run<'_> {
             let back = self.world.run_until(until, |world| {
                 *stopped |= !watch(world);
                 *stopped
-                    || !world.jury().violations().is_empty()
-                    || missing(&Observation::of(world), &world.plan().names, another_quorum)
-                        .is_none()
+                    || !world.jury.violations().is_empty()
+                    || missing(&Observation::of(world), &world.plan.names, another_quorum).is_none()
             });
-            if let Some(violation) = self.world.jury().violations().first() {
+            if let Some(violation) = self.world.jury.violations().first() {
                 return Some(unsafe_at(violation));
             }
             if back {
@@ -75,7 +77,7 @@ impl Run<'_> {
             }
         }
         let seen = Observation::of(&self.world);
-        missing(&seen, &self.world.plan().names, self.another_quorum).map(|what| Failure {
+        missing(&seen, &self.world.plan.names, self.another_quorum).map(|what| Failure {
             kind: FailureKind::Liveness,
             invariant: None,
             clause: None,
@@ -92,16 +94,16 @@ impl Run<'_> {
         for (node, it) in &seen.nodes {
             if it.standing == NodeStanding::Quarantined && !it.quorate {
                 let clear = StartMode::ClearQuarantine;
-                self.world.start_with(*node, clear);
+                machines::start_with(&mut self.world, *node, clear);
             } else if it.life == Life::Stopped {
-                self.world.start(*node);
+                machines::start(&mut self.world, *node);
             }
         }
         let Some(at) = seen.quorate().first() else {
             return false;
         };
         let unknown = self.unknown(&seen);
-        if seen.quorate().union(unknown) == self.world.plan().all()
+        if seen.quorate().union(unknown) == self.world.plan.all()
             && let Some(node) = unknown.first()
         {
             self.add(node);
@@ -126,12 +128,12 @@ impl Run<'_> {
         let online = broken.map(|(group, _)| AdminCommand::OnlineGroup { group: *group });
         let mut commands: Vec<AdminCommand> = self.undo.clone();
         commands.extend(out.chain(resume).chain(online));
-        let plan = self.world.plan();
+        let plan = &self.world.plan;
         commands.extend(forced_failovers(seen, plan, unknown));
         let quorum = self.another_quorum.then(|| planned_quorum(plan));
         commands.extend(quorum.and_then(Deed::command));
         for command in commands {
-            self.world.ask(at, command);
+            requests::ask(&mut self.world, at, command);
         }
     }
 
@@ -150,7 +152,7 @@ impl Run<'_> {
     /// A node that was told to join only would wait for ever where all were.
     fn start_to_form(&mut self, node: NodeId) {
         if self.told_to_join.contains(node) && !self.is_active(node) {
-            self.world.start_with(node, StartMode::Normal);
+            machines::start_with(&mut self.world, node, StartMode::Normal);
         }
     }
 }

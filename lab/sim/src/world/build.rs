@@ -1,23 +1,21 @@
 //! A world from a plan.
 
-use play::{Due, MachineState, Standing};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{DiskId, Incarnation, NodeSet, Rng, Timestamp};
 use bottom::txlog::FileName;
 use file::model::CacheLoss;
+use node::Node;
 use plan::{Member, Plan};
-use play::checkers::Jury;
+use play::backend::BackendInfo;
 use play::log::Log;
+use play::{Due, LabState};
 use scsi::Lun;
 use surroundings::clock::Clock;
 use surroundings::names::Names;
 use surroundings::net::Networks;
 use surroundings::outside::Outside;
-use surroundings::script::Scripts;
-use surroundings::share::Shares;
-use surroundings::storage::Portals;
 use surroundings::tap::Tap;
 use surroundings::volumes::{is_written, volume_of};
 use target::{Array, Config, UnitConfig};
@@ -29,10 +27,17 @@ use crate::disk::NodeDisk;
 use crate::files::Files;
 use crate::hosts::Hosts;
 use crate::queue::Queue;
-use crate::service::Service;
+use crate::service::{Boot, Service};
 use crate::storage::Storage;
 use crate::trace::Trace;
 
+const INFO: BackendInfo = BackendInfo {
+    name: "sim",
+    is_simulated: true,
+    has_virtual_nics: false,
+    boot_time: Duration::from_secs(20),
+    lateness: Duration::ZERO,
+};
 /// How long a datagram takes on a network without faults.
 const NETWORK_DELAY: Duration = Duration::from_micros(200);
 /// Within so long of each other the machines of a lab start.
@@ -97,13 +102,26 @@ impl Options {
     }
 }
 
-impl<S: Service> World<S> {
+impl World {
     /// Builds the world of a plan; every machine starts within the first half second.
     ///
     /// # Panics
     /// When the plan has a disk that no target can be made of; the lab file's rules exclude it.
     #[must_use]
     pub fn new(plan: Plan, options: Options) -> Self {
+        Self::with_service::<Node>(plan, options)
+    }
+
+    /// As [`Self::new`], with something else in place of the cluster service.
+    #[must_use]
+    pub fn with_service<S: Service + 'static>(plan: Plan, options: Options) -> Self {
+        let boot: Boot = |config, incarnation, entropy, now| {
+            Box::new(S::boot(config, incarnation, entropy, now))
+        };
+        Self::build(plan, options, boot, S::has_bytes())
+    }
+
+    fn build(plan: Plan, options: Options, boot: Boot, has_bytes: bool) -> Self {
         let rng = |stream| Rng::new(options.seed, stream);
         let networks = Networks::planned(&plan, NETWORK_DELAY, rng(stream::NETWORK));
         let ties = options.shuffle_ties.then(|| rng(stream::TIES));
@@ -115,39 +133,32 @@ impl<S: Service> World<S> {
             now: Timestamp::ZERO,
             queue: Queue::new(networks.count(), ties),
             seats: plan.members.iter().map(&mut seat).collect(),
-            networks,
+            boot,
             shared_files: shared_files(&plan, &storage),
             files: Files {
                 places: written_files(&plan, &storage),
                 ..Files::default()
             },
             storage,
-            shares: Shares::of(&plan),
-            outside: Outside::with(Names::of(&plan)).beside(&plan),
-            scripts: Scripts::default(),
             hosts_rng: rng(stream::HOSTS),
-            standing: Standing::default(),
-            asked: BTreeMap::new(),
             holders: BTreeMap::new(),
             share_holder: None,
-            pictures: plan.members.iter().map(|_| None).collect(),
             touched: NodeSet::EMPTY,
-            changes: 0,
             deliveries: 0,
             trace_polls: options.trace_polls,
             assertions: options.assertions,
-            by_bytes: S::HAS_BYTES && (plan.has_narrow_lines || options.by_bytes && is_small),
-            tap: options.record_frames.then(Tap::default),
-            jury: Jury::standard(),
+            by_bytes: has_bytes && (plan.has_narrow_lines || options.by_bytes && is_small),
             review_at: Timestamp::ZERO,
             event_times: None,
             stops_at_reviews: false,
             trace: Trace::new(options.keep_states),
-            log: Log::new(options.keep),
             effects: Vec::new(),
             arrivals: Vec::new(),
-            plan,
+            state: LabState::new(INFO, plan, networks, Log::new(options.keep)),
         };
+        let state = &mut world.state;
+        state.outside = Outside::with(Names::of(&state.plan)).beside(&state.plan);
+        state.tap = options.record_frames.then(Tap::default);
         world.start_all(&mut rng(stream::START));
         world.arm_clocks();
         world
@@ -155,14 +166,14 @@ impl<S: Service> World<S> {
 
     fn start_all(&mut self, rng: &mut Rng) {
         let stagger = u64::try_from(START_STAGGER.as_micros()).unwrap_or(0);
-        for Seat { machine, .. } in &self.seats {
+        for machine in &self.state.machines {
             let at = Timestamp::ZERO + Duration::from_micros(rng.below(stagger));
             let (node, what) = (machine.id, machine.first_start());
             if machine.starts_with_lab() {
                 self.queue.push(at, Happening::Due { node, what });
             }
         }
-        for member in &self.plan.members {
+        for member in &self.state.plan.members {
             if let Some(timeout) = member.health_timeout {
                 let (node, what) = (member.id, Due::NotHealthy);
                 let given_up = Happening::Due { node, what };
@@ -172,7 +183,7 @@ impl<S: Service> World<S> {
     }
 }
 
-fn seat<S>(member: &Member, plan: &Plan, options: Options, clocks: &mut Rng) -> Seat<S> {
+fn seat(member: &Member, plan: &Plan, options: Options, clocks: &mut Rng) -> Seat {
     let number = u64::from(member.id.number());
     let mut disk = NodeDisk::new(Rng::new(options.seed, stream::DISK + number));
     if member.spare.is_none() {
@@ -182,7 +193,6 @@ fn seat<S>(member: &Member, plan: &Plan, options: Options, clocks: &mut Rng) -> 
     let drift = i64::try_from(clocks.below(2 * drift_max + 1)).unwrap_or(0);
     let drift = drift - i64::try_from(drift_max).unwrap_or(0);
     Seat {
-        machine: MachineState::new(member),
         networks: member.machine.adapters.iter().map(|it| it.0).collect(),
         unlinked: Vec::new(),
         silent: Vec::new(),
@@ -264,7 +274,7 @@ fn storage(plan: &Plan) -> Storage {
         let mut array = Array::new(config).expect("the lab file's rules keep disks possible");
         here().for_each(|disk| lay_out(&mut array, plan, disk));
         let disks: Vec<(DiskId, Lun)> = here().map(|disk| (disk.id, Lun(disk.lun))).collect();
-        storage.add_array(array, Portals::of(plan, place), disks);
+        storage.add_array(array, disks);
         if !shelf.reservations {
             storage.refuse_reservations();
         }

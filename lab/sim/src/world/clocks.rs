@@ -6,25 +6,28 @@
 use surroundings::net::Station;
 
 use super::{Happening, World};
-use crate::service::Service;
 
-impl<S: Service> World<S> {
+impl World {
     /// The next time that clocks are set, if ever.
     pub(super) fn arm_clocks(&mut self) {
-        if let Some((_, every)) = self.plan.clock_source {
+        if let Some((_, every)) = self.state.plan.clock_source {
             self.queue.push(self.now + every, Happening::SetClocks);
         }
     }
 
     pub(super) fn set_clocks(&mut self) {
-        let members = self.plan.members.len();
-        let source = self.plan.clock_source.map(|(place, _)| members + place);
+        let members = self.state.plan.members.len();
+        let source = self
+            .state
+            .plan
+            .clock_source
+            .map(|(place, _)| members + place);
         let source = source.and_then(|it| u8::try_from(it).ok()).map(Station);
-        let (ahead, now) = (self.outside.names().skew(), self.now);
+        let (ahead, now) = (self.state.outside.names().skew(), self.now);
         if let Some(source) = source {
-            for seat in &mut self.seats {
-                let reaches = self.networks.exchange(seat.machine.id.into(), source);
-                if seat.machine.powered && !seat.machine.frozen && reaches {
+            for (seat, machine) in self.seats.iter_mut().zip(&self.state.machines) {
+                let reaches = self.state.networks.exchange(machine.id.into(), source);
+                if machine.powered && !machine.frozen && reaches {
                     seat.clock.set_wall(now, ahead);
                 }
             }

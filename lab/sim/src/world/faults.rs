@@ -1,152 +1,75 @@
-//! How the world breaks its parts; what a fault comes to is decided for every backend by
-//! [`Breakable`].
+//! What the simulator does to networks, disks and resources; [`play::faults`] has the rules.
 
 use std::time::Duration;
 
 use base::{DiskFence, DiskId, NetworkId, NodeId, ResourceId};
-use play::{Breakable, Machines, Standing, Unable};
-use surroundings::names::Clocks;
-use surroundings::net::{self, Station};
-use surroundings::outside::Outside;
-use surroundings::script::Behaviour;
-use surroundings::share::Shares;
-use surroundings::{Fault, FaultId, MachineFault, storage};
+use play::Backend;
+use play::backend::FaultCommand;
+use surroundings::net::Station;
 use target::Intrusion;
 use top::restype::Check;
 
 use super::{ForNode, World};
-use crate::service::Service;
 
-impl<S: Service> Breakable for World<S> {
-    fn standing(&mut self) -> &mut Standing {
-        &mut self.standing
-    }
-
-    fn outside_mut(&mut self) -> &mut Outside {
-        &mut self.outside
-    }
-
-    fn shares_mut(&mut self) -> &mut Shares {
-        &mut self.shares
-    }
-
-    fn clocks(&self) -> Clocks {
-        Clocks::right(self.now)
-    }
-
-    fn break_networks(&mut self, id: FaultId, rules: Vec<net::Rule>) {
-        let before = self.links();
-        self.networks.add_all(id, rules);
-        self.tell_links(&before);
-        self.surroundings_changed();
-    }
-
-    fn break_disk(&mut self, id: FaultId, rule: storage::Rule) {
-        self.storage.add(id, rule);
-        self.surroundings_changed();
-    }
-
-    fn heal_disks(&mut self, id: FaultId) {
-        self.storage.heal(id);
-    }
-
-    fn write_disk(&mut self, disk: DiskId, offset: u64, bytes: &[u8]) -> Result<(), Unable> {
-        self.storage.write(disk, offset, bytes);
-        Ok(())
-    }
-
-    fn heal_parts(&mut self, id: FaultId) {
-        let before = self.links();
-        self.networks.heal(id);
-        self.storage.heal(id);
-        self.scripts.heal(id);
-        self.hosts_go_on();
-        self.tell_links(&before);
-    }
-
-    fn script(&mut self, id: FaultId, of: ResourceId, to: Behaviour) -> Result<(), Unable> {
-        self.scripts.add(id, of, to);
-        Ok(())
-    }
-
-    fn break_once(&mut self, resource: ResourceId, behaviour: Behaviour) {
-        for seat in &mut self.seats {
-            match behaviour {
-                Behaviour::Hung => seat.hosts.hang_once(resource),
-                _ => seat.hosts.break_once(resource),
+impl World {
+    pub(super) fn apply_fault(&mut self, command: FaultCommand<'_>) {
+        match command {
+            FaultCommand::AddNetworkRules(id, rules) => {
+                let before = self.links();
+                self.state.networks.add_all(id, rules.to_vec());
+                self.tell_links(&before);
             }
-        }
-    }
-
-    fn break_inside(&mut self, node: NodeId, what: MachineFault, on: bool) -> Result<(), Unable> {
-        match what {
-            MachineFault::KillMonitors => self.kill_monitors(node),
-            MachineFault::DiskFails => self.set_disk_failing(node, on),
-            MachineFault::DatabaseDamaged(damage) => self.damage_database(node, damage),
-            MachineFault::ClockRuns(ppm) => self.set_clock_rate(node, if on { ppm } else { 0 }),
-            MachineFault::ClockJumps(by) => self.set_wall_clock(node, if on { by } else { 0 }),
-            MachineFault::PowerOff
-            | MachineFault::Crash
-            | MachineFault::Freeze
-            | MachineFault::Reboot
-            | MachineFault::ShutDown
-            | MachineFault::StopService
-            | MachineFault::KillService
-            | MachineFault::ServiceHangs => {}
-        }
-        Ok(())
-    }
-
-    fn strike(&mut self, fault: Fault) -> Result<(), Unable> {
-        match fault {
-            Fault::Preempt(by, disk) => {
+            FaultCommand::LiftNetworkRules(rules) => {
+                let before = self.links();
+                self.state.networks.retain(|_, rule| !rules.contains(rule));
+                self.trace.world(self.now, "network rules lifted");
+                self.tell_links(&before);
+                self.state.changes += 1;
+            }
+            FaultCommand::Heal(id) => {
+                let before = self.links();
+                self.state.networks.heal(id);
+                self.state.scripts.heal(id);
+                self.hosts_go_on();
+                self.tell_links(&before);
+            }
+            FaultCommand::UpdatePaths => self
+                .storage
+                .drop_sessions(&self.state.disk_paths, &self.state.networks),
+            FaultCommand::WriteDisk(disk, offset, bytes) => self.storage.write(disk, offset, bytes),
+            FaultCommand::Preempt(by, disk) => {
                 // A cluster of 2003 registers nothing: there the outsider has to do as it does.
-                let takes = match self.plan.settings.generation.defaults().disk_fence {
+                let takes = match self.state.plan.settings.generation.defaults().disk_fence {
                     DiskFence::PersistentReservation => Intrusion::Preempt,
                     DiskFence::ReserveRelease => Intrusion::Reserve,
                 };
                 self.intrude(by, disk, takes);
             }
-            Fault::ClearReservations(disk) => {
-                if let Some(by) = self.plan.members.first().map(|member| member.id) {
-                    self.intrude(by, disk, Intrusion::Clear);
+            FaultCommand::ClearReservations(disk) => {
+                if let Some(by) = self.state.machines.first() {
+                    self.intrude(by.id, disk, Intrusion::Clear);
                 }
             }
-            Fault::ArrayPower(place) => {
+            FaultCommand::CycleArray(place) => {
                 self.storage.power_cycle(place);
-                let disks: Vec<DiskId> = self.storage.disks().collect();
-                for disk in disks {
+                for disk in self.storage.disks().collect::<Vec<_>>() {
                     self.holder_seen(disk, self.storage.holder(disk));
                 }
             }
-            Fault::ShareRemoved(resource) => self.outside.remove_share(resource),
-            Fault::Lost(resource, check) => self.lose(resource, check),
-            Fault::Machine(..)
-            | Fault::Network(_)
-            | Fault::Storage(_)
-            | Fault::Resource(..)
-            | Fault::VolumeCorrupted(_)
-            | Fault::RootCorrupted(_)
-            | Fault::FirstFileCorrupted(..)
-            | Fault::BreakOnce(_)
-            | Fault::HangOnce(_)
-            | Fault::WitnessUnreachable(_)
-            | Fault::Product(_)
-            | Fault::Directory(_) => {}
+            FaultCommand::Script(id, resource, behaviour) => {
+                self.state.scripts.add(id, resource, behaviour)
+            }
+            FaultCommand::BreakOnce(resource) => self
+                .seats
+                .iter_mut()
+                .for_each(|seat| seat.hosts.break_once(resource)),
+            FaultCommand::HangOnce(resource) => self
+                .seats
+                .iter_mut()
+                .for_each(|seat| seat.hosts.hang_once(resource)),
+            FaultCommand::RemoveShare(resource) => self.state.outside.remove_share(resource),
+            FaultCommand::Lose(resource, check) => self.lose(resource, check),
         }
-        Ok(())
-    }
-}
-
-impl<S: Service> World<S> {
-    /// Takes network rules away that `gone` says yes to, whatever fault made them.
-    pub fn lift_network_rules(&mut self, gone: impl Fn(&net::Rule) -> bool) {
-        let before = self.links();
-        self.networks.retain(|_, rule| !gone(rule));
-        self.trace.world(self.now, "network rules lifted");
-        self.tell_links(&before);
-        self.surroundings_changed();
-        self.changes += 1;
     }
 
     fn intrude(&mut self, by: NodeId, disk: DiskId, how: Intrusion) {
@@ -157,12 +80,16 @@ impl<S: Service> World<S> {
     /// The adapters of members that have a link, and whether outside hosts are silent there.
     fn links(&self) -> Vec<(NodeId, NetworkId, bool)> {
         let mut links = Vec::new();
-        for seat in &self.seats {
-            let id = seat.machine.id;
+        for (seat, machine) in self.seats.iter().zip(&self.state.machines) {
+            let id = machine.id;
             let linked =
-                |network: &&NetworkId| self.networks.is_linked(Station::from(id), **network);
+                |network: &&NetworkId| self.state.networks.is_linked(Station::from(id), **network);
             let of_seat = seat.networks.iter().filter(linked);
-            let is_silent = |network| self.networks.hears_no_outside_host(id.into(), network);
+            let is_silent = |network| {
+                self.state
+                    .networks
+                    .hears_no_outside_host(id.into(), network)
+            };
             links.extend(of_seat.map(|network| (id, *network, is_silent(*network))));
         }
         links
@@ -183,8 +110,12 @@ impl<S: Service> World<S> {
     /// without any is told so by its host.
     fn lose(&mut self, resource: ResourceId, check: Check) {
         let clocks = self.clocks();
-        let contested =
-            check == Check::NetbtName && self.outside.names_mut().contest_netbios(resource, clocks);
+        let contested = check == Check::NetbtName
+            && self
+                .state
+                .outside
+                .names_mut()
+                .contest_netbios(resource, clocks);
         if !contested {
             for seat in &mut self.seats {
                 seat.hosts.lose_once(resource, check);

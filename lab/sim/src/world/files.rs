@@ -1,23 +1,28 @@
 //! File servers of the world: from a client's request to the page on the disk.
 
-use play::Machines;
 use std::time::Duration;
 
 use base::{DiskId, NodeId, ResourceId};
 use plan::WrittenShare;
 use surroundings::files::{FileAnswer, FileIo};
+use surroundings::storage::Rule;
 use top::rcm::{EntryPoint, HostCommand};
 
 use super::{Happening, World};
 use crate::files::{Memory, Page, WRITTEN_BACK_AFTER};
-use crate::service::Service;
+use crate::storage::served_after;
 
-impl<S: Service> World<S> {
+impl World {
     /// A client's request reaches the file server of a node; nothing comes back where it does not
     /// serve the share or the disk does not do what it should.
-    pub fn file_io(&mut self, share: ResourceId, at: NodeId, io: FileIo) -> Option<FileAnswer> {
+    pub(super) fn serve_file(
+        &mut self,
+        share: ResourceId,
+        at: NodeId,
+        io: FileIo,
+    ) -> Option<FileAnswer> {
         let written = self.written_share(share)?;
-        let serves = self.outside.runs(share).contains(at) && self.awake().contains(at);
+        let serves = self.state.outside.runs(share).contains(at) && self.awake().contains(at);
         if !serves {
             return None;
         }
@@ -51,7 +56,7 @@ impl<S: Service> World<S> {
     }
 
     fn written_share(&self, share: ResourceId) -> Option<WrittenShare> {
-        let mut shares = self.plan.written_shares.iter();
+        let mut shares = self.state.plan.written_shares.iter();
         shares.find(|it| it.share == share).cloned()
     }
 
@@ -69,7 +74,7 @@ impl<S: Service> World<S> {
 
     fn read_page(&self, node: NodeId, disk: DiskId) -> Option<(Memory, Duration)> {
         let offset = self.files.offset(disk)?;
-        let after = self.storage.served_after(node, disk, &self.networks)?;
+        let after = served_after(&self.state, node, disk)?;
         let bytes = self
             .storage
             .peek(disk, offset, volume::PAGE_BYTES as usize)?;
@@ -89,18 +94,15 @@ impl<S: Service> World<S> {
         through_cache: bool,
     ) -> Option<Duration> {
         let offset = self.files.offset(disk)?;
-        let after = self.storage.served_after(node, disk, &self.networks)?;
-        let written = self.storage.put(node, disk, offset, &page.0, through_cache);
-        written.then_some(after)
+        let after = served_after(&self.state, node, disk)?;
+        let has_room = !self.state.disk_paths.has(Rule::Full(disk));
+        (has_room && self.storage.put(node, disk, offset, &page.0, through_cache)).then_some(after)
     }
 
     /// The server of a node writes to the disk what it has had in memory long enough; what the disk
     /// refuses is lost.
     pub(super) fn write_back(&mut self, node: NodeId, share: ResourceId) {
-        let frozen = self
-            .seats
-            .get(node.index())
-            .is_some_and(|it| !it.machine.is_awake());
+        let frozen = self.machine(node).is_some_and(|it| !it.is_awake());
         if frozen && self.files.memory.contains_key(&(node, share)) {
             let again = Happening::WriteBack { node, share };
             self.queue.push(self.now + WRITTEN_BACK_AFTER, again);
@@ -119,7 +121,7 @@ impl<S: Service> World<S> {
                 return;
             }
         }
-        if self.outside.runs(share).contains(node) {
+        if self.state.outside.runs(share).contains(node) {
             self.files.memory.insert((node, share), memory);
         }
     }

@@ -1,12 +1,11 @@
 //! Resource hosts in the world: commands reach them, their answers reach the node.
 
-use play::{Breakable, Machines};
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{HostId, NodeId};
 use node::Event;
 use play::checkers::Change;
+use play::{Backend, faults};
 use surroundings::contents::Contents;
 use surroundings::names::Clocks;
 use top::rcm::{EntryPoint, HostCommand};
@@ -15,12 +14,11 @@ use top::restype::CheckpointKey;
 use super::seat::Seat;
 use super::{ForNode, World};
 use crate::hosts::{Later, Surroundings};
-use crate::service::Service;
 
 /// How long a command takes to reach a host, and a report to reach the service.
 pub(super) const DISPATCH: Duration = Duration::from_micros(100);
 
-impl<S: Service> World<S> {
+impl World {
     pub(super) fn host_command(&mut self, node: NodeId, host: HostId, command: HostCommand) {
         if let HostCommand::Call {
             resource,
@@ -28,13 +26,13 @@ impl<S: Service> World<S> {
             ..
         } = command
         {
-            self.judge(&Change::Opened {
+            self.check(&Change::Opened {
                 node,
                 host,
                 resource,
             });
         }
-        if !self.plan.written_shares.is_empty() {
+        if !self.state.plan.written_shares.is_empty() {
             self.share_called(node, &command);
         }
         let steps = self.with_hosts(node, |seat, around| {
@@ -76,8 +74,7 @@ impl<S: Service> World<S> {
 
     /// A script is gone: what hung by it goes on.
     pub(super) fn hosts_go_on(&mut self) {
-        let nodes: Vec<NodeId> = self.seats.iter().map(|seat| seat.machine.id).collect();
-        for node in nodes {
+        for node in self.state.plan.servers().iter() {
             let gone_on = self.with_hosts(node, |seat, around| seat.hosts.go_on(around));
             for (host, steps) in gone_on {
                 self.plan_steps(node, host, steps);
@@ -86,7 +83,7 @@ impl<S: Service> World<S> {
     }
 
     /// A program on a node's machine writes into its registry.
-    pub fn write_registry(&mut self, node: NodeId, key: CheckpointKey, data: Vec<u8>) {
+    pub(super) fn write_registry(&mut self, node: NodeId, key: CheckpointKey, data: Vec<u8>) {
         let reports = self.seats[node.index()].hosts.write_registry(key, data);
         for (host, report) in reports {
             self.send_to_node(
@@ -98,13 +95,7 @@ impl<S: Service> World<S> {
                 },
             );
         }
-        self.surroundings_changed();
-    }
-
-    /// What the registry and the key store of a node's machine have.
-    #[must_use]
-    pub fn registry(&self, node: NodeId) -> &BTreeMap<CheckpointKey, Vec<u8>> {
-        self.seats[node.index()].hosts.registry()
+        faults::update_paths(self);
     }
 
     fn plan_steps(&mut self, node: NodeId, host: HostId, steps: Vec<(Duration, Later)>) {
@@ -116,10 +107,10 @@ impl<S: Service> World<S> {
     fn with_hosts<T>(
         &mut self,
         node: NodeId,
-        act: impl FnOnce(&mut Seat<S>, &mut Surroundings<'_>) -> T,
+        act: impl FnOnce(&mut Seat, &mut Surroundings<'_>) -> T,
     ) -> T {
         let awake = self.awake();
-        let machine = &self.plan.members[node.index()].machine;
+        let machine = &self.state.plan.members[node.index()].machine;
         let shown = self.seats[node.index()].clock.read(self.now);
         let clocks = Clocks {
             node: shown.wall,
@@ -127,15 +118,15 @@ impl<S: Service> World<S> {
         };
         let first_file_opens = |disk, path: &str| {
             let read = |offset, count| self.storage.peek(disk, offset, count);
-            Contents::of(&self.plan, disk, &read).first_file_opens(path)
+            Contents::of(&self.state.plan, disk, &read).first_file_opens(path)
         };
         let mut around = Surroundings {
             first_file_opens: &first_file_opens,
-            memory: (&self.plan.memory, machine.memory_bytes),
+            memory: (&self.state.plan.memory, machine.memory_bytes),
             machine,
-            outside: &mut self.outside,
-            networks: &self.networks,
-            scripts: &self.scripts,
+            outside: &mut self.state.outside,
+            networks: &self.state.networks,
+            scripts: &self.state.scripts,
             awake,
             clocks,
             rng: &mut self.hosts_rng,

@@ -1,20 +1,18 @@
 //! What the observers see: notices, states, truths; each change goes to trace, log and checkers.
 
 use base::{DiskId, NodeId, Notice, RequestId, ResourceState};
-use play::checkers::{Change, is_active};
-use play::log::WorldEvent;
-use play::{Breakable, Machines};
+use play::checkers::Change;
+use play::{Backend, faults, machines};
 use top::api::{AdminCommand, AdminReply};
 
 use super::World;
-use crate::service::Service;
 
-impl<S: Service> World<S> {
+impl World {
     /// Looks at everything that was touched since the last look.
     pub(super) fn observe(&mut self) {
-        for run in self.outside.take_changes() {
-            self.changes += 1;
-            self.judge(&Change::Runs(run));
+        for run in self.state.outside.take_changes() {
+            self.state.changes += 1;
+            self.check(&Change::Runs(run));
         }
         for node in std::mem::take(&mut self.touched).iter() {
             self.look_at(node);
@@ -26,20 +24,16 @@ impl<S: Service> World<S> {
             return;
         };
         let picture = service.picture();
-        let shown = &mut self.pictures[node.index()];
+        let shown = &mut self.state.pictures[node.index()];
         if shown.as_ref() == Some(&picture) {
             return;
         }
-        self.outside.names_mut().follow(&picture.hive);
         self.trace.state(self.now, shown.as_ref(), &picture);
-        self.changes += 1;
-        if is_active(&picture) {
-            self.plan.follow(&picture.hive, picture.tag);
-        }
+        self.state.follow(&picture);
         // The picture is lent to the checkers and then shown, so that they can still see the one
         // before in the scene.
-        self.judge(&Change::Picture(&picture));
-        self.pictures[node.index()] = Some(picture);
+        self.check(&Change::Picture(&picture));
+        self.state.pictures[node.index()] = Some(picture);
     }
 
     pub(super) fn noticed(&mut self, node: NodeId, notice: Notice) {
@@ -51,7 +45,7 @@ impl<S: Service> World<S> {
         if !routine {
             self.trace.notice(self.now, node, &notice);
             self.touched.insert(node);
-            self.changes += 1;
+            self.state.changes += 1;
         }
         if let Notice::ResourceState {
             resource,
@@ -59,25 +53,25 @@ impl<S: Service> World<S> {
             ..
         } = notice
         {
-            self.repair(resource);
+            faults::on_restart(self, resource);
         }
-        self.judge(&Change::Notice {
+        self.check(&Change::Notice {
             node,
             notice: &notice,
         });
-        self.log.notice(self.now, node, notice);
+        self.state.log.notice(self.now, node, notice);
     }
 
     pub(super) fn replied(&mut self, node: NodeId, request: RequestId, reply: AdminReply) {
         self.trace
             .world(self.now, &format!("{request:?} {reply:?}"));
-        self.changes += 1;
-        self.judge(&Change::Replied {
+        self.state.changes += 1;
+        self.check(&Change::Replied {
             node,
             request,
             reply: &reply,
         });
-        let Some(asked) = self.asked.get_mut(&request) else {
+        let Some(asked) = self.state.asked.get_mut(&request) else {
             return;
         };
         let added = match asked.command {
@@ -85,17 +79,23 @@ impl<S: Service> World<S> {
             _ => None,
         };
         asked.reply = Some(reply);
-        if let Some(added) = added {
-            self.set_up(node, added);
+        // The new node gets the cluster database as the member that was asked has it.
+        if let Some((added, service)) = added.zip(self.seats[node.index()].service.as_ref()) {
+            let picture = service.picture();
+            machines::set_up(
+                self,
+                added,
+                &middle::database::image(&picture.hive, picture.tag),
+            );
         }
     }
 
     /// The target was asked to change a reservation.
     pub(super) fn holder_seen(&mut self, disk: DiskId, holder: Option<NodeId>) {
         if self.holders.insert(disk, holder) != Some(holder) {
-            self.changes += 1;
+            self.state.changes += 1;
             self.trace.world(self.now, &format!("{disk:?} {holder:?}"));
-            self.judge(&Change::Holder { disk, holder });
+            self.check(&Change::Holder { disk, holder });
         }
     }
 
@@ -104,14 +104,8 @@ impl<S: Service> World<S> {
         let holder = self.share().and_then(surroundings::share::Share::holder);
         if self.share_holder != holder {
             self.share_holder = holder;
-            self.changes += 1;
-            self.judge(&Change::ShareHolder { holder });
+            self.state.changes += 1;
+            self.check(&Change::ShareHolder { holder });
         }
-    }
-
-    /// Notes what a scenario does, in its own words.
-    pub fn note_step(&mut self, text: &str) {
-        self.trace.world(self.now, text);
-        self.log.world(self.now, WorldEvent::Step(text.to_owned()));
     }
 }

@@ -3,8 +3,8 @@
 use base::{DiskId, IoId, NodeId, NodeSet};
 use bottom::share::{ShareOutcome, ShareRequest};
 use node::{Effect, Event, Frame};
-use play::Machines;
 use play::checkers::Change;
+use play::{Backend, machines};
 use scsi::{Command, Outcome};
 use surroundings::net::Load;
 use surroundings::share::{SHARE_DELAY, SHARE_TIMEOUT};
@@ -12,10 +12,9 @@ use surroundings::volumes::is_shared;
 
 use super::{ForNode, Happening, World};
 use crate::disk::file_of;
-use crate::service::Service;
 use crate::storage::{NO_PATH_AFTER, PATH_DELAY};
 
-impl<S: Service> World<S> {
+impl World {
     pub(super) fn perform(&mut self, node: NodeId, effect: Effect) {
         match effect {
             Effect::Send { network, to, frame } => self.send_frame(network, node, to, frame),
@@ -36,7 +35,7 @@ impl<S: Service> World<S> {
             }
             Effect::Reply { request, reply } => self.replied(node, request, reply),
             Effect::Notice(notice) => self.noticed(node, notice),
-            Effect::Halt(reason) => self.ended(node, Some(reason)),
+            Effect::Halt(reason) => machines::service_ended(self, node, Some(reason)),
         }
     }
 
@@ -48,9 +47,9 @@ impl<S: Service> World<S> {
         to: NodeSet,
         frame: Frame,
     ) {
-        if self.by_bytes || self.tap.is_some() {
+        if self.by_bytes || self.state.tap.is_some() {
             self.send_watched(network, from, to, &frame);
-        } else if let Some(delay) = self.networks.clear_way(network, from, to) {
+        } else if let Some(delay) = self.state.networks.clear_way(network, from, to) {
             let frames = Happening::Frames {
                 network,
                 from,
@@ -60,11 +59,11 @@ impl<S: Service> World<S> {
             self.queue
                 .push_lane(usize::from(network.0), self.now + delay, frames);
         } else {
-            self.send(network, from, to, &frame);
+            self.route_frame(network, from, to, &frame);
         }
     }
 
-    pub(super) fn send(
+    pub(super) fn route_frame(
         &mut self,
         network: base::NetworkId,
         from: NodeId,
@@ -76,7 +75,8 @@ impl<S: Service> World<S> {
             at: self.now,
             bytes: 0,
         };
-        self.networks
+        self.state
+            .networks
             .route(network, (from, to), load, &mut arrivals);
         // What arrives damaged fails its receiver's check.
         arrivals.retain(|arrival| arrival.way.damage.is_none());
@@ -98,10 +98,14 @@ impl<S: Service> World<S> {
         if let Some(Command::PersistentReserveOut(_) | Command::Release6) = command {
             self.touched.insert(node);
         }
-        if !self.storage.reaches(node, disk, &self.networks) {
+        if !self
+            .state
+            .disk_paths
+            .reaches(node, disk, &self.state.networks)
+        {
             return self.scsi_lost(node, io);
         }
-        let life = self.seats[node.index()].machine.life;
+        let life = self.state.machines[node.index()].life;
         let command = command.map(Box::new);
         let arrival = Happening::Scsi {
             node,
@@ -129,18 +133,24 @@ impl<S: Service> World<S> {
         disk: DiskId,
         command: Option<&Command>,
     ) {
-        let seat = &self.seats[node.index()];
-        let (current, powered) = (seat.machine.life, seat.machine.powered);
+        let machine = &self.state.machines[node.index()];
+        let (current, powered) = (machine.life, machine.powered);
         if !powered {
             return;
         }
-        if !self.storage.reaches(node, disk, &self.networks) {
+        if !self
+            .state
+            .disk_paths
+            .reaches(node, disk, &self.state.networks)
+        {
             if current == life {
                 self.scsi_lost(node, io);
             }
             return;
         }
-        let executed = self.storage.execute(node, disk, command);
+        let executed = self
+            .storage
+            .execute(&self.state.disk_paths, node, disk, command);
         if matches!(executed.outcome, Outcome::Good(_)) {
             self.file_system_written(node, disk, command);
         }
@@ -163,15 +173,15 @@ impl<S: Service> World<S> {
             return;
         };
         let page = lba * u64::from(*block_bytes) / u64::from(volume::PAGE_BYTES);
-        if !file.has(page) && is_shared(&self.plan, disk) {
+        if !file.has(page) && is_shared(&self.state.plan, disk) {
             let holder = self.storage.holder(disk);
             let change = Change::FileSystemWritten { disk, node, holder };
-            self.judge(&change);
+            self.check(&change);
         }
     }
 
     fn send_share(&mut self, node: NodeId, io: IoId, request: ShareRequest) {
-        let life = self.seats[node.index()].machine.life;
+        let life = self.state.machines[node.index()].life;
         let arrival = Happening::Share {
             node,
             life,
@@ -188,14 +198,19 @@ impl<S: Service> World<S> {
         io: IoId,
         request: ShareRequest,
     ) {
-        let seat = &self.seats[node.index()];
-        if seat.machine.life != life || !seat.machine.powered {
+        let machine = &self.state.machines[node.index()];
+        if machine.life != life || !machine.powered {
             return;
         }
-        let (outcome, after) = match self.shares.serve(self.now, node, request, &self.networks) {
-            Some((outcome, latency)) => (outcome, SHARE_DELAY + latency),
-            None => (ShareOutcome::Unreachable, SHARE_TIMEOUT),
-        };
+        let (outcome, after) =
+            match self
+                .state
+                .shares
+                .serve(self.now, node, request, &self.state.networks)
+            {
+                Some((outcome, latency)) => (outcome, SHARE_DELAY + latency),
+                None => (ShareOutcome::Unreachable, SHARE_TIMEOUT),
+            };
         let event = Event::Share { io, outcome };
         self.send_to_node(node, after, ForNode::Event(event));
         self.share_seen();

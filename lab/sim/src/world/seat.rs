@@ -1,12 +1,11 @@
 //! One member's machine: power, clock, disk, resource hosts, and the life that runs on it.
 
-use play::MachineState;
-
 use base::{Incarnation, NetworkId, Rng, Timestamp};
 use surroundings::clock::Clock;
 
 use crate::disk::NodeDisk;
 use crate::hosts::Hosts;
+use crate::service::Service;
 use crate::world::Happening;
 
 /// Datagrams that a frozen machine's adapters keep.
@@ -14,15 +13,14 @@ pub(super) const FRAMES_HELD_MAX: usize = 1_024;
 
 /// One member's machine.
 #[derive(Clone, Debug)]
-pub(super) struct Seat<S> {
-    pub(super) machine: MachineState,
+pub(super) struct Seat {
     pub(super) networks: Vec<NetworkId>,
     /// Adapters that the node believes to be without a link.
     pub(super) unlinked: Vec<NetworkId>,
     /// Networks on which the service knows that no outside host answers.
     pub(super) silent: Vec<NetworkId>,
     /// The life that runs; there is one when the machine says so.
-    pub(super) service: Option<Box<S>>,
+    pub(super) service: Option<Box<dyn Service>>,
     pub(super) incarnation: Incarnation,
     pub(super) clock: Clock,
     pub(super) disk: NodeDisk,
@@ -36,7 +34,7 @@ pub(super) struct Seat<S> {
     pub(super) frames_held: usize,
 }
 
-impl<S> Seat<S> {
+impl Seat {
     pub(super) fn draw_entropy(&mut self) -> [u8; 32] {
         let mut entropy = [0; 32];
         for chunk in entropy.chunks_exact_mut(8) {

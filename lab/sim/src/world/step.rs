@@ -1,28 +1,26 @@
 //! The loop, and the short way of a datagram through it.
 
-use play::{Breakable, Machines};
 use std::time::Duration;
 
 use base::{NetworkId, NodeId, NodeSet, Timestamp};
 use bottom::netft::Routine;
 use bottom::txlog::DiskOutcome;
 use node::{Event, Frame};
-use play::Stop;
 use play::checkers::Change;
+use play::{Backend, Stop, machines};
 
 use super::seat::FRAMES_HELD_MAX;
 use super::{ForNode, Happening, World};
-use crate::service::Service;
 
 /// How often the checkers look although nothing has changed.
 const REVIEW_EVERY: Duration = Duration::from_secs(10);
 
-impl<S: Service> World<S> {
+impl World {
     /// Runs until something changes that could be seen, at most to `limit`.
-    pub fn run_to_change(&mut self, limit: Timestamp) -> Stop {
-        let before = self.changes;
+    pub(super) fn run(&mut self, limit: Timestamp) -> Stop {
+        let before = self.state.changes;
         play::update_products(self);
-        if self.changes != before {
+        if self.state.changes != before {
             return Stop::Changed;
         }
         while let Some((at, what)) = self.queue.pop_until(limit) {
@@ -34,13 +32,13 @@ impl<S: Service> World<S> {
             let is_review = at >= self.review_at;
             if is_review {
                 self.review_at = at + REVIEW_EVERY;
-                self.judge(&Change::Time);
+                self.check(&Change::Time);
             }
-            if !self.touched.is_empty() || self.outside.has_changes() {
+            if !self.touched.is_empty() || self.state.outside.has_changes() {
                 self.observe();
             }
             play::update_products(self);
-            if self.changes != before || (is_review && self.stops_at_reviews) {
+            if self.state.changes != before || (is_review && self.stops_at_reviews) {
                 return Stop::Changed;
             }
         }
@@ -48,7 +46,7 @@ impl<S: Service> World<S> {
         Stop::Time
     }
 
-    /// From now on [`Self::run_to_change`] also returns every ten seconds in which nothing changes,
+    /// From now on [`Backend::run_to_change`] also returns every ten seconds in which nothing changes,
     /// so that an idle run can be ended from outside.
     pub fn stop_while_idle(&mut self) {
         self.stops_at_reviews = true;
@@ -106,10 +104,7 @@ impl<S: Service> World<S> {
                 io,
                 request,
             } => self.share_arrives(node, life, io, request),
-            Happening::Due { node, what } => {
-                let done = self.is_due(node, what);
-                self.admit(done);
-            }
+            Happening::Due { node, what } => machines::on_due(self, node, what),
             Happening::WriteBack { node, share } => self.write_back(node, share),
             Happening::SetClocks => self.set_clocks(),
         }
@@ -125,7 +120,7 @@ impl<S: Service> World<S> {
     ) {
         let seat = &mut self.seats[node.index()];
         let (now, driver) = (seat.clock.mono(self.now), seat.service.as_mut());
-        let driver = driver.filter(|_| seat.machine.hung);
+        let driver = driver.filter(|_| self.state.machines[node.index()].hung);
         if let Some(reply) = driver.and_then(|it| it.answer_while_hung(now, network, from, frame)) {
             self.send_frame(network, node, NodeSet::one(from), reply);
         } else if seat.frames_held < FRAMES_HELD_MAX {
@@ -147,7 +142,7 @@ impl<S: Service> World<S> {
             let Some(seat) = self.seats.get_mut(node.index()) else {
                 continue;
             };
-            if seat.machine.frozen {
+            if self.state.machines[node.index()].frozen {
                 self.hold_frame(network, from, node, &frame);
                 continue;
             }
@@ -185,7 +180,7 @@ impl<S: Service> World<S> {
             return;
         }
         seat.wake_at = Timestamp::NEVER;
-        if seat.machine.frozen {
+        if self.state.machines[node.index()].frozen {
             return;
         }
         let Some(service) = &mut seat.service else {
@@ -205,10 +200,10 @@ impl<S: Service> World<S> {
         let Some(seat) = self.seats.get_mut(node.index()) else {
             return;
         };
-        if seat.machine.life != life {
+        if self.state.machines[node.index()].life != life {
             return;
         }
-        if seat.machine.frozen {
+        if self.state.machines[node.index()].frozen {
             seat.held.push(Happening::Node { node, life, what });
             return;
         }
@@ -226,7 +221,7 @@ impl<S: Service> World<S> {
             ForNode::Disk { io, file } => {
                 if let Some(outcome) = seat.disk.complete(file, io) {
                     if outcome == DiskOutcome::Failed {
-                        self.judge(&Change::LocalDiskFailed { node });
+                        self.check(&Change::LocalDiskFailed { node });
                     }
                     self.give(node, Event::Disk { io, outcome });
                 }
@@ -255,15 +250,17 @@ impl<S: Service> World<S> {
         let Some(service) = &mut seat.service else {
             return;
         };
-        let life = seat.machine.life;
+        let life = self.state.machines[node.index()].life;
         let mut effects = std::mem::take(&mut self.effects);
         service.drain(&mut effects);
-        let shown = self.pictures[node.index()].as_ref().map(|it| it.quorum);
+        let shown = self.state.pictures[node.index()]
+            .as_ref()
+            .map(|it| it.quorum);
         if shown.is_some() && service.quorum().is_some_and(|now| Some(now) != shown) {
             self.touched.insert(node);
         }
         for effect in effects.drain(..) {
-            if self.seats[node.index()].machine.life == life {
+            if self.state.machines[node.index()].life == life {
                 self.perform(node, effect);
             }
         }
@@ -290,10 +287,9 @@ impl<S: Service> World<S> {
 
     /// Puts something for the current life of a node into the queue.
     pub(super) fn send_to_node(&mut self, node: NodeId, after: Duration, what: ForNode) {
-        let Some(seat) = self.seats.get(node.index()) else {
+        let Some(life) = self.machine(node).map(|machine| machine.life) else {
             return;
         };
-        let life = seat.machine.life;
         // A host reads its commands from one stream, so Terminate never overtakes Online.
         let is_ordered = matches!(what, ForNode::Host { .. });
         // Waiting for an operation must not change the run.

@@ -1,8 +1,8 @@
 //! The world driven by a small service that only sends heartbeats, so that what is tested here is
 //! the world.
 
-use play::Machines;
-use play::Stage;
+use play::faults;
+use play::machines;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,15 +13,18 @@ use base::{
 };
 use bottom::netft::Heartbeat;
 use bottom::txlog::{DiskOutcome, DiskRequest};
-use node::NodeConfig;
+use node::{NodeConfig, Picture};
+use plan::Plan;
+use play::log::WorldEvent;
 use surroundings::net::Rule;
-use surroundings::{Fault, MachineFault};
+use surroundings::{Fault, Life, MachineFault};
 
 use super::*;
+use crate::service::Service;
 use crate::shape::Shape;
 
 /// Beats once a second, answers, reads its disk at start, and stops when it is asked to.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Beater {
     config: NodeConfig,
     incarnation: Incarnation,
@@ -122,7 +125,7 @@ impl Service for Beater {
             standings: BTreeMap::new(),
             view: None,
             quorum: QuorumState::Absent,
-            ready: false,
+            ready: !self.read.is_empty(),
             lock_owner: None,
             tag: PaxosTag::default(),
             applied: self.heard.len().into(),
@@ -145,18 +148,18 @@ fn node(number: u8) -> NodeId {
     NodeId::new(number).unwrap()
 }
 
-fn world(seed: u64) -> World<Beater> {
+fn world(seed: u64) -> World {
     let plan = Plan::new(&Shape::default().lab()).unwrap();
-    World::new(plan, Options::new(seed))
+    World::with_service::<Beater>(plan, Options::new(seed))
 }
 
 fn seconds(count: u64) -> Timestamp {
     Timestamp::ZERO + Duration::from_secs(count)
 }
 
-fn said(world: &World<Beater>, from: usize, notice: &Notice) -> usize {
+fn said(world: &World, from: usize, notice: &Notice) -> usize {
     world
-        .log()
+        .log
         .notices(from)
         .filter(|(_, _, it)| *it == notice)
         .count()
@@ -166,13 +169,16 @@ fn said(world: &World<Beater>, from: usize, notice: &Notice) -> usize {
 fn equal_seeds_leave_equal_traces_and_others_do_not() {
     let run = |seed| {
         let mut world = world(seed);
-        let fault = world.next_fault();
+        let fault = faults::next_id(&mut world);
         world.run_to(seconds(5));
-        world
-            .make(fault, Fault::Machine(node(2), MachineFault::PowerOff))
-            .unwrap();
+        faults::inject(
+            &mut world,
+            fault,
+            Fault::Machine(node(2), MachineFault::PowerOff),
+        )
+        .unwrap();
         world.run_to(seconds(9));
-        world.heal(fault);
+        faults::heal(&mut world, fault);
         world.run_to(seconds(60));
         world.trace().hash()
     };
@@ -185,9 +191,9 @@ fn everybody_hears_everybody_and_reads_what_setup_installed() {
     let mut world = world(1);
     world.run_to(seconds(5));
     for seat in &world.seats {
-        let service = seat.service.as_ref().unwrap();
-        assert_eq!(service.heard.len(), 2, "{}", seat.machine.id);
-        assert!(!service.read.is_empty());
+        let shown = seat.service.as_ref().unwrap().picture();
+        assert_eq!(shown.applied, 2, "peers that {} has heard", shown.node);
+        assert!(shown.ready, "{} has read its database", shown.node);
     }
     assert_eq!(world.live().len(), 3);
 }
@@ -196,9 +202,9 @@ fn everybody_hears_everybody_and_reads_what_setup_installed() {
 fn a_quiet_world_costs_its_heartbeats_and_nothing_else() {
     let mut world = world(1);
     world.run_to(seconds(10));
-    let (changes, deliveries) = (world.changes(), world.deliveries());
+    let (changes, deliveries) = (world.changes, world.deliveries());
     world.run_to(seconds(110));
-    assert_eq!(world.changes(), changes);
+    assert_eq!(world.changes, changes);
     // Three nodes ask two others once a second and are answered.
     assert_eq!(world.deliveries() - deliveries, 100 * 12);
 }
@@ -207,10 +213,10 @@ fn a_quiet_world_costs_its_heartbeats_and_nothing_else() {
 fn a_machine_without_power_is_silent_and_boots_into_a_new_life() {
     let mut world = world(1);
     world.run_to(seconds(5));
-    world.power_off(node(1));
+    machines::power_off(&mut world, node(1));
     assert_eq!(world.life(node(1)), Life::Off);
     assert_eq!(world.picture(node(1)), None);
-    world.power_on(node(1));
+    machines::power_on(&mut world, node(1));
     assert_eq!(world.life(node(1)), Life::Stopped);
     world.run_to(seconds(60));
     let incarnation = world.picture(node(1)).unwrap().incarnation;
@@ -221,15 +227,15 @@ fn a_machine_without_power_is_silent_and_boots_into_a_new_life() {
 fn a_dead_process_is_started_again_after_its_time_and_a_stopped_one_is_not() {
     let mut world = world(1);
     world.run_to(seconds(5));
-    world.kill_service(node(1));
-    world.stop(node(2));
+    machines::kill_service(&mut world, node(1));
+    machines::stop(&mut world, node(2));
     world.run_to(seconds(64));
     assert_eq!(world.life(node(1)), Life::Stopped);
     world.run_to(seconds(66));
     assert_eq!(world.life(node(1)), Life::Running);
     world.run_to(seconds(600));
     assert_eq!(world.life(node(2)), Life::Stopped);
-    world.start(node(2));
+    machines::start(&mut world, node(2));
     world.run_to(seconds(601));
     assert_eq!(world.life(node(2)), Life::Running);
 }
@@ -238,8 +244,8 @@ fn a_dead_process_is_started_again_after_its_time_and_a_stopped_one_is_not() {
 fn a_service_that_is_started_while_it_stops_starts_when_it_has_stopped() {
     let mut world = world(1);
     world.run_to(seconds(5));
-    world.stop(node(1));
-    world.start(node(1));
+    machines::stop(&mut world, node(1));
+    machines::start(&mut world, node(1));
     world.run_to(seconds(6));
     let incarnation = world.picture(node(1)).map(|picture| picture.incarnation);
     assert_eq!(incarnation, Some(Incarnation(2)));
@@ -249,16 +255,16 @@ fn a_service_that_is_started_while_it_stops_starts_when_it_has_stopped() {
 fn a_frozen_machine_goes_on_with_what_came_in_meanwhile() {
     let mut world = world(1);
     world.run_to(seconds(5));
-    world.freeze(node(1)).unwrap();
+    machines::freeze(&mut world, node(1)).unwrap();
     world.set_link(node(1), false);
     world.run_to(seconds(20));
-    let before = world.log().entries().len();
+    let before = world.log.entries().len();
     let down = Notice::InterfaceChanged {
         network: NetworkId(0),
         up: false,
     };
     assert_eq!(said(&world, 0, &down), 0);
-    world.thaw(node(1)).unwrap();
+    machines::thaw(&mut world, node(1)).unwrap();
     world.run_to(seconds(21));
     assert_eq!(said(&world, before, &down), 1);
 }
@@ -267,12 +273,12 @@ fn a_frozen_machine_goes_on_with_what_came_in_meanwhile() {
 fn a_reboot_stops_the_service_in_order_and_starts_it_in_a_new_life() {
     let mut world = world(1);
     world.run_to(seconds(5));
-    world.reboot(node(3));
+    machines::reboot(&mut world, node(3));
     world.run_to(seconds(6));
     let ended = |entry: &play::log::Entry| {
         entry.what == play::log::What::World(WorldEvent::ServiceEnded(node(3), HaltReason::Stopped))
     };
-    assert!(world.log().entries().iter().any(ended));
+    assert!(world.log.entries().iter().any(ended));
     world.run_to(seconds(40));
     assert_eq!(world.picture(node(3)).unwrap().incarnation, Incarnation(2));
 }
@@ -285,7 +291,7 @@ fn clocks_that_drift_still_wake_their_nodes() {
         shuffle_ties: true,
         ..Options::new(7)
     };
-    let mut world = World::<Beater>::new(plan, options);
+    let mut world = World::with_service::<Beater>(plan, options);
     world.run_to(seconds(1_000));
     let expected = 3 * 2 * 2 * 1_000;
     assert!(
@@ -295,13 +301,11 @@ fn clocks_that_drift_still_wake_their_nodes() {
     );
 }
 
-impl World<Beater> {
+impl World {
     fn set_link(&mut self, node: NodeId, up: bool) {
         assert!(!up);
-        let fault = self.next_fault();
+        let fault = faults::next_id(self);
         let rule = Rule::NicDown(node.into(), NetworkId(0));
-        self.make(fault, Fault::Network(rule)).unwrap();
+        faults::inject(self, fault, Fault::Network(rule)).unwrap();
     }
 }
-
-use play::log::WorldEvent;

@@ -6,9 +6,8 @@ use surroundings::net::Load;
 
 use super::seat::FRAMES_HELD_MAX;
 use super::{Happening, World};
-use crate::service::Service;
 
-impl<S: Service> World<S> {
+impl World {
     /// Sends a frame where frames travel as bytes or are recorded.
     pub(super) fn send_watched(
         &mut self,
@@ -18,20 +17,20 @@ impl<S: Service> World<S> {
         frame: &Frame,
     ) {
         if !self.by_bytes {
-            self.record(network, from, to, frame, None);
-            return self.send(network, from, to, frame);
+            self.record_frame(network, from, to, frame, None);
+            return self.route_frame(network, from, to, frame);
         }
         for receiver in to.iter() {
             let service = self.seats[from.index()].service.as_mut();
             let Some(bytes) = service.and_then(|it| it.seal(receiver, frame)) else {
                 continue;
             };
-            self.record(network, from, NodeSet::one(receiver), frame, Some(&bytes));
+            self.record_frame(network, from, NodeSet::one(receiver), frame, Some(&bytes));
             self.send_bytes(network, from, receiver, &bytes);
         }
     }
 
-    fn record(
+    fn record_frame(
         &mut self,
         network: NetworkId,
         from: NodeId,
@@ -39,8 +38,8 @@ impl<S: Service> World<S> {
         frame: &Frame,
         bytes: Option<&[u8]>,
     ) {
-        if let Some(tap) = &mut self.tap {
-            let name = self.plan.settings.node_name(from);
+        if let Some(tap) = &mut self.state.tap {
+            let name = self.state.plan.settings.node_name(from);
             for to in to.iter() {
                 tap.see(self.now, network, (from, to), frame, bytes, &name);
             }
@@ -54,7 +53,9 @@ impl<S: Service> World<S> {
             at: self.now,
             bytes: bytes.len(),
         };
-        self.networks.route(network, ends, load, &mut arrivals);
+        self.state
+            .networks
+            .route(network, ends, load, &mut arrivals);
         for arrival in arrivals.drain(..) {
             let mut bytes: Box<[u8]> = bytes.into();
             arrival.way.wear(&mut bytes);
@@ -74,7 +75,8 @@ impl<S: Service> World<S> {
         let Some(seat) = self.seats.get_mut(to.index()) else {
             return;
         };
-        if seat.machine.frozen && !seat.machine.hung {
+        let machine = &self.state.machines[to.index()];
+        if machine.frozen && !machine.hung {
             if seat.frames_held < FRAMES_HELD_MAX {
                 seat.frames_held += 1;
                 seat.held.push(Happening::Bytes { network, to, bytes });
@@ -84,7 +86,7 @@ impl<S: Service> World<S> {
         let Some(service) = &mut seat.service else {
             return;
         };
-        if seat.machine.hung {
+        if machine.hung {
             if let Some(Event::Frame { from, frame, .. }) = service.unseal(network, &bytes) {
                 self.hold_frame(network, from, to, &frame);
             }

@@ -23,7 +23,7 @@ fn outcome(text: &str, seed: u64, plant: Plant) -> Vec<Verdict> {
     let mut plan = Plan::new(&lab).unwrap();
     plant(&mut plan);
     let world: World = World::new(plan, Options::new(seed));
-    let run = play::play_in(play::Session::on(lab, world, seed), seed, &mut |_| {});
+    let run = play::play_in(&mut play::Session::on(lab, world, seed), seed, &mut |_| {});
     let expectations = run.steps.iter().filter(|it| it.step == StepWord::Expect);
     let expectations = expectations.map(|it| it.verdict);
     [run.verdict].into_iter().chain(expectations).collect()

@@ -61,7 +61,7 @@ fn what_is_drawn_for_a_side_is_on_no_other() {
 fn reached(shape: PartitionShape, seed: u64) -> Vec<usize> {
     let mut session = session(seed);
     let cuts = session.shaped(shape).unwrap();
-    let all = session.world().plan().all();
+    let all = session.world().plan.all();
     let hears = |from: NodeId, to: NodeId| {
         let (from, to) = (Station::from(from), Station::from(to));
         let cut = |cut: &Cut| cut.0.contains(from) && cut.1.contains(to);
@@ -97,7 +97,7 @@ fn shapes_of_partitions_leave_each_member_the_others_that_they_say() {
 fn a_node_that_the_cluster_puts_on_two_sides_fits_neither() {
     let mut session = session(1);
     let owner = session.nodes(&Selector::Coordinator).unwrap()[0];
-    let name = Selector::Name(session.world().plan().names.of_node(owner));
+    let name = Selector::Name(session.world().plan.names.of_node(owner));
     let refused = session.sides(&[name, Selector::Coordinator]);
     assert!(matches!(refused, Err(Unfit::TwoSides(_))), "{refused:?}");
 }

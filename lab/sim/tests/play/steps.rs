@@ -416,12 +416,12 @@ fn answers_are_judged_by_what_came_of_the_step_and_fail_nobody() {
   - ask: { text: Is n1 up?, answer: { node: n1, is: up } }
   - ask: { text: How many votes are needed?, answer: 2 }
 ");
-    let session = sim::open(lab, Options::new(1)).unwrap();
+    let mut session = sim::open(lab, Options::new(1)).unwrap();
     let mut pupil = Scripted {
         says: vec!["2", "yes", "N3 and n2"],
         ..Scripted::default()
     };
-    let report = play_lesson(session, 1, &mut pupil);
+    let report = play_lesson(&mut session, 1, &mut pupil);
     assert_eq!(report.verdict, Verdict::Passed, "{:?}", report.steps);
     let answers = report.steps.iter().filter_map(|it| it.answer.as_ref());
     let answers: Vec<_> = answers.map(|it| (it.answer.as_str(), it.right)).collect();

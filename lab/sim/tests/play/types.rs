@@ -1,5 +1,6 @@
 //! Resource types that lab files and administrators register.
 
+use play::Backend;
 use std::time::Duration;
 
 use base::code;
@@ -25,7 +26,8 @@ fn running() -> Session<World> {
 }
 
 fn wait(session: &mut Session<World>) {
-    session.run_to(session.world().now() + BOUND);
+    let until = session.world().now() + BOUND;
+    session.run_to(until);
 }
 
 /// The error number of the answer; 0 for success.
@@ -52,7 +54,7 @@ fn remove(name: &str) -> AdminCommand {
 }
 
 fn create(session: &Session<World>, type_name: &str) -> AdminCommand {
-    let plan = session.world().plan();
+    let plan = &session.world().plan;
     let group = plan.names.group("app").unwrap();
     let settings = ResourceSettings::bare("jobs", group, type_name, &plan.defaults);
     let settings = Box::new(settings);
@@ -102,8 +104,8 @@ fn a_registered_type_and_its_resource_survive_a_restart_of_all_nodes() {
     let jobs = Of::Resource("app".to_owned(), "jobs".to_owned());
     assert_eq!(value(&mut session, &jobs, "Type"), "Queue");
     let world = session.world();
-    let jobs = world.plan().names.resource("app", "jobs").unwrap();
-    assert_eq!(world.outside().runs(jobs).len(), 1);
+    let jobs = world.plan.names.resource("app", "jobs").unwrap();
+    assert_eq!(world.outside.runs(jobs).len(), 1);
 }
 
 #[test]

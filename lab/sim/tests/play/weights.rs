@@ -3,8 +3,10 @@
 use base::{NodeId, NodeSet};
 use middle::database::Value;
 use middle::settings::{Settings, votes};
-use play::Machines;
+use play::Backend;
 use play::checkers::is_active;
+use play::machines;
+use play::requests;
 use sim::shape::{Shape, WitnessShape};
 use sim::{Options, World};
 use top::api::{AdminCommand, AdminReply, Object};
@@ -18,7 +20,7 @@ fn pair() -> (World, NodeId, NodeId) {
     };
     let mut world = World::new(plan::Plan::new(&shape.lab()).unwrap(), Options::new(1));
     run(&mut world);
-    let all = world.plan().all();
+    let all = world.plan.all();
     let voter = voters(&world).first().unwrap();
     assert_eq!(voters(&world).len(), 1);
     (world, voter, all.without(voter).first().unwrap())
@@ -43,7 +45,8 @@ fn clear(world: &mut World, object: Object, name: &str) -> bool {
         name,
         value,
     };
-    let request = world.ask(world.live().first().unwrap(), command);
+    let node = world.live().first().unwrap();
+    let request = requests::ask(world, node, command);
     run(world);
     world.asked(request).unwrap().reply == Some(AdminReply::Done)
 }
@@ -68,7 +71,7 @@ fn the_vote_of_the_only_voter_goes_to_the_other_node_which_must_keep_it() {
 #[test]
 fn the_last_node_cannot_turn_dynamic_quorum_off() {
     let (mut world, voter, other) = pair();
-    world.stop(other);
+    machines::stop(&mut world, other);
     run(&mut world);
     assert!(!clear(&mut world, Object::Cluster, "DynamicQuorum"));
     assert_eq!(voters(&world), NodeSet::one(voter));
@@ -82,9 +85,9 @@ fn a_node_that_stops_keeps_its_vote_if_no_other_may_have_one() {
         Object::Node { node: other },
         "NodeWeight"
     ));
-    world.stop(voter);
+    machines::stop(&mut world, voter);
     run(&mut world);
-    world.start(voter);
+    machines::start(&mut world, voter);
     run(&mut world);
     assert_eq!(voters(&world), NodeSet::one(voter));
 }

@@ -73,7 +73,7 @@ const BOOT_LBA: u64 = 2_048;
 const REPEATS: usize = 30_000;
 
 /// A node with something wrong between it and the world.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Cheated<const WHAT: u8> {
     node: Node,
     now: Now,

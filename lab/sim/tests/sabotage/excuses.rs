@@ -3,14 +3,15 @@
 //! administrator's word.
 
 use base::{DiskId, NodeSet, StartMode};
-use play::Machines;
-use play::Stage;
+use play::faults;
+use play::machines;
+use play::requests;
 use sim::World;
 use sim::shape::{Shape, WitnessShape};
 use surroundings::Fault;
 use top::api::AdminCommand;
 
-use super::cheat::{self, Cheated};
+use super::cheat::{self};
 use super::{
     GROUP, cut_off, formed, formed_of, found, isolate, node, owner, program_only, runs, unfenced,
 };
@@ -26,7 +27,7 @@ pub(super) fn host_runs_on_a_forced_side() -> Vec<&'static str> {
     let group = GROUP;
     for number in [4, 5] {
         let to = Some(node(number));
-        world.ask(node(4), AdminCommand::MoveGroup { group, to });
+        requests::ask(&mut world, node(4), AdminCommand::MoveGroup { group, to });
         runs(&mut world, 30);
     }
     found(&world)
@@ -35,12 +36,16 @@ pub(super) fn host_runs_on_a_forced_side() -> Vec<&'static str> {
 pub(super) fn host_runs_on_beside_a_frozen_node() -> Vec<&'static str> {
     let mut world = formed_of::<{ cheat::HOSTS_GO_ON }>(&program_only(unfenced()));
     let owner = owner(&world);
-    let others = world.plan().all().without(owner);
+    let others = world.plan.all().without(owner);
     let frozen = others.iter().last().unwrap();
-    world.freeze(frozen).unwrap();
+    machines::freeze(&mut world, frozen).unwrap();
     runs(&mut world, 60);
     let to = others.without(frozen).first();
-    world.ask(owner, AdminCommand::MoveGroup { group: GROUP, to });
+    requests::ask(
+        &mut world,
+        owner,
+        AdminCommand::MoveGroup { group: GROUP, to },
+    );
     runs(&mut world, 30);
     found(&world)
 }
@@ -48,9 +53,9 @@ pub(super) fn host_runs_on_beside_a_frozen_node() -> Vec<&'static str> {
 pub(super) fn never_halts_after_a_short_pause() -> Vec<&'static str> {
     let mut world = formed_of::<{ cheat::NEVER_HALTS }>(&program_only(unfenced()));
     let owner = owner(&world);
-    world.freeze(owner).unwrap();
+    machines::freeze(&mut world, owner).unwrap();
     runs(&mut world, 1);
-    world.thaw(owner).unwrap();
+    machines::thaw(&mut world, owner).unwrap();
     isolate(&mut world, owner);
     runs(&mut world, 40);
     found(&world)
@@ -73,7 +78,7 @@ pub(super) fn claims_quorum_on_one_of_two_sides() -> Vec<&'static str> {
 
 pub(super) fn claims_quorum_after_a_loss() -> Vec<&'static str> {
     let mut world = formed::<{ cheat::CLAIMS_QUORUM }>(5);
-    world.power_off(node(5));
+    machines::power_off(&mut world, node(5));
     runs(&mut world, 30);
     isolate(&mut world, node(3));
     runs(&mut world, 60);
@@ -82,10 +87,8 @@ pub(super) fn claims_quorum_after_a_loss() -> Vec<&'static str> {
 
 pub(super) fn claims_quorum_while_the_witness_is_stolen() -> Vec<&'static str> {
     let mut world = formed::<{ cheat::CLAIMS_QUORUM }>(3);
-    let fault = world.next_fault();
-    world
-        .make(fault, Fault::Preempt(node(3), DiskId(0)))
-        .unwrap();
+    let fault = faults::next_id(&mut world);
+    faults::inject(&mut world, fault, Fault::Preempt(node(3), DiskId(0))).unwrap();
     isolate(&mut world, node(3));
     runs(&mut world, 60);
     found(&world)
@@ -102,22 +105,22 @@ pub(super) fn old_reservation_on_one_of_two_sides() -> Vec<&'static str> {
     let holder = world.storage().holder(DiskId(0)).unwrap();
     let majority = [1, 2, 3].map(node);
     let other = majority.into_iter().find(|it| *it != holder).unwrap();
-    let fault = world.next_fault();
-    world.make(fault, Fault::Preempt(other, DiskId(0))).unwrap();
+    let fault = faults::next_id(&mut world);
+    faults::inject(&mut world, fault, Fault::Preempt(other, DiskId(0))).unwrap();
     runs(&mut world, 60);
     found(&world)
 }
 
 /// Five nodes become two sides that both go on: the first three by their votes, the fourth and the
 /// fifth by an administrator's word.
-fn two_sides<const WHAT: u8>(world: &mut World<Cheated<WHAT>>) {
+fn two_sides(world: &mut World) {
     let minority: NodeSet = [4, 5].map(node).into_iter().collect();
     cut_off(world, minority);
     runs(world, 60);
-    world.stop(node(4));
+    machines::stop(world, node(4));
     runs(world, 10);
     let nodes = minority;
-    world.start_with(node(4), StartMode::ForceQuorum { nodes });
+    machines::start_with(world, node(4), StartMode::ForceQuorum { nodes });
     runs(world, 120);
     let forced = world.picture(node(4)).unwrap();
     assert!(forced.ready && forced.tag.authority() > 0);

@@ -9,8 +9,10 @@ mod cheat;
 mod excuses;
 mod products;
 
-use play::Machines;
-use play::Stage;
+use play::Backend;
+use play::faults;
+use play::machines;
+use play::requests;
 use std::collections::BTreeSet;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -227,13 +229,14 @@ fn clean() -> Result<(), Failed> {
     let owner = owner(&world);
     isolate(&mut world, owner);
     runs(&mut world, 120);
-    let fault = world.next_fault();
-    world
-        .make(fault, Fault::Preempt(node(1), DiskId(1)))
-        .unwrap();
-    world
-        .make(fault, Fault::Machine(node(2), MachineFault::DiskFails))
-        .unwrap();
+    let fault = faults::next_id(&mut world);
+    faults::inject(&mut world, fault, Fault::Preempt(node(1), DiskId(1))).unwrap();
+    faults::inject(
+        &mut world,
+        fault,
+        Fault::Machine(node(2), MachineFault::DiskFails),
+    )
+    .unwrap();
     runs(&mut world, 120);
     world.end_lab();
     let found = found(&world);
@@ -251,7 +254,12 @@ fn host_runs_on() -> Vec<&'static str> {
 
 fn host_outlives_its_group() -> Vec<&'static str> {
     let mut world = formed_of::<{ cheat::HOSTS_GO_ON }>(&program_only(unfenced()));
-    world.ask(owner(&world), AdminCommand::OfflineGroup { group: GROUP });
+    let node = owner(&world);
+    requests::ask(
+        &mut world,
+        node,
+        AdminCommand::OfflineGroup { group: GROUP },
+    );
     runs(&mut world, 30);
     world.end_lab();
     found(&world)
@@ -285,9 +293,9 @@ fn claims_quorum() -> Vec<&'static str> {
 fn old_reservation() -> Vec<&'static str> {
     let mut world = formed::<{ cheat::OLD_RESERVATION }>(3);
     runs(&mut world, 30);
-    let other = world.plan().all().without(owner(&world)).first().unwrap();
-    let fault = world.next_fault();
-    world.make(fault, Fault::Preempt(other, DiskId(1))).unwrap();
+    let other = world.plan.all().without(owner(&world)).first().unwrap();
+    let fault = faults::next_id(&mut world);
+    faults::inject(&mut world, fault, Fault::Preempt(other, DiskId(1))).unwrap();
     runs(&mut world, 120);
     found(&world)
 }
@@ -314,28 +322,37 @@ fn one_view_id() -> Vec<&'static str> {
 fn forgetful_disk() -> Vec<&'static str> {
     let mut world = formed::<{ cheat::FORGETFUL_DISK }>(3);
     let group = GROUP;
-    world.ask(owner(&world), AdminCommand::OfflineGroup { group });
+    let node = owner(&world);
+    requests::ask(&mut world, node, AdminCommand::OfflineGroup { group });
     runs(&mut world, 30);
-    let all: Vec<NodeId> = world.plan().all().iter().collect();
-    all.iter().for_each(|node| world.power_off(*node));
+    let all: Vec<NodeId> = world.plan.all().iter().collect();
+    all.iter()
+        .for_each(|node| machines::power_off(&mut world, *node));
     // The witness disk has a copy, and that one remembers.
-    let fault = world.next_fault();
-    world
-        .make(fault, Fault::WitnessUnreachable(world.plan().all()))
-        .unwrap();
-    all.iter().for_each(|node| world.power_on(*node));
+    let fault = faults::next_id(&mut world);
+    let from = world.plan.all();
+    faults::inject(&mut world, fault, Fault::WitnessUnreachable(from)).unwrap();
+    all.iter()
+        .for_each(|node| machines::power_on(&mut world, *node));
     runs(&mut world, 300);
     found(&world)
 }
 
 fn disk_failure_hidden() -> Vec<&'static str> {
     let mut world = formed::<{ cheat::DISK_FAILURE_HIDDEN }>(3);
-    let fault = world.next_fault();
+    let fault = faults::next_id(&mut world);
     let owner = owner(&world);
-    world
-        .make(fault, Fault::Machine(owner, MachineFault::DiskFails))
-        .unwrap();
-    world.ask(owner, AdminCommand::OfflineGroup { group: GROUP });
+    faults::inject(
+        &mut world,
+        fault,
+        Fault::Machine(owner, MachineFault::DiskFails),
+    )
+    .unwrap();
+    requests::ask(
+        &mut world,
+        owner,
+        AdminCommand::OfflineGroup { group: GROUP },
+    );
     runs(&mut world, 60);
     found(&world)
 }
@@ -346,7 +363,11 @@ fn effect_first() -> Vec<&'static str> {
     // goes round.
     for number in [1, 2, 3, 1, 2, 3] {
         let to = Some(node(number));
-        world.ask(node(number), AdminCommand::MoveGroup { group: GROUP, to });
+        requests::ask(
+            &mut world,
+            node(number),
+            AdminCommand::MoveGroup { group: GROUP, to },
+        );
         runs(&mut world, 20);
     }
     found(&world)
@@ -368,13 +389,13 @@ fn tries_too_early() -> Vec<&'static str> {
 
 fn fails_others() -> Vec<&'static str> {
     let mut world = formed::<{ cheat::FAILS_OTHERS }>(3);
-    let fault = world.next_fault();
-    world
-        .make(
-            fault,
-            Fault::Resource(ADDRESS_RESOURCE, Behaviour::Crashing),
-        )
-        .unwrap();
+    let fault = faults::next_id(&mut world);
+    faults::inject(
+        &mut world,
+        fault,
+        Fault::Resource(ADDRESS_RESOURCE, Behaviour::Crashing),
+    )
+    .unwrap();
     // The host ends when the address comes online on the other node.
     moves(&mut world);
     found(&world)
@@ -383,14 +404,14 @@ fn fails_others() -> Vec<&'static str> {
 fn empty_promise() -> Vec<&'static str> {
     let mut world = formed::<{ cheat::EMPTY_PROMISE }>(3);
     let (node, drain) = (node(2), false);
-    world.ask(node, AdminCommand::PauseNode { node, drain });
+    requests::ask(&mut world, node, AdminCommand::PauseNode { node, drain });
     runs(&mut world, 120);
     found(&world)
 }
 
 fn talks_too_much() -> Vec<&'static str> {
     let shape = shape(3);
-    let world = World::<Cheated<{ cheat::TALKS_TOO_MUCH }>>::new(
+    let world = World::with_service::<Cheated<{ cheat::TALKS_TOO_MUCH }>>(
         Plan::new(&shape.lab()).unwrap(),
         Options::new(1),
     );
@@ -432,52 +453,55 @@ fn unfenced() -> Shape {
 }
 
 /// A cluster that has formed and brought everything online.
-fn formed<const WHAT: u8>(nodes: u8) -> World<Cheated<WHAT>> {
-    formed_of(&shape(nodes).lab())
+fn formed<const WHAT: u8>(nodes: u8) -> World {
+    formed_of::<WHAT>(&shape(nodes).lab())
 }
 
-fn formed_of<const WHAT: u8>(lab: &Lab) -> World<Cheated<WHAT>> {
-    let mut world = World::new(Plan::new(lab).unwrap(), Options::new(1));
+fn formed_of<const WHAT: u8>(lab: &Lab) -> World {
+    let mut world = World::with_service::<Cheated<WHAT>>(Plan::new(lab).unwrap(), Options::new(1));
     world.run_to(Timestamp::ZERO + Duration::from_secs(30));
     world
 }
 
-fn owner<const WHAT: u8>(world: &World<Cheated<WHAT>>) -> NodeId {
-    let pictures = world.plan().all();
+fn owner(world: &World) -> NodeId {
+    let pictures = world.plan.all();
     let mut pictures = pictures.iter().filter_map(|it| world.picture(it));
     pictures.find_map(|it| it.groups.get(&GROUP)).unwrap().owner
 }
 
-fn runs<const WHAT: u8>(world: &mut World<Cheated<WHAT>>, seconds: u64) {
+fn runs(world: &mut World, seconds: u64) {
     let until = world.now() + Duration::from_secs(seconds);
     world.run_to(until);
 }
 
-fn moves<const WHAT: u8>(world: &mut World<Cheated<WHAT>>) {
+fn moves(world: &mut World) {
     let owner = owner(world);
-    let to = world.plan().all().without(owner).first();
-    world.ask(owner, AdminCommand::MoveGroup { group: GROUP, to });
+    let to = world.plan.all().without(owner).first();
+    requests::ask(world, owner, AdminCommand::MoveGroup { group: GROUP, to });
     runs(world, 30);
 }
 
-fn found<const WHAT: u8>(world: &World<Cheated<WHAT>>) -> Vec<&'static str> {
-    let violations = world.jury().violations().iter();
+fn found(world: &World) -> Vec<&'static str> {
+    let violations = world.jury.violations().iter();
     violations.map(|it| it.checker).collect()
 }
 
 /// Cuts a node off from all others, in both directions.
-fn isolate<const WHAT: u8>(world: &mut World<Cheated<WHAT>>, which: NodeId) {
+fn isolate(world: &mut World, which: NodeId) {
     cut_off(world, NodeSet::one(which));
 }
 
-fn cut_off<const WHAT: u8>(world: &mut World<Cheated<WHAT>>, inside: NodeSet) {
-    let outside = world.plan().all().difference(inside);
-    let fault = world.next_fault();
+fn cut_off(world: &mut World, inside: NodeSet) {
+    let outside = world.plan.all().difference(inside);
+    let fault = faults::next_id(world);
     for (from, to) in [(inside, outside), (outside, inside)] {
         let (from, to) = (from.into(), to.into());
         let network = NetworkId(0);
-        world
-            .make(fault, Fault::Network(Rule::Cut { from, to, network }))
-            .unwrap();
+        faults::inject(
+            world,
+            fault,
+            Fault::Network(Rule::Cut { from, to, network }),
+        )
+        .unwrap();
     }
 }

@@ -1,7 +1,8 @@
 //! Planted faults in how the cluster treats availability groups, virtual machines and pools.
 
 use file::model::SqlFault;
-use play::Stage;
+use play::faults;
+use play::requests;
 use sim::{Options, World};
 use surroundings::products::ProductFault;
 use surroundings::{Fault, MachineFault};
@@ -57,26 +58,27 @@ cluster:
     web: { resources: { vm: { type: virtual-machine } } }
 ";
 
-fn formed<const WHAT: u8>(lease: &str) -> (World<Cheated<WHAT>>, base::ResourceId) {
+fn formed<const WHAT: u8>(lease: &str) -> (World, base::ResourceId) {
     let text = LAB.replace("20000", lease);
     let plan = plan::Plan::new(&file::check("lab", text.as_bytes()).lab.unwrap()).unwrap();
     let resource = plan.names.resource("db", "ag").unwrap();
-    let mut world = World::new(plan, Options::new(1));
+    let mut world = World::with_service::<Cheated<WHAT>>(plan, Options::new(1));
     runs(&mut world, 60);
     (world, resource)
 }
 
-fn inject<const WHAT: u8>(world: &mut World<Cheated<WHAT>>, fault: Fault, seconds: u64) {
-    let id = world.next_fault();
-    world.make(id, fault).unwrap();
+fn inject(world: &mut World, fault: Fault, seconds: u64) {
+    let id = faults::next_id(world);
+    faults::inject(world, id, fault).unwrap();
     runs(world, seconds);
-    world.heal(id);
+    faults::heal(world, id);
 }
 
 fn primary_outlives_offline() -> Vec<&'static str> {
     let (mut world, resource) = formed::<{ cheat::HOSTS_GO_ON }>("20000");
     let (to, allow_data_loss) = (node(2), false);
-    world.ask(
+    requests::ask(
+        &mut world,
         to,
         AdminCommand::FailOverReplica {
             resource,
@@ -128,12 +130,13 @@ fn refusal_is_ignored() -> Vec<&'static str> {
 
 fn fails_to_migrate<const WHAT: u8>() -> Vec<&'static str> {
     let (mut world, _) = formed::<WHAT>("20000");
-    let machine = world.plan().names.resource("web", "vm").unwrap();
+    let machine = world.plan.names.resource("web", "vm").unwrap();
     let (group, migration) = (
-        world.plan().model.resources[&machine].group,
+        world.plan.model.resources[&machine].group,
         base::migration::Migration::Live,
     );
-    world.ask(
+    requests::ask(
+        &mut world,
         node(1),
         AdminCommand::MigrateMachine {
             group,
@@ -162,7 +165,7 @@ fn pauses_while_degraded<const WHAT: u8>() -> Vec<&'static str> {
         10,
     );
     let (node, drain) = (node(1), false);
-    world.ask(node, AdminCommand::PauseNode { node, drain });
+    requests::ask(&mut world, node, AdminCommand::PauseNode { node, drain });
     runs(&mut world, 10);
     crate::found(&world)
 }

@@ -113,12 +113,12 @@ impl Failover {
     fn play(&self, lab: &Lab, backend: Backend, seed: u64) -> anyhow::Result<RunReport> {
         let mut silent = |_: &_| {};
         let Some(machines) = backend.machines() else {
-            let session = sim::open(lab.clone(), Options::new(seed))?;
-            return Ok(play::play_in(session, seed, &mut silent));
+            let mut session = sim::open(lab.clone(), Options::new(seed))?;
+            return Ok(play::play_in(&mut session, seed, &mut silent));
         };
         let live = local::build_silently(lab, seed, machines)?;
-        let session = Session::on(lab.clone(), live, seed);
-        Ok(play::play_in(session, seed, &mut silent))
+        let mut session = Session::on(lab.clone(), live, seed);
+        Ok(play::play_in(&mut session, seed, &mut silent))
     }
 
     fn document(&self, lab: &Lab, rows: &[Row<'_>]) -> Value {

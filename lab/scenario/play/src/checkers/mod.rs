@@ -53,7 +53,7 @@ use plan::Plan;
 use surroundings::outside::{Outside, RunChange};
 use top::api::AdminReply;
 
-use crate::stage::Asked;
+use crate::backend::Asked;
 use overlaps::Overlaps;
 pub use overlaps::{Exempt, Overlap, Reason};
 
@@ -262,6 +262,8 @@ pub struct Violation {
 #[derive(Clone, Debug)]
 pub struct Jury {
     checkers: Vec<Box<dyn Checker>>,
+    /// Those that see changes later, sorted by when they happened.
+    ordered: Vec<Box<dyn Checker>>,
     violations: Vec<Violation>,
     unchecked: Vec<&'static str>,
     overlaps: Overlaps,
@@ -301,6 +303,7 @@ impl Jury {
                 Box::<degraded_pause::DegradedPause>::default(),
                 Box::<no_leaks::NoLeaks>::default(),
             ],
+            ordered: Vec::new(),
             violations: Vec::new(),
             unchecked: Vec::new(),
             overlaps: Overlaps::default(),
@@ -309,7 +312,8 @@ impl Jury {
 
     /// Names and clauses of the checkers that judge.
     pub fn rules(&self) -> impl Iterator<Item = (&'static str, &'static str)> + '_ {
-        self.checkers.iter().map(|it| (it.name(), it.clause()))
+        let all = self.checkers.iter().chain(&self.ordered);
+        all.map(|it| (it.name(), it.clause()))
     }
 
     /// What was found so far.
@@ -320,8 +324,19 @@ impl Jury {
 
     /// Lets only those judge that `keep` says yes to.
     pub fn keep(&mut self, keep: impl Fn(&str) -> bool) {
-        let dropped = self.checkers.extract_if(.., |it| !keep(it.name()));
-        self.unchecked.extend(dropped.map(|it| it.name()));
+        for checkers in [&mut self.checkers, &mut self.ordered] {
+            let dropped = checkers.extract_if(.., |it| !keep(it.name()));
+            self.unchecked.extend(dropped.map(|it| it.name()));
+        }
+    }
+
+    /// From now on these checkers get changes from [`Self::see_ordered`] only. That is for a
+    /// backend that hears of events in another order than they happened in.
+    pub fn defer(&mut self, names: &[&str]) {
+        let deferred = self
+            .checkers
+            .extract_if(.., |it| names.contains(&it.name()));
+        self.ordered.extend(deferred);
     }
 
     /// Names of the checkers that [`Self::keep`] has turned off.
@@ -335,10 +350,24 @@ impl Jury {
         self.overlaps.all()
     }
 
-    /// Shows a change to everyone.
+    /// Shows a change to the checkers that are not deferred.
     pub fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) {
+        self.show(false, scene, change);
+    }
+
+    /// Shows a change to the deferred checkers.
+    pub fn see_ordered(&mut self, scene: &Scene<'_>, change: &Change<'_>) {
+        self.show(true, scene, change);
+    }
+
+    fn show(&mut self, ordered: bool, scene: &Scene<'_>, change: &Change<'_>) {
         let (violations, overlaps) = (&mut self.violations, &mut self.overlaps);
-        self.checkers.retain_mut(|checker| {
+        let checkers = if ordered {
+            &mut self.ordered
+        } else {
+            &mut self.checkers
+        };
+        checkers.retain_mut(|checker| {
             let Err(what) = checker.see(scene, change) else {
                 overlaps.update(checker.name(), scene.now, checker.exempt());
                 return true;
@@ -350,6 +379,7 @@ impl Jury {
                 clause: checker.clause(),
                 what,
             });
+            violations.sort_by_key(|violation| violation.at);
             false
         });
     }

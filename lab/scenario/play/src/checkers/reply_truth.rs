@@ -69,7 +69,7 @@ impl ReplyTruth {
         }
         let present = shown(scene, node).map(|it| just_done.map_or(it, |done| done.2));
         // Which of two that are under way together comes first is not decided by their replies.
-        let open = |(other, asked): (&RequestId, &crate::stage::Asked)| {
+        let open = |(other, asked): (&RequestId, &crate::backend::Asked)| {
             *other != request
                 && asked.reply.is_none()
                 && subject(&asked.command).is_some_and(|(it, _)| it == node)
@@ -95,7 +95,7 @@ impl ReplyTruth {
 }
 
 fn judge(scene: &Scene<'_>, promise: &Promise) -> Result<(), String> {
-    let other = |(request, asked): (&RequestId, &crate::stage::Asked)| {
+    let other = |(request, asked): (&RequestId, &crate::backend::Asked)| {
         *request != promise.request
             && asked.at + EFFECT_MAX >= promise.made
             && subject(&asked.command).is_some_and(|(node, _)| node == promise.node)

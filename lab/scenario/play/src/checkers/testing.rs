@@ -18,7 +18,7 @@ use top::api::{AdminCommand, AdminReply};
 use top::rcm::ResourceParameters;
 
 use super::{Change, Checker, Ended, Reason, Scene};
-use crate::stage::Asked;
+use crate::backend::Asked;
 
 /// A cluster with one resource of each kind that checkers know.
 const LAB: &str = "

@@ -20,7 +20,7 @@ use surroundings::Life;
 use top::api::fault_domains::FaultDomain;
 use top::api::{AVAILABLE_STORAGE, Described, Object};
 
-use crate::stage::Stage;
+use crate::backend::Backend;
 pub use guid::guid;
 
 /// What members have told.
@@ -55,8 +55,8 @@ fn key(object: &Object) -> String {
 
 /// The snapshot; nothing if the members did not describe the cluster itself.
 #[must_use]
-pub fn snapshot<W: Stage>(world: &W, lab: &Lab, told: &Told<'_>) -> Option<Snapshot> {
-    let (all, plan) = (told.objects(), world.plan());
+pub fn snapshot(world: &dyn Backend, lab: &Lab, told: &Told<'_>) -> Option<Snapshot> {
+    let (all, plan) = (told.objects(), &world.plan);
     let mut groups = each(&all, |it| objects::group(world, it));
     let has_storage = world.functional_level().has(Feature::AvailableStorage);
     if has_storage && !groups.iter().any(|it| it.name == AVAILABLE_STORAGE) {
@@ -65,7 +65,7 @@ pub fn snapshot<W: Stage>(world: &W, lab: &Lab, told: &Told<'_>) -> Option<Snaps
     let mut snapshot = Snapshot {
         version: admin::snapshot::VERSION,
         lab: plan.lab.clone(),
-        backend: world.backend().to_owned(),
+        backend: world.info.name.to_owned(),
         generation: world.functional_level().to_string(),
         up_ms: world.now().as_millis(),
         time_ms: world.wall_start().0 + world.now().as_millis(),

@@ -15,7 +15,7 @@ use top::rcm::model::CORE_GROUP;
 
 use super::storage::unc;
 use super::{guid, machine_state, typed};
-use crate::stage::Stage;
+use crate::backend::Backend;
 
 /// The GroupType of Available Storage.
 const AVAILABLE_TYPE: u64 = 2;
@@ -38,11 +38,11 @@ fn owner(names: &Names, described: &Described) -> Option<String> {
     described.entry.owner.map(|node| names.of_node(node))
 }
 
-pub(super) fn cluster<W: Stage>(world: &W, described: &Described) -> Option<ClusterInfo> {
+pub(super) fn cluster(world: &dyn Backend, described: &Described) -> Option<ClusterInfo> {
     if described.entry.object != Object::Cluster {
         return None;
     }
-    let plan = world.plan();
+    let plan = &world.plan;
     let domain = plan.directory.as_ref().map(|it| it.domain.clone());
     let access = match plan.access_point {
         AccessPoint::AdAndDns => admin::AccessPoint::ActiveDirectoryAndDns,
@@ -60,7 +60,7 @@ pub(super) fn cluster<W: Stage>(world: &W, described: &Described) -> Option<Clus
     })
 }
 
-pub(super) fn node<W: Stage>(world: &W, described: &Described) -> Option<NodeInfo> {
+pub(super) fn node(world: &dyn Backend, described: &Described) -> Option<NodeInfo> {
     let Object::Node { node } = described.entry.object else {
         return None;
     };
@@ -76,7 +76,7 @@ pub(super) fn node<W: Stage>(world: &W, described: &Described) -> Option<NodeInf
     Some(NodeInfo {
         name: described.entry.name.clone(),
         id: node.number().into(),
-        instance: id(world.plan(), "node", &node.to_string()),
+        instance: id(&world.plan, "node", &node.to_string()),
         state: admin::NodeState::from_label(state),
         machine: machine_state(world.life(node)),
         properties: typed(&described.common),
@@ -84,11 +84,11 @@ pub(super) fn node<W: Stage>(world: &W, described: &Described) -> Option<NodeInf
     })
 }
 
-pub(super) fn group<W: Stage>(world: &W, described: &Described) -> Option<GroupInfo> {
+pub(super) fn group(world: &dyn Backend, described: &Described) -> Option<GroupInfo> {
     let Object::Group { group } = described.entry.object else {
         return None;
     };
-    let names = &world.plan().names;
+    let names = &world.plan.names;
     let preferred: Vec<String> = described
         .owners
         .iter()
@@ -101,7 +101,7 @@ pub(super) fn group<W: Stage>(world: &W, described: &Described) -> Option<GroupI
     }
     Some(GroupInfo {
         name: name.to_owned(),
-        id: group_id(world.plan(), group, name),
+        id: group_id(&world.plan, group, name),
         owner: owner(names, described),
         state: GroupState::from_label(&described.entry.state),
         core: group == CORE_GROUP || name == AVAILABLE_STORAGE,
@@ -122,7 +122,7 @@ fn group_id(plan: &Plan, group: GroupId, name: &str) -> String {
 
 /// The group for unused disks of a cluster that has never had one: it is empty, and made with the
 /// first disk. It has the properties that a new group has.
-pub(super) fn available_storage<W: Stage>(world: &W, objects: &[&Described]) -> GroupInfo {
+pub(super) fn available_storage(world: &dyn Backend, objects: &[&Described]) -> GroupInfo {
     let core = objects.iter().find(|it| it.entry.object == Object::Cluster);
     let owner: Option<NodeId> = core.and_then(|it| it.entry.owner);
     let mut unset = Vec::new();
@@ -135,8 +135,8 @@ pub(super) fn available_storage<W: Stage>(world: &W, objects: &[&Described]) -> 
     properties.insert("GroupType".into(), Value::Number(AVAILABLE_TYPE));
     GroupInfo {
         name: AVAILABLE_STORAGE.to_owned(),
-        id: id(world.plan(), "group", AVAILABLE_STORAGE),
-        owner: owner.map(|node| world.plan().names.of_node(node)),
+        id: id(&world.plan, "group", AVAILABLE_STORAGE),
+        owner: owner.map(|node| world.plan.names.of_node(node)),
         state: GroupState::Offline,
         core: true,
         made: false,
@@ -146,11 +146,11 @@ pub(super) fn available_storage<W: Stage>(world: &W, objects: &[&Described]) -> 
     }
 }
 
-pub(super) fn resource<W: Stage>(world: &W, described: &Described) -> Option<ResourceInfo> {
+pub(super) fn resource(world: &dyn Backend, described: &Described) -> Option<ResourceInfo> {
     let Object::Resource { resource } = described.entry.object else {
         return None;
     };
-    let plan = world.plan();
+    let plan = &world.plan;
     let (group, name) = described.entry.name.split_once('/').unwrap_or_default();
     let mut private = typed(&described.private);
     let mut set = |name: &str, text: Option<String>| {
@@ -212,7 +212,7 @@ fn share_path(plan: &Plan) -> Option<String> {
     Some(unc(host.unwrap_or(&share.endpoint), &share.path))
 }
 
-pub(super) fn network<W: Stage>(world: &W, described: &Described) -> Option<NetworkInfo> {
+pub(super) fn network(world: &dyn Backend, described: &Described) -> Option<NetworkInfo> {
     let Object::Network { network } = described.entry.object else {
         return None;
     };
@@ -221,7 +221,7 @@ pub(super) fn network<W: Stage>(world: &W, described: &Described) -> Option<Netw
     let prefix: Option<u32> = prefix.parse().ok();
     Some(NetworkInfo {
         name: described.entry.name.clone(),
-        id: id(world.plan(), "network", &network.to_string()),
+        id: id(&world.plan, "network", &network.to_string()),
         state: NetworkState::from_label(&described.entry.state),
         address: address.to_owned(),
         prefix_length: prefix,
@@ -230,15 +230,15 @@ pub(super) fn network<W: Stage>(world: &W, described: &Described) -> Option<Netw
     })
 }
 
-pub(super) fn interface<W: Stage>(world: &W, described: &Described) -> Option<InterfaceInfo> {
+pub(super) fn interface(world: &dyn Backend, described: &Described) -> Option<InterfaceInfo> {
     let Object::Interface { node, network } = described.entry.object else {
         return None;
     };
     let number = format!("{node}/{network}");
     Some(InterfaceInfo {
         name: described.entry.name.replacen('/', " - ", 1),
-        id: id(world.plan(), "interface", &number),
-        adapter_id: id(world.plan(), "adapter", &number),
+        id: id(&world.plan, "interface", &number),
+        adapter_id: id(&world.plan, "adapter", &number),
         node: text(described, "Node"),
         network: text(described, "Network"),
         address: text(described, "Address"),

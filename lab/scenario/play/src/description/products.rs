@@ -4,10 +4,10 @@ use admin::snapshot::{GuestInfo, PoolInfo, ReplicaInfo, VirtualDiskInfo};
 use base::ResourceId;
 use plan::products::{Pool, Replica};
 
-use crate::stage::Stage;
+use crate::backend::Backend;
 
-pub(super) fn replicas(world: &impl Stage, resource: ResourceId) -> Option<Vec<ReplicaInfo>> {
-    let (plan, products) = (world.plan(), world.outside().products());
+pub(super) fn replicas(world: &dyn Backend, resource: ResourceId) -> Option<Vec<ReplicaInfo>> {
+    let (plan, products) = (&world.plan, world.outside.products());
     let model = products.availability_group(resource)?;
     let info = |it: &Replica| ReplicaInfo {
         node: plan.names.of_node(it.node),
@@ -27,16 +27,16 @@ pub(super) fn replicas(world: &impl Stage, resource: ResourceId) -> Option<Vec<R
     )
 }
 
-pub(super) fn guest(world: &impl Stage, resource: ResourceId) -> Option<GuestInfo> {
-    let guest = world.outside().products().guest(resource)?;
+pub(super) fn guest(world: &dyn Backend, resource: ResourceId) -> Option<GuestInfo> {
+    let guest = world.outside.products().guest(resource)?;
     Some(GuestInfo {
         state: guest.state(),
         boots: guest.boots(),
     })
 }
 
-pub(super) fn pools(world: &impl Stage) -> Vec<PoolInfo> {
-    let (plan, spaces) = (world.plan(), world.outside().products().spaces());
+pub(super) fn pools(world: &dyn Backend) -> Vec<PoolInfo> {
+    let (plan, spaces) = (&world.plan, world.outside.products().spaces());
     let disk = |(id, copies): (&_, &u32)| VirtualDiskInfo {
         disk: plan.names.of_disk(*id),
         copies: *copies,

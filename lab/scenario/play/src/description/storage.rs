@@ -11,11 +11,11 @@ use top::api::{Described, Object};
 use top::rcm::ResourceParameters;
 
 use super::objects::disk_guid;
-use crate::stage::Stage;
+use crate::backend::Backend;
 
 /// Every disk that the members see.
-pub(super) fn disks<W: Stage>(world: &W, objects: &[&Described]) -> Vec<DiskInfo> {
-    let plan = world.plan();
+pub(super) fn disks(world: &dyn Backend, objects: &[&Described]) -> Vec<DiskInfo> {
+    let plan = &world.plan;
     let disk = |disk: &plan::Disk| {
         let name = plan.names.of_disk(disk.id);
         let user = user(world, objects, disk.id);
@@ -59,12 +59,12 @@ pub(super) fn unc(host: &str, path: &str) -> String {
 }
 
 /// The resource that stands for a disk.
-fn user<'d, W: Stage>(
-    world: &W,
+fn user<'d>(
+    world: &dyn Backend,
     objects: &[&'d Described],
     wanted: DiskId,
 ) -> Option<&'d Described> {
-    let resources = &world.plan().model.resources;
+    let resources = &world.plan.model.resources;
     let stands_for = |it: &&&'d Described| {
         let Object::Resource { resource } = it.entry.object else {
             return false;
@@ -76,7 +76,7 @@ fn user<'d, W: Stage>(
 }
 
 /// The state of a cluster shared volume on each running node; nothing for other disks.
-fn volumes<W: Stage>(world: &W, disk: DiskId) -> Option<BTreeMap<String, VolumeAccess>> {
+fn volumes(world: &dyn Backend, disk: DiskId) -> Option<BTreeMap<String, VolumeAccess>> {
     let mut nodes = BTreeMap::new();
     for node in world.live().iter() {
         let known = world.picture(node).and_then(|it| it.volumes.get(&disk));
@@ -85,7 +85,7 @@ fn volumes<W: Stage>(world: &W, disk: DiskId) -> Option<BTreeMap<String, VolumeA
                 state: VolumeState::from_label(known.state.label()),
                 coordinator: known.is_coordinator,
             };
-            nodes.insert(world.plan().names.of_node(node), state);
+            nodes.insert(world.plan.names.of_node(node), state);
         }
     }
     (!nodes.is_empty()).then_some(nodes)

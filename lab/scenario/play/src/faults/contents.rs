@@ -8,31 +8,26 @@ use surroundings::contents::{Contents, Corruption};
 use surroundings::volumes::corruption_of;
 use top::rcm::ResourceParameters;
 
-use super::Breakable;
-use crate::stage::Unable;
+use crate::backend::{Backend, FaultCommand, Unable};
 
 /// Sets the dirty bit of a volume; only a check of the volume clears it.
-pub(super) fn mark_corrupt<B: Breakable + ?Sized>(lab: &mut B, disk: DiskId) -> Result<(), Unable> {
-    let mut pieces = corruption_of(lab.plan(), disk).into_iter();
-    pieces.try_for_each(|it| lab.write_disk(disk, it.offset, &it.bytes))
+pub(super) fn mark_corrupt(lab: &mut dyn Backend, disk: DiskId) -> Result<(), Unable> {
+    let mut pieces = corruption_of(&lab.plan, disk).into_iter();
+    pieces.try_for_each(|it| lab.apply(FaultCommand::WriteDisk(disk, it.offset, &it.bytes)))
 }
 
-pub(super) fn corrupt_root<B: Breakable + ?Sized>(
-    lab: &mut B,
-    id: FaultId,
-    disk: DiskId,
-) -> Result<(), Unable> {
+pub(super) fn corrupt_root(lab: &mut dyn Backend, id: FaultId, disk: DiskId) -> Result<(), Unable> {
     corrupt(lab, id, disk, &|contents| contents.corrupt_root())
 }
 
-pub(super) fn corrupt_first_file<B: Breakable + ?Sized>(
-    lab: &mut B,
+pub(super) fn corrupt_first_file(
+    lab: &mut dyn Backend,
     id: FaultId,
     share: ResourceId,
     disk: DiskId,
 ) -> Result<(), Unable> {
     let path = match lab
-        .plan()
+        .plan
         .model
         .resources
         .get(&share)
@@ -48,53 +43,47 @@ pub(super) fn corrupt_first_file<B: Breakable + ?Sized>(
 
 /// Restores what a fault overwrote, unless another fault needs the damage or the entry has been
 /// rewritten since.
-pub(super) fn restore<B: Breakable + ?Sized>(lab: &mut B, id: FaultId) -> Result<(), Unable> {
-    let all = std::mem::take(&mut lab.standing().corruptions).into_iter();
-    let (healed, kept): (Vec<_>, Vec<_>) = all.partition(|it| it.0 == id);
-    lab.standing().corruptions = kept;
-    for (_, disk, corruption) in healed {
+pub(super) fn restore(lab: &mut dyn Backend, id: FaultId) -> Result<(), Unable> {
+    let active = &mut lab.state_mut().faults.corruptions;
+    for (_, disk, corruption) in active.extract_if(.., |it| it.0 == id).collect::<Vec<_>>() {
         let Corruption { broken, intact, .. } = &corruption;
         let now = lab.read_disk(disk, broken.offset, broken.bytes.len());
         if in_force(lab, disk, &corruption).is_none() && now.as_ref() == Some(&broken.bytes) {
-            lab.write_disk(disk, intact.offset, &intact.bytes)?;
+            lab.apply(FaultCommand::WriteDisk(disk, intact.offset, &intact.bytes))?;
         }
     }
     Ok(())
 }
 
-fn corrupt<B: Breakable + ?Sized>(
-    lab: &mut B,
+fn corrupt(
+    lab: &mut dyn Backend,
     id: FaultId,
     disk: DiskId,
     how: &dyn Fn(Contents<'_>) -> io::Result<Corruption>,
 ) -> Result<(), Unable> {
     let read = |offset, count| lab.read_disk(disk, offset, count);
-    let contents = Contents::of(lab.plan(), disk, &read);
+    let contents = Contents::of(&lab.plan, disk, &read);
     let new = how(contents).map_err(|why| unable(lab, disk, &why.to_string()))?;
     for piece in new.preparation.iter().chain([&new.broken]) {
-        lab.write_disk(disk, piece.offset, &piece.bytes)?;
+        lab.apply(FaultCommand::WriteDisk(disk, piece.offset, &piece.bytes))?;
     }
     // Only the first fault on an entry has seen it intact.
     let corruption = in_force(lab, disk, &new).unwrap_or(new);
-    lab.standing().corruptions.push((id, disk, corruption));
+    lab.state_mut()
+        .faults
+        .corruptions
+        .push((id, disk, corruption));
     Ok(())
 }
 
 /// The same damage, made by a fault that has not been healed.
-fn in_force<B: Breakable + ?Sized>(
-    lab: &mut B,
-    disk: DiskId,
-    like: &Corruption,
-) -> Option<Corruption> {
-    let mut all = lab.standing().corruptions.iter();
+fn in_force(lab: &dyn Backend, disk: DiskId, like: &Corruption) -> Option<Corruption> {
+    let mut all = lab.faults.corruptions.iter();
     let same = all.find(|(_, on, it)| *on == disk && it.broken == like.broken);
     same.map(|(_, _, it)| it.clone())
 }
 
-fn unable<B: Breakable + ?Sized>(lab: &B, disk: DiskId, why: &str) -> Unable {
-    let disk = lab.plan().names.of_disk(disk);
-    Unable {
-        backend: lab.backend(),
-        what: format!("damage the volume of {disk}: {why}"),
-    }
+fn unable(lab: &dyn Backend, disk: DiskId, why: &str) -> Unable {
+    let disk = lab.plan.names.of_disk(disk);
+    lab.unable(&format!("damage the volume of {disk}: {why}"))
 }

@@ -13,7 +13,7 @@ use admin::Refusal;
 use base::{RequestId, Timestamp};
 use top::api::{AdminCommand, AdminReply};
 
-use crate::stage::Stage;
+use crate::backend::Backend;
 pub(crate) use service::ServiceWait;
 use task::TaskWait;
 
@@ -83,7 +83,7 @@ impl Underway {
         }
     }
 
-    /// The requests that it began with; [`Stage::asked`] has their replies.
+    /// The requests that it began with; [`Backend::asked`] has their replies.
     #[must_use]
     pub fn requests(&self) -> &[RequestId] {
         &self.requests
@@ -91,7 +91,7 @@ impl Underway {
 
     /// Whether it goes on, or may, after the cluster has answered its requests.
     #[must_use]
-    pub fn takes_time(&self, world: &impl Stage) -> bool {
+    pub fn takes_time(&self, world: &dyn Backend) -> bool {
         self.left.iter().any(|part| match part {
             Part::Reply(request) => parts_after(world, *request).is_none_or(|it| !it.is_empty()),
             Part::Task(_) | Part::Service(_) => true,
@@ -109,7 +109,7 @@ impl Underway {
     }
 
     /// Its outcome, once all of it has ended.
-    pub fn poll(&mut self, world: &mut impl Stage) -> Option<Outcome> {
+    pub fn poll(&mut self, world: &mut dyn Backend) -> Option<Outcome> {
         while let Some(part) = self.left.front_mut() {
             let (outcome, next) = match part {
                 Part::Reply(request) => (refusal(world, *request), parts_after(world, *request)?),
@@ -127,8 +127,8 @@ impl Underway {
 
     /// What it waits for now, for a message.
     #[must_use]
-    pub fn waits_for(&self, world: &impl Stage) -> String {
-        let names = &world.plan().names;
+    pub fn waits_for(&self, world: &dyn Backend) -> String {
+        let names = &world.plan.names;
         match self.left.front() {
             Some(Part::Task(task)) => task.words(names),
             Some(Part::Service(service)) => service.words(names),
@@ -137,7 +137,7 @@ impl Underway {
     }
 }
 
-fn refusal(world: &impl Stage, request: RequestId) -> Outcome {
+fn refusal(world: &dyn Backend, request: RequestId) -> Outcome {
     match world.asked(request).and_then(|it| it.reply.as_ref()) {
         Some(AdminReply::Refused { code, reason, .. }) => Outcome::Refused(Refusal {
             reason: reason.clone(),
@@ -148,7 +148,7 @@ fn refusal(world: &impl Stage, request: RequestId) -> Outcome {
 }
 
 /// What follows the reply to a request; none before that has come.
-fn parts_after(world: &impl Stage, request: RequestId) -> Option<Vec<Part>> {
+fn parts_after(world: &dyn Backend, request: RequestId) -> Option<Vec<Part>> {
     let asked = world.asked(request)?;
     Some(match (&asked.command, asked.reply.as_ref()?) {
         (_, AdminReply::Accepted { tasks }) => {

@@ -9,9 +9,9 @@ use plan::Names;
 use surroundings::Life;
 
 use super::Outcome;
+use crate::backend::Backend;
 use crate::checkers::is_active;
 use crate::observation::authority;
-use crate::stage::Stage;
 
 /// How long a node may take to join a cluster that runs, its boot included. Our choice.
 const JOIN_MAX: Duration = Duration::from_secs(300);
@@ -42,7 +42,7 @@ pub(crate) struct ServiceWait {
 
 impl ServiceWait {
     /// For the end of the service that runs now.
-    pub(crate) fn end(world: &impl Stage, node: NodeId) -> Self {
+    pub(crate) fn end(world: &dyn Backend, node: NodeId) -> Self {
         Self {
             awaited: Awaited::End,
             ..Self::start(world, node)
@@ -50,7 +50,7 @@ impl ServiceWait {
     }
 
     /// For the next start of the service.
-    pub(crate) fn start(world: &impl Stage, node: NodeId) -> Self {
+    pub(crate) fn start(world: &dyn Backend, node: NodeId) -> Self {
         Self {
             old: world.picture(node).map(|it| it.incarnation),
             ..Self::join(node)
@@ -58,7 +58,7 @@ impl ServiceWait {
     }
 
     /// For the next start of the service, with an option.
-    pub(crate) fn start_with(world: &impl Stage, node: NodeId, mode: StartMode) -> Self {
+    pub(crate) fn start_with(world: &dyn Backend, node: NodeId, mode: StartMode) -> Self {
         let awaited = match mode {
             StartMode::ForceQuorum { .. } | StartMode::FixQuorum => Awaited::ForcedStart,
             _ => Awaited::Start,
@@ -85,7 +85,7 @@ impl ServiceWait {
         alone.or(self.since.map(|it| it + JOIN_MAX))
     }
 
-    pub(super) fn poll(&mut self, world: &impl Stage) -> Option<Outcome> {
+    pub(super) fn poll(&mut self, world: &dyn Backend) -> Option<Outcome> {
         let running = world.picture(self.node).map(|it| it.incarnation);
         if running.is_some() && running == self.old {
             return None;
@@ -97,7 +97,7 @@ impl ServiceWait {
     }
 
     /// Whether no member has the old service in its view. A successor that has joined shows it too.
-    fn is_out(&self, world: &impl Stage) -> bool {
+    fn is_out(&self, world: &dyn Backend) -> bool {
         let live = world.live();
         let pictures = live.iter().filter_map(|it| world.picture(it));
         let mut members = pictures.filter(|it| it.state != NodeState::Joining);
@@ -107,7 +107,7 @@ impl ServiceWait {
 
     /// Whether the node is active, and every member has recorded the release that it runs: the
     /// next operation may depend on that.
-    fn is_member(&self, world: &impl Stage) -> bool {
+    fn is_member(&self, world: &dyn Backend) -> bool {
         let Some(own) = world.picture(self.node).filter(|it| is_active(it)) else {
             return false;
         };
@@ -123,13 +123,13 @@ impl ServiceWait {
         })
     }
 
-    fn joined(&mut self, world: &impl Stage) -> Option<Outcome> {
+    fn joined(&mut self, world: &dyn Backend) -> Option<Outcome> {
         let (now, life) = (world.now(), world.life(self.node));
         if life == Life::Running && self.is_member(world) {
             return Some(Outcome::Succeeded);
         }
         // Nodes are started one by one, and the first of them cannot have quorum.
-        let nodes = world.plan().all();
+        let nodes = world.plan.all();
         let lacks_nodes = nodes.contains(self.node) && !nodes.is_subset(world.live());
         let may_wait = self.awaited == Awaited::Start && lacks_nodes;
         if life == Life::Running && may_wait && authority(world).is_none() {
@@ -140,7 +140,7 @@ impl ServiceWait {
         if now < *self.since.get_or_insert(now) + JOIN_MAX {
             return None;
         }
-        let (name, seconds) = (world.plan().names.of_node(self.node), JOIN_MAX.as_secs());
+        let (name, seconds) = (world.plan.names.of_node(self.node), JOIN_MAX.as_secs());
         let reason = format!("{name} has not joined the cluster within {seconds} s");
         Some(Outcome::failed(code::TIMEOUT, reason))
     }

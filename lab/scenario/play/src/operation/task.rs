@@ -8,9 +8,10 @@ use plan::Names;
 use top::api::{AdminCommand, AdminReply, Task, Work};
 
 use super::Outcome;
+use crate::backend::Backend;
 use crate::checkers::is_active;
 use crate::observation::authority;
-use crate::stage::Stage;
+use crate::requests;
 
 /// The pause before a member is asked again that was not responsible.
 const RETRY: Duration = Duration::from_millis(250);
@@ -51,12 +52,12 @@ impl TaskWait {
         }
     }
 
-    pub(super) fn poll(&mut self, world: &mut impl Stage) -> Option<Outcome> {
+    pub(super) fn poll(&mut self, world: &mut dyn Backend) -> Option<Outcome> {
         let now = world.now();
         if let State::Asked(member, request) = self.state
             && let Some(reply) = world.asked(request).and_then(|it| it.reply.clone())
         {
-            world.forget(request);
+            requests::forget(world, request);
             match reply {
                 AdminReply::Done => return Some(Outcome::Succeeded),
                 AdminReply::Refused { code, reason, .. } if !is_transient(code) => {
@@ -79,23 +80,23 @@ impl TaskWait {
             State::Idle(Some((last, retry_at))) if last == responsible && now < retry_at => {
                 return None;
             }
-            State::Asked(_, request) => world.forget(request),
+            State::Asked(_, request) => requests::forget(world, request),
             State::Idle(_) => {}
         }
         let task = self.task;
-        let request = world.call(responsible.0, AdminCommand::AwaitTask { task });
+        let request = requests::call(world, responsible.0, AdminCommand::AwaitTask { task });
         self.state = State::Asked(responsible, request);
         None
     }
 
     /// The owner of the task's group, or its node, if that is an active member; else any.
-    fn responsible(&self, world: &impl Stage) -> Option<Member> {
+    fn responsible(&self, world: &dyn Backend) -> Option<Member> {
         let any = authority(world)?;
         let owner = |group| any.groups.get(&group).map(|it| it.owner);
         let node = match self.task.work {
             Work::MoveGroup { group, .. } | Work::SwitchGroup { group, .. } => owner(group),
             Work::SwitchResource { resource, .. } => {
-                let settings = world.plan().model.resources.get(&resource);
+                let settings = world.plan.model.resources.get(&resource);
                 settings.and_then(|it| owner(it.group))
             }
             Work::Drain { node } => Some(node),
@@ -125,7 +126,7 @@ fn is_transient(code: u32) -> bool {
     [code::NOT_GROUP_OWNER, code::BUSY, code::CALL_FAILED].contains(&code)
 }
 
-fn active(world: &impl Stage, node: NodeId) -> Option<&Picture> {
+fn active(world: &dyn Backend, node: NodeId) -> Option<&Picture> {
     let picture = world.picture(node).filter(|it| is_active(it));
     picture.filter(|_| world.live().contains(node))
 }

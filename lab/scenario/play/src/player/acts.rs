@@ -6,7 +6,6 @@ use file::model::Step;
 use super::Player;
 use super::task::{Task, begin};
 use crate::report::Verdict;
-use crate::stage::Stage;
 
 /// Something that the lab file does not say, done at a time.
 #[derive(Clone, Debug)]
@@ -44,7 +43,7 @@ impl<'s> Hands<'s> {
     }
 
     /// Does what is due; whether nothing is left to do.
-    pub(super) fn poll<W: Stage>(&mut self, player: &mut Player<'_, W>) -> bool {
+    pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
         while let Some((act, later)) = self.left.split_first()
             && act.at <= player.now()
         {
@@ -65,7 +64,7 @@ impl<'s> Hands<'s> {
     }
 }
 
-impl<W: Stage> Player<'_, W> {
+impl Player<'_> {
     /// The scenario is over, because somebody goes on by hand.
     fn take_over(&mut self) {
         if std::mem::replace(&mut self.taken_over, true) {

@@ -5,13 +5,12 @@ use std::collections::BTreeSet;
 use file::model::Selector;
 
 use super::claim::{Found, Judge, text};
-use crate::stage::Stage;
 
-impl<W: Stage> Judge<'_, W> {
+impl Judge<'_> {
     pub(super) fn dns(&self, name: &str, wanted: &BTreeSet<String>) -> Found {
         let (label, world) = (self.session.lab().dns_label(name), self.session.world());
-        let found = world.outside().resolve(label).into_iter();
-        let answers = world.outside().names().is_running(world.networks());
+        let found = world.outside.resolve(label).into_iter();
+        let answers = world.outside.names().is_running(&world.networks);
         let found: BTreeSet<String> = found.filter(|_| answers).collect();
         if found == *wanted {
             return Ok(());
@@ -34,12 +33,12 @@ impl<W: Stage> Judge<'_, W> {
         let stations = self.session.judged_stations(at).map_err(text)?;
         let world = self.session.world();
         stations.iter().try_for_each(|station| {
-            match (world.outside().neighbour(station, address), &wanted) {
+            match (world.outside.neighbour(station, address), &wanted) {
                 (None, None) => Ok(()),
                 (Some(node), Some(wanted)) if wanted.contains(&node) => Ok(()),
                 (None, Some(_)) => Err(format!("{at} has heard nobody announce {address}")),
                 (Some(node), _) => {
-                    let node = world.plan().names.of_node(node);
+                    let node = world.plan.names.of_node(node);
                     Err(format!("{at} believes that {node} has {address}"))
                 }
             }

@@ -10,7 +10,6 @@ use super::Player;
 use crate::operation::{OPERATION_MAX, Outcome, Underway};
 use crate::report::Verdict;
 use crate::session::{Session, Unfit};
-use crate::stage::Stage;
 
 /// How long a step waits for a member to ask and, if it does not wait for the end, for the answer.
 const ANSWER_MAX: Duration = Duration::from_secs(90);
@@ -60,7 +59,7 @@ impl<'s> Answers<'s> {
     }
 
     /// Whether the step is over.
-    pub(super) fn poll<W: Stage>(&mut self, player: &mut Player<'_, W>) -> bool {
+    pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
         let decision = self.decision(&mut player.session);
         let is_late = player.now() >= self.since + self.timeout();
         let late = || self.timed_out(&player.session);
@@ -75,7 +74,7 @@ impl<'s> Answers<'s> {
         true
     }
 
-    fn decision<W: Stage>(&mut self, session: &mut Session<W>) -> Option<Decision> {
+    fn decision(&mut self, session: &mut Session) -> Option<Decision> {
         if self.underway.is_none() {
             match session.act(self.action) {
                 Ok(underway) => self.underway = Some(underway),
@@ -102,7 +101,7 @@ impl<'s> Answers<'s> {
     }
 
     /// The verdict by the cluster's answers alone: the first wrong one, or all of them.
-    fn by_replies<W: Stage>(&self, session: &Session<W>) -> Option<Decision> {
+    fn by_replies(&self, session: &Session) -> Option<Decision> {
         let requests = self.underway.as_ref()?.requests();
         let replies = || requests.iter().filter_map(|it| session.answer(*it));
         let wrong = match requests {
@@ -139,7 +138,7 @@ impl<'s> Answers<'s> {
 
     /// An error that leaves open whether the action was carried out is no evidence for a step that
     /// takes any error.
-    fn doubt<W: Stage>(&self, session: &Session<W>) -> Option<Decision> {
+    fn doubt(&self, session: &Session) -> Option<Decision> {
         let takes_any = matches!(self.ending, Ending::Refused(None) | Ending::Fails(None));
         let mut requests = self
             .underway
@@ -160,7 +159,7 @@ impl<'s> Answers<'s> {
         })
     }
 
-    fn timed_out<W: Stage>(&self, session: &Session<W>) -> Decision {
+    fn timed_out(&self, session: &Session) -> Decision {
         let seconds = self.timeout().as_secs();
         let why = match &self.underway {
             None => Unfit::NobodyToAsk.to_string(),
@@ -180,7 +179,7 @@ fn failed(why: String) -> Decision {
     (Verdict::Failed, Some(why))
 }
 
-impl<W: Stage> Player<'_, W> {
+impl Player<'_> {
     /// Warns of the operations that fail after their steps have passed.
     pub(super) fn watch_unawaited(&mut self) {
         let (world, rows) = (self.session.world_mut(), &mut self.rows);

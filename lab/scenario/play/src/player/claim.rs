@@ -12,18 +12,13 @@ use surroundings::Life;
 use super::{failover, status};
 use crate::observation::NodeSeen;
 use crate::session::{Session, Unfit};
-use crate::stage::Stage;
 use crate::words;
 
 pub(super) type Found = Result<(), String>;
 
 /// Judges a claim. One about several groups begins with `blocker`, and leaves the group there that
 /// it fails on: while thousands come online one by one, each look then ends at once.
-pub(super) fn judge<W: Stage>(
-    claim: &Claim,
-    session: &mut Session<W>,
-    blocker: &mut GroupId,
-) -> Found {
+pub(super) fn judge(claim: &Claim, session: &mut Session, blocker: &mut GroupId) -> Found {
     let mut judge = Judge { session };
     match claim {
         Claim::Cluster { is, at } => judge.cluster(*is, at.as_ref()),
@@ -89,11 +84,11 @@ pub(super) fn judge<W: Stage>(
     }
 }
 
-pub(super) struct Judge<'a, W: Stage> {
-    pub(super) session: &'a mut Session<W>,
+pub(super) struct Judge<'a> {
+    pub(super) session: &'a mut Session,
 }
 
-impl<W: Stage> Judge<'_, W> {
+impl Judge<'_> {
     fn cluster(&mut self, is: ClusterState, at: Option<&Selector>) -> Found {
         let asked = self.asked(at)?;
         let observer = self.session.observer();
@@ -144,7 +139,7 @@ impl<W: Stage> Judge<'_, W> {
 
     /// A member; `None` for a spare server.
     pub(super) fn node(&self, node: NodeId) -> Option<NodeSeen> {
-        let is_member = self.session.world().plan().all().contains(node);
+        let is_member = self.session.world().plan.all().contains(node);
         is_member.then(|| self.session.observer().node(node))
     }
 
@@ -161,7 +156,7 @@ impl<W: Stage> Judge<'_, W> {
     }
 
     fn group(&mut self, group: GroupId, claim: &GroupClaim) -> Found {
-        let name = self.session.world().plan().names.of_group(group);
+        let name = self.session.world().plan.names.of_group(group);
         let seen = self.session.observer().group(group);
         if let Some(is) = claim.is
             && seen.state != Some(is)
@@ -187,7 +182,7 @@ impl<W: Stage> Judge<'_, W> {
             return Err(format!("{name} has {count} owners{on}"));
         }
         if let Some(wanted) = claim.failovers {
-            let count = failover::count(self.session.world().log().entries(), group);
+            let count = failover::count(self.session.world().log.entries(), group);
             if !within(wanted, count) {
                 return Err(format!("{name} has failed over {count} times"));
             }
@@ -197,7 +192,7 @@ impl<W: Stage> Judge<'_, W> {
             self.change(group, &name, owner, change)?;
         }
         if let Some(site) = &claim.site {
-            let plan = self.session.world().plan();
+            let plan = &self.session.world().plan;
             let at = owner.and_then(|node| plan.member(node)?.machine.site.as_ref());
             if at != Some(site) {
                 let at = at.map_or("no site".to_owned(), |at| format!("site {at}"));
@@ -214,11 +209,11 @@ impl<W: Stage> Judge<'_, W> {
             world.life(*node) == Life::Frozen && world.inspect((*node).into()).is_hung
         };
         let runs = |node: &NodeId| {
-            let mut resources = world.plan().model.of_group(group);
-            resources.any(|(id, _)| world.outside().runs(id).contains(*node))
+            let mut resources = world.plan.model.of_group(group);
+            resources.any(|(id, _)| world.outside.runs(id).contains(*node))
         };
         world
-            .plan()
+            .plan
             .all()
             .iter()
             .filter(is_hung)
@@ -253,7 +248,7 @@ impl<W: Stage> Judge<'_, W> {
         if fits {
             return Ok(());
         }
-        let names = &self.session.world().plan().names;
+        let names = &self.session.world().plan.names;
         let before = before.map(|it| format!(", before the {cause} by {}", names.of_node(it)));
         let (owner, before) = (names.of_node(owner), before.unwrap_or_default());
         Err(format!("{name} is owned by {owner}{before}"))
@@ -266,7 +261,7 @@ impl<W: Stage> Judge<'_, W> {
         is: Option<ResourceState>,
         status: Option<&str>,
     ) -> Found {
-        let plan = self.session.world().plan();
+        let plan = &self.session.world().plan;
         let id = plan.names.resource(group, resource);
         let id = id.filter(|it| plan.model.resources.contains_key(it));
         let id = id.ok_or_else(|| format!("there is no resource {group}/{resource}"))?;
@@ -279,7 +274,7 @@ impl<W: Stage> Judge<'_, W> {
             return Ok(());
         };
         let world = self.session.world();
-        let mut parts = status::messages(world.log().entries(), world.plan(), id);
+        let mut parts = status::messages(world.log.entries(), &world.plan, id);
         parts.insert(0, label.to_owned());
         let status = parts.join("; ");
         if contains(&status, wanted) {
@@ -289,7 +284,7 @@ impl<W: Stage> Judge<'_, W> {
     }
 
     fn witness(&self, is: WitnessState) -> Found {
-        let resource = self.session.world().plan().witness_resource;
+        let resource = self.session.world().plan.witness_resource;
         let resource = resource.ok_or_else(|| "the cluster has no witness".to_owned())?;
         let state = self.session.observer().resource(resource).state();
         let wanted = match is {
@@ -305,7 +300,7 @@ impl<W: Stage> Judge<'_, W> {
     }
 
     fn holder(&mut self, lun: &LunRef, holder: Option<&Selector>) -> Found {
-        let disk = self.session.world().plan().names.disk(lun);
+        let disk = self.session.world().plan.names.disk(lun);
         let disk = disk.ok_or_else(|| format!("there is no logical unit {lun}"))?;
         let held = self.session.world().holder(disk);
         let fits = match (holder, held) {
@@ -320,14 +315,14 @@ impl<W: Stage> Judge<'_, W> {
         if fits {
             return Ok(());
         }
-        let names = &self.session.world().plan().names;
+        let names = &self.session.world().plan.names;
         let held = held.map_or("nobody".to_owned(), |node| names.of_node(node));
         Err(format!("{lun} is held by {held}"))
     }
 
     fn event(&mut self, id: u32, node: Option<&Selector>) -> Found {
         let asked = self.asked(node)?;
-        let log = self.session.world().log();
+        let log = &self.session.world().log;
         let mut notices = log.notices(self.session.mark().entry);
         let logged = notices.any(|(_, by, notice)| {
             asked.contains(by) && notice.event_id().map(u32::from) == Some(id)
@@ -341,8 +336,8 @@ impl<W: Stage> Judge<'_, W> {
     fn log(&mut self, wanted: &str, node: Option<&Selector>) -> Found {
         let asked = self.asked(node)?;
         let since = self.session.mark().entry;
-        let names = &self.session.world().plan().names;
-        let mut notices = self.session.world().log().notices(since);
+        let names = &self.session.world().plan.names;
+        let mut notices = self.session.world().log.notices(since);
         let logged = notices.any(|(_, by, notice)| {
             asked.contains(by) && contains(&words::notice_words(notice, names), wanted)
         });
@@ -356,7 +351,7 @@ impl<W: Stage> Judge<'_, W> {
 
     pub(super) fn asked(&mut self, nodes: Option<&Selector>) -> Result<NodeSet, String> {
         match nodes {
-            None => Ok(self.session.world().plan().all()),
+            None => Ok(self.session.world().plan.all()),
             Some(nodes) => Ok(self
                 .session
                 .judged_nodes(nodes)
@@ -367,7 +362,7 @@ impl<W: Stage> Judge<'_, W> {
     }
 
     fn names(&self, nodes: NodeSet) -> String {
-        let names = &self.session.world().plan().names;
+        let names = &self.session.world().plan.names;
         let nodes: Vec<String> = nodes.iter().map(|node| names.of_node(node)).collect();
         nodes.join(", ")
     }

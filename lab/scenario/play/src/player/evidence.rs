@@ -11,7 +11,6 @@ use super::watch::check_pause;
 use crate::machines::SHUTDOWN_PATIENCE;
 use crate::report::{Target, Verdict};
 use crate::session::Injection;
-use crate::stage::Stage;
 use crate::workload::Record;
 
 /// How long a run goes on after its scenario for evidence: a machine may take that long to shut
@@ -32,7 +31,7 @@ pub(super) enum Awaited {
     },
 }
 
-impl<W: Stage> Player<'_, W> {
+impl Player<'_> {
     /// A fault has begun. Its row passes unless a target turns out not to be hit.
     pub(super) fn await_targets(&mut self, row: usize, injection: Injection) {
         self.decide(row, Verdict::Passed, None);
@@ -92,7 +91,7 @@ impl<W: Stage> Player<'_, W> {
 
     /// When evidence has to be looked for even if nothing changes.
     pub(super) fn evidence_deadline(&self) -> Option<Timestamp> {
-        let lateness = self.session.world().lateness();
+        let lateness = self.session.world().info.lateness;
         let interval = |(_, it): &(usize, Awaited)| match it {
             Awaited::Targets(_) => Some(lateness).filter(|it| !it.is_zero()),
             Awaited::Answer { .. } => Some(CLIENT_POLL),

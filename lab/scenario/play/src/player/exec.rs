@@ -9,10 +9,10 @@ use surroundings::net::Station;
 use super::Player;
 use super::claim::Found;
 use super::task::verdict_of;
+use crate::backend::Backend;
 use crate::report::Verdict;
 use crate::session::Session;
 use crate::shell::{Command, CommandId, End, MESSAGE_BYTES, Shell};
-use crate::stage::Stage;
 
 /// How often the command of an expectation is run: its result may change unseen by the lab.
 const REPEAT_EVERY: Duration = Duration::from_secs(1);
@@ -29,7 +29,7 @@ pub(super) struct Run {
 
 impl Run {
     fn start(
-        world: &mut impl Stage,
+        world: &mut dyn Backend,
         machines: Result<Vec<Station>, String>,
         (line, exit): (&str, i32),
         timeout: Duration,
@@ -42,7 +42,7 @@ impl Run {
         let failures = machines.as_ref().err().into_iter().cloned().collect();
         let started = world.now();
         let start = |machine: Station| {
-            let name = world.plan().machine_name(machine.0.into())?.to_owned();
+            let name = world.plan.machine_name(machine.0.into())?.to_owned();
             Some((name, world.shell()?.start(machine, command.clone())))
         };
         Self {
@@ -72,8 +72,8 @@ impl Run {
     }
 
     /// Carries out `do: exec`; `None` if its row is decided already.
-    pub(super) fn of_action<W: Stage>(
-        player: &mut Player<'_, W>,
+    pub(super) fn of_action(
+        player: &mut Player<'_>,
         row: usize,
         (nodes, line, timeout): (&Selector, &str, Option<Duration>),
     ) -> Option<Self> {
@@ -92,7 +92,7 @@ impl Run {
     }
 
     /// Decides the row of `do: exec` once the command has finished; whether it has.
-    pub(super) fn poll_action<W: Stage>(&mut self, player: &mut Player<'_, W>, row: usize) -> bool {
+    pub(super) fn poll_action(&mut self, player: &mut Player<'_>, row: usize) -> bool {
         let shell = player.session.world_mut().shell();
         match shell.and_then(|it| self.poll(it)) {
             None => return false,
@@ -178,7 +178,7 @@ impl Probe {
         }
     }
 
-    pub(super) fn start_if_due<W: Stage>(&mut self, session: &mut Session<W>, schedule: Schedule) {
+    pub(super) fn start_if_due(&mut self, session: &mut Session, schedule: Schedule) {
         let now = session.world().now();
         if self.next_start(schedule).is_none_or(|at| at > now) {
             return;

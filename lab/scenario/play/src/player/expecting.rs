@@ -8,7 +8,6 @@ use super::summary::is_wanted;
 use super::watch::{Facts, Watch};
 use crate::report::Millis;
 use crate::session::Session;
-use crate::stage::Stage;
 
 /// Expectations that are checked side by side.
 #[derive(Debug)]
@@ -23,7 +22,7 @@ impl Expecting {
     ///
     /// # Errors
     /// What is wrong with the text, ready to print.
-    pub fn begin<W: Stage>(session: &Session<W>, text: &str) -> Result<Self, String> {
+    pub fn begin(session: &Session, text: &str) -> Result<Self, String> {
         let began = session.world().now();
         let all = session.parse_expectations(text)?.into_iter();
         let all = all.map(|it| begin(it, began)).collect();
@@ -38,7 +37,7 @@ impl Expecting {
     }
 
     /// Checks those that are still open; returns the verdict once all are decided.
-    pub fn poll<W: Stage>(&mut self, session: &mut Session<W>) -> Option<Response> {
+    pub fn poll(&mut self, session: &mut Session) -> Option<Response> {
         let took = Millis::from(session.world().now().since(self.began));
         let clients = &[];
         let mut facts = Facts { session, clients };
@@ -53,9 +52,9 @@ impl Expecting {
     }
 
     /// As in a run, a violated invariant fails it whatever the expectations say.
-    fn verdict<W: Stage>(&self, session: &Session<W>) -> Response {
+    fn verdict(&self, session: &Session) -> Response {
         let rules = &session.lab().invariants.rules;
-        let violations = session.world().violations().iter();
+        let violations = session.world().jury.violations().iter();
         let violations = violations.filter(|it| is_wanted(it.checker, rules));
         let violations: Vec<String> = violations
             .map(|it| format!("{}: {}", it.checker, it.what))

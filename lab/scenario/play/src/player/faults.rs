@@ -6,9 +6,8 @@ use super::Player;
 use super::task::verdict_of;
 use crate::report::{StepWord, Verdict};
 use crate::session::{Drawing, Unfit};
-use crate::stage::Stage;
 
-impl<W: Stage> Player<'_, W> {
+impl Player<'_> {
     /// Makes the fault of a row.
     pub(super) fn inject(&mut self, row: usize, fault: &Fault) {
         match self.session.inject(fault) {

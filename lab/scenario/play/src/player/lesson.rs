@@ -10,7 +10,6 @@ use super::action::action_words;
 use super::{Player, grading};
 use crate::observation::NodeSeen;
 use crate::session::{Session, Unfit};
-use crate::stage::Stage;
 
 /// Who learns from a lab while it is played.
 pub trait Pupil {
@@ -120,9 +119,9 @@ fn orders(step: &Step) -> String {
 
 /// A line for each node, with its groups, and one for the votes.
 #[must_use]
-pub fn picture<W: Stage>(session: &Session<W>) -> Vec<String> {
+pub fn picture(session: &Session) -> Vec<String> {
     let seen = session.observe();
-    let names = &session.world().plan().names;
+    let names = &session.world().plan.names;
     let owned = |node: &NodeId| {
         let groups = seen
             .groups
@@ -151,7 +150,7 @@ pub fn picture<W: Stage>(session: &Session<W>) -> Vec<String> {
     seen.nodes.iter().map(line).chain([votes]).collect()
 }
 
-impl<W: Stage> Player<'_, W> {
+impl Player<'_> {
     /// Puts the question of a step: what was said, and whether that did the deed, if it is one.
     pub(super) fn put(&mut self, step: &Step, question: &Question) -> (Option<String>, bool) {
         self.show_world();
@@ -215,7 +214,7 @@ impl<W: Stage> Player<'_, W> {
             Err(Unfit::PicksNothing(_)) => Vec::new(),
             nodes => nodes?,
         };
-        let names = &self.session.world().plan().names;
+        let names = &self.session.world().plan.names;
         let names: Vec<String> = nodes.iter().map(|node| names.of_node(*node)).collect();
         let members = self.session.lab().nodes.iter().map(|it| grading::Member {
             name: &it.name,

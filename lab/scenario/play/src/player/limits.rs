@@ -2,11 +2,11 @@
 
 use file::model::Lab;
 
+use crate::backend::Backend;
 use crate::report::{Broken, Failover, Millis, Unchecked};
-use crate::stage::Stage;
 
 /// What was exceeded.
-pub(super) fn exceeded(lab: &Lab, failovers: &[Failover], world: &impl Stage) -> Vec<Broken> {
+pub(super) fn exceeded(lab: &Lab, failovers: &[Failover], world: &dyn Backend) -> Vec<Broken> {
     let broken = |limit: &str, what: String| Broken {
         invariant: limit.to_owned(),
         clause: "invariants.limits of the lab file".to_owned(),
@@ -41,7 +41,7 @@ fn too_slow(lab: &Lab, failovers: &[Failover], elapsed: Millis) -> Option<String
 }
 
 /// A limit that nobody can look at is not kept either.
-fn too_big(lab: &Lab, world: &impl Stage) -> Option<String> {
+fn too_big(lab: &Lab, world: &dyn Backend) -> Option<String> {
     let most = lab.invariants.node_memory_max?;
     let mib = |bytes: u64| bytes >> 20;
     match world.node_memory() {

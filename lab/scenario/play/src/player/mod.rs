@@ -32,10 +32,10 @@ use base::Timestamp;
 use file::model::{Claim, Lab};
 use file::position::Position;
 
+use crate::backend::{Backend, Stop, Unable};
 use crate::operation::Underway;
 use crate::report::{RunReport, Step, StepWord, Verdict};
 use crate::session::Session;
-use crate::stage::{Stage, Stop, Unable};
 use crate::workload::Record;
 
 pub use action::is_disruptive;
@@ -55,88 +55,84 @@ const CLOSING_POLL: Duration = Duration::from_millis(250);
 
 /// Plays the scenario of a session's lab; `progress` hears of each step as it begins.
 #[must_use]
-pub fn play_in<W: Stage>(
-    session: Session<W>,
-    seed: u64,
-    progress: &mut dyn FnMut(&Step),
-) -> RunReport {
-    play_watched(session, seed, progress, &mut |_| true).0
+pub fn play_in(session: &mut Session, seed: u64, progress: &mut dyn FnMut(&Step)) -> RunReport {
+    play_watched(session, seed, progress, &mut |_| true)
 }
 
-/// As [`play_in`]; `watch` looks at the world after every change and says whether to go on. The
-/// session is given back with the world as it was at the end.
+/// As [`play_in`]; `watch` looks at the backend after every change and says whether to go on.
 #[must_use]
-pub fn play_watched<W: Stage>(
-    session: Session<W>,
+pub fn play_watched(
+    session: &mut Session,
     seed: u64,
     progress: &mut dyn FnMut(&Step),
-    watch: &mut dyn FnMut(&W) -> bool,
-) -> (RunReport, Session<W>) {
+    watch: &mut Watcher<'_>,
+) -> RunReport {
     play_all(
         session,
         seed,
         &Acts::default(),
-        progress,
-        watch,
-        &mut Nobody,
+        (progress, watch, &mut Nobody),
     )
 }
 
 /// As [`play_watched`], with what somebody does beside the scenario.
 #[must_use]
-pub fn play_with<W: Stage>(
-    session: Session<W>,
+pub fn play_with(
+    session: &mut Session,
     seed: u64,
     acts: &Acts,
-    watch: &mut dyn FnMut(&W) -> bool,
-) -> (RunReport, Session<W>) {
-    play_all(session, seed, acts, &mut |_| {}, watch, &mut Nobody)
+    watch: &mut Watcher<'_>,
+) -> RunReport {
+    play_all(session, seed, acts, (&mut |_| {}, watch, &mut Nobody))
 }
 
 /// As [`play_in`], for somebody who learns from it.
 #[must_use]
-pub fn play_lesson<W: Stage>(session: Session<W>, seed: u64, pupil: &mut dyn Pupil) -> RunReport {
-    let acts = Acts::default();
-    play_all(session, seed, &acts, &mut |_| {}, &mut |_| true, pupil).0
+pub fn play_lesson(session: &mut Session, seed: u64, pupil: &mut dyn Pupil) -> RunReport {
+    play_all(
+        session,
+        seed,
+        &Acts::default(),
+        (&mut |_| {}, &mut |_| true, pupil),
+    )
 }
 
-fn play_all<W: Stage>(
-    session: Session<W>,
+fn play_all<'p>(
+    session: &'p mut Session,
     seed: u64,
     acts: &Acts,
-    progress: &mut dyn FnMut(&Step),
-    watch: &mut dyn FnMut(&W) -> bool,
-    pupil: &mut dyn Pupil,
-) -> (RunReport, Session<W>) {
+    audience: Audience<'p>,
+) -> RunReport {
     let lab = session.lab().clone();
-    let mut player = Player::new(session, (progress, watch, pupil));
+    let mut player = Player::new(session, audience);
     player.send_clients(&lab);
     player.play(&lab, acts);
-    let report = player.report(&lab, seed);
-    (report, player.session)
+    player.report(&lab, seed)
 }
 
 /// Plays the scenario of a session's lab without its workloads, and leaves the lab running. Returns
 /// the steps as a report has them.
-#[must_use]
-pub fn prepare<W: Stage>(session: Session<W>) -> (Vec<Step>, Session<W>) {
-    let (lab, mut progress, mut watch) = (session.lab().clone(), |_: &Step| {}, |_: &W| true);
-    let mut pupil = Nobody;
-    let mut player = Player::new(session, (&mut progress, &mut watch, &mut pupil));
+pub fn prepare(session: &mut Session) -> Vec<Step> {
+    let (lab, mut progress, mut pupil) = (session.lab().clone(), |_: &Step| {}, Nobody);
+    let watch: &mut Watcher<'_> = &mut |_| true;
+    let mut player = Player::new(session, (&mut progress, watch, &mut pupil));
     player.play(&lab, &Acts::default());
-    (player.rows, player.session)
+    player.rows
 }
 
+/// Looks at the backend after a change, and says whether to go on.
+pub type Watcher<'a> = dyn FnMut(&dyn Backend) -> bool + 'a;
+
 /// Who hears of each step, who looks at each change, and who answers questions.
-type Audience<'p, W> = (
+type Audience<'p> = (
     &'p mut dyn FnMut(&Step),
-    &'p mut dyn FnMut(&W) -> bool,
+    &'p mut Watcher<'p>,
     &'p mut dyn Pupil,
 );
 
 /// Plays one scenario.
-struct Player<'p, W: Stage> {
-    session: Session<W>,
+struct Player<'p> {
+    session: &'p mut Session,
     rows: Vec<Step>,
     always: Vec<Check>,
     /// Rows whose evidence is still to come.
@@ -151,16 +147,18 @@ struct Player<'p, W: Stage> {
     /// Somebody goes on by hand: the scenario is over.
     taken_over: bool,
     progress: &'p mut dyn FnMut(&Step),
-    watch: &'p mut dyn FnMut(&W) -> bool,
+    watch: &'p mut Watcher<'p>,
     pupil: &'p mut dyn Pupil,
 }
 
-impl<'p, W: Stage> Player<'p, W> {
-    fn new(mut session: Session<W>, (progress, watch, pupil): Audience<'p, W>) -> Self {
+impl<'p> Player<'p> {
+    fn new(session: &'p mut Session, (progress, watch, pupil): Audience<'p>) -> Self {
         let rules = session.lab().invariants.rules.clone();
         session
             .world_mut()
-            .keep_checkers(&|name| is_wanted(name, &rules));
+            .state_mut()
+            .jury
+            .keep(|name| is_wanted(name, &rules));
         Self {
             session,
             rows: Vec::new(),
@@ -220,7 +218,7 @@ impl<'p, W: Stage> Player<'p, W> {
     }
 
     fn send_clients(&mut self, lab: &Lab) {
-        let plan = self.session.world().plan();
+        let plan = &self.session.world().plan;
         let clients = lab.workloads.iter();
         self.clients = clients.filter_map(|it| Record::of(it, plan)).collect();
     }
@@ -329,9 +327,9 @@ impl<'p, W: Stage> Player<'p, W> {
             .is_some()
     }
 
-    fn facts(&mut self) -> Facts<'_, W> {
+    fn facts(&mut self) -> Facts<'_> {
         Facts {
-            session: &mut self.session,
+            session: self.session,
             clients: &self.clients,
         }
     }

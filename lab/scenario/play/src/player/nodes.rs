@@ -7,9 +7,8 @@ use middle::settings::votes::Configuration;
 use surroundings::Life;
 
 use super::claim::{Found, Judge, text};
-use crate::stage::Stage;
 
-impl<W: Stage> Judge<'_, W> {
+impl Judge<'_> {
     pub(super) fn nodes(&mut self, nodes: &Selector, is: NodeClaim) -> Found {
         match is {
             NodeClaim::State(state) => self.node_states(nodes, state),
@@ -21,7 +20,7 @@ impl<W: Stage> Judge<'_, W> {
     pub(super) fn nodes_seen(&mut self, nodes: &Selector, is: NodeClaim, at: &Selector) -> Found {
         let judged = self.session.judged_nodes(nodes).map_err(text)?;
         for by in self.session.judged_nodes(at).map_err(text)? {
-            let names = &self.session.world().plan().names;
+            let names = &self.session.world().plan.names;
             if self.session.world().life(by) == Life::Frozen {
                 return Err(format!("{} is frozen", names.of_node(by)));
             }
@@ -58,7 +57,7 @@ impl<W: Stage> Judge<'_, W> {
             let seen = self.node(node);
             let standing = seen.map_or(NodeStanding::Normal, |seen| seen.standing);
             if standing != is {
-                let name = self.session.world().plan().names.of_node(node);
+                let name = self.session.world().plan.names.of_node(node);
                 let (is, not) = (standing.label().to_lowercase(), is.label().to_lowercase());
                 return Err(format!("{name} is {is}, not {not}"));
             }
@@ -68,7 +67,7 @@ impl<W: Stage> Judge<'_, W> {
 
     fn node_states(&mut self, nodes: &Selector, is: NodeState) -> Found {
         for node in self.session.judged_nodes(nodes).map_err(text)? {
-            let name = self.session.world().plan().names.of_node(node);
+            let name = self.session.world().plan.names.of_node(node);
             let Some(mut seen) = self.node(node) else {
                 return Err(format!("there is no node {name}"));
             };
@@ -98,7 +97,7 @@ impl<W: Stage> Judge<'_, W> {
         let nodes = self.session.judged_nodes(nodes).map_err(text)?;
         let settings = Settings::read(&self.member()?.hive);
         nodes.into_iter().try_for_each(|node| {
-            let name = self.session.world().plan().names.of_node(node);
+            let name = self.session.world().plan.names.of_node(node);
             match Configuration::of(&settings)
                 .tally(NodeSet::one(node), false)
                 .have

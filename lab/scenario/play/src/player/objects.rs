@@ -9,9 +9,8 @@ use surroundings::net::Station;
 
 use super::claim::{Found, Judge, text};
 use crate::observation::authority;
-use crate::stage::Stage;
 
-impl<W: Stage> Judge<'_, W> {
+impl Judge<'_> {
     pub(super) fn volume(
         &mut self,
         group: &str,
@@ -23,7 +22,7 @@ impl<W: Stage> Judge<'_, W> {
             Some(nodes) => self.asked(Some(nodes))?,
             None => self.session.world().live(),
         };
-        let plan = self.session.world().plan();
+        let plan = &self.session.world().plan;
         let disk: Option<DiskId> = plan.names.resource(group, resource).and_then(|id| {
             let settings = plan.model.resources.get(&id);
             settings.and_then(|settings| settings.parameters.shared_disk())
@@ -49,7 +48,7 @@ impl<W: Stage> Judge<'_, W> {
 
     pub(super) fn networks(&mut self, networks: &Selector, is: NetworkState) -> Found {
         let picked = self.session.networks(Some(networks)).map_err(text)?;
-        let names = &self.session.world().plan().names;
+        let names = &self.session.world().plan.names;
         for network in picked {
             let state = self.network_state(network)?;
             if state != is {
@@ -63,7 +62,7 @@ impl<W: Stage> Judge<'_, W> {
     pub(super) fn nics(&mut self, nics: &NicSelector, is: InterfaceState) -> Found {
         let networks = self.session.networks(Some(&nics.network)).map_err(text)?;
         let nodes: NodeSet = self.asked(Some(&nics.node))?;
-        let plan = self.session.world().plan();
+        let plan = &self.session.world().plan;
         let mut found = Err("none of these nodes has an adapter on these networks".to_owned());
         for node in nodes.iter() {
             let adapters = plan.member(node).into_iter();
@@ -89,12 +88,12 @@ impl<W: Stage> Judge<'_, W> {
 
     /// Nodes send no heartbeats on a network without a role, so there its links count.
     fn is_unmonitored(&self, network: NetworkId) -> bool {
-        let settings = self.session.world().plan().settings.networks.get(&network);
+        let settings = self.session.world().plan.settings.networks.get(&network);
         settings.is_some_and(|it| it.role == NetworkRole::None)
     }
 
     fn network_state(&self, network: NetworkId) -> Result<NetworkState, String> {
-        let (member, networks) = (self.member()?, self.session.world().networks());
+        let (member, networks) = (self.member()?, &self.session.world().networks);
         if !self.is_unmonitored(network) {
             return Ok(member
                 .networks
@@ -123,12 +122,12 @@ impl<W: Stage> Judge<'_, W> {
     fn nic_state(&self, node: NodeId, network: NetworkId) -> Result<InterfaceState, String> {
         let (member, world) = (self.member()?, self.session.world());
         let is_counted = member.view.is_some_and(|(_, it)| it.contains(node));
-        let is_spare = !world.plan().all().contains(node);
+        let is_spare = !world.plan.all().contains(node);
         let is_unmonitored = self.is_unmonitored(network);
         Ok(match member.interfaces.get(&(node, network)) {
             Some(state) => *state,
             None if is_spare || (is_unmonitored && !is_counted) => InterfaceState::Unavailable,
-            None if is_unmonitored && !world.networks().is_linked(node.into(), network) => {
+            None if is_unmonitored && !world.networks.is_linked(node.into(), network) => {
                 InterfaceState::Failed
             }
             None => InterfaceState::Up,

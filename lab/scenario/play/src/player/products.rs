@@ -7,16 +7,15 @@ use file::model::{
 use surroundings::Life;
 
 use super::claim::{Found, Judge, text, within};
-use crate::stage::Stage;
 
-impl<W: Stage> Judge<'_, W> {
+impl Judge<'_> {
     /// The owners of a group with an availability group are its primaries: a replica that stays
     /// RESOLVING serves nobody.
     pub(super) fn serving(&self, group: GroupId) -> Option<NodeSet> {
         let world = self.session.world();
-        let mut resources = world.plan().model.of_group(group);
+        let mut resources = world.plan.model.of_group(group);
         let model =
-            resources.find_map(|(id, _)| world.outside().products().availability_group(id))?;
+            resources.find_map(|(id, _)| world.outside.products().availability_group(id))?;
         let awake = |it: &NodeId| matches!(world.life(*it), Life::Running | Life::Stopped);
         Some(model.primaries().iter().filter(awake).collect())
     }
@@ -30,8 +29,8 @@ impl<W: Stage> Judge<'_, W> {
     ) -> Found {
         let id = self.session.resource(group, resource).map_err(text)?;
         let nodes = self.session.judged_nodes(nodes).map_err(text)?;
-        let (world, plan) = (self.session.world(), self.session.world().plan());
-        let model = world.outside().products().availability_group(id);
+        let (world, plan) = (self.session.world(), &self.session.world().plan);
+        let model = world.outside.products().availability_group(id);
         nodes.into_iter().try_for_each(|node| {
             let name = plan.names.of_node(node);
             let replica = plan.products.sql.get(&id).and_then(|it| it.replica(node));
@@ -57,16 +56,16 @@ impl<W: Stage> Judge<'_, W> {
     ) -> Found {
         let id = self.session.resource(group, resource).map_err(text)?;
         let world = self.session.world();
-        if !world.plan().model.resources.contains_key(&id) {
+        if !world.plan.model.resources.contains_key(&id) {
             return Err(format!("there is no resource {group}/{resource}"));
         }
-        let mut hosts = world.outside().runs(id).iter();
+        let mut hosts = world.outside.runs(id).iter();
         let paused = hosts.find(|it| world.inspect((*it).into()).is_paused);
         if let (Some(host), Some(GuestState::Running)) = (paused, is) {
-            let host = world.plan().names.of_node(host);
+            let host = world.plan.names.of_node(host);
             return Err(format!("{host}, the host of {group}/{resource}, is frozen"));
         }
-        let guest = world.outside().products().guest(id);
+        let guest = world.outside.products().guest(id);
         let (state, count) = guest.map_or((GuestState::Off, 0), |it| (it.state(), it.boots()));
         if is.is_none_or(|it| it == state) && boots.is_none_or(|it| within(it, count)) {
             return Ok(());
@@ -81,8 +80,8 @@ impl<W: Stage> Judge<'_, W> {
             self.session.array(array).map_err(text)?,
             self.session.world(),
         );
-        let mut disks = world.plan().disks.iter().filter(|disk| disk.array == place);
-        match world.outside().products().spaces().pool(place) {
+        let mut disks = world.plan.disks.iter().filter(|disk| disk.array == place);
+        match world.outside.products().spaces().pool(place) {
             state if state != is => Err(format!("pool {array} is {state}")),
             PoolState::Healthy if disks.all(|disk| self.serves_nobody(disk.id)) => {
                 Err(format!("pool {array} serves no node"))
@@ -93,14 +92,7 @@ impl<W: Stage> Judge<'_, W> {
 
     pub(super) fn virtual_disk(&self, lun: &LunRef, is: VirtualDiskState) -> Found {
         let disk = self.session.disk(lun).map_err(text)?;
-        match self
-            .session
-            .world()
-            .outside()
-            .products()
-            .spaces()
-            .disk(disk)
-        {
+        match self.session.world().outside.products().spaces().disk(disk) {
             state if state != is => Err(format!("virtual disk {lun} is {state}")),
             VirtualDiskState::Healthy if self.serves_nobody(disk) => {
                 Err(format!("virtual disk {lun} serves no node"))
@@ -112,10 +104,6 @@ impl<W: Stage> Judge<'_, W> {
     /// The model of a pool knows its members and drives, but no faults of arrays, LUNs and paths.
     fn serves_nobody(&self, disk: base::DiskId) -> bool {
         let world = self.session.world();
-        !world
-            .plan()
-            .all()
-            .iter()
-            .any(|node| world.serves(node, disk))
+        !world.plan.all().iter().any(|node| world.serves(node, disk))
     }
 }

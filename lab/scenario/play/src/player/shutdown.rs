@@ -7,7 +7,6 @@ use super::Player;
 use crate::log::{Entry, What, WorldEvent};
 use crate::operation::{OPERATION_MAX, ServiceWait, Underway};
 use crate::report::Verdict;
-use crate::stage::Stage;
 
 /// The wait for the cluster services that a fault has asked to stop.
 pub(super) struct Shutdown {
@@ -18,7 +17,7 @@ pub(super) struct Shutdown {
 
 impl Shutdown {
     /// For the fault of this row, which was just injected; none where steps do not wait.
-    pub(super) fn of_fault<W: Stage>(row: usize, player: &Player<'_, W>) -> Option<Self> {
+    pub(super) fn of_fault(row: usize, player: &Player<'_>) -> Option<Self> {
         let (session, world) = (&player.session, player.session.world());
         let asked = |entry: &Entry| match entry.what {
             What::World(WorldEvent::StopAsked(node)) => Some(ServiceWait::end(world, node)),
@@ -26,7 +25,7 @@ impl Shutdown {
         };
         // Every step begins with an entry of its own.
         let is_step = |it: &&Entry| matches!(it.what, What::World(WorldEvent::Step(_)));
-        let entries = world.log().entries().iter().rev();
+        let entries = world.log.entries().iter().rev();
         let waits: Vec<_> = entries
             .take_while(|it| !is_step(it))
             .filter_map(asked)
@@ -43,7 +42,7 @@ impl Shutdown {
     }
 
     /// Whether the step is over.
-    pub(super) fn poll<W: Stage>(&mut self, player: &mut Player<'_, W>) -> bool {
+    pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
         let has_ended = self.underway.poll(player.session.world_mut()).is_some();
         if has_ended || player.now() < self.until {
             return has_ended;

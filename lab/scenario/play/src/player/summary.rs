@@ -4,13 +4,13 @@ use base::Timestamp;
 use file::model::{Invariant, Keep, Lab, Skipped};
 
 use super::{Player, failover, limits};
+use crate::backend::Backend;
 use crate::checkers::{Overlap, Violation};
 use crate::report::writes::StepRef;
 use crate::report::{
     Broken, Exempted, Failover, FailureKind, RunLog, RunReport, Step, StepWord, Unchecked, VERSION,
     Verdict, WorkloadSeen,
 };
-use crate::stage::Stage;
 use crate::workload::{Disruption, Record};
 use crate::{Applications, database_text};
 
@@ -33,7 +33,7 @@ pub(super) fn is_wanted(checker: &str, rules: &[Invariant]) -> bool {
     rules.contains(&rule)
 }
 
-impl<W: Stage> Player<'_, W> {
+impl Player<'_> {
     /// Ends the lab and reports the run.
     pub(super) fn report(&mut self, lab: &Lab, seed: u64) -> RunReport {
         self.session.world_mut().finish_checks();
@@ -44,7 +44,7 @@ impl<W: Stage> Player<'_, W> {
         }
         let mut report = self.report_so_far(lab, seed);
         self.session.world_mut().end_lab();
-        let violations = self.session.world().violations().iter().map(broken);
+        let violations = self.session.world().jury.violations().iter().map(broken);
         report.violations.splice(0..0, violations);
         (report.verdict, report.why) = self.verdict(lab, &report);
         report.failure = match report.verdict {
@@ -136,11 +136,17 @@ impl<W: Stage> Player<'_, W> {
         let checker = |invariant| Unchecked {
             invariant,
             why: match is_wanted(invariant, &lab.invariants.rules) {
-                true => format!("backend {} cannot check it", world.backend()),
+                true => format!("backend {} cannot check it", world.info.name),
                 false => "turned off in the lab file".to_owned(),
             },
         };
-        let mut all: Vec<Unchecked> = world.unchecked().into_iter().map(checker).collect();
+        let mut all: Vec<Unchecked> = world
+            .jury
+            .unchecked()
+            .iter()
+            .copied()
+            .map(checker)
+            .collect();
         all.extend(limits::unchecked(lab, failovers));
         all.extend(self.clients.iter().flat_map(Record::unchecked));
         all.sort_by(|one, other| (&one.why, one.invariant).cmp(&(&other.why, other.invariant)));
@@ -150,7 +156,7 @@ impl<W: Stage> Player<'_, W> {
     /// All but the steps, the verdict and what the checkers have found.
     fn report_so_far(&self, lab: &Lab, seed: u64) -> RunReport {
         let world = self.session.world();
-        let (entries, plan) = (world.log().entries(), world.plan());
+        let (entries, plan) = (world.log.entries(), &world.plan);
         let failovers = failover::breakdown(entries, plan);
         let mut violations = limits::exceeded(lab, &failovers, world);
         violations.extend(self.clients.iter().flat_map(Record::broken));
@@ -160,7 +166,7 @@ impl<W: Stage> Player<'_, W> {
         let not_tested = programs.filter(|_| applications.is_none()).map(|it| {
             format!(
                 "backend `{}` leaves out the programs ({it})",
-                world.backend()
+                world.info.name
             )
         });
         RunReport {
@@ -171,7 +177,7 @@ impl<W: Stage> Player<'_, W> {
             lab: lab.name.clone(),
             seed,
             generation: lab.cluster.generation,
-            backend: world.backend(),
+            backend: world.info.name,
             verdict: Verdict::Inconclusive,
             why: None,
             skipped_expectations: self.expectations(Verdict::NotApplicable),
@@ -179,7 +185,7 @@ impl<W: Stage> Player<'_, W> {
             trace: world.trace_hash(),
             elapsed: world.now().into(),
             unchecked_invariants: self.unchecked(lab, &failovers),
-            exempted_overlaps: exempted(world.overlaps(), world.now()),
+            exempted_overlaps: exempted(world.jury.overlaps().cloned().collect(), world.now()),
             failovers,
             workloads: self.clients.iter().map(Record::seen).collect(),
             violations,
@@ -206,11 +212,11 @@ fn exempted(mut overlaps: Vec<Overlap>, end: Timestamp) -> Vec<Exempted> {
 }
 
 /// The cluster database of each node that runs, by its name.
-fn databases(world: &impl Stage) -> Vec<(String, String)> {
+fn databases(world: &dyn Backend) -> Vec<(String, String)> {
     let nodes = world.live().iter();
     let shown = nodes.filter_map(|node| {
         let picture = world.picture(node)?;
-        let name = world.plan().names.of_node(node);
+        let name = world.plan.names.of_node(node);
         Some((name, database_text::text(&picture.hive)))
     });
     shown.collect()

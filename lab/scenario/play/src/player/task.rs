@@ -16,7 +16,6 @@ use super::shutdown::Shutdown;
 use super::watch::Watch;
 use crate::report::{StepWord, Verdict};
 use crate::session::{Drawing, Unfit};
-use crate::stage::Stage;
 use crate::workload::Record;
 
 /// A step under way.
@@ -62,7 +61,7 @@ impl<'s> Task<'s> {
     }
 
     /// Goes on as far as possible now; whether the step is over.
-    pub(super) fn poll<W: Stage>(&mut self, player: &mut Player<'_, W>) -> bool {
+    pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
         loop {
             let Some(next) = self.advance(player) else {
                 return matches!(self, Self::Done);
@@ -72,7 +71,7 @@ impl<'s> Task<'s> {
     }
 
     /// What it has become, if its present part is over.
-    fn advance<W: Stage>(&mut self, player: &mut Player<'_, W>) -> Option<Self> {
+    fn advance(&mut self, player: &mut Player<'_>) -> Option<Self> {
         let is_over = match self {
             Self::Waiting(_) if player.stop_after_failure() => true,
             Self::Waiting(step) => return Some(begin(step, player)),
@@ -147,8 +146,8 @@ impl<'s> Task<'s> {
 }
 
 /// Begins a step.
-pub(super) fn begin<'s, W: Stage>(step: &'s Step, player: &mut Player<'_, W>) -> Task<'s> {
-    if !step.backends.includes(player.session.world().backend()) {
+pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
+    if !step.backends.includes(player.session.world().info.name) {
         skip(step, player);
         return Task::Done;
     }
@@ -193,12 +192,7 @@ pub(super) fn begin<'s, W: Stage>(step: &'s Step, player: &mut Player<'_, W>) ->
     }
 }
 
-fn act<'s, W: Stage>(
-    step: &Step,
-    action: &'s Action,
-    ending: Ending,
-    player: &mut Player<'_, W>,
-) -> Task<'s> {
+fn act<'s>(step: &Step, action: &'s Action, ending: Ending, player: &mut Player<'_>) -> Task<'s> {
     player.show_world();
     let (name, text) = (step.name.as_ref(), action_words(action, ending));
     let row = player.begin(step.position, name, StepWord::Do, &text);
@@ -217,7 +211,7 @@ fn act<'s, W: Stage>(
 }
 
 /// Reports a step that is for other backends, and all steps inside it, as skipped.
-fn skip<W: Stage>(step: &Step, player: &mut Player<'_, W>) {
+fn skip(step: &Step, player: &mut Player<'_>) {
     let own = |word: StepWord| {
         let text = step.text.strip_prefix(&format!("{}:", word.label()));
         vec![(step.position, word, text.unwrap_or(&step.text).trim_start())]
@@ -242,10 +236,10 @@ fn skip<W: Stage>(step: &Step, player: &mut Player<'_, W>) {
 }
 
 /// Begins expectations; returns those that are waited for.
-fn watches<W: Stage>(
+fn watches(
     expectations: &[Expectation],
     name: Option<&String>,
-    player: &mut Player<'_, W>,
+    player: &mut Player<'_>,
 ) -> Vec<Check> {
     let mut waiting = Vec::new();
     for expectation in expectations {
@@ -272,11 +266,11 @@ pub(super) struct Asked<'s> {
 }
 
 impl<'s> Asked<'s> {
-    fn put<W: Stage>(
+    fn put(
         step: &'s Step,
         question: &'s Question,
         steps: &'s [Step],
-        player: &mut Player<'_, W>,
+        player: &mut Player<'_>,
     ) -> Self {
         let name = step.name.as_ref();
         let row = player.begin(question.position, name, StepWord::Ask, &question.text);
@@ -293,7 +287,7 @@ impl<'s> Asked<'s> {
     }
 
     /// Whether the answer is an expectation that holds; `None` while its command runs.
-    fn holds<W: Stage>(&mut self, player: &mut Player<'_, W>) -> Option<bool> {
+    fn holds(&mut self, player: &mut Player<'_>) -> Option<bool> {
         let claim = match &self.question.answer {
             Answer::Holds(claim) if player.can_judge(claim).is_ok() => claim,
             _ => return Some(false),
@@ -311,7 +305,7 @@ impl<'s> Asked<'s> {
     }
 
     /// Once the steps are over the answer is known. A wrong one is no failure of the lab.
-    fn poll<W: Stage>(&mut self, player: &mut Player<'_, W>) -> bool {
+    fn poll(&mut self, player: &mut Player<'_>) -> bool {
         if !self.inner.poll(player) {
             return false;
         }
@@ -360,11 +354,11 @@ pub(super) struct Check {
 
 impl Check {
     /// `None` if the backend cannot check it.
-    fn begin<W: Stage>(
+    fn begin(
         expectation: &Expectation,
         name: Option<&String>,
         word: StepWord,
-        player: &mut Player<'_, W>,
+        player: &mut Player<'_>,
     ) -> Option<Self> {
         let row = player.begin(expectation.position, name, word, &expectation.text);
         let is_condition = word == StepWord::When;
@@ -388,14 +382,14 @@ impl Check {
     }
 
     /// Checks it now; whether its verdict is known.
-    pub(super) fn poll<W: Stage>(&mut self, player: &mut Player<'_, W>) -> bool {
+    pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
         let found = self.watch.poll(&mut player.facts());
         found.map(|it| self.decide(player, it)).is_some()
     }
 
     /// The scenario is over. Decides it, unless its command or its workload still runs; whether
     /// it did.
-    pub(super) fn close<W: Stage>(&mut self, player: &mut Player<'_, W>) -> bool {
+    pub(super) fn close(&mut self, player: &mut Player<'_>) -> bool {
         let is_client_done = self.watch.client(&player.clients).map(Record::is_done);
         let may_change = self.watch.is_running() || is_client_done.is_some();
         let last = may_change.then(|| self.watch.collect(&mut player.facts()));
@@ -411,7 +405,7 @@ impl Check {
         true
     }
 
-    fn decide<W: Stage>(&self, player: &mut Player<'_, W>, found: Found) {
+    fn decide(&self, player: &mut Player<'_>, found: Found) {
         match found {
             Ok(()) => {
                 player.decide(self.row, Verdict::Passed, None);

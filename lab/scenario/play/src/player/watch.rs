@@ -8,19 +8,18 @@ use file::model::{Claim, Expectation};
 use super::claim::{self, Found};
 use super::exec::{Probe, Schedule};
 use crate::session::Session;
-use crate::stage::Stage;
 use crate::workload::Record;
 
 /// How long after `within` the success of a command still counts.
 const LAST_RUN: Duration = Duration::from_secs(1);
 
 /// What claims are checked against.
-pub(super) struct Facts<'a, W: Stage> {
-    pub(super) session: &'a mut Session<W>,
+pub(super) struct Facts<'a> {
+    pub(super) session: &'a mut Session,
     pub(super) clients: &'a [Record],
 }
 
-impl<W: Stage> Facts<'_, W> {
+impl Facts<'_> {
     /// Whether a claim holds now, and what was found instead.
     fn check(&mut self, claim: &Claim, blocker: &mut GroupId) -> Found {
         let Claim::Workload {
@@ -120,7 +119,7 @@ impl Watch {
     }
 
     /// Checks it now; returns its result once that is known.
-    pub(super) fn poll<W: Stage>(&mut self, facts: &mut Facts<'_, W>) -> Option<Found> {
+    pub(super) fn poll(&mut self, facts: &mut Facts<'_>) -> Option<Found> {
         let result = self.collect(facts);
         let schedule = self.schedule();
         if let (None, Some(probe)) = (&result, &mut self.probe) {
@@ -130,7 +129,7 @@ impl Watch {
     }
 
     /// As [`Self::poll`], but starts no command.
-    pub(super) fn collect<W: Stage>(&mut self, facts: &mut Facts<'_, W>) -> Option<Found> {
+    pub(super) fn collect(&mut self, facts: &mut Facts<'_>) -> Option<Found> {
         let now = facts.session.world().now();
         if self.holds() || now >= self.first_by() {
             // A failure may be final now, and names the first group that it is true of.
@@ -167,9 +166,9 @@ impl Watch {
 
     /// From `lab: 3`, a command that has waited past `within` for its success does not count. The
     /// last run starts at the end of `within`, and has [`LAST_RUN`].
-    fn check_in_time<W: Stage>(&self, session: &Session<W>) -> Found {
+    fn check_in_time(&self, session: &Session) -> Found {
         let (world, within) = (session.world(), self.expectation.timing.within);
-        let is_late = world.now() > self.first_by() + LAST_RUN + world.lateness();
+        let is_late = world.now() > self.first_by() + LAST_RUN + world.info.lateness;
         if within.is_some() && is_late && !self.holds() && session.lab().needs_measurements {
             let took = world.now().since(self.began).as_secs_f64();
             return Err(format!("the command succeeded only after {took:.1} s"));

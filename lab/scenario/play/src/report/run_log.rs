@@ -4,8 +4,8 @@ use base::WallTime;
 use plan::Plan;
 
 use super::{Event, Millis};
+use crate::backend::Backend;
 use crate::log::Entry;
-use crate::stage::Stage;
 use crate::story::{Sentence, Story};
 use crate::{cluster_log, words};
 
@@ -18,10 +18,10 @@ pub struct RunLog {
 }
 
 impl RunLog {
-    pub(crate) fn of(world: &impl Stage) -> Self {
+    pub(crate) fn of(world: &dyn Backend) -> Self {
         Self {
-            plan: world.plan().clone(),
-            entries: world.log().entries().to_vec(),
+            plan: world.plan.clone(),
+            entries: world.log.entries().to_vec(),
             start: world.wall_start(),
         }
     }

@@ -6,10 +6,10 @@ use surroundings::Life;
 use top::restype::{CheckpointKey, CheckpointKind};
 
 use super::{Session, Unfit};
+use crate::backend::MachineCommand;
 use crate::operation::Underway;
-use crate::stage::Stage;
 
-impl<W: Stage> Session<W> {
+impl Session {
     /// Begins a step at the lowest node that is an active member.
     ///
     /// # Errors
@@ -75,24 +75,25 @@ impl<W: Stage> Session<W> {
         if !matches!(of, Operation::SetProperty { target, .. } if target.kind == Kind::Network) {
             return self.node_names(by);
         }
-        let (networks, names) = (self.networks(Some(by))?, &self.world.plan().names);
+        let (networks, names) = (self.networks(Some(by))?, &self.world.plan.names);
         Ok(networks.iter().map(|it| names.of_network(*it)).collect())
     }
 
     fn node_names(&mut self, selector: &Selector) -> Result<Vec<String>, Unfit> {
         let nodes = self.nodes(selector)?;
-        let names = &self.world.plan().names;
+        let names = &self.world.plan.names;
         Ok(nodes.iter().map(|it| names.of_node(*it)).collect())
     }
 
     fn write_key(&mut self, nodes: &Selector, key: &str, value: &str) -> Result<(), Unfit> {
         for node in self.nodes(nodes)? {
             if self.world.life(node) == Life::Off {
-                return Err(Unfit::NoPower(self.world.plan().names.of_node(node)));
+                return Err(Unfit::NoPower(self.world.plan.names.of_node(node)));
             }
             let (kind, name) = (CheckpointKind::Registry, key.to_owned());
             let key = CheckpointKey { kind, name };
-            self.world.write_registry(node, key, value.into())?;
+            self.world
+                .control(node, MachineCommand::WriteRegistry(&key, value.as_bytes()))?;
         }
         Ok(())
     }

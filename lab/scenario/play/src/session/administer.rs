@@ -8,15 +8,15 @@ use surroundings::Life;
 use top::api::AdminCommand;
 
 use super::{Session, Unfit};
+use crate::machines;
 use crate::operation::{ServiceWait, Underway};
-use crate::stage::Stage;
 
-impl<W: Stage> Session<W> {
+impl Session {
     pub(super) fn stop(&mut self, nodes: &[String]) -> Result<Underway, Unfit> {
         let mut waits = Vec::new();
         for node in self.select(nodes)? {
             waits.push(ServiceWait::end(&self.world, node));
-            self.world.stop_service(node)?;
+            machines::stop(&mut self.world, node);
         }
         Ok(Underway::of_services(waits))
     }
@@ -27,10 +27,10 @@ impl<W: Stage> Session<W> {
         let release = release.map_err(|why| Unfit::Unplanned(why.to_string()))?;
         for node in self.select(nodes)? {
             if self.world.life(node) == Life::Off {
-                return Err(Unfit::NoPower(self.world.plan().names.of_node(node)));
+                return Err(Unfit::NoPower(self.world.plan.names.of_node(node)));
             }
             waits.push(ServiceWait::start(&self.world, node));
-            self.world.upgrade(node, release)?;
+            machines::install(&mut self.world, node, release);
         }
         Ok(Underway::of_services(waits))
     }
@@ -41,7 +41,7 @@ impl<W: Stage> Session<W> {
         nodes: &[NodeId],
         option: StartOption,
     ) -> Result<Underway, Unfit> {
-        let name = |node| self.world.plan().names.of_node(node);
+        let name = |node| self.world.plan.names.of_node(node);
         for node in nodes {
             if self.world.life(*node) == Life::Off {
                 return Err(Unfit::NoPower(name(*node)));
@@ -71,7 +71,7 @@ impl<W: Stage> Session<W> {
                 start
             };
             waits.push(ServiceWait::start_with(&self.world, node, start));
-            self.world.start_service(node, start)?;
+            machines::start_with(&mut self.world, node, start);
         }
         Ok(Underway::of_services(waits))
     }
@@ -118,7 +118,7 @@ impl<W: Stage> Session<W> {
             use model::Witness::{Cloud, Share};
             matches!(&declared, Share(name) | Cloud(name) if *name == it.endpoint)
         };
-        let mut shares = (0..).zip(&self.world.plan().witness_shares);
+        let mut shares = (0..).zip(&self.world.plan.witness_shares);
         let endpoint = shares.find(|(_, it)| is_declared(it)).map_or(0, |it| it.0);
         Ok(AdminCommand::SetQuorum {
             witness,

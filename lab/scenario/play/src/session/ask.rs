@@ -12,8 +12,9 @@ use surroundings::{Fault, MachineFault};
 use top::api::{AdminCommand, AdminReply, Entry, Object};
 
 use super::{Session, Unfit};
+use crate::faults;
+use crate::requests;
 use crate::shell::{Command, End};
-use crate::stage::Stage;
 
 /// How long an administrator waits for an answer.
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -53,7 +54,7 @@ pub enum Told {
     Silence,
 }
 
-impl<W: Stage> Session<W> {
+impl Session {
     /// Reads a property through a node; through the lowest active member where none is named.
     ///
     /// # Errors
@@ -71,9 +72,11 @@ impl<W: Stage> Session<W> {
                     .ok_or(Unfit::NobodyToAsk)?
             }
         };
-        let request = self
-            .world
-            .ask(at, AdminCommand::GetProperty { object, name });
+        let request = requests::ask(
+            &mut self.world,
+            at,
+            AdminCommand::GetProperty { object, name },
+        );
         Ok(self.told(request))
     }
 
@@ -142,7 +145,7 @@ impl<W: Stage> Session<W> {
     /// There is no such node.
     pub fn objects(&mut self, through: &str) -> Result<Told, Unfit> {
         let at = self.node(through)?;
-        let request = self.world.ask(at, AdminCommand::ListObjects);
+        let request = requests::ask(&mut self.world, at, AdminCommand::ListObjects);
         Ok(self.told(request))
     }
 
@@ -152,7 +155,11 @@ impl<W: Stage> Session<W> {
     /// Nobody can be asked.
     pub fn request(&mut self, command: AdminCommand) -> Result<RequestId, Unfit> {
         let at = self.observer().quorate().first();
-        Ok(self.world.ask(at.ok_or(Unfit::NobodyToAsk)?, command))
+        Ok(requests::ask(
+            &mut self.world,
+            at.ok_or(Unfit::NobodyToAsk)?,
+            command,
+        ))
     }
 
     /// As [`Self::request`], for what only reads: nothing of it stays in the log.
@@ -161,7 +168,11 @@ impl<W: Stage> Session<W> {
     /// Nobody can be asked.
     pub(super) fn read(&mut self, command: AdminCommand) -> Result<RequestId, Unfit> {
         let at = self.observer().quorate().first();
-        Ok(self.world.call(at.ok_or(Unfit::NobodyToAsk)?, command))
+        Ok(requests::call(
+            &mut self.world,
+            at.ok_or(Unfit::NobodyToAsk)?,
+            command,
+        ))
     }
 
     /// From now on, or no longer, a node's own disk refuses to write.
@@ -171,12 +182,12 @@ impl<W: Stage> Session<W> {
     pub fn set_own_disk(&mut self, node: &str, fails: bool) -> Result<(), Unfit> {
         let node = self.node(node)?;
         if let Some(fault) = self.own_disks.remove(&node) {
-            self.world.heal(fault);
+            faults::heal(&mut self.world, fault);
         }
         if fails {
-            let id = self.world.next_fault();
+            let id = faults::next_id(&mut self.world);
             let fault = Fault::Machine(node, MachineFault::DiskFails);
-            self.world.make(id, fault)?;
+            faults::inject(&mut self.world, id, fault)?;
             self.own_disks.insert(node, id);
         }
         Ok(())
@@ -209,7 +220,7 @@ impl<W: Stage> Session<W> {
     /// while its service does not run.
     #[must_use]
     pub fn database(&self, node: &str) -> Option<BTreeMap<String, BTreeMap<String, String>>> {
-        let node = self.world.plan().names.node(node)?;
+        let node = self.world.plan.names.node(node)?;
         let picture = self.world.picture(node)?;
         let shown = |(key, values): (
             &std::sync::Arc<str>,
@@ -242,7 +253,7 @@ impl<W: Stage> Session<W> {
     /// # Errors
     /// There is no such object.
     pub fn object(&self, of: &Of) -> Result<Object, Unfit> {
-        let names = &self.world.plan().names;
+        let names = &self.world.plan.names;
         let found = match of {
             Of::Cluster => Some(Object::Cluster),
             Of::Node(node) => names.node(node).map(|node| Object::Node { node }),

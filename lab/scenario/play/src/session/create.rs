@@ -13,11 +13,10 @@ use top::rcm::{Dependencies, ResourceKind, ResourceParameters};
 use top::restype::Runner;
 
 use super::{Session, Unfit};
-use crate::stage::Stage;
 
-impl<W: Stage> Session<W> {
+impl Session {
     pub(super) fn defined_group(&self, group: &Group) -> Result<AdminCommand, Unfit> {
-        let planned = self.world.plan().later_group(&self.lab, group);
+        let planned = self.world.plan.later_group(&self.lab, group);
         let (settings, resources) = planned.map_err(|why| Unfit::Unplanned(why.to_string()))?;
         let settings = Box::new(settings);
         Ok(AdminCommand::CreateGroup {
@@ -31,14 +30,14 @@ impl<W: Stage> Session<W> {
         group: &str,
         it: &Resource,
     ) -> Result<AdminCommand, Unfit> {
-        let planned = self.world.plan().later_resource(&self.lab, group, it);
+        let planned = self.world.plan.later_resource(&self.lab, group, it);
         let settings = Box::new(planned.map_err(|why| Unfit::Unplanned(why.to_string()))?);
         Ok(AdminCommand::CreateResource { settings })
     }
 
     pub(super) fn empty_group(&self, name: &str) -> AdminCommand {
         AdminCommand::CreateGroup {
-            settings: Box::new(GroupSettings::new(name, &self.world.plan().defaults)),
+            settings: Box::new(GroupSettings::new(name, &self.world.plan.defaults)),
             resources: BTreeMap::new(),
         }
     }
@@ -53,7 +52,7 @@ impl<W: Stage> Session<W> {
         label: &str,
         disk: Option<&str>,
     ) -> Result<AdminCommand, Unfit> {
-        let plan = self.world.plan();
+        let plan = &self.world.plan;
         let in_group = self.group(group)?;
         let known = plan.model.type_named(label);
         let known = known.ok_or_else(|| Unfit::Unknown(format!("resource type `{label}`")))?;

@@ -6,13 +6,13 @@ use top::api::{AdminCommand, AdminReply, Described};
 
 use super::{Session, Unfit};
 use crate::description::{self, Told};
-use crate::stage::Stage;
+use crate::requests;
 
 /// Who was asked, and for what; the first for everything.
 #[derive(Debug)]
 pub struct Inquiry(Vec<(NodeId, RequestId)>);
 
-impl<W: Stage> Session<W> {
+impl Session {
     /// Asks every active member. Nothing of it stays in the log.
     ///
     /// # Errors
@@ -23,7 +23,10 @@ impl<W: Stage> Session<W> {
         let mut asked = Vec::new();
         for node in members.iter() {
             let own = node != first;
-            asked.push((node, self.world.call(node, AdminCommand::Describe { own })));
+            asked.push((
+                node,
+                requests::call(&mut self.world, node, AdminCommand::Describe { own }),
+            ));
         }
         Ok(Inquiry(asked))
     }
@@ -73,7 +76,7 @@ impl<W: Stage> Session<W> {
     /// Nobody asks for these answers any more.
     pub fn forget(&mut self, inquiry: Inquiry) {
         for (_, request) in inquiry.0 {
-            self.world.forget(request);
+            requests::forget(&mut self.world, request);
         }
     }
 }

@@ -6,9 +6,8 @@ use surroundings::names::{AccountFault, DirectoryFault};
 use top::rcm::ResourceParameters;
 
 use super::{Session, Unfit};
-use crate::stage::Stage;
 
-impl<W: Stage> Session<W> {
+impl Session {
     pub(super) fn directory(&self, fault: &model::DirectoryFault) -> Result<DirectoryFault, Unfit> {
         Ok(match fault {
             model::DirectoryFault::Dns(fault) => of_dns(*fault),
@@ -31,7 +30,7 @@ impl<W: Stage> Session<W> {
             ResourceParameters::NetworkName { name: own, .. } => own.eq_ignore_ascii_case(name),
             _ => false,
         };
-        let mut resources = self.world.plan().model.resources.iter();
+        let mut resources = self.world.plan.model.resources.iter();
         let found = resources.find(|(_, settings)| is_it(&settings.parameters));
         let unknown = || Unfit::Unknown(format!("network name `{name}`"));
         found.map(|(id, _)| *id).ok_or_else(unknown)

@@ -18,9 +18,10 @@ use top::rcm::ResourceParameters;
 use super::select::Drawn;
 use super::sides::apart;
 use super::{Injection, Open, Session, Unfit};
-use crate::stage::{Stage, Unable};
+use crate::backend::Unable;
+use crate::faults;
 
-impl<W: Stage> Session<W> {
+impl Session {
     /// Begins a fault; it heals by itself when the file says so.
     ///
     /// # Errors
@@ -39,10 +40,10 @@ impl<W: Stage> Session<W> {
         let stays_off = fault.heal_after.is_some();
         let faults = self.translate(&fault.kind, stays_off)?;
         let mut injection = Injection::before(&fault.kind, &faults, &self.world);
-        let id = self.world.next_fault();
+        let id = faults::next_id(&mut self.world);
         for fault in faults {
             if let Err(unable) = self.make(id, fault) {
-                self.world.heal(id);
+                faults::heal(&mut self.world, id);
                 return Err(unable.into());
             }
         }
@@ -54,10 +55,10 @@ impl<W: Stage> Session<W> {
 
     fn make(&mut self, id: FaultId, made: Made) -> Result<(), Unable> {
         match made {
-            Made::Fault(fault) => return self.world.make(id, fault),
-            Made::Rules(rules) => self.world.make_rules(id, rules),
-            Made::PowerOn(node) => self.world.switch_on(node),
-            Made::Lift(rules) => self.world.lift_network_rules(&rules),
+            Made::Fault(fault) => return faults::inject(&mut self.world, id, fault),
+            Made::Rules(rules) => faults::add_network_rules(&mut self.world, id, &rules),
+            Made::PowerOn(node) => faults::switch_on(&mut self.world, node),
+            Made::Lift(rules) => faults::lift_network_rules(&mut self.world, &rules),
             Made::Other(station, fault) => self.break_other(id, station, fault),
             Made::Nothing(..) => {}
         }
@@ -78,7 +79,7 @@ impl<W: Stage> Session<W> {
             impairment: it.impairment,
         });
         for kind in networks.chain(links).collect::<Vec<_>>() {
-            let id = self.world.next_fault();
+            let id = faults::next_id(&mut self.world);
             // The file names nothing that is not there.
             for made in self.translate(&kind, true).unwrap_or_default() {
                 let _made = self.make(id, made);
@@ -177,7 +178,7 @@ impl<W: Stage> Session<W> {
     }
 
     fn check_is_witness(&self, name: &str) -> Result<(), Unfit> {
-        let plan = self.world.plan();
+        let plan = &self.world.plan;
         let is_it = match plan.settings.witness {
             Witness::None => false,
             Witness::Disk(disk) => plan.names.of_disk(disk) == name,
@@ -208,7 +209,7 @@ impl<W: Stage> Session<W> {
         let networks = self.networks(Some(&nics.network))?;
         let mut picked = Vec::new();
         for station in self.stations(&nics.node, how)?.iter() {
-            let of_station = self.world.networks().of(station);
+            let of_station = self.world.networks.of(station);
             let wanted = of_station.filter(|network| networks.contains(network));
             picked.extend(wanted.map(|network| (station, network)));
         }
@@ -296,7 +297,7 @@ impl<W: Stage> Session<W> {
 
     /// The nearest disk among the providers of a share, which has its files.
     fn disk_below(&self, share: ResourceId) -> Result<DiskId, Unfit> {
-        let plan = self.world.plan();
+        let plan = &self.world.plan;
         let providers = plan.model.providers_of(share, |_| true);
         let disk = |id: &ResourceId| match plan.model.resources.get(id)?.parameters {
             ResourceParameters::PhysicalDisk { disk, .. } => Some(disk),
@@ -308,7 +309,7 @@ impl<W: Stage> Session<W> {
     }
 
     pub(crate) fn array(&self, name: &str) -> Result<usize, Unfit> {
-        let mut arrays = self.world.plan().arrays.iter();
+        let mut arrays = self.world.plan.arrays.iter();
         let array = arrays.position(|it| it.name == name);
         array.ok_or_else(|| Unfit::Unknown(format!("array `{name}`")))
     }
@@ -322,12 +323,12 @@ impl<W: Stage> Session<W> {
                 let gone = storage::Rule::PathDown {
                     array,
                     portal: None,
-                    from: self.world.plan().all(),
+                    from: self.world.plan.all(),
                 };
                 vec![Fault::Storage(gone), power]
             }
             ArrayFault::Slow { latency } => {
-                let disks = self.world.plan().disks.iter();
+                let disks = self.world.plan.disks.iter();
                 let disks = disks.filter(|disk| disk.array == array);
                 disks
                     .map(|disk| Fault::Storage(storage::Rule::Slow(disk.id, latency)))
@@ -341,7 +342,7 @@ impl<W: Stage> Session<W> {
         let array = self.array(&ends.array)?;
         let from: NodeSet = match &ends.from {
             Some(from) => self.victims(from)?.into_iter().collect(),
-            None => self.world.plan().all(),
+            None => self.world.plan.all(),
         };
         let portal = ends.portal.and_then(|portal| usize::try_from(portal).ok());
         Ok(Fault::Storage(storage::Rule::PathDown {
@@ -352,12 +353,12 @@ impl<W: Stage> Session<W> {
     }
 
     pub(crate) fn disk(&self, lun: &LunRef) -> Result<DiskId, Unfit> {
-        let disk = self.world.plan().names.disk(lun);
+        let disk = self.world.plan.names.disk(lun);
         disk.ok_or_else(|| Unfit::Unknown(format!("logical unit `{lun}`")))
     }
 
     pub(crate) fn resource(&self, group: &str, resource: &str) -> Result<ResourceId, Unfit> {
-        let names: &Names = &self.world.plan().names;
+        let names: &Names = &self.world.plan.names;
         let found = names.resource(group, resource);
         found.ok_or_else(|| Unfit::Unknown(format!("resource `{group}/{resource}`")))
     }

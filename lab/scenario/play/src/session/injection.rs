@@ -13,8 +13,8 @@ use file::model::FaultKind;
 use surroundings::Fault;
 
 use super::fault::Made;
+use crate::backend::Backend;
 use crate::report::Target;
-use crate::stage::Stage;
 
 /// What is known of one target, in words.
 #[derive(Clone, Debug)]
@@ -69,7 +69,7 @@ pub struct Injection {
 
 impl Injection {
     /// Notes the targets and their state before the fault is made.
-    pub(super) fn before(kind: &FaultKind, made: &[Made], world: &impl Stage) -> Self {
+    pub(super) fn before(kind: &FaultKind, made: &[Made], world: &dyn Backend) -> Self {
         let mut targets: Vec<Named> = made.iter().flat_map(|it| of(it, kind, world)).collect();
         if targets.is_empty() {
             let nothing = Finding::missed("the lab has nothing of the kind");
@@ -83,7 +83,7 @@ impl Injection {
     }
 
     /// Looks again at the targets that are not decided.
-    pub fn check(&mut self, world: &impl Stage) {
+    pub fn check(&mut self, world: &dyn Backend) {
         self.unconfirmed = world.unconfirmed();
         for ((_, probe), finding) in &mut self.targets {
             if let Finding::Pending(_) = finding {
@@ -132,7 +132,7 @@ impl Injection {
     }
 }
 
-fn of(made: &Made, kind: &FaultKind, world: &impl Stage) -> Vec<Named> {
+fn of(made: &Made, kind: &FaultKind, world: &dyn Backend) -> Vec<Named> {
     match made {
         Made::Fault(Fault::Machine(node, fault)) => {
             vec![machines::of((*node).into(), Some(*fault), world)]
@@ -140,7 +140,7 @@ fn of(made: &Made, kind: &FaultKind, world: &impl Stage) -> Vec<Named> {
         Made::PowerOn(node) => vec![machines::of((*node).into(), None, world)],
         Made::Other(station, fault) => vec![machines::of(*station, *fault, world)],
         Made::Nothing(station, why) => {
-            let name = world.plan().names.of_machine(station.0.into());
+            let name = world.plan.names.of_machine(station.0.into());
             vec![(name, Probe::Known(Finding::missed(why)))]
         }
         Made::Rules(rules) => networks::of(rules, true, kind, world),
@@ -157,11 +157,11 @@ fn of(made: &Made, kind: &FaultKind, world: &impl Stage) -> Vec<Named> {
         Made::Fault(Fault::VolumeCorrupted(disk)) => vec![storage::of_dirty_bit(*disk, world)],
         Made::Fault(Fault::RootCorrupted(disk)) => {
             let damaged = Finding::hit("its root directory is overwritten");
-            vec![(world.plan().names.of_disk(*disk), Probe::Known(damaged))]
+            vec![(world.plan.names.of_disk(*disk), Probe::Known(damaged))]
         }
         Made::Fault(Fault::ArrayPower(array)) => {
             let restarted = Finding::hit("its target has lost its sessions and restarted");
-            vec![(world.plan().names.of_array(*array), Probe::Known(restarted))]
+            vec![(world.plan.names.of_array(*array), Probe::Known(restarted))]
         }
         Made::Fault(
             fault @ (Fault::Resource(resource, _)

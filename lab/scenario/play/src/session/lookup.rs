@@ -7,9 +7,8 @@ use file::words::Context;
 use top::api::Object;
 
 use super::{Of, Session, Unfit};
-use crate::stage::Stage;
 
-impl<W: Stage> Session<W> {
+impl Session {
     /// Reads a step with `do`, which may name whatever the cluster has now.
     ///
     /// # Errors
@@ -41,7 +40,7 @@ impl<W: Stage> Session<W> {
 
     /// The groups and resources that the cluster has now, by name.
     fn known(&self) -> Vec<(String, Vec<String>)> {
-        let model = &self.world.plan().model;
+        let model = &self.world.plan.model;
         let groups = model.groups.iter().map(|(id, group)| {
             let resources = model.of_group(*id).map(|(_, it)| it.name.clone());
             (group.name.clone(), resources.collect())
@@ -68,18 +67,18 @@ impl<W: Stage> Session<W> {
     }
 
     pub(super) fn node(&self, name: &str) -> Result<NodeId, Unfit> {
-        let node = self.world.plan().names.node(name);
+        let node = self.world.plan.names.node(name);
         node.ok_or_else(|| Unfit::Unknown(format!("node `{name}`")))
     }
 
     pub(super) fn group(&self, name: &str) -> Result<GroupId, Unfit> {
-        let group = self.world.plan().names.group(name);
+        let group = self.world.plan.names.group(name);
         group.ok_or_else(|| Unfit::Unknown(format!("group `{name}`")))
     }
 
     /// A disk by `ARRAY/LUN`.
     pub(super) fn disk_named(&self, name: &str) -> Result<DiskId, Unfit> {
-        let plan = self.world.plan();
+        let plan = &self.world.plan;
         let mut disks = plan.disks.iter().map(|it| it.id);
         let disk = disks.find(|it| plan.names.of_disk(*it) == name);
         disk.ok_or_else(|| Unfit::Unknown(format!("disk `{name}`")))

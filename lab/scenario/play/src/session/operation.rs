@@ -13,11 +13,11 @@ use top::api::{AVAILABLE_STORAGE, AdminCommand, DrainFailback, MoveRules};
 use super::{Session, Unfit};
 use crate::fault_domains;
 use crate::operation::Underway;
-use crate::stage::Stage;
+use crate::requests;
 
-impl<W: Stage> Session<W> {
+impl Session {
     /// Begins an operation at the lowest node that is an active member. The reply to a read stays
-    /// until [`Stage::forget`].
+    /// until [`Backend::forget`].
     ///
     /// # Errors
     /// It names something that does not exist, or no node can be asked.
@@ -59,7 +59,9 @@ impl<W: Stage> Session<W> {
         let staying = quorate.difference(leaving.collect());
         let at = staying.first().or(quorate.first());
         let at = at.ok_or(Unfit::NobodyToAsk)?;
-        let asked = commands.into_iter().map(|it| self.world.ask(at, it));
+        let asked = commands
+            .into_iter()
+            .map(|it| requests::ask(&mut self.world, at, it));
         Ok(Underway::of_requests(asked.collect()))
     }
 

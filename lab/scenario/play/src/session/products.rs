@@ -8,9 +8,8 @@ use surroundings::products::ProductFault;
 use top::api::AdminCommand;
 
 use super::{Session, Unfit};
-use crate::stage::Stage;
 
-impl<W: Stage> Session<W> {
+impl Session {
     pub(super) fn product_faults(
         &mut self,
         resource: ResourceId,
@@ -31,18 +30,18 @@ impl<W: Stage> Session<W> {
         of: ResourceId,
         on: Option<&Selector>,
     ) -> Result<Vec<NodeId>, Unfit> {
-        let runs = self.world.outside().runs(of);
+        let runs = self.world.outside.runs(of);
         match on {
             Some(selector) => {
                 let mut nodes = self.victims(selector)?;
-                let plan = self.world.plan();
+                let plan = &self.world.plan;
                 let is_named = |node| selector.names(&plan.names.of_node(node));
                 let servers = plan.products.sql.get(&of);
                 nodes.retain(|it| is_named(*it) || servers.is_some_and(|sql| sql.runs_on(*it)));
                 Ok(nodes)
             }
             None if runs.is_empty() => {
-                let name = self.world.plan().names.of_resource(of);
+                let name = self.world.plan.names.of_resource(of);
                 Err(Unfit::Unknown(format!("node on which {name} runs")))
             }
             None => Ok(runs.iter().collect()),
@@ -68,7 +67,7 @@ impl<W: Stage> Session<W> {
 
     /// The availability group in a group.
     pub(super) fn availability_group(&self, group: &str) -> Result<ResourceId, Unfit> {
-        let mut resources = self.world.plan().model.of_group(self.group(group)?);
+        let mut resources = self.world.plan.model.of_group(self.group(group)?);
         let found = resources.find(|(_, it)| it.kind().is_replicated());
         let missing = || Unfit::Unknown(format!("availability group in group `{group}`"));
         found.map(|(id, _)| id).ok_or_else(missing)

@@ -6,9 +6,8 @@ use top::api::property::Form;
 use top::api::{AdminCommand, Object, private};
 
 use super::{Session, Unfit};
-use crate::stage::Stage;
 
-impl<W: Stage> Session<W> {
+impl Session {
     pub(super) fn set(
         &self,
         target: &Target,
@@ -46,7 +45,7 @@ impl<W: Stage> Session<W> {
         let Object::Resource { resource } = object else {
             return None;
         };
-        let kind = self.world.plan().model.resources.get(resource)?.kind();
+        let kind = self.world.plan.model.resources.get(resource)?.kind();
         let mut known = private::properties(kind, self.world.functional_level());
         known
             .find(|it| it.name.eq_ignore_ascii_case(name))

@@ -11,7 +11,6 @@ use file::model::{
 use file::position::Position;
 
 use super::Session;
-use crate::stage::Stage;
 
 /// How far a clock jumps.
 const JUMP: Duration = Duration::from_secs(60);
@@ -104,7 +103,7 @@ impl Drawing {
     }
 }
 
-impl<W: Stage> Session<W> {
+impl Session {
     /// Begins to draw.
     pub fn begin_drawing(&mut self, random: &RandomFaults) -> Drawing {
         let now = self.world.now();
@@ -196,7 +195,7 @@ impl<W: Stage> Session<W> {
             let begins = now + SWIZZLE_STEP * place;
             let end = self.rng.below(ends.len().max(1) as u64);
             let end = ends.swap_remove(usize::try_from(end).unwrap_or(0));
-            let name = self.world.plan().names.of_node(node);
+            let name = self.world.plan.names.of_node(node);
             let (kind, text) = self.cut_off(RandomFault::Clog, node, name);
             let fault = drawn(RandomFault::SwizzleClog, kind, &text, end.since(begins));
             drawing.planned.push((begins, fault));
@@ -231,7 +230,7 @@ impl<W: Stage> Session<W> {
     /// A member that is not disturbed yet, if enough others stay, and enough whole sites.
     fn victim(&mut self, random: &RandomFaults, drawing: &Drawing) -> Option<NodeId> {
         let gone: NodeSet = drawing.disturbed.iter().map(|(node, _)| *node).collect();
-        let calm = self.world.plan().all().difference(gone);
+        let calm = self.world.plan.all().difference(gone);
         let calm_count = usize::try_from(calm.len()).unwrap_or(usize::MAX);
         if calm_count <= random.keep_members {
             return None;
@@ -247,7 +246,7 @@ impl<W: Stage> Session<W> {
     fn whole_sites(&self, gone: NodeSet) -> usize {
         let members = || {
             self.world
-                .plan()
+                .plan
                 .members
                 .iter()
                 .filter(|it| it.spare.is_none())
@@ -262,7 +261,7 @@ impl<W: Stage> Session<W> {
 
     /// The fault in the lab file's terms and words.
     fn kind(&mut self, what: RandomFault, node: Option<NodeId>) -> Option<(FaultKind, String)> {
-        let name = node.map(|node| self.world.plan().names.of_node(node));
+        let name = node.map(|node| self.world.plan.names.of_node(node));
         Some(match (what, name) {
             (RandomFault::NetworkDown | RandomFault::Impair, _) => self.of_network(what)?,
             (RandomFault::LunOffline, _) => {
@@ -300,8 +299,8 @@ impl<W: Stage> Session<W> {
 
     /// What keeps a node from the other members.
     fn cut_off(&self, what: RandomFault, node: NodeId, name: String) -> (FaultKind, String) {
-        let names = &self.world.plan().names;
-        let others = self.world.plan().all().without(node);
+        let names = &self.world.plan.names;
+        let others = self.world.plan.all().without(node);
         let others: Vec<String> = others.iter().map(|it| names.of_node(it)).collect();
         let (list, one) = (others.join(", "), Selector::Name(name.clone()));
         let rest = Selector::List(others.into_iter().map(Selector::Name).collect());

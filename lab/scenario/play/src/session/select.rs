@@ -7,7 +7,6 @@ use surroundings::Life;
 use surroundings::net::{Station, Stations};
 
 use super::{Session, Unfit};
-use crate::stage::Stage;
 
 /// What the seed draws, the choosiest last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,7 +28,7 @@ pub(super) enum Drawn {
     Before,
 }
 
-impl<W: Stage> Session<W> {
+impl Session {
     /// The members that a selector picks now, in the order of their numbers.
     ///
     /// # Errors
@@ -50,7 +49,7 @@ impl<W: Stage> Session<W> {
     }
 
     fn members(&self, picked: NodeSet, selector: &Selector) -> Result<Vec<NodeId>, Unfit> {
-        let picked = picked.intersection(self.world.plan().servers());
+        let picked = picked.intersection(self.world.plan.servers());
         let picked: Vec<NodeId> = picked.iter().collect();
         if picked.is_empty() {
             return Err(Unfit::PicksNothing(selector.to_string()));
@@ -120,7 +119,7 @@ impl<W: Stage> Session<W> {
 
     /// Machines outside the cluster that a selector picks, as stations.
     pub(super) fn other_stations(&self, selector: &Selector) -> Vec<Station> {
-        let plan = self.world.plan();
+        let plan = &self.world.plan;
         let members = plan
             .members
             .iter()
@@ -137,7 +136,7 @@ impl<W: Stage> Session<W> {
     /// # Errors
     /// It picks none.
     pub fn networks(&self, selector: Option<&Selector>) -> Result<Vec<NetworkId>, Unfit> {
-        let plan = self.world.plan();
+        let plan = &self.world.plan;
         let all: Vec<NetworkId> = plan.settings.networks.keys().copied().collect();
         let Some(selector) = selector else {
             return Ok(all);
@@ -174,7 +173,7 @@ impl<W: Stage> Session<W> {
         selector: &Selector,
         first: GroupId,
     ) -> impl Iterator<Item = GroupId> {
-        let plan = self.world.plan();
+        let plan = &self.world.plan;
         let picks = move |id: &GroupId| {
             plan.names
                 .groups
@@ -204,7 +203,7 @@ impl<W: Stage> Session<W> {
                 .owner(top::rcm::model::CORE_GROUP, drawn)
                 .ok_or_else(nothing)?,
             Selector::OwnerOf(group) => {
-                let group = self.world.plan().names.group(group);
+                let group = self.world.plan.names.group(group);
                 let owner = group.and_then(|group| self.owner(group, drawn));
                 owner.ok_or_else(nothing)?
             }
@@ -238,7 +237,7 @@ impl<W: Stage> Session<W> {
         let live = self.world.live();
         Ok(match draw {
             Draw::Any(count) if how == Drawn::Victims => self.draw_any(self.unharmed(), count)?,
-            Draw::Any(count) => self.draw_any(self.world.plan().all(), count)?,
+            Draw::Any(count) => self.draw_any(self.world.plan.all(), count)?,
             Draw::Minority => self.draw(draw, live, minority_of(live)),
             Draw::Majority => self.draw(draw, live, majority_of(live)),
         })
@@ -246,7 +245,7 @@ impl<W: Stage> Session<W> {
 
     /// The members that a selector picks whatever happens.
     pub(super) fn fixed(&self, selector: &Selector) -> NodeSet {
-        let members = self.world.plan().members.iter();
+        let members = self.world.plan.members.iter();
         let picks = |member: &&plan::Member| {
             let machine = &member.machine;
             selector.surely_picks(&machine.name, machine.site.as_deref(), machine.kind)
@@ -269,7 +268,7 @@ impl<W: Stage> Session<W> {
     /// The members that are neither off nor frozen.
     pub(super) fn unharmed(&self) -> NodeSet {
         let runs = |it: &NodeId| matches!(self.world.life(*it), Life::Running | Life::Stopped);
-        self.world.plan().all().iter().filter(runs).collect()
+        self.world.plan.all().iter().filter(runs).collect()
     }
 
     /// Draws for `any`, which never means fewer than it says.

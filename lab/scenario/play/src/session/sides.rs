@@ -6,7 +6,6 @@ use surroundings::net::{Station, Stations};
 
 use super::select::{Draw, majority_of, minority_of};
 use super::{Session, Unfit};
-use crate::stage::Stage;
 
 /// Who does not get to whom when none of these sides reaches another.
 pub(super) fn apart(sides: &[Stations]) -> Vec<Cut> {
@@ -32,7 +31,7 @@ struct Side {
     draws: Vec<Draw>,
 }
 
-impl<W: Stage> Session<W> {
+impl Session {
     /// The machines of each side. What the seed draws for one side is drawn from the nodes that no
     /// other side has; a `majority` beside a `minority` is all that is left.
     ///
@@ -61,7 +60,7 @@ impl<W: Stage> Session<W> {
     /// Who does not get to whom when the members stand apart like this. What an expectation calls
     /// `any 1` afterwards is the one that stands alone or in between.
     pub fn shaped(&mut self, shape: PartitionShape) -> Result<Vec<Cut>, Unfit> {
-        let all = self.world.plan().all();
+        let all = self.world.plan.all();
         let sides = match shape {
             PartitionShape::Minority => {
                 let sides = self.sides(&[Selector::Minority, Selector::Majority])?;
@@ -126,7 +125,7 @@ impl<W: Stage> Session<W> {
         let mut seen = NodeSet::EMPTY;
         for side in sides {
             if let Some(twice) = seen.intersection(side.members).first() {
-                let name = self.world.plan().names.of_node(twice);
+                let name = self.world.plan.names.of_node(twice);
                 return Err(Unfit::TwoSides(name));
             }
             seen = seen.union(side.members);
@@ -142,7 +141,7 @@ impl<W: Stage> Session<W> {
         draws.sort_unstable();
         let with_minority = draws.iter().any(|(draw, _)| *draw == Draw::Minority);
         for (draw, place) in draws {
-            let mut free = self.world.plan().all();
+            let mut free = self.world.plan.all();
             for (other, side) in sides.iter().enumerate() {
                 if other != place {
                     free = free.difference(side.members);

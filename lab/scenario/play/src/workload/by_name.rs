@@ -12,7 +12,7 @@ use top::rcm::ResourceParameters;
 
 use super::resolver::Resolver;
 use super::{Look, server_at};
-use crate::stage::Stage;
+use crate::backend::Backend;
 
 /// How long TCP tries an address that does not answer.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(21);
@@ -49,7 +49,7 @@ impl Connector {
     }
 
     /// Tries the address whose turn it is.
-    pub(super) fn work(&mut self, stage: &impl Stage) -> Vec<Look> {
+    pub(super) fn work(&mut self, stage: &dyn Backend) -> Vec<Look> {
         let now = stage.now();
         if now < self.next {
             return Vec::new();

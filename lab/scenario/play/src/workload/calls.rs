@@ -16,7 +16,8 @@ use top::restype::{ResourceKind, Runner};
 
 use super::history::{Call, History};
 use super::{Findings, Look};
-use crate::stage::Stage;
+use crate::backend::Backend;
+use crate::requests;
 
 /// How long the tool waits for an answer.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -93,7 +94,7 @@ impl Caller {
     }
 
     /// Takes answers, and makes the call that is due.
-    pub(super) fn work(&mut self, stage: &mut impl Stage) -> Vec<Look> {
+    pub(super) fn work(&mut self, stage: &mut dyn Backend) -> Vec<Look> {
         let now = stage.now();
         let mut looks = Vec::new();
         for pending in std::mem::take(&mut self.pending) {
@@ -125,19 +126,19 @@ impl Caller {
     }
 
     /// The node that the tool talks to: its own, or any that it reaches.
-    fn node(&mut self, stage: &impl Stage) -> Option<NodeId> {
-        let members = &stage.plan().members;
+    fn node(&mut self, stage: &dyn Backend) -> Option<NodeId> {
+        let members = &stage.plan.members;
         if let Some(own) = members.get(usize::from(self.station.0)) {
             return Some(own.id).filter(|it| stage.life(*it) == Life::Running);
         }
-        let networks = stage.networks();
+        let networks = &stage.networks;
         let reached = stage.live().iter();
         let reached = reached.filter(|it| networks.exchange(self.station, (*it).into()));
         let reached: Vec<NodeId> = reached.collect();
         self.rng.pick(&reached).copied()
     }
 
-    fn call(&mut self, stage: &mut impl Stage, node: NodeId, began: Timestamp) {
+    fn call(&mut self, stage: &mut dyn Backend, node: NodeId, began: Timestamp) {
         let (reads, writes) = self.mix;
         let all = u64::from(reads) + u64::from(writes);
         let is_write = self.rng.below(all.max(1)) >= u64::from(reads);
@@ -154,7 +155,7 @@ impl Caller {
         } else {
             (AdminCommand::GetProperty { object, name }, None)
         };
-        let request = stage.call(node, command);
+        let request = requests::call(stage, node, command);
         self.pending.push(Pending {
             request,
             began,

@@ -10,7 +10,7 @@ use super::command::CommandClient;
 use super::failovers::Failovers;
 use super::lost::Explained;
 use super::{Disruption, cause, roles};
-use crate::stage::Stage;
+use crate::backend::Backend;
 
 /// How far the time stamps of files may lag: the kernel takes them from a clock that ticks at least
 /// every 10 ms.
@@ -20,9 +20,9 @@ const FILE_TIME_LAG: Duration = Duration::from_millis(20);
 pub(super) fn explained(
     failovers: &Failovers,
     steps: &[Disruption],
-    stage: &impl Stage,
+    stage: &dyn Backend,
 ) -> Vec<Explained> {
-    let (log, plan) = (stage.log().entries(), stage.plan());
+    let (log, plan) = (stage.log.entries(), &stage.plan);
     let explain = |it| Explained {
         cause: cause::of(it, (log, plan), steps).map(|cause| cause.step.clone()),
         failover: it.named(plan),
@@ -35,10 +35,10 @@ pub(super) fn explained(
 pub(super) fn doubt(
     client: &CommandClient,
     failovers: &Failovers,
-    stage: &impl Stage,
+    stage: &dyn Backend,
 ) -> Option<String> {
     let has_write = |time| client.acknowledged_within(time).next().is_some();
-    if let Some((why, time)) = failovers.unverified(stage.plan(), has_write) {
+    if let Some((why, time)) = failovers.unverified(&stage.plan, has_write) {
         return Some(why + &client.error_within(time));
     }
     let mut roles = failovers.roles();
@@ -52,9 +52,9 @@ fn unused_disk(
     client: &CommandClient,
     failovers: &Failovers,
     role: GroupId,
-    stage: &impl Stage,
+    stage: &dyn Backend,
 ) -> Option<String> {
-    let (plan, applications) = (stage.plan(), stage.applications()?);
+    let (plan, applications) = (&stage.plan, stage.applications()?);
     let (disks, name) = (roles::mounted_disks(plan, role), plan.names.of_group(role));
     let mut changes = Vec::new();
     for (disk, path) in &disks {

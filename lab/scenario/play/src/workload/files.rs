@@ -11,7 +11,7 @@ use surroundings::net::Station;
 
 use super::resolver::Resolver;
 use super::{Findings, Look, server_at};
-use crate::stage::Stage;
+use crate::backend::Backend;
 
 /// A client of a share.
 #[derive(Clone, Debug)]
@@ -55,7 +55,7 @@ impl Writer {
     }
 
     /// Makes the request that is due.
-    pub(super) fn work(&mut self, stage: &mut impl Stage) -> Vec<Look> {
+    pub(super) fn work(&mut self, stage: &mut dyn Backend) -> Vec<Look> {
         let now = stage.now();
         if now < self.next {
             return Vec::new();
@@ -76,19 +76,19 @@ impl Writer {
     }
 
     /// The run ends: everything that was acknowledged is read once more.
-    pub(super) fn finish(&mut self, stage: &mut impl Stage) -> Look {
+    pub(super) fn finish(&mut self, stage: &mut dyn Backend) -> Look {
         (stage.now(), self.read_back(stage, 0..SLOTS))
     }
 
     /// Checks what was written to these places; whether all of it could be read.
-    fn read_back(&mut self, stage: &mut impl Stage, mut slots: Range<usize>) -> bool {
+    fn read_back(&mut self, stage: &mut dyn Backend, mut slots: Range<usize>) -> bool {
         slots.all(|slot| {
             self.acknowledged[slot] == 0 || self.send(stage, FileIo::Read { slot }).is_some()
         })
     }
 
     /// Makes a request and checks its answer; how long that took, if there is one.
-    fn send(&mut self, stage: &mut impl Stage, io: FileIo) -> Option<Duration> {
+    fn send(&mut self, stage: &mut dyn Backend, io: FileIo) -> Option<Duration> {
         let (now, share, at) = (stage.now(), self.share.share, self.server(stage)?);
         if stage.is_broken(at, share) {
             return None;
@@ -132,7 +132,7 @@ impl Writer {
     }
 
     /// The node that answers at an address of the server's name.
-    fn server(&mut self, stage: &impl Stage) -> Option<NodeId> {
+    fn server(&mut self, stage: &dyn Backend) -> Option<NodeId> {
         let mut addresses = self.resolver.addresses(stage).iter();
         addresses.find_map(|address| server_at(stage, self.station, address))
     }

@@ -7,7 +7,7 @@ use base::Timestamp;
 use surroundings::net::Station;
 use top::rcm::ResourceParameters;
 
-use crate::stage::Stage;
+use crate::backend::Backend;
 
 /// What one machine knows of one name.
 #[derive(Clone, Debug)]
@@ -31,16 +31,16 @@ impl Resolver {
     }
 
     /// The addresses as the machine has them now; none while it gets no answer.
-    pub(super) fn addresses(&mut self, stage: &impl Stage) -> &[String] {
+    pub(super) fn addresses(&mut self, stage: &dyn Backend) -> &[String] {
         if self.addresses.is_empty() || self.until <= stage.now() {
-            let outside = stage.outside();
-            let reach = outside.names().reached(self.station, stage.networks());
+            let outside = &stage.outside;
+            let reach = outside.names().reached(self.station, &stage.networks);
             self.addresses = match reach.directory {
                 true => outside.resolve(&self.name),
                 false => Vec::new(),
             };
             // An administrator may have set another HostRecordTTL.
-            let mut resources = stage.plan().model.resources.values();
+            let mut resources = stage.plan.model.resources.values();
             let ttl = resources.find_map(|resource| match &resource.parameters {
                 ResourceParameters::NetworkName { name, settings, .. }
                     if name.eq_ignore_ascii_case(&self.name) =>

@@ -10,8 +10,8 @@ use surroundings::products::Commit;
 
 use super::lost::{Lost, Suspects};
 use super::{Look, address_of, answering};
+use crate::backend::Backend;
 use crate::report::writes::{LostWrites, Writes};
-use crate::stage::Stage;
 
 /// See the module. Each write is acknowledged at once, or not stored at all.
 #[derive(Clone, Debug)]
@@ -35,28 +35,28 @@ impl SqlClient {
         }
     }
 
-    pub(super) fn work(&mut self, stage: &impl Stage) -> Vec<Look> {
+    pub(super) fn work(&mut self, stage: &dyn Backend) -> Vec<Look> {
         let now = stage.now();
         if now < self.next {
             return Vec::new();
         }
         self.next = now + self.every;
-        let model = stage.outside().products().availability_group(self.group);
+        let model = stage.outside.products().availability_group(self.group);
         let commit = self.server(stage).and_then(|node| model?.commit(node, now));
         self.commits.extend(commit);
         vec![(now, commit.is_some())]
     }
 
     /// The primary that the client reaches: at an address of the listener, if there is one.
-    fn server(&self, stage: &impl Stage) -> Option<NodeId> {
-        let model = stage.outside().products().availability_group(self.group)?;
-        let addresses = listener(stage.plan(), self.group);
+    fn server(&self, stage: &dyn Backend) -> Option<NodeId> {
+        let model = stage.outside.products().availability_group(self.group)?;
+        let addresses = listener(&stage.plan, self.group);
         let works = |node: &NodeId| !stage.is_broken(*node, self.group);
         model.primaries().iter().filter(works).find(|node| {
             let answers =
                 |address: &ResourceId| answering(stage, self.station, *address) == Some(*node);
             match addresses.is_empty() {
-                true => stage.networks().exchange(self.station, (*node).into()),
+                true => stage.networks.exchange(self.station, (*node).into()),
                 false => addresses.iter().any(answers),
             }
         })
@@ -68,8 +68,8 @@ impl SqlClient {
     }
 
     /// Reads all writes back.
-    pub(super) fn assess(&self, suspects: Suspects<'_>, stage: &impl Stage) -> Writes {
-        let model = stage.outside().products().availability_group(self.group);
+    pub(super) fn assess(&self, suspects: Suspects<'_>, stage: &dyn Backend) -> Writes {
+        let model = stage.outside.products().availability_group(self.group);
         let read = model.zip(self.server(stage));
         let lost = read.map(|(model, node)| self.lost(|it| model.has(node, it), suspects));
         let why = match (self.commits.is_empty(), &lost) {

@@ -9,7 +9,7 @@ const TO_STORAGE: &str =
     r#"{"action":"move-resource","resource":"fs/disk","group":"Available Storage"}"#;
 
 fn state_changes(cluster: &Cluster) -> usize {
-    let notices = cluster.0.world().log().notices(0);
+    let notices = cluster.0.world().log.notices(0);
     let changes = notices.filter(|(_, _, it)| matches!(it, Notice::ResourceState { .. }));
     changes.count()
 }

@@ -6,6 +6,7 @@ mod nodes;
 mod outcomes;
 mod witness;
 
+use play::Backend;
 use std::time::Duration;
 
 use admin::snapshot::ResourceInfo;
@@ -76,8 +77,9 @@ impl Cluster {
     }
 
     fn settle(&mut self) {
-        self.0.run_to(self.0.world().now() + MINUTE);
-        assert_eq!(self.0.world().jury().violations(), []);
+        let until = self.0.world().now() + MINUTE;
+        self.0.run_to(until);
+        assert_eq!(self.0.world().jury.violations(), []);
     }
 
     /// The error number of an operation in JSON; none if it was carried out.

@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use base::{NodeId, NodeSet, StartMode, code};
 use middle::settings::{NodeSettings, Settings, votes};
-use play::Machines;
+use play::Backend;
+use play::machines;
+use play::requests;
 use top::api::{AdminCommand, AdminReply};
 
 use super::{Cluster, LAB, MINUTE, failure};
@@ -59,12 +61,13 @@ fn failback_follows_a_group_through_a_second_drain_and_happens_once() {
 #[test]
 fn failback_is_refused_while_the_drain_is_in_progress() {
     let mut cluster = Cluster::of(LAB);
-    let program = cluster.0.world().plan().names.resource("app", "prog");
+    let program = cluster.0.world().plan.names.resource("app", "prog");
     let slow = Duration::from_secs(20);
     cluster.0.set_slow(program.unwrap(), slow).unwrap();
     let drain = cluster.0.parse_action("{ do: drain, node: n1 }").unwrap();
     cluster.0.act(&drain).unwrap();
-    cluster.0.run_to(cluster.0.world().now() + slow / 4);
+    let until = cluster.0.world().now() + slow / 4;
+    cluster.0.run_to(until);
     let resume = "resume, node: n1, failback: true";
     assert_eq!(cluster.refusal_of_step(resume), Some(code::GROUP_MOVING));
     cluster.step(resume);
@@ -99,7 +102,7 @@ enum Interruption {
 fn pair() -> (Cluster, NodeId, NodeId) {
     let cluster = Cluster::of(&LAB.replace("[n1, n2, n3]", "[n1, n2]"));
     let voters = votes::voters(&Settings::read(&cluster.database()));
-    let others = cluster.0.world().plan().all().difference(voters);
+    let others = cluster.0.world().plan.all().difference(voters);
     (cluster, voters.first().unwrap(), others.first().unwrap())
 }
 
@@ -119,16 +122,16 @@ fn is_marked(world: &sim::World, at: NodeId, node: NodeId) -> bool {
 fn interrupt(after: Duration, how: Interruption, hits_evicted: bool) -> (bool, bool) {
     let (mut cluster, node, other) = pair();
     let world = cluster.0.world_mut();
-    let request = world.ask(other, AdminCommand::EvictNode { node });
+    let request = requests::ask(world, other, AdminCommand::EvictNode { node });
     world.run_to(world.now() + after);
     let is_half_done = is_marked(world, node, node) || is_marked(world, other, node);
     let victim = if hits_evicted { node } else { other };
     match how {
-        Interruption::Crash => world.crash(victim),
-        Interruption::Freeze => world.freeze(victim).unwrap(),
+        Interruption::Crash => machines::crash(world, victim),
+        Interruption::Freeze => machines::freeze(world, victim).unwrap(),
     }
     world.run_to(world.now() + MINUTE);
-    world.thaw(victim).unwrap();
+    machines::thaw(world, victim).unwrap();
     (0..5).for_each(|_| cluster.settle());
 
     let (settings, context) = (Settings::read(&cluster.database()), (after, how, victim));
@@ -161,12 +164,12 @@ fn an_eviction_that_is_interrupted_at_any_step_is_completed_or_has_not_begun() {
 fn force_quorum_on_evicted(after: Duration) -> bool {
     let (mut cluster, node, other) = pair();
     let world = cluster.0.world_mut();
-    world.ask(other, AdminCommand::EvictNode { node });
+    requests::ask(world, other, AdminCommand::EvictNode { node });
     world.run_to(world.now() + after);
-    world.power_off(other);
+    machines::power_off(world, other);
     cluster.settle();
     let (world, nodes) = (cluster.0.world_mut(), NodeSet::one(node));
-    world.start_with(node, StartMode::ForceQuorum { nodes });
+    machines::start_with(world, node, StartMode::ForceQuorum { nodes });
     let was_marked = world.run_until(world.now() + MINUTE, |it| is_marked(it, node, node));
     cluster.settle();
     // It had logged the second update too, and has completed it.
@@ -175,7 +178,7 @@ fn force_quorum_on_evicted(after: Duration) -> bool {
     }
     assert!(!is_marked(cluster.0.world(), node, node), "{after:?}");
     assert!(Settings::read(&cluster.database()).newcomers.is_empty());
-    cluster.0.world_mut().power_on(other);
+    machines::power_on(cluster.0.world_mut(), other);
     (0..3).for_each(|_| cluster.settle());
     assert_eq!(cluster.0.observe().quorate().len(), 2, "{after:?}");
     was_marked

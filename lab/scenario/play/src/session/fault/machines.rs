@@ -6,11 +6,11 @@ use surroundings::net::{Rule, Station};
 use surroundings::{Fault, FaultId, MachineFault};
 
 use super::Made;
+use crate::faults;
 use crate::session::select::Drawn;
 use crate::session::{Open, Session, Unfit};
-use crate::stage::Stage;
 
-impl<W: Stage> Session<W> {
+impl Session {
     /// A pattern means the machines to which the fault can happen, if it picks any such.
     pub(super) fn node_faults(
         &mut self,
@@ -27,7 +27,7 @@ impl<W: Stage> Session<W> {
         let picked = picked.iter();
         let mut made: Vec<Made> = picked.map(|it| self.node_fault(it, fault)).collect();
         if made.iter().any(|it| !matches!(it, Made::Nothing(..))) {
-            let names = &self.world.plan().names;
+            let names = &self.world.plan.names;
             let is_named = |it: &Station| nodes.names(&names.of_machine(it.0.into()));
             made.retain(|it| !matches!(it, Made::Nothing(station, _) if !is_named(station)));
         }
@@ -36,7 +36,7 @@ impl<W: Stage> Session<W> {
 
     fn node_fault(&self, station: Station, fault: Option<MachineFault>) -> Made {
         use MachineFault::{ClockJumps, ClockRuns, Crash, Freeze, PowerOff, Reboot, ShutDown};
-        let server = self.world.plan().members.get(usize::from(station.0));
+        let server = self.world.plan.members.get(usize::from(station.0));
         let is_of_machine = |it| matches!(it, PowerOff | ShutDown | Crash | Reboot | Freeze);
         let is_of_clock = |it| matches!(it, ClockJumps(_) | ClockRuns(_));
         match (server, fault) {
@@ -59,23 +59,25 @@ impl<W: Stage> Session<W> {
     /// A machine that is no cluster node shuts down at once, and boots as long as a node does.
     pub(super) fn break_other(&mut self, id: FaultId, at: Station, fault: Option<MachineFault>) {
         let (off, paused) = (Rule::Off(at), Rule::Paused(at));
-        let is_off = self.world.networks().has(off);
+        let is_off = self.world.networks.has(off);
         match fault {
-            None => return self.world.lift_network_rules(&[off]),
+            None => return faults::lift_network_rules(&mut self.world, &[off]),
             Some(MachineFault::PowerOff | MachineFault::ShutDown) => {
-                self.world.make_rules(id, vec![off]);
+                faults::add_network_rules(&mut self.world, id, &[off]);
             }
             Some(_) if is_off => return,
-            Some(MachineFault::Freeze) => return self.world.make_rules(id, vec![paused]),
+            Some(MachineFault::Freeze) => {
+                return faults::add_network_rules(&mut self.world, id, &[paused]);
+            }
             Some(_) => {
-                let id = self.world.next_fault();
-                self.world.make_rules(id, vec![off]);
-                let heals_at = Some(self.world.now() + self.world.boot_time());
+                let id = faults::next_id(&mut self.world);
+                faults::add_network_rules(&mut self.world, id, &[off]);
+                let heals_at = Some(self.world.now() + self.world.info.boot_time);
                 self.open.push(Open { id, heals_at });
             }
         }
-        if self.world.networks().has(paused) {
-            self.world.lift_network_rules(&[paused]);
+        if self.world.networks.has(paused) {
+            faults::lift_network_rules(&mut self.world, &[paused]);
         }
     }
 }

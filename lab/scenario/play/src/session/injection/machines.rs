@@ -4,8 +4,8 @@ use surroundings::MachineFault;
 use surroundings::net::Station;
 
 use super::{Finding, Named};
-use crate::inspect::MachineSeen;
-use crate::stage::Stage;
+use crate::backend::Backend;
+use crate::backend::MachineSeen;
 
 #[derive(Clone, Debug)]
 pub(super) struct Probe {
@@ -15,7 +15,7 @@ pub(super) struct Probe {
     before: MachineSeen,
 }
 
-pub(super) fn of(station: Station, fault: Option<MachineFault>, world: &impl Stage) -> Named {
+pub(super) fn of(station: Station, fault: Option<MachineFault>, world: &dyn Backend) -> Named {
     let before = world.inspect(station);
     let known = fault.and_then(|it| known(it, &before));
     let probe = Probe {
@@ -23,7 +23,7 @@ pub(super) fn of(station: Station, fault: Option<MachineFault>, world: &impl Sta
         fault,
         before,
     };
-    let name = world.plan().names.of_machine(station.0.into());
+    let name = world.plan.names.of_machine(station.0.into());
     let probe = known.map_or(super::Probe::Machine(probe), super::Probe::Known);
     (name, probe)
 }
@@ -51,7 +51,7 @@ fn known(fault: MachineFault, before: &MachineSeen) -> Option<Finding> {
 }
 
 impl Probe {
-    pub(super) fn check(&self, world: &impl Stage) -> Finding {
+    pub(super) fn check(&self, world: &dyn Backend) -> Finding {
         let (before, now) = (&self.before, world.inspect(self.station));
         let is_service_gone = before.services.is_disjoint(&now.services);
         let went_down = now.boot != before.boot && is_service_gone;

@@ -8,7 +8,7 @@ use middle::settings::NetworkRole;
 use surroundings::net::{Networks, Rule, Station, Stations};
 
 use super::{Finding, Named};
-use crate::stage::Stage;
+use crate::backend::Backend;
 
 /// Most machines that are named in one finding.
 const NAMES_MAX: usize = 8;
@@ -45,7 +45,7 @@ pub(super) fn of(
     rules: &[Rule],
     is_made: bool,
     kind: &FaultKind,
-    world: &impl Stage,
+    world: &dyn Backend,
 ) -> Vec<Named> {
     let mut drafts: BTreeMap<Key, Draft> = BTreeMap::new();
     for rule in rules {
@@ -86,15 +86,15 @@ fn targets(rule: Rule) -> Vec<(Key, Stations)> {
     }
 }
 
-fn affects(rule: Rule, (station, _): Key, peers: Stations, world: &impl Stage) -> bool {
+fn affects(rule: Rule, (station, _): Key, peers: Stations, world: &dyn Backend) -> bool {
     let (Rule::Cut { network, .. } | Rule::Impair { network, .. }) = rule else {
         return true;
     };
-    let networks = world.networks();
+    let networks = &world.networks;
     let linked = |it, on| Stations(networks.wired(it, on).0 & peers.0);
     if rule.cut().is_some() {
         // Machines that no network connects are apart already.
-        let all = || world.plan().settings.networks.keys();
+        let all = || world.plan.settings.networks.keys();
         let is_apart = |it| all().all(|on| linked(it, *on).0 == 0);
         return station.is_none_or(|it| linked(it, network).0 != 0 || is_apart(it));
     }
@@ -105,9 +105,9 @@ fn affects(rule: Rule, (station, _): Key, peers: Stations, world: &impl Stage) -
 }
 
 /// Those whose traffic on a network is packets, which can be delayed, damaged or partly lost.
-fn senders(network: NetworkId, world: &impl Stage) -> Stations {
-    let plan = world.plan();
-    if world.has_virtual_nics() {
+fn senders(network: NetworkId, world: &dyn Backend) -> Stations {
+    let plan = &world.plan;
+    if world.info.has_virtual_nics {
         let witnesses = plan.witness_shares.iter().map(|it| Station::at(it.station));
         let is_witness_only = |it: &Station| {
             let machine = plan.machines().nth(it.0.into());
@@ -123,7 +123,7 @@ fn senders(network: NetworkId, world: &impl Stage) -> Stations {
 }
 
 /// Whether the fault names everything that the target is made of.
-fn is_named((station, network): Key, kind: &FaultKind, world: &impl Stage) -> bool {
+fn is_named((station, network): Key, kind: &FaultKind, world: &dyn Backend) -> bool {
     let (machines, networks): (Vec<&Selector>, _) = match kind {
         FaultKind::ImpairNetwork { networks, .. } => (Vec::new(), Some(networks)),
         FaultKind::ImpairNic { nics, .. } => (vec![&nics.node], Some(&nics.network)),
@@ -136,21 +136,21 @@ fn is_named((station, network): Key, kind: &FaultKind, world: &impl Stage) -> bo
         },
         _ => return true,
     };
-    let names = &world.plan().names;
+    let names = &world.plan.names;
     let machine = station.map(|it| names.of_machine(it.0.into()));
     let network = network.map(|it| names.of_network(it));
     machine.is_none_or(|name| machines.iter().any(|it| it.names(&name)))
         && network.is_none_or(|name| networks.is_some_and(|it| it.names(&name)))
 }
 
-fn name((station, network): Key, world: &impl Stage) -> String {
-    let names = &world.plan().names;
+fn name((station, network): Key, world: &dyn Backend) -> String {
+    let names = &world.plan.names;
     let machine = station.map(|it| names.of_machine(it.0.into()));
     let parts = [machine, network.map(|it| names.of_network(it))];
     parts.into_iter().flatten().collect::<Vec<_>>().join("/")
 }
 
-fn probe(draft: Draft, is_made: bool, world: &impl Stage) -> super::Probe {
+fn probe(draft: Draft, is_made: bool, world: &dyn Backend) -> super::Probe {
     let is_impairment = |it: &Rule| matches!(it, Rule::Impair { .. }) && it.cut().is_none();
     let is_impaired = draft.rules.iter().any(is_impairment);
     if !draft.is_affected {
@@ -173,16 +173,16 @@ fn probe(draft: Draft, is_made: bool, world: &impl Stage) -> super::Probe {
     })
 }
 
-fn listed(stations: Stations, world: &impl Stage) -> String {
+fn listed(stations: Stations, world: &dyn Backend) -> String {
     match stations.iter().count() {
         count if count > NAMES_MAX => format!("{count} machines"),
-        _ => crate::words::stations_words(stations, &world.plan().names),
+        _ => crate::words::stations_words(stations, &world.plan.names),
     }
 }
 
 impl Probe {
-    pub(super) fn check(&self, world: &impl Stage) -> Finding {
-        let (networks, mut rules) = (world.networks(), self.rules.iter().copied());
+    pub(super) fn check(&self, world: &dyn Backend) -> Finding {
+        let (networks, mut rules) = (&world.networks, self.rules.iter().copied());
         match self.is_made {
             true => Finding::shown(rules.all(|it| shows(it, networks)), &self.observed),
             false if rules.any(|it| stays(it, networks)) => {

@@ -8,8 +8,8 @@ use top::rcm::ResourceParameters;
 
 use super::storage::reaches_witness;
 use super::{Finding, Named};
+use crate::backend::Backend;
 use crate::observation::Observer;
-use crate::stage::Stage;
 
 #[derive(Clone, Debug)]
 pub(super) struct Probe {
@@ -19,19 +19,19 @@ pub(super) struct Probe {
     ran_on: NodeSet,
 }
 
-pub(super) fn of(resource: ResourceId, fault: Fault, world: &impl Stage) -> Named {
+pub(super) fn of(resource: ResourceId, fault: Fault, world: &dyn Backend) -> Named {
     let probe = Probe {
         resource,
         fault,
         ran_on: Observer::of(world).resource(resource).running_on,
     };
-    let name = world.plan().names.of_resource(resource);
+    let name = world.plan.names.of_resource(resource);
     (name, super::Probe::Resource(probe))
 }
 
 impl Probe {
-    pub(super) fn check(&self, world: &impl Stage) -> Finding {
-        let (resource, plan) = (self.resource, world.plan());
+    pub(super) fn check(&self, world: &dyn Backend) -> Finding {
+        let (resource, plan) = (self.resource, &world.plan);
         let Some(settings) = plan.model.resources.get(&resource) else {
             return Finding::missed("it was deleted");
         };
@@ -48,7 +48,7 @@ impl Probe {
         match self.fault {
             Fault::FirstFileCorrupted(..) => Finding::hit("its first file is overwritten"),
             Fault::Resource(_, behaviour) => Finding::shown(
-                is_unserved || world.is_scripted(resource, behaviour),
+                is_unserved || world.scripts.has(resource, behaviour),
                 "it does not work on any node",
             ),
             Fault::HangOnce(_) if world.is_open(resource) => {
@@ -56,7 +56,7 @@ impl Probe {
             }
             _ if self.ran_on.is_empty() => Finding::missed("it does not run on any node"),
             Fault::ShareRemoved(_) => Finding::shown(
-                world.outside().share_flags(resource).is_none(),
+                world.outside.share_flags(resource).is_none(),
                 &format!("its share is gone on {places}"),
             ),
             _ => {
@@ -71,13 +71,13 @@ impl Probe {
 
 /// The directory and the products are models in this process: a fault is in force once there is
 /// something that it applies to.
-pub(super) fn of_directory(fault: DirectoryFault, world: &impl Stage) -> Named {
-    let (plan, directory) = (world.plan(), world.outside().names());
+pub(super) fn of_directory(fault: DirectoryFault, world: &dyn Backend) -> Named {
+    let (plan, directory) = (&world.plan, world.outside.names());
     let has_domain = plan.directory.as_ref().is_some_and(|it| it.has_accounts);
     let (name, exists, lack) = match fault {
         DirectoryFault::Dns(_) | DirectoryFault::DnsSlow(_) => ("dns", true, ""),
         DirectoryFault::NameTaken(resource) if directory.has_netbios() => {
-            let is_free = world.outside().runs(resource).is_empty();
+            let is_free = world.outside.runs(resource).is_empty();
             (
                 "netbios",
                 is_free,
@@ -104,8 +104,8 @@ pub(super) fn of_directory(fault: DirectoryFault, world: &impl Stage) -> Named {
     (name.to_owned(), modelled(exists, &observed, lack, world))
 }
 
-pub(super) fn of_product(fault: ProductFault, world: &impl Stage) -> Named {
-    let (names, products) = (&world.plan().names, &world.plan().products);
+pub(super) fn of_product(fault: ProductFault, world: &dyn Backend) -> Named {
+    let (names, products) = (&world.plan.names, &world.plan.products);
     let (name, exists, lack) = match fault {
         ProductFault::Sql(resource, node, _) => (
             format!("{} on {}", names.of_resource(resource), names.of_node(node)),
@@ -132,9 +132,9 @@ pub(super) fn of_product(fault: ProductFault, world: &impl Stage) -> Named {
     (name, modelled(exists, &Fault::Product(fault), lack, world))
 }
 
-fn modelled(exists: bool, fault: &Fault, lack: &str, world: &impl Stage) -> super::Probe {
+fn modelled(exists: bool, fault: &Fault, lack: &str, world: &dyn Backend) -> super::Probe {
     super::Probe::Known(match exists {
-        true => Finding::Hit(crate::words::fault_words(fault, &world.plan().names)),
+        true => Finding::Hit(crate::words::fault_words(fault, &world.plan.names)),
         false => Finding::missed(lack),
     })
 }

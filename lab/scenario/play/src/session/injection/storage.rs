@@ -2,11 +2,11 @@
 
 use base::{DiskId, NodeId, NodeSet};
 use middle::settings::Witness;
-use surroundings::storage::{Portals, Rule};
+use surroundings::storage::Rule;
 use surroundings::volumes::corruption_of;
 
 use super::{Finding, Named};
-use crate::stage::Stage;
+use crate::backend::Backend;
 
 #[derive(Clone, Debug)]
 pub(super) enum Probe {
@@ -21,8 +21,8 @@ pub(super) enum Probe {
     DirtyBit(DiskId),
 }
 
-pub(super) fn of_rule(rule: Rule, world: &impl Stage) -> Vec<Named> {
-    let names = &world.plan().names;
+pub(super) fn of_rule(rule: Rule, world: &dyn Backend) -> Vec<Named> {
+    let names = &world.plan.names;
     match rule {
         Rule::PathDown {
             array,
@@ -49,16 +49,16 @@ pub(super) fn of_rule(rule: Rule, world: &impl Stage) -> Vec<Named> {
     }
 }
 
-pub(super) fn of_witness(from: NodeSet, world: &impl Stage) -> Vec<Named> {
+pub(super) fn of_witness(from: NodeSet, world: &dyn Backend) -> Vec<Named> {
     let path = |node| {
-        let name = format!("{} to the witness", world.plan().names.of_node(node));
+        let name = format!("{} to the witness", world.plan.names.of_node(node));
         (name, super::Probe::Storage(Probe::Witness(node)))
     };
     from.iter().map(path).collect()
 }
 
 /// `by` preempts the reservation; without it the reservation is cleared.
-pub(super) fn of_reservation(disk: DiskId, by: Option<NodeId>, world: &impl Stage) -> Named {
+pub(super) fn of_reservation(disk: DiskId, by: Option<NodeId>, world: &dyn Backend) -> Named {
     let probe = match world.holder(disk) {
         None => super::Probe::Known(Finding::missed("no node holds its reservation")),
         // The target tells initiators apart by more than their node.
@@ -67,30 +67,29 @@ pub(super) fn of_reservation(disk: DiskId, by: Option<NodeId>, world: &impl Stag
         )),
         Some(holder) => super::Probe::Storage(Probe::Reservation(disk, holder)),
     };
-    (world.plan().names.of_disk(disk), probe)
+    (world.plan.names.of_disk(disk), probe)
 }
 
-pub(super) fn of_dirty_bit(disk: DiskId, world: &impl Stage) -> Named {
+pub(super) fn of_dirty_bit(disk: DiskId, world: &dyn Backend) -> Named {
     let probe = super::Probe::Storage(Probe::DirtyBit(disk));
-    (world.plan().names.of_disk(disk), probe)
+    (world.plan.names.of_disk(disk), probe)
 }
 
 /// Whether a node reaches the witness; `None` if the cluster has none.
-pub(super) fn reaches_witness(node: NodeId, world: &impl Stage) -> Option<bool> {
-    match world.plan().settings.witness {
+pub(super) fn reaches_witness(node: NodeId, world: &dyn Backend) -> Option<bool> {
+    match world.plan.settings.witness {
         Witness::None => None,
         Witness::Disk(disk) => Some(world.serves(node, disk)),
-        Witness::Share | Witness::Cloud => Some(world.share()?.reaches(node, world.networks())),
+        Witness::Share | Witness::Cloud => Some(world.share()?.reaches(node, &world.networks)),
     }
 }
 
 impl Probe {
-    pub(super) fn check(&self, world: &impl Stage) -> Finding {
+    pub(super) fn check(&self, world: &dyn Backend) -> Finding {
         match *self {
             Self::Unit(disk, rule) => unit(disk, rule, world),
             Self::Path(node, array, portal) => {
-                let portals = Portals::of(world.plan(), array);
-                let open = portals.first_open(node, world.storage_rules(), world.networks());
+                let open = world.disk_paths.open_portal(node, array, &world.networks);
                 match (open, portal) {
                     (Some(open), Some(portal)) if open != portal => {
                         Finding::Told(format!("the path leads through portal {open}"))
@@ -103,14 +102,14 @@ impl Probe {
                 Some(reaches) => Finding::shown(!reaches, "there is no path"),
             },
             Self::Reservation(disk, holder) => {
-                let name = world.plan().names.of_node(holder);
+                let name = world.plan.names.of_node(holder);
                 match world.holder(disk) == Some(holder) {
                     true => Finding::Pending(format!("{name} still holds its reservation")),
                     false => Finding::Hit(format!("{name} has lost its reservation")),
                 }
             }
             Self::DirtyBit(disk) => {
-                let pieces = corruption_of(world.plan(), disk);
+                let pieces = corruption_of(&world.plan, disk);
                 let is_written = pieces.iter().all(|it| {
                     world.read_disk(disk, it.offset, it.bytes.len()).as_ref() == Some(&it.bytes)
                 });
@@ -123,13 +122,13 @@ impl Probe {
     }
 }
 
-fn unit(disk: DiskId, rule: Rule, world: &impl Stage) -> Finding {
-    let has_rule = world.storage_rules().iter().any(|(_, it)| *it == rule);
+fn unit(disk: DiskId, rule: Rule, world: &dyn Backend) -> Finding {
+    let has_rule = world.disk_paths.has(rule);
     let is_served = |nodes: NodeSet| nodes.iter().any(|it| world.serves(it, disk));
     match rule {
         Rule::Slow(..) => Finding::shown(has_rule, "it answers late"),
         Rule::Full(_) => Finding::shown(has_rule, "it has no room"),
         Rule::UnitUnreachable(_, from) => Finding::shown(!is_served(from), "there is no path"),
-        _ => Finding::shown(!is_served(world.plan().all()), "it serves no node"),
+        _ => Finding::shown(!is_served(world.plan.all()), "it serves no node"),
     }
 }

@@ -1,0 +1,228 @@
+//! The state that every backend has, and what follows from it.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use base::{DiskId, Generation, NodeId, NodeSet, Notice, RequestId, Timestamp};
+use middle::settings::functional_level;
+use node::Picture;
+use plan::Plan;
+use surroundings::Life;
+use surroundings::net::Networks;
+use surroundings::outside::Outside;
+use surroundings::script::Scripts;
+use surroundings::share::{Share, Shares};
+use surroundings::storage::DiskPaths;
+use surroundings::tap::Tap;
+use top::api::AdminCommand;
+
+use super::{Asked, Unable};
+use crate::MachineState;
+use crate::checkers::{Change, Jury, Scene, is_active};
+use crate::faults::ActiveFaults;
+use crate::log::Log;
+
+/// What is constant about a backend.
+#[derive(Clone, Copy, Debug)]
+pub struct BackendInfo {
+    /// Its name in commands and reports.
+    pub name: &'static str,
+    /// Whether it is the simulator.
+    pub is_simulated: bool,
+    /// Whether machines send real packets. Otherwise only cluster nodes send any, to each other.
+    pub has_virtual_nics: bool,
+    /// How long a machine takes from power to the start of the cluster service.
+    pub boot_time: Duration,
+    /// How late, by the lab's clock, an event may be seen, because computing takes time.
+    pub lateness: Duration,
+}
+
+/// The ground truth of a lab.
+#[derive(Clone, Debug)]
+pub struct LabState {
+    /// Where it runs.
+    pub info: BackendInfo,
+    /// What it was built from.
+    pub plan: Plan,
+    /// The machines of the nodes, by index.
+    pub machines: Vec<MachineState>,
+    /// What each node last reported, by index; nothing while its service does not run.
+    pub pictures: Vec<Option<Picture>>,
+    /// The networks and their faults.
+    pub networks: Networks,
+    /// The paths to shared disks and their faults.
+    pub disk_paths: DiskPaths,
+    /// The servers of file share and cloud witnesses.
+    pub shares: Shares,
+    /// What resources serve.
+    pub outside: Outside,
+    /// How faults make resources behave.
+    pub scripts: Scripts,
+    /// Administrators' requests with their replies.
+    pub asked: BTreeMap<RequestId, Asked>,
+    /// Everything that nodes and the lab have logged.
+    pub log: Log,
+    /// The frames that nodes have sent, if they are recorded.
+    pub tap: Option<Tap>,
+    /// The checkers, and what they have found.
+    pub jury: Jury,
+    /// Grows with every observable change.
+    pub changes: u64,
+    pub(crate) faults: ActiveFaults,
+    /// How many requests were made.
+    pub(crate) requests: u64,
+    /// When the application models are updated next.
+    pub(crate) products_wake_at: Option<Timestamp>,
+}
+
+impl LabState {
+    /// A lab whose machines have power and run nothing yet.
+    #[must_use]
+    pub fn new(info: BackendInfo, plan: Plan, networks: Networks, log: Log) -> Self {
+        Self {
+            info,
+            machines: plan.members.iter().map(MachineState::new).collect(),
+            pictures: vec![None; plan.members.len()],
+            networks,
+            disk_paths: DiskPaths::of(&plan),
+            shares: Shares::of(&plan),
+            outside: Outside::default(),
+            scripts: Scripts::default(),
+            asked: BTreeMap::new(),
+            log,
+            tap: None,
+            jury: Jury::standard(),
+            changes: 0,
+            faults: ActiveFaults::default(),
+            requests: 0,
+            products_wake_at: None,
+            plan,
+        }
+    }
+
+    /// A node's machine.
+    #[inline]
+    #[must_use]
+    pub fn machine(&self, node: NodeId) -> Option<&MachineState> {
+        self.machines.get(node.index())
+    }
+
+    /// A node's machine.
+    pub fn machine_mut(&mut self, node: NodeId) -> Option<&mut MachineState> {
+        self.machines.get_mut(node.index())
+    }
+
+    /// The nodes whose machines are like this.
+    pub fn those(&self, wanted: impl Fn(&MachineState) -> bool) -> NodeSet {
+        let machines = self.machines.iter().filter(|machine| wanted(machine));
+        machines.map(|machine| machine.id).collect()
+    }
+
+    /// The nodes whose machines answer others.
+    #[must_use]
+    pub fn awake(&self) -> NodeSet {
+        self.those(MachineState::is_awake)
+    }
+
+    /// The nodes whose cluster service runs on a machine that is not frozen.
+    #[must_use]
+    pub fn live(&self) -> NodeSet {
+        self.those(|machine| machine.life() == Life::Running)
+    }
+
+    /// What runs on a node's machine.
+    #[must_use]
+    pub fn life(&self, node: NodeId) -> Life {
+        self.machine(node).map_or(Life::Off, MachineState::life)
+    }
+
+    /// The release that is installed on a node's machine.
+    #[must_use]
+    pub fn version(&self, node: NodeId) -> Generation {
+        self.machine(node)
+            .map_or(self.plan.generation, |machine| machine.version)
+    }
+
+    /// What a node last reported; nothing while its service does not run.
+    #[must_use]
+    pub fn picture(&self, node: NodeId) -> Option<&Picture> {
+        self.pictures.get(node.index())?.as_ref()
+    }
+
+    /// The release that the cluster behaves like now, as its members have it.
+    #[must_use]
+    pub fn functional_level(&self) -> Generation {
+        let live = self.live();
+        let shown = live.iter().filter_map(|node| self.picture(node));
+        let levels = shown.filter_map(|it| functional_level(&it.hive));
+        levels.max().unwrap_or(self.plan.generation)
+    }
+
+    /// The witness share, if the lab has one.
+    #[must_use]
+    pub fn share(&self) -> Option<&Share> {
+        self.shares.get(self.plan.settings.witness_endpoint)
+    }
+
+    /// Whether a node's commands get to a disk and are answered as they should be.
+    #[must_use]
+    pub fn serves(&self, node: NodeId, disk: DiskId) -> bool {
+        self.disk_paths.reaches(node, disk, &self.networks) && self.disk_paths.is_healthy(disk)
+    }
+
+    /// An administrator's request and what became of it.
+    #[must_use]
+    pub fn asked(&self, request: RequestId) -> Option<&Asked> {
+        self.asked.get(&request)
+    }
+
+    /// The command that adds a server of the lab, with the release that it runs now. `None` if the
+    /// lab has no such server.
+    #[must_use]
+    pub fn addition(&self, node: NodeId) -> Option<AdminCommand> {
+        let mut settings = self.plan.node_settings(node)?.clone();
+        settings.version = self.version(node);
+        Some(AdminCommand::AddNode { node, settings })
+    }
+
+    /// The error for something that this backend cannot do, or has failed to do.
+    #[must_use]
+    pub fn unable(&self, what: &str) -> Unable {
+        Unable {
+            backend: self.info.name,
+            what: what.to_owned(),
+        }
+    }
+
+    /// A node reports another state: plan and name services follow its database.
+    pub fn follow(&mut self, picture: &Picture) {
+        self.changes += 1;
+        self.outside.names_mut().follow(&picture.hive);
+        if is_active(picture) {
+            self.plan.follow(&picture.hive, picture.tag);
+        }
+    }
+
+    /// Logs a notice of a node's machine that does not come from its cluster service.
+    pub(crate) fn log_notice(&mut self, now: Timestamp, node: NodeId, notice: Notice) {
+        self.changes += 1;
+        self.log.notice(now, node, notice);
+    }
+
+    /// Shows a change to the checkers. `queued` is the length of the simulator's queue.
+    pub fn show_checkers(&mut self, now: Timestamp, queued: usize, change: &Change<'_>) {
+        let scene = Scene {
+            now,
+            plan: &self.plan,
+            pictures: &self.pictures,
+            outside: &self.outside,
+            asked: &self.asked,
+            running: self.those(|machine| machine.runs),
+            frozen: self.those(|machine| machine.frozen),
+            hung: self.those(|machine| machine.hung),
+            lateness: self.info.lateness,
+            queued,
+        };
+        self.jury.see(&scene, change);
+    }
+}

@@ -1,0 +1,37 @@
+//! Administrators' requests to nodes. [`crate::LabState::asked`] has the replies.
+
+use base::{NodeId, RequestId};
+use top::api::AdminCommand;
+
+use crate::backend::{Asked, Backend};
+use crate::log::WorldEvent;
+
+/// Sends a request to a node, and logs it. Without a running service there, no reply ever comes.
+pub fn ask(lab: &mut dyn Backend, node: NodeId, command: AdminCommand) -> RequestId {
+    lab.record(WorldEvent::Asked(node, command.clone()));
+    lab.state_mut().plan.expect_changes(&command);
+    call(lab, node, command)
+}
+
+/// As [`ask`], without logging: for calls that come all the time.
+pub fn call(lab: &mut dyn Backend, node: NodeId, command: AdminCommand) -> RequestId {
+    let asked = Asked {
+        at: lab.now(),
+        node,
+        command: command.clone(),
+        reply: None,
+    };
+    let state = lab.state_mut();
+    state.requests += 1;
+    let request = RequestId(state.requests);
+    state.asked.insert(request, asked);
+    lab.send(node, request, command);
+    request
+}
+
+/// Nobody needs the reply to a request any more. The simulator keeps it for its checkers.
+pub fn forget(lab: &mut dyn Backend, request: RequestId) {
+    if !lab.info.is_simulated {
+        lab.state_mut().asked.remove(&request);
+    }
+}

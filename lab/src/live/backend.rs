@@ -1,0 +1,182 @@
+//! A lab on the wall clock as a backend.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::ops::Deref;
+use std::os::unix::fs::FileExt;
+
+use base::{DiskId, NodeId, RequestId, ResourceId, Timestamp};
+use play::backend::{FaultCommand, MachineCommand};
+use play::checkers::Change;
+use play::log::WorldEvent;
+use play::shell::Shell;
+use play::workload::{Client, Look};
+use play::{Backend, LabState, MachineSeen, Stop, Unable, words};
+use rhs::registry::Registry;
+use surroundings::names::Clocks;
+use surroundings::net::Station;
+use top::api::AdminCommand;
+use top::restype::CheckpointKey;
+
+use super::Live;
+use crate::start::REGISTRY_FOLDER;
+
+impl Deref for Live {
+    type Target = LabState;
+
+    fn deref(&self) -> &LabState {
+        &self.state
+    }
+}
+
+impl Backend for Live {
+    fn state_mut(&mut self) -> &mut LabState {
+        &mut self.state
+    }
+
+    fn now(&self) -> Timestamp {
+        self.clock.mono()
+    }
+
+    /// All nodes share the clock of this computer.
+    fn clocks(&self) -> Clocks {
+        let now = self.clock.now();
+        Clocks {
+            node: now.wall,
+            directory: now.wall,
+            mono: now.mono,
+        }
+    }
+
+    fn run_to_change(&mut self, limit: Timestamp) -> Stop {
+        self.run(limit)
+    }
+
+    fn control(&mut self, node: NodeId, command: MachineCommand<'_>) -> Result<(), Unable> {
+        self.control_machine(node, command)
+    }
+
+    fn apply(&mut self, command: FaultCommand<'_>) -> Result<(), Unable> {
+        self.apply_fault(command)
+    }
+
+    fn send(&mut self, node: NodeId, request: RequestId, command: AdminCommand) {
+        self.put_to(node, request, command);
+    }
+
+    fn record(&mut self, event: WorldEvent) {
+        self.state.changes += 1;
+        let now = self.clock.mono();
+        if let Some(event) = self.in_history(&event) {
+            self.checks.history.record(now, event);
+        }
+        tracing::info!("{}", words::world_words(&event, &self.state.plan.names));
+        self.state.log.world(now, event);
+    }
+
+    fn note_step(&mut self, text: &str) {
+        self.record(WorldEvent::Step(text.to_owned()));
+    }
+
+    fn check(&mut self, change: &Change<'_>) {
+        self.state.show_checkers(self.clock.mono(), 0, change);
+    }
+
+    fn finish_checks(&mut self) {
+        self.check_all();
+    }
+
+    fn end_lab(&mut self) {
+        self.check_for_leaks();
+    }
+
+    /// Of what was said, without the times: runs on the wall clock are never the same twice, but
+    /// those that go the same way say the same.
+    fn trace_hash(&self) -> String {
+        let entries = self
+            .state
+            .log
+            .entries()
+            .iter()
+            .filter(|entry| !entry.is_routine());
+        let mut hash: u64 = 0xcbf2_9ce4_8422_2325;
+        for entry in entries {
+            for byte in words::event(entry, &self.state.plan.names).text.bytes() {
+                hash = (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3);
+            }
+        }
+        format!("{hash:016x}")
+    }
+
+    fn inspect(&self, machine: Station) -> MachineSeen {
+        let place = usize::from(machine.0);
+        match self.seats.get(place).zip(self.state.machines.get(place)) {
+            Some((seat, state)) => self.inspect_node(seat, state),
+            None => self.inspect_other(machine),
+        }
+    }
+
+    fn holder(&self, disk: DiskId) -> Option<NodeId> {
+        self.holders.get(&disk).copied().flatten()
+    }
+
+    /// What the target has written is in the system's cache of its file.
+    fn read_disk(&self, disk: DiskId, offset: u64, count: usize) -> Option<Vec<u8>> {
+        let mut bytes = vec![0; count];
+        let file = File::open(self.disk_path(disk)?).ok()?;
+        file.read_exact_at(&mut bytes, offset).ok()?;
+        Some(bytes)
+    }
+
+    fn is_broken(&self, node: NodeId, resource: ResourceId) -> bool {
+        self.is_faulted(node, resource)
+    }
+
+    fn is_open(&self, resource: ResourceId) -> bool {
+        self.has_connection_of(resource)
+    }
+
+    fn registry(&self, node: NodeId) -> Option<BTreeMap<CheckpointKey, Vec<u8>>> {
+        let folder = self.folder.node(&self.seat(node)?.name);
+        let registry = Registry::of(&folder.join(REGISTRY_FOLDER));
+        let resources = self.state.plan.model.resources.values();
+        let keys = resources.flat_map(|it| it.checkpoints.iter());
+        let read = keys.filter_map(|key| Some((key.clone(), registry.read(key)?)));
+        Some(read.collect())
+    }
+
+    fn node_memory(&self) -> Result<u64, Unable> {
+        let nodes = self.state.plan.servers();
+        let processes = nodes.iter().filter_map(|node| self.process_of(node));
+        let most = processes
+            .filter_map(|pid| play::memory::most_of(Some(pid)))
+            .max();
+        most.ok_or_else(|| self.unable("tell how much memory the process of a node has used"))
+    }
+
+    fn probes(&mut self, client: &Client) -> Option<Vec<Look>> {
+        self.seen_by(client)
+    }
+
+    fn unconfirmed(&self) -> Option<String> {
+        let mut nodes = self.seats.iter().zip(&self.state.machines);
+        if let Some((seat, _)) =
+            nodes.find(|(seat, state)| state.is_awake() && seat.has_unconfirmed_faults())
+        {
+            return Some(format!("the cluster service of {}", seat.name));
+        }
+        let told = |disk| self.ailing.get(&disk).copied().unwrap_or_default();
+        let mut disks = self.state.plan.disks.iter();
+        let disk = disks.find(|it| told(it.id) != self.ailment(it.id))?;
+        let array = self.state.plan.names.of_array(disk.array);
+        Some(format!("the target of array {array}"))
+    }
+
+    fn shell(&mut self) -> Option<&mut dyn Shell> {
+        Some(self)
+    }
+
+    fn applications(&self) -> Option<&dyn play::Applications> {
+        Some(self)
+    }
+}

@@ -1,0 +1,205 @@
+//! Handles what nodes, resource hosts, targets and clients send to the lab.
+
+use std::fs::File;
+use std::io::Write;
+
+use base::{DiskId, IoId, NodeId, Notice, ResourceState, Timestamp};
+use bottom::share::{ShareOutcome, ShareRequest};
+use play::checkers::Change;
+use play::log::What;
+use play::{Backend, faults, machines, words};
+use runtime::fabric::FromFabric;
+use runtime::telemetry::{Said, Saying, Sent};
+use surroundings::share::SHARE_TIMEOUT;
+
+use super::Live;
+use super::history::Event;
+use super::input::Input;
+use super::time::Later;
+use crate::machine::MachineId;
+
+impl Live {
+    /// Takes in what has happened.
+    pub(super) fn take(&mut self, input: Input) {
+        match input {
+            Input::Said { node, life, said } => self.said(node, life, *said),
+            Input::Ended { node, life, at } => self.life_ended(node, life, at),
+            Input::Share { node, io, request } => self.share_asked(node, io, request),
+            Input::Connected(id, stream) => self.connected(id, stream),
+            Input::Outside(id, message, at) => self.heard(id, message, at),
+            Input::CaughtUp(id, request) => self.answer(id, request, self.clock.mono()),
+            Input::Registered(registered) => self.registered(*registered),
+            Input::Gone(id, at) => self.gone(id, at),
+            Input::Reserved { place, logged } => self.reserved(place, &logged),
+            Input::Replied(request, reply) => self.heard_reply(request, reply),
+            Input::Unanswered { request, unheard } => self.unanswered(request, unheard),
+            Input::Holder(disk, holder) => {
+                self.state.changes += 1;
+                self.holders.insert(disk, holder);
+            }
+            Input::Call(call) => {
+                self.state.changes += 1;
+                self.calls.push_back(call);
+            }
+            Input::Power(MachineId::Node(node), true) => machines::power_on(self, node),
+            Input::Power(MachineId::Node(node), false) => machines::power_off(self, node),
+            // Its target says so too.
+            Input::Power(MachineId::Array(_), _) => {}
+            Input::Power(MachineId::Other(station), on) => self.other_has_power(station, on),
+            Input::NicEnded { station, life } => self.nic_ended(station, life),
+            Input::Looked { name, look } => self.looked(&name, look),
+            Input::MountEvent(text) => self.note_step(&text),
+            Input::CommandEnded(id, at, finished) => self.command_ended(id, at, *finished),
+            Input::TargetReady { place, life } => self.target_ready(place, life),
+            Input::TargetEnded { place, life } => self.target_ended(place, life),
+        }
+    }
+
+    fn said(&mut self, node: NodeId, life: u32, said: Said) {
+        if self
+            .machine(node)
+            .is_none_or(|machine| machine.life != life)
+        {
+            return;
+        }
+        match said.what {
+            Saying::Notice(notice) => self.noticed(node, said.at, notice),
+            Saying::Picture(picture) => {
+                self.state.follow(&picture);
+                self.check(&Change::Picture(&picture));
+                // A service that has halted is nothing any more, though its process still ends.
+                if self.seats[node.index()].halted.is_none() {
+                    let state = Event::State(picture.clone());
+                    self.checks.history.record(said.at, state);
+                    self.state.pictures[node.index()] = Some(*picture);
+                }
+            }
+            Saying::DiskRefused => self.state.changes += 1,
+            Saying::Sent(sent) => self.sent(node, said.at, &sent),
+        }
+    }
+
+    fn sent(&mut self, from: NodeId, at: Timestamp, sent: &Sent) {
+        let Sent {
+            network,
+            to,
+            frame,
+            bytes,
+        } = sent;
+        let at = self.forward(at);
+        if let Some(tap) = &mut self.state.tap {
+            let name = self.state.plan.settings.node_name(from);
+            tap.see(at, *network, (from, *to), frame, Some(bytes), &name);
+        }
+    }
+
+    /// Nodes are heard one after the other; what is seen goes forward all the same.
+    fn forward(&self, at: Timestamp) -> Timestamp {
+        at.max(self.state.log.entries().last().map_or(at, |last| last.at))
+    }
+
+    fn noticed(&mut self, node: NodeId, at: Timestamp, notice: Notice) {
+        match &notice {
+            Notice::Halted { reason } => {
+                self.checks.history.record(at, Event::Halted(node));
+                if let Some(seat) = self.seats.get_mut(node.index()) {
+                    seat.halted = Some(*reason);
+                    self.state.pictures[node.index()] = None;
+                }
+            }
+            Notice::ResourceState {
+                resource,
+                to: ResourceState::OnlinePending,
+                ..
+            } => faults::on_restart(self, *resource),
+            Notice::ResourceState {
+                resource,
+                to: ResourceState::Online,
+                ..
+            } => self.forget_start((node, *resource)),
+            Notice::DiskHeld { disk }
+            | Notice::DiskLost { disk }
+            | Notice::DiskReleased { disk } => self.look_at(*disk),
+            _ => {}
+        }
+        if !matches!(
+            notice,
+            Notice::LooksAliveAsked { .. } | Notice::IsAliveAsked { .. }
+        ) {
+            self.state.changes += 1;
+        }
+        if let Notice::ServiceStarted { incarnation } = notice {
+            self.check(&Change::Started { node, incarnation });
+        }
+        let said = Change::Notice {
+            node,
+            notice: &notice,
+        };
+        self.check(&said);
+        let at = self.forward(at);
+        self.state.log.notice(at, node, notice);
+        if let Some(entry) = self
+            .state
+            .log
+            .entries()
+            .last()
+            .filter(|it| it.at == at && !it.is_routine())
+        {
+            let _node =
+                tracing::info_span!("node", name = self.state.plan.names.of_node(node)).entered();
+            tracing::info!("{}", play::words::event(entry, &self.state.plan.names).text);
+        }
+        self.write_last(node);
+    }
+
+    /// What a node says about a disk is seen together with what its target says.
+    pub(super) fn look_at(&mut self, disk: DiskId) {
+        let target = self.targets.iter().find(|it| it.lun(disk).is_some());
+        if let Some(target) = target {
+            target.look_now();
+        }
+        while let Ok(input) = self.inbox.try_recv() {
+            match input {
+                Input::Holder(disk, holder) => {
+                    self.state.changes += 1;
+                    self.holders.insert(disk, holder);
+                }
+                // In the order in which they came, after what is being taken in now.
+                other => self.put_aside.push_back(other),
+            }
+        }
+    }
+
+    fn share_asked(&mut self, node: NodeId, io: IoId, request: ShareRequest) {
+        let now = self.clock.mono();
+        let served = self
+            .state
+            .shares
+            .serve(now, node, request, &self.state.networks);
+        let (outcome, after) = served.unwrap_or((ShareOutcome::Unreachable, SHARE_TIMEOUT));
+        self.state.changes += 1;
+        if after.is_zero() {
+            self.fabric.tell(node, &FromFabric::Share { io, outcome });
+        } else {
+            self.do_later(after, Later::ShareAnswer { node, io, outcome });
+        }
+    }
+
+    /// Writes the last entry of the log to its node's own.
+    fn write_last(&self, node: NodeId) {
+        let (Some(entry), Some(seat)) = (self.state.log.entries().last(), self.seat(node)) else {
+            return;
+        };
+        if entry.is_routine() || !matches!(entry.what, What::Notice(..)) {
+            return;
+        }
+        let event = words::event(entry, &self.state.plan.names);
+        let line = format!("{:>12.3}  {}\n", event.at.0, event.text);
+        let file = File::options()
+            .append(true)
+            .create(true)
+            .open(self.folder.log(&seat.name));
+        // A log that cannot be written is no reason to stop a lab.
+        let _unwritten = file.and_then(|mut file| file.write_all(line.as_bytes()));
+    }
+}
