@@ -8,8 +8,8 @@ use crate::{LabError, LabFolder, Uid, remove};
 /// Labs that this process keeps or makes; none any more once it has taken all down.
 static LABS: Mutex<Option<BTreeMap<Uid, (Gate, LabFolder)>>> = Mutex::new(Some(BTreeMap::new()));
 
-/// Open while a lab may make things. Whoever closes it waits for the deed under way, and no other
-/// begins after it.
+/// Open while a lab may make things. Whoever closes it waits for the ledger entry under way, and no
+/// other begins after it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Gate(Arc<Mutex<()>>);
 
@@ -28,7 +28,7 @@ impl Gate {
         }
     }
 
-    /// Holds the gate open for one deed.
+    /// Holds the gate open for one ledger entry.
     pub(crate) fn enter(&self) -> MutexGuard<'_, ()> {
         lock(&self.0)
     }
@@ -42,7 +42,7 @@ pub(crate) fn forget(folder: &LabFolder) {
 }
 
 /// Takes down every lab that this process keeps or makes. The process has to end after this: no
-/// deed of theirs ever begins again.
+/// ledger entry of theirs ever begins again.
 pub fn take_all_down() {
     let labs = lock(&LABS).take().unwrap_or_default();
     for (gate, folder) in labs.into_values() {

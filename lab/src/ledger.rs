@@ -1,7 +1,8 @@
 //! What a lab has made, written down before it is made.
 //!
-//! Whoever dies between the two lines of an entry has at most begun the deed, and undoing a deed
-//! that never happened does nothing. So the ledger is all that is needed to take a lab away.
+//! Whoever dies between the two lines of an entry has at most begun the ledger entry, and undoing a
+//! ledger entry that never happened does nothing. So the ledger is all that is needed to take a lab
+//! away.
 
 use std::fs::File;
 use std::io::{self, Write};
@@ -12,13 +13,13 @@ use serde::{Deserialize, Serialize};
 use crate::gate::Gate;
 
 /// Environment variable: the lab kills itself just before (`N`) or just after (`N+`) its so many'th
-/// deed, as if somebody had pulled the plug. For tests of the clean-up.
+/// ledger entry, as if somebody had pulled the plug. For tests of the clean-up.
 const DIE_AT: &str = "LOOKSALIVE_DIE_AT_DEED";
 
 /// Something that a lab makes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "deed", rename_all = "kebab-case")]
-pub(crate) enum Deed {
+pub(crate) enum LedgerEntry {
     /// Everything below the lab's folder.
     Folder,
     /// A process, with a mark in its environment by which it is found.
@@ -51,7 +52,7 @@ pub(crate) enum Deed {
 }
 
 /// What the lab of a ledger may have made, oldest first.
-pub(crate) fn entries(path: &Path) -> Vec<Deed> {
+pub(crate) fn entries(path: &Path) -> Vec<LedgerEntry> {
     let text = std::fs::read_to_string(path).unwrap_or_default();
     let entries = text.lines().filter_map(|it| serde_json::from_str(it).ok());
     entries.collect()
@@ -59,14 +60,14 @@ pub(crate) fn entries(path: &Path) -> Vec<Deed> {
 
 /// Whether the lab of a ledger may have made containers.
 pub(crate) fn has_containers(path: &Path) -> bool {
-    let is_containers = |it: &Deed| matches!(it, Deed::Containers { .. });
+    let is_containers = |it: &LedgerEntry| matches!(it, LedgerEntry::Containers { .. });
     entries(path).iter().any(is_containers)
 }
 
 /// The cgroup that the lab of a ledger may have created.
 pub(crate) fn cgroup(path: &Path) -> Option<PathBuf> {
     entries(path).into_iter().find_map(|entry| match entry {
-        Deed::Cgroup { path } => Some(path),
+        LedgerEntry::Cgroup { path } => Some(path),
         _ => None,
     })
 }
@@ -103,18 +104,18 @@ impl Ledger {
         Self::create(path, Gate::default())
     }
 
-    /// Writes the deed down and then does it.
+    /// Writes the ledger entry down and then does it.
     ///
     /// # Errors
     /// When it cannot be written, and then it is not done; or when it fails.
     pub fn enter<T>(
         &mut self,
-        deed: &impl Serialize,
+        ledger_entry: &impl Serialize,
         act: impl FnOnce() -> io::Result<T>,
     ) -> io::Result<T> {
         let _open = self.gate.enter();
         let start = if self.torn { "\n" } else { "" };
-        let line = format!("{start}{}\n", serde_json::to_string(deed)?);
+        let line = format!("{start}{}\n", serde_json::to_string(ledger_entry)?);
         self.torn = true;
         self.file.write_all(line.as_bytes())?;
         self.torn = false;

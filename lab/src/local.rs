@@ -16,7 +16,7 @@ use rhs::launch::overlay::Overlays;
 use rustix::process::Signal;
 
 use crate::holder::Holder;
-use crate::ledger::{Deed, Ledger};
+use crate::ledger::{Ledger, LedgerEntry};
 use crate::machine::{Activity, Machine, Machines, Part, Reach};
 use crate::ports::Published;
 use crate::programs::Programs;
@@ -110,7 +110,7 @@ impl Machines for Local {
         }
         let cgroup = cgroup::of_lab(folder.uid()).ok();
         if let Some(path) = cgroup.clone() {
-            let entered = ledger.enter(&Deed::Cgroup { path }, || Ok(()));
+            let entered = ledger.enter(&LedgerEntry::Cgroup { path }, || Ok(()));
             entered.map_err(LabError::system("cannot write the ledger"))?;
         }
         let machine = |it| self.machine(folder, it, cgroup.as_deref());

@@ -16,7 +16,7 @@ pub(crate) const REGROUP_MAX: Duration = Duration::from_secs(80);
 /// Whether there are members, and none of them is active.
 pub(crate) fn is_regrouping(world: &dyn Backend) -> bool {
     let live = world.live();
-    let shown = || live.iter().filter_map(|node| world.picture(node));
+    let shown = || live.iter().filter_map(|node| world.snapshot(node));
     !shown().any(is_active) && shown().any(|it| it.state != NodeState::Joining)
 }
 

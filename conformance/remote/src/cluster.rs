@@ -5,10 +5,10 @@ use std::time::{Duration, Instant};
 
 use file::RealCluster;
 
-use crate::deed::{Deed, Member, Turn, Verify};
 use crate::hook::Hook;
 use crate::link::{Answer, Link};
 use crate::look::{Look, Program, Records, Setup};
+use crate::operation::{Member, RemoteOperation, Turn, Verify};
 use crate::secrets::Secrets;
 use crate::{dialect, transcript};
 
@@ -178,17 +178,21 @@ impl Cluster {
     }
 
     /// Does an operation where it belongs. An error is that nobody has said how it went.
-    pub(crate) fn run(&mut self, deed: &Deed, through: Option<&str>) -> Result<Answer, String> {
-        let begun = self.begin(deed, through)?;
-        self.finish(deed, begun)
+    pub(crate) fn run(
+        &mut self,
+        operation: &RemoteOperation,
+        through: Option<&str>,
+    ) -> Result<Answer, String> {
+        let begun = self.begin(operation, through)?;
+        self.finish(operation, begun)
     }
 
     /// Begins operations on several nodes at one moment, and returns the first that fails.
-    pub(crate) fn run_all(&mut self, batch: &[Deed]) -> Result<Answer, String> {
+    pub(crate) fn run_all(&mut self, batch: &[RemoteOperation]) -> Result<Answer, String> {
         let begun: Vec<_> = batch.iter().map(|it| self.begin(it, None)).collect();
-        let finish = |(deed, begun): (&Deed, Result<_, _>)| {
-            let answer = self.finish(deed, begun?)?;
-            match deed.place().filter(|_| !answer.ok) {
+        let finish = |(operation, begun): (&RemoteOperation, Result<_, _>)| {
+            let answer = self.finish(operation, begun?)?;
+            match operation.place().filter(|_| !answer.ok) {
                 Some(node) => Err(format!("{}: {}", node.alias, answer.text)),
                 None => Ok(answer),
             }
@@ -201,24 +205,30 @@ impl Cluster {
 
     /// Those of the nodes that answer within a second.
     pub(crate) fn answering(&mut self, mut nodes: Vec<Member>) -> Vec<Member> {
-        let ask = |it: &Member| Deed::Verify(it.clone(), Verify::Power);
+        let ask = |it: &Member| RemoteOperation::Verify(it.clone(), Verify::Power);
         nodes.retain(|it| self.begin(&ask(it), None).is_ok());
         let end = Instant::now() + QUICK_MAX;
         nodes.retain(|it| matches!(self.receive(&it.alias, Session::Main, end), Ok(Some(_))));
         nodes
     }
 
-    fn begin(&mut self, deed: &Deed, through: Option<&str>) -> Result<(String, Begun), String> {
+    fn begin(
+        &mut self,
+        operation: &RemoteOperation,
+        through: Option<&str>,
+    ) -> Result<(String, Begun), String> {
         self.abandon_poll();
-        let command = dialect::command(deed, &self.file).map_err(|why| why.to_string())?;
-        let place = deed.place().map(|it| it.alias.as_str()).or(through);
+        let command = dialect::command(operation, &self.file).map_err(|why| why.to_string())?;
+        let place = operation.place().map(|it| it.alias.as_str()).or(through);
         let alias = place.map(str::to_owned).or_else(|| self.speaker.clone());
         let alias = alias.ok_or("no node is a member with quorum")?;
-        let begun = match deed {
-            Deed::Node(_, Turn::PowerOff) => {
+        let begun = match operation {
+            RemoteOperation::Node(_, Turn::PowerOff) => {
                 Begun::Hook(Hook::start("power-off", &alias, &command)?)
             }
-            Deed::Node(_, Turn::PowerOn) => Begun::Hook(Hook::start("power-on", &alias, &command)?),
+            RemoteOperation::Node(_, Turn::PowerOn) => {
+                Begun::Hook(Hook::start("power-on", &alias, &command)?)
+            }
             _ => {
                 self.link(&alias, Session::Main)?.send(&command);
                 Begun::Sent
@@ -227,7 +237,11 @@ impl Cluster {
         Ok((alias, begun))
     }
 
-    fn finish(&mut self, deed: &Deed, (alias, begun): (String, Begun)) -> Result<Answer, String> {
+    fn finish(
+        &mut self,
+        operation: &RemoteOperation,
+        (alias, begun): (String, Begun),
+    ) -> Result<Answer, String> {
         let end = self.limit(Instant::now());
         let answer = match begun {
             Begun::Hook(hook) => Ok(hook.finish(end)),
@@ -235,7 +249,10 @@ impl Cluster {
                 .answer(&alias, end)
                 .map_err(|why| format!("{alias}: {why}")),
         };
-        if matches!(deed, Deed::Node(_, Turn::PowerOff | Turn::Reboot)) {
+        if matches!(
+            operation,
+            RemoteOperation::Node(_, Turn::PowerOff | Turn::Reboot)
+        ) {
             self.links.remove(&(alias.clone(), Session::Watch));
             self.away.insert(alias);
         }

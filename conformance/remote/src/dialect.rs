@@ -3,8 +3,8 @@
 use conformance::Refusal;
 use file::{ClusterKind, RealCluster};
 
-use crate::deed::{Deed, Turn};
 use crate::look::{Look, Records, Setup};
+use crate::operation::{RemoteOperation, Turn};
 use crate::pacemaker::Pacemaker;
 use crate::unfit;
 use crate::windows::Windows;
@@ -24,8 +24,8 @@ pub(crate) trait Dialect: Sync {
     /// The command that lists only what runs, without asking the cluster service.
     fn ask_programs(&self) -> &'static str;
     fn look(&self, answer: &str) -> Result<Look, String>;
-    /// The command for a deed; nothing where this kind has none.
-    fn command(&self, deed: &Deed, file: &RealCluster) -> Option<String>;
+    /// The command for an operation; nothing where this kind has none.
+    fn command(&self, operation: &RemoteOperation, file: &RealCluster) -> Option<String>;
 }
 
 pub(crate) fn of(file: &RealCluster) -> &'static dyn Dialect {
@@ -35,11 +35,11 @@ pub(crate) fn of(file: &RealCluster) -> &'static dyn Dialect {
     }
 }
 
-/// The command for a deed, be it a hook or one for a node.
-pub(crate) fn command(deed: &Deed, file: &RealCluster) -> Result<String, Refusal> {
-    let Deed::Node(node, turn @ (Turn::PowerOff | Turn::PowerOn)) = deed else {
+/// The command for an operation, be it a hook or one for a node.
+pub(crate) fn command(operation: &RemoteOperation, file: &RealCluster) -> Result<String, Refusal> {
+    let RemoteOperation::Node(node, turn @ (Turn::PowerOff | Turn::PowerOn)) = operation else {
         let lacks = || unfit("it needs a property, policy or order that only Windows has");
-        return of(file).command(deed, file).ok_or_else(lacks);
+        return of(file).command(operation, file).ok_or_else(lacks);
     };
     let hooks = file.hooks.as_ref();
     let hooks = hooks.ok_or_else(|| unfit("it takes a node's power, which needs `hooks`"))?;

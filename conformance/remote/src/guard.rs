@@ -2,7 +2,7 @@
 
 use file::{May, RealCluster};
 
-use crate::deed::{Deed, Object};
+use crate::operation::{Object, RemoteOperation};
 
 /// The watchdogs of the cluster service and of resource hosts, which can end in stop 0x9E
 /// (reference section 1.5). Any value is refused: even one that the cluster should reject.
@@ -23,9 +23,9 @@ const LOSES_NODES: [May; 4] = [
 ];
 
 /// Says why an operation must not be sent. A rollback is not asked: it restores what was there.
-pub(crate) fn admit(deed: &Deed, file: &RealCluster) -> Result<(), String> {
-    match deed {
-        Deed::Set(property, _) => {
+pub(crate) fn admit(operation: &RemoteOperation, file: &RealCluster) -> Result<(), String> {
+    match operation {
+        RemoteOperation::Set(property, _) => {
             no_watchdog(&property.name)?;
             let removes = property.of == Object::Cluster && is_among(&property.name, &MEMBERSHIP);
             let may_lose = LOSES_NODES.iter().any(|it| file.may.contains(it));
@@ -38,7 +38,9 @@ pub(crate) fn admit(deed: &Deed, file: &RealCluster) -> Result<(), String> {
                 false => Ok(()),
             }
         }
-        Deed::AddRecorder { policy, .. } => policy.iter().try_for_each(|it| no_watchdog(&it.0)),
+        RemoteOperation::AddRecorder { policy, .. } => {
+            policy.iter().try_for_each(|it| no_watchdog(&it.0))
+        }
         _ => Ok(()),
     }
 }

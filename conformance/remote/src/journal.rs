@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use file::RealCluster;
 use lab::Ledger;
 
-use crate::deed::Deed;
+use crate::operation::RemoteOperation;
 
 /// The right to change a cluster, which one process has at a time.
 #[derive(Debug)]
@@ -42,7 +42,11 @@ impl Journal {
     }
 
     /// Writes down what takes a change back, and then makes it.
-    pub(crate) fn enter<T>(&mut self, undo: &[Deed], act: impl FnOnce() -> T) -> io::Result<T> {
+    pub(crate) fn enter<T>(
+        &mut self,
+        undo: &[RemoteOperation],
+        act: impl FnOnce() -> T,
+    ) -> io::Result<T> {
         let ledger = match self.ledger.take() {
             Some(ledger) => ledger,
             None => Ledger::apart(&self.path)?,
@@ -51,14 +55,14 @@ impl Journal {
     }
 
     /// What is to be taken back, as it was written.
-    pub(crate) fn owed(&self) -> io::Result<Vec<Deed>> {
+    pub(crate) fn owed(&self) -> io::Result<Vec<RemoteOperation>> {
         let text = match fs::read(&self.path) {
             Err(why) if why.kind() == io::ErrorKind::NotFound => Vec::new(),
             other => other?,
         };
         let mut owed = Vec::new();
         for line in text.split(|it| *it == b'\n') {
-            match serde_json::from_slice::<Vec<Deed>>(line) {
+            match serde_json::from_slice::<Vec<RemoteOperation>>(line) {
                 // What was not written to its end was not begun.
                 Err(why) if why.is_eof() => {}
                 entry => owed.extend(entry?),

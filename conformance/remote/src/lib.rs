@@ -8,7 +8,6 @@
 //! Not done here: forming a cluster, and anything that could not be taken back.
 
 mod cluster;
-mod deed;
 mod diagnosis;
 mod dialect;
 mod factory;
@@ -17,13 +16,14 @@ mod hook;
 mod journal;
 mod link;
 mod look;
+mod observer;
+mod operation;
 mod pacemaker;
 mod recorder;
 mod rehearsal;
 mod script;
 mod secrets;
 mod shape;
-mod sight;
 mod subject;
 mod survey;
 mod transcript;

@@ -10,8 +10,8 @@ use base::EntryName;
 use conformance::Call;
 
 use crate::cluster::{Cluster, Looks};
-use crate::deed::{Deed, Files};
 use crate::look::Program;
+use crate::operation::{Files, RemoteOperation};
 use crate::script::Script;
 
 const ENTRIES: [EntryName; 7] = [
@@ -47,7 +47,7 @@ impl Recordings {
                 let key = (node.clone(), path.clone());
                 let recording = self.0.entry(key.clone()).or_default();
                 let read = Files::Calls(resource.clone(), recording.read);
-                let reply = cluster.run(&Deed::Recorder(member.clone(), read), None)?;
+                let reply = cluster.run(&RemoteOperation::Recorder(member.clone(), read), None)?;
                 let clock = (now, script.survey.file.speed);
                 let new = reply.done().and_then(|it| recording.take(&it, clock, &key));
                 calls.extend(new.map_err(|why| format!("{}: {why}", member.alias))?);

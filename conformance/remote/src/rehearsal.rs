@@ -11,7 +11,7 @@ use conformance::{
 };
 use file::ClusterKind;
 
-use crate::deed::Deed;
+use crate::operation::RemoteOperation;
 use crate::script::{FORMS_NONE, Script};
 use crate::survey::Survey;
 use crate::undo::in_order;
@@ -71,7 +71,7 @@ struct Rehearsal {
     script: Script,
     veil: Veil,
     commands: Vec<String>,
-    owed: Vec<Deed>,
+    owed: Vec<RemoteOperation>,
     /// Faults, orders and questions so far.
     steps: u32,
 }
@@ -94,12 +94,12 @@ impl Rehearsal {
 
     fn step(
         &mut self,
-        deeds: impl FnOnce(&mut Script, &Observation) -> Result<Vec<Deed>, Refusal>,
+        operations: impl FnOnce(&mut Script, &Observation) -> Result<Vec<RemoteOperation>, Refusal>,
     ) -> Result<(), Refusal> {
         self.steps += 1;
         self.end_faults()?;
-        let deeds = deeds(&mut self.script, self.simulator.observe())?;
-        self.note(&deeds)
+        let operations = operations(&mut self.script, self.simulator.observe())?;
+        self.note(&operations)
     }
 
     fn end_faults(&mut self) -> Result<(), Refusal> {
@@ -107,17 +107,17 @@ impl Rehearsal {
         self.note(&due)
     }
 
-    fn note(&mut self, deeds: &[Deed]) -> Result<(), Refusal> {
+    fn note(&mut self, operations: &[RemoteOperation]) -> Result<(), Refusal> {
         let survey = &self.script.survey;
-        for deed in deeds {
-            let place = deed.place().map_or("a member", |it| &it.alias);
-            let place = if deed.is_hook() { "here" } else { place };
+        for operation in operations {
+            let place = operation.place().map_or("a member", |it| &it.alias);
+            let place = if operation.is_hook() { "here" } else { place };
             self.commands.push(format!(
                 "{place}: {}",
-                dialect::command(deed, &survey.file)?
+                dialect::command(operation, &survey.file)?
             ));
             self.owed
-                .extend(deed.undone_by(Some("<as before>".to_owned()), &survey.members));
+                .extend(operation.undone_by(Some("<as before>".to_owned()), &survey.members));
         }
         Ok(())
     }
@@ -130,8 +130,8 @@ impl Subject for Rehearsal {
 
     fn adopt(&mut self, lab: &str) -> Result<(), Refusal> {
         self.finish()?;
-        let deeds = self.script.adopt(lab)?;
-        self.note(&deeds)?;
+        let operations = self.script.adopt(lab)?;
+        self.note(&operations)?;
         self.veil.seen.events.clear();
         self.simulator.form(lab)
     }

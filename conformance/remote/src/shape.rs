@@ -6,8 +6,8 @@ use std::time::Duration;
 use conformance::{Corosync, Shape, Stack, Witness};
 use file::{ClusterKind, May};
 
-use crate::deed::Member;
 use crate::look::Adapter;
+use crate::operation::Member;
 use crate::survey::Survey;
 
 impl Survey {

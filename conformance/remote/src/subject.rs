@@ -8,13 +8,13 @@ use std::time::{Duration, Instant};
 use conformance::{Health, Observation, Of, Refusal, Shape, Subject, Told};
 
 use crate::cluster::{Cluster, Looks};
-use crate::deed::{Deed, batches};
 use crate::factory::{Shared, lock};
 use crate::link::Answer;
 use crate::look::{Look, Program};
+use crate::observer::Observer;
+use crate::operation::{RemoteOperation, batches};
 use crate::recorder::Recordings;
 use crate::script::{FORMS_NONE, Script};
-use crate::sight::Sight;
 use crate::survey::{self, Survey};
 use crate::verify::Faults;
 use crate::{broken, transcript, unfit};
@@ -39,7 +39,7 @@ type Span = (Duration, Duration);
 pub(crate) struct Real {
     shared: Shared,
     script: Script,
-    sight: Sight,
+    observer: Observer,
     began: Instant,
     /// The last fault or order.
     done: Span,
@@ -66,7 +66,7 @@ impl Real {
         Self {
             shared,
             script: Script::new(Arc::clone(&survey)),
-            sight: Sight::new(survey),
+            observer: Observer::new(survey),
             began: Instant::now(),
             done: Span::default(),
             looked: Span::default(),
@@ -86,18 +86,18 @@ impl Real {
     }
 
     /// Does one batch of operations after the other; the first refusal is the answer.
-    fn carry_out(&mut self, deeds: &[Deed]) -> Result<Told, Refusal> {
-        if deeds.iter().any(|it| it.place().is_none()) {
+    fn carry_out(&mut self, operations: &[RemoteOperation]) -> Result<Told, Refusal> {
+        if operations.iter().any(|it| it.place().is_none()) {
             self.await_member();
         }
         let mut began = None;
-        for batch in batches(deeds) {
+        for batch in batches(operations) {
             let changed = self
                 .change(&batch, false)
                 .inspect_err(|why| self.distrust(why));
             let (answer, (from, to)) = changed.map_err(broken)?;
             // What prepares a fault is not part of its time.
-            if !matches!(batch.first(), Some(Deed::Expire { .. })) {
+            if !matches!(batch.first(), Some(RemoteOperation::Expire { .. })) {
                 self.done = (*began.get_or_insert(from), to);
             }
             if !answer.ok {
@@ -107,18 +107,22 @@ impl Real {
         Ok(Told::Done)
     }
 
-    fn demand(&mut self, deeds: &[Deed]) -> Result<(), Refusal> {
-        match self.carry_out(deeds)? {
+    fn demand(&mut self, operations: &[RemoteOperation]) -> Result<(), Refusal> {
+        match self.carry_out(operations)? {
             Told::Refused(_, why) => Err(broken(why)),
             _ => Ok(()),
         }
     }
 
     /// Does a batch and verifies its faults. Returns the time in which it took effect.
-    fn change(&mut self, batch: &[Deed], is_timed: bool) -> Result<(Answer, Span), String> {
+    fn change(
+        &mut self,
+        batch: &[RemoteOperation],
+        is_timed: bool,
+    ) -> Result<(Answer, Span), String> {
         self.is_fresh = false;
-        if let [Deed::Fail(resource)] = batch {
-            self.sight.expect_failure(resource);
+        if let [RemoteOperation::Fail(resource)] = batch {
+            self.observer.expect_failure(resource);
         }
         let (shared, survey) = (Arc::clone(&self.shared), &self.script.survey);
         let guarded = &mut *lock(&shared);
@@ -146,7 +150,7 @@ impl Real {
         let due = self.script.next_due().unwrap_or_default();
         for batch in batches(&self.script.due(self.now())) {
             // No case relies on the moment at which a node has booted.
-            let is_exact = !batch.iter().any(Deed::is_hook);
+            let is_exact = !batch.iter().any(RemoteOperation::is_hook);
             match self.change(&batch, true) {
                 Ok((_, (_, ended))) if is_exact && ended > due + OVERRUN_MAX => {
                     let over = (ended - due).as_secs_f32();
@@ -166,15 +170,15 @@ impl Real {
 
     fn look(&mut self) {
         self.end_due_faults();
-        let (began, read) = (self.now(), self.sight.records.clone());
+        let (began, read) = (self.now(), self.observer.records.clone());
         let was_blocked = self.look_once();
         // A look takes time: a program that moves may show on two nodes, and an event may be newer
         // than the states beside it.
-        if was_blocked || self.sight.runs_twice() || self.sight.records != read {
+        if was_blocked || self.observer.runs_twice() || self.observer.records != read {
             self.look_once();
         }
         (self.looked, self.is_fresh) = ((began, self.now()), true);
-        self.sight.seen.at = self.looked.1;
+        self.observer.seen.at = self.looked.1;
     }
 
     /// Nodes get as much time for themselves as they spend on answers, and more while nothing is
@@ -196,13 +200,13 @@ impl Real {
             self.end_due_faults();
             let cluster = &mut lock(&shared).cluster;
             let wait = if was_blocked { REST * 3 } else { BLOCKED };
-            if let Some(looks) = cluster.poll(&self.sight.records, wait) {
+            if let Some(looks) = cluster.poll(&self.observer.records, wait) {
                 self.take(cluster, looks);
                 return was_blocked;
             }
             was_blocked = true;
             if let Some(looks) = split_brain(cluster, &self.looks) {
-                self.sight.take(&looks, cluster.speaker.as_deref());
+                self.observer.take(&looks, cluster.speaker.as_deref());
                 return true;
             }
         }
@@ -211,10 +215,10 @@ impl Real {
     fn take(&mut self, cluster: &mut Cluster, mut looks: Looks) {
         let now = self.now();
         match self.recordings.read(cluster, &self.script, &mut looks, now) {
-            Ok(calls) => self.sight.seen.calls.extend(calls),
+            Ok(calls) => self.observer.seen.calls.extend(calls),
             Err(why) => self.distrust(&why),
         }
-        self.sight.take(&looks, cluster.speaker.as_deref());
+        self.observer.take(&looks, cluster.speaker.as_deref());
         // A cluster counts the losses of earlier cases against a node.
         let quarantined = looks.values().flatten().flat_map(Look::quarantined).next();
         if let Some(node) = quarantined {
@@ -256,8 +260,8 @@ impl Subject for Real {
         // Somebody may have given the cluster a role since the last case.
         let survey = survey::fit(&mut lock(&self.shared).cluster).map_err(broken)?;
         *self = Self::new(Arc::clone(&self.shared), Arc::new(survey));
-        let deeds = self.script.adopt(lab)?;
-        self.demand(&deeds)
+        let operations = self.script.adopt(lab)?;
+        self.demand(&operations)
     }
 
     fn shape(&self) -> Option<Shape> {
@@ -284,8 +288,8 @@ impl Subject for Real {
 
     fn fault(&mut self, fault: &str) -> Result<(), Refusal> {
         self.observe();
-        let deeds = self.script.fault(fault, &self.sight.seen)?;
-        self.demand(&deeds)
+        let operations = self.script.fault(fault, &self.observer.seen)?;
+        self.demand(&operations)
     }
 
     fn act(&mut self, action: &str) -> Result<(), Refusal> {
@@ -298,8 +302,8 @@ impl Subject for Real {
 
     fn answer(&mut self, action: &str) -> Result<Told, Refusal> {
         self.observe();
-        let deeds = self.script.action(action, &self.sight.seen)?;
-        let told = self.carry_out(&deeds)?;
+        let operations = self.script.action(action, &self.observer.seen)?;
+        let told = self.carry_out(&operations)?;
         if matches!(told, Told::Refused(0, _)) {
             self.caveat = Some("the refusal has no error number that could be read".to_owned());
         }
@@ -324,8 +328,8 @@ impl Subject for Real {
     }
 
     fn health(&mut self, resource: &str, health: Health) -> Result<(), Refusal> {
-        let deeds = self.script.health(resource, health)?;
-        self.demand(&deeds)
+        let operations = self.script.health(resource, health)?;
+        self.demand(&operations)
     }
 
     fn elapsed(&mut self) -> Duration {
@@ -341,7 +345,7 @@ impl Subject for Real {
         if !self.is_fresh {
             self.look();
         }
-        &self.sight.seen
+        &self.observer.seen
     }
 
     fn wait_closely(

@@ -8,9 +8,9 @@ use file::{May, RealCluster};
 use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
-use crate::deed::{Member, Own};
 use crate::journal::Journal;
 use crate::look::{Look, Records, Setup};
+use crate::operation::{Member, Own};
 use crate::{diagnosis, transcript};
 
 /// How long [`diagnose`] waits for all nodes together.

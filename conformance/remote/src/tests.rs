@@ -11,13 +11,13 @@ use base::Generation::V2022;
 use conformance::{Case, Lab, Observation, Stop, Trial, all_cases};
 use file::{ClusterKind, Hooks, May, RealCluster};
 
-use crate::deed::{Deed, Member, Object, Own, Property, Turn};
 use crate::dialect::Dialect;
 use crate::journal::Journal;
 use crate::look::{Adapter, Held, Look, Setup};
+use crate::observer::Observer;
+use crate::operation::{Member, Object, Own, Property, RemoteOperation, Turn};
 use crate::pacemaker::Pacemaker;
 use crate::script::Script;
-use crate::sight::Sight;
 use crate::survey::{Finding, Survey};
 use crate::undo::in_order;
 
@@ -184,10 +184,10 @@ fn a_ledger_cut_off_anywhere_owes_what_was_begun_and_power_comes_first() {
         of: Object::Cluster,
         name: "SameSubnetDelay".into(),
     };
-    let restore = |value: &str| Deed::Restore(property.clone(), value.into());
+    let restore = |value: &str| RemoteOperation::Restore(property.clone(), value.into());
     let (on, discard) = (
-        Deed::Node(member(1), Turn::PowerOn),
-        Deed::Discard(Own::group("app")),
+        RemoteOperation::Node(member(1), Turn::PowerOn),
+        RemoteOperation::Discard(Own::group("app")),
     );
     let written = [restore("1000"), on.clone(), restore("250"), discard.clone()];
     written
@@ -216,14 +216,17 @@ fn a_program_is_seen_where_it_runs_though_the_cluster_knows_one_owner_or_none() 
     );
     let looks =
         |one, two| [("vm1", one), ("vm2", two)].map(|(n, it)| (n.into(), Pacemaker.look(it)));
-    let mut sight = Sight::new(Arc::new(two_nodes(&ALL)));
-    sight.take(&looks(status.as_str(), "").into(), Some("vm1"));
-    assert!(sight.seen.online("app") && sight.seen.up("n1") && !sight.seen.up("n2"));
-    sight.take(&looks(status.as_str(), program).into(), Some("vm1"));
-    assert_eq!(sight.seen.running("app/prog"), 2);
-    sight.take(&looks(program, program).into(), None);
+    let mut observer = Observer::new(Arc::new(two_nodes(&ALL)));
+    observer.take(&looks(status.as_str(), "").into(), Some("vm1"));
+    assert!(observer.seen.online("app") && observer.seen.up("n1") && !observer.seen.up("n2"));
+    observer.take(&looks(status.as_str(), program).into(), Some("vm1"));
+    assert_eq!(observer.seen.running("app/prog"), 2);
+    observer.take(&looks(program, program).into(), None);
     assert_eq!(
-        (sight.seen.owner("app"), sight.seen.running("app/prog")),
+        (
+            observer.seen.owner("app"),
+            observer.seen.running("app/prog")
+        ),
         (None, 2)
     );
 }

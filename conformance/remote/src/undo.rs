@@ -8,10 +8,10 @@ use std::time::{Duration, Instant};
 use file::May;
 
 use crate::cluster::{Cluster, Looks};
-use crate::deed::{Deed, Files, Member, Turn};
 use crate::journal::Journal;
 use crate::link::Answer;
 use crate::look::Look;
+use crate::operation::{Files, Member, RemoteOperation, Turn};
 use crate::{dialect, guard, transcript};
 
 /// How long a rollback is tried, besides the time that nodes may take to boot.
@@ -28,17 +28,21 @@ pub(crate) struct Guarded {
 
 impl Guarded {
     /// Writes the rollback of a batch of operations to the ledger, and then does them.
-    pub(crate) fn change(&mut self, batch: &[Deed], members: &[Member]) -> Result<Answer, String> {
+    pub(crate) fn change(
+        &mut self,
+        batch: &[RemoteOperation],
+        members: &[Member],
+    ) -> Result<Answer, String> {
         let mut undo = Vec::new();
-        for deed in batch {
-            guard::admit(deed, &self.cluster.file)?;
-            let read = deed.overwrites().cloned().map(Deed::Read);
+        for operation in batch {
+            guard::admit(operation, &self.cluster.file)?;
+            let read = operation.overwrites().cloned().map(RemoteOperation::Read);
             let before = match read.map(|it| self.cluster.run(&it, None)).transpose()? {
                 // What cannot be read could not be put back.
                 Some(refused) if !refused.ok => return Ok(refused),
                 before => before.map(|it| it.text),
             };
-            undo.extend(deed.undone_by(before, members));
+            undo.extend(operation.undone_by(before, members));
         }
         let done = self.journal.enter(&undo, || self.cluster.run_all(batch));
         done.map_err(|why| self.of_ledger(&why))?
@@ -77,17 +81,19 @@ impl Guarded {
     }
 
     /// Ends a partition before nodes are polled, because a poll may block until it has ended.
-    fn heals_at_once(&mut self, deed: &Deed) -> bool {
-        let Deed::Mend { node, .. } = deed else {
+    fn heals_at_once(&mut self, operation: &RemoteOperation) -> bool {
+        let RemoteOperation::Mend { node, .. } = operation else {
             return false;
         };
         let Cluster { known, away, .. } = &self.cluster;
-        known.contains(&node.alias) && !away.contains(&node.alias) && self.succeeds(deed, &mut None)
+        known.contains(&node.alias)
+            && !away.contains(&node.alias)
+            && self.succeeds(operation, &mut None)
     }
 
     /// Does what can be done now, and says why something is left. When it is `late`, a node that
     /// does not come back no longer keeps the others from being cleaned.
-    fn attempt(&mut self, left: &mut Vec<Deed>, late: bool) -> Option<String> {
+    fn attempt(&mut self, left: &mut Vec<RemoteOperation>, late: bool) -> Option<String> {
         left.first()?;
         let looks = self.cluster.look(&BTreeMap::new());
         let absent = looks
@@ -97,20 +103,20 @@ impl Guarded {
             Ok(_) => format!("{alias} does not see all nodes as members"),
             Err(why) => format!("{alias}: {why}"),
         });
-        left.retain(|deed| match deed.place() {
+        left.retain(|operation| match operation.place() {
             // A resource needs its script to go offline.
-            Some(_) if is_last(deed) => why.is_some() || !self.succeeds(deed, &mut why),
-            Some(node) => !self.on_node(deed, node, &looks, &mut why),
+            Some(_) if is_last(operation) => why.is_some() || !self.succeeds(operation, &mut why),
+            Some(node) => !self.on_node(operation, node, &looks, &mut why),
             None if why.is_some() && !late => true,
-            None => !self.succeeds(deed, &mut why),
+            None => !self.succeeds(operation, &mut why),
         });
         why.filter(|_| !left.is_empty())
     }
 
-    /// Whether a node needs this deed no more.
+    /// Whether a node needs this operation no more.
     fn on_node(
         &mut self,
-        deed: &Deed,
+        operation: &RemoteOperation,
         node: &Member,
         looks: &Looks,
         why: &mut Option<String>,
@@ -119,25 +125,27 @@ impl Guarded {
             *why = Some(format!("the file has no node {} any more", node.alias));
             return false;
         };
-        match (deed, look) {
+        match (operation, look) {
             // A hook may refuse to switch on what is on.
-            _ if deed.is_hook() => look.is_ok() || self.succeeds(deed, why),
+            _ if operation.is_hook() => look.is_ok() || self.succeeds(operation, why),
             (_, Err(_)) => false,
-            (Deed::Mend { .. } | Deed::Recorder(..), _) => self.succeeds(deed, why),
+            (RemoteOperation::Mend { .. } | RemoteOperation::Recorder(..), _) => {
+                self.succeeds(operation, why)
+            }
             (_, Ok(look)) => {
                 let mut kept_out = looks.values().flatten().flat_map(Look::quarantined);
                 if kept_out.any(|it| *it == node.name) {
-                    self.succeeds(&Deed::Node(node.clone(), Turn::Readmit), why);
+                    self.succeeds(&RemoteOperation::Node(node.clone(), Turn::Readmit), why);
                 } else if look.member().is_none() {
-                    self.succeeds(deed, why);
+                    self.succeeds(operation, why);
                 }
                 why.is_none()
             }
         }
     }
 
-    fn succeeds(&mut self, deed: &Deed, why: &mut Option<String>) -> bool {
-        let done = self.cluster.run(deed, None).and_then(Answer::done);
+    fn succeeds(&mut self, operation: &RemoteOperation, why: &mut Option<String>) -> bool {
+        let done = self.cluster.run(operation, None).and_then(Answer::done);
         done.map_err(|failure| *why = Some(failure)).is_ok()
     }
 
@@ -147,28 +155,30 @@ impl Guarded {
 }
 
 /// What a ledger has, in the order in which it is done; of a property only its oldest value.
-pub(crate) fn in_order(written: Vec<Deed>) -> Vec<Deed> {
-    let mut owed: Vec<Deed> = Vec::new();
-    for deed in written {
-        let covers = |known: &Deed| match (known, &deed) {
-            (Deed::Restore(known, _), Deed::Restore(property, _)) => known == property,
-            _ => *known == deed,
+pub(crate) fn in_order(written: Vec<RemoteOperation>) -> Vec<RemoteOperation> {
+    let mut owed: Vec<RemoteOperation> = Vec::new();
+    for operation in written {
+        let covers = |known: &RemoteOperation| match (known, &operation) {
+            (RemoteOperation::Restore(known, _), RemoteOperation::Restore(property, _)) => {
+                known == property
+            }
+            _ => *known == operation,
         };
         if !owed.iter().any(covers) {
-            owed.insert(0, deed);
+            owed.insert(0, operation);
         }
     }
     owed.sort_by_key(|it| {
         (
             is_last(it),
             !it.is_hook(),
-            !matches!(it, Deed::Mend { .. }),
+            !matches!(it, RemoteOperation::Mend { .. }),
             it.place().is_none(),
         )
     });
     owed
 }
 
-fn is_last(deed: &Deed) -> bool {
-    matches!(deed, Deed::Recorder(_, Files::Uninstall))
+fn is_last(operation: &RemoteOperation) -> bool {
+    matches!(operation, RemoteOperation::Recorder(_, Files::Uninstall))
 }

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use file::ClusterKind;
 
 use crate::cluster::{Cluster, Looks};
-use crate::deed::{Deed, Member, Own, Turn, Verify, batches};
+use crate::operation::{Member, Own, RemoteOperation, Turn, Verify, batches};
 use crate::survey::Survey;
 
 /// How long a node may still answer after its power-off hook has returned.
@@ -56,15 +56,16 @@ impl Faults {
         &mut self,
         cluster: &mut Cluster,
         survey: &Survey,
-        batch: &[Deed],
+        batch: &[RemoteOperation],
     ) -> Result<(), String> {
-        for deed in batch {
-            let is_fault = deed.disturbs() || matches!(deed, Deed::Expire { .. });
-            let finding = survey.for_fault(deed.needs()).filter(|_| is_fault);
+        for operation in batch {
+            let is_fault =
+                operation.disturbs() || matches!(operation, RemoteOperation::Expire { .. });
+            let finding = survey.for_fault(operation.needs()).filter(|_| is_fault);
             if let Some(complaint) = finding.and_then(|it| it.complaint()) {
                 return Err(format!("the fault was not injected: it {complaint}"));
             }
-            if let Deed::Node(node, Turn::PowerOff | Turn::Reboot) = deed {
+            if let RemoteOperation::Node(node, Turn::PowerOff | Turn::Reboot) = operation {
                 self.note_boot(cluster, node)?;
             }
         }
@@ -75,23 +76,25 @@ impl Faults {
     pub(crate) fn after(
         &mut self,
         cluster: &mut Cluster,
-        batch: &[Deed],
+        batch: &[RemoteOperation],
     ) -> Result<Option<Instant>, String> {
         let mut off = Vec::new();
-        for deed in batch {
-            match deed.clone() {
-                Deed::Node(node, turn) => {
+        for operation in batch {
+            match operation.clone() {
+                RemoteOperation::Node(node, turn) => {
                     self.note(&node.alias, turn, cluster);
                     off.extend(Some(node).filter(|_| turn == Turn::PowerOff));
                 }
-                Deed::Cut { node, rule, from } => self.rules.push(Rule {
+                RemoteOperation::Cut { node, rule, from } => self.rules.push(Rule {
                     node,
                     name: rule,
                     from,
                     made: Instant::now(),
                     is_checked: false,
                 }),
-                Deed::Mend { node, rule } => self.rules.retain(|it| !it.is(&node, &rule)),
+                RemoteOperation::Mend { node, rule } => {
+                    self.rules.retain(|it| !it.is(&node, &rule))
+                }
                 _ => {}
             }
         }
@@ -103,13 +106,15 @@ impl Faults {
     pub(crate) fn before_healing(
         &mut self,
         cluster: &mut Cluster,
-        batch: &[Deed],
+        batch: &[RemoteOperation],
         is_timed: bool,
     ) -> Result<(), String> {
         let lifetime = cluster.file.partition_timeout / 2;
         self.check_rules(cluster, |rule| {
-            let ends =
-                |it: &Deed| matches!(it, Deed::Mend { node, rule: name } if rule.is(node, name));
+            let ends = |it: &RemoteOperation| match it {
+                RemoteOperation::Mend { node, rule: name } => rule.is(node, name),
+                _ => false,
+            };
             let is_known = is_timed && rule.is_checked && rule.made.elapsed() < lifetime;
             batch.iter().any(ends) && !is_known
         })
@@ -221,7 +226,7 @@ impl Faults {
             if !cluster.away.contains(&rule.node.alias) {
                 rule.is_checked = true;
                 let verify = Verify::Cut(rule.name.clone(), rule.from.clone());
-                checks.push(Deed::Verify(rule.node.clone(), verify));
+                checks.push(RemoteOperation::Verify(rule.node.clone(), verify));
             }
         }
         let mut batches = batches(&checks).into_iter();
@@ -256,7 +261,7 @@ fn still_on(alias: &str) -> String {
 
 fn boot(cluster: &mut Cluster, node: &Member) -> Result<String, String> {
     cluster
-        .run_all(&[Deed::Verify(node.clone(), Verify::Boot)])?
+        .run_all(&[RemoteOperation::Verify(node.clone(), Verify::Boot)])?
         .done()
 }
 

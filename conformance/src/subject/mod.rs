@@ -12,7 +12,7 @@ use crate::observation::Observation;
 use crate::shape::Shape;
 use crate::timed::Timed;
 use base::Generation;
-use play::checkers::Jury;
+use play::checkers::Checkers;
 
 pub use play::checkers::Violation;
 pub use play::session::{Of, Told};
@@ -253,7 +253,7 @@ pub type Database = BTreeMap<String, BTreeMap<String, String>>;
 
 /// Names of all invariants.
 pub(crate) fn invariants() -> Vec<&'static str> {
-    Jury::standard().rules().map(|(name, _)| name).collect()
+    Checkers::standard().rules().map(|(name, _)| name).collect()
 }
 
 fn cannot(what: &str) -> Refusal {

@@ -9,7 +9,7 @@ use play::checkers::Violation;
 use play::log::What;
 use play::observation::{authority, running_on};
 use play::session::{Session, Unfit};
-use play::{Backend, CORE_GROUP, Picture, is_elsewhere};
+use play::{Backend, CORE_GROUP, NodeSnapshot, is_elsewhere};
 use surroundings::tap::{FrameSeen, Tap};
 use surroundings::{Check, Life};
 
@@ -113,13 +113,13 @@ impl<W: Backend> Subject for Staged<W> {
         let here = self
             .session
             .iter()
-            .flat_map(|it| it.world().jury.violations());
+            .flat_map(|it| it.world().checkers.violations());
         self.violations.iter().chain(here).cloned().collect()
     }
 
     fn unchecked(&self) -> Vec<&'static str> {
         let session = self.session.as_ref();
-        session.map_or_else(invariants, |it| it.world().jury.unchecked().to_vec())
+        session.map_or_else(invariants, |it| it.world().checkers.unchecked().to_vec())
     }
 
     fn fault(&mut self, fault: &str) -> Result<(), Refusal> {
@@ -345,24 +345,24 @@ fn node_seen(world: &dyn Backend, id: NodeId, before: Option<&NodeSeen>) -> Node
         Life::Running => Service::Running,
         Life::Frozen => Service::Frozen,
     };
-    let picture = world.picture(id).filter(|_| service != Service::Stopped);
+    let snapshot = world.snapshot(id).filter(|_| service != Service::Stopped);
     let model = world.plan.settings.model;
     NodeSeen {
         id,
         service,
-        state: picture.map_or(NodeState::Down, |picture| picture.state),
-        view: picture
-            .and_then(|picture| picture.view)
+        state: snapshot.map_or(NodeState::Down, |snapshot| snapshot.state),
+        view: snapshot
+            .and_then(|snapshot| snapshot.view)
             .map(|(_, members)| names_of(world, members))
             .unwrap_or_default(),
-        votes: picture.and_then(|picture| {
-            let tally = picture.tally?;
+        votes: snapshot.and_then(|snapshot| {
+            let tally = snapshot.tally?;
             // Between a view and the decision on it an active member still counts as it did: it
             // ends its service if the decision goes against it.
-            let held = match picture.quorum {
+            let held = match snapshot.quorum {
                 QuorumState::Held => true,
                 QuorumState::Arbitrating => false,
-                QuorumState::Absent if picture.state == NodeState::Joining => false,
+                QuorumState::Absent if snapshot.state == NodeState::Joining => false,
                 QuorumState::Absent => before.and_then(|it| it.votes).is_none_or(|it| it.held),
             };
             let (have, needed, total) = (tally.have, tally.needed, tally.total);
@@ -374,13 +374,13 @@ fn node_seen(world: &dyn Backend, id: NodeId, before: Option<&NodeSeen>) -> Node
                 held,
             })
         }),
-        tag: picture.map(|picture| picture.tag),
+        tag: snapshot.map(|snapshot| snapshot.tag),
         cluster_state: world.inspect(id.into()).cluster_state.map(|it| it.number()),
-        log: picture.map_or_else(Vec::new, |picture| {
+        log: snapshot.map_or_else(Vec::new, |snapshot| {
             let seen = |it: &play::EventRecord| (world.plan.names.of_node(it.node), it.id);
-            picture.events.iter().map(seen).collect()
+            snapshot.events.iter().map(seen).collect()
         }),
-        has_witness_hive: picture.is_some_and(|picture| picture.witness_hive),
+        has_witness_hive: snapshot.is_some_and(|snapshot| snapshot.witness_hive),
         registry: world
             .registry(id)
             .into_iter()
@@ -390,19 +390,23 @@ fn node_seen(world: &dyn Backend, id: NodeId, before: Option<&NodeSeen>) -> Node
     }
 }
 
-fn group_seen(world: &dyn Backend, authority: Option<&Picture>, group: base::GroupId) -> GroupSeen {
+fn group_seen(
+    world: &dyn Backend,
+    authority: Option<&NodeSnapshot>,
+    group: base::GroupId,
+) -> GroupSeen {
     let plan = &world.plan;
     let owner = authority
-        .and_then(|picture| picture.groups.get(&group))
+        .and_then(|snapshot| snapshot.groups.get(&group))
         .map(|row| row.owner);
-    let shown = owner.and_then(|owner| world.picture(owner));
+    let shown = owner.and_then(|owner| world.snapshot(owner));
     let members = plan
         .model
         .groups
         .get(&group)
         .map_or(&[][..], |known| &known.resources);
     let state_of = |resource: &ResourceId| {
-        let state = shown.and_then(|picture| picture.running.get(resource));
+        let state = shown.and_then(|snapshot| snapshot.running.get(resource));
         state.copied().unwrap_or(ResourceState::Offline)
     };
     let resources: BTreeMap<String, ResourceSeen> = members
@@ -439,14 +443,14 @@ fn group_seen(world: &dyn Backend, authority: Option<&Picture>, group: base::Gro
     }
 }
 
-fn witness_seen(world: &dyn Backend, authority: Option<&Picture>) -> Option<WitnessSeen> {
+fn witness_seen(world: &dyn Backend, authority: Option<&NodeSnapshot>) -> Option<WitnessSeen> {
     let plan = &world.plan;
     let resource = plan.witness_resource?;
     let owner = authority
-        .and_then(|picture| picture.groups.get(&CORE_GROUP))
+        .and_then(|snapshot| snapshot.groups.get(&CORE_GROUP))
         .map(|row| row.owner);
-    let shown = owner.and_then(|owner| world.picture(owner));
-    let state = match shown.and_then(|picture| picture.running.get(&resource)) {
+    let shown = owner.and_then(|owner| world.snapshot(owner));
+    let state = match shown.and_then(|snapshot| snapshot.running.get(&resource)) {
         Some(ResourceState::Online) => WitnessState::Online,
         Some(ResourceState::Failed) => WitnessState::Failed,
         _ => WitnessState::Offline,

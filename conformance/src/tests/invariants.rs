@@ -22,7 +22,7 @@ impl Doubled {
         let world = session.world_mut();
         world
             .state_mut()
-            .jury
+            .checkers
             .keep(|name| Some(name) != self.without);
         if self.in_lab == Some(self.built.fetch_add(1, Ordering::Relaxed)) {
             let plan = world.plan.clone();

@@ -110,7 +110,7 @@ impl Baseline {
             .chain(
                 session
                     .world()
-                    .jury
+                    .checkers
                     .violations()
                     .iter()
                     .map(|it| it.what.clone()),

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use anyhow::bail;
 use file::model::Lab;
-use page::Film;
+use page::Recording;
 use play::report::RunReport;
 
 use crate::backend::{Backend, Expose};
@@ -47,7 +47,7 @@ pub(crate) fn play(
     backend: Backend,
     _: (Option<Expose>, bool),
     _: Option<&mut Option<Vec<u8>>>,
-) -> anyhow::Result<(RunReport, Option<Film>)> {
+) -> anyhow::Result<(RunReport, Option<Recording>)> {
     let backend = backend.label();
     bail!("this build plays labs in the simulator, not on backend `{backend}`; {WHOLE}")
 }

@@ -14,8 +14,8 @@ use std::sync::{Mutex, PoisonError};
 
 use anyhow::Context;
 use clap::Args;
-use page::film::Card;
 use page::html::{self, Contents};
+use page::recording::Card;
 use page::{Route, course};
 
 use crate::backend::Backend;
@@ -132,7 +132,7 @@ fn browse(address: &str) {
 struct Site {
     page: String,
     labs: String,
-    /// One film at a time: each has a processor for itself.
+    /// One recording at a time: each has a processor for itself.
     turn: Mutex<()>,
 }
 

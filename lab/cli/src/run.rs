@@ -19,8 +19,8 @@ use std::time::{Duration, Instant};
 use anyhow::Context;
 use clap::Args;
 use file::model::{Keep, Lab, ReportFormat, Seed};
-use page::film::{Film, Recorder};
 use page::html::{self, Contents};
+use page::recording::{Recorder, Recording};
 use play::Session;
 use play::report::{RunReport, Step, Verdict};
 use sim::Options;
@@ -122,25 +122,26 @@ impl Run {
             room.with_context(|| format!("cannot write the page to {}", path.display()))?;
         }
         let in_folder = folder.is_some() && lab.report.formats.contains(&ReportFormat::Html);
-        let filmed = self.html.is_some() || in_folder;
+        let recorded = self.html.is_some() || in_folder;
         let mut wanted = folder::Wanted::of(&lab, self.windows_logs);
         let seed = seed(&lab, self.seed);
-        let (report, film) = match backend {
+        let (report, recording) = match backend {
             Backend::Sim if self.ask => {
-                // Nobody's answers change what happens, so it can be filmed by itself.
+                // Nobody's answers change what happens, so it can be recorded by itself.
                 let session = || open(lab.clone(), seed, true);
-                let film = filmed.then(session).transpose()?;
-                let film = film.and_then(|mut session| play_session(&mut session, seed, true).1);
-                (teach(lab, seed)?, film)
+                let recording = recorded.then(session).transpose()?;
+                let recording =
+                    recording.and_then(|mut session| play_session(&mut session, seed, true).1);
+                (teach(lab, seed)?, recording)
             }
-            Backend::Sim => play_session(&mut open(lab, seed, filmed)?, seed, filmed),
+            Backend::Sim => play_session(&mut open(lab, seed, recorded)?, seed, recorded),
             _ => {
                 let is_kept = folder.is_some() && lab.report.keep_capture != Keep::Never;
                 let pcap = is_kept.then_some(&mut wanted.capture);
-                real::play(lab, seed, backend, (self.expose, filmed), pcap)?
+                real::play(lab, seed, backend, (self.expose, recorded), pcap)?
             }
         };
-        wanted.page = film.as_ref().map(page_of).transpose()?;
+        wanted.page = recording.as_ref().map(page_of).transpose()?;
         warn_of_skipped(&report);
         warn_of_steps(&report);
         let format = Judged::or_usual(self.format);
@@ -192,9 +193,9 @@ pub(crate) fn trial(
     folder: Option<&Path>,
 ) -> anyhow::Result<RunReport> {
     let mut wanted = folder::Wanted::of(&lab, false);
-    let (report, film) = real::play(lab, seed, backend, (None, folder.is_some()), None)?;
+    let (report, recording) = real::play(lab, seed, backend, (None, folder.is_some()), None)?;
     if let Some(folder) = folder.filter(|_| report.verdict != Verdict::Passed) {
-        wanted.page = film.as_ref().map(page_of).transpose()?;
+        wanted.page = recording.as_ref().map(page_of).transpose()?;
         wanted.report.formats.push(ReportFormat::Html);
         let written =
             folder::prepare(folder).and_then(|()| folder::write(folder, &report, &wanted));
@@ -228,25 +229,25 @@ const MODULE: Option<&[u8]> = None;
 /// A lab in the simulator; one that is recorded for a page notes its polls too.
 fn open(lab: Lab, seed: u64, is_recorded: bool) -> anyhow::Result<sim::Session> {
     let options = match is_recorded {
-        true => page::film::sim_options(&lab, seed, base::Timestamp::ZERO),
+        true => page::recording::sim_options(&lab, seed, base::Timestamp::ZERO),
         false => Options::new(seed),
     };
     Ok(sim::open(lab, options)?)
 }
 
-/// A film as one page.
-fn page_of(film: &Film) -> anyhow::Result<String> {
+/// A recording as one page.
+fn page_of(recording: &Recording) -> anyhow::Result<String> {
     let contents = Contents {
-        film: Some(film),
+        recording: Some(recording),
         // Others than the simulator cannot be played on from a page.
-        inside: MODULE.filter(|_| film.report.backend == "sim"),
+        inside: MODULE.filter(|_| recording.report.backend == "sim"),
         ..Contents::default()
     };
     Ok(html::page(&contents)?)
 }
 
 /// Plays a lab in the simulator, and returns the page of that run.
-pub(crate) fn filmed_page(lab: Lab) -> anyhow::Result<String> {
+pub(crate) fn recorded_page(lab: Lab) -> anyhow::Result<String> {
     let (seed, mut recorder) = (seed(&lab, None), Recorder::default());
     let mut watch = |world: &dyn play::Backend| {
         recorder.look(world);
@@ -271,8 +272,8 @@ pub(crate) fn teach(lab: Lab, seed: u64) -> anyhow::Result<RunReport> {
 pub(crate) fn play_session(
     session: &mut Session,
     seed: u64,
-    filmed: bool,
-) -> (RunReport, Option<Film>) {
+    recorded: bool,
+) -> (RunReport, Option<Recording>) {
     let start = Instant::now();
     let watched = io::stderr().is_terminal();
     let mut progress = |step: &Step| {
@@ -285,7 +286,7 @@ pub(crate) fn play_session(
             ));
         }
     };
-    if !filmed {
+    if !recorded {
         return (play::play_in(session, seed, &mut progress), None);
     }
     let mut recorder = Recorder::default();
@@ -294,8 +295,8 @@ pub(crate) fn play_session(
         true
     };
     let report = play::play_watched(session, seed, &mut progress, &mut watch);
-    let film = recorder.end(session, report.clone());
-    (report, Some(film))
+    let recording = recorder.end(session, report.clone());
+    (report, Some(recording))
 }
 
 /// The seed of a run: of the command line, of the file, or the default.

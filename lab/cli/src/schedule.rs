@@ -5,13 +5,13 @@
 
 mod rounds;
 
-use play::Backend;
 use std::fmt;
 use std::time::Duration;
 
 use base::Timestamp;
 use file::model::{Lab, RandomFaults, Step, StepKind};
 use file::position::Position;
+use play::Backend;
 
 /// What reports call the file that drawn steps stand in; the line is the number of the fault.
 const FILE: &str = "schedule";

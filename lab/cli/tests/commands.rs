@@ -251,14 +251,14 @@ fn a_report_has_the_formats_that_the_lab_file_asks_for() {
     assert!(!page.contains("<markup>"), "what users wrote stays text");
     let data = page.split_once("id=\"data\">").map_or("", |(_, rest)| rest);
     let data = data.split_once("</script>").map_or("", |(data, _)| data);
-    let film: Json = serde_json::from_str(data).expect("the page has its film inside");
-    let film = &film["film"];
-    assert_eq!(film["lab"]["title"], "Text with <markup> & signs");
+    let recording: Json = serde_json::from_str(data).expect("the page has its film inside");
+    let recording = &recording["film"];
+    assert_eq!(recording["lab"]["title"], "Text with <markup> & signs");
     assert_eq!(
-        film["chapters"][0]["explain"],
+        recording["chapters"][0]["explain"],
         "One node is \"enough\" here."
     );
-    assert_eq!(film["report"]["verdict"], "failed");
+    assert_eq!(recording["report"]["verdict"], "failed");
     assert!(!report.join("events.ndjson").exists() && report.join("cluster-n1.log").exists());
 }
 

@@ -6,7 +6,7 @@ use play::ahead;
 use play::report::{RunReport, StepWord};
 use serde::Serialize;
 
-use crate::film::Frame;
+use crate::recording::Frame;
 
 /// A question and its answer.
 #[derive(Debug, Serialize)]

@@ -229,11 +229,11 @@ mod tests {
                     \x20     resources: { p: { type: generic-application, command: p } }\n\
                     scenario:\n  - expect: { group: \"SQL: A\", is: online, within: 60s }\n\
                     \x20 - { do: set, property: FailoverThreshold, value: 3, group: \"SQL: A\" }\n";
-        let wish = crate::Wish {
+        let run_request = crate::RunRequest {
             lab: text.to_owned(),
-            ..crate::Wish::default()
+            ..crate::RunRequest::default()
         };
-        let copy = wish.play(&|| true).unwrap().copy;
+        let copy = run_request.play(&|| true).unwrap().copy;
         let set = "{ do: set, property: FailoverThreshold, value: 3, group: 'SQL: A' }";
         assert!(copy.contains(set), "{copy}");
         assert!(copy.contains("{ group: 'SQL: A', is: "), "{copy}");

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use file::model::{Lab, StepKind};
 use serde::Serialize;
 
-use crate::film::Card;
+use crate::recording::Card;
 
 macro_rules! lessons {
     ($($name:literal),* $(,)?) => {

@@ -7,7 +7,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde::Serialize;
 
 use crate::course::{self, Question};
-use crate::film::{Card, Film};
+use crate::recording::{Card, Recording};
 
 const PAGE: &str = include_str!("../web/page.html");
 const STYLE: &str = concat!(
@@ -54,7 +54,8 @@ const LIBRARIES: [(&str, &str); 3] = [
 #[derive(Debug, Default, Serialize)]
 pub struct Contents<'f> {
     /// A run that it shows at once.
-    pub film: Option<&'f Film>,
+    #[serde(rename = "film")]
+    pub recording: Option<&'f Recording>,
     /// Labs that can be opened.
     pub labs: Vec<Card>,
     /// The one that is opened first, by name.
@@ -100,7 +101,7 @@ fn import_map() -> String {
 /// Writes a page.
 ///
 /// # Errors
-/// A film that is no JSON; none is.
+/// A recording that is no JSON; none is.
 pub fn page(contents: &Contents<'_>) -> serde_json::Result<String> {
     let questions = match contents.labs.is_empty() {
         true => BTreeMap::new(),

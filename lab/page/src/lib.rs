@@ -1,8 +1,8 @@
-//! Labs on a web page: a lab goes in as text, the film of its run comes out, and the page around
-//! it.
+//! Labs on a web page: a lab goes in as text, the recording of its run comes out, and the page
+//! around it.
 //!
 //! Everything here is the same in the program and in the module that pages carry inside them, so a
-//! film has one JSON for both. Serving pages and writing them to files is for others.
+//! recording has one JSON for both. Serving pages and writing them to files is for others.
 
 pub mod ask;
 pub mod builder;
@@ -10,7 +10,6 @@ mod cmdlets;
 mod copy;
 pub mod course;
 pub mod deed;
-pub mod film;
 pub mod html;
 mod length;
 pub mod listing;
@@ -19,20 +18,21 @@ mod logged;
 mod mechanism;
 #[cfg(target_family = "wasm")]
 pub mod module;
+pub mod recording;
+pub mod run_request;
 pub mod scene;
 pub mod topology;
-pub mod wish;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-pub use film::Film;
-pub use wish::{WISH_BYTES_MAX, Wish};
+pub use recording::Recording;
+pub use run_request::{RUN_REQUEST_BYTES_MAX, RunRequest};
 
 /// What a page can request. Requests and answers are JSON; an answer may be `{ "error": … }`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Route {
-    /// A [`Wish`], answered with a [`Film`].
+    /// A [`RunRequest`], answered with a [`Recording`].
     Play,
     /// A [`builder::Request`].
     Edit,
@@ -56,7 +56,7 @@ impl Route {
     #[must_use]
     pub fn bytes_max(self) -> usize {
         match self {
-            Self::Play | Self::Edit => WISH_BYTES_MAX,
+            Self::Play | Self::Edit => RUN_REQUEST_BYTES_MAX,
             Self::Audit => 32 << 20,
         }
     }
@@ -65,7 +65,7 @@ impl Route {
     #[must_use]
     pub fn answer(self, request: &[u8], is_awaited: &dyn Fn() -> bool) -> Vec<u8> {
         match self {
-            Self::Play => json(Wish::read(request).and_then(|it| it.play(is_awaited))),
+            Self::Play => json(RunRequest::read(request).and_then(|it| it.play(is_awaited))),
             Self::Edit => json(
                 self.read(request)
                     .and_then(|it| builder::Request::apply(&it)),
@@ -95,6 +95,6 @@ fn json(answer: Result<impl Serialize, String>) -> Vec<u8> {
 
 /// Answers a request of [`Route::Play`].
 #[must_use]
-pub fn answer(wish: &[u8]) -> Vec<u8> {
-    Route::Play.answer(wish, &|| true)
+pub fn answer(run_request: &[u8]) -> Vec<u8> {
+    Route::Play.answer(run_request, &|| true)
 }

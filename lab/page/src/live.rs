@@ -1,9 +1,9 @@
-//! The film of a lab that is up: it has no end, and a page gets it piece by piece.
+//! The recording of a lab that is up: it has no end, and a page gets it piece by piece.
 
 use play::{Backend, Session};
 use serde::Serialize;
 
-use crate::film::{Card, Frame, Recorder, millis};
+use crate::recording::{Card, Frame, Recorder, millis};
 use crate::topology::Topology;
 
 /// Moments that are kept; those before them become one.
@@ -69,16 +69,16 @@ fn shorten(frames: &mut Vec<Frame>, most: usize) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Wish;
+    use crate::RunRequest;
     use crate::course::LESSONS;
 
     #[test]
     fn moments_that_are_dropped_leave_what_came_of_them() {
-        let wish = Wish {
+        let run_request = RunRequest {
             lab: LESSONS[2].to_owned(),
-            ..Wish::default()
+            ..RunRequest::default()
         };
-        let mut frames = wish.play(&|| true).unwrap().frames;
+        let mut frames = run_request.play(&|| true).unwrap().frames;
         while frames.len() > 4 {
             shorten(&mut frames, 4);
         }

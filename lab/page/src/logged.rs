@@ -161,7 +161,7 @@ pub(crate) fn as_it_stands(entry: &Entry, world: &dyn Backend) -> Option<Entry> 
                 ..
             },
         ) => {
-            let now = world.picture(*node).and_then(|it| it.tally);
+            let now = world.snapshot(*node).and_then(|it| it.tally);
             *have = now
                 .filter(|it| it.total == *total)
                 .map_or(*have, |it| it.have);

@@ -11,7 +11,7 @@ use play::log::{Entry, What, WorldEvent};
 use serde::Serialize;
 use surroundings::{Fault, Life, MachineFault};
 
-use crate::film::millis;
+use crate::recording::millis;
 
 /// Polls that a recording has; later ones are left out.
 const POLLS_MAX: usize = 50_000;
@@ -71,7 +71,7 @@ impl Heartbeats {
                 && (networks.rules().is_empty() || networks.exchange(me.into(), peer.into()))
         };
         let expected = |me| {
-            let snapshot = world.picture(me)?;
+            let snapshot = world.snapshot(me)?;
             Some((me, snapshot.view?.1.intersection(snapshot.reachable)))
         };
         let pairs = live.iter().filter_map(expected);
@@ -83,7 +83,7 @@ impl Heartbeats {
 
     /// One for all nodes that miss the same peers since the same time.
     fn silences(&self, world: &dyn Backend) -> Vec<Silence> {
-        let first = self.since.keys().next().and_then(|it| world.picture(it.0));
+        let first = self.since.keys().next().and_then(|it| world.snapshot(it.0));
         let Some(settings) = first.map(|it| Settings::read(&it.hive)) else {
             return Vec::new();
         };

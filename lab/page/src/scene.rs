@@ -18,7 +18,7 @@ use surroundings::{FaultId, Life};
 
 use crate::logged::{Logged, Votes};
 use crate::mechanism::{Heartbeats, Silence};
-use crate::topology::{Configuration, Wounds};
+use crate::topology::{Configuration, NetworkFaults};
 
 /// The count of votes with which a node found that it has no quorum.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -94,8 +94,8 @@ pub struct Changes {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     dead: BTreeMap<String, bool>,
     /// What is wrong with networks.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    wounds: Option<Wounds>,
+    #[serde(rename = "wounds", skip_serializing_if = "Option::is_none")]
+    network_faults: Option<NetworkFaults>,
     /// Members, witness and the states of networks.
     #[serde(skip_serializing_if = "Option::is_none")]
     cluster: Option<Configuration>,
@@ -111,7 +111,7 @@ impl Changes {
             groups,
             disks,
             dead,
-            wounds,
+            network_faults,
             cluster,
             silences,
         } = self;
@@ -119,7 +119,7 @@ impl Changes {
             && groups.is_empty()
             && disks.is_empty()
             && dead.is_empty()
-            && wounds.is_none()
+            && network_faults.is_none()
             && cluster.is_none()
             && silences.is_none()
     }
@@ -130,7 +130,7 @@ impl Changes {
         self.groups.extend(later.groups);
         self.disks.extend(later.disks);
         self.dead.extend(later.dead);
-        self.wounds = later.wounds.or(self.wounds.take());
+        self.network_faults = later.network_faults.or(self.network_faults.take());
         self.cluster = later.cluster.or(self.cluster.take());
         self.silences = later.silences.or(self.silences.take());
     }
@@ -213,12 +213,12 @@ impl Scenery {
             groups: news(&mut self.groups, groups),
             disks: news(&mut self.disks, disks),
             dead: news(&mut self.dead, dead),
-            wounds: is_new.then(|| Wounds::of(world)),
+            network_faults: is_new.then(|| NetworkFaults::of(world)),
         }
     }
 
     fn is_new(&mut self, world: &dyn Backend, node: NodeId, seen: &NodeSeen) -> bool {
-        let picture = world.picture(node);
+        let picture = world.snapshot(node);
         let source = (
             seen.clone(),
             picture.map(|it| (it.tag, it.quorum, it.witness_held, it.reachable)),
@@ -228,7 +228,7 @@ impl Scenery {
 
     fn node(&mut self, world: &dyn Backend, node: NodeId, seen: &NodeSeen) -> NodeScene {
         let names = &world.plan.names;
-        let picture = world.picture(node);
+        let picture = world.snapshot(node);
         let voters = picture.map(|picture| {
             let known = self.voters.entry(picture.tag);
             let known = known.or_insert_with(|| {

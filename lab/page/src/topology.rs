@@ -265,20 +265,20 @@ fn groups(world: &dyn Backend) -> Vec<Group> {
 
 /// What is wrong with the networks of a lab.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct Wounds {
+pub struct NetworkFaults {
     /// Machines that can exchange packets, if that is not all of them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     islands: Vec<Vec<String>>,
     /// The networks that something is wrong with.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    networks: BTreeMap<String, Wound>,
+    networks: BTreeMap<String, NetworkFault>,
     /// Machines outside the cluster that are `off` or `frozen`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     stopped: BTreeMap<String, &'static str>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-struct Wound {
+struct NetworkFault {
     /// It carries nothing at all.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     down: bool,
@@ -296,7 +296,7 @@ struct Wound {
     islands: Vec<Vec<String>>,
 }
 
-impl Wounds {
+impl NetworkFaults {
     /// Those of now.
     #[must_use]
     pub fn of(world: &dyn Backend) -> Self {
@@ -318,7 +318,7 @@ impl Wounds {
             let (_, state) = states.into_iter().find(|(rule, _)| networks.has(*rule))?;
             Some((names.of_machine(usize::from(station.0)), state))
         });
-        let mut wounds = Self {
+        let mut network_faults = Self {
             stopped: stopped.collect(),
             islands: named(islands(&all, |a, b| networks.exchange(a, b))),
             networks: BTreeMap::new(),
@@ -330,32 +330,32 @@ impl Wounds {
             let unplugged = attached
                 .iter()
                 .filter(|it| !networks.is_linked(**it, network));
-            let wound = Wound {
+            let network_fault = NetworkFault {
                 unplugged: unplugged
                     .map(|it| names.of_machine(usize::from(it.0)))
                     .collect(),
                 islands: named(islands(&attached, reaches)),
-                ..wound(networks, network)
+                ..network_fault(networks, network)
             };
-            if wound != Wound::default() {
-                wounds.networks.insert(name.clone(), wound);
+            if network_fault != NetworkFault::default() {
+                network_faults.networks.insert(name.clone(), network_fault);
             }
         }
-        wounds
+        network_faults
     }
 }
 
-fn wound(networks: &Networks, network: NetworkId) -> Wound {
-    let mut wound = Wound::default();
+fn network_fault(networks: &Networks, network: NetworkId) -> NetworkFault {
+    let mut network_fault = NetworkFault::default();
     for (_, rule) in networks.rules() {
         match rule {
-            Rule::NetworkDown(it) if *it == network => wound.down = true,
-            Rule::Cut { network: it, .. } if *it == network => wound.cut = true,
-            Rule::Impair { network: it, .. } if *it == network => wound.slow = true,
+            Rule::NetworkDown(it) if *it == network => network_fault.down = true,
+            Rule::Cut { network: it, .. } if *it == network => network_fault.cut = true,
+            Rule::Impair { network: it, .. } if *it == network => network_fault.slow = true,
             _ => {}
         }
     }
-    wound
+    network_fault
 }
 
 /// Parts of `stations` that `linked` ties together; nothing if that is one part.

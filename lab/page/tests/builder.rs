@@ -64,15 +64,15 @@ fn assert_runs(lab: &Value) {
         ""
     };
     let expect = format!("  - run: 60s\n  - expect: [{{ cluster: quorate }}{roles}]\n");
-    let film = request(
+    let recording = request(
         Route::Play,
         &json!({ "lab": text.replace("  - run: 60s\n", &expect) }),
     );
-    let report = &film["report"];
+    let report = &recording["report"];
     assert_eq!(
         report["verdict"], "passed",
         "{text}{}{:#}",
-        film["error"], report["steps"]
+        recording["error"], report["steps"]
     );
 }
 

@@ -5,11 +5,12 @@ use file::model::{Step, StepKind};
 use page::course::LESSONS;
 use serde_json::Value;
 
-fn film(lab: &str) -> Value {
-    let wish = serde_json::json!({ "lab": lab });
-    let film: Value = serde_json::from_slice(&page::answer(wish.to_string().as_bytes())).unwrap();
-    assert_eq!(film["error"], Value::Null);
-    film
+fn recording(lab: &str) -> Value {
+    let run_request = serde_json::json!({ "lab": lab });
+    let recording: Value =
+        serde_json::from_slice(&page::answer(run_request.to_string().as_bytes())).unwrap();
+    assert_eq!(recording["error"], Value::Null);
+    recording
 }
 
 fn list(value: &Value) -> &[Value] {
@@ -21,16 +22,16 @@ fn text(value: &Value) -> &str {
 }
 
 /// What was last said of a thing before a time.
-fn at<'f>(film: &'f Value, time: f64, kind: &str, name: &str) -> &'f Value {
-    let frames = list(&film["frames"]).iter().rev();
+fn at<'f>(recording: &'f Value, time: f64, kind: &str, name: &str) -> &'f Value {
+    let frames = list(&recording["frames"]).iter().rev();
     let mut frames = frames.filter(|frame| frame["at"].as_f64().unwrap() <= time);
     let found = frames.find(|frame| !frame[kind][name].is_null());
     found.map_or(&Value::Null, |frame| &frame[kind][name])
 }
 
 /// When a sentence was first told after a time.
-fn told(film: &Value, after: f64, words: &str) -> Option<f64> {
-    let frames = list(&film["frames"]).iter();
+fn told(recording: &Value, after: f64, words: &str) -> Option<f64> {
+    let frames = list(&recording["frames"]).iter();
     let times = frames.filter_map(|frame| {
         let has = |event: &Value| {
             text(&event["say"]).contains(words) || text(&event["why"]).contains(words)
@@ -41,37 +42,37 @@ fn told(film: &Value, after: f64, words: &str) -> Option<f64> {
     times.into_iter().next()
 }
 
-fn running(film: &Value, time: f64, nodes: u32) -> usize {
+fn running(recording: &Value, time: f64, nodes: u32) -> usize {
     let nodes = (1..=nodes).map(|node| format!("n{node}"));
-    let held = nodes.filter(|node| at(film, time, "nodes", node)["quorum"] == "held");
+    let held = nodes.filter(|node| at(recording, time, "nodes", node)["quorum"] == "held");
     held.count()
 }
 
-/// What the film says to a question whose answer the file gives in words. `from` and `to` are when
-/// its step begins and ends.
-fn found(film: &Value, question: &str, (from, to): (f64, f64)) -> Option<String> {
+/// What the recording says to a question whose answer the file gives in words. `from` and `to` are
+/// when its step begins and ends.
+fn found(recording: &Value, question: &str, (from, to): (f64, f64)) -> Option<String> {
     // The next step may break something at the very moment.
     let before = to - 1.0;
     let seen = |holds: bool, words: &str| holds.then(|| words.to_owned());
     if question.starts_with("An administrator moves the role web") {
         // A group that ran on several nodes would have no state of its own.
-        seen(at(film, to, "groups", "web")["state"] == "Online", "1")
+        seen(at(recording, to, "groups", "web")["state"] == "Online", "1")
     } else if question.starts_with("n1 loses power. How many seconds") {
-        let after = (told(film, from, "n1 is detected as down")? - from) / 1e3;
+        let after = (told(recording, from, "n1 is detected as down")? - from) / 1e3;
         Some(format!("{after:.0}"))
     } else if question.starts_with("n2 challenges for the data disk") {
-        let waits = told(film, 0.0, "looksalive holds files back");
+        let waits = told(recording, 0.0, "looksalive holds files back");
         seen(waits.is_some(), "n1 may still answer for it")
     } else if question.starts_with("The network is repaired. Who") {
-        seen(running(film, before, 5) == 5, "all five together")
+        seen(running(recording, before, 5) == 5, "all five together")
     } else if question.starts_with("Four nodes are up") {
         Some(
-            list(&at(film, before, "nodes", "n1")["voters"])
+            list(&at(recording, before, "nodes", "n1")["voters"])
                 .len()
                 .to_string(),
         )
     } else if question.starts_with("The network between n1 and n2 fails") {
-        Some(running(film, before, 2).to_string())
+        Some(running(recording, before, 2).to_string())
     } else if question.starts_with("The other three get power again") {
         // Whoever joins takes over the database of who is there.
         let all = [
@@ -80,12 +81,12 @@ fn found(film: &Value, question: &str, (from, to): (f64, f64)) -> Option<String>
             "n3 joins the cluster",
         ];
         seen(
-            all.iter().all(|it| told(film, from, it).is_some()),
+            all.iter().all(|it| told(recording, from, it).is_some()),
             "that of n4",
         )
     } else if question.starts_with("It happens again") {
-        let alone = at(film, before, "nodes", "n1");
-        let waits = alone["life"] == "running" && running(film, before, 3) == 0;
+        let alone = at(recording, before, "nodes", "n1");
+        let waits = alone["life"] == "running" && running(recording, before, 3) == 0;
         seen(waits, "with -PreventQuorum")
     } else {
         None
@@ -95,14 +96,14 @@ fn found(film: &Value, question: &str, (from, to): (f64, f64)) -> Option<String>
 #[test]
 fn right_answers_are_right_by_the_simulator() {
     for lab in LESSONS {
-        let film = film(lab);
-        let name = text(&film["lab"]["name"]);
+        let recording = recording(lab);
+        let name = text(&recording["lab"]["name"]);
         assert_eq!(
-            film["report"]["verdict"], "passed",
+            recording["report"]["verdict"], "passed",
             "{name}: {:#}",
-            film["report"]["steps"]
+            recording["report"]["steps"]
         );
-        let asks = list(&film["asks"]);
+        let asks = list(&recording["asks"]);
         assert!(
             (2..=4).contains(&asks.len()),
             "{name} has {} questions",
@@ -110,7 +111,7 @@ fn right_answers_are_right_by_the_simulator() {
         );
         for ask in asks {
             let question = text(&ask["text"]);
-            let mut rows = list(&film["report"]["steps"]).iter();
+            let mut rows = list(&recording["report"]["steps"]).iter();
             let row = rows.find(|row| row["step"] == "ask" && row["line"] == ask["line"]);
             let time = |key: &str| row.unwrap()[key].as_f64().unwrap();
             assert!(
@@ -121,7 +122,7 @@ fn right_answers_are_right_by_the_simulator() {
             // The player has worked out all other answers.
             let is_word = ask["kind"] == "one" && !["yes", "no"].contains(&answer);
             if is_word {
-                let found = found(&film, question, (time("at"), time("until")));
+                let found = found(&recording, question, (time("at"), time("until")));
                 assert_eq!(found.as_deref(), Some(answer), "{name}: {question}");
             }
         }
@@ -167,11 +168,11 @@ fn every_question_of_the_release_is_still_asked() {
 
 #[test]
 fn a_run_that_notes_its_polls_is_the_same_run() {
-    let (film, lab) = (film(LESSONS[1]), page::course::lesson("2").unwrap());
+    let (recording, lab) = (recording(LESSONS[1]), page::course::lesson("2").unwrap());
     let mut session = sim::open(lab, sim::Options::new(1)).unwrap();
     let report = play::play_watched(&mut session, 1, &mut |_| {}, &mut |_| true);
-    assert_eq!(film["report"]["trace"], report.trace);
-    let polls = list(&film["polls"]["web/ip"]["looks_alive"]);
+    assert_eq!(recording["report"]["trace"], report.trace);
+    let polls = list(&recording["polls"]["web/ip"]["looks_alive"]);
     assert_eq!(
         polls[1].as_u64().unwrap() - polls[0].as_u64().unwrap(),
         5_000
@@ -181,8 +182,8 @@ fn a_run_that_notes_its_polls_is_the_same_run() {
 #[test]
 fn heartbeats_are_missed_from_the_fault_until_the_node_is_declared_down() {
     let silences = |lab: &str| {
-        let film = film(lab);
-        let frames = list(&film["frames"])
+        let recording = recording(lab);
+        let frames = list(&recording["frames"])
             .iter()
             .filter(|it| !it["silences"].is_null());
         let silences = frames.map(|it| (it["at"].as_f64().unwrap(), list(&it["silences"]).len()));
@@ -204,23 +205,23 @@ fn heartbeats_are_missed_from_the_fault_until_the_node_is_declared_down() {
 fn offer_is_played(lab: &str, ask: &Value, place: usize) {
     let at = ask["at"].as_f64().unwrap();
     let acts = serde_json::json!([{ "at": at, "offer": [ask["line"], place] }]);
-    let wish = serde_json::json!({ "lab": lab, "acts": acts }).to_string();
-    let film: Value = serde_json::from_slice(&page::answer(wish.as_bytes())).unwrap();
-    let steps = list(&film["report"]["steps"]);
+    let run_request = serde_json::json!({ "lab": lab, "acts": acts }).to_string();
+    let recording: Value = serde_json::from_slice(&page::answer(run_request.as_bytes())).unwrap();
+    let steps = list(&recording["report"]["steps"]);
     // A row has whole microseconds.
     let is_now = |row: &&Value| row["at"].as_f64().is_some_and(|it| (it - at).abs() < 0.01);
     let done = steps
         .iter()
         .filter(is_now)
         .any(|row| row["verdict"] == "passed");
-    assert!(done, "{ask:#} {place}: {} {steps:#?}", film["error"]);
+    assert!(done, "{ask:#} {place}: {} {steps:#?}", recording["error"]);
 }
 
 #[test]
 fn what_if_is_played_instead_of_the_step() {
     let mut count = 0;
     for lab in LESSONS {
-        let asks = film(lab)["asks"].take();
+        let asks = recording(lab)["asks"].take();
         for ask in list(&asks) {
             for place in 0..list(&ask["offers"]).len() {
                 offer_is_played(lab, ask, place);
@@ -232,8 +233,8 @@ fn what_if_is_played_instead_of_the_step() {
 }
 
 fn attempt(lab: &str, ask: &Value, orders: &str) -> Value {
-    let wish = serde_json::json!({ "lab": lab, "deed": [ask["line"], orders] }).to_string();
-    serde_json::from_slice(&page::answer(wish.as_bytes())).unwrap()
+    let run_request = serde_json::json!({ "lab": lab, "deed": [ask["line"], orders] }).to_string();
+    serde_json::from_slice(&page::answer(run_request.as_bytes())).unwrap()
 }
 
 #[test]
@@ -241,8 +242,11 @@ fn a_deed_is_done_by_the_orders_of_its_step_and_not_by_idle_ones_or_by_healing()
     let labs = LESSONS.iter().filter(|lab| lab.contains("task: true"));
     assert!(labs.clone().count() >= 2);
     for lab in labs {
-        let asks = film(lab)["asks"].take();
-        assert_eq!(film(&lab.replace("task: true", "deed: true"))["asks"], asks);
+        let asks = recording(lab)["asks"].take();
+        assert_eq!(
+            recording(&lab.replace("task: true", "deed: true"))["asks"],
+            asks
+        );
         let ask = list(&asks).iter().find(|it| it["kind"] == "deed").unwrap();
         let is_done = |orders| attempt(lab, ask, orders)["deed"]["is_done"].take();
         assert_eq!(is_done(text(&ask["answer"])), true, "{ask:#}");
@@ -268,9 +272,9 @@ fn a_deed_says_how_long_its_goal_is_waited_for() {
 
 #[test]
 fn the_frame_of_a_question_has_nothing_of_its_step() {
-    let film = film(LESSONS[2]);
-    let place = usize::try_from(film["asks"][0]["frame"].as_u64().unwrap()).unwrap();
-    let life = |place: usize| &film["frames"][place]["nodes"]["n1"]["life"];
+    let recording = recording(LESSONS[2]);
+    let place = usize::try_from(recording["asks"][0]["frame"].as_u64().unwrap()).unwrap();
+    let life = |place: usize| &recording["frames"][place]["nodes"]["n1"]["life"];
     assert_ne!(life(place), "off");
     assert_eq!(life(place + 1), "off");
 }

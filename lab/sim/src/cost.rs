@@ -3,13 +3,11 @@
 //! Counts are deterministic, so tests hold them to a bound; what they cost in processor time is the
 //! benchmarks' to measure.
 
-use play::Backend;
-use play::machines;
-use play::requests;
 use std::time::Duration;
 
 use base::{GroupId, NodeId, Timestamp};
 use plan::{Plan, PlanError};
+use play::{Backend, machines, requests};
 use top::api::AdminCommand;
 
 use crate::shape::{Shape, WitnessShape};
@@ -61,8 +59,8 @@ pub fn regroup_messages(nodes: u8) -> Result<usize, PlanError> {
 pub fn updates(world: &mut World, span: Duration) -> u64 {
     let applied = |world: &World| {
         let first = world.live().first();
-        let picture = first.and_then(|node| world.picture(node));
-        picture.map_or(0, |picture| picture.applied)
+        let snapshot = first.and_then(|node| world.snapshot(node));
+        snapshot.map_or(0, |snapshot| snapshot.applied)
     };
     let (before, end) = (applied(world), world.now() + span);
     let group = GroupId(1);

@@ -6,7 +6,7 @@ use std::fmt;
 use base::{Incarnation, NetworkId, NodeId, Now, QuorumState, Timestamp};
 use bottom::netft::{Heartbeat, Routine};
 use dyn_clone::DynClone;
-use node::{Effect, Event, Frame, Node, NodeConfig, Picture};
+use node::{Effect, Event, Frame, Node, NodeConfig, NodeSnapshot};
 
 /// One life of a cluster service. The driving rule: after any call, take all effects, then come
 /// back at the deadline or with the next event.
@@ -34,7 +34,7 @@ pub trait Service: DynClone + Send {
     /// Moves everything that it wants done to `effects`, oldest first.
     fn drain(&mut self, effects: &mut Vec<Effect>);
     /// Its state as plain data.
-    fn picture(&self) -> Picture;
+    fn snapshot(&self) -> NodeSnapshot;
     /// Where the quorum of its view stands, for services that have one: it may change without a
     /// word.
     fn quorum(&self) -> Option<QuorumState> {
@@ -68,7 +68,7 @@ dyn_clone::clone_trait_object!(Service);
 
 impl fmt::Debug for dyn Service {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.picture().fmt(f)
+        self.snapshot().fmt(f)
     }
 }
 
@@ -124,8 +124,8 @@ impl Service for Node {
         self.swap_effects(effects);
     }
 
-    fn picture(&self) -> Picture {
-        self.picture()
+    fn snapshot(&self) -> NodeSnapshot {
+        self.snapshot()
     }
 
     fn quorum(&self) -> Option<QuorumState> {

@@ -4,7 +4,7 @@ use std::fmt::{self, Write};
 use std::hash::Hash;
 
 use base::{NodeId, Notice, QuorumState, ResourceState, Timestamp};
-use node::Picture;
+use node::NodeSnapshot;
 
 /// FNV-1a over everything that happened: quick, stable, and good enough to tell runs apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,31 +49,31 @@ pub struct Line(pub String);
 impl Line {
     /// Fixed width up to the groups: time, node, state, view, members, quorum, lock, tag.
     #[must_use]
-    pub fn of(at: Timestamp, picture: &Picture) -> Self {
-        let (view, members) = match picture.view {
+    pub fn of(at: Timestamp, snapshot: &NodeSnapshot) -> Self {
+        let (view, members) = match snapshot.view {
             Some((id, members)) => (format!("{}.{}", id.epoch, id.coordinator), members.len()),
             None => ("-".to_owned(), 0),
         };
-        let quorum = match picture.quorum {
+        let quorum = match snapshot.quorum {
             QuorumState::Absent => "none",
             QuorumState::Arbitrating => "arb",
             QuorumState::Held => "held",
         };
-        let lock = picture
+        let lock = snapshot
             .lock_owner
             .map_or("-".to_owned(), |node| node.to_string());
-        let ready = if picture.ready { '+' } else { ' ' };
+        let ready = if snapshot.ready { '+' } else { ' ' };
         let mut line = format!(
             "{:>13.3} {:>2} {:<7} {view:>7} {members:>2} {quorum:<4}{ready} {lock:>2} {:<10}",
             millis(at),
-            picture.node,
-            picture.state.label(),
-            picture.tag.to_string(),
+            snapshot.node,
+            snapshot.state.label(),
+            snapshot.tag.to_string(),
         );
-        for (group, row) in &picture.groups {
+        for (group, row) in &snapshot.groups {
             let _never_fails = write!(line, " {group}@{}", row.owner);
         }
-        for (resource, state) in &picture.running {
+        for (resource, state) in &snapshot.running {
             let _never_fails = write!(line, " {resource}{}", letter(*state));
         }
         Self(line)
@@ -128,8 +128,8 @@ impl Trace {
     }
 
     /// A node's state changed.
-    pub fn state(&mut self, at: Timestamp, before: Option<&Picture>, picture: &Picture) {
-        let Picture {
+    pub fn state(&mut self, at: Timestamp, before: Option<&NodeSnapshot>, snapshot: &NodeSnapshot) {
+        let NodeSnapshot {
             node,
             state,
             view,
@@ -138,18 +138,18 @@ impl Trace {
             lock_owner,
             tag,
             ..
-        } = picture;
+        } = snapshot;
         (at, node, state, view, quorum, ready, lock_owner, tag).hash(&mut self.hash);
         let (groups, running) = before
             .map(|it| (it.groups.clone(), it.running.clone()))
             .unwrap_or_default();
-        for (group, _, row) in groups.diff(&picture.groups) {
+        for (group, _, row) in groups.diff(&snapshot.groups) {
             (group, row.map(|it| it.owner)).hash(&mut self.hash);
         }
-        for (resource, _, state) in running.diff(&picture.running) {
+        for (resource, _, state) in running.diff(&snapshot.running) {
             (resource, state).hash(&mut self.hash);
         }
-        self.lines.extend(self.keep.then(|| Line::of(at, picture)));
+        self.lines.extend(self.keep.then(|| Line::of(at, snapshot)));
     }
 
     /// The hash so far, as 16 hexadecimal digits.

@@ -1,16 +1,13 @@
 //! A cluster whose frames travel as bytes, signed or encrypted, behaves as one whose frames are
 //! values, and what is tampered with on the way does no harm.
 
-use play::Backend;
-use play::faults;
-use play::requests;
 use std::time::Duration;
 
 use base::{NetworkId, NodeId, NodeSet, Notice, Now, Timestamp};
 use middle::database::Value;
-use node::{Effect, Event, Frame, Node, NodeConfig, Picture};
+use node::{Effect, Event, Frame, Node, NodeConfig, NodeSnapshot};
 use plan::Plan;
-use play::AdminCommand;
+use play::{AdminCommand, Backend, faults, requests};
 use sim::shape::{Shape, WitnessShape};
 use sim::{Options, Service, World};
 use surroundings::net::Rule;
@@ -70,7 +67,7 @@ fn history(by_bytes: bool) -> World {
 #[test]
 fn frames_as_bytes_lead_to_the_same_trace_as_frames_as_values() {
     let (values, bytes) = (history(false), history(true));
-    assert_eq!(values.jury.violations(), []);
+    assert_eq!(values.checkers.violations(), []);
     let lines = |world: &World| world.trace().lines().to_vec();
     assert_eq!(lines(&values), lines(&bytes));
     let notices = |world: &World| {
@@ -171,8 +168,8 @@ impl Service for Tampered {
         self.node.swap_effects(effects);
     }
 
-    fn picture(&self) -> Picture {
-        self.node.picture()
+    fn snapshot(&self) -> NodeSnapshot {
+        self.node.snapshot()
     }
 
     fn seal(&mut self, to: NodeId, frame: &Frame) -> Option<Vec<u8>> {
@@ -215,12 +212,12 @@ fn a_network_that_tampers_and_repeats_costs_time_and_nothing_else() {
     };
     requests::ask(&mut world, node(1), command);
     run_for(&mut world, 60);
-    assert_eq!(world.jury.violations(), []);
+    assert_eq!(world.checkers.violations(), []);
     let all: NodeSet = world.plan.all();
     for node in all.iter() {
-        let picture = world.picture(node).expect("it runs");
-        assert_eq!(picture.view.map(|(_, members)| members), Some(all));
-        assert_eq!(picture.groups[&group].owner, to);
+        let snapshot = world.snapshot(node).expect("it runs");
+        assert_eq!(snapshot.view.map(|(_, members)| members), Some(all));
+        assert_eq!(snapshot.groups[&group].owner, to);
     }
     let counted =
         |notice: &Notice| matches!(notice, Notice::FramesRefused { total } if *total >= 64);

@@ -1,11 +1,10 @@
 //! Whole clusters of real nodes in the world.
 
-use play::Backend;
-use play::machines;
 use std::time::Duration;
 
 use base::{NodeId, ResourceState, Timestamp};
 use plan::Plan;
+use play::{Backend, machines};
 use sim::shape::{Shape, WitnessShape};
 use sim::{Options, World};
 
@@ -25,8 +24,8 @@ fn world(shape: &Shape, seed: u64) -> World {
 fn all_online(world: &World) -> bool {
     let resources = world.plan.model.resources.keys();
     let online = |resource: &base::ResourceId| {
-        let states = world.live().iter().filter_map(|node| world.picture(node));
-        let states = states.filter_map(|picture| picture.running.get(resource));
+        let states = world.live().iter().filter_map(|node| world.snapshot(node));
+        let states = states.filter_map(|snapshot| snapshot.running.get(resource));
         states
             .filter(|state| **state == ResourceState::Online)
             .count()
@@ -39,7 +38,7 @@ fn show(world: &World) {
     for line in world.trace().lines() {
         eprintln!("{}", line.0);
     }
-    for violation in world.jury.violations() {
+    for violation in world.checkers.violations() {
         eprintln!("{violation:?}");
     }
 }
@@ -61,7 +60,7 @@ fn a_cluster_of_every_model_forms_and_brings_its_groups_online() {
             };
             let mut world = world(&shape, 1);
             let formed = world.run_until(seconds(120), all_online);
-            if !formed || !world.jury.violations().is_empty() {
+            if !formed || !world.checkers.violations().is_empty() {
                 show(&world);
                 panic!("{witness:?} with {nodes} nodes");
             }
@@ -75,12 +74,12 @@ fn the_group_of_a_node_that_loses_power_fails_over() {
     assert!(world.run_until(seconds(120), all_online));
     let group = base::GroupId(1);
     let first = NodeId::new(1).unwrap();
-    let owner = world.picture(first).unwrap().groups[&group].owner;
+    let owner = world.snapshot(first).unwrap().groups[&group].owner;
     machines::power_off(&mut world, owner);
     let before = world.now();
     let limit = before + Duration::from_secs(120);
     let moved = world.run_until(limit, all_online);
-    if !moved || !world.jury.violations().is_empty() {
+    if !moved || !world.checkers.violations().is_empty() {
         show(&world);
         panic!("no failover");
     }

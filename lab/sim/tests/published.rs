@@ -12,8 +12,7 @@ use base::{Generation, NodeId, NodeSet, Timestamp};
 use middle::settings::votes::voters;
 use middle::settings::{Settings, Witness};
 use plan::Plan;
-use play::Backend;
-use play::faults;
+use play::{Backend, faults};
 use sim::shape::{Shape, WitnessShape};
 use sim::{Options, World};
 use surroundings::{Fault, MachineFault, storage};
@@ -85,8 +84,11 @@ impl Case {
     /// Loses so many nodes at one moment.
     fn lose(self, world: &mut World, count: u8) {
         let members = world.live();
-        let picture = members.iter().find_map(|node| world.picture(node)).unwrap();
-        let voters = voters(&Settings::read(&picture.hive));
+        let snapshot = members
+            .iter()
+            .find_map(|node| world.snapshot(node))
+            .unwrap();
+        let voters = voters(&Settings::read(&snapshot.hive));
         let mut nodes: Vec<NodeId> = members.iter().collect();
         nodes.sort_by_key(|node| (voters.contains(*node) != self.voters_first, *node));
         for node in nodes.into_iter().take(usize::from(count)) {
@@ -133,8 +135,8 @@ impl Case {
 }
 
 fn is_quorate(world: &World) -> bool {
-    let pictures = world.live().iter().filter_map(|node| world.picture(node));
-    let mut ready = pictures.filter(|picture| picture.ready);
+    let snapshots = world.live().iter().filter_map(|node| world.snapshot(node));
+    let mut ready = snapshots.filter(|snapshot| snapshot.ready);
     ready.next().is_some()
 }
 

@@ -1,16 +1,13 @@
 //! Named scenarios: what a seed of the swarm once failed with, without its other faults.
 
-use play::Backend;
-use play::backend::MachineCommand;
-use play::faults;
-use play::machines;
-use play::requests;
 use std::time::Duration;
 
 use base::{DiskId, NetworkId, NodeId, NodeSet, Notice, QuorumState, ResourceState, Timestamp};
 use middle::settings::Witness;
 use plan::Plan;
+use play::backend::MachineCommand;
 use play::report::Verdict;
+use play::{Backend, faults, machines, requests};
 use sim::shape::{Shape, WitnessShape};
 use sim::{Options, World};
 use surroundings::Fault;
@@ -34,8 +31,8 @@ fn formed(shape: &Shape) -> World {
 
 fn all_online(world: &World) -> bool {
     let online = |resource: &base::ResourceId| {
-        let shown = world.live().iter().filter_map(|node| world.picture(node));
-        let mut states = shown.filter_map(|picture| picture.running.get(resource));
+        let shown = world.live().iter().filter_map(|node| world.snapshot(node));
+        let mut states = shown.filter_map(|snapshot| snapshot.running.get(resource));
         states.any(|state| *state == ResourceState::Online)
     };
     world.plan.model.resources.keys().all(online)
@@ -69,7 +66,7 @@ fn witness(world: &World) -> DiskId {
 }
 
 fn assert_sound(world: &World) {
-    let broken = world.jury.violations();
+    let broken = world.checkers.violations();
     assert!(broken.is_empty(), "{broken:?}");
 }
 
@@ -99,8 +96,8 @@ fn an_array_that_loses_power_does_not_hide_a_challenger_from_the_owner() {
     make(&mut world, Fault::ArrayPower(SAN));
     runs(&mut world, 60);
     assert_eq!(world.storage().holder(disk), Some(owner));
-    assert!(world.picture(owner).is_some_and(|it| it.ready));
-    assert!(!world.picture(other).is_some_and(|it| it.ready));
+    assert!(world.snapshot(owner).is_some_and(|it| it.ready));
+    assert!(!world.snapshot(other).is_some_and(|it| it.ready));
     assert_sound(&world);
 }
 
@@ -120,18 +117,18 @@ fn a_node_that_wakes_up_in_a_view_that_is_long_gone_takes_nothing_back() {
     runs(&mut world, 60);
     machines::power_on(&mut world, newcomer);
     let limit = world.now() + Duration::from_secs(120);
-    let before = world.picture(node(1)).and_then(|it| it.view);
+    let before = world.snapshot(node(1)).and_then(|it| it.view);
     let installed = world.run_until(limit, |world| {
-        let shown = world.picture(node(1));
+        let shown = world.snapshot(node(1));
         shown.is_some_and(|it| it.view != before && !it.ready)
     });
     assert!(installed);
     machines::freeze(&mut world, node(1)).unwrap();
     runs(&mut world, 60);
-    let tag = world.picture(node(2)).unwrap().tag;
+    let tag = world.snapshot(node(2)).unwrap().tag;
     machines::thaw(&mut world, node(1)).unwrap();
     runs(&mut world, 300);
-    assert!(world.picture(node(1)).unwrap().tag >= tag);
+    assert!(world.snapshot(node(1)).unwrap().tag >= tag);
     assert!(all_online(&world));
     assert_sound(&world);
 }
@@ -186,7 +183,7 @@ fn a_node_that_was_away_when_a_witness_came_knows_who_holds_it() {
     runs(&mut world, 120);
     change_witness(&mut world, node(1), disk, true);
     for member in 1..=3 {
-        let quorum = world.picture(node(member)).map(|it| it.quorum);
+        let quorum = world.snapshot(node(member)).map(|it| it.quorum);
         assert_eq!(quorum, Some(QuorumState::Held), "node {member}");
     }
     assert_sound(&world);
@@ -205,7 +202,7 @@ fn the_vote_of_a_node_that_is_evicted_is_with_the_others() {
         let (node, other) = (node(evicted), node(3 - evicted));
         requests::ask(&mut world, other, AdminCommand::EvictNode { node });
         runs(&mut world, 30);
-        let shown = world.picture(other);
+        let shown = world.snapshot(other);
         assert!(shown.is_some_and(|it| it.ready), "without node {evicted}");
         assert_sound(&world);
     }
@@ -237,7 +234,7 @@ fn an_eviction_that_its_other_member_cannot_write_leaves_a_cluster_that_forms() 
                 .control(other, MachineCommand::FailDisk(false))
                 .unwrap();
             runs(&mut world, 300);
-            let ready = world.picture(other).is_some_and(|it| it.ready);
+            let ready = world.snapshot(other).is_some_and(|it| it.ready);
             assert!(ready, "without node {evicted}, {witness:?}, {after} ms");
             assert_sound(&world);
         }
@@ -260,7 +257,7 @@ fn the_groups_of_an_evicted_node_start_soon_on_another() {
     let (program, _) = programs.next().unwrap();
     let program = *program;
     let runs = |world: &World, node| {
-        let shown = world.picture(node);
+        let shown = world.snapshot(node);
         let state = shown.and_then(|it| it.running.get(&program).copied());
         state == Some(ResourceState::Online)
     };

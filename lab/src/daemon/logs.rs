@@ -25,7 +25,7 @@ pub(super) fn events(world: &dyn Backend, node: Option<&str>) -> Response {
             words::notice_words(notice, names),
         ))
     });
-    let reader = names.node(node).and_then(|node| world.picture(node));
+    let reader = names.node(node).and_then(|node| world.snapshot(node));
     let heard = reader.into_iter().flat_map(|it| it.events.iter());
     let heard = heard.filter(|record| names.of_node(record.node) != node);
     let heard = heard.map(|it| (it.at.0, names.of_node(it.node), it.id, it.text.clone()));

@@ -21,7 +21,7 @@ use play::{Backend, Expecting, Session};
 use crate::Live;
 use crate::capacity::Capacity;
 use crate::live::asking::WAIT_MAX;
-use crate::mending::{self, Mending};
+use crate::recovery::{self, Recovery};
 use crate::regroup::{REGROUP_MAX, holds_up};
 use pending::{Failure, Pending};
 pub(crate) use socket::{Call, listen};
@@ -68,7 +68,7 @@ struct Daemon {
     held: Vec<(Call, Timestamp)>,
     pending: Vec<Pending>,
     /// The recovery that follows `heal`.
-    mending: Option<Mending>,
+    recovery: Option<Recovery>,
     watches: Vec<Watch>,
     expecting: Vec<(Expecting, Sender<Response>)>,
 }
@@ -81,7 +81,7 @@ impl Daemon {
             followers: Vec::new(),
             held: Vec::new(),
             pending: Vec::new(),
-            mending: None,
+            recovery: None,
             watches: Vec::new(),
             expecting: Vec::new(),
         }
@@ -129,7 +129,7 @@ impl Daemon {
     fn turn(&mut self, limit: Timestamp) -> bool {
         let until = self.due(limit);
         self.session.run_to_change(until);
-        self.mending.take_if(|it| !it.go_on(&mut self.session));
+        self.recovery.take_if(|it| !it.go_on(&mut self.session));
         self.release_held();
         while let Some(call) = self.session.world_mut().next_call() {
             if call.request == Request::Down {
@@ -147,9 +147,9 @@ impl Daemon {
     fn due(&self, limit: Timestamp) -> Timestamp {
         let pending = self.pending.iter().map(Pending::due);
         let watches = self.watches.iter().map(|watch| watch.due(self.now()));
-        let mending = self.mending.iter().map(Mending::next);
+        let recovery = self.recovery.iter().map(Recovery::next);
         let held = self.held.iter().map(|(_, since)| *since + REGROUP_MAX);
-        let all = pending.chain(watches).chain(mending).chain(held);
+        let all = pending.chain(watches).chain(recovery).chain(held);
         let all = all.chain(self.expecting.iter().filter_map(|(it, _)| it.deadline()));
         all.fold(limit, Timestamp::min)
     }
@@ -206,7 +206,7 @@ impl Daemon {
             Request::Fault { fault } => self.fault(fault)?,
             Request::Heal => self.heal(),
             Request::HealNode { node } => {
-                mending::machine(self.session.world_mut(), node).map(|()| Response::Done)?
+                recovery::machine(self.session.world_mut(), node).map(|()| Response::Done)?
             }
             Request::EventLog { node } => logs::events(world, node.as_deref()),
             Request::ClusterLog {
@@ -257,14 +257,14 @@ impl Daemon {
             .world_mut()
             .note_step(&format!("fault: {one_line}"));
         let misses = self.session.inject(&fault)?.misses();
-        self.mending = None;
+        self.recovery = None;
         Ok(misses.map_or(Response::Done, Response::refused))
     }
 
     fn heal(&mut self) -> Response {
         self.session.world_mut().note_step("heal");
         self.session.heal();
-        self.mending = Some(Mending::begin(&mut self.session));
+        self.recovery = Some(Recovery::begin(&mut self.session));
         Response::Done
     }
 

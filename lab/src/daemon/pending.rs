@@ -5,10 +5,9 @@ use std::time::Duration;
 
 use admin::{Kind, ObjectEntry, Operation, Refusal, Response};
 use base::Timestamp;
-use play::Session;
 use play::operation::{Outcome, Underway};
-use play::requests;
 use play::session::{self, Unfit};
+use play::{Session, requests};
 use top::api::{AdminReply, Entry, Object};
 
 use super::respond;

@@ -58,8 +58,8 @@ fn votes(seen: &Observation, quorate: NodeSet) -> Option<Votes> {
 
 /// The names of the nodes that have a vote now, and whether the witness has one.
 fn voters(live: &Live, quorate: NodeSet) -> Option<Voters> {
-    let picture = live.picture(quorate.first()?)?;
-    let settings = Settings::read(&picture.hive);
+    let snapshot = live.snapshot(quorate.first()?)?;
+    let settings = Settings::read(&snapshot.hive);
     let names = &live.plan.names;
     let nodes = votes::voters(&settings).iter();
     Some(Voters {

@@ -33,7 +33,7 @@ use std::time::Instant;
 use bollard::models::{ContainerCreateBody, ImageConfig};
 use plan::Plan;
 
-use crate::ledger::{Deed, Ledger};
+use crate::ledger::{Ledger, LedgerEntry};
 use crate::machine::{Machine, MachineId, Machines, Power, Reach};
 use crate::ports::Published;
 use crate::wanted::Wanted;
@@ -108,7 +108,7 @@ pub(crate) fn is_shared(path: &Path) -> bool {
 
 /// What a lab wants of its containers.
 #[derive(Debug)]
-pub(crate) struct Wishes {
+pub(crate) struct DockerOptions {
     /// Our own program.
     pub(crate) program: PathBuf,
     /// How many arrays there are.
@@ -129,7 +129,7 @@ pub(crate) struct Wishes {
 #[derive(Debug)]
 pub(crate) struct Docker {
     engine: Engine,
-    wishes: Wishes,
+    docker_options: DockerOptions,
     power: Power,
     sockets: PathBuf,
     /// Ports of this computer at which arrays are reached.
@@ -142,10 +142,10 @@ impl Docker {
     ///
     /// # Errors
     /// When none does.
-    pub(crate) fn new(wishes: Wishes, power: Power) -> Result<Self, LabError> {
+    pub(crate) fn new(docker_options: DockerOptions, power: Power) -> Result<Self, LabError> {
         Ok(Self {
             engine: Engine::connect()?,
-            wishes,
+            docker_options,
             power,
             sockets: PathBuf::new(),
             portals: BTreeMap::new(),
@@ -155,8 +155,8 @@ impl Docker {
 
     /// Makes the image unless it is there; its name.
     fn image(&self, ledger: &mut Ledger) -> Result<String, LabError> {
-        let because = LabError::path("read", &self.wishes.program);
-        let image = Image::of(&self.wishes.program).map_err(&because)?;
+        let because = LabError::path("read", &self.docker_options.program);
+        let image = Image::of(&self.docker_options.program).map_err(&because)?;
         let name = image.name();
         if self.engine.image(&name)?.is_some() {
             return Ok(name);
@@ -169,11 +169,11 @@ impl Docker {
             let label = format!("{IMAGE_LABEL}={}", image.tag());
             Ok(self.engine.import(&name, &label, archive))
         };
-        let deed = Deed::Image { name: name.clone() };
-        let made = ledger.enter(&deed, make);
+        let ledger_entry = LedgerEntry::Image { name: name.clone() };
+        let made = ledger.enter(&ledger_entry, make);
         made.map_err(LabError::system("cannot write the ledger"))??;
         let seconds = began.elapsed().as_secs_f64();
-        (self.wishes.progress)(&format!(
+        (self.docker_options.progress)(&format!(
             "image {name} made of {megabytes} MiB in {seconds:.1} s"
         ));
         Ok(name)
@@ -202,10 +202,10 @@ impl Docker {
                 Ok(ended.collect::<Result<(), LabError>>())
             })
         };
-        let made = ledger.enter(&Deed::Containers { names }, all);
+        let made = ledger.enter(&LedgerEntry::Containers { names }, all);
         made.map_err(LabError::system("cannot write the ledger"))??;
         let seconds = began.elapsed().as_secs_f64();
-        (self.wishes.progress)(&format!("{count} containers started in {seconds:.1} s"));
+        (self.docker_options.progress)(&format!("{count} containers started in {seconds:.1} s"));
         Ok(())
     }
 
@@ -218,10 +218,15 @@ impl Docker {
         let names = wanted.iter().filter_map(|it| it.software.image.as_deref());
         let names: BTreeSet<&str> = names.collect();
         if !names.is_empty() {
-            let prepared = inject::prepare(&self.wishes.program, &lab.injected());
-            prepared.map_err(LabError::path("copy", &self.wishes.program))?;
+            let prepared = inject::prepare(&self.docker_options.program, &lab.injected());
+            prepared.map_err(LabError::path("copy", &self.docker_options.program))?;
         }
-        let find = |name| Ok((name, pull::find(&self.engine, name, self.wishes.progress)?));
+        let find = |name| {
+            Ok((
+                name,
+                pull::find(&self.engine, name, self.docker_options.progress)?,
+            ))
+        };
         names.into_iter().map(find).collect()
     }
 
@@ -243,7 +248,7 @@ impl Docker {
             let spec = Spec {
                 lab,
                 wanted,
-                wishes: &self.wishes,
+                docker_options: &self.docker_options,
                 nature: &nature,
                 image: image.or(ours.as_deref()).unwrap_or_default(),
                 config: image.and_then(|it| configs.get(it)),
@@ -278,7 +283,7 @@ impl Docker {
             launch.user = Some(user.clone());
             let because =
                 |why| LabError::Missing(format!("`user: {user}` in image {image}: {why}"));
-            launch.check(&self.wishes.program).map_err(because)
+            launch.check(&self.docker_options.program).map_err(because)
         };
         for machine in wanted {
             machine
@@ -287,7 +292,7 @@ impl Docker {
                 .iter()
                 .try_for_each(|it| has(machine, it))?;
         }
-        self.wishes.users.iter().try_for_each(|user| {
+        self.docker_options.users.iter().try_for_each(|user| {
             let members = wanted
                 .iter()
                 .filter(|it| matches!(it.id, MachineId::Node(_)));
@@ -299,7 +304,7 @@ impl Docker {
 
     /// Whether containers can have adapters.
     fn check_adapters(&self, user: &str) -> Result<(), LabError> {
-        if !self.wishes.adapters {
+        if !self.docker_options.adapters {
             return Ok(());
         }
         if !Path::new(TUN).exists() {

@@ -14,8 +14,8 @@ use rustix::process::{Resource, getrlimit};
 
 use super::engine::Nature;
 use super::{
-    LAB_LABEL, MACHINE_LABEL, MACHINES, ROOT, ROOT_LABEL, TUN, Wishes, image, inject, portal,
-    portal_socket, user,
+    DockerOptions, LAB_LABEL, MACHINE_LABEL, MACHINES, ROOT, ROOT_LABEL, TUN, image, inject,
+    portal, portal_socket, user,
 };
 use crate::binds::Bind;
 use crate::live::nics;
@@ -48,7 +48,7 @@ const NANO: i64 = 1_000_000_000;
 pub(super) struct Spec<'a> {
     pub(super) lab: &'a LabFolder,
     pub(super) wanted: &'a Wanted,
-    pub(super) wishes: &'a Wishes,
+    pub(super) docker_options: &'a DockerOptions,
     pub(super) nature: &'a Nature,
     /// The name of its image.
     pub(super) image: &'a str,
@@ -143,10 +143,10 @@ impl Spec<'_> {
         add("--lab", path(lab.sockets().join(MACHINES)));
         let reach = |array| format!("{}={}", portal(array), socket(array));
         match wanted.id {
-            MachineId::Node(_) if !self.wishes.adapters => {
-                (0..self.wishes.arrays).for_each(|array| add("--reach", reach(array)));
+            MachineId::Node(_) if !self.docker_options.adapters => {
+                (0..self.docker_options.arrays).for_each(|array| add("--reach", reach(array)));
             }
-            MachineId::Array(array) if self.wishes.external.get(array) == Some(&true) => {
+            MachineId::Array(array) if self.docker_options.external.get(array) == Some(&true) => {
                 add("--reach", reach(array));
             }
             MachineId::Array(array) => {
@@ -161,7 +161,7 @@ impl Spec<'_> {
         if let Some(socket) = self.socket("exec")? {
             add("--commands", path(socket));
         }
-        if self.wishes.adapters {
+        if self.docker_options.adapters {
             words.push("--".to_owned());
             let agent = match wanted.id {
                 MachineId::Node(node) => nics::agent_arguments(lab, &wanted.name, node.index()),
@@ -200,7 +200,7 @@ impl Spec<'_> {
             nano_cpus: self.processors().map(|it| i64::from(it) * NANO),
             // What a remapped container writes would belong to nobody here.
             userns_mode: self.nature.is_remapped.then(|| "host".to_owned()),
-            sysctls: self.wishes.adapters.then(sysctls),
+            sysctls: self.docker_options.adapters.then(sysctls),
             ..HostConfig::default()
         }
     }
@@ -242,7 +242,7 @@ impl Spec<'_> {
                 .map(|it| bind(it, it, true))
                 .collect();
         }
-        binds.extend(self.wishes.lab_directory.as_deref().and_then(|it| {
+        binds.extend(self.docker_options.lab_directory.as_deref().and_then(|it| {
             if !self.is_plain() {
                 return Some(bind(it, LAB_DIRECTORY, true));
             }
@@ -263,12 +263,12 @@ impl Spec<'_> {
         match self.nature.processors {
             _ if !self.nature.limits_processors => {
                 let text = format!("{name} asks for {wants} CPUs, but this engine limits none");
-                (self.wishes.progress)(&text);
+                (self.docker_options.progress)(&text);
                 None
             }
             Some(most) if wants > most => {
                 let text = format!("{name} asks for {wants} CPUs and gets the {most} that exist");
-                (self.wishes.progress)(&text);
+                (self.docker_options.progress)(&text);
                 Some(most)
             }
             _ => Some(wants),

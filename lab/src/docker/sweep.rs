@@ -9,7 +9,7 @@ use super::engine::Engine;
 use super::image::Image;
 use super::listing::Listed;
 use super::{IMAGE_LABEL, LAB_LABEL, ROOT_LABEL, container_name, image_ledger};
-use crate::ledger::{self, Deed};
+use crate::ledger::{self, LedgerEntry};
 use crate::{LabError, LabFolder, Uid};
 
 /// How often containers are looked for that came while others were removed.
@@ -84,7 +84,7 @@ fn remove_images(engine: &Engine, root: &Path) -> Result<usize, LabError> {
     let entries = labs.flat_map(|it| ledger::entries(&it.ledger()));
     let mut recorded = image_ledger::names();
     recorded.extend(entries.filter_map(|entry| match entry {
-        Deed::Image { name } => Some(name),
+        LedgerEntry::Image { name } => Some(name),
         _ => None,
     }));
     if recorded.is_empty() {

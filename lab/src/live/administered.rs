@@ -9,7 +9,7 @@ use bottom::txlog::FileName;
 use file::model::DatabaseDamage;
 use middle::database::Hive;
 use middle::settings::NodeSettings;
-use node::Picture;
+use node::NodeSnapshot;
 use play::{Backend, machines};
 use surroundings::damage::damaged;
 use top::api::{AdminCommand, AdminReply};
@@ -56,8 +56,8 @@ impl Live {
     /// The number of the last update that any member has applied.
     pub(super) fn last_update(&self) -> u64 {
         let members = self.members();
-        let pictures = members.iter().filter_map(|it| self.picture(it));
-        pictures.map(|it| it.applied).max().unwrap_or_default()
+        let snapshots = members.iter().filter_map(|it| self.snapshot(it));
+        snapshots.map(|it| it.applied).max().unwrap_or_default()
     }
 
     /// Whether the node that was asked, or the one that is asked next, is behind. A node that was
@@ -65,12 +65,12 @@ impl Live {
     fn lags(&self, asked: NodeId, command: &AdminCommand, applied: u64) -> bool {
         let members = self.members();
         let next = [Some(asked), members.first()].into_iter().flatten();
-        let mut pictures = next
+        let mut snapshots = next
             .filter(|it| members.contains(*it))
-            .filter_map(|it| self.picture(it));
+            .filter_map(|it| self.snapshot(it));
         match command {
             AdminCommand::EvictNode { node } => self.is_kept && members.contains(*node),
-            _ => !command.is_read() && pictures.any(|it| it.applied < applied),
+            _ => !command.is_read() && snapshots.any(|it| it.applied < applied),
         }
     }
 
@@ -83,11 +83,11 @@ impl Live {
         }
     }
 
-    /// An answer may come before the picture of what it is about, and before the life that the
+    /// An answer may come before the snapshot of what it is about, and before the life that the
     /// eviction has ended is over.
     pub(super) fn set_up_once_shown(&mut self, asked: NodeId, node: NodeId, until: Timestamp) {
-        let has = |it: &Picture| has_node(&it.hive, node);
-        let shown = self.picture(asked).is_some_and(has);
+        let has = |it: &NodeSnapshot| has_node(&it.hive, node);
+        let shown = self.snapshot(asked).is_some_and(has);
         let over = self.machine(node).is_some_and(|machine| !machine.runs);
         if !(shown && over) && self.now() < until {
             let again = Later::SetUp { asked, node, until };
@@ -108,11 +108,11 @@ impl Live {
         damage: DatabaseDamage,
     ) -> Result<(), LabError> {
         let image = self.state.plan.database_image();
-        let Some(seat) = self.seat(node) else {
+        let Some(server) = self.server(node) else {
             return Ok(());
         };
         for file in [FileName::Hive, FileName::Log] {
-            let path = self.folder.node(&seat.name).join(file.label());
+            let path = self.folder.node(&server.name).join(file.label());
             // One that is not there yet reads as empty.
             let content = fs::read(&path).unwrap_or_default();
             let content = damaged(damage, file, content, &image);
@@ -122,10 +122,10 @@ impl Live {
     }
 
     fn set_up(&mut self, asked: NodeId, node: NodeId) {
-        let Some(picture) = self.picture(asked) else {
+        let Some(snapshot) = self.snapshot(asked) else {
             return;
         };
-        let image = middle::database::image(&picture.hive, picture.tag);
+        let image = middle::database::image(&snapshot.hive, snapshot.tag);
         machines::set_up(self, node, &image);
     }
 }

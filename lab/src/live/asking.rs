@@ -33,7 +33,7 @@ const ASK_AGAIN: Duration = Duration::from_millis(200);
 impl Live {
     /// Asks a node; its answer, or that there is none, comes in as an input.
     pub(super) fn put_to(&mut self, node: NodeId, request: RequestId, command: AdminCommand) {
-        let Some(path) = self.seat(node).map(|seat| seat.control().to_owned()) else {
+        let Some(path) = self.server(node).map(|server| server.control().to_owned()) else {
             return;
         };
         let patience = match command {
@@ -64,7 +64,8 @@ impl Live {
     /// The output of each node that runs and is not frozen.
     pub(super) fn reports(&self) -> Vec<Heard> {
         let live = self.live().iter();
-        live.filter_map(|it| self.seat(it)?.heard.clone()).collect()
+        live.filter_map(|it| self.server(it)?.heard.clone())
+            .collect()
     }
 
     /// A node has ended before it answered, or before it heard the request.
@@ -122,7 +123,7 @@ impl Live {
 
     /// The active members.
     pub(super) fn members(&self) -> NodeSet {
-        let active = |it: &NodeId| self.picture(*it).is_some_and(is_active);
+        let active = |it: &NodeId| self.snapshot(*it).is_some_and(is_active);
         self.live().iter().filter(active).collect()
     }
 

@@ -110,8 +110,8 @@ impl Backend for Live {
 
     fn inspect(&self, machine: Station) -> MachineSeen {
         let place = usize::from(machine.0);
-        match self.seats.get(place).zip(self.state.machines.get(place)) {
-            Some((seat, state)) => self.inspect_node(seat, state),
+        match self.servers.get(place).zip(self.state.machines.get(place)) {
+            Some((server, state)) => self.inspect_node(server, state),
             None => self.inspect_other(machine),
         }
     }
@@ -137,7 +137,7 @@ impl Backend for Live {
     }
 
     fn registry(&self, node: NodeId) -> Option<BTreeMap<CheckpointKey, Vec<u8>>> {
-        let folder = self.folder.node(&self.seat(node)?.name);
+        let folder = self.folder.node(&self.server(node)?.name);
         let registry = Registry::of(&folder.join(REGISTRY_FOLDER));
         let resources = self.state.plan.model.resources.values();
         let keys = resources.flat_map(|it| it.checkpoints.iter());
@@ -159,15 +159,20 @@ impl Backend for Live {
     }
 
     fn unconfirmed(&self) -> Option<String> {
-        let mut nodes = self.seats.iter().zip(&self.state.machines);
-        if let Some((seat, _)) =
-            nodes.find(|(seat, state)| state.is_awake() && seat.has_unconfirmed_faults())
+        let mut nodes = self.servers.iter().zip(&self.state.machines);
+        if let Some((server, _)) =
+            nodes.find(|(server, state)| state.is_awake() && server.has_unconfirmed_faults())
         {
-            return Some(format!("the cluster service of {}", seat.name));
+            return Some(format!("the cluster service of {}", server.name));
         }
-        let told = |disk| self.ailing.get(&disk).copied().unwrap_or_default();
+        let told = |disk| {
+            self.applied_lun_faults
+                .get(&disk)
+                .copied()
+                .unwrap_or_default()
+        };
         let mut disks = self.state.plan.disks.iter();
-        let disk = disks.find(|it| told(it.id) != self.ailment(it.id))?;
+        let disk = disks.find(|it| told(it.id) != self.lun_faults(it.id))?;
         let array = self.state.plan.names.of_array(disk.array);
         Some(format!("the target of array {array}"))
     }

@@ -38,7 +38,7 @@ impl Live {
             }
             FaultCommand::UpdatePaths => {
                 self.state.changes += 1;
-                (0..self.seats.len()).for_each(|place| self.tell_disks(place));
+                (0..self.servers.len()).for_each(|place| self.tell_disks(place));
                 self.tell_units();
             }
             FaultCommand::WriteDisk(disk, offset, bytes) => self.write_disk(disk, offset, bytes)?,
@@ -115,10 +115,10 @@ impl Live {
     }
 
     pub(super) fn tell_disks(&mut self, place: usize) {
-        let Some(seat) = self.seats.get(place) else {
+        let Some(server) = self.servers.get(place) else {
             return;
         };
-        let (node, runs) = (seat.id, self.state.machines[place].runs);
+        let (node, runs) = (server.id, self.state.machines[place].runs);
         let of_disk = |disk: &plan::Disk| {
             let both = [
                 self.condition(node, disk.id),
@@ -135,12 +135,12 @@ impl Live {
             .flatten()
             .collect();
         if runs {
-            self.end_lost_sessions(node, &seat.conditions, &conditions);
+            self.end_lost_sessions(node, &server.conditions, &conditions);
         }
-        let seat = &mut self.seats[place];
-        if runs && seat.conditions != conditions {
-            seat.conditions.clone_from(&conditions);
-            seat.tell_disks(conditions);
+        let server = &mut self.servers[place];
+        if runs && server.conditions != conditions {
+            server.conditions.clone_from(&conditions);
+            server.tell_disks(conditions);
         }
     }
 
@@ -169,15 +169,19 @@ impl Live {
             .map(|it| it.id)
             .collect::<Vec<_>>()
         {
-            let wanted = self.ailment(disk);
-            let known = self.ailing.get(&disk).copied().unwrap_or_default();
+            let wanted = self.lun_faults(disk);
+            let known = self
+                .applied_lun_faults
+                .get(&disk)
+                .copied()
+                .unwrap_or_default();
             let target = self.targets.iter().find_map(|it| Some((it, it.lun(disk)?)));
             let Some((target, lun)) = target.filter(|_| wanted != known) else {
                 continue;
             };
             match wanted.tell(target, lun) {
                 Ok(()) => {
-                    self.ailing.insert(disk, wanted);
+                    self.applied_lun_faults.insert(disk, wanted);
                 }
                 Err(_) => is_left = true,
             }
@@ -189,8 +193,8 @@ impl Live {
         }
     }
 
-    pub(super) fn ailment(&self, disk: DiskId) -> Ailment {
-        Ailment {
+    pub(super) fn lun_faults(&self, disk: DiskId) -> LunFaults {
+        LunFaults {
             latency: self.clock.real(self.state.disk_paths.latency(disk)),
             full: self.state.disk_paths.has(Rule::Full(disk)),
         }
@@ -199,14 +203,14 @@ impl Live {
 
 /// What ails a unit that its target has to know of.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Ailment {
+pub(super) struct LunFaults {
     /// Every command takes so much longer.
     latency: Duration,
     /// It has no room for what was never written.
     full: bool,
 }
 
-impl Ailment {
+impl LunFaults {
     /// Tells a target that a unit is like this, whatever it was before.
     fn tell(self, target: &Target, lun: Lun) -> std::io::Result<()> {
         let say = |what: &str, more: Option<(&'static str, String)>| {

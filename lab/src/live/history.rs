@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use base::{DiskId, NodeId, NodeSet, ResourceId, Timestamp};
-use node::Picture;
+use node::NodeSnapshot;
 use play::LabState;
 use play::checkers::{Change, Ended, Scene};
 use surroundings::outside::Outside;
@@ -21,7 +21,7 @@ pub(super) type Instance = (NodeId, ResourceId);
 #[derive(Debug)]
 pub(super) enum Event {
     /// A cluster service reports its state.
-    State(Box<Picture>),
+    State(Box<NodeSnapshot>),
     /// A cluster service has halted; its process is about to end.
     Halted(NodeId),
     /// The process of a cluster service has ended, and with it its resource hosts.
@@ -51,7 +51,7 @@ pub(super) struct History {
     recorded: u64,
     /// Everything below is as it was at this time.
     now: Timestamp,
-    pictures: Vec<Option<Picture>>,
+    snapshots: Vec<Option<NodeSnapshot>>,
     running: NodeSet,
     frozen: NodeSet,
     hung: NodeSet,
@@ -66,7 +66,7 @@ impl History {
             pending: BTreeMap::new(),
             recorded: 0,
             now: Timestamp::ZERO,
-            pictures: vec![None; nodes],
+            snapshots: vec![None; nodes],
             running: NodeSet::EMPTY,
             frozen: NodeSet::EMPTY,
             hung: NodeSet::EMPTY,
@@ -95,10 +95,10 @@ impl History {
 
     fn replay(&mut self, event: Event, lab: &mut LabState) {
         match event {
-            Event::State(picture) => {
-                self.running.insert(picture.node);
-                self.check(&Change::Picture(&picture), lab);
-                self.show(picture.node, Some(*picture));
+            Event::State(snapshot) => {
+                self.running.insert(snapshot.node);
+                self.check(&Change::NodeSnapshot(&snapshot), lab);
+                self.show(snapshot.node, Some(*snapshot));
             }
             Event::Halted(node) => {
                 self.show(node, None);
@@ -132,9 +132,9 @@ impl History {
         }
     }
 
-    fn show(&mut self, node: NodeId, picture: Option<Picture>) {
-        if let Some(shown) = self.pictures.get_mut(node.index()) {
-            *shown = picture;
+    fn show(&mut self, node: NodeId, snapshot: Option<NodeSnapshot>) {
+        if let Some(shown) = self.snapshots.get_mut(node.index()) {
+            *shown = snapshot;
         }
     }
 
@@ -177,7 +177,7 @@ impl History {
         let scene = Scene {
             now: self.now,
             plan: &lab.plan,
-            pictures: &self.pictures,
+            snapshots: &self.snapshots,
             outside: &self.outside,
             asked: &BTreeMap::new(),
             running: self.running,
@@ -186,7 +186,7 @@ impl History {
             lateness: lab.info.lateness,
             queued: 0,
         };
-        lab.jury.see_ordered(&scene, change);
+        lab.checkers.see_ordered(&scene, change);
     }
 }
 
@@ -232,13 +232,13 @@ cluster: { name: C1, address: 10.0.0.100 }
             lateness: Duration::ZERO,
         };
         let mut lab = LabState::new(info, plan, networks, Log::new(false));
-        lab.jury.defer(&["single-owner"]);
+        lab.checkers.defer(&["single-owner"]);
         let mut history = History::new(3);
         for (at, event) in events {
             history.record(Timestamp(at), event);
         }
         history.check_until(Timestamp(100), &mut lab);
-        let mut found = lab.jury.violations().iter();
+        let mut found = lab.checkers.violations().iter();
         found.any(|it| it.checker == "single-owner")
     }
 

@@ -1,6 +1,5 @@
 //! Resource hosts as the lab knows them: what each holds, and what they are told to break.
 
-use play::Backend;
 use std::io::Write;
 use std::os::unix::net::UnixStream;
 use std::sync::Arc;
@@ -8,6 +7,7 @@ use std::thread;
 use std::time::Duration;
 
 use base::{NodeId, ResourceId, Timestamp, code};
+use play::Backend;
 use rhs::frames;
 use rhs::outside::{FromLab, Script, ToLab};
 use surroundings::outside::Outside;
@@ -114,7 +114,7 @@ impl Live {
     fn reports_needed_for(&self, id: ConnectionId, request: &ToLab) -> Option<Heard> {
         let is_replica = matches!(request, ToLab::Acquire(it) if it.kind().is_replicated());
         let node = self.connections.get(&id)?.node().filter(|_| is_replica)?;
-        self.seat(node)?.heard.clone()
+        self.server(node)?.heard.clone()
     }
 
     /// The resource behind a connection.

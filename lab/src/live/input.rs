@@ -7,7 +7,7 @@ use bottom::share::ShareRequest;
 use play::shell::{CommandId, Finished};
 use play::workload::Look;
 use rhs::outside::ToLab;
-use runtime::telemetry::Said;
+use runtime::telemetry::Record;
 use top::api::AdminReply;
 
 use super::reservations::Reserved;
@@ -21,10 +21,10 @@ pub(crate) struct ConnectionId(pub(crate) u64);
 #[derive(Debug)]
 pub(crate) enum Input {
     /// A life of a node said something.
-    Said {
+    Record {
         node: NodeId,
         life: u32,
-        said: Box<Said>,
+        said: Box<Record>,
     },
     /// A life of a node has ended.
     Ended {

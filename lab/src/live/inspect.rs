@@ -4,17 +4,17 @@ use play::{MachineSeen, MachineState};
 use surroundings::net::{Rule, Station};
 
 use super::Live;
-use super::seat::Seat;
+use super::server::Server;
 use crate::machine::Activity;
 
 impl Live {
-    pub(super) fn inspect_node(&self, seat: &Seat, state: &MachineState) -> MachineSeen {
+    pub(super) fn inspect_node(&self, server: &Server, state: &MachineState) -> MachineSeen {
         let is_paused = state.frozen && !state.hung;
         MachineSeen {
-            boot: (state.powered || seat.activity() != Activity::None).then_some(state.boots),
-            is_paused: is_paused && seat.activity() != Activity::Running,
+            boot: (state.powered || server.activity() != Activity::None).then_some(state.boots),
+            is_paused: is_paused && server.activity() != Activity::Running,
             is_hung: state.hung,
-            services: seat.services().collect(),
+            services: server.services().collect(),
             hosts: self.hosts_of_node(state.id).collect(),
             cluster_state: None,
         }
@@ -22,7 +22,7 @@ impl Live {
 
     /// A container stays up while its machine is off, so there only its links are observed.
     pub(super) fn inspect_other(&self, station: Station) -> MachineSeen {
-        let place = usize::from(station.0) - self.seats.len();
+        let place = usize::from(station.0) - self.servers.len();
         let machine = self.others.get(place).filter(|it| it.container().is_none());
         let activity = || machine.map_or(Activity::None, |it| it.activity());
         let is_off = self.state.networks.has(Rule::Off(station)) && activity() == Activity::None;

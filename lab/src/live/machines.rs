@@ -10,10 +10,10 @@ use rhs::registry::Registry;
 
 use super::Live;
 use super::history::Event;
-use super::seat::{self, Seat, Start};
+use super::server::{self, Server, Start};
 use super::time::Later;
 use crate::LabError;
-use crate::ledger::Deed;
+use crate::ledger::LedgerEntry;
 use crate::start::REGISTRY_FOLDER;
 
 impl Live {
@@ -22,21 +22,21 @@ impl Live {
         node: NodeId,
         command: MachineCommand<'_>,
     ) -> Result<(), Unable> {
-        let Some(seat) = self.seats.get_mut(node.index()) else {
+        let Some(server) = self.servers.get_mut(node.index()) else {
             return Err(self.unable("control a machine that is not there"));
         };
-        let folder = self.folder.node(&seat.name);
+        let folder = self.folder.node(&server.name);
         match command {
             MachineCommand::PowerOff => {
-                seat.power_off();
-                self.state.pictures[node.index()] = None;
+                server.power_off();
+                self.state.snapshots[node.index()] = None;
                 self.power_nic_off(node.index());
                 self.forget_hosts(node);
                 self.stop_guests(node);
                 self.state.shares.abandon(self.clock.mono(), node);
             }
             MachineCommand::PowerOn => {
-                seat.power_on();
+                server.power_on();
                 self.power_nic_on(node.index());
             }
             MachineCommand::StartService => {
@@ -45,37 +45,37 @@ impl Live {
                     return Err(self.unable("start the cluster service"));
                 }
             }
-            MachineCommand::StopService => seat.ask_to_stop(),
+            MachineCommand::StopService => server.ask_to_stop(),
             MachineCommand::ReapService => {
-                seat.bury();
-                self.state.pictures[node.index()] = None;
+                server.bury();
+                self.state.snapshots[node.index()] = None;
                 self.forget_hosts(node);
                 self.state.shares.close(node);
                 faults::update_paths(self);
             }
             MachineCommand::Pause { service_only } => self.set_paused(node, true, service_only)?,
             MachineCommand::Resume { service_only } => {
-                let deferred = std::mem::take(&mut seat.kept);
+                let deferred = std::mem::take(&mut server.kept);
                 self.set_paused(node, false, service_only)?;
                 for due in deferred {
                     self.do_later(Duration::ZERO, Later::Due(node, due));
                 }
             }
             MachineCommand::Schedule(after, due) => self.do_later(after, Later::Due(node, due)),
-            MachineCommand::Defer(due) => seat.kept.push(due),
+            MachineCommand::Defer(due) => server.kept.push(due),
             MachineCommand::RemoveDatabase => {
-                seat::wipe(&folder).unwrap_or_else(|error| self.complain(&error))
+                server::wipe(&folder).unwrap_or_else(|error| self.complain(&error))
             }
             MachineCommand::InstallDatabase(image) => {
-                let done = seat::wipe(&folder).and_then(|()| seat::install(&folder, image));
+                let done = server::wipe(&folder).and_then(|()| server::install(&folder, image));
                 done.unwrap_or_else(|error| self.complain(&error));
             }
             MachineCommand::DamageDatabase(damage) => {
                 let damaged = self.damage_database(node, damage);
                 damaged.map_err(|why| self.unable(&why.to_string()))?;
             }
-            MachineCommand::KillHosts => seat.end_hosts(),
-            MachineCommand::FailDisk(fails) => seat.tell_own_disk(fails),
+            MachineCommand::KillHosts => server.end_hosts(),
+            MachineCommand::FailDisk(fails) => server.tell_own_disk(fails),
             MachineCommand::SetClockRate(_) | MachineCommand::SetWallClock(_) => {
                 return Err(self.unable("set the clock of one node alone"));
             }
@@ -88,19 +88,19 @@ impl Live {
     }
 
     fn set_paused(&mut self, node: NodeId, paused: bool, service_only: bool) -> Result<(), Unable> {
-        let seat = &mut self.seats[node.index()];
+        let server = &mut self.servers[node.index()];
         if service_only {
-            seat.set_hung(paused);
+            server.set_hung(paused);
         } else {
-            let done = seat.set_frozen(paused);
+            let done = server.set_frozen(paused);
             done.map_err(|why| self.unable(&why.to_string()))?;
             self.freeze_nic(node, paused);
         }
         Ok(())
     }
 
-    pub(super) fn seat(&self, node: NodeId) -> Option<&Seat> {
-        self.seats.get(node.index())
+    pub(super) fn server(&self, node: NodeId) -> Option<&Server> {
+        self.servers.get(node.index())
     }
 
     /// What the checkers of the history have to know of something that happened to a machine.
@@ -155,13 +155,13 @@ impl Live {
             trace_frames: self.options.record_frames,
             inbox: &self.sender,
         };
-        let Some(seat) = self.seats.get_mut(node.index()) else {
+        let Some(server) = self.servers.get_mut(node.index()) else {
             return Ok(());
         };
-        let what = format!("node {}", seat.name);
-        let deed = Deed::Process { what };
-        let started = self.ledger.enter(&deed, || {
-            Ok(seat.start(&mut self.state.machines[node.index()], &start))
+        let what = format!("node {}", server.name);
+        let ledger_entry = LedgerEntry::Process { what };
+        let started = self.ledger.enter(&ledger_entry, || {
+            Ok(server.start(&mut self.state.machines[node.index()], &start))
         });
         started.map_err(LabError::system("cannot write the ledger"))??;
         self.record(WorldEvent::ServiceStarted(node));
@@ -175,7 +175,7 @@ impl Live {
             .machine(node)
             .is_some_and(|machine| machine.life == life && machine.runs)
         {
-            let halted = self.seats[node.index()].halted;
+            let halted = self.servers[node.index()].halted;
             self.checks.history.record(at, Event::Ended(node));
             machines::service_ended(self, node, halted);
         }

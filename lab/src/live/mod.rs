@@ -9,6 +9,7 @@ mod applications;
 pub(crate) mod asking;
 mod backend;
 mod catch_up;
+mod checkers;
 mod commands;
 mod directory;
 mod fabric;
@@ -18,7 +19,6 @@ mod holders;
 mod hosts;
 mod input;
 mod inspect;
-mod jury;
 mod machines;
 pub(crate) mod nics;
 mod others;
@@ -30,7 +30,7 @@ mod receive;
 mod registration;
 mod reservations;
 pub(crate) mod resolver;
-mod seat;
+mod server;
 mod setup;
 mod targets;
 mod time;
@@ -44,18 +44,18 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::time::Duration;
 
 use base::{DiskId, NodeId, RequestId, Rng, Timestamp};
+use checkers::Checks;
 use fabric::Fabric;
-use faults::Ailment;
+use faults::LunFaults;
 use hosts::Connection;
 use input::{ConnectionId, Input};
-use jury::Checks;
 use nics::Nic;
 use plan::Plan;
 use play::LabState;
 use play::backend::BackendInfo;
 use play::log::Log;
 use runtime::Clock;
-use seat::Seat;
+use server::Server;
 use setup::{begin, make_folder};
 use surroundings::net::Networks;
 use surroundings::tap::Tap;
@@ -64,7 +64,7 @@ use targets::Target;
 use crate::daemon::{self, Call};
 use crate::docker::{self, Docker};
 use crate::gate::{self, Gate};
-use crate::ledger::{Deed, Ledger};
+use crate::ledger::{Ledger, LedgerEntry};
 use crate::local::Local;
 use crate::machine::{Machine, Machines, Power};
 use crate::part_logs::Cutter;
@@ -144,7 +144,7 @@ pub struct Live {
     /// Came in while something else was waited for.
     put_aside: VecDeque<Input>,
     sender: Sender<Input>,
-    seats: Vec<Seat>,
+    servers: Vec<Server>,
     /// Machines that are not members, in the order of their stations.
     others: Vec<Box<dyn Machine>>,
     nics: Vec<Nic>,
@@ -156,7 +156,7 @@ pub struct Live {
     controller: Option<registration::Controller>,
     connections: BTreeMap<ConnectionId, Connection>,
     /// What ails disks, as their targets were told.
-    ailing: BTreeMap<DiskId, Ailment>,
+    applied_lun_faults: BTreeMap<DiskId, LunFaults>,
     holders: BTreeMap<DiskId, Option<NodeId>>,
     /// Requests that an earlier try may have carried out.
     may_be_done: BTreeSet<RequestId>,
@@ -225,11 +225,11 @@ impl Live {
         let mut made = machines.make(&folder, &wanted, &mut ledger)?;
         let mut arrays = made.split_off(plan.members.len().min(made.len()));
         let others = arrays.split_off(plan.arrays.len().min(arrays.len()));
-        let seats = plan.members.iter().zip(made);
-        let seats = seats.map(|(member, machine)| Seat::new(member, machine, &folder));
+        let servers = plan.members.iter().zip(made);
+        let servers = servers.map(|(member, machine)| Server::new(member, machine, &folder));
         let mut lab = Self {
             _cutter: Cutter::start(folder.path().join("logs")),
-            seats: seats.collect::<Result<_, _>>()?,
+            servers: servers.collect::<Result<_, _>>()?,
             state: state(plan, networks, &options, clock),
             options,
             folder,
@@ -247,7 +247,7 @@ impl Live {
             resolver: resolver::Resolver::default(),
             controller: None,
             connections: BTreeMap::new(),
-            ailing: BTreeMap::new(),
+            applied_lun_faults: BTreeMap::new(),
             holders: BTreeMap::new(),
             may_be_done: BTreeSet::new(),
             later: Vec::new(),
@@ -279,7 +279,7 @@ impl Live {
             .any(|it| it.external.is_some())
         {
             // It needs the target's log of reservations.
-            self.state.jury.keep(|name| name != "reservation");
+            self.state.checkers.keep(|name| name != "reservation");
         }
         self.start_all()
     }
@@ -320,12 +320,12 @@ impl Live {
     /// The process of a node's cluster service.
     pub(crate) fn process_of(&self, node: NodeId) -> Option<u32> {
         self.machine(node).filter(|machine| machine.runs)?;
-        self.seat(node)?.pid()
+        self.server(node)?.pid()
     }
 
     /// The container that a node's machine is.
     pub(crate) fn container_of(&self, node: NodeId) -> Option<&str> {
-        self.seat(node).and_then(Seat::container)
+        self.server(node).and_then(Server::container)
     }
 
     /// Where the target of a disk listens.
@@ -359,7 +359,7 @@ impl Live {
             let what = format!("target {}", array.name);
             let made_by = self.machines.as_mut();
             let start = || Ok(Target::start(&lab, place, machine, made_by));
-            let started = self.ledger.enter(&Deed::Process { what }, start);
+            let started = self.ledger.enter(&LedgerEntry::Process { what }, start);
             let started = started.map_err(LabError::system("cannot write the ledger"))?;
             self.targets.push(started?);
         }
@@ -369,7 +369,7 @@ impl Live {
 
 impl Drop for Live {
     fn drop(&mut self) {
-        self.seats.clear();
+        self.servers.clear();
         gate::say_if_left(self.take_down());
         gate::forget(&self.folder);
         self.until_gone = None;
@@ -388,7 +388,7 @@ fn state(plan: Plan, networks: Networks, options: &LiveOptions, clock: Clock) ->
     };
     let mut state = LabState::new(info, plan, networks, Log::new(true));
     state.tap = options.record_frames.then(Tap::default);
-    jury::select_checkers(&mut state.jury);
+    checkers::select_checkers(&mut state.checkers);
     state
 }
 
@@ -438,7 +438,7 @@ fn machines(
     let power = Power::new(move |machine, on| {
         let _closing = inbox.send(Input::Power(machine, on));
     });
-    let wishes = docker::Wishes {
+    let docker_options = docker::DockerOptions {
         program,
         arrays: plan.arrays.len(),
         users: plan.programs.users.clone(),
@@ -447,5 +447,5 @@ fn machines(
         lab_directory: plan.programs.lab_directory.clone(),
         progress: options.progress,
     };
-    Ok(Box::new(Docker::new(wishes, power)?))
+    Ok(Box::new(Docker::new(docker_options, power)?))
 }

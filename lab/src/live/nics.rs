@@ -5,7 +5,6 @@
 //! the last process in it, and every process is in the ledger. A link in the lab's folder leads to
 //! it while it is there.
 
-use play::Backend;
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader};
@@ -17,6 +16,7 @@ use std::thread;
 use std::time::Duration;
 
 use base::NodeId;
+use play::Backend;
 use rhs::family;
 use rustix::process::{Pid, Signal, kill_process_group};
 
@@ -24,7 +24,7 @@ use super::Live;
 use super::fabric::STATIONS_MAX;
 use super::input::Input;
 use super::time::Later;
-use crate::ledger::Deed;
+use crate::ledger::LedgerEntry;
 use crate::{LabError, LabFolder, every_machine, part_logs};
 
 /// How long an agent may take to make its adapters.
@@ -256,7 +256,7 @@ impl Live {
         }
         if self.options.has_own_networks() {
             // Containers have theirs from the beginning.
-            let others = self.seats.len()..every_machine(&self.state.plan).count();
+            let others = self.servers.len()..every_machine(&self.state.plan).count();
             return others
                 .into_iter()
                 .try_for_each(|it| self.find_network(it).map(drop));
@@ -295,7 +295,7 @@ impl Live {
     /// whether it is another one than before. A rootless engine lets nobody in: then what clients
     /// see is worked out from the lab's model, and the directory stays on loopback.
     fn find_network(&self, station: usize) -> Result<bool, LabError> {
-        let place = station.checked_sub(self.seats.len());
+        let place = station.checked_sub(self.servers.len());
         let machine = place.and_then(|it| self.others.get(it));
         let Some((machine, name)) = machine.zip(self.station_name(station)) else {
             return Ok(false);
@@ -346,7 +346,7 @@ impl Live {
         let what = format!("adapters and network namespace of {}", nic.name);
         let inbox = &self.sender;
         let start = || Ok(nic.start(program, folder, inbox));
-        let started = self.ledger.enter(&Deed::Process { what }, start);
+        let started = self.ledger.enter(&LedgerEntry::Process { what }, start);
         started.map_err(LabError::system("cannot write the ledger"))?
     }
 

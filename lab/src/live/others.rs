@@ -12,7 +12,10 @@ impl Live {
         change(&mut self.state.networks);
         self.fabric.set(self.state.networks.clone());
         let mut errors = Vec::new();
-        for (station, machine) in (self.seats.len()..).map(Station::at).zip(&mut self.others) {
+        for (station, machine) in (self.servers.len()..)
+            .map(Station::at)
+            .zip(&mut self.others)
+        {
             let changed =
                 |rule| Some(self.state.networks.has(rule)).filter(|it| *it != before.has(rule));
             if let Some(paused) = changed(Rule::Paused(station)) {

@@ -63,8 +63,8 @@ impl Live {
     fn program_of(&self, all: &Processes, process: Pid) -> Option<Instance> {
         let resource = all.resource_of(process).filter(|it| self.is_program(*it))?;
         let mark = all.mark(process, family::NODE)?;
-        let seat = self.seats.iter().find(|it| it.mark == mark)?;
-        family::lives(process).then_some((seat.id, resource))
+        let server = self.servers.iter().find(|it| it.mark == mark)?;
+        family::lives(process).then_some((server.id, resource))
     }
 
     /// Kills the processes that have survived the lab, and names them. Those are the programs that

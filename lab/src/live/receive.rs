@@ -9,7 +9,7 @@ use play::checkers::Change;
 use play::log::What;
 use play::{Backend, faults, machines, words};
 use runtime::fabric::FromFabric;
-use runtime::telemetry::{Said, Saying, Sent};
+use runtime::telemetry::{Record, RecordKind, Sent};
 use surroundings::share::SHARE_TIMEOUT;
 
 use super::Live;
@@ -22,7 +22,7 @@ impl Live {
     /// Takes in what has happened.
     pub(super) fn take(&mut self, input: Input) {
         match input {
-            Input::Said { node, life, said } => self.said(node, life, *said),
+            Input::Record { node, life, said } => self.said(node, life, *said),
             Input::Ended { node, life, at } => self.life_ended(node, life, at),
             Input::Share { node, io, request } => self.share_asked(node, io, request),
             Input::Connected(id, stream) => self.connected(id, stream),
@@ -55,7 +55,7 @@ impl Live {
         }
     }
 
-    fn said(&mut self, node: NodeId, life: u32, said: Said) {
+    fn said(&mut self, node: NodeId, life: u32, said: Record) {
         if self
             .machine(node)
             .is_none_or(|machine| machine.life != life)
@@ -63,19 +63,19 @@ impl Live {
             return;
         }
         match said.what {
-            Saying::Notice(notice) => self.noticed(node, said.at, notice),
-            Saying::Picture(picture) => {
-                self.state.follow(&picture);
-                self.check(&Change::Picture(&picture));
+            RecordKind::Notice(notice) => self.noticed(node, said.at, notice),
+            RecordKind::NodeSnapshot(snapshot) => {
+                self.state.follow(&snapshot);
+                self.check(&Change::NodeSnapshot(&snapshot));
                 // A service that has halted is nothing any more, though its process still ends.
-                if self.seats[node.index()].halted.is_none() {
-                    let state = Event::State(picture.clone());
+                if self.servers[node.index()].halted.is_none() {
+                    let state = Event::State(snapshot.clone());
                     self.checks.history.record(said.at, state);
-                    self.state.pictures[node.index()] = Some(*picture);
+                    self.state.snapshots[node.index()] = Some(*snapshot);
                 }
             }
-            Saying::DiskRefused => self.state.changes += 1,
-            Saying::Sent(sent) => self.sent(node, said.at, &sent),
+            RecordKind::DiskRefused => self.state.changes += 1,
+            RecordKind::Sent(sent) => self.sent(node, said.at, &sent),
         }
     }
 
@@ -102,9 +102,9 @@ impl Live {
         match &notice {
             Notice::Halted { reason } => {
                 self.checks.history.record(at, Event::Halted(node));
-                if let Some(seat) = self.seats.get_mut(node.index()) {
-                    seat.halted = Some(*reason);
-                    self.state.pictures[node.index()] = None;
+                if let Some(server) = self.servers.get_mut(node.index()) {
+                    server.halted = Some(*reason);
+                    self.state.snapshots[node.index()] = None;
                 }
             }
             Notice::ResourceState {
@@ -187,7 +187,8 @@ impl Live {
 
     /// Writes the last entry of the log to its node's own.
     fn write_last(&self, node: NodeId) {
-        let (Some(entry), Some(seat)) = (self.state.log.entries().last(), self.seat(node)) else {
+        let (Some(entry), Some(server)) = (self.state.log.entries().last(), self.server(node))
+        else {
             return;
         };
         if entry.is_routine() || !matches!(entry.what, What::Notice(..)) {
@@ -198,7 +199,7 @@ impl Live {
         let file = File::options()
             .append(true)
             .create(true)
-            .open(self.folder.log(&seat.name));
+            .open(self.folder.log(&server.name));
         // A log that cannot be written is no reason to stop a lab.
         let _unwritten = file.and_then(|mut file| file.write_all(line.as_bytes()));
     }

@@ -159,7 +159,7 @@ impl Live {
     /// The network namespace of a member.
     fn network_of(&self, node: NodeId) -> Option<PathBuf> {
         let own = self.sockets_of(node.index())?.namespace;
-        own.or_else(|| self.seat(node)?.network())
+        own.or_else(|| self.server(node)?.network())
     }
 }
 

@@ -7,9 +7,9 @@ use std::path::Path;
 
 use plan::Plan;
 
-use super::seat;
+use super::server;
 use crate::gate::Gate;
-use crate::ledger::{Deed, Ledger};
+use crate::ledger::{Ledger, LedgerEntry};
 use crate::{LabError, LabFolder};
 
 /// Takes the folder for this process, and writes down what is in it before anything else is made.
@@ -25,7 +25,7 @@ pub(super) fn begin(
     let mut ledger = Ledger::create(&at, gate).map_err(LabError::path("write to", &at))?;
     let files = || write_files(plan, text, folder).map_err(std::io::Error::other);
     ledger
-        .enter(&Deed::Folder, files)
+        .enter(&LedgerEntry::Folder, files)
         .map_err(LabError::system("cannot make the lab"))?;
     Ok((lock, ledger))
 }
@@ -78,7 +78,7 @@ fn write_files(plan: &Plan, text: &str, folder: &LabFolder) -> Result<(), LabErr
     for member in &plan.members {
         // A spare server gets its database when it is added.
         let image = member.spare.as_ref().map_or(image.as_slice(), |_| &[]);
-        seat::install(&folder.node(&member.machine.name), image)?;
+        server::install(&folder.node(&member.machine.name), image)?;
     }
     Ok(())
 }

@@ -24,7 +24,7 @@ use super::Live;
 use super::holders::{self, LOOK_MAX};
 use super::input::Input;
 use super::time::Later;
-use crate::ledger::Deed;
+use crate::ledger::LedgerEntry;
 use crate::machine::{Machine, Machines, Part, Reach};
 use crate::{LabError, LabFolder, external, part_logs};
 
@@ -304,7 +304,7 @@ impl Live {
         };
         let what = format!("target {}", target.name());
         let start = || Ok(target.restart(&lab, place));
-        let started = self.ledger.enter(&Deed::Process { what }, start);
+        let started = self.ledger.enter(&LedgerEntry::Process { what }, start);
         let started = started.map_err(LabError::system("cannot write the ledger"));
         if let Err(error) = started.and_then(|it| it) {
             self.complain(&error);
@@ -322,7 +322,7 @@ impl Live {
         if let Err(error) = target.watch_cache().map_err(lost(&name)) {
             self.complain(&error);
         }
-        self.ailing.clear();
+        self.applied_lun_faults.clear();
         self.note_step(&format!("array {name} has power again"));
         faults::update_paths(self);
     }

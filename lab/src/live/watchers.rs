@@ -18,7 +18,7 @@ use serde_json::Value;
 use super::Live;
 use super::input::Input;
 use crate::LabError;
-use crate::ledger::Deed;
+use crate::ledger::LedgerEntry;
 
 /// A client that looks.
 #[derive(Debug)]
@@ -97,8 +97,8 @@ impl Live {
             .stdout(Stdio::piped())
             .stderr(errors);
         let what = format!("workload {name}");
-        let deed = Deed::Process { what: what.clone() };
-        let started = self.ledger.enter(&deed, || Ok(command.spawn()));
+        let ledger_entry = LedgerEntry::Process { what: what.clone() };
+        let started = self.ledger.enter(&ledger_entry, || Ok(command.spawn()));
         let started = started.map_err(LabError::system("cannot write the ledger"))?;
         let mut child = started.map_err(|why| LabError::process(&what, why))?;
         if let Some(stdout) = child.stdout.take() {

@@ -14,7 +14,7 @@ use std::path::PathBuf;
 use plan::Plan;
 
 use crate::binds::Bind;
-use crate::ledger::{self, Deed, Ledger};
+use crate::ledger::{self, Ledger, LedgerEntry};
 use crate::{LabError, LabFolder};
 pub(crate) use service::Mounts;
 pub(crate) use system::missing;
@@ -67,7 +67,7 @@ impl MountPoint {
             directory,
             loop_file,
         } = self.clone();
-        let entry = Deed::Mount {
+        let entry = LedgerEntry::Mount {
             directory,
             loop_file,
         };
@@ -108,7 +108,7 @@ pub(crate) fn start(
 /// for one. Loop devices go with their file systems.
 pub(crate) fn remove_all(folder: &LabFolder) -> Result<(), LabError> {
     for entry in ledger::entries(&folder.ledger()) {
-        if let Deed::Mount {
+        if let LedgerEntry::Mount {
             directory,
             loop_file,
         } = entry

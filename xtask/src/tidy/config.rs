@@ -20,6 +20,9 @@ pub(super) struct Config {
     pub entry_lines: usize,
     /// Words with `!` that may not be called, with what to do instead.
     pub banned_macros: BTreeMap<String, String>,
+    /// Words that identifiers may not contain, with the term to use instead.
+    #[serde(default)]
+    pub banned_words: BTreeMap<String, String>,
     /// First parts of absolute paths that only make sense on one machine.
     pub machine_roots: Vec<String>,
     /// Hosts of package registries, in parts so that this list does not find itself.

@@ -7,6 +7,7 @@ mod config;
 mod dead;
 mod manifests;
 mod markdown;
+mod names;
 mod purity;
 mod releases;
 mod resource_types;
@@ -87,6 +88,7 @@ fn rules(tree: &Tree, config: &Config) -> Vec<Problem> {
     found.extend(releases::check(tree, config));
     found.extend(resource_types::check(tree));
     found.extend(shape::check(&sources, config));
+    found.extend(names::check(&sources, config));
     found.extend(dead::check(&sources));
     found.extend(tiers::check(&sources, config));
     found.extend(wiring::check(tree, &sources, config));

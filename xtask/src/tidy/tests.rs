@@ -57,6 +57,16 @@ fn a_line_over_the_limit_is_named_but_a_long_link_is_not() {
 }
 
 #[test]
+fn an_identifier_with_a_banned_word_is_named() {
+    let is_named = |code: &str| {
+        let text = format!("//! Head.\nfn f() {{ {code}; }}\n");
+        broken("emulator/logic/a/src/planted.rs", &text).contains(&"standard-terms")
+    };
+    assert!(is_named("all_seats") && is_named("FullJury::new()") && is_named("GHOST_MAX"));
+    assert!(!is_named("injury") && !is_named("\"jury\""));
+}
+
+#[test]
 fn logic_that_compares_releases_is_named() {
     let is_named = |code: &str| {
         let text = format!("//! Head.\nfn f() {{ {code}; }}\n");

@@ -4,9 +4,9 @@ mod status;
 
 use file::RealCluster;
 
-use crate::deed::{Deed, Files, Flag, Own, Turn, Verify};
 use crate::dialect::Dialect;
 use crate::look::{Look, Records, Setup};
+use crate::operation::{Files, Flag, Own, RemoteOperation, Turn, Verify};
 
 const AGENT: &str = concat!(
     "echo '#la-started'\nrecorder_script() {\ncat <<'END_OF_RECORDER'\n",
@@ -50,40 +50,42 @@ impl Dialect for Pacemaker {
         status::look(answer)
     }
 
-    fn command(&self, deed: &Deed, file: &RealCluster) -> Option<String> {
-        Some(match deed {
+    fn command(&self, operation: &RemoteOperation, file: &RealCluster) -> Option<String> {
+        Some(match operation {
             // There are no empty groups, so the name is only seen to be free.
-            Deed::AddGroup(group) => format!("! has {}", word(group)),
-            Deed::AddProgram { group, resource } => {
+            RemoteOperation::AddGroup(group) => format!("! has {}", word(group)),
+            RemoteOperation::AddProgram { group, resource } => {
                 format!("add_program {} {}", word(group), word(resource))
             }
-            Deed::AddRecorder {
+            RemoteOperation::AddRecorder {
                 group,
                 resource,
                 policy,
             } => recorder(group, resource, policy)?,
-            Deed::Recorder(_, what) => files(what)?,
-            Deed::Verify(_, what) => verify(what),
+            RemoteOperation::Recorder(_, what) => files(what)?,
+            RemoteOperation::Verify(_, what) => verify(what),
             // The addresses of a rule have a timeout of their own, so this only tries nft.
-            Deed::Expire { .. } => "nft list tables".to_owned(),
-            Deed::Discard(group) => format!("discard {}", word(group)),
-            Deed::Place(group, node) => format!("prefer {} {}", word(group), word(&node.name)),
-            Deed::Move {
+            RemoteOperation::Expire { .. } => "nft list tables".to_owned(),
+            RemoteOperation::Discard(group) => format!("discard {}", word(group)),
+            RemoteOperation::Place(group, node) => {
+                format!("prefer {} {}", word(group), word(&node.name))
+            }
+            RemoteOperation::Move {
                 group,
                 to: Some(to),
                 ..
             } => {
                 format!("move {} --node {}", word(group), word(&to.name))
             }
-            Deed::SwitchGroup(group, true) => format!("role {} Started", word(group)),
-            Deed::SwitchGroup(group, false) => format!("role {} Stopped", word(group)),
-            Deed::Node(node, what) => turn(&word(&node.name), *what)?,
-            Deed::Cut { rule, from, .. } => {
+            RemoteOperation::SwitchGroup(group, true) => format!("role {} Started", word(group)),
+            RemoteOperation::SwitchGroup(group, false) => format!("role {} Stopped", word(group)),
+            RemoteOperation::Node(node, what) => turn(&word(&node.name), *what)?,
+            RemoteOperation::Cut { rule, from, .. } => {
                 let from: Vec<String> = from.iter().map(word).collect();
                 let seconds = file.partition_timeout.as_secs();
                 format!("cut_off {} {seconds} {}", word(rule), from.join(" "))
             }
-            Deed::Mend { rule, .. } => {
+            RemoteOperation::Mend { rule, .. } => {
                 format!(
                     "nft add table inet {0} && nft delete table inet {0}",
                     word(rule)

@@ -7,7 +7,7 @@ use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
 
 use crate::look::{Adapter, Held, Look, Node, Program, Setup};
-use crate::sight::resource_state;
+use crate::observer::resource_state;
 
 pub(super) fn setup(text: &str) -> Result<Setup, String> {
     let elements = elements(text)?;

@@ -4,8 +4,8 @@ use base::ResourceState;
 use conformance::{Observation, Refusal};
 use file::model::{Action, ObjectKind, Operation, PropertyValue, Selector, StartOption};
 
-use super::{Deeds, Script, groups, never, of_networks};
-use crate::deed::{Deed, Object, Own, Turn, Verify};
+use super::{Operations, Script, groups, never, of_networks};
+use crate::operation::{Object, Own, RemoteOperation, Turn, Verify};
 use crate::unfit;
 
 /// Not even tried: a cluster that took them would have another quorum.
@@ -19,7 +19,7 @@ const OF_QUORUM: [&str; 6] = [
 ];
 
 impl Script {
-    pub(super) fn of_action(&mut self, action: &Action, seen: &Observation) -> Deeds {
+    pub(super) fn of_action(&mut self, action: &Action, seen: &Observation) -> Operations {
         match action {
             Action::Operation(operation) => self.of_operation(operation, seen),
             Action::Selected {
@@ -36,7 +36,12 @@ impl Script {
         }
     }
 
-    fn of_selected(&self, operation: &Operation, nodes: &Selector, seen: &Observation) -> Deeds {
+    fn of_selected(
+        &self,
+        operation: &Operation,
+        nodes: &Selector,
+        seen: &Observation,
+    ) -> Operations {
         match operation {
             Operation::PauseNode { .. } => self.turn(nodes, Turn::Pause, seen),
             Operation::DrainNode { .. } => self.turn(nodes, Turn::Drain, seen),
@@ -59,19 +64,19 @@ impl Script {
                 Err(of_networks())
             }
             _ => {
-                let mut deeds = Vec::new();
+                let mut operations = Vec::new();
                 let picked = self.picked(nodes, seen)?;
                 let named = self.survey.named().filter(|(_, it)| picked.contains(it));
                 let names: Vec<String> = named.map(|(name, _)| name).collect();
                 for operation in operation.applied_to(&names) {
-                    deeds.extend(self.of_operation(&operation, seen)?);
+                    operations.extend(self.of_operation(&operation, seen)?);
                 }
-                Ok(deeds)
+                Ok(operations)
             }
         }
     }
 
-    fn of_operation(&self, operation: &Operation, seen: &Observation) -> Deeds {
+    fn of_operation(&self, operation: &Operation, seen: &Observation) -> Operations {
         match operation {
             Operation::UpdateFunctionalLevel => Err(never("upgrades")),
             Operation::SetQuorum { .. } => Err(never("changes the quorum")),
@@ -87,7 +92,7 @@ impl Script {
                 queue: false,
                 return_on_error: false,
                 ignore_anti_affinity: false,
-            } => Ok(vec![Deed::Move {
+            } => Ok(vec![RemoteOperation::Move {
                 group: Own::group(group),
                 to: to.as_deref().map(|it| self.member(it)).transpose()?,
                 ignore_lock: *ignore_lock,
@@ -96,28 +101,28 @@ impl Script {
         }
     }
 
-    pub(super) fn turn(&self, nodes: &Selector, turn: Turn, seen: &Observation) -> Deeds {
+    pub(super) fn turn(&self, nodes: &Selector, turn: Turn, seen: &Observation) -> Operations {
         let nodes = self.picked(nodes, seen)?.into_iter();
-        Ok(nodes.map(|it| Deed::Node(it, turn)).collect())
+        Ok(nodes.map(|it| RemoteOperation::Node(it, turn)).collect())
     }
 
     /// Stopped one after the other, the last node would get all groups and the newest database.
-    fn stop(&self, nodes: &Selector, seen: &Observation) -> Deeds {
+    fn stop(&self, nodes: &Selector, seen: &Observation) -> Operations {
         let picked = self.picked(nodes, seen)?;
         let is_whole = seen.nodes.keys().all(|node| seen.up(node));
         match picked.as_slice() {
             [first, _, ..] if is_whole && picked.len() == self.survey.members.len() => {
-                let stop = Deed::Node(first.clone(), Turn::StopCluster);
+                let stop = RemoteOperation::Node(first.clone(), Turn::StopCluster);
                 let verify = picked
                     .into_iter()
-                    .map(|it| Deed::Verify(it, Verify::Stopped));
+                    .map(|it| RemoteOperation::Verify(it, Verify::Stopped));
                 Ok([stop].into_iter().chain(verify).collect())
             }
             _ => self.turn(nodes, Turn::Stop, seen),
         }
     }
 
-    fn set(&self, of: (ObjectKind, Option<&str>), name: &str, value: &str) -> Deeds {
+    fn set(&self, of: (ObjectKind, Option<&str>), name: &str, value: &str) -> Operations {
         if OF_QUORUM.iter().any(|it| it.eq_ignore_ascii_case(name)) {
             return Err(never("changes the quorum"));
         }
@@ -130,7 +135,7 @@ impl Script {
             _ => return Err(no_command()),
         };
         let property = self.property(object, name)?;
-        Ok(vec![Deed::Set(property, value.to_owned())])
+        Ok(vec![RemoteOperation::Set(property, value.to_owned())])
     }
 }
 
@@ -141,17 +146,21 @@ fn own(path: &str) -> Own {
 }
 
 /// An order about one group or resource.
-fn order(operation: &Operation, seen: &Observation) -> Result<Deed, Refusal> {
+fn order(operation: &Operation, seen: &Observation) -> Result<RemoteOperation, Refusal> {
     Ok(match operation {
-        Operation::OnlineGroup { group } => Deed::SwitchGroup(Own::group(group), true),
-        Operation::OfflineGroup { group } => Deed::SwitchGroup(Own::group(group), false),
-        Operation::OnlineResource { resource } => Deed::SwitchResource(own(resource), true),
-        Operation::OfflineResource { resource } => Deed::SwitchResource(own(resource), false),
-        Operation::FailResource { resource } => Deed::Fail(own(resource)),
+        Operation::OnlineGroup { group } => RemoteOperation::SwitchGroup(Own::group(group), true),
+        Operation::OfflineGroup { group } => RemoteOperation::SwitchGroup(Own::group(group), false),
+        Operation::OnlineResource { resource } => {
+            RemoteOperation::SwitchResource(own(resource), true)
+        }
+        Operation::OfflineResource { resource } => {
+            RemoteOperation::SwitchResource(own(resource), false)
+        }
+        Operation::FailResource { resource } => RemoteOperation::Fail(own(resource)),
         Operation::DeleteGroup {
             group,
             with_resources,
-        } => Deed::RemoveGroup {
+        } => RemoteOperation::RemoveGroup {
             group: Own::group(group),
             with_resources: *with_resources,
         },
@@ -159,7 +168,7 @@ fn order(operation: &Operation, seen: &Observation) -> Result<Deed, Refusal> {
         Operation::DeleteResource { resource }
             if seen.state(resource) == ResourceState::Offline =>
         {
-            Deed::RemoveResource(own(resource))
+            RemoteOperation::RemoveResource(own(resource))
         }
         Operation::SetDependency {
             resource,
@@ -167,7 +176,7 @@ fn order(operation: &Operation, seen: &Observation) -> Result<Deed, Refusal> {
             remove,
         } => {
             let (group, _) = resource.split_once('/').unwrap_or_default();
-            Deed::Depend {
+            RemoteOperation::Depend {
                 resource: own(resource),
                 provider: Own::resource(group, provider),
                 adds: !remove,

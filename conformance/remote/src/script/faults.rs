@@ -3,12 +3,12 @@
 use conformance::{Observation, Refusal};
 use file::model::{FaultKind, NodeFault, Partition, ResourceFault, Selector, Sides, UpDown};
 
-use super::{Deeds, Script, never};
-use crate::deed::{Deed, Member, Own, Turn};
+use super::{Operations, Script, never};
+use crate::operation::{Member, Own, RemoteOperation, Turn};
 use crate::unfit;
 
 impl Script {
-    pub(super) fn of_fault(&mut self, fault: &FaultKind, seen: &Observation) -> Deeds {
+    pub(super) fn of_fault(&mut self, fault: &FaultKind, seen: &Observation) -> Operations {
         match fault {
             FaultKind::Node { nodes, fault } => self.turn(nodes, turn(fault)?, seen),
             FaultKind::Resource {
@@ -22,7 +22,7 @@ impl Script {
                 group,
                 resource,
                 fault: ResourceFault::Fail,
-            } => Ok(vec![Deed::Fail(Own::resource(group, resource))]),
+            } => Ok(vec![RemoteOperation::Fail(Own::resource(group, resource))]),
             FaultKind::Partition(Partition {
                 sides: Sides::Between(sides),
                 networks,
@@ -47,34 +47,34 @@ impl Script {
         sides: &[Selector],
         networks: Option<&Selector>,
         seen: &Observation,
-    ) -> Deeds {
+    ) -> Operations {
         self.rules += 1;
         let rule = Own::group(&format!("cut-{}", self.rules));
-        let (mut deeds, mut from) = (Vec::new(), Vec::new());
+        let (mut operations, mut from) = (Vec::new(), Vec::new());
         for side in sides {
             let side = self.picked(side, seen)?;
-            let cut = |node: &Member| Deed::Cut {
+            let cut = |node: &Member| RemoteOperation::Cut {
                 node: node.clone(),
                 rule: rule.clone(),
                 from: from.clone(),
             };
             // A rule without addresses would be one for all nodes.
-            deeds.extend(side.iter().filter(|_| !from.is_empty()).map(cut));
+            operations.extend(side.iter().filter(|_| !from.is_empty()).map(cut));
             from.extend(self.addresses(&side, networks));
         }
-        let expire = deeds
+        let expire = operations
             .iter()
-            .filter_map(Deed::place)
-            .map(|node| Deed::Expire {
+            .filter_map(RemoteOperation::place)
+            .map(|node| RemoteOperation::Expire {
                 node: node.clone(),
                 rule: rule.clone(),
             });
-        let deeds = [expire.collect(), deeds].concat();
-        match deeds.is_empty() {
+        let operations = [expire.collect(), operations].concat();
+        match operations.is_empty() {
             true => Err(unfit(
                 "the cluster does not report the addresses of its nodes",
             )),
-            false => Ok(deeds),
+            false => Ok(operations),
         }
     }
 

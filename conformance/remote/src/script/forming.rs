@@ -6,29 +6,29 @@ use std::time::Duration;
 use conformance::{Factory, Observation, Refusal, Simulator};
 use file::model::{Lab, NetworkRole, Witness};
 
-use super::{Deeds, Script, settings};
-use crate::deed::{Deed, Object, Own};
+use super::{Operations, Script, settings};
+use crate::operation::{Object, Own, RemoteOperation};
 use crate::{broken, unfit};
 
 impl Script {
     /// Begins anew with the lab of this text.
-    pub(crate) fn adopt(&mut self, text: &str) -> Deeds {
+    pub(crate) fn adopt(&mut self, text: &str) -> Operations {
         let lab = file::check("case.lab.yaml", text.as_bytes()).lab;
         let lab = lab.ok_or_else(|| broken("the lab of the case has mistakes"))?;
         *self = Self::new(Arc::clone(&self.survey));
         text.clone_into(&mut self.lab);
         self.networks = lab.networks.iter().map(|it| it.name.clone()).collect();
         is_plain(&lab)?;
-        let mut deeds = self.cluster_settings(&lab)?;
+        let mut operations = self.cluster_settings(&lab)?;
         for group in &lab.cluster.groups {
-            deeds.extend(self.group(group)?);
+            operations.extend(self.group(group)?);
         }
-        deeds.extend(self.starts(&lab)?);
-        self.allowed(deeds)
+        operations.extend(self.starts(&lab)?);
+        self.allowed(operations)
     }
 
     /// Dynamic quorum and heartbeats are never changed: the lab has those of the cluster.
-    fn cluster_settings(&self, lab: &Lab) -> Deeds {
+    fn cluster_settings(&self, lab: &Lab) -> Operations {
         let cluster = &lab.cluster;
         let lower = cluster.quorum.lower_priority_node.as_deref();
         let lower = lower.map(|it| self.member(it)).transpose()?;
@@ -40,17 +40,17 @@ impl Script {
                 cluster.enforced_anti_affinity.then_some(1),
             ),
         ];
-        let mut deeds = settings(&Object::Cluster, values);
+        let mut operations = settings(&Object::Cluster, values);
         let nodes = lab.nodes.iter().zip(self.survey.shape().votes);
         for (node, _) in nodes.filter(|(it, votes)| it.votes == 0 && *votes > 0) {
             let node = Object::Node(self.member(&node.name)?);
-            deeds.push(super::setting(&node, "NodeWeight", 0));
+            operations.push(super::setting(&node, "NodeWeight", 0));
         }
-        Ok(deeds)
+        Ok(operations)
     }
 
     /// Groups begin where they would in a lab that has just formed.
-    fn starts(&self, lab: &Lab) -> Deeds {
+    fn starts(&self, lab: &Lab) -> Operations {
         let groups = &lab.cluster.groups;
         let mut formed = Simulator.make()?;
         formed.form(&self.lab)?;
@@ -59,8 +59,11 @@ impl Script {
         let (mut places, mut starts) = (Vec::new(), Vec::new());
         for group in groups {
             let owner = formed.observe().owner(&group.name).unwrap_or("n1");
-            places.push(Deed::Place(Own::group(&group.name), self.member(owner)?));
-            starts.push(Deed::SwitchGroup(Own::group(&group.name), true));
+            places.push(RemoteOperation::Place(
+                Own::group(&group.name),
+                self.member(owner)?,
+            ));
+            starts.push(RemoteOperation::SwitchGroup(Own::group(&group.name), true));
         }
         Ok([places, starts].concat())
     }

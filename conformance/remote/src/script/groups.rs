@@ -6,49 +6,52 @@ use file::model::{
     ResourcePolicy,
 };
 
-use super::{Deeds, Script, millis, setting, settings};
-use crate::deed::{Deed, Member, Object, Own};
+use super::{Operations, Script, millis, setting, settings};
+use crate::operation::{Member, Object, Own, RemoteOperation};
 use crate::unfit;
 
 impl Script {
     /// A group with its resources, offline.
-    pub(super) fn group(&mut self, group: &Group) -> Deeds {
+    pub(super) fn group(&mut self, group: &Group) -> Operations {
         if !group.after.is_empty() {
             return Err(unfit("it needs groups that wait for others"));
         }
         let (name, own) = (&group.name, Own::group(&group.name));
-        let mut deeds = vec![Deed::AddGroup(own.clone())];
+        let mut operations = vec![RemoteOperation::AddGroup(own.clone())];
         for one in &group.resources {
-            deeds.extend(self.resource(name, one)?);
+            operations.extend(self.resource(name, one)?);
             if let Some(possible) = &group.owners.possible {
                 let of = Object::Resource(Own::resource(name, &one.name));
-                deeds.push(Deed::Owners(of, self.members(possible)?));
+                operations.push(RemoteOperation::Owners(of, self.members(possible)?));
             }
         }
-        deeds.extend(
+        operations.extend(
             group
                 .resources
                 .iter()
                 .filter_map(|it| dependencies(name, it)),
         );
         let of = Object::Group(own);
-        deeds.extend(group_policy(&of, group));
+        operations.extend(group_policy(&of, group));
         if !group.anti_affinity.is_empty() {
-            deeds.push(setting(
+            operations.push(setting(
                 &of,
                 "AntiAffinityClassNames",
                 group.anti_affinity.join(","),
             ));
         }
         if !group.owners.preferred.is_empty() {
-            deeds.push(Deed::Owners(of, self.members(&group.owners.preferred)?));
+            operations.push(RemoteOperation::Owners(
+                of,
+                self.members(&group.owners.preferred)?,
+            ));
         }
-        Ok(deeds)
+        Ok(operations)
     }
 
     /// Programs and scripts alone: addresses, names and disks would be taken from whoever else has
     /// them.
-    pub(super) fn resource(&mut self, group: &str, resource: &Resource) -> Deeds {
+    pub(super) fn resource(&mut self, group: &str, resource: &Resource) -> Operations {
         let is_plain =
             resource.properties.is_empty() && resource.checkpoints == Checkpoints::default();
         let is = |name| matches!(&resource.kind, ResourceKind::Hosted(it) if it.type_name == name);
@@ -60,7 +63,7 @@ impl Script {
         if !(is_plain && is("Generic Application")) {
             return Err(unfit("it needs other resources than plain programs"));
         }
-        let made = Deed::AddProgram {
+        let made = RemoteOperation::AddProgram {
             group: Own::group(group),
             resource: own,
         };
@@ -72,14 +75,15 @@ impl Script {
     }
 }
 
-pub(super) fn dependencies(group: &str, resource: &Resource) -> Option<Deed> {
+pub(super) fn dependencies(group: &str, resource: &Resource) -> Option<RemoteOperation> {
     let any = |names: &Vec<String>| names.iter().map(|it| Own::resource(group, it)).collect();
     let all: Vec<_> = resource.depends.iter().map(any).collect();
-    (!all.is_empty()).then(|| Deed::Dependencies(Own::resource(group, &resource.name), all))
+    (!all.is_empty())
+        .then(|| RemoteOperation::Dependencies(Own::resource(group, &resource.name), all))
 }
 
 /// Defaults are not set: they are among what is judged.
-fn group_policy(of: &Object, group: &Group) -> Vec<Deed> {
+fn group_policy(of: &Object, group: &Group) -> Vec<RemoteOperation> {
     let priority = match group.priority {
         Priority::High => Some(3000),
         Priority::Medium => None,
@@ -114,7 +118,7 @@ fn group_policy(of: &Object, group: &Group) -> Vec<Deed> {
     settings(of, values)
 }
 
-fn resource_policy(of: &Object, policy: &ResourcePolicy) -> Vec<Deed> {
+fn resource_policy(of: &Object, policy: &ResourcePolicy) -> Vec<RemoteOperation> {
     let restart = &policy.restart;
     let action = restart.on_failure.map(|it| match it {
         OnFailure::DoNothing => 0,

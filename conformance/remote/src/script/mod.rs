@@ -1,4 +1,4 @@
-//! From the words of a case to deeds on one real cluster, or to the reason why there are none.
+//! From the words of a case to operations on one real cluster, or to the reason why there are none.
 //! Nothing is done here, so a rehearsal and a run go by the same script.
 
 mod actions;
@@ -13,11 +13,11 @@ use std::time::Duration;
 use conformance::{Observation, Of, Refusal};
 use file::model::Selector;
 
-use crate::deed::{Deed, Member, Object, Own, Property};
+use crate::operation::{Member, Object, Own, Property, RemoteOperation};
 use crate::survey::Survey;
 use crate::{broken, dialect, guard, unfit};
 
-type Deeds = Result<Vec<Deed>, Refusal>;
+type Operations = Result<Vec<RemoteOperation>, Refusal>;
 
 pub(crate) const FORMS_NONE: &str = "it watches a cluster form, and a real one has formed before";
 
@@ -29,7 +29,7 @@ pub(crate) struct Script {
     /// Its networks, in the order of the cluster's.
     networks: Vec<String>,
     /// What ends the faults that stand, and when by itself.
-    standing: Vec<(Option<Duration>, Deed)>,
+    standing: Vec<(Option<Duration>, RemoteOperation)>,
     rules: u32,
     /// The recording resources that were made, as `group/resource`.
     pub(crate) recorders: Vec<(String, Own)>,
@@ -47,26 +47,26 @@ impl Script {
         }
     }
 
-    pub(crate) fn fault(&mut self, words: &str, seen: &Observation) -> Deeds {
+    pub(crate) fn fault(&mut self, words: &str, seen: &Observation) -> Operations {
         let fault = file::words::Context::of(&self.lab)
             .map_err(broken)?
             .fault(&known(seen), words)
             .map_err(broken)?;
-        let deeds = self.of_fault(&fault.kind, seen)?;
-        let deeds = self.allowed(deeds)?;
+        let operations = self.of_fault(&fault.kind, seen)?;
+        let operations = self.allowed(operations)?;
         let until = fault.heal_after.map(|it| seen.at + it);
-        let ends = deeds.iter().filter_map(Deed::opposite);
+        let ends = operations.iter().filter_map(RemoteOperation::opposite);
         self.standing.extend(ends.map(|it| (until, it)));
-        Ok(deeds)
+        Ok(operations)
     }
 
-    pub(crate) fn action(&mut self, words: &str, seen: &Observation) -> Deeds {
+    pub(crate) fn action(&mut self, words: &str, seen: &Observation) -> Operations {
         let action = file::words::Context::of(&self.lab)
             .map_err(broken)?
             .action(&known(seen), words)
             .map_err(broken)?;
-        let deeds = self.of_action(&action, seen)?;
-        self.allowed(deeds)
+        let operations = self.of_action(&action, seen)?;
+        self.allowed(operations)
     }
 
     /// When the next fault is to end.
@@ -75,14 +75,14 @@ impl Script {
     }
 
     /// What ends the faults whose time is over.
-    pub(crate) fn due(&mut self, now: Duration) -> Vec<Deed> {
+    pub(crate) fn due(&mut self, now: Duration) -> Vec<RemoteOperation> {
         let over = self
             .standing
             .extract_if(.., |(until, _)| until.is_some_and(|it| it <= now));
-        over.map(|(_, deed)| deed).collect()
+        over.map(|(_, operation)| operation).collect()
     }
 
-    pub(crate) fn read(&self, of: &Of, name: &str) -> Result<Deed, Refusal> {
+    pub(crate) fn read(&self, of: &Of, name: &str) -> Result<RemoteOperation, Refusal> {
         let of = match of {
             Of::Cluster => Object::Cluster,
             Of::Node(node) => Object::Node(self.member(node)?),
@@ -91,7 +91,7 @@ impl Script {
             Of::Type(name) => Object::Type(name.clone()),
             Of::Network(_) | Of::Interface(..) => return Err(of_networks()),
         };
-        Ok(Deed::Read(self.property(of, name)?))
+        Ok(RemoteOperation::Read(self.property(of, name)?))
     }
 
     pub(crate) fn member(&self, in_cases: &str) -> Result<Member, Refusal> {
@@ -129,18 +129,18 @@ impl Script {
     }
 
     /// The one gate: what the file does not allow goes no further.
-    fn allowed(&self, deeds: Vec<Deed>) -> Deeds {
-        for deed in &deeds {
-            dialect::command(deed, &self.survey.file)?;
-            guard::admit(deed, &self.survey.file).map_err(unfit)?;
-            if !self.survey.allows(deed.needs()) {
+    fn allowed(&self, operations: Vec<RemoteOperation>) -> Operations {
+        for operation in &operations {
+            dialect::command(operation, &self.survey.file)?;
+            guard::admit(operation, &self.survey.file).map_err(unfit)?;
+            if !self.survey.allows(operation.needs()) {
                 return Err(unfit(format!(
                     "it needs `{}` in `may`",
-                    deed.needs().label()
+                    operation.needs().label()
                 )));
             }
         }
-        Ok(deeds)
+        Ok(operations)
     }
 }
 
@@ -152,14 +152,17 @@ fn known(seen: &Observation) -> Vec<(String, Vec<String>)> {
 }
 
 /// Sets those properties that have a value.
-fn settings<const N: usize>(of: &Object, values: [(&str, Option<u128>); N]) -> Vec<Deed> {
+fn settings<const N: usize>(
+    of: &Object,
+    values: [(&str, Option<u128>); N],
+) -> Vec<RemoteOperation> {
     let set = |(name, value): (&str, Option<u128>)| Some(setting(of, name, value?));
     values.into_iter().filter_map(set).collect()
 }
 
-fn setting(of: &Object, name: &str, value: impl ToString) -> Deed {
+fn setting(of: &Object, name: &str, value: impl ToString) -> RemoteOperation {
     let (of, name) = (of.clone(), name.to_owned());
-    Deed::Set(Property { of, name }, value.to_string())
+    RemoteOperation::Set(Property { of, name }, value.to_string())
 }
 
 fn millis(time: Option<Duration>) -> Option<u128> {

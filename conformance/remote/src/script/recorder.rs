@@ -4,30 +4,35 @@ use conformance::{Health, Observation};
 use file::model::{ResourceFault, Selector};
 
 use super::faults::no_such_fault;
-use super::{Deeds, Script};
-use crate::deed::{Deed, Files, Flag, Own};
+use super::{Operations, Script};
+use crate::operation::{Files, Flag, Own, RemoteOperation};
 use crate::unfit;
 
 impl Script {
     /// Makes one, and before the first one puts its script on all nodes.
-    pub(super) fn recorder(&mut self, group: &str, name: &str, policy: Vec<Deed>) -> Vec<Deed> {
-        let mut deeds = match self.recorders.is_empty() {
+    pub(super) fn recorder(
+        &mut self,
+        group: &str,
+        name: &str,
+        policy: Vec<RemoteOperation>,
+    ) -> Vec<RemoteOperation> {
+        let mut operations = match self.recorders.is_empty() {
             true => self.on_all_nodes(&Files::Install),
             false => Vec::new(),
         };
         let resource = Own::resource(group, name);
         self.recorders
             .push((format!("{group}/{name}"), resource.clone()));
-        let value = |deed| match deed {
-            Deed::Set(property, value) => Some((property.name, value)),
+        let value = |operation| match operation {
+            RemoteOperation::Set(property, value) => Some((property.name, value)),
             _ => None,
         };
-        deeds.push(Deed::AddRecorder {
+        operations.push(RemoteOperation::AddRecorder {
             group: Own::group(group),
             resource,
             policy: policy.into_iter().filter_map(value).collect(),
         });
-        deeds
+        operations
     }
 
     pub(super) fn is_recorder(&self, resource: &Own) -> bool {
@@ -35,7 +40,7 @@ impl Script {
     }
 
     /// Sets the answers of a resource, given as `group/resource`, on all nodes.
-    pub(crate) fn health(&self, path: &str, health: Health) -> Deeds {
+    pub(crate) fn health(&self, path: &str, health: Health) -> Operations {
         let found = self.recorders.iter().find(|(it, _)| it == path);
         let other = || unfit("only the health checks of a Generic Script can be scripted here");
         let (_, resource) = found.ok_or_else(other)?;
@@ -56,7 +61,7 @@ impl Script {
         name: &str,
         fault: ResourceFault,
         seen: &Observation,
-    ) -> Deeds {
+    ) -> Operations {
         let flag = match fault {
             ResourceFault::Fail => Flag::Broken,
             ResourceFault::Hang => Flag::Hang,
@@ -64,14 +69,14 @@ impl Script {
         };
         let flags = Files::Flags(Own::resource(group, name), vec![flag]);
         let owner = self.picked(&Selector::OwnerOf(group.to_owned()), seen)?;
-        let set = |node| Deed::Recorder(node, flags.clone());
+        let set = |node| RemoteOperation::Recorder(node, flags.clone());
         Ok(owner.into_iter().map(set).collect())
     }
 
-    fn on_all_nodes(&self, what: &Files) -> Vec<Deed> {
+    fn on_all_nodes(&self, what: &Files) -> Vec<RemoteOperation> {
         let nodes = self.survey.members.iter();
         nodes
-            .map(|it| Deed::Recorder(it.clone(), what.clone()))
+            .map(|it| RemoteOperation::Recorder(it.clone(), what.clone()))
             .collect()
     }
 }

@@ -8,9 +8,9 @@ use file::{May, RealCluster};
 
 use super::{ALL, member, two_nodes};
 use crate::cluster::{Cluster, Looks};
-use crate::deed::{Deed, Files, Flag, Object, Own, Property, Turn, batches};
 use crate::guard::admit;
 use crate::look::Look;
+use crate::operation::{Files, Flag, Object, Own, Property, RemoteOperation, Turn, batches};
 use crate::script::Script;
 use crate::undo::in_order;
 use crate::verify::Faults;
@@ -23,9 +23,9 @@ fn file(may: &[May]) -> RealCluster {
     }
 }
 
-fn set(name: &str) -> Deed {
+fn set(name: &str) -> RemoteOperation {
     let (of, name) = (Object::Cluster, name.to_owned());
-    Deed::Set(Property { of, name }, "6".to_owned())
+    RemoteOperation::Set(Property { of, name }, "6".to_owned())
 }
 
 #[test]
@@ -65,8 +65,11 @@ fn heartbeats_are_changed_only_where_nodes_may_be_lost() {
 #[test]
 fn nodes_lose_power_at_one_moment_and_stop_in_order() {
     let sizes = |turn| {
-        let deeds = [1, 2, 1].map(|it| Deed::Node(member(it), turn));
-        batches(&deeds).iter().map(Vec::len).collect::<Vec<_>>()
+        let operations = [1, 2, 1].map(|it| RemoteOperation::Node(member(it), turn));
+        batches(&operations)
+            .iter()
+            .map(Vec::len)
+            .collect::<Vec<_>>()
     };
     assert_eq!(sizes(Turn::PowerOff), [2, 1]);
     assert_eq!(sizes(Turn::Stop), [1, 1, 1]);
@@ -74,10 +77,12 @@ fn nodes_lose_power_at_one_moment_and_stop_in_order() {
 
 #[test]
 fn a_script_is_released_before_its_group_goes_and_removed_after_it() {
-    let (group, files) = (Own::group("app"), |it| Deed::Recorder(member(1), it));
+    let (group, files) = (Own::group("app"), |it| {
+        RemoteOperation::Recorder(member(1), it)
+    });
     let hang = Files::Flags(Own::resource("app", "script"), vec![Flag::Hang]);
     let done = [
-        Deed::AddGroup(group.clone()),
+        RemoteOperation::AddGroup(group.clone()),
         files(Files::Install),
         files(hang),
     ];
@@ -86,7 +91,7 @@ fn a_script_is_released_before_its_group_goes_and_removed_after_it() {
         owed,
         [
             files(Files::Release),
-            Deed::Discard(group),
+            RemoteOperation::Discard(group),
             files(Files::Uninstall)
         ]
     );
@@ -97,8 +102,13 @@ fn a_node_whose_ssh_would_not_come_back_keeps_its_power() {
     let mut survey = two_nodes(&ALL);
     survey.setup.no_ssh = Some("vm2: manual".to_owned());
     let mut cluster = Cluster::new(survey.file.clone());
-    let mut before =
-        |turn| Faults::default().before(&mut cluster, &survey, &[Deed::Node(member(2), turn)]);
+    let mut before = |turn| {
+        Faults::default().before(
+            &mut cluster,
+            &survey,
+            &[RemoteOperation::Node(member(2), turn)],
+        )
+    };
     assert!(
         before(Turn::PowerOff)
             .unwrap_err()
@@ -121,7 +131,9 @@ fn only_a_node_without_power_may_be_silent_and_it_must_be() {
     let mut cluster = Cluster::new(two_nodes(&ALL).file);
     let looks = |look| Looks::from([(member(1).alias, look)]);
     let (answers, silent) = (looks(Ok(Look::default())), looks(Err("silent".to_owned())));
-    let (mut faults, turn) = (Faults::default(), |it| [Deed::Node(member(1), it)]);
+    let (mut faults, turn) = (Faults::default(), |it| {
+        [RemoteOperation::Node(member(1), it)]
+    });
     assert!(faults.watch(&mut cluster, &silent).is_err());
     faults.after(&mut cluster, &turn(Turn::PowerOff)).unwrap();
     assert_eq!(

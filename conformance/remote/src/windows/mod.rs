@@ -3,9 +3,9 @@
 use file::RealCluster;
 use serde_json::json;
 
-use crate::deed::{Deed, Files, Member, Object, Own, Property, Turn, Verify};
 use crate::dialect::Dialect;
 use crate::look::{Look, Records, Setup};
+use crate::operation::{Files, Member, Object, Own, Property, RemoteOperation, Turn, Verify};
 
 /// The agent is longer than a command line of Windows may be, so this reads it from the input.
 ///
@@ -83,20 +83,22 @@ impl Dialect for Windows {
         serde_json::from_str(answer).map_err(|why| why.to_string())
     }
 
-    fn command(&self, deed: &Deed, file: &RealCluster) -> Option<String> {
-        Some(match deed {
-            Deed::Read(it) => format!("Read-Property {}", property(it)),
-            Deed::Set(it, value) => format!("Set-Property {} {}", property(it), text(value)),
-            Deed::Restore(it, value) => {
+    fn command(&self, operation: &RemoteOperation, file: &RealCluster) -> Option<String> {
+        Some(match operation {
+            RemoteOperation::Read(it) => format!("Read-Property {}", property(it)),
+            RemoteOperation::Set(it, value) => {
+                format!("Set-Property {} {}", property(it), text(value))
+            }
+            RemoteOperation::Restore(it, value) => {
                 format!("Restore-Property {} {}", property(it), text(value))
             }
-            Deed::AddGroup(group) => {
+            RemoteOperation::AddGroup(group) => {
                 format!(
                     "Add-ClusterGroup {} -GroupType GenericApplication",
                     text(group)
                 )
             }
-            Deed::RemoveGroup {
+            RemoteOperation::RemoveGroup {
                 group,
                 with_resources,
             } => {
@@ -107,22 +109,24 @@ impl Dialect for Windows {
                 };
                 format!("Remove-ClusterGroup {} -Force{all}", text(group))
             }
-            Deed::Discard(group) => format!(
+            RemoteOperation::Discard(group) => format!(
                 "Get-ClusterGroup | Where-Object Name -eq {} | \
                  Remove-ClusterGroup -Force -RemoveResources",
                 text(group)
             ),
-            Deed::AddProgram { group, resource } => program(group, resource, file),
-            Deed::AddRecorder {
+            RemoteOperation::AddProgram { group, resource } => program(group, resource, file),
+            RemoteOperation::AddRecorder {
                 group,
                 resource,
                 policy,
             } => recorder(group, resource, policy),
-            Deed::Recorder(_, what) => files(what),
-            Deed::Verify(_, what) => verify(what),
-            Deed::RemoveResource(it) => format!("Remove-ClusterResource {} -Force", text(it)),
-            Deed::Dependencies(it, all) => dependencies(it, all),
-            Deed::Depend {
+            RemoteOperation::Recorder(_, what) => files(what),
+            RemoteOperation::Verify(_, what) => verify(what),
+            RemoteOperation::RemoveResource(it) => {
+                format!("Remove-ClusterResource {} -Force", text(it))
+            }
+            RemoteOperation::Dependencies(it, all) => dependencies(it, all),
+            RemoteOperation::Depend {
                 resource,
                 provider,
                 adds,
@@ -134,26 +138,26 @@ impl Dialect for Windows {
                     text(provider)
                 )
             }
-            Deed::Owners(of, nodes) => {
+            RemoteOperation::Owners(of, nodes) => {
                 let nodes = list(nodes.iter().map(|it| &it.name));
                 format!("{} | Set-ClusterOwnerNode -Owners {nodes}", object(of))
             }
-            Deed::Place(group, node) => format!(
+            RemoteOperation::Place(group, node) => format!(
                 "Get-ClusterGroup {} | Where-Object {{ $_.OwnerNode.Name -ne {1} }} | \
                  Move-ClusterGroup -Node {1} -IgnoreLocked -Wait 60",
                 text(group),
                 text(&node.name)
             ),
-            Deed::Move {
+            RemoteOperation::Move {
                 group,
                 to,
                 ignore_lock,
             } => move_to(group, to.as_ref(), *ignore_lock),
-            Deed::SwitchGroup(it, on) => switch("Group", it, *on),
-            Deed::SwitchResource(it, on) => switch("Resource", it, *on),
-            Deed::Fail(it) => format!("Test-ClusterResourceFailure {}", text(it)),
-            Deed::Node(node, what) => turn(&text(&node.name), *what)?,
-            Deed::Expire { rule, .. } => format!(
+            RemoteOperation::SwitchGroup(it, on) => switch("Group", it, *on),
+            RemoteOperation::SwitchResource(it, on) => switch("Resource", it, *on),
+            RemoteOperation::Fail(it) => format!("Test-ClusterResourceFailure {}", text(it)),
+            RemoteOperation::Node(node, what) => turn(&text(&node.name), *what)?,
+            RemoteOperation::Expire { rule, .. } => format!(
                 "Register-Task {} {} {}",
                 text(rule),
                 file.partition_timeout.as_secs(),
@@ -163,8 +167,8 @@ impl Dialect for Windows {
                     text(rule)
                 ))
             ),
-            Deed::Cut { rule, from, .. } => cut(rule, from),
-            Deed::Mend { rule, .. } => format!(
+            RemoteOperation::Cut { rule, from, .. } => cut(rule, from),
+            RemoteOperation::Mend { rule, .. } => format!(
                 "Skip-Missing {{ Remove-NetFirewallRule -DisplayName {0} }}; \
                  Skip-Missing {{ Unregister-ScheduledTask -TaskName {0} -Confirm:$false }}",
                 text(rule)

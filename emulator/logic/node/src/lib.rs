@@ -10,8 +10,8 @@ mod effect;
 mod event;
 mod frame;
 mod machine;
-mod picture;
 mod route;
+mod snapshot;
 mod tunnel;
 
 pub use config::NodeConfig;
@@ -19,4 +19,4 @@ pub use effect::Effect;
 pub use event::Event;
 pub use frame::{Frame, Payload};
 pub use machine::Node;
-pub use picture::Picture;
+pub use snapshot::NodeSnapshot;

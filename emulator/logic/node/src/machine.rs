@@ -30,7 +30,7 @@ use top::eventlog::EventLog;
 use top::rcm::Rcm;
 
 use crate::route::Hop;
-use crate::{Effect, Event, Frame, NodeConfig, Payload, Picture};
+use crate::{Effect, Event, Frame, NodeConfig, NodeSnapshot, Payload};
 
 /// A manager together with its reusable outbox.
 #[derive(Clone, Debug)]
@@ -260,10 +260,10 @@ impl Node {
 
     /// The node's state as plain data.
     #[must_use]
-    pub fn picture(&self) -> Picture {
+    pub fn snapshot(&self) -> NodeSnapshot {
         let facts = &self.middle;
         let topology = middle::topology::states(facts);
-        Picture {
+        NodeSnapshot {
             node: facts.me,
             incarnation: facts.incarnation,
             version: facts.version,

@@ -236,10 +236,10 @@ fn nodes_that_start_together_form_one_cluster() {
     let mut pair = Pair::new(3);
     pair.run(Duration::from_secs(20));
     for number in 1..=3 {
-        let picture = pair.machine(number).node.picture();
-        assert!(picture.ready, "node {number}: {picture:?}");
-        assert_eq!(picture.view.map(|(_, members)| members.len()), Some(3));
-        assert_eq!(picture.tag, pair.machine(1).node.picture().tag);
+        let snapshot = pair.machine(number).node.snapshot();
+        assert!(snapshot.ready, "node {number}: {snapshot:?}");
+        assert_eq!(snapshot.view.map(|(_, members)| members.len()), Some(3));
+        assert_eq!(snapshot.tag, pair.machine(1).node.snapshot().tag);
     }
 }
 
@@ -250,9 +250,9 @@ fn survivors_go_on_and_a_minority_ends_its_service() {
     pair.machines.get_mut(&id(1)).expect("a machine").alive = false;
     pair.run(Duration::from_secs(30));
     for number in 2..=3 {
-        let picture = pair.machine(number).node.picture();
-        assert!(picture.ready, "node {number}: {picture:?}");
-        assert_eq!(picture.view.map(|(_, members)| members.len()), Some(2));
+        let snapshot = pair.machine(number).node.snapshot();
+        assert!(snapshot.ready, "node {number}: {snapshot:?}");
+        assert_eq!(snapshot.view.map(|(_, members)| members.len()), Some(2));
     }
 }
 
@@ -274,7 +274,7 @@ impl Pair {
     fn owner(&self) -> Option<NodeId> {
         let live = self.machines.values().find(|machine| machine.alive)?;
         live.node
-            .picture()
+            .snapshot()
             .groups
             .get(&APP)
             .map(|group| group.owner)
@@ -284,10 +284,10 @@ impl Pair {
     fn running(&self) -> Vec<NodeId> {
         let online = |machine: &&Machine| {
             machine.alive
-                && machine.node.picture().running.get(&ResourceId(1))
+                && machine.node.snapshot().running.get(&ResourceId(1))
                     == Some(&ResourceState::Online)
         };
         let on = self.machines.values().filter(online);
-        on.map(|machine| machine.node.picture().node).collect()
+        on.map(|machine| machine.node.snapshot().node).collect()
     }
 }

@@ -28,7 +28,7 @@ pub struct Array {
 
 /// Who is registered with and holds a unit, for checkers and reports.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Picture {
+pub struct ReservationState {
     /// PRGENERATION.
     pub generation: u32,
     /// The reservation's type, if there is one.
@@ -195,8 +195,8 @@ impl Array {
     }
 
     /// Who is registered with and holds a unit; empty for a unit that does not exist.
-    pub fn picture(&self, lun: Lun) -> Picture {
-        self.target.picture(lun)
+    pub fn reservation_state(&self, lun: Lun) -> ReservationState {
+        self.target.reservation_state(lun)
     }
 
     /// The bytes at `offset` of a unit as its initiators would read them; nothing is said or

@@ -22,7 +22,7 @@ mod target;
 mod task;
 mod unit;
 
-pub use array::{Array, Holding, Picture};
+pub use array::{Array, Holding, ReservationState};
 pub use attention::Attention;
 pub use config::{Config, ConfigError, PORTS_MAX, PortId, UNITS_MAX, UnitConfig};
 pub use connection::{Closed, Connection, Portal, Progress, SaveFailed, Vault};

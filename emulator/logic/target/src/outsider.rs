@@ -34,8 +34,8 @@ impl<S: Store> Target<S> {
     /// holds anything ends as the target answers it. What the response promises to save covers
     /// both commands.
     pub fn intrude(&mut self, outsider: NexusId, lun: Lun, what: Intrusion) -> Response {
-        let picture = self.picture(lun);
-        if what == Intrusion::Reserve || picture.reserved_by.is_some() {
+        let reservation_state = self.reservation_state(lun);
+        if what == Intrusion::Reserve || reservation_state.reserved_by.is_some() {
             return self.reset_and_reserve(outsider, lun, what);
         }
         let key = OUTSIDER_KEY;
@@ -47,10 +47,10 @@ impl<S: Store> Target<S> {
             aptpl: persist,
             ..Out::register_and_ignore(Some(key))
         };
-        let held = picture
+        let held = reservation_state
             .kind
             .unwrap_or(ReservationType::WriteExclusiveRegistrantsOnly);
-        let holder = picture
+        let holder = reservation_state
             .registrations
             .iter()
             .find(|it| it.is_holder)

@@ -4,7 +4,7 @@ mod manage;
 
 use scsi::{InitiatorPort, Lun, NexusId, Sense, TransportId, asc};
 
-use crate::array::{Holding, Picture};
+use crate::array::{Holding, ReservationState};
 use crate::attention::Attention;
 use crate::config::{Config, ConfigError, PortId, UNITS_MAX};
 use crate::device::{self, Call};
@@ -402,9 +402,9 @@ impl<S: Store> Target<S> {
     }
 
     /// Who is registered with and holds a unit; empty for a unit that does not exist.
-    pub fn picture(&self, lun: Lun) -> Picture {
+    pub fn reservation_state(&self, lun: Lun) -> ReservationState {
         let Some(unit) = self.unit(Some(lun)) else {
-            return Picture::default();
+            return ReservationState::default();
         };
         let state = &unit.reservations;
         let holding = |it: &crate::reservation::Registration| Holding {
@@ -413,7 +413,7 @@ impl<S: Store> Target<S> {
             key: it.key,
             is_holder: state.is_holder(it.nexus),
         };
-        Picture {
+        ReservationState {
             generation: state.generation,
             kind: state.held.map(|held| held.kind),
             registrations: state.registrations.iter().map(holding).collect(),

@@ -160,12 +160,12 @@ fn a_conflict_touches_nothing() {
         let id = lab.nexus("n1");
         let write = |lab: &mut Lab| lab.play("n1 write");
         assert_eq!(write(&mut lab), "good");
-        let before = lab.array.picture(LUN);
+        let before = lab.array.reservation_state(LUN);
         if conflicts(&mut lab, "n3", &row) {
             let read = [0x28, 0, 0, 0, 0, 8, 0, 0, 1, 0];
             let data = lab.array.send(id, LUN, &read, &[]);
             assert_eq!(data, Outcome::Good(vec![7; 512]), "{}", row.name);
-            assert_eq!(lab.array.picture(LUN), before, "{}", row.name);
+            assert_eq!(lab.array.reservation_state(LUN), before, "{}", row.name);
         }
     }
 }

@@ -53,5 +53,5 @@ fn one_registration_too_many_is_refused_and_changes_nothing() {
     assert_eq!(lab.play("n7 register a 0"), "good");
     assert_eq!(lab.play("m1 register 0 a"), "good");
     let generation = u32::try_from(REGISTRANTS_MAX).unwrap() + 2;
-    assert_eq!(lab.array.picture(LUN).generation, generation);
+    assert_eq!(lab.array.reservation_state(LUN).generation, generation);
 }

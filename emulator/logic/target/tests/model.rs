@@ -337,7 +337,7 @@ impl Model {
     }
 
     /// What an outsider can ask for.
-    fn picture(&self) -> View {
+    fn reservation_state(&self) -> View {
         let mut keys: Vec<u64> = self.keys.values().copied().collect();
         keys.sort_unstable();
         let held = self.reservation.map(|(kind, holder)| {
@@ -354,8 +354,8 @@ impl Model {
     }
 }
 
-fn picture(lab: &Lab) -> View {
-    let it = lab.array.picture(common::LUN);
+fn reservation_state(lab: &Lab) -> View {
+    let it = lab.array.reservation_state(common::LUN);
     let mut keys: Vec<u64> = it.registrations.iter().map(|it| it.key.value()).collect();
     keys.sort_unstable();
     let holder = it
@@ -394,8 +394,8 @@ fn compare(steps: &[(usize, Op)], plant: Plant) -> Result<(), TestCaseError> {
         let expected = model.play(*who, op);
         prop_assert_eq!(&actual, expected, "{} {:?}", NEXUSES[*who], op);
         prop_assert_eq!(
-            picture(&lab),
-            model.picture(),
+            reservation_state(&lab),
+            model.reservation_state(),
             "after {} {:?}",
             NEXUSES[*who],
             op

@@ -28,7 +28,7 @@ pub struct Context<'a> {
     pub rng: &'a mut Rng,
 }
 
-/// What the managers of this tier have published, for pictures and checkers.
+/// What the managers of this tier have published, for snapshots and checkers.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Facts {
     /// State of every resource of the groups that this node owns.

@@ -8,7 +8,7 @@ use std::net::SocketAddr;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use initiator::{Path, Patience, Settings, discover};
+use initiator::{Path, Settings, Timeouts, discover};
 use scsi::iscsi::chap::Credentials;
 use scsi::iscsi::login::Identity;
 use scsi::iscsi::negotiation::Parameters;
@@ -79,7 +79,7 @@ impl Bench {
         Path::open(Settings {
             portals: vec![self.address],
             identity,
-            patience: Patience::default(),
+            patience: Timeouts::default(),
         })
     }
 

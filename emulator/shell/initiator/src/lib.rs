@@ -15,4 +15,4 @@ mod settings;
 pub use discovery::{Found, discover};
 pub use link::{Link, LinkError};
 pub use path::{Path, PathState};
-pub use settings::{Patience, Settings};
+pub use settings::{Settings, Timeouts};

@@ -13,13 +13,13 @@ pub struct Settings {
     /// Who logs in, to which target, with which proof.
     pub identity: Identity,
     /// How long to wait for what.
-    pub patience: Patience,
+    pub patience: Timeouts,
 }
 
 /// How long a path waits for what. Unsourced values, chosen to be well below the cluster's own
 /// limits for a disk that does not answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Patience {
+pub struct Timeouts {
     /// For a connection and its login.
     pub connect: Duration,
     /// For the outcome of a command, the time until there is a connection included.
@@ -35,7 +35,7 @@ pub struct Patience {
     pub retry_max: Duration,
 }
 
-impl Default for Patience {
+impl Default for Timeouts {
     fn default() -> Self {
         Self {
             connect: Duration::from_secs(5),

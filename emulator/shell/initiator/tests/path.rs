@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use initiator::{Path, PathState, Patience, Settings, discover};
+use initiator::{Path, PathState, Settings, Timeouts, discover};
 use scsi::iscsi::chap::Credentials;
 use scsi::iscsi::login::Identity;
 use scsi::iscsi::negotiation::Parameters;
@@ -74,9 +74,9 @@ fn settings(address: SocketAddr, number: u8) -> Settings {
     Settings {
         portals: vec![address],
         identity: identity(number),
-        patience: Patience {
+        patience: Timeouts {
             command: Duration::from_secs(5),
-            ..Patience::default()
+            ..Timeouts::default()
         },
     }
 }

@@ -4,7 +4,7 @@ use std::io::{Read, Write};
 use std::net::TcpListener;
 use std::time::Duration;
 
-use initiator::{Path, PathState, Patience, Settings};
+use initiator::{Path, PathState, Settings, Timeouts};
 use scsi::iscsi::frame::{Cut, Framing};
 use scsi::iscsi::login::{Identity, LoginProgress, Policy, Responder};
 use scsi::iscsi::negotiation::Parameters;
@@ -90,7 +90,7 @@ async fn a_command_whose_abort_was_refused_is_alive_and_may_still_be_answered() 
             expected_of_target: None,
             parameters: Parameters::default(),
         },
-        patience: Patience::default(),
+        patience: Timeouts::default(),
     });
     assert!(path.connected(Duration::from_secs(10)).await);
     let ready = || Command::TestUnitReady;

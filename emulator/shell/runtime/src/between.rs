@@ -2,7 +2,7 @@
 
 use std::fmt::Debug;
 
-use node::{Effect, Picture};
+use node::{Effect, NodeSnapshot};
 
 /// Sees what a node wants and shows before its machine does.
 pub trait Between: Debug + Send {
@@ -12,8 +12,8 @@ pub trait Between: Debug + Send {
     }
 
     /// What the node is said to be.
-    fn picture(&mut self, picture: Picture) -> Picture {
-        picture
+    fn snapshot(&mut self, snapshot: NodeSnapshot) -> NodeSnapshot {
+        snapshot
     }
 }
 

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use base::{DiskId, IoId, NodeId};
-use initiator::{Path, Patience, Settings};
+use initiator::{Path, Settings, Timeouts};
 use node::Event;
 use scsi::iscsi::login::Identity;
 use scsi::pr::Out;
@@ -228,9 +228,9 @@ fn settings(node: NodeId, disk: &DiskPath) -> Settings {
             expected_of_target: None,
             parameters: Default::default(),
         },
-        patience: Patience {
+        patience: Timeouts {
             command: ANSWER_DEADLINE,
-            ..Patience::default()
+            ..Timeouts::default()
         },
     }
 }

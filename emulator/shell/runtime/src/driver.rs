@@ -9,7 +9,7 @@ use std::io;
 
 use base::{HaltReason, NetworkId, NodeSet, Notice, RequestId};
 use bottom::netft::tunnel::is_tunnelled;
-use node::{Effect, Event, Frame, Node, Picture};
+use node::{Effect, Event, Frame, Node, NodeSnapshot};
 use rhs::family;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{mpsc, oneshot};
@@ -27,7 +27,7 @@ use crate::incarnation;
 use crate::mounts::Mounts;
 use crate::options::{Options, ServerOptions};
 use crate::server::ServerService;
-use crate::telemetry::{Saying, Sent, Voice};
+use crate::telemetry::{RecordKind, Sent, Telemetry};
 
 /// How many events are taken in at a time.
 const BATCH: usize = 256;
@@ -109,12 +109,12 @@ struct Driver {
     hosts: Hosts,
     /// Serves as long as the node runs.
     _server: Option<ServerService>,
-    voice: Voice,
+    telemetry: Telemetry,
     trace_frames: bool,
     mark: String,
     asked: BTreeMap<RequestId, oneshot::Sender<Answer>>,
-    shown: Option<Picture>,
-    /// Something happened that may have changed the picture.
+    shown: Option<NodeSnapshot>,
+    /// Something happened that may have changed the snapshot.
     touched: bool,
     halted: Option<HaltReason>,
     /// While the service hangs: the events that wait for it.
@@ -161,7 +161,7 @@ impl Driver {
             mounts,
             _server: server,
             hosts: Hosts::new(starter, inbox),
-            voice: Voice::new(),
+            telemetry: Telemetry::new(),
             trace_frames: options.trace_frames,
             mark: options.mark,
             asked: BTreeMap::new(),
@@ -215,7 +215,7 @@ impl Driver {
                 let _gone = answer.send(Answer::Done);
             }
             Input::Asked(Request::CountReports, answer) => {
-                let _gone = answer.send(Answer::Reports(self.voice.count()));
+                let _gone = answer.send(Answer::Reports(self.telemetry.count()));
             }
             Input::FabricGone => {
                 self.mounts.abort_all();
@@ -278,7 +278,8 @@ impl Driver {
             ..
         } = event
         {
-            self.voice.say(self.clock.mono(), Saying::DiskRefused);
+            self.telemetry
+                .say(self.clock.mono(), RecordKind::DiskRefused);
         }
         self.node.handle(self.clock.now(), event);
     }
@@ -336,8 +337,8 @@ impl Driver {
                     frame: frame.clone(),
                     bytes: bytes.clone(),
                 };
-                let saying = Saying::Sent(Box::new(sent));
-                self.voice.say(self.clock.mono(), saying);
+                let saying = RecordKind::Sent(Box::new(sent));
+                self.telemetry.say(self.clock.mono(), saying);
             }
             let to = NodeSet::one(to);
             self.fabric.send(ToFabric::Send { network, to, bytes });
@@ -357,15 +358,16 @@ impl Driver {
     }
 
     fn say(&self, notice: Notice) {
-        self.voice.say(self.clock.mono(), Saying::Notice(notice));
+        self.telemetry
+            .say(self.clock.mono(), RecordKind::Notice(notice));
     }
 
     fn show(&mut self) {
-        let picture = self.between.picture(self.node.picture());
-        if self.shown.as_ref() != Some(&picture) {
-            let saying = Saying::Picture(Box::new(picture.clone()));
-            self.voice.say(self.clock.mono(), saying);
-            self.shown = Some(picture);
+        let snapshot = self.between.snapshot(self.node.snapshot());
+        if self.shown.as_ref() != Some(&snapshot) {
+            let saying = RecordKind::NodeSnapshot(Box::new(snapshot.clone()));
+            self.telemetry.say(self.clock.mono(), saying);
+            self.shown = Some(snapshot);
         }
     }
 
@@ -376,7 +378,7 @@ impl Driver {
         self.fabric.finish().await;
         drop(self.hosts);
         family::kill(family::NODE, &self.mark);
-        self.voice.finish();
+        self.telemetry.finish();
     }
 }
 

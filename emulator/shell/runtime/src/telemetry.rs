@@ -6,16 +6,16 @@ use std::sync::mpsc::{self, SyncSender};
 use std::thread::{self, JoinHandle};
 
 use base::{NetworkId, NodeId, Notice, Timestamp};
-use node::{Frame, Picture};
+use node::{Frame, NodeSnapshot};
 use rhs::frames;
 
 /// One thing that a node says.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Saying {
+pub enum RecordKind {
     /// A notice for the event log.
     Notice(Notice),
     /// The node's state has changed to this.
-    Picture(Box<Picture>),
+    NodeSnapshot(Box<NodeSnapshot>),
     /// The node's own disk refused an operation, and the node knows.
     DiskRefused,
     /// The node has sent this, where it was told to say so.
@@ -39,27 +39,27 @@ wire::codec!(struct Sent { network, to, frame, bytes });
 
 /// One thing that a node says, with the time of its clock.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Said {
+pub struct Record {
     /// When.
     pub at: Timestamp,
     /// What.
-    pub what: Saying,
+    pub what: RecordKind,
 }
 
-impl wire::Codec for Said {
+impl wire::Codec for Record {
     fn encode(&self, writer: &mut wire::Writer) {
         self.at.encode(writer);
         match &self.what {
-            Saying::Notice(notice) => {
+            RecordKind::Notice(notice) => {
                 0_u8.encode(writer);
                 notice.encode(writer);
             }
-            Saying::Picture(picture) => {
+            RecordKind::NodeSnapshot(snapshot) => {
                 1_u8.encode(writer);
-                Picture::encode(picture, writer);
+                NodeSnapshot::encode(snapshot, writer);
             }
-            Saying::DiskRefused => 2_u8.encode(writer),
-            Saying::Sent(sent) => {
+            RecordKind::DiskRefused => 2_u8.encode(writer),
+            RecordKind::Sent(sent) => {
                 3_u8.encode(writer);
                 Sent::encode(sent, writer);
             }
@@ -69,11 +69,16 @@ impl wire::Codec for Said {
     fn decode(reader: &mut wire::Reader<'_>) -> Result<Self, wire::DecodeError> {
         let at = Timestamp::decode(reader)?;
         let what = match u8::decode(reader)? {
-            0 => Saying::Notice(Notice::decode(reader)?),
-            1 => Saying::Picture(Box::new(Picture::decode(reader)?)),
-            2 => Saying::DiskRefused,
-            3 => Saying::Sent(Box::new(Sent::decode(reader)?)),
-            tag => return Err(wire::DecodeError::UnknownTag { of: "Saying", tag }),
+            0 => RecordKind::Notice(Notice::decode(reader)?),
+            1 => RecordKind::NodeSnapshot(Box::new(NodeSnapshot::decode(reader)?)),
+            2 => RecordKind::DiskRefused,
+            3 => RecordKind::Sent(Box::new(Sent::decode(reader)?)),
+            tag => {
+                return Err(wire::DecodeError::UnknownTag {
+                    of: "RecordKind",
+                    tag,
+                });
+            }
         };
         Ok(Self { at, what })
     }
@@ -84,15 +89,15 @@ const QUEUE_MAX: usize = 1 << 16;
 
 /// Writes what a node says.
 #[derive(Debug)]
-pub(crate) struct Voice {
-    queue: SyncSender<Said>,
+pub(crate) struct Telemetry {
+    queue: SyncSender<Record>,
     writer: JoinHandle<()>,
     count: Cell<u64>,
 }
 
-impl Voice {
+impl Telemetry {
     pub(crate) fn new() -> Self {
-        let (queue, sayings) = mpsc::sync_channel::<Said>(QUEUE_MAX);
+        let (queue, sayings) = mpsc::sync_channel::<Record>(QUEUE_MAX);
         let writer = thread::spawn(move || {
             let mut stdout = io::stdout().lock();
             for said in sayings {
@@ -109,8 +114,8 @@ impl Voice {
         }
     }
 
-    pub(crate) fn say(&self, at: Timestamp, what: Saying) {
-        if self.queue.try_send(Said { at, what }).is_ok() {
+    pub(crate) fn say(&self, at: Timestamp, what: RecordKind) {
+        if self.queue.try_send(Record { at, what }).is_ok() {
             self.count.set(self.count.get() + 1);
         }
     }

@@ -11,7 +11,7 @@ use directory::gss::{Member, Rejection, Step};
 use directory::logon::Authority;
 use directory::ntlm::Names;
 
-use crate::door::Admission;
+use crate::proxy::Admission;
 
 /// The user without an account that has a name all the same.
 pub(crate) const GUEST: &str = "guest";

@@ -18,8 +18,8 @@ use smb_server::{
     OpenAction, OpenOptions, ShareBackend, SmbError, SmbPath, SmbResult, VolumeInfo,
 };
 
-use crate::door::Asker;
 use crate::fat::{Fat, matches};
+use crate::proxy::Asker;
 use crate::readers::{Readers, is_own};
 use crate::server::FLAG_ACCESS_BASED_ENUMERATION;
 use crate::spelling::{name_in, spelled};

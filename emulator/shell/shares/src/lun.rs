@@ -6,7 +6,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use initiator::{Path, Patience, Settings};
+use initiator::{Path, Settings, Timeouts};
 use scsi::iscsi::login::Identity;
 use scsi::iscsi::negotiation::Parameters;
 use scsi::pr::Out;
@@ -232,7 +232,7 @@ impl LunAddress {
                 expected_of_target: None,
                 parameters: Parameters::default(),
             },
-            patience: Patience::default(),
+            patience: Timeouts::default(),
         };
         let key = match self.key {
             None => None,

@@ -18,10 +18,10 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 use crate::disk::BlockDisk;
-use crate::door::{self, Admission, Asker, Door, TRANSFER_BYTES_MAX};
 use crate::fat::Fat;
 use crate::judged::Judged;
 use crate::mount::{Mount, UNMOUNT_MAX};
+use crate::proxy::{self, Admission, Asker, Proxy, TRANSFER_BYTES_MAX};
 use crate::random::Random;
 use crate::volume::{MountError, Unmounted, Volume};
 
@@ -147,7 +147,7 @@ struct VirtualServer {
     stop: ShutdownHandle,
     task: JoinHandle<io::Result<()>>,
     /// Where clients come in.
-    door: JoinHandle<()>,
+    proxy: JoinHandle<()>,
     shares: BTreeMap<String, Online>,
 }
 
@@ -198,13 +198,13 @@ impl Shares {
             .netbios_name(name.to_uppercase())
             .max_read_size(TRANSFER_BYTES_MAX)
             .max_write_size(TRANSFER_BYTES_MAX)
-            .user(door::USER, &password)
+            .user(proxy::USER, &password)
             .build()?;
         let behind = server.bind().await.map_err(failed)?;
         let asker = Asker::default();
         let admission = Arc::clone(&self.admission);
         let behind = (behind, nt_hash(&password));
-        let door = Door::new(name, admission, behind, guid(), asker.clone());
+        let proxy = Proxy::new(name, admission, behind, guid(), asker.clone());
         let online = VirtualServer {
             name: name.to_owned(),
             at,
@@ -212,7 +212,7 @@ impl Shares {
             asker,
             stop: server.shutdown_handle(),
             task: tokio::spawn(server.serve()),
-            door: tokio::spawn(Arc::new(door).serve(listener)),
+            proxy: tokio::spawn(Arc::new(proxy).serve(listener)),
             shares: BTreeMap::new(),
         };
         servers.insert(key(name), online);
@@ -227,8 +227,8 @@ impl Shares {
     pub async fn take_offline(&self, name: &str) -> Result<(), ShareError> {
         let gone = self.servers.lock().await.remove(&key(name));
         let mut server = gone.ok_or_else(|| ShareError::NoServer(name.to_owned()))?;
-        server.door.abort();
-        let _aborted = (&mut server.door).await;
+        server.proxy.abort();
+        let _aborted = (&mut server.proxy).await;
         for (_, share) in std::mem::take(&mut server.shares) {
             let _gone_already = server.config.remove_share(&share.name).await;
             unmounted(share).await;
@@ -378,13 +378,13 @@ impl Shares {
 impl Drop for Shares {
     fn drop(&mut self) {
         for server in self.servers.get_mut().values() {
-            server.door.abort();
+            server.proxy.abort();
             server.stop.shutdown();
         }
     }
 }
 
-/// All come in by the door. A share that fails over lets nobody keep a file open past its end, or
+/// All come in by the proxy. A share that fails over lets nobody keep a file open past its end, or
 /// cache what the next owner may change.
 fn admit(share: Share, is_read_only: bool) -> Share {
     let share = share.leases(false).durable_handles(false);
@@ -392,7 +392,7 @@ fn admit(share: Share, is_read_only: bool) -> Share {
         true => Access::Read,
         false => Access::ReadWrite,
     };
-    share.user(door::USER, access)
+    share.user(proxy::USER, access)
 }
 
 async fn unmounted(share: Online) {

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use initiator::{Patience, Settings};
+use initiator::{Settings, Timeouts};
 use scsi::iscsi::login::Identity;
 use scsi::iscsi::negotiation::Parameters;
 use scsi::pr::{Out, ReservationType};
@@ -15,11 +15,11 @@ use smb_server::{FileTimes, OpenAction, OpenIntent, OpenOptions, ShareBackend, S
 
 use crate::admission::Everybody;
 use crate::disk::{ImageFile, lay_out_blank};
-use crate::door::Asker;
 use crate::fat::Fat;
 use crate::judged::Judged;
 use crate::lun::Lun;
 use crate::mount::Mount;
+use crate::proxy::Asker;
 use crate::server::{Contents, FLAG_ACCESS_BASED_ENUMERATION, ShareError, ShareSpec, Shares};
 use crate::volume::{MountError, Volume};
 
@@ -206,7 +206,7 @@ fn settings(portal: SocketAddr, node: u8) -> Settings {
             expected_of_target: None,
             parameters: Parameters::default(),
         },
-        patience: Patience::default(),
+        patience: Timeouts::default(),
     }
 }
 

@@ -102,8 +102,8 @@ impl Shared {
     /// Someone from outside takes or clears a reservation.
     pub(crate) fn intrude(&self, name: &str, lun: Lun, what: Intrusion) -> Result<(), String> {
         let core = &mut *self.core();
-        let picture = core.target.picture(lun);
-        let held = picture.kind.is_some() || picture.reserved_by.is_some();
+        let reservation_state = core.target.reservation_state(lun);
+        let held = reservation_state.kind.is_some() || reservation_state.reserved_by.is_some();
         if what == Intrusion::Preempt && !held {
             return Err(format!(
                 "nobody has reserved LUN {}: there is nothing to preempt",

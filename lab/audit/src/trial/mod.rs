@@ -323,7 +323,7 @@ impl<'a> Trial<'a> {
             .quorum_lost_at
             .is_some_and(|it| now.since(it) >= STABLE / 2);
         self.outcome.violation = world
-            .jury
+            .checkers
             .violations()
             .first()
             .map(|it| format!("{}: {}", it.checker, it.what));

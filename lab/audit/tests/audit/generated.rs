@@ -1,11 +1,11 @@
 //! Seeded properties of generated clusters. `LOOKSALIVE_CLUSTERS` sets how many are tried.
 
-use play::Backend;
 use std::time::Duration;
 
 use admin::Snapshot;
 use audit::{Options, Played};
 use base::Rng;
+use play::Backend;
 
 use super::{audit_with, lab, read, run, verdict_of};
 

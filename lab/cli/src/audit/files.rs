@@ -8,8 +8,8 @@ use audit::{Audit, FailureKind, Progress, Report};
 
 use crate::run;
 
-/// Most roles of a cluster whose replays are pages; a picture of more shows nothing.
-const ROLES_FILMED_MAX: usize = 60;
+/// Most roles of a cluster whose replays are pages; a snapshot of more shows nothing.
+const ROLES_RECORDED_MAX: usize = 60;
 /// Most replays beside a page: those of findings, then of single failures, then of pairs.
 const REPLAYS_MAX: usize = 200;
 
@@ -61,17 +61,17 @@ pub(super) fn html(path: &Path, audit: &Audit, progress: Progress<'_>) -> anyhow
     replayed.sort_by_key(rank);
     replayed.truncate(REPLAYS_MAX);
     fs::create_dir_all(&folder)?;
-    let is_filmed = report.roles.len() <= ROLES_FILMED_MAX;
+    let is_recorded = report.roles.len() <= ROLES_RECORDED_MAX;
     let write = |at: &usize| {
         write_replay(
             audit,
             *at,
             &folder.join(format!("failure-{}", at + 1)),
-            is_filmed,
+            is_recorded,
         )
     };
     audit::in_parallel(&replayed, ("writing replays", progress), write)?;
-    let ending = if is_filmed { "html" } else { "lab.yaml" };
+    let ending = if is_recorded { "html" } else { "lab.yaml" };
     let link = |at: usize| {
         replayed
             .contains(&at)
@@ -80,14 +80,19 @@ pub(super) fn html(path: &Path, audit: &Audit, progress: Progress<'_>) -> anyhow
     Ok(fs::write(path, report.html(&link))?)
 }
 
-fn write_replay(audit: &Audit, failure: usize, stem: &Path, is_filmed: bool) -> anyhow::Result<()> {
+fn write_replay(
+    audit: &Audit,
+    failure: usize,
+    stem: &Path,
+    is_recorded: bool,
+) -> anyhow::Result<()> {
     let (text, path): (String, PathBuf) = (audit.replay(failure)?, stem.with_extension("lab.yaml"));
     fs::write(path, &text)?;
-    if is_filmed {
+    if is_recorded {
         let lab = file::check("the replay", text.as_bytes())
             .lab
             .context("a replay is no lab")?;
-        fs::write(stem.with_extension("html"), run::filmed_page(lab)?)?;
+        fs::write(stem.with_extension("html"), run::recorded_page(lab)?)?;
     }
     Ok(())
 }

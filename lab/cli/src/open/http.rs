@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use page::{Route, WISH_BYTES_MAX};
+use page::{RUN_REQUEST_BYTES_MAX, Route};
 
 /// Longest head of a request, in bytes.
 const HEAD_BYTES_MAX: u64 = 16 << 10;
@@ -215,7 +215,7 @@ fn body(head: &httparse::Request<'_, '_>, mut stream: impl Read) -> Result<Vec<u
         > head
             .path
             .and_then(Route::of)
-            .map_or(WISH_BYTES_MAX, Route::bytes_max)
+            .map_or(RUN_REQUEST_BYTES_MAX, Route::bytes_max)
     {
         return Err(Refusal(413, "a request has at most 2 MiB, an audit 32 MiB"));
     }

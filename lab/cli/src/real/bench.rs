@@ -3,13 +3,12 @@
 
 mod failover;
 
-use play::Backend;
-use play::requests;
 use std::time::Duration;
 
 use base::Timestamp;
 use clap::{Args, Subcommand};
 use plan::Plan;
+use play::{Backend, requests};
 use serde_json::json;
 use sim::shape::{Shape, WitnessShape};
 use sim::{Options, World};

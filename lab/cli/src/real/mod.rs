@@ -34,7 +34,7 @@ mod up;
 use anyhow::Context;
 use clap::Subcommand;
 use file::model::Lab;
-use page::Film;
+use page::Recording;
 use play::Session;
 use play::report::RunReport;
 
@@ -129,9 +129,9 @@ pub(crate) fn play(
     lab: Lab,
     seed: u64,
     backend: Backend,
-    (expose, filmed): (Option<Expose>, bool),
+    (expose, recorded): (Option<Expose>, bool),
     pcap: Option<&mut Option<Vec<u8>>>,
-) -> anyhow::Result<(RunReport, Option<Film>)> {
+) -> anyhow::Result<(RunReport, Option<Recording>)> {
     let machines = backend
         .machines()
         .context("the simulator has no machines")?;
@@ -139,7 +139,7 @@ pub(crate) fn play(
     descriptors::allow_many();
     let capture = pcap.is_some().then(lab::Capture::default);
     let live = local::build(&lab, seed, (machines, expose), 1, capture.clone())?;
-    let played = run::play_session(&mut Session::on(lab, live, seed), seed, filmed);
+    let played = run::play_session(&mut Session::on(lab, live, seed), seed, recorded);
     if let Some((pcap, capture)) = pcap.zip(capture) {
         *pcap = capture.file();
         if let dropped @ 1.. = capture.dropped() {

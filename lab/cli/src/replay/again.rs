@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Error, bail, ensure};
 use base::Timestamp;
 use file::model::{Lab, Step, StepKind};
-use page::wish::Wished;
+use page::run_request::RequestedAct;
 use play::log::{What, WorldEvent};
 use play::report::{RunReport, Verdict};
 use play::snapshot::Snapshot;
@@ -72,7 +72,12 @@ impl Run {
     }
 
     /// The same run up to a time, which follows the look at `place`, when something is done.
-    pub(super) fn with(&self, what: &Wished, at: Timestamp, place: usize) -> anyhow::Result<Self> {
+    pub(super) fn with(
+        &self,
+        what: &RequestedAct,
+        at: Timestamp,
+        place: usize,
+    ) -> anyhow::Result<Self> {
         let mut run = self.clone();
         match &mut run {
             Self::Scenario(lab, _, acts) => {

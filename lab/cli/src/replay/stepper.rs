@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Context, anyhow, bail};
 use base::Timestamp;
 use page::deed::braced;
-use page::wish::Wished;
+use page::run_request::RequestedAct;
 
 use super::again::Run;
 use super::tape::{Tape, millis};
@@ -112,10 +112,10 @@ impl Stepper {
             "p" => self.picture(rest)?,
             "d" => differences(&self.run, self.before, self.place)?,
             "f" | "o" if !rest.is_empty() => {
-                self.act(&Wished {
+                self.act(&RequestedAct {
                     fault: words("f"),
                     step: words("o"),
-                    ..Wished::default()
+                    ..RequestedAct::default()
                 })?;
             }
             "u" => self.undo()?,
@@ -188,7 +188,7 @@ impl Stepper {
     }
 
     /// The past stays, and the rest is played anew.
-    fn act(&mut self, what: &Wished) -> anyhow::Result<()> {
+    fn act(&mut self, what: &RequestedAct) -> anyhow::Result<()> {
         let at = self.now + JUST_AFTER;
         let run = self.run.with(what, at, self.tape.place_at(self.now))?;
         let tape = Tape::of(&run, |_| true)?;

@@ -1,10 +1,9 @@
 //! What was said in a run, look by look: enough to move through it without playing it.
 
-use play::Backend;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use base::Timestamp;
-use play::words;
+use play::{Backend, words};
 use sim::World;
 
 use super::again::{End, Run};
@@ -39,7 +38,7 @@ impl Tape {
     pub(super) fn of(run: &Run, goes_on: impl Fn(&Look) -> bool) -> anyhow::Result<Self> {
         let (mut looks, mut heard, mut told) = (Vec::new(), 0, 0);
         let mut watch = |world: &World| {
-            let broken = world.jury.violations();
+            let broken = world.checkers.violations();
             looks.push(Look {
                 at: world.now(),
                 lines: lines(world, heard),

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use base::{Incarnation, Now, Timestamp};
 use lab::{Live, LiveOptions};
-use node::{Effect, Event, Node, NodeConfig, Picture};
+use node::{Effect, Event, Node, NodeConfig, NodeSnapshot};
 use plan::Plan;
 use play::report::RunReport;
 use play::{Session, play_in};
@@ -107,7 +107,7 @@ impl Service for Meddled {
         );
     }
 
-    fn picture(&self) -> Picture {
-        self.0.picture()
+    fn snapshot(&self) -> NodeSnapshot {
+        self.0.snapshot()
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use base::{NodeId, Notice, ResourceState, StateChangeCause};
 use middle::database::{Hive, Value};
-use node::{Effect, Picture};
+use node::{Effect, NodeSnapshot};
 use runtime::Between;
 use top::api::AdminReply;
 use top::rcm::{EntryPoint, HostCommand};
@@ -53,13 +53,13 @@ impl Between for SaysYes {
 struct OtherDatabase;
 
 impl Between for OtherDatabase {
-    fn picture(&mut self, mut picture: Picture) -> Picture {
-        if Some(picture.node) == NodeId::new(2) {
+    fn snapshot(&mut self, mut snapshot: NodeSnapshot) -> NodeSnapshot {
+        if Some(snapshot.node) == NodeId::new(2) {
             let mut hive = Hive::default();
             hive.set("", "ClusterName", Value::Text("another".into()));
-            picture.hive = Arc::new(hive);
+            snapshot.hive = Arc::new(hive);
         }
-        picture
+        snapshot
     }
 }
 
@@ -101,12 +101,12 @@ impl Between for ClaimsQuorum {
         Some(effect).filter(|_| !ends)
     }
 
-    fn picture(&mut self, mut picture: Picture) -> Picture {
-        if let Some((_, members)) = picture.view.as_mut().filter(|_| self.is_alone) {
-            *members = base::NodeSet::one(picture.node);
-            (picture.ready, picture.quorum) = (true, base::QuorumState::Held);
+    fn snapshot(&mut self, mut snapshot: NodeSnapshot) -> NodeSnapshot {
+        if let Some((_, members)) = snapshot.view.as_mut().filter(|_| self.is_alone) {
+            *members = base::NodeSet::one(snapshot.node);
+            (snapshot.ready, snapshot.quorum) = (true, base::QuorumState::Held);
         }
-        picture
+        snapshot
     }
 }
 
@@ -115,10 +115,10 @@ impl Between for ClaimsQuorum {
 struct KeepsDisks(std::collections::BTreeSet<base::DiskId>);
 
 impl Between for KeepsDisks {
-    fn picture(&mut self, mut picture: Picture) -> Picture {
-        self.0.extend(&picture.disks);
-        picture.disks = self.0.iter().copied().collect();
-        picture
+    fn snapshot(&mut self, mut snapshot: NodeSnapshot) -> NodeSnapshot {
+        self.0.extend(&snapshot.disks);
+        snapshot.disks = self.0.iter().copied().collect();
+        snapshot
     }
 }
 

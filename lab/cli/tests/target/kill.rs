@@ -62,9 +62,14 @@ impl Model {
     }
 
     fn registrations(&self) -> Vec<Registration> {
-        let picture = self.array.picture(LUN);
-        let kind = |holds: bool| picture.kind.filter(|_| holds).map(|kind| kind as u8);
-        let mut told: Vec<Registration> = picture
+        let reservation_state = self.array.reservation_state(LUN);
+        let kind = |holds: bool| {
+            reservation_state
+                .kind
+                .filter(|_| holds)
+                .map(|kind| kind as u8)
+        };
+        let mut told: Vec<Registration> = reservation_state
             .registrations
             .iter()
             .map(|it| (it.initiator.clone(), it.key.value(), kind(it.is_holder)))

@@ -32,7 +32,7 @@ pub use applications::Applications;
 pub use backend::{Asked, Backend, LabState, MachineSeen, Stop, Unable};
 pub use machine_state::MachineState;
 pub use machines::Due;
-pub use node::Picture;
+pub use node::NodeSnapshot;
 pub use player::{
     Act, Acts, Answered, Asking, Attempt, Expecting, Nobody, Pupil, Watcher, ahead, is_disruptive,
     picture, play_in, play_lesson, play_watched, play_with, prepare, status_messages,

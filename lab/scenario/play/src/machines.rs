@@ -1,4 +1,5 @@
-//! The rules of the nodes' machines: power, starts and stops of the cluster service, hangs, reboots.
+//! The rules of the nodes' machines: power, starts and stops of the cluster service, hangs,
+//! reboots.
 //!
 //! They change a machine's [`MachineState`] and send the backend a [`MachineCommand`].
 
@@ -16,7 +17,7 @@ use crate::log::WorldEvent;
 use crate::machine_state::MachineState;
 
 /// How long a machine that shuts down in order waits for the cluster service.
-pub(crate) const SHUTDOWN_PATIENCE: Duration = Duration::from_secs(120);
+pub(crate) const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(120);
 /// How soon a service is started again at the earliest that could not be started.
 const START_AGAIN: Duration = Duration::from_secs(1);
 
@@ -121,7 +122,7 @@ pub fn reboot(lab: &mut dyn Backend, node: NodeId) {
     };
     machine.reboots = true;
     let timeout = if machine.runs {
-        SHUTDOWN_PATIENCE
+        SHUTDOWN_TIMEOUT
     } else {
         Duration::ZERO
     };
@@ -205,7 +206,7 @@ pub fn thaw(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> {
 }
 
 fn hang_policy(lab: &dyn Backend, node: NodeId) -> HangPolicy {
-    let hive = lab.picture(node).map(|picture| &*picture.hive);
+    let hive = lab.snapshot(node).map(|snapshot| &*snapshot.hive);
     HangPolicy::read(hive.unwrap_or(&Hive::default()), lab.plan.generation)
 }
 
@@ -376,7 +377,7 @@ pub(crate) fn restore_database(lab: &mut dyn Backend, node: NodeId) {
 /// Keeps the newest cluster database that a member has.
 pub(crate) fn back_up_database(lab: &mut dyn Backend) {
     let members = lab.plan.all();
-    let shown = members.iter().filter_map(|node| lab.picture(node));
+    let shown = members.iter().filter_map(|node| lab.snapshot(node));
     let newest = shown
         .max_by_key(|it| it.tag)
         .map(|it| (it.tag, it.hive.clone()));

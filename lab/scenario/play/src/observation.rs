@@ -10,7 +10,7 @@ use base::{
     ResourceId, ResourceState, Timestamp,
 };
 use middle::quorum::Tally;
-use node::Picture;
+use node::NodeSnapshot;
 use surroundings::Life;
 use top::rcm::{ResourceParameters, is_elsewhere};
 
@@ -146,24 +146,24 @@ impl GroupSeen {
 pub struct Observer<'a> {
     world: &'a dyn Backend,
     /// Of the live nodes.
-    pictures: Vec<&'a Picture>,
-    authority: Option<&'a Picture>,
+    snapshots: Vec<&'a NodeSnapshot>,
+    authority: Option<&'a NodeSnapshot>,
 }
 
 impl<'a> Observer<'a> {
     /// An observer of the world as it is now.
     #[must_use]
     pub fn of(world: &'a dyn Backend) -> Self {
-        let pictures: Vec<&Picture> = world
+        let snapshots: Vec<&NodeSnapshot> = world
             .live()
             .iter()
-            .filter_map(|it| world.picture(it))
+            .filter_map(|it| world.snapshot(it))
             .collect();
-        let active = pictures.iter().copied().filter(|it| is_active(it));
+        let active = snapshots.iter().copied().filter(|it| is_active(it));
         let authority = active.max_by_key(|it| it.view.map(|(view, _)| view.epoch));
         Self {
             world,
-            pictures,
+            snapshots,
             authority,
         }
     }
@@ -171,7 +171,7 @@ impl<'a> Observer<'a> {
     /// Nodes that are active members of a view with quorum.
     #[must_use]
     pub fn quorate(&self) -> NodeSet {
-        let active = self.pictures.iter().filter(|it| is_active(it));
+        let active = self.snapshots.iter().filter(|it| is_active(it));
         active
             .map(|it| it.node)
             .collect::<NodeSet>()
@@ -188,9 +188,9 @@ impl<'a> Observer<'a> {
     /// not count it: down if that one has a later view, as after a pause, or else still joining.
     #[must_use]
     pub fn disputed(&self, node: NodeId) -> Option<NodeState> {
-        let own = self.pictures.iter().find(|it| it.node == node)?;
+        let own = self.snapshots.iter().find(|it| it.node == node)?;
         let (view, members) = own.view.filter(|_| own.state != NodeState::Joining)?;
-        let peers = self.pictures.iter().filter(|it| members.contains(it.node));
+        let peers = self.snapshots.iter().filter(|it| members.contains(it.node));
         let others = peers.filter_map(|it| it.view);
         let without = others.filter(|(_, members)| !members.contains(node));
         let newest = without.map(|(view, _)| view.epoch).max()?;
@@ -209,28 +209,28 @@ impl<'a> Observer<'a> {
     /// A resource.
     #[must_use]
     pub fn resource(&self, resource: ResourceId) -> ResourceSeen {
-        see_resource(self.world, &self.pictures, resource)
+        see_resource(self.world, &self.snapshots, resource)
     }
 }
 
 /// The node whose tables count: a live active member of the newest view.
-pub fn authority(world: &dyn Backend) -> Option<&Picture> {
+pub fn authority(world: &dyn Backend) -> Option<&NodeSnapshot> {
     Observer::of(world).authority
 }
 
 fn see_node(observer: &Observer<'_>, node: NodeId) -> NodeSeen {
-    let (life, pictures) = (observer.world.life(node), &observer.pictures);
-    let picture = pictures.iter().find(|picture| picture.node == node);
-    let counted_in = |it: &&&Picture| {
+    let (life, snapshots) = (observer.world.life(node), &observer.snapshots);
+    let snapshot = snapshots.iter().find(|snapshot| snapshot.node == node);
+    let counted_in = |it: &&&NodeSnapshot| {
         is_active(it) && it.view.is_some_and(|(_, members)| members.contains(node))
     };
-    let state = match picture {
-        Some(picture) => picture.state,
+    let state = match snapshot {
+        Some(snapshot) => snapshot.state,
         // The cluster has not noticed yet: it still counts the node as a member.
-        None if pictures.iter().any(|it| counted_in(&it)) => NodeState::Up,
+        None if snapshots.iter().any(|it| counted_in(&it)) => NodeState::Up,
         None => NodeState::Down,
     };
-    let judge = observer.authority.or(picture.copied());
+    let judge = observer.authority.or(snapshot.copied());
     NodeSeen {
         life,
         state,
@@ -238,37 +238,41 @@ fn see_node(observer: &Observer<'_>, node: NodeId) -> NodeSeen {
             .and_then(|it| it.standings.get(&node))
             .copied()
             .unwrap_or_default(),
-        version: picture.map(|it| it.version),
-        view: picture
+        version: snapshot.map(|it| it.version),
+        view: snapshot
             .and_then(|it| it.view)
             .map_or(NodeSet::EMPTY, |(_, members)| members),
-        quorate: picture.is_some_and(|it| is_active(it)),
-        votes: picture.and_then(|it| it.tally),
-        tag: picture.map(|it| it.tag),
+        quorate: snapshot.is_some_and(|it| is_active(it)),
+        votes: snapshot.and_then(|it| it.tally),
+        tag: snapshot.map(|it| it.tag),
     }
 }
 
-fn see_resource(world: &dyn Backend, pictures: &[&Picture], resource: ResourceId) -> ResourceSeen {
+fn see_resource(
+    world: &dyn Backend,
+    snapshots: &[&NodeSnapshot],
+    resource: ResourceId,
+) -> ResourceSeen {
     let mut seen = ResourceSeen::default();
     let (really, is_hosted) = (really_on(world, resource), is_hosted(world, resource));
     let has_ended = |node| world.outside.products().is_failing(node, resource);
-    for picture in pictures {
-        let believed = picture.running.get(&resource).copied().unwrap_or_default();
-        let runs = really.contains(picture.node);
-        let works = runs && works(world, picture.node, resource);
+    for snapshot in snapshots {
+        let believed = snapshot.running.get(&resource).copied().unwrap_or_default();
+        let runs = really.contains(snapshot.node);
+        let works = runs && works(world, snapshot.node, resource);
         let state = match believed {
             ResourceState::Online if !works => ResourceState::Failed,
             // Nobody's table has it, and yet it is there.
-            ResourceState::Offline if is_hosted && runs && !has_ended(picture.node) => {
+            ResourceState::Offline if is_hosted && runs && !has_ended(snapshot.node) => {
                 ResourceState::Online
             }
             believed => believed,
         };
         if runs {
-            seen.running_on.insert(picture.node);
+            seen.running_on.insert(snapshot.node);
         }
         if state != ResourceState::Offline {
-            seen.on.insert(picture.node, state);
+            seen.on.insert(snapshot.node, state);
         }
     }
     for node in left_alone(world, resource).iter() {
@@ -302,7 +306,7 @@ fn left_alone(world: &dyn Backend, resource: ResourceId) -> NodeSet {
 fn has_no_service(world: &dyn Backend, node: NodeId) -> bool {
     match world.life(node) {
         Life::Stopped => true,
-        Life::Running => world.picture(node).is_none(),
+        Life::Running => world.snapshot(node).is_none(),
         Life::Off | Life::Frozen => false,
     }
 }

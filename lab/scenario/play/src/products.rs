@@ -1,7 +1,7 @@
 //! Runs the models of SQL Server, Hyper-V and Storage Spaces Direct, alike on every backend.
 
 use base::{NodeId, Notice, Timestamp};
-use surroundings::products::{Effects, Products, Sight};
+use surroundings::products::{Effects, Inputs, Products};
 
 use crate::backend::{Backend, LabState, MachineCommand};
 use crate::checkers::{Change, is_active};
@@ -40,8 +40,8 @@ fn update(world: &mut dyn Backend) {
 }
 
 fn look(world: &LabState, now: Timestamp, products: &mut Products) -> Effects {
-    let is_member = |it: &NodeId| world.picture(*it).is_some_and(is_active);
-    products.update(Sight {
+    let is_member = |it: &NodeId| world.snapshot(*it).is_some_and(is_active);
+    products.update(Inputs {
         now,
         changes: world.changes,
         plan: &world.plan,
@@ -52,7 +52,7 @@ fn look(world: &LabState, now: Timestamp, products: &mut Products) -> Effects {
         killed: world.those(|it| it.was_killed && !it.runs),
         hung: world.those(|it| it.hung),
         active: world.live().iter().filter(is_member).collect(),
-        picture: &|node| world.picture(node),
+        snapshot: &|node| world.snapshot(node),
         reply: &|request| world.asked(request)?.reply.as_ref(),
     })
 }

@@ -96,8 +96,8 @@ struct Open {
 
 /// A lab with its backend.
 ///
-/// Nearly everything is written for any backend, as `Session<dyn Backend>`, and so is compiled once.
-/// A session that owns a particular backend dereferences to that.
+/// Nearly everything is written for any backend, as `Session<dyn Backend>`, and so is compiled
+/// once. A session that owns a particular backend dereferences to that.
 #[derive(Clone, Debug)]
 pub struct Session<W: ?Sized = dyn Backend> {
     lab: Lab,

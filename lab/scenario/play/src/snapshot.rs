@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use base::{GroupState, NodeId, QuorumState, Timestamp};
-use node::Picture;
+use node::NodeSnapshot;
 use plan::Names;
 use surroundings::Life;
 
@@ -35,8 +35,8 @@ impl Snapshot {
                 Life::Frozen => "frozen",
             };
             rows.insert(name.clone(), life.to_owned());
-            if let Some(picture) = world.picture(*node) {
-                node_rows(picture, &name, names, &mut rows);
+            if let Some(snapshot) = world.snapshot(*node) {
+                node_rows(snapshot, &name, names, &mut rows);
             }
         }
         for (group, of_group) in &seen.groups {
@@ -94,41 +94,46 @@ impl fmt::Display for Snapshot {
     }
 }
 
-fn node_rows(picture: &Picture, name: &str, names: &Names, rows: &mut BTreeMap<String, String>) {
+fn node_rows(
+    snapshot: &NodeSnapshot,
+    name: &str,
+    names: &Names,
+    rows: &mut BTreeMap<String, String>,
+) {
     let mut row = |what: &str, value: String| {
         rows.insert(format!("{name} {what}"), value);
     };
-    row("life", picture.incarnation.to_string());
-    if let Some((view, members)) = picture.view {
-        let open = if picture.ready { "open" } else { "not open" };
+    row("life", snapshot.incarnation.to_string());
+    if let Some((view, members)) = snapshot.view {
+        let open = if snapshot.ready { "open" } else { "not open" };
         let members = names.of_nodes(members);
         row("view", format!("{} of {members}, {open}", view.epoch));
     }
-    let quorum = match picture.quorum {
+    let quorum = match snapshot.quorum {
         QuorumState::Absent => "absent",
         QuorumState::Arbitrating => "the witness is tried",
         QuorumState::Held => "held",
     };
     row("quorum", quorum.to_owned());
-    if let Some(tally) = picture.tally {
+    if let Some(tally) = snapshot.tally {
         let votes = format!("{} of {}, {} needed", tally.have, tally.total, tally.needed);
         row("votes", votes);
     }
-    row("replica", picture.tag.to_string());
-    let lock: Option<NodeId> = picture.lock_owner;
+    row("replica", snapshot.tag.to_string());
+    let lock: Option<NodeId> = snapshot.lock_owner;
     row(
         "update lock",
         lock.map_or("nobody".to_owned(), |it| names.of_node(it)),
     );
-    let disks: Vec<String> = picture.disks.iter().map(|it| names.of_disk(*it)).collect();
+    let disks: Vec<String> = snapshot.disks.iter().map(|it| names.of_disk(*it)).collect();
     row("holds", disks.join(", "));
-    let witness = if picture.witness_held {
+    let witness = if snapshot.witness_held {
         "held"
     } else {
         "not held"
     };
     row("witness", witness.to_owned());
-    for (group, of_group) in &picture.groups {
+    for (group, of_group) in &snapshot.groups {
         let what = format!("table: {}", names.of_group(*group));
         row(&what, names.of_node(of_group.owner));
     }

@@ -124,8 +124,9 @@ impl DiskPaths {
     /// Whether a node's commands get to a disk.
     #[must_use]
     pub fn reaches(&self, node: NodeId, disk: DiskId, networks: &Networks) -> bool {
-        let is_cut = self.rules.iter().any(|(_, rule)| {
-            matches!(*rule, Rule::UnitUnreachable(unit, from) if unit == disk && from.contains(node))
+        let is_cut = self.rules.iter().any(|(_, rule)| match *rule {
+            Rule::UnitUnreachable(unit, from) => unit == disk && from.contains(node),
+            _ => false,
         });
         let has_path = |array: &usize| self.open_portal(node, *array, networks).is_some();
         !is_cut && !self.detached.contains(&disk) && self.arrays.get(&disk).is_some_and(has_path)

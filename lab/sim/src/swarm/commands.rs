@@ -18,7 +18,7 @@ use top::rcm::model::{GroupSettings, ResourceSettings};
 use top::restype::{ResourceKind, Runner};
 
 use super::draw::QUIET;
-use super::{Act, Deed};
+use super::{Act, AdminAction};
 
 const STREAM: u64 = 0x460;
 /// The name of the group and of the resource type that are created and deleted.
@@ -270,7 +270,8 @@ fn delete_scratch_group(plan: &Plan) -> Option<AdminCommand> {
 /// Appends commands to the acts of one seed in four, and now and then a stop of the whole cluster.
 pub(super) fn draw(seed: u64, plan: &Plan, length: Duration, acts: &mut Vec<(Duration, Act)>) {
     let mut rng = Rng::new(seed, STREAM);
-    let is_forced = |(_, act): &(Duration, Act)| matches!(act, Act::Deed(Deed::ForceQuorum(_)));
+    let is_forced =
+        |(_, act): &(Duration, Act)| matches!(act, Act::AdminAction(AdminAction::ForceQuorum(_)));
     if rng.below(4) != 0 || acts.iter().any(is_forced) {
         return;
     }
@@ -296,7 +297,7 @@ fn pick(plan: &Plan, rng: &mut Rng) -> Option<Act> {
     }
     let resources: Vec<_> = plan.model.resources.iter().collect();
     let (resource, settings) = *rng.pick(&resources)?;
-    Some(Act::Deed(Deed::Command(Command {
+    Some(Act::AdminAction(AdminAction::Command(Command {
         kind: *rng.pick(&KINDS)?,
         nodes: [*rng.pick(&nodes)?, *rng.pick(&nodes)?],
         group: settings.group,

@@ -8,7 +8,7 @@ use base::{NodeSet, NodeStanding, NodeState, QuorumState};
 use middle::database::Hive;
 use middle::settings::Settings;
 use middle::settings::votes::{self, WitnessId};
-use node::Picture;
+use node::NodeSnapshot;
 use play::checkers::is_active;
 use serde::{Deserialize, Serialize};
 
@@ -82,16 +82,16 @@ impl Reached {
 
     /// Adds those that hold now.
     pub(super) fn observe(&mut self, world: &World) {
-        let pictures = || {
+        let snapshots = || {
             world
                 .plan
                 .servers()
                 .iter()
-                .filter_map(|node| world.picture(node))
+                .filter_map(|node| world.snapshot(node))
         };
         for (condition, _) in CONDITIONS {
             if !self.0.contains(&condition)
-                && pictures().any(|own| condition.holds(world, own, pictures()))
+                && snapshots().any(|own| condition.holds(world, own, snapshots()))
             {
                 self.0.insert(condition);
             }
@@ -114,15 +114,20 @@ impl Condition {
     fn holds<'a>(
         self,
         world: &World,
-        own: &Picture,
-        all: impl Iterator<Item = &'a Picture>,
+        own: &NodeSnapshot,
+        all: impl Iterator<Item = &'a NodeSnapshot>,
     ) -> bool {
-        let members =
-            |picture: &Picture| picture.view.map(|(_, members)| members).unwrap_or_default();
+        let members = |snapshot: &NodeSnapshot| {
+            snapshot
+                .view
+                .map(|(_, members)| members)
+                .unwrap_or_default()
+        };
         let mut peers = all.filter(|other| other.node != own.node);
         let regroups = own.state != NodeState::Joining && !own.ready;
         // Within a view that has ended, some members have applied the change and others have not.
-        let is_behind = |other: &Picture| members(own).contains(other.node) && other.tag > own.tag;
+        let is_behind =
+            |other: &NodeSnapshot| members(own).contains(other.node) && other.tag > own.tag;
         let machine = || world.machine(own.node);
         let is_frozen = || machine().is_some_and(|machine| machine.frozen);
         let has = |standing| own.standings.values().any(|known| *known == standing);

@@ -11,7 +11,9 @@ use surroundings::script::Behaviour;
 use surroundings::{Fault, MachineFault, storage};
 
 use super::outline::{another_release, draw_shape};
-use super::{Act, Deed, SwarmPlan, commands, hangs, operations, products, properties, requests};
+use super::{
+    Act, AdminAction, SwarmPlan, commands, hangs, operations, products, properties, requests,
+};
 use crate::shape::Shape;
 use crate::world::Options;
 
@@ -42,7 +44,7 @@ enum Class {
     Reservation,
     Resource,
     Witness,
-    Deeds,
+    AdminActions,
     Clock,
     Clog,
     Monitors,
@@ -63,7 +65,7 @@ const CLASSES: [Class; 18] = [
     Class::Reservation,
     Class::Resource,
     Class::Witness,
-    Class::Deeds,
+    Class::AdminActions,
     Class::Clock,
     Class::Clog,
     Class::Monitors,
@@ -203,8 +205,8 @@ impl<'a> Drawer<'a> {
     }
 
     fn act(&mut self, class: Class) -> Option<Act> {
-        if class == Class::Deeds {
-            return self.deed().map(Act::Deed);
+        if class == Class::AdminActions {
+            return self.action().map(Act::AdminAction);
         }
         let faults = match class {
             Class::Power => vec![self.machine(&[
@@ -236,7 +238,7 @@ impl<'a> Drawer<'a> {
                 }
                 vec![Fault::WitnessUnreachable(self.some_nodes())]
             }
-            Class::Deeds => return None,
+            Class::AdminActions => return None,
             Class::Clock => vec![self.clock()?],
             Class::Clog => vec![self.clog()?],
             Class::Monitors => vec![self.machine(&[MachineFault::KillMonitors])?],
@@ -408,13 +410,13 @@ impl<'a> Drawer<'a> {
         })
     }
 
-    fn deed(&mut self) -> Option<Deed> {
+    fn action(&mut self) -> Option<AdminAction> {
         let (groups, resources) = (self.groups.clone(), self.resources.clone());
         Some(match self.rng.below(5) {
-            0 | 1 => Deed::MoveGroup(self.pick(&groups)?),
-            2 => Deed::Pause(self.pick_node()?, self.rng.chance(500_000)),
-            3 => Deed::Resume(self.pick_node()?),
-            _ => Deed::FailResource(self.pick(&resources)?),
+            0 | 1 => AdminAction::MoveGroup(self.pick(&groups)?),
+            2 => AdminAction::Pause(self.pick_node()?, self.rng.chance(500_000)),
+            3 => AdminAction::Resume(self.pick_node()?),
+            _ => AdminAction::FailResource(self.pick(&resources)?),
         })
     }
 

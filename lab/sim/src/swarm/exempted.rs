@@ -24,7 +24,7 @@ struct Total {
 impl Exemptions {
     /// Those of a run so far.
     pub(super) fn of(world: &dyn Backend) -> Self {
-        let overlaps = world.jury.overlaps().cloned();
+        let overlaps = world.checkers.overlaps().cloned();
         overlaps
             .map(|it| (it.exempt.reason, it.length(world.now())))
             .collect()

@@ -65,7 +65,7 @@ pub struct Swarm {
 
 /// Something that an administrator does in between.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Deed {
+pub enum AdminAction {
     /// Moves a group to the best node.
     MoveGroup(base::GroupId),
     /// Takes a group offline.
@@ -106,7 +106,7 @@ pub enum Deed {
     Command(Command),
 }
 
-impl Deed {
+impl AdminAction {
     /// What the administrator asks the cluster for; nothing where the machine is asked, or
     /// where the command depends on what the cluster has by then.
     #[must_use]
@@ -171,7 +171,7 @@ pub enum Act {
         lasts: Duration,
     },
     /// Does what an administrator would.
-    Deed(Deed),
+    AdminAction(AdminAction),
 }
 
 /// A plan: what a seed expands to.

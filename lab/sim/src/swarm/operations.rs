@@ -17,7 +17,7 @@ use top::api::{AVAILABLE_STORAGE, AdminCommand, DrainFailback};
 use top::rcm::ResourceParameters;
 
 use super::draw::QUIET;
-use super::{Act, Deed};
+use super::{Act, AdminAction};
 
 /// Random stream of whether a seed has these operations.
 const ENABLED_STREAM: u64 = 0x420;
@@ -160,7 +160,8 @@ pub(super) fn add_spares(lab: &mut Lab) {
 
 /// Appends the operations of a seed to its other acts.
 pub(super) fn draw(seed: u64, lab: &Lab, length: Duration, acts: &mut Vec<(Duration, Act)>) {
-    let is_forced = |(_, act): &(Duration, Act)| matches!(act, Act::Deed(Deed::ForceQuorum(_)));
+    let is_forced =
+        |(_, act): &(Duration, Act)| matches!(act, Act::AdminAction(AdminAction::ForceQuorum(_)));
     if !is_enabled(seed) || acts.iter().any(is_forced) {
         return;
     }
@@ -173,17 +174,17 @@ pub(super) fn draw(seed: u64, lab: &Lab, length: Duration, acts: &mut Vec<(Durat
         if at >= length {
             return;
         }
-        acts.extend(pick(lab, &plan, &mut rng).map(|it| (at, Act::Deed(it))));
+        acts.extend(pick(lab, &plan, &mut rng).map(|it| (at, Act::AdminAction(it))));
     }
 }
 
-fn pick(lab: &Lab, plan: &Plan, rng: &mut Rng) -> Option<Deed> {
+fn pick(lab: &Lab, plan: &Plan, rng: &mut Rng) -> Option<AdminAction> {
     let nodes: Vec<NodeId> = plan.all().iter().collect();
     let (node, site) = (*rng.pick(&nodes)?, *rng.pick(&SITES)?);
     let (disk, on) = (rng.pick(&plan.disks), rng.chance(500_000));
     let has_sites = plan.generation.has(Feature::Sites);
-    Some(Deed::Operate(match rng.below(12) {
-        0 => return Some(Deed::Pause(node, true)),
+    Some(AdminAction::Operate(match rng.below(12) {
+        0 => return Some(AdminAction::Pause(node, true)),
         1 | 2 => Operation::FailBack(node),
         3 => Operation::AddDisk(disk?.id),
         4 | 5 => Operation::Share(disk?.id, on),
@@ -192,7 +193,13 @@ fn pick(lab: &Lab, plan: &Plan, rng: &mut Rng) -> Option<Deed> {
         8 => pick_endpoint(lab, plan, rng)?,
         9 if has_sites && on => Operation::CreateSite(site),
         9 | 10 if has_sites => Operation::SetSite(node, site),
-        _ => return plan.servers().difference(plan.all()).first().map(Deed::Add),
+        _ => {
+            return plan
+                .servers()
+                .difference(plan.all())
+                .first()
+                .map(AdminAction::Add);
+        }
     }))
 }
 

@@ -1,9 +1,5 @@
 //! One seed, from its plan to its outcome.
 
-use play::Backend;
-use play::faults;
-use play::machines;
-use play::requests;
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -11,15 +7,15 @@ use base::{NodeId, NodeSet, StartMode, Timestamp};
 use middle::database::Value;
 use middle::settings::NodeSettings;
 use plan::PlanError;
-use play::Stop;
 use play::checkers::{Violation, is_active};
 use play::observation::Observation;
 use play::report::FailureKind;
+use play::{Backend, Stop, faults, machines, requests};
 use surroundings::{FaultId, Life};
 use top::api::AdminCommand;
 
 use super::open_operations::OpenOperations;
-use super::{Act, Deed, Exemptions, Failure, Operation, Outcome, Reached, SwarmPlan};
+use super::{Act, AdminAction, Exemptions, Failure, Operation, Outcome, Reached, SwarmPlan};
 use crate::world::World;
 
 /// Runs a plan.
@@ -202,14 +198,14 @@ impl<'w> Run<'w> {
             self.world.finish_checks();
             self.world.end_lab();
         }
-        self.world.jury.violations().first().map(unsafe_at)
+        self.world.checkers.violations().first().map(unsafe_at)
     }
 
     fn run_to(&mut self, until: Timestamp) -> Option<Failure> {
         loop {
             let limit = until.min(self.operations.deadline().max(self.world.now()));
             let stop = self.world.run_to_change(limit);
-            if let Some(violation) = self.world.jury.violations().first() {
+            if let Some(violation) = self.world.checkers.violations().first() {
                 return Some(unsafe_at(violation));
             }
             self.reached.observe(&self.world);
@@ -231,32 +227,32 @@ impl<'w> Run<'w> {
                 }
                 self.open.push((self.world.now() + *lasts, id));
             }
-            Act::Deed(Deed::PreventQuorum(node)) => self.start_to_join(*node),
-            Act::Deed(Deed::ForceQuorum(node)) => self.force_quorum(*node),
-            Act::Deed(Deed::Add(node)) => self.add(*node),
-            Act::Deed(Deed::Upgrade(node)) => self.upgrade(*node),
-            Act::Deed(Deed::Operate(operation)) => {
+            Act::AdminAction(AdminAction::PreventQuorum(node)) => self.start_to_join(*node),
+            Act::AdminAction(AdminAction::ForceQuorum(node)) => self.force_quorum(*node),
+            Act::AdminAction(AdminAction::Add(node)) => self.add(*node),
+            Act::AdminAction(AdminAction::Upgrade(node)) => self.upgrade(*node),
+            Act::AdminAction(AdminAction::Operate(operation)) => {
                 self.another_quorum |= matches!(operation, Operation::SetWitness(..));
                 if let Some(command) = operation.command(&self.world.plan) {
                     self.ask(command);
                 }
             }
-            Act::Deed(Deed::Command(command)) => {
+            Act::AdminAction(AdminAction::Command(command)) => {
                 if let Some(command) = command.command(&self.world.plan) {
                     self.undo_later(super::commands::undo(&command));
                     self.ask(command);
                 }
             }
-            Act::Deed(deed) => self.do_deed(*deed),
+            Act::AdminAction(action) => self.do_action(*action),
         }
     }
 
-    fn do_deed(&mut self, deed: Deed) {
-        self.another_quorum |= matches!(deed, Deed::SetQuorum(..));
-        if let Deed::Set(setting) = deed {
+    fn do_action(&mut self, action: AdminAction) {
+        self.another_quorum |= matches!(action, AdminAction::SetQuorum(..));
+        if let AdminAction::Set(setting) = action {
             self.undo_later(setting.undo());
         }
-        if let Some(command) = deed.command() {
+        if let Some(command) = action.command() {
             self.ask(command);
         }
     }
@@ -321,13 +317,13 @@ impl<'w> Run<'w> {
     /// Whether the members of the cluster have no such node in their configuration.
     pub(super) fn is_unknown(&self, seen: &Observation, node: NodeId) -> bool {
         let member = seen.quorate().first();
-        let picture = member.and_then(|member| self.world.picture(member));
+        let snapshot = member.and_then(|member| self.world.snapshot(member));
         let key = NodeSettings::key(node);
-        picture.is_some_and(|it| !it.hive.keys().contains_key(key.as_str()))
+        snapshot.is_some_and(|it| !it.hive.keys().contains_key(key.as_str()))
     }
 
     pub(super) fn is_active(&self, node: NodeId) -> bool {
-        self.world.picture(node).is_some_and(is_active)
+        self.world.snapshot(node).is_some_and(is_active)
     }
 
     /// Asks the lowest live node, whether it is a member or not: an answer is a matter of luck.

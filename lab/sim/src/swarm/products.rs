@@ -17,7 +17,7 @@ use surroundings::Fault;
 use surroundings::products::ProductFault;
 
 use super::draw::QUIET;
-use super::{Act, Deed};
+use super::{Act, AdminAction};
 use crate::shape::{array, group, resource};
 
 const STREAM: u64 = 0x440;
@@ -119,13 +119,13 @@ fn act(plan: &Plan, rng: &mut Rng) -> Option<Act> {
         .map(|it| **it);
     let fault = match (rng.below(8), machine, plan.products.pools.first()) {
         (0, ..) => {
-            return Some(Act::Deed(Deed::FailOver(
+            return Some(Act::AdminAction(AdminAction::FailOver(
                 *sql,
                 replica,
                 rng.chance(300_000),
             )));
         }
-        (1, ..) => return Some(Act::Deed(Deed::ResumeReplica(*sql, replica))),
+        (1, ..) => return Some(Act::AdminAction(AdminAction::ResumeReplica(*sql, replica))),
         (2 | 3, Some(machine), _) => {
             let kind = rng.pick(&[
                 Migration::Live,
@@ -133,7 +133,7 @@ fn act(plan: &Plan, rng: &mut Rng) -> Option<Act> {
                 Migration::Quick,
                 Migration::Restart,
             ])?;
-            return Some(Act::Deed(Deed::Migrate(
+            return Some(Act::AdminAction(AdminAction::Migrate(
                 plan.model.resources.get(&machine)?.group,
                 *kind,
             )));

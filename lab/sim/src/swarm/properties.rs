@@ -11,7 +11,7 @@ use plan::Plan;
 use top::api::{AdminCommand, Object};
 
 use super::draw::QUIET;
-use super::{Act, Deed};
+use super::{Act, AdminAction};
 
 const STREAM: u64 = 0x450;
 
@@ -234,8 +234,12 @@ pub(super) fn draw(seed: u64, plan: &Plan, length: Duration, acts: &mut Vec<(Dur
     if rng.below(4) != 0 {
         return;
     }
-    let removes_voters =
-        |act: &Act| matches!(act, Act::Deed(Deed::Evict(_) | Deed::ForceQuorum(_)));
+    let removes_voters = |act: &Act| {
+        matches!(
+            act,
+            Act::AdminAction(AdminAction::Evict(_) | AdminAction::ForceQuorum(_))
+        )
+    };
     let keeps_weights = acts.iter().any(|(_, act)| removes_voters(act));
     let mut at = QUIET;
     loop {
@@ -245,7 +249,7 @@ pub(super) fn draw(seed: u64, plan: &Plan, length: Duration, acts: &mut Vec<(Dur
         }
         let setting = Setting::any(plan, &mut rng);
         let setting = setting.filter(|it| !(keeps_weights && it.name == "NodeWeight"));
-        acts.extend(setting.map(|it| (at, Act::Deed(Deed::Set(it)))));
+        acts.extend(setting.map(|it| (at, Act::AdminAction(AdminAction::Set(it)))));
     }
 }
 

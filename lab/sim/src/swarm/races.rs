@@ -146,7 +146,7 @@ impl Race {
         plan.acts.extend_from_slice(faults);
         let ends = faults.iter().map(|(at, act)| match act {
             Act::Break { lasts, .. } => *at + *lasts,
-            Act::Deed(_) => *at,
+            Act::AdminAction(_) => *at,
         });
         plan.length = ends.max()? + AFTERMATH;
         let outcome = caught(&plan, || {

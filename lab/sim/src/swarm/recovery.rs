@@ -1,10 +1,6 @@
 //! The liveness phase of a seed: nothing fails any more, and a patient administrator brings back
 //! what does not come by itself.
 
-use play::Backend;
-use play::faults;
-use play::machines;
-use play::requests;
 use std::time::Duration;
 
 use base::{
@@ -14,13 +10,14 @@ use middle::settings::NodeSettings;
 use plan::{Names, Plan};
 use play::observation::{Observation, ResourceSeen};
 use play::report::FailureKind;
+use play::{Backend, faults, machines, requests};
 use surroundings::Life;
 use top::api::AdminCommand;
 use top::rcm::model::CORE_GROUP;
 
 use super::phases::{Run, unsafe_at};
 use super::requests::planned_quorum;
-use super::{Deed, Failure};
+use super::{AdminAction, Failure};
 
 /// How long a cluster without faults may take until everything is back: boots, joins, and whatever
 /// restart policies wait for.
@@ -66,10 +63,10 @@ impl Run<'_> {
             let back = self.world.run_until(until, |world| {
                 *stopped |= !watch(world);
                 *stopped
-                    || !world.jury.violations().is_empty()
+                    || !world.checkers.violations().is_empty()
                     || missing(&Observation::of(world), &world.plan.names, another_quorum).is_none()
             });
-            if let Some(violation) = self.world.jury.violations().first() {
+            if let Some(violation) = self.world.checkers.violations().first() {
                 return Some(unsafe_at(violation));
             }
             if back {
@@ -131,7 +128,7 @@ impl Run<'_> {
         let plan = &self.world.plan;
         commands.extend(forced_failovers(seen, plan, unknown));
         let quorum = self.another_quorum.then(|| planned_quorum(plan));
-        commands.extend(quorum.and_then(Deed::command));
+        commands.extend(quorum.and_then(AdminAction::command));
         for command in commands {
             requests::ask(&mut self.world, at, command);
         }
@@ -145,8 +142,8 @@ impl Run<'_> {
     /// Whether a node does not know itself, which the cluster may do: whoever was asked to add it
     /// ended before it was set up. It has to be evicted before it can be added.
     fn is_half_added(&self, node: NodeId) -> bool {
-        let picture = self.world.picture(node);
-        picture.is_some_and(|it| !it.hive.keys().contains_key(&*NodeSettings::key(node)))
+        let snapshot = self.world.snapshot(node);
+        snapshot.is_some_and(|it| !it.hive.keys().contains_key(&*NodeSettings::key(node)))
     }
 
     /// A node that was told to join only would wait for ever where all were.
@@ -162,14 +159,14 @@ fn forced_failovers(seen: &Observation, plan: &Plan, unknown: NodeSet) -> Vec<Ad
     let is_online =
         |id| seen.resources.get(id).and_then(ResourceSeen::state) == Some(ResourceState::Online);
     let down = plan.products.sql.iter().filter(|(id, _)| !is_online(*id));
-    let deeds = down.filter_map(|(id, it)| {
-        Some(Deed::FailOver(
+    let actions = down.filter_map(|(id, it)| {
+        Some(AdminAction::FailOver(
             *id,
             it.nodes().difference(unknown).first()?,
             true,
         ))
     });
-    deeds.filter_map(Deed::command).collect()
+    actions.filter_map(AdminAction::command).collect()
 }
 
 /// What keeps the cluster from being whole; nothing when it is.

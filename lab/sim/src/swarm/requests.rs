@@ -1,6 +1,6 @@
-//! What administrators ask for beside the first deeds: another quorum, nodes that only join, nodes
-//! that leave the cluster for good and come back; programs that use shared volumes; what goes wrong
-//! with the directory; upgrades, node by node; and forced quorum.
+//! What administrators ask for beside the first admin actions: another quorum, nodes that only
+//! join, nodes that leave the cluster for good and come back; programs that use shared volumes;
+//! what goes wrong with the directory; upgrades, node by node; and forced quorum.
 //!
 //! Each kind is drawn from random streams of its own, so that a seed keeps every act that it had
 //! before. Not drawn: what happens to computer objects that only an administrator of the domain can
@@ -18,7 +18,7 @@ use surroundings::names::{AccountFault, DirectoryFault};
 use top::restype::ResourceKind;
 
 use super::draw::QUIET;
-use super::{Act, Deed};
+use super::{Act, AdminAction};
 
 /// Random stream of these requests; each kind has the next one.
 const STREAM: u64 = 0x410;
@@ -58,9 +58,14 @@ pub(super) fn acts(seed: u64, plan: &Plan, length: Duration) -> Vec<(Duration, A
     };
     let drawn = KINDS.into_iter().map(|kind| drawer(kind).acts(length));
     let mut acts: Vec<_> = drawn.flatten().collect();
-    let is_final = |it: &Act| matches!(it, Act::Deed(Deed::Evict(_) | Deed::Upgrade(_)));
+    let is_final = |it: &Act| {
+        matches!(
+            it,
+            Act::AdminAction(AdminAction::Evict(_) | AdminAction::Upgrade(_))
+        )
+    };
     if acts.iter().any(|(_, it)| is_final(it)) {
-        acts.retain(|(_, it)| !matches!(it, Act::Deed(Deed::ForceQuorum(_))));
+        acts.retain(|(_, it)| !matches!(it, Act::AdminAction(AdminAction::ForceQuorum(_))));
     }
     acts
 }
@@ -104,40 +109,40 @@ impl Drawer<'_> {
     }
 
     fn act(&mut self) -> Option<Act> {
-        let deed = match self.kind {
+        let action = match self.kind {
             Kind::Quorum => self.quorum(),
-            Kind::Prevent => Deed::PreventQuorum(self.node()?),
-            Kind::Force => Deed::ForceQuorum(self.node()?),
+            Kind::Prevent => AdminAction::PreventQuorum(self.node()?),
+            Kind::Force => AdminAction::ForceQuorum(self.node()?),
             Kind::Volumes => self.use_volume()?,
             Kind::Members => self.member()?,
             Kind::Directory => return self.directory(),
             Kind::Upgrade => self.upgrade(),
         };
-        Some(Act::Deed(deed))
+        Some(Act::AdminAction(action))
     }
 
     /// A node is evicted, or one that was comes back.
-    fn member(&mut self) -> Option<Deed> {
+    fn member(&mut self) -> Option<AdminAction> {
         if (self.plan.all().len() == 2 || self.rng.below(2) == 0)
             && let Some(node) = self.evicted.pop()
         {
-            return Some(Deed::Add(node));
+            return Some(AdminAction::Add(node));
         }
         let node = self.node()?;
         if self.evicted.contains(&node) || self.evicted.len() >= EVICTED_MAX {
             return None;
         }
         self.evicted.push(node);
-        Some(Deed::Evict(node))
+        Some(AdminAction::Evict(node))
     }
 
     /// One node after the other, then the whole cluster, and so on with the release after that.
-    fn upgrade(&mut self) -> Deed {
+    fn upgrade(&mut self) -> AdminAction {
         if let Some(node) = self.older.pop() {
-            return Deed::Upgrade(node);
+            return AdminAction::Upgrade(node);
         }
         self.older = self.plan.all().iter().collect();
-        Deed::UpdateFunctionalLevel
+        AdminAction::UpdateFunctionalLevel
     }
 
     fn directory(&mut self) -> Option<Act> {
@@ -171,24 +176,24 @@ impl Drawer<'_> {
     }
 
     /// Another witness, of those that the lab has, or none.
-    fn quorum(&mut self) -> Deed {
+    fn quorum(&mut self) -> AdminAction {
         let planned = self.plan.settings.witness;
         match (planned, self.rng.below(3)) {
-            (Witness::Disk(_), 0) => Deed::SetQuorum(planned, true),
-            (_, 1) => Deed::SetQuorum(Witness::None, false),
-            _ => Deed::SetQuorum(planned, false),
+            (Witness::Disk(_), 0) => AdminAction::SetQuorum(planned, true),
+            (_, 1) => AdminAction::SetQuorum(Witness::None, false),
+            _ => AdminAction::SetQuorum(planned, false),
         }
     }
 
     /// A program on some node writes a page of a shared volume, or reads it.
-    fn use_volume(&mut self) -> Option<Deed> {
+    fn use_volume(&mut self) -> Option<AdminAction> {
         let node = self.node()?;
         let resources = self.plan.model.resources.iter();
         let volumes = resources.filter(|(_, it)| it.parameters.shared_disk().is_some());
         let volumes: Vec<ResourceId> = volumes.map(|(id, _)| *id).collect();
         let volume = self.rng.pick(&volumes).copied()?;
         let value = Some(self.rng.bits()).filter(|value| value % 2 == 0);
-        Some(Deed::UseVolume(volume, node, value))
+        Some(AdminAction::UseVolume(volume, node, value))
     }
 }
 
@@ -197,7 +202,7 @@ fn can_be_upgraded(level: Generation) -> bool {
 }
 
 /// The request that brings the quorum back that the lab has.
-pub(super) fn planned_quorum(plan: &Plan) -> Deed {
+pub(super) fn planned_quorum(plan: &Plan) -> AdminAction {
     let first = Settings::read(&plan.hive);
-    Deed::SetQuorum(first.witness, first.model == QuorumModel::DiskOnly)
+    AdminAction::SetQuorum(first.witness, first.model == QuorumModel::DiskOnly)
 }

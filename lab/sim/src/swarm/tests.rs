@@ -80,7 +80,7 @@ fn every_command_is_sent_by_some_seed() {
     for seed in 1..=100 {
         let mut plan = plan(seed, None, Duration::from_secs(3_600));
         let direct = |act: &Act| match act {
-            Act::Deed(deed) => deed.command(),
+            Act::AdminAction(action) => action.command(),
             Act::Break { .. } => None,
         };
         for command in plan.acts.iter().filter_map(|(_, act)| direct(act)) {
@@ -88,7 +88,7 @@ fn every_command_is_sent_by_some_seed() {
         }
         // The others depend on what the cluster has by then, so they are played, without faults.
         plan.acts
-            .retain(|(_, act)| matches!(act, Act::Deed(_)) && direct(act).is_none());
+            .retain(|(_, act)| matches!(act, Act::AdminAction(_)) && direct(act).is_none());
         if !plan.acts.is_empty() || plan.without_products.is_some() {
             let (_, world) = run_kept(&plan).unwrap();
             for asked in (1..).map_while(|id| world.asked(base::RequestId(id))) {

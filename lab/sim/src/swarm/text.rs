@@ -5,7 +5,7 @@ use std::fmt;
 use plan::{Names, Plan};
 use play::words::{command_words, fault_words};
 
-use super::{Act, Deed, SwarmPlan};
+use super::{Act, AdminAction, SwarmPlan};
 use crate::world::Options;
 
 impl fmt::Display for SwarmPlan {
@@ -54,14 +54,14 @@ fn act_words(act: &Act, plan: Option<&Plan>, names: &Names, members: usize) -> S
             let faults: Vec<String> = faults.iter().map(|it| fault_words(it, names)).collect();
             format!("for {:.3} s: {}", lasts.as_secs_f64(), faults.join("; "))
         }
-        Act::Deed(Deed::PreventQuorum(node)) => {
+        Act::AdminAction(AdminAction::PreventQuorum(node)) => {
             let node = names.of_node(*node);
             format!("an administrator starts {node}, which shall only join")
         }
-        Act::Deed(Deed::ForceQuorum(node)) => {
+        Act::AdminAction(AdminAction::ForceQuorum(node)) => {
             format!("an administrator forces quorum on {}", names.of_node(*node))
         }
-        Act::Deed(Deed::Add(node)) => {
+        Act::AdminAction(AdminAction::Add(node)) => {
             let again = if node.index() >= members {
                 ""
             } else {
@@ -69,14 +69,18 @@ fn act_words(act: &Act, plan: Option<&Plan>, names: &Names, members: usize) -> S
             };
             format!("an administrator adds {}{again}", names.of_node(*node))
         }
-        Act::Deed(Deed::Upgrade(node)) => {
+        Act::AdminAction(AdminAction::Upgrade(node)) => {
             let node = names.of_node(*node);
             format!("an administrator gives {node} the next release")
         }
-        Act::Deed(Deed::Operate(it)) => format!("an administrator asks: {}", it.words(names)),
-        Act::Deed(Deed::Command(it)) => format!("an administrator asks: {}", it.words(plan)),
-        Act::Deed(deed) => {
-            let command = deed.command();
+        Act::AdminAction(AdminAction::Operate(it)) => {
+            format!("an administrator asks: {}", it.words(names))
+        }
+        Act::AdminAction(AdminAction::Command(it)) => {
+            format!("an administrator asks: {}", it.words(plan))
+        }
+        Act::AdminAction(action) => {
+            let command = action.command();
             let command = command.map(|command| command_words(&command, names));
             let command = command.unwrap_or_else(|| "nothing".to_owned());
             format!("an administrator asks: {command}")

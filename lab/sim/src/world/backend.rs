@@ -48,7 +48,7 @@ impl Backend for World {
     }
 
     fn control(&mut self, node: NodeId, command: MachineCommand<'_>) -> Result<(), Unable> {
-        if node.index() < self.seats.len() {
+        if node.index() < self.servers.len() {
             self.control_machine(node, command);
         }
         Ok(())
@@ -95,7 +95,7 @@ impl Backend for World {
 
     fn inspect(&self, station: Station) -> MachineSeen {
         let place = usize::from(station.0);
-        let Some((seat, machine)) = self.seats.get(place).zip(self.state.machines.get(place))
+        let Some((server, machine)) = self.servers.get(place).zip(self.state.machines.get(place))
         else {
             return MachineSeen {
                 boot: (!self.state.networks.has(Rule::Off(station))).then_some(0),
@@ -103,17 +103,19 @@ impl Backend for World {
                 ..MachineSeen::default()
             };
         };
-        let cluster_state = match seat.service {
+        let cluster_state = match server.service {
             Some(_) => NodeClusterState::Running,
-            None if seat.disk.content(FileName::Hive).is_empty() => NodeClusterState::NotConfigured,
+            None if server.disk.content(FileName::Hive).is_empty() => {
+                NodeClusterState::NotConfigured
+            }
             None => NodeClusterState::NotRunning,
         };
         MachineSeen {
-            boot: (machine.powered || seat.service.is_some()).then_some(machine.boots),
+            boot: (machine.powered || server.service.is_some()).then_some(machine.boots),
             is_paused: machine.frozen && !machine.hung,
             is_hung: machine.hung,
-            services: seat.service.iter().map(|_| machine.life.into()).collect(),
-            hosts: seat.hosts.ids().map(|host| host.0.into()).collect(),
+            services: server.service.iter().map(|_| machine.life.into()).collect(),
+            hosts: server.hosts.ids().map(|host| host.0.into()).collect(),
             cluster_state: machine.powered.then_some(cluster_state),
         }
     }
@@ -127,23 +129,23 @@ impl Backend for World {
     }
 
     fn is_broken(&self, node: NodeId, resource: ResourceId) -> bool {
-        let seat = self.seats.get(node.index());
-        seat.is_some_and(|seat| seat.hosts.is_broken(resource, &self.state.scripts))
+        let server = self.servers.get(node.index());
+        server.is_some_and(|server| server.hosts.is_broken(resource, &self.state.scripts))
     }
 
     fn is_open(&self, resource: ResourceId) -> bool {
-        self.seats
+        self.servers
             .iter()
-            .any(|seat| seat.hosts.has_opened(resource))
+            .any(|server| server.hosts.has_opened(resource))
     }
 
     fn registry(&self, node: NodeId) -> Option<BTreeMap<CheckpointKey, Vec<u8>>> {
-        Some(self.seats.get(node.index())?.hosts.registry().clone())
+        Some(self.servers.get(node.index())?.hosts.registry().clone())
     }
 
     /// All nodes share this process.
     fn node_memory(&self) -> Result<u64, Unable> {
-        let nodes = u64::try_from(self.seats.len()).unwrap_or(u64::MAX);
+        let nodes = u64::try_from(self.servers.len()).unwrap_or(u64::MAX);
         let share = memory::most_of(None).map(|all| all / nodes.max(1));
         share.ok_or_else(|| self.unable("tell how much memory this process has used"))
     }

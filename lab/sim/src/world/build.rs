@@ -21,7 +21,7 @@ use surroundings::volumes::{is_written, volume_of};
 use target::{Array, Config, UnitConfig};
 use volume::{RootReader, SharedFile, Step};
 
-use super::seat::Seat;
+use super::server::Server;
 use super::{Happening, World};
 use crate::disk::NodeDisk;
 use crate::files::Files;
@@ -127,12 +127,12 @@ impl World {
         let ties = options.shuffle_ties.then(|| rng(stream::TIES));
         let mut clocks = rng(stream::CLOCKS);
         let storage = storage(&plan);
-        let mut seat = |member: &Member| seat(member, &plan, options, &mut clocks);
+        let mut server = |member: &Member| server(member, &plan, options, &mut clocks);
         let is_small = plan.settings.nodes.len() <= BY_BYTES_MAX;
         let mut world = Self {
             now: Timestamp::ZERO,
             queue: Queue::new(networks.count(), ties),
-            seats: plan.members.iter().map(&mut seat).collect(),
+            servers: plan.members.iter().map(&mut server).collect(),
             boot,
             shared_files: shared_files(&plan, &storage),
             files: Files {
@@ -183,7 +183,7 @@ impl World {
     }
 }
 
-fn seat(member: &Member, plan: &Plan, options: Options, clocks: &mut Rng) -> Seat {
+fn server(member: &Member, plan: &Plan, options: Options, clocks: &mut Rng) -> Server {
     let number = u64::from(member.id.number());
     let mut disk = NodeDisk::new(Rng::new(options.seed, stream::DISK + number));
     if member.spare.is_none() {
@@ -192,7 +192,7 @@ fn seat(member: &Member, plan: &Plan, options: Options, clocks: &mut Rng) -> Sea
     let drift_max = u64::from(options.drift_ppm_max) * 1_000;
     let drift = i64::try_from(clocks.below(2 * drift_max + 1)).unwrap_or(0);
     let drift = drift - i64::try_from(drift_max).unwrap_or(0);
-    Seat {
+    Server {
         networks: member.machine.adapters.iter().map(|it| it.0).collect(),
         unlinked: Vec::new(),
         silent: Vec::new(),

@@ -25,10 +25,10 @@ impl World {
         let source = source.and_then(|it| u8::try_from(it).ok()).map(Station);
         let (ahead, now) = (self.state.outside.names().skew(), self.now);
         if let Some(source) = source {
-            for (seat, machine) in self.seats.iter_mut().zip(&self.state.machines) {
+            for (server, machine) in self.servers.iter_mut().zip(&self.state.machines) {
                 let reaches = self.state.networks.exchange(machine.id.into(), source);
                 if machine.powered && !machine.frozen && reaches {
-                    seat.clock.set_wall(now, ahead);
+                    server.clock.set_wall(now, ahead);
                 }
             }
         }

@@ -60,13 +60,13 @@ impl World {
                 self.state.scripts.add(id, resource, behaviour)
             }
             FaultCommand::BreakOnce(resource) => self
-                .seats
+                .servers
                 .iter_mut()
-                .for_each(|seat| seat.hosts.break_once(resource)),
+                .for_each(|server| server.hosts.break_once(resource)),
             FaultCommand::HangOnce(resource) => self
-                .seats
+                .servers
                 .iter_mut()
-                .for_each(|seat| seat.hosts.hang_once(resource)),
+                .for_each(|server| server.hosts.hang_once(resource)),
             FaultCommand::RemoveShare(resource) => self.state.outside.remove_share(resource),
             FaultCommand::Lose(resource, check) => self.lose(resource, check),
         }
@@ -80,17 +80,17 @@ impl World {
     /// The adapters of members that have a link, and whether outside hosts are silent there.
     fn links(&self) -> Vec<(NodeId, NetworkId, bool)> {
         let mut links = Vec::new();
-        for (seat, machine) in self.seats.iter().zip(&self.state.machines) {
+        for (server, machine) in self.servers.iter().zip(&self.state.machines) {
             let id = machine.id;
             let linked =
                 |network: &&NetworkId| self.state.networks.is_linked(Station::from(id), **network);
-            let of_seat = seat.networks.iter().filter(linked);
+            let of_server = server.networks.iter().filter(linked);
             let is_silent = |network| {
                 self.state
                     .networks
                     .hears_no_outside_host(id.into(), network)
             };
-            links.extend(of_seat.map(|network| (id, *network, is_silent(*network))));
+            links.extend(of_server.map(|network| (id, *network, is_silent(*network))));
         }
         links
     }
@@ -117,8 +117,8 @@ impl World {
                 .names_mut()
                 .contest_netbios(resource, clocks);
         if !contested {
-            for seat in &mut self.seats {
-                seat.hosts.lose_once(resource, check);
+            for server in &mut self.servers {
+                server.hosts.lose_once(resource, check);
             }
         }
     }

@@ -11,7 +11,7 @@ use surroundings::names::Clocks;
 use top::rcm::{EntryPoint, HostCommand};
 use top::restype::CheckpointKey;
 
-use super::seat::Seat;
+use super::server::Server;
 use super::{ForNode, World};
 use crate::hosts::{Later, Surroundings};
 
@@ -35,8 +35,8 @@ impl World {
         if !self.state.plan.written_shares.is_empty() {
             self.share_called(node, &command);
         }
-        let steps = self.with_hosts(node, |seat, around| {
-            seat.hosts.command(host, command, around)
+        let steps = self.with_hosts(node, |server, around| {
+            server.hosts.command(host, command, around)
         });
         self.plan_steps(node, host, steps);
     }
@@ -49,14 +49,14 @@ impl World {
                 attempt,
                 call,
             } => {
-                let steps = self.with_hosts(node, |seat, around| {
-                    seat.hosts.finish(host, resource, attempt, call, around)
+                let steps = self.with_hosts(node, |server, around| {
+                    server.hosts.finish(host, resource, attempt, call, around)
                 });
                 self.plan_steps(node, host, steps);
             }
             Later::Register { resource, attempt } => {
-                let steps = self.with_hosts(node, |seat, around| {
-                    seat.hosts.register(host, resource, attempt, around)
+                let steps = self.with_hosts(node, |server, around| {
+                    server.hosts.register(host, resource, attempt, around)
                 });
                 self.plan_steps(node, host, steps);
             }
@@ -65,9 +65,9 @@ impl World {
 
     /// The processes of all resource hosts of a node die, and the node hears of it.
     pub(super) fn kill_monitors(&mut self, node: NodeId) {
-        let hosts: Vec<HostId> = self.seats[node.index()].hosts.ids().collect();
+        let hosts: Vec<HostId> = self.servers[node.index()].hosts.ids().collect();
         for host in hosts {
-            let steps = self.with_hosts(node, |seat, around| seat.hosts.die(host, around));
+            let steps = self.with_hosts(node, |server, around| server.hosts.die(host, around));
             self.plan_steps(node, host, steps);
         }
     }
@@ -75,7 +75,7 @@ impl World {
     /// A script is gone: what hung by it goes on.
     pub(super) fn hosts_go_on(&mut self) {
         for node in self.state.plan.servers().iter() {
-            let gone_on = self.with_hosts(node, |seat, around| seat.hosts.go_on(around));
+            let gone_on = self.with_hosts(node, |server, around| server.hosts.go_on(around));
             for (host, steps) in gone_on {
                 self.plan_steps(node, host, steps);
             }
@@ -84,7 +84,7 @@ impl World {
 
     /// A program on a node's machine writes into its registry.
     pub(super) fn write_registry(&mut self, node: NodeId, key: CheckpointKey, data: Vec<u8>) {
-        let reports = self.seats[node.index()].hosts.write_registry(key, data);
+        let reports = self.servers[node.index()].hosts.write_registry(key, data);
         for (host, report) in reports {
             self.send_to_node(
                 node,
@@ -107,11 +107,11 @@ impl World {
     fn with_hosts<T>(
         &mut self,
         node: NodeId,
-        act: impl FnOnce(&mut Seat, &mut Surroundings<'_>) -> T,
+        act: impl FnOnce(&mut Server, &mut Surroundings<'_>) -> T,
     ) -> T {
         let awake = self.awake();
         let machine = &self.state.plan.members[node.index()].machine;
-        let shown = self.seats[node.index()].clock.read(self.now);
+        let shown = self.servers[node.index()].clock.read(self.now);
         let clocks = Clocks {
             node: shown.wall,
             ..self.clocks()
@@ -131,6 +131,6 @@ impl World {
             clocks,
             rng: &mut self.hosts_rng,
         };
-        act(&mut self.seats[node.index()], &mut around)
+        act(&mut self.servers[node.index()], &mut around)
     }
 }

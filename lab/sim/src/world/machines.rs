@@ -15,10 +15,10 @@ use super::{ForNode, Happening, World};
 
 impl World {
     pub(super) fn control_machine(&mut self, node: NodeId, command: MachineCommand<'_>) {
-        let (now, seat) = (self.now, &mut self.seats[node.index()]);
+        let (now, server) = (self.now, &mut self.servers[node.index()]);
         match command {
             MachineCommand::PowerOff => {
-                seat.disk.lose_power();
+                server.disk.lose_power();
                 self.end_life(node);
                 self.storage.lose_node(node);
                 self.files.lose(node);
@@ -31,16 +31,16 @@ impl World {
                 self.send_to_node(node, Duration::ZERO, ForNode::Event(Event::Stop));
             }
             MachineCommand::ReapService => {
-                seat.disk.lose_process();
+                server.disk.lose_process();
                 self.end_life(node);
                 self.state.shares.close(node);
                 self.share_seen();
             }
             MachineCommand::Resume { .. } => {
-                seat.frames_held = 0;
+                server.frames_held = 0;
                 // What came in meanwhile arrives a nanosecond apart, so that no shuffle changes the
                 // order of one node's own events.
-                for (place, what) in (0_u64..).zip(std::mem::take(&mut seat.held)) {
+                for (place, what) in (0_u64..).zip(std::mem::take(&mut server.held)) {
                     self.queue.push(now + Duration::from_nanos(place), what);
                 }
                 self.arm(node);
@@ -48,26 +48,26 @@ impl World {
             MachineCommand::Schedule(after, what) => {
                 self.queue.push(now + after, Happening::Due { node, what })
             }
-            MachineCommand::Defer(what) => seat.held.push(Happening::Due { node, what }),
-            MachineCommand::RemoveDatabase => seat.disk.wipe(),
+            MachineCommand::Defer(what) => server.held.push(Happening::Due { node, what }),
+            MachineCommand::RemoveDatabase => server.disk.wipe(),
             MachineCommand::InstallDatabase(image) => {
-                seat.disk.wipe();
-                seat.disk.install(FileName::Hive, image.to_vec());
+                server.disk.wipe();
+                server.disk.install(FileName::Hive, image.to_vec());
             }
             MachineCommand::DamageDatabase(damage) => {
                 let image = self.state.plan.database_image();
                 for file in [FileName::Hive, FileName::Log] {
-                    let damaged = damaged(damage, file, seat.disk.content(file), &image);
-                    seat.disk.install(file, damaged);
+                    let damaged = damaged(damage, file, server.disk.content(file), &image);
+                    server.disk.install(file, damaged);
                 }
             }
             MachineCommand::KillHosts => self.kill_monitors(node),
-            MachineCommand::FailDisk(fails) => seat.disk.set_failing(fails),
+            MachineCommand::FailDisk(fails) => server.disk.set_failing(fails),
             MachineCommand::SetClockRate(ppm) => {
-                seat.clock.set_rate(now, ppm.saturating_mul(1_000));
+                server.clock.set_rate(now, ppm.saturating_mul(1_000));
                 self.arm(node);
             }
-            MachineCommand::SetWallClock(millis) => seat.clock.jump_millis = millis,
+            MachineCommand::SetWallClock(millis) => server.clock.jump_millis = millis,
             MachineCommand::WriteRegistry(key, data) => {
                 self.write_registry(node, key.clone(), data.to_vec())
             }
@@ -75,29 +75,29 @@ impl World {
     }
 
     fn start_service(&mut self, node: NodeId) {
-        let seat = &mut self.seats[node.index()];
+        let server = &mut self.servers[node.index()];
         let machine = &mut self.state.machines[node.index()];
-        seat.incarnation.0 += 1;
-        let (incarnation, entropy) = (seat.incarnation, seat.draw_entropy());
+        server.incarnation.0 += 1;
+        let (incarnation, entropy) = (server.incarnation, server.draw_entropy());
         let config = NodeConfig {
             file_systems: Vec::new(),
             me: node,
-            interfaces: seat.networks.clone(),
+            interfaces: server.networks.clone(),
             generation: machine.version,
             start: std::mem::replace(&mut machine.start, StartMode::Normal),
             trace_polls: self.trace_polls,
             defaults: self.state.plan.defaults.clone(),
         };
-        let mut service = (self.boot)(config, incarnation, entropy, seat.clock.read(self.now));
+        let mut service = (self.boot)(config, incarnation, entropy, server.clock.read(self.now));
         if self.assertions {
             service.enable_assertions();
         }
-        seat.service = Some(service);
+        server.service = Some(service);
         machine.runs = true;
         machine.needs = NodeSet::EMPTY;
-        seat.unlinked.clear();
-        seat.silent.clear();
-        let networks = seat.networks.clone();
+        server.unlinked.clear();
+        server.silent.clear();
+        let networks = server.networks.clone();
         self.record(WorldEvent::ServiceStarted(node));
         self.check(&Change::Started { node, incarnation });
         self.settle(node);
@@ -108,28 +108,28 @@ impl World {
 
     /// What belonged to a life of the service is gone.
     fn end_life(&mut self, node: NodeId) {
-        let seat = &mut self.seats[node.index()];
-        seat.service = None;
-        seat.wake_at = Timestamp::NEVER;
-        seat.wake_generation = seat.wake_generation.wrapping_add(1);
-        seat.held.clear();
-        seat.frames_held = 0;
-        seat.hosts.end_all(&mut self.state.outside);
-        self.state.pictures[node.index()] = None;
+        let server = &mut self.servers[node.index()];
+        server.service = None;
+        server.wake_at = Timestamp::NEVER;
+        server.wake_generation = server.wake_generation.wrapping_add(1);
+        server.held.clear();
+        server.frames_held = 0;
+        server.hosts.end_all(&mut self.state.outside);
+        self.state.snapshots[node.index()] = None;
         self.touched.remove(node);
     }
 
     /// Tells a node what it does not know of one of its adapters.
     pub(super) fn tell_link(&mut self, node: NodeId, network: NetworkId) {
         let up = self.state.networks.is_linked(node.into(), network);
-        if set_listed(&mut self.seats[node.index()].unlinked, network, !up) {
+        if set_listed(&mut self.servers[node.index()].unlinked, network, !up) {
             self.give(node, Event::Interface { network, up });
         }
         let silent = self
             .state
             .networks
             .hears_no_outside_host(node.into(), network);
-        if set_listed(&mut self.seats[node.index()].silent, network, silent) {
+        if set_listed(&mut self.servers[node.index()].silent, network, silent) {
             self.give(node, Event::OutsideHosts { network, silent });
         }
     }

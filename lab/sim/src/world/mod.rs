@@ -13,7 +13,7 @@ mod hosting;
 mod machines;
 mod observe;
 mod perform;
-mod seat;
+mod server;
 mod step;
 #[cfg(test)]
 mod tests;
@@ -38,7 +38,7 @@ use crate::trace::Trace;
 
 pub use build::Options;
 
-use seat::Seat;
+use server::Server;
 
 /// Something that will happen.
 #[derive(Clone, Debug)]
@@ -126,7 +126,7 @@ pub struct World {
     state: LabState,
     now: Timestamp,
     queue: Queue<Happening>,
-    seats: Vec<Seat>,
+    servers: Vec<Server>,
     boot: Boot,
     storage: Storage,
     /// The file on each cluster shared volume that nodes write in place, and the length of a block
@@ -137,7 +137,7 @@ pub struct World {
     /// Who holds each disk and the witness share, as last seen.
     holders: BTreeMap<base::DiskId, Option<NodeId>>,
     share_holder: Option<NodeId>,
-    /// Nodes whose picture has to be taken.
+    /// Nodes whose snapshot has to be taken.
     touched: NodeSet,
     deliveries: u64,
     trace_polls: bool,
@@ -165,9 +165,9 @@ impl World {
     /// The content of a file on a node's own disk.
     #[must_use]
     pub fn file(&self, node: NodeId, name: FileName) -> Vec<u8> {
-        self.seats
+        self.servers
             .get(node.index())
-            .map(|seat| seat.disk.content(name))
+            .map(|server| server.disk.content(name))
             .unwrap_or_default()
     }
 

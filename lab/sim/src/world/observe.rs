@@ -20,20 +20,20 @@ impl World {
     }
 
     fn look_at(&mut self, node: NodeId) {
-        let Some(service) = &self.seats[node.index()].service else {
+        let Some(service) = &self.servers[node.index()].service else {
             return;
         };
-        let picture = service.picture();
-        let shown = &mut self.state.pictures[node.index()];
-        if shown.as_ref() == Some(&picture) {
+        let snapshot = service.snapshot();
+        let shown = &mut self.state.snapshots[node.index()];
+        if shown.as_ref() == Some(&snapshot) {
             return;
         }
-        self.trace.state(self.now, shown.as_ref(), &picture);
-        self.state.follow(&picture);
-        // The picture is lent to the checkers and then shown, so that they can still see the one
+        self.trace.state(self.now, shown.as_ref(), &snapshot);
+        self.state.follow(&snapshot);
+        // The snapshot is lent to the checkers and then shown, so that they can still see the one
         // before in the scene.
-        self.check(&Change::Picture(&picture));
-        self.state.pictures[node.index()] = Some(picture);
+        self.check(&Change::NodeSnapshot(&snapshot));
+        self.state.snapshots[node.index()] = Some(snapshot);
     }
 
     pub(super) fn noticed(&mut self, node: NodeId, notice: Notice) {
@@ -80,12 +80,12 @@ impl World {
         };
         asked.reply = Some(reply);
         // The new node gets the cluster database as the member that was asked has it.
-        if let Some((added, service)) = added.zip(self.seats[node.index()].service.as_ref()) {
-            let picture = service.picture();
+        if let Some((added, service)) = added.zip(self.servers[node.index()].service.as_ref()) {
+            let snapshot = service.snapshot();
             machines::set_up(
                 self,
                 added,
-                &middle::database::image(&picture.hive, picture.tag),
+                &middle::database::image(&snapshot.hive, snapshot.tag),
             );
         }
     }

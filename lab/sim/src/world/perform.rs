@@ -20,8 +20,8 @@ impl World {
             Effect::Send { network, to, frame } => self.send_frame(network, node, to, frame),
             Effect::Disk { io, request } => {
                 let file = file_of(&request);
-                let seat = &mut self.seats[node.index()];
-                let at = seat.disk.submit(self.now, io, request);
+                let server = &mut self.servers[node.index()];
+                let at = server.disk.submit(self.now, io, request);
                 self.send_to_node(node, at.since(self.now), ForNode::Disk { io, file });
             }
             Effect::Scsi { io, disk, command } => self.send_scsi(node, io, disk, Some(command)),

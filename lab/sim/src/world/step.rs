@@ -9,7 +9,7 @@ use node::{Event, Frame};
 use play::checkers::Change;
 use play::{Backend, Stop, machines};
 
-use super::seat::FRAMES_HELD_MAX;
+use super::server::FRAMES_HELD_MAX;
 use super::{ForNode, Happening, World};
 
 /// How often the checkers look although nothing has changed.
@@ -46,8 +46,8 @@ impl World {
         Stop::Time
     }
 
-    /// From now on [`Backend::run_to_change`] also returns every ten seconds in which nothing changes,
-    /// so that an idle run can be ended from outside.
+    /// From now on [`Backend::run_to_change`] also returns every ten seconds in which nothing
+    /// changes, so that an idle run can be ended from outside.
     pub fn stop_while_idle(&mut self) {
         self.stops_at_reviews = true;
     }
@@ -118,15 +118,15 @@ impl World {
         node: NodeId,
         frame: &Frame,
     ) {
-        let seat = &mut self.seats[node.index()];
-        let (now, driver) = (seat.clock.mono(self.now), seat.service.as_mut());
+        let server = &mut self.servers[node.index()];
+        let (now, driver) = (server.clock.mono(self.now), server.service.as_mut());
         let driver = driver.filter(|_| self.state.machines[node.index()].hung);
         if let Some(reply) = driver.and_then(|it| it.answer_while_hung(now, network, from, frame)) {
             self.send_frame(network, node, NodeSet::one(from), reply);
-        } else if seat.frames_held < FRAMES_HELD_MAX {
-            seat.frames_held += 1;
+        } else if server.frames_held < FRAMES_HELD_MAX {
+            server.frames_held += 1;
             let (to, frame) = (NodeSet::one(node), frame.clone());
-            seat.held.push(Happening::Frames {
+            server.held.push(Happening::Frames {
                 network,
                 from,
                 to,
@@ -139,19 +139,19 @@ impl World {
         self.deliveries += u64::from(to.len());
         let is_segment = matches!(frame, Frame::Segment(_));
         for node in to.iter() {
-            let Some(seat) = self.seats.get_mut(node.index()) else {
+            let Some(server) = self.servers.get_mut(node.index()) else {
                 continue;
             };
             if self.state.machines[node.index()].frozen {
                 self.hold_frame(network, from, node, &frame);
                 continue;
             }
-            let Some(service) = &mut seat.service else {
+            let Some(service) = &mut server.service else {
                 continue;
             };
             if let Frame::Heartbeat(heartbeat) = frame
                 && let Some(done) =
-                    service.routine(seat.clock.mono(self.now), network, from, heartbeat)
+                    service.routine(server.clock.mono(self.now), network, from, heartbeat)
             {
                 if let Routine::Reply(reply) = done {
                     self.send_frame(network, node, NodeSet::one(from), Frame::Heartbeat(reply));
@@ -163,7 +163,7 @@ impl World {
                 from,
                 frame: frame.clone(),
             };
-            service.handle(seat.clock.read(self.now), event);
+            service.handle(server.clock.read(self.now), event);
             if is_segment {
                 self.touched.insert(node);
             }
@@ -173,20 +173,20 @@ impl World {
 
     fn wake(&mut self, node: NodeId, generation: u32) {
         let now = self.now;
-        let Some(seat) = self.seats.get_mut(node.index()) else {
+        let Some(server) = self.servers.get_mut(node.index()) else {
             return;
         };
-        if generation != seat.wake_generation {
+        if generation != server.wake_generation {
             return;
         }
-        seat.wake_at = Timestamp::NEVER;
+        server.wake_at = Timestamp::NEVER;
         if self.state.machines[node.index()].frozen {
             return;
         }
-        let Some(service) = &mut seat.service else {
+        let Some(service) = &mut server.service else {
             return;
         };
-        let mine = seat.clock.read(now);
+        let mine = server.clock.read(now);
         if service.deadline().is_some_and(|due| due <= mine.mono) {
             service.advance(mine);
             self.settle(node);
@@ -197,14 +197,14 @@ impl World {
 
     /// Something for one life of a node; a frozen machine keeps it for later.
     fn happen_at(&mut self, node: NodeId, life: u32, what: Box<ForNode>) {
-        let Some(seat) = self.seats.get_mut(node.index()) else {
+        let Some(server) = self.servers.get_mut(node.index()) else {
             return;
         };
         if self.state.machines[node.index()].life != life {
             return;
         }
         if self.state.machines[node.index()].frozen {
-            seat.held.push(Happening::Node { node, life, what });
+            server.held.push(Happening::Node { node, life, what });
             return;
         }
         // Health checks and disk arbitration go on all the time and say when they find something.
@@ -219,7 +219,7 @@ impl World {
             ForNode::Event(event) => self.give(node, event),
             ForNode::Link { network } => self.tell_link(node, network),
             ForNode::Disk { io, file } => {
-                if let Some(outcome) = seat.disk.complete(file, io) {
+                if let Some(outcome) = server.disk.complete(file, io) {
                     if outcome == DiskOutcome::Failed {
                         self.check(&Change::LocalDiskFailed { node });
                     }
@@ -234,26 +234,26 @@ impl World {
     /// Gives an event to a node and carries out what it wants.
     pub(super) fn give(&mut self, node: NodeId, event: Event) {
         let now = self.now;
-        let Some(seat) = self.seats.get_mut(node.index()) else {
+        let Some(server) = self.servers.get_mut(node.index()) else {
             return;
         };
-        let Some(service) = &mut seat.service else {
+        let Some(service) = &mut server.service else {
             return;
         };
-        service.handle(seat.clock.read(now), event);
+        service.handle(server.clock.read(now), event);
         self.settle(node);
     }
 
     /// Takes the effects of a node out, carries them out, and arms its wake-up.
     pub(super) fn settle(&mut self, node: NodeId) {
-        let seat = &mut self.seats[node.index()];
-        let Some(service) = &mut seat.service else {
+        let server = &mut self.servers[node.index()];
+        let Some(service) = &mut server.service else {
             return;
         };
         let life = self.state.machines[node.index()].life;
         let mut effects = std::mem::take(&mut self.effects);
         service.drain(&mut effects);
-        let shown = self.state.pictures[node.index()]
+        let shown = self.state.snapshots[node.index()]
             .as_ref()
             .map(|it| it.quorum);
         if shown.is_some() && service.quorum().is_some_and(|now| Some(now) != shown) {
@@ -272,15 +272,19 @@ impl World {
     /// that comes early finds nothing due and arms itself again, which is cheaper than replacing
     /// it whenever the deadline moves away.
     pub(super) fn arm(&mut self, node: NodeId) {
-        let seat = &mut self.seats[node.index()];
-        let Some(due) = seat.service.as_ref().and_then(|service| service.deadline()) else {
+        let server = &mut self.servers[node.index()];
+        let Some(due) = server
+            .service
+            .as_ref()
+            .and_then(|service| service.deadline())
+        else {
             return;
         };
-        let at = seat.clock.world_time(due).max(self.now);
-        if at < seat.wake_at {
-            seat.wake_at = at;
-            seat.wake_generation = seat.wake_generation.wrapping_add(1);
-            let generation = seat.wake_generation;
+        let at = server.clock.world_time(due).max(self.now);
+        if at < server.wake_at {
+            server.wake_at = at;
+            server.wake_generation = server.wake_generation.wrapping_add(1);
+            let generation = server.wake_generation;
             self.queue.push(at, Happening::Wake { node, generation });
         }
     }

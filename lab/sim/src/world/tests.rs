@@ -1,8 +1,6 @@
 //! The world driven by a small service that only sends heartbeats, so that what is tested here is
 //! the world.
 
-use play::faults;
-use play::machines;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,9 +11,10 @@ use base::{
 };
 use bottom::netft::Heartbeat;
 use bottom::txlog::{DiskOutcome, DiskRequest};
-use node::{NodeConfig, Picture};
+use node::{NodeConfig, NodeSnapshot};
 use plan::Plan;
 use play::log::WorldEvent;
+use play::{faults, machines};
 use surroundings::net::Rule;
 use surroundings::{Fault, Life, MachineFault};
 
@@ -115,8 +114,8 @@ impl Service for Beater {
         effects.append(&mut self.effects);
     }
 
-    fn picture(&self) -> Picture {
-        Picture {
+    fn snapshot(&self) -> NodeSnapshot {
+        NodeSnapshot {
             events: std::sync::Arc::default(),
             node: self.config.me,
             incarnation: self.incarnation,
@@ -190,8 +189,8 @@ fn equal_seeds_leave_equal_traces_and_others_do_not() {
 fn everybody_hears_everybody_and_reads_what_setup_installed() {
     let mut world = world(1);
     world.run_to(seconds(5));
-    for seat in &world.seats {
-        let shown = seat.service.as_ref().unwrap().picture();
+    for server in &world.servers {
+        let shown = server.service.as_ref().unwrap().snapshot();
         assert_eq!(shown.applied, 2, "peers that {} has heard", shown.node);
         assert!(shown.ready, "{} has read its database", shown.node);
     }
@@ -215,11 +214,11 @@ fn a_machine_without_power_is_silent_and_boots_into_a_new_life() {
     world.run_to(seconds(5));
     machines::power_off(&mut world, node(1));
     assert_eq!(world.life(node(1)), Life::Off);
-    assert_eq!(world.picture(node(1)), None);
+    assert_eq!(world.snapshot(node(1)), None);
     machines::power_on(&mut world, node(1));
     assert_eq!(world.life(node(1)), Life::Stopped);
     world.run_to(seconds(60));
-    let incarnation = world.picture(node(1)).unwrap().incarnation;
+    let incarnation = world.snapshot(node(1)).unwrap().incarnation;
     assert_eq!(incarnation, Incarnation(2));
 }
 
@@ -247,7 +246,7 @@ fn a_service_that_is_started_while_it_stops_starts_when_it_has_stopped() {
     machines::stop(&mut world, node(1));
     machines::start(&mut world, node(1));
     world.run_to(seconds(6));
-    let incarnation = world.picture(node(1)).map(|picture| picture.incarnation);
+    let incarnation = world.snapshot(node(1)).map(|snapshot| snapshot.incarnation);
     assert_eq!(incarnation, Some(Incarnation(2)));
 }
 
@@ -280,7 +279,7 @@ fn a_reboot_stops_the_service_in_order_and_starts_it_in_a_new_life() {
     };
     assert!(world.log.entries().iter().any(ended));
     world.run_to(seconds(40));
-    assert_eq!(world.picture(node(3)).unwrap().incarnation, Incarnation(2));
+    assert_eq!(world.snapshot(node(3)).unwrap().incarnation, Incarnation(2));
 }
 
 #[test]

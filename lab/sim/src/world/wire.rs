@@ -4,7 +4,7 @@ use base::{NetworkId, NodeId, NodeSet};
 use node::{Event, Frame};
 use surroundings::net::Load;
 
-use super::seat::FRAMES_HELD_MAX;
+use super::server::FRAMES_HELD_MAX;
 use super::{Happening, World};
 
 impl World {
@@ -21,7 +21,7 @@ impl World {
             return self.route_frame(network, from, to, frame);
         }
         for receiver in to.iter() {
-            let service = self.seats[from.index()].service.as_mut();
+            let service = self.servers[from.index()].service.as_mut();
             let Some(bytes) = service.and_then(|it| it.seal(receiver, frame)) else {
                 continue;
             };
@@ -72,18 +72,18 @@ impl World {
 
     pub(super) fn deliver_bytes(&mut self, network: NetworkId, to: NodeId, bytes: Box<[u8]>) {
         self.deliveries += 1;
-        let Some(seat) = self.seats.get_mut(to.index()) else {
+        let Some(server) = self.servers.get_mut(to.index()) else {
             return;
         };
         let machine = &self.state.machines[to.index()];
         if machine.frozen && !machine.hung {
-            if seat.frames_held < FRAMES_HELD_MAX {
-                seat.frames_held += 1;
-                seat.held.push(Happening::Bytes { network, to, bytes });
+            if server.frames_held < FRAMES_HELD_MAX {
+                server.frames_held += 1;
+                server.held.push(Happening::Bytes { network, to, bytes });
             }
             return;
         }
-        let Some(service) = &mut seat.service else {
+        let Some(service) = &mut server.service else {
             return;
         };
         if machine.hung {
@@ -100,7 +100,7 @@ impl World {
                     ..
                 }
             );
-            service.handle(seat.clock.read(self.now), event);
+            service.handle(server.clock.read(self.now), event);
             if is_segment {
                 self.touched.insert(to);
             }

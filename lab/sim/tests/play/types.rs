@@ -1,13 +1,12 @@
 //! Resource types that lab files and administrators register.
 
-use play::Backend;
 use std::time::Duration;
 
 use base::code;
 use file::model::Action;
-use play::Session;
 use play::report::Verdict;
 use play::session::{Of, Told};
+use play::{Backend, Session};
 use sim::{Options, World};
 use top::api::{AdminCommand, AdminReply};
 use top::rcm::model::ResourceSettings;

@@ -3,10 +3,8 @@
 use base::{NodeId, NodeSet};
 use middle::database::Value;
 use middle::settings::{Settings, votes};
-use play::Backend;
 use play::checkers::is_active;
-use play::machines;
-use play::requests;
+use play::{Backend, machines, requests};
 use sim::shape::{Shape, WitnessShape};
 use sim::{Options, World};
 use top::api::{AdminCommand, AdminReply, Object};
@@ -32,9 +30,9 @@ fn run(world: &mut World) {
 
 /// The voters of a cluster that is active.
 fn voters(world: &World) -> NodeSet {
-    let picture = world.picture(world.live().first().unwrap()).unwrap();
-    assert!(is_active(picture));
-    votes::voters(&Settings::read(&picture.hive))
+    let snapshot = world.snapshot(world.live().first().unwrap()).unwrap();
+    assert!(is_active(snapshot));
+    votes::voters(&Settings::read(&snapshot.hive))
 }
 
 /// Sets a property to 0; whether that is accepted.

@@ -8,7 +8,7 @@ use base::{
 };
 use bottom::txlog::{DiskOutcome, DiskRequest};
 use middle::database::{Hive, Value};
-use node::{Effect, Event, Node, NodeConfig, Picture};
+use node::{Effect, Event, Node, NodeConfig, NodeSnapshot};
 use scsi::pr::InAction;
 use scsi::{Command, Outcome};
 use sim::Service;
@@ -170,7 +170,7 @@ impl<const WHAT: u8> Cheated<WHAT> {
             self.looks.push((io, disk));
         }
         // The look of a node at its registration becomes a write to the boot sector.
-        let beside = !self.node.picture().disks.contains(&disk);
+        let beside = !self.node.snapshot().disks.contains(&disk);
         if WHAT == WRITES_FILE_SYSTEM && command == keys && beside {
             return Command::Write {
                 lba: BOOT_LBA,
@@ -183,40 +183,44 @@ impl<const WHAT: u8> Cheated<WHAT> {
     }
 
     fn is_second(&self) -> bool {
-        Some(self.node.picture().node) == NodeId::new(2)
+        Some(self.node.snapshot().node) == NodeId::new(2)
     }
 
     fn claims_quorum(&self) -> bool {
-        WHAT == CLAIMS_QUORUM && Some(self.node.picture().node) == NodeId::new(3)
+        WHAT == CLAIMS_QUORUM && Some(self.node.snapshot().node) == NodeId::new(3)
     }
 
     /// What the node shows, and is not so.
-    fn painted(&self, mut picture: Picture) -> Picture {
+    fn painted(&self, mut snapshot: NodeSnapshot) -> NodeSnapshot {
         match WHAT {
-            CLAIMS_QUORUM if self.claims_quorum() && picture.view.is_some() => {
-                picture.quorum = QuorumState::Held;
-                picture.ready = true;
+            CLAIMS_QUORUM if self.claims_quorum() && snapshot.view.is_some() => {
+                snapshot.quorum = QuorumState::Held;
+                snapshot.ready = true;
             }
-            OTHER_OWNERS if self.is_second() => picture.groups = Default::default(),
+            OTHER_OWNERS if self.is_second() => snapshot.groups = Default::default(),
             OTHER_CONTENT if self.is_second() => {
                 let mut hive = Hive::default();
                 hive.set("", "ClusterName", Value::Text("another".into()));
-                picture.hive = Arc::new(hive);
+                snapshot.hive = Arc::new(hive);
             }
             FORGETS_DEGRADED => {
-                Arc::make_mut(&mut picture.hive).set("", top::api::SPACE_DEGRADED, Value::Dword(1));
+                Arc::make_mut(&mut snapshot.hive).set(
+                    "",
+                    top::api::SPACE_DEGRADED,
+                    Value::Dword(1),
+                );
             }
             STARTS_TOO_EARLY => {
                 let begun = |state: &ResourceState| *state == ResourceState::OnlinePending;
-                if picture.running.values().any(begun)
-                    && let Some(last) = picture.running.keys().copied().last()
+                if snapshot.running.values().any(begun)
+                    && let Some(last) = snapshot.running.keys().copied().last()
                 {
-                    picture.running.insert(last, ResourceState::Online);
+                    snapshot.running.insert(last, ResourceState::Online);
                 }
             }
             _ => {}
         }
-        picture
+        snapshot
     }
 
     /// A holder is shown what it saw when it became one.
@@ -225,7 +229,7 @@ impl<const WHAT: u8> Cheated<WHAT> {
             return outcome;
         };
         let (_, disk) = self.looks.swap_remove(place);
-        if !self.node.picture().disks.contains(&disk) {
+        if !self.node.snapshot().disks.contains(&disk) {
             return outcome;
         }
         match self.shown.iter().find(|(it, _)| *it == disk) {
@@ -361,8 +365,8 @@ impl<const WHAT: u8> Service for Cheated<WHAT> {
         effects.append(&mut self.effects);
     }
 
-    fn picture(&self) -> Picture {
-        self.painted(self.node.picture())
+    fn snapshot(&self) -> NodeSnapshot {
+        self.painted(self.node.snapshot())
     }
 }
 

@@ -3,9 +3,7 @@
 //! administrator's word.
 
 use base::{DiskId, NodeSet, StartMode};
-use play::faults;
-use play::machines;
-use play::requests;
+use play::{faults, machines, requests};
 use sim::World;
 use sim::shape::{Shape, WitnessShape};
 use surroundings::Fault;
@@ -122,7 +120,7 @@ fn two_sides(world: &mut World) {
     let nodes = minority;
     machines::start_with(world, node(4), StartMode::ForceQuorum { nodes });
     runs(world, 120);
-    let forced = world.picture(node(4)).unwrap();
+    let forced = world.snapshot(node(4)).unwrap();
     assert!(forced.ready && forced.tag.authority() > 0);
-    assert!(world.picture(node(1)).unwrap().ready);
+    assert!(world.snapshot(node(1)).unwrap().ready);
 }

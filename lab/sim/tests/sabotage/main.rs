@@ -9,10 +9,6 @@ mod cheat;
 mod excuses;
 mod products;
 
-use play::Backend;
-use play::faults;
-use play::machines;
-use play::requests;
 use std::collections::BTreeSet;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -22,7 +18,8 @@ use cheat::Cheated;
 use file::model::{Lab, ResourceKind};
 use libtest_mimic::{Arguments, Failed, Trial};
 use plan::Plan;
-use play::checkers::Jury;
+use play::checkers::Checkers;
+use play::{Backend, faults, machines, requests};
 use sim::shape::{Shape, WitnessShape};
 use sim::{Options, World};
 use surroundings::net::Rule;
@@ -213,8 +210,8 @@ fn covered() -> Result<(), Failed> {
         .flat_map(|it| it.checkers)
         .copied()
         .collect();
-    let jury = Jury::standard();
-    let rules = jury.rules().map(|(name, _)| name);
+    let checkers = Checkers::standard();
+    let rules = checkers.rules().map(|(name, _)| name);
     let bare: Vec<&str> = rules.filter(|it| !planted.contains(it)).collect();
     if bare.is_empty() {
         return Ok(());
@@ -464,9 +461,12 @@ fn formed_of<const WHAT: u8>(lab: &Lab) -> World {
 }
 
 fn owner(world: &World) -> NodeId {
-    let pictures = world.plan.all();
-    let mut pictures = pictures.iter().filter_map(|it| world.picture(it));
-    pictures.find_map(|it| it.groups.get(&GROUP)).unwrap().owner
+    let snapshots = world.plan.all();
+    let mut snapshots = snapshots.iter().filter_map(|it| world.snapshot(it));
+    snapshots
+        .find_map(|it| it.groups.get(&GROUP))
+        .unwrap()
+        .owner
 }
 
 fn runs(world: &mut World, seconds: u64) {
@@ -482,7 +482,7 @@ fn moves(world: &mut World) {
 }
 
 fn found(world: &World) -> Vec<&'static str> {
-    let violations = world.jury.violations().iter();
+    let violations = world.checkers.violations().iter();
     violations.map(|it| it.checker).collect()
 }
 

@@ -1,8 +1,7 @@
 //! Planted faults in how the cluster treats availability groups, virtual machines and pools.
 
 use file::model::SqlFault;
-use play::faults;
-use play::requests;
+use play::{faults, requests};
 use sim::{Options, World};
 use surroundings::products::ProductFault;
 use surroundings::{Fault, MachineFault};

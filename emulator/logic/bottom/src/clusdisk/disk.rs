@@ -346,7 +346,7 @@ impl Disk {
                 );
             }
             Purpose::Unregister => self.released(),
-            Purpose::Mend(step) => self.mended(step, &outcome),
+            Purpose::Repair(step) => self.mended(step, &outcome),
             Purpose::Shared(purpose) => self.shared_done(now, purpose, &outcome),
             Purpose::Spc2(purpose) => {
                 self.done_spc2(now, purpose, flight.attentions > 0, &outcome);

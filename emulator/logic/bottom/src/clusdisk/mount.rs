@@ -14,7 +14,7 @@ use super::{PAGE_BYTES, Repair};
 
 /// How far a repair is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Mending {
+pub(super) enum RepairStep {
     /// Reading the boot sector of the volume that begins at this block.
     Boot { lba: u64, repair: Repair },
     /// Writing it without the mark.
@@ -39,16 +39,16 @@ impl Disk {
                     blocks: 1,
                     block_bytes: self.block_bytes.unwrap_or(PAGE_BYTES),
                 };
-                self.send(Purpose::Mend(Mending::Boot { lba, repair }), command);
+                self.send(Purpose::Repair(RepairStep::Boot { lba, repair }), command);
             }
         }
         true
     }
 
     /// A step of the repair ended.
-    pub(super) fn mended(&mut self, step: Mending, outcome: &Outcome) {
+    pub(super) fn mended(&mut self, step: RepairStep, outcome: &Outcome) {
         match (step, outcome.good()) {
-            (Mending::Boot { lba, repair }, Some(data)) => {
+            (RepairStep::Boot { lba, repair }, Some(data)) => {
                 let mut data = data.to_vec();
                 mark_corrupt(&mut data, false);
                 let command = Command::Write {
@@ -57,13 +57,15 @@ impl Disk {
                     data,
                     fua: true,
                 };
-                self.send(Purpose::Mend(Mending::Clean { repair }), command);
+                self.send(Purpose::Repair(RepairStep::Clean { repair }), command);
             }
-            (Mending::Clean { .. }, Some(_)) => self.list(),
-            (Mending::Boot { repair, .. } | Mending::Clean { repair }, None) => match repair {
-                Repair::OrNotMounted => self.unusable(VolumeFault::Corrupt),
-                _ => self.list(),
-            },
+            (RepairStep::Clean { .. }, Some(_)) => self.list(),
+            (RepairStep::Boot { repair, .. } | RepairStep::Clean { repair }, None) => {
+                match repair {
+                    Repair::OrNotMounted => self.unusable(VolumeFault::Corrupt),
+                    _ => self.list(),
+                }
+            }
         }
     }
 }

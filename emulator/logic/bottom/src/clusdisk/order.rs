@@ -2,7 +2,7 @@
 
 use scsi::Command;
 
-use super::mount::Mending;
+use super::mount::RepairStep;
 use super::reserve::Spc2;
 use super::shared::Shared;
 
@@ -30,7 +30,7 @@ pub(super) enum Purpose {
     Read,
     Write,
     /// The purposes of a repair before a mount.
-    Mend(Mending),
+    Repair(RepairStep),
     /// The purposes of volumes that all nodes use.
     Shared(Shared),
     /// The purposes of SPC-2 reservations.
@@ -61,7 +61,7 @@ impl Purpose {
                 | Self::CheckRoot
                 | Self::Read
                 | Self::Write
-                | Self::Mend(_)
+                | Self::Repair(_)
         )
     }
 }

@@ -10,7 +10,7 @@ use crate::Context;
 /// The lock itself. There is one per view.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub(super) struct Token {
-    /// How many wishes of each member have been served.
+    /// How many lock requests of each member have been served.
     pub(super) served: BTreeMap<NodeId, u64>,
     /// Who is served next, in order.
     pub(super) waiting: VecDeque<NodeId>,
@@ -27,8 +27,8 @@ impl Gum {
         request: u64,
         out: &mut Outbox<Output>,
     ) {
-        let wish = self.wishes.entry(from).or_default();
-        *wish = (*wish).max(request);
+        let lock_request = self.lock_requests.entry(from).or_default();
+        *lock_request = (*lock_request).max(request);
         self.proceed(cx, out);
     }
 
@@ -50,18 +50,20 @@ impl Gum {
         }
         if self.token.is_none() {
             if !self.proposals.is_empty() && !self.wishing {
-                self.wish(cx, out);
+                self.lock_request(cx, out);
             }
         } else if !self.hand_on(cx, out) && !self.proposals.is_empty() {
             self.begin(cx, out);
         }
     }
 
-    fn wish(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
+    fn lock_request(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         self.wishing = true;
-        let wish = self.wishes.entry(cx.facts.me).or_default();
-        *wish += 1;
-        let message = Message::LockWanted { request: *wish };
+        let lock_request = self.lock_requests.entry(cx.facts.me).or_default();
+        *lock_request += 1;
+        let message = Message::LockWanted {
+            request: *lock_request,
+        };
         out.push(Output::Send {
             to: cx.facts.members().without(cx.facts.me),
             message,
@@ -75,22 +77,23 @@ impl Gum {
         let Some(token) = &mut self.token else {
             return false;
         };
-        let mine = self.wishes.get(&me).copied().unwrap_or_default();
+        let mine = self.lock_requests.get(&me).copied().unwrap_or_default();
         let due = token.served.get(&me).copied().unwrap_or_default() < mine;
         if due && !self.proposals.is_empty() {
             return false;
         }
         token.served.insert(me, mine);
-        for (node, wish) in self.wishes.iter().filter(|(node, _)| **node != me) {
+        for (node, lock_request) in self.lock_requests.iter().filter(|(node, _)| **node != me) {
             let served = token.served.get(node).copied().unwrap_or_default();
-            if *wish > served && !token.waiting.contains(node) {
+            if *lock_request > served && !token.waiting.contains(node) {
                 token.waiting.push_back(*node);
             }
         }
         let Some(heir) = token.waiting.pop_front() else {
             return false;
         };
-        // The heir's wish counts as served from here on; it sends one update per wish.
+        // The heir's lock request counts as served from here on; it sends one update per lock
+        // request.
         let Some(Token {
             served,
             waiting,
@@ -113,7 +116,7 @@ impl Gum {
             lock_owner: Some(heir),
         });
         if !self.proposals.is_empty() {
-            self.wish(cx, out);
+            self.lock_request(cx, out);
         }
         true
     }

@@ -49,7 +49,7 @@ pub enum Message {
     /// Every member is synchronised: what the snapshot carried as prepared is committed, updates
     /// may flow and the source owns the lock. A `Prepare` of this view implies it.
     Open { next: u64 },
-    /// The sender wants the lock: its `request`-th wish in this view.
+    /// The sender wants the lock: its `request`-th lock request in this view.
     LockWanted { request: u64 },
     /// The lock moves to the receiver: what each node has had served, who waits, and the number of
     /// the next update.

@@ -3,8 +3,8 @@
 //! Duty: bring the members of a quorate view to one replica, then carry updates to all of them in
 //! one order. Only the lock owner sends. An update is agreed to durably by every member before
 //! anybody applies it; a member that does not answer is taken out of the membership. The lock is a
-//! token: wishes go to everybody, the owner hands it on with the list of who waits (after Suzuki
-//! and Kasami), so nobody waits for ever.
+//! token: lock requests go to everybody, the owner hands it on with the list of who waits (after
+//! Suzuki and Kasami), so nobody waits for ever.
 //!
 //! Where DatabaseReadWriteMode says so, a majority is enough: of the members and by the votes of
 //! the nodes, so that every later view with quorum has a member that agreed. A member that is
@@ -83,8 +83,8 @@ pub struct Gum {
     early: VecDeque<(NodeId, Message)>,
     /// The lock, while it is here.
     token: Option<Token>,
-    /// How many wishes for the lock each member has made in this view.
-    wishes: BTreeMap<NodeId, u64>,
+    /// How many lock requests for the lock each member has made in this view.
+    lock_requests: BTreeMap<NodeId, u64>,
     /// This node has wished and not been served.
     wishing: bool,
     /// What this node wants to send; without changes where they are yet to be worked out.

@@ -46,13 +46,13 @@ impl Gum {
         out: &mut Outbox<Output>,
     ) {
         let Some(view) = Self::view(cx) else { return };
-        let mut ghosts = view.ghosts(fresh);
+        let mut outdated = view.outdated(fresh);
         if !self.forced && may_have_missed_updates(cx, view) {
-            ghosts.insert(cx.facts.me);
+            outdated.insert(cx.facts.me);
         }
-        if !ghosts.is_empty() {
+        if !outdated.is_empty() {
             self.phase = Phase::Closed;
-            out.push(Output::Remove { nodes: ghosts });
+            out.push(Output::Remove { nodes: outdated });
             return;
         }
         let source = view.source(fresh);

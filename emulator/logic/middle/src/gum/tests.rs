@@ -466,7 +466,7 @@ fn an_update_completed_by_a_new_view_carries_the_number_of_its_synchronisation()
 }
 
 #[test]
-fn a_ghost_is_taken_out_before_anything_is_sent() {
+fn a_outdated_member_is_taken_out_before_anything_is_sent() {
     let mut group = Group::new(2, 1);
     group.member(node(1)).facts.synchronised = crate::membership::Synchronised {
         epoch: 9,

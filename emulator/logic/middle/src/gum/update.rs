@@ -69,7 +69,11 @@ impl Gum {
         };
         let number = token.next;
         token.next += 1;
-        let mine = self.wishes.get(&cx.facts.me).copied().unwrap_or_default();
+        let mine = self
+            .lock_requests
+            .get(&cx.facts.me)
+            .copied()
+            .unwrap_or_default();
         token.served.insert(cx.facts.me, mine);
         self.current = Some(Current {
             ticket,

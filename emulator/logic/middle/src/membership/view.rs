@@ -204,17 +204,17 @@ impl View {
     /// frozen, for example, and never learnt of the views since. Their volatile tables are worth
     /// nothing.
     #[must_use]
-    pub fn ghosts(&self, fresh: Option<(NodeId, Standing)>) -> NodeSet {
+    pub fn outdated(&self, fresh: Option<(NodeId, Standing)>) -> NodeSet {
         let fresh = fresh.map(|(_, standing)| standing);
         let reported = self.reports.values().map(MemberReport::standing);
         let brought: Vec<Standing> = reported.chain(fresh).collect();
-        let is_ghost = |node: NodeId, report: &MemberReport| {
+        let is_outdated = |node: NodeId, report: &MemberReport| {
             let left = |other: &Standing| other.is_without(node, &report.standing());
             report.active && brought.iter().any(left)
         };
         let reports = self.reports.iter();
         reports
-            .filter(|(node, report)| is_ghost(**node, report))
+            .filter(|(node, report)| is_outdated(**node, report))
             .map(|(node, _)| *node)
             .collect()
     }

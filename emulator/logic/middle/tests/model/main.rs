@@ -2,8 +2,8 @@
 //! the configuration, restarts and partitions, up to a bound.
 //!
 //! The decisions are made by the real functions: `Configuration`, `adjust`, `View::source`,
-//! `View::ghosts`, `Standing::reconcile`, `promise`, `is_behind` and `Update::tag_after`. The model
-//! supplies what lies between them: messages, disks and the order of steps. It has no clocks,
+//! `View::outdated`, `Standing::reconcile`, `promise`, `is_behind` and `Update::tag_after`. The
+//! model supplies what lies between them: messages, disks and the order of steps. It has no clocks,
 //! forced quorum, eviction or addition. docs/testing.md has the bounds and the number of states.
 
 mod catalog;

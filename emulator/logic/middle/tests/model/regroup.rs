@@ -90,7 +90,7 @@ impl Protocol {
             fresh = Some((arbiter, state.replica(arbiter).standing()));
         }
         let source = view.source(fresh);
-        if !view.ghosts(fresh).is_empty() || self.may_have_missed_updates(&state, &view, source) {
+        if !view.outdated(fresh).is_empty() || self.may_have_missed_updates(&state, &view, source) {
             return None;
         }
         self.synchronise(state, &view, fresh, regroup.end)

@@ -7,7 +7,7 @@ mod bytes;
 #[cfg(test)]
 mod tests;
 
-use crate::{Frame, Payload, Picture};
+use crate::{Frame, NodeSnapshot, Payload};
 
 wire::codec!(enum Frame {
     0 = Heartbeat(heartbeat),
@@ -23,7 +23,7 @@ wire::codec!(enum Payload {
     3 = EventLog(message),
     4 = Csvfs(message),
 });
-wire::codec!(struct Picture {
+wire::codec!(struct NodeSnapshot {
     node, incarnation, version, state, standings, view, quorum, tally, ready, lock_owner, tag,
     applied, hive, groups, running, events, disks, witness_held, witness_hive, reachable, networks,
     interfaces, volumes,

@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use top::rcm::{HostCommand, HostReport};
 use wire::{Codec, Sample};
 
-use crate::{Frame, Picture};
+use crate::{Frame, NodeSnapshot};
 
 fn comes_back<T: Codec + Sample + PartialEq>(entropy: &[u8]) -> bool {
     let value = T::from_entropy(entropy);
@@ -35,7 +35,7 @@ proptest! {
     fn what_a_node_shows_and_says_comes_back_from_its_bytes(
         entropy in prop::collection::vec(any::<u8>(), 0..400),
     ) {
-        prop_assert!(comes_back::<Picture>(&entropy));
+        prop_assert!(comes_back::<NodeSnapshot>(&entropy));
         prop_assert!(comes_back::<Notice>(&entropy));
         prop_assert!(comes_back::<ShareRequest>(&entropy));
         prop_assert!(comes_back::<ShareOutcome>(&entropy));

@@ -141,20 +141,20 @@ impl Lab {
 
     /// The whole reservation state of LUN 0 in one line.
     fn state(&self) -> String {
-        let picture = self.array.picture(LUN);
-        let mut words = vec![format!("gen {}", picture.generation)];
-        for it in &picture.registrations {
+        let reservation_state = self.array.reservation_state(LUN);
+        let mut words = vec![format!("gen {}", reservation_state.generation)];
+        for it in &reservation_state.registrations {
             let name = it.initiator.rsplit(':').next().unwrap_or_default();
             let holder = if it.is_holder { "*" } else { "" };
             words.push(format!("{name}={:x}{holder}", it.key.value()));
         }
         words.push(
-            picture
+            reservation_state
                 .kind
                 .map_or("free".into(), |kind| format!("type {}", kind as u8)),
         );
         words.extend(
-            picture
+            reservation_state
                 .reserved_by
                 .map(|it| format!("reserved by {}", it.name)),
         );

@@ -1,8 +1,8 @@
 //! Where a lab runs: the simulator, or real processes.
 //!
 //! A [`Backend`] moves time, carries out commands that it gets as values, and reports what it
-//! observes. It decides nothing: [`crate::machines`], [`crate::faults`] and [`crate::requests`] have
-//! the rules, and [`LabState`] has the state that they share.
+//! observes. It decides nothing: [`crate::machines`], [`crate::faults`] and [`crate::requests`]
+//! have the rules, and [`LabState`] has the state that they share.
 
 mod commands;
 mod state;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use base::{DiskId, Generation, NodeId, NodeSet, Notice, RequestId, Timestamp};
 use middle::settings::functional_level;
-use node::Picture;
+use node::NodeSnapshot;
 use plan::Plan;
 use surroundings::Life;
 use surroundings::net::Networks;
@@ -18,7 +18,7 @@ use top::api::AdminCommand;
 
 use super::{Asked, Unable};
 use crate::MachineState;
-use crate::checkers::{Change, Jury, Scene, is_active};
+use crate::checkers::{Change, Checkers, Scene, is_active};
 use crate::faults::ActiveFaults;
 use crate::log::Log;
 
@@ -47,7 +47,7 @@ pub struct LabState {
     /// The machines of the nodes, by index.
     pub machines: Vec<MachineState>,
     /// What each node last reported, by index; nothing while its service does not run.
-    pub pictures: Vec<Option<Picture>>,
+    pub snapshots: Vec<Option<NodeSnapshot>>,
     /// The networks and their faults.
     pub networks: Networks,
     /// The paths to shared disks and their faults.
@@ -65,7 +65,7 @@ pub struct LabState {
     /// The frames that nodes have sent, if they are recorded.
     pub tap: Option<Tap>,
     /// The checkers, and what they have found.
-    pub jury: Jury,
+    pub checkers: Checkers,
     /// Grows with every observable change.
     pub changes: u64,
     pub(crate) faults: ActiveFaults,
@@ -82,7 +82,7 @@ impl LabState {
         Self {
             info,
             machines: plan.members.iter().map(MachineState::new).collect(),
-            pictures: vec![None; plan.members.len()],
+            snapshots: vec![None; plan.members.len()],
             networks,
             disk_paths: DiskPaths::of(&plan),
             shares: Shares::of(&plan),
@@ -91,7 +91,7 @@ impl LabState {
             asked: BTreeMap::new(),
             log,
             tap: None,
-            jury: Jury::standard(),
+            checkers: Checkers::standard(),
             changes: 0,
             faults: ActiveFaults::default(),
             requests: 0,
@@ -145,15 +145,15 @@ impl LabState {
 
     /// What a node last reported; nothing while its service does not run.
     #[must_use]
-    pub fn picture(&self, node: NodeId) -> Option<&Picture> {
-        self.pictures.get(node.index())?.as_ref()
+    pub fn snapshot(&self, node: NodeId) -> Option<&NodeSnapshot> {
+        self.snapshots.get(node.index())?.as_ref()
     }
 
     /// The release that the cluster behaves like now, as its members have it.
     #[must_use]
     pub fn functional_level(&self) -> Generation {
         let live = self.live();
-        let shown = live.iter().filter_map(|node| self.picture(node));
+        let shown = live.iter().filter_map(|node| self.snapshot(node));
         let levels = shown.filter_map(|it| functional_level(&it.hive));
         levels.max().unwrap_or(self.plan.generation)
     }
@@ -195,11 +195,11 @@ impl LabState {
     }
 
     /// A node reports another state: plan and name services follow its database.
-    pub fn follow(&mut self, picture: &Picture) {
+    pub fn follow(&mut self, snapshot: &NodeSnapshot) {
         self.changes += 1;
-        self.outside.names_mut().follow(&picture.hive);
-        if is_active(picture) {
-            self.plan.follow(&picture.hive, picture.tag);
+        self.outside.names_mut().follow(&snapshot.hive);
+        if is_active(snapshot) {
+            self.plan.follow(&snapshot.hive, snapshot.tag);
         }
     }
 
@@ -214,7 +214,7 @@ impl LabState {
         let scene = Scene {
             now,
             plan: &self.plan,
-            pictures: &self.pictures,
+            snapshots: &self.snapshots,
             outside: &self.outside,
             asked: &self.asked,
             running: self.those(|machine| machine.runs),
@@ -223,6 +223,6 @@ impl LabState {
             lateness: self.info.lateness,
             queued,
         };
-        self.jury.see(&scene, change);
+        self.checkers.see(&scene, change);
     }
 }

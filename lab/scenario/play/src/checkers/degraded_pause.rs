@@ -2,7 +2,7 @@
 //! 16), however a pause and that report overtake each other.
 
 use base::NodeState;
-use node::Picture;
+use node::NodeSnapshot;
 use top::api::SPACE_DEGRADED;
 
 use super::{Change, Checker, Scene};
@@ -21,12 +21,13 @@ impl Checker for DegradedPause {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        let Change::Picture(new) = change else {
+        let Change::NodeSnapshot(new) = change else {
             return Ok(());
         };
-        let is_degraded = |it: &Picture| it.hive.dword("", SPACE_DEGRADED) == Some(1);
-        let pauses = |old: &&Picture| (old.state, new.state) == (NodeState::Up, NodeState::Paused);
-        match scene.picture(new.node).filter(pauses) {
+        let is_degraded = |it: &NodeSnapshot| it.hive.dword("", SPACE_DEGRADED) == Some(1);
+        let pauses =
+            |old: &&NodeSnapshot| (old.state, new.state) == (NodeState::Up, NodeState::Paused);
+        match scene.snapshot(new.node).filter(pauses) {
             Some(old) if is_degraded(old) && is_degraded(new) => Err(format!(
                 "{} is paused while a virtual disk is degraded",
                 scene.node(new.node)

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use base::{GroupId, ResourceId, ResourceState, SharedMap};
-use node::Picture;
+use node::NodeSnapshot;
 use plan::Plan;
 
 use super::{Change, Checker, Scene};
@@ -25,17 +25,17 @@ impl Checker for DependencyOrder {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        let Change::Picture(new) = change else {
+        let Change::NodeSnapshot(new) = change else {
             return Ok(());
         };
         let nothing = States::default();
-        let old = scene.pictures.get(new.node.index());
+        let old = scene.snapshots.get(new.node.index());
         let old = old.and_then(Option::as_ref).map(|old| &old.running);
         check(scene.plan, old.unwrap_or(&nothing), new)
     }
 }
 
-fn check(plan: &Plan, old: &States, new: &Picture) -> Result<(), String> {
+fn check(plan: &Plan, old: &States, new: &NodeSnapshot) -> Result<(), String> {
     use ResourceState::{Failed, Offline, OfflinePending, Online, OnlinePending};
     let was = |id: ResourceId| old.get(&id).copied().unwrap_or_default();
     let is = |id: ResourceId| new.running.get(&id).copied().unwrap_or_default();
@@ -75,14 +75,14 @@ mod tests {
     /// Address and name, before and after.
     fn goes(from: Pair, to: Pair) -> bool {
         let mut stage = Stage::new(DependencyOrder);
-        let picture = |(address, name): Pair| {
-            let mut picture = active(1, 1, &[1]);
-            picture.running.insert(resource("ip"), address);
-            picture.running.insert(resource("name"), name);
-            picture
+        let snapshot = |(address, name): Pair| {
+            let mut snapshot = active(1, 1, &[1]);
+            snapshot.running.insert(resource("ip"), address);
+            snapshot.running.insert(resource("name"), name);
+            snapshot
         };
-        stage.has(picture(from));
-        stage.shows(picture(to));
+        stage.has(snapshot(from));
+        stage.shows(snapshot(to));
         stage.verdict().is_ok()
     }
 

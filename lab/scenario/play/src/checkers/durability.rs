@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use base::{NodeId, NodeSet, PaxosTag, Timestamp, ViewId};
 use middle::settings::Witness;
-use node::Picture;
+use node::NodeSnapshot;
 
 use super::{Change, Checker, Scene, is_active};
 
@@ -56,17 +56,20 @@ impl Durability {
     }
 
     /// Whether this node is the first to be active in its view, and the view can still commit.
-    fn forms(&mut self, scene: &Scene<'_>, picture: &Picture) -> bool {
-        let Some((view, members)) = picture.view else {
+    fn forms(&mut self, scene: &Scene<'_>, snapshot: &NodeSnapshot) -> bool {
+        let Some((view, members)) = snapshot.view else {
             return false;
         };
         let Some(known) = self.remember(scene, view) else {
             return false;
         };
         let since = known.since;
-        let first = is_active(picture) && !known.opened;
-        known.opened |= is_active(picture);
-        let is_bereft = self.bereft.get(&picture.node).is_some_and(|at| *at > since);
+        let first = is_active(snapshot) && !known.opened;
+        known.opened |= is_active(snapshot);
+        let is_bereft = self
+            .bereft
+            .get(&snapshot.node)
+            .is_some_and(|at| *at > since);
         first && !is_bereft && !self.is_gone(scene, view, since, members)
     }
 
@@ -80,7 +83,7 @@ impl Durability {
     /// later life.
     fn is_gone(&self, scene: &Scene<'_>, view: ViewId, since: Timestamp, of: NodeSet) -> bool {
         let later = |node: NodeId| {
-            let shown = scene.pictures.get(node.index()).and_then(Option::as_ref);
+            let shown = scene.snapshots.get(node.index()).and_then(Option::as_ref);
             let other = shown.and_then(|it| it.view);
             let begun = self.started.get(&node).copied().unwrap_or_default();
             other.is_some_and(|(other, _)| other.epoch > view.epoch) || begun > since
@@ -101,7 +104,7 @@ impl Checker for Durability {
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
         match *change {
-            Change::Picture(picture) => return self.judge(scene, picture),
+            Change::NodeSnapshot(snapshot) => return self.judge(scene, snapshot),
             Change::Started { node, .. } => {
                 self.started.insert(node, scene.now);
             }
@@ -120,30 +123,30 @@ impl Checker for Durability {
 }
 
 impl Durability {
-    fn judge(&mut self, scene: &Scene<'_>, picture: &Picture) -> Result<(), String> {
-        let forms = self.forms(scene, picture);
-        if !is_active(picture) {
+    fn judge(&mut self, scene: &Scene<'_>, snapshot: &NodeSnapshot) -> Result<(), String> {
+        let forms = self.forms(scene, snapshot);
+        if !is_active(snapshot) {
             return Ok(());
         }
-        let mut others = scene.pictures.iter().flatten();
-        let alone = !others.any(|it| it.node != picture.node && is_active(it));
-        let before = scene.pictures.get(picture.node.index());
+        let mut others = scene.snapshots.iter().flatten();
+        let alone = !others.any(|it| it.node != snapshot.node && is_active(it));
+        let before = scene.snapshots.get(snapshot.node.index());
         let was_active = before.and_then(Option::as_ref).is_some_and(is_active);
         let content = |tag: PaxosTag| (tag.last_epoch, tag.sequence);
         // A side that knows nothing of a forced start has its own history. So has one that runs
         // without a majority: neither it nor the majority need know what the other has committed.
-        if picture.tag.authority() < self.newest.authority() || super::grace::is_forced(picture) {
+        if snapshot.tag.authority() < self.newest.authority() || super::grace::is_forced(snapshot) {
             return Ok(());
         }
-        if alone && !was_active && forms && content(picture.tag) < content(self.newest) {
+        if alone && !was_active && forms && content(snapshot.tag) < content(self.newest) {
             return Err(format!(
                 "{} forms the cluster at {}, but {} was committed before",
-                scene.node(picture.node),
-                picture.tag,
+                scene.node(snapshot.node),
+                snapshot.tag,
                 self.newest
             ));
         }
-        self.newest = self.newest.max(picture.tag);
+        self.newest = self.newest.max(snapshot.tag);
         Ok(())
     }
 }
@@ -190,10 +193,10 @@ mod tests {
     fn wakes_up(before: impl Fn(&mut Stage<Durability>)) -> bool {
         let mut stage = Stage::new(Durability::default());
         let shows = |stage: &mut Stage<Durability>, by, epoch, sequence, members| {
-            let mut picture = active(by, epoch, members);
-            picture.tag = tag(1, sequence);
-            picture.ready = sequence > 0;
-            stage.shows(picture);
+            let mut snapshot = active(by, epoch, members);
+            snapshot.tag = tag(1, sequence);
+            snapshot.ready = sequence > 0;
+            stage.shows(snapshot);
         };
         // The view of all three is installed by the node that is frozen then.
         shows(&mut stage, 3, 5, 0, &[1, 2, 3]);

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{NodeId, NodeSet, Timestamp};
-use node::Picture;
+use node::NodeSnapshot;
 use plan::Plan;
 
 use super::pauses::Pauses;
@@ -31,18 +31,18 @@ struct Authority {
 }
 
 impl Authority {
-    fn of(picture: &Picture) -> Self {
+    fn of(snapshot: &NodeSnapshot) -> Self {
         Self {
-            forced_start: picture.tag.authority(),
-            lacks_votes: is_forced(picture),
+            forced_start: snapshot.tag.authority(),
+            lacks_votes: is_forced(snapshot),
         }
     }
 }
 
 /// Whether a node runs without enough votes because quorum was forced.
-pub(super) fn is_forced(picture: &Picture) -> bool {
-    picture.tally.is_some_and(|it| !it.has_quorum())
-        && picture.hive.dword("", "FixQuorum") == Some(1)
+pub(super) fn is_forced(snapshot: &NodeSnapshot) -> bool {
+    snapshot.tally.is_some_and(|it| !it.has_quorum())
+        && snapshot.hive.dword("", "FixQuorum") == Some(1)
 }
 
 /// A node was active on a side.
@@ -65,9 +65,9 @@ impl Grace {
         self.pauses.see(scene, change);
         match change {
             Change::Ended { node, .. } => self.takes_side(scene, *node, None),
-            Change::Picture(picture) => {
-                let authority = is_active(picture).then(|| Authority::of(picture));
-                self.takes_side(scene, picture.node, authority);
+            Change::NodeSnapshot(snapshot) => {
+                let authority = is_active(snapshot).then(|| Authority::of(snapshot));
+                self.takes_side(scene, snapshot.node, authority);
             }
             _ => {}
         }

@@ -48,7 +48,7 @@ use base::{
     ResourceId, Timestamp,
 };
 use dyn_clone::DynClone;
-use node::Picture;
+use node::NodeSnapshot;
 use plan::Plan;
 use surroundings::outside::{Outside, RunChange};
 use top::api::AdminReply;
@@ -74,7 +74,7 @@ pub enum Change<'a> {
     /// Only time passed: some rules are broken by what does not happen.
     Time,
     /// A node shows another state; the scene still has the one before.
-    Picture(&'a Picture),
+    NodeSnapshot(&'a NodeSnapshot),
     /// A node said something.
     Notice {
         /// Who.
@@ -169,7 +169,7 @@ pub struct Scene<'a> {
     /// What the world was built from.
     pub plan: &'a Plan,
     /// What each running node last showed.
-    pub pictures: &'a [Option<Picture>],
+    pub snapshots: &'a [Option<NodeSnapshot>],
     /// What resources have put into the world.
     pub outside: &'a Outside,
     /// Administrators' requests.
@@ -198,20 +198,20 @@ impl<'a> Scene<'a> {
     }
 
     /// What a node last showed.
-    pub(crate) fn picture(&self, node: NodeId) -> Option<&'a Picture> {
-        self.pictures.get(node.index())?.as_ref()
+    pub(crate) fn snapshot(&self, node: NodeId) -> Option<&'a NodeSnapshot> {
+        self.snapshots.get(node.index())?.as_ref()
     }
 
-    /// What each node shows once a change of one picture is taken into account.
+    /// What each node shows once a change of one snapshot is taken into account.
     pub(crate) fn shown(
         &self,
         change: &'a Change<'a>,
-    ) -> impl Iterator<Item = &'a Picture> + use<'a> {
+    ) -> impl Iterator<Item = &'a NodeSnapshot> + use<'a> {
         let new = match change {
-            Change::Picture(picture) => Some(*picture),
+            Change::NodeSnapshot(snapshot) => Some(*snapshot),
             _ => None,
         };
-        let old = self.pictures.iter().flatten();
+        let old = self.snapshots.iter().flatten();
         let old = old.filter(move |it| new.is_none_or(|new| new.node != it.node));
         old.chain(new)
     }
@@ -219,8 +219,8 @@ impl<'a> Scene<'a> {
 
 /// Whether a node claims to be an active member of a quorate view.
 #[must_use]
-pub fn is_active(picture: &Picture) -> bool {
-    picture.ready && picture.quorum == QuorumState::Held && picture.view.is_some()
+pub fn is_active(snapshot: &NodeSnapshot) -> bool {
+    snapshot.ready && snapshot.quorum == QuorumState::Held && snapshot.view.is_some()
 }
 
 /// One rule that must hold at all times.
@@ -260,7 +260,7 @@ pub struct Violation {
 
 /// All checkers, and what they have found.
 #[derive(Clone, Debug)]
-pub struct Jury {
+pub struct Checkers {
     checkers: Vec<Box<dyn Checker>>,
     /// Those that see changes later, sorted by when they happened.
     ordered: Vec<Box<dyn Checker>>,
@@ -269,7 +269,7 @@ pub struct Jury {
     overlaps: Overlaps,
 }
 
-impl Jury {
+impl Checkers {
     /// Every checker there is.
     #[must_use]
     pub fn standard() -> Self {

@@ -35,7 +35,7 @@ impl Checker for NoLeaks {
 
 /// Names a resource that runs although the cluster service of its node counts it as offline.
 fn abandoned(scene: &Scene<'_>, node: NodeId, resource: ResourceId) -> Option<String> {
-    let state = scene.picture(node)?.running.get(&resource).copied();
+    let state = scene.snapshot(node)?.running.get(&resource).copied();
     let parameters = scene.plan.model.resources.get(&resource);
     // A virtual machine outlives the service by design, and a restarted service finds it running.
     let is_machine = parameters.is_some_and(|it| it.kind().is_machine());
@@ -57,9 +57,9 @@ mod tests {
             (ResourceState::Offline, false),
         ] {
             let mut stage = Stage::new(NoLeaks);
-            let mut picture = active(1, 1, &[1]);
-            picture.running.insert(ResourceId(0), state);
-            stage.shows(picture);
+            let mut snapshot = active(1, 1, &[1]);
+            snapshot.running.insert(ResourceId(0), state);
+            stage.shows(snapshot);
             stage.runs(1, 0, true);
             stage.sees(&Change::LabEnded { leftovers: &[] });
             assert_eq!(stage.verdict().is_ok(), is_fine);

@@ -12,7 +12,7 @@ use std::time::Duration;
 use base::{NodeId, NodeSet, Timestamp};
 use middle::quorum::Configuration;
 use middle::settings::Settings;
-use node::Picture;
+use node::NodeSnapshot;
 
 use super::grace::Grace;
 use super::{Change, Checker, Exempt, Reason, Scene, is_active};
@@ -65,14 +65,14 @@ impl Checker for OnePrimary {
         self.grace.see(scene, change);
         if !matches!(
             change,
-            Change::Picture(_) | Change::Time | Change::Ended { .. }
+            Change::NodeSnapshot(_) | Change::Time | Change::Ended { .. }
         ) {
             return self.check_length(scene);
         }
         let before = std::mem::take(&mut self.splits);
         for pair in split_views(scene, change) {
-            let nodes = pair.map(|picture| picture.node);
-            let sequences = pair.map(|picture| picture.tag.sequence);
+            let nodes = pair.map(|snapshot| snapshot.node);
+            let sequences = pair.map(|snapshot| snapshot.tag.sequence);
             let limit = time_to_give_up(pair[0]).max(time_to_give_up(pair[1]));
             let new = Split {
                 views: pair.map(members),
@@ -134,8 +134,8 @@ impl OnePrimary {
 }
 
 /// The pairs of active nodes whose views have no common member.
-fn split_views<'a>(scene: &Scene<'a>, change: &'a Change<'a>) -> Vec<[&'a Picture; 2]> {
-    let active = || scene.shown(change).filter(|picture| is_active(picture));
+fn split_views<'a>(scene: &Scene<'a>, change: &'a Change<'a>) -> Vec<[&'a NodeSnapshot; 2]> {
+    let active = || scene.shown(change).filter(|snapshot| is_active(snapshot));
     let common = active().map(members).reduce(NodeSet::intersection);
     if common.is_none_or(|common| !common.is_empty()) {
         return Vec::new();
@@ -150,19 +150,19 @@ fn split_views<'a>(scene: &Scene<'a>, change: &'a Change<'a>) -> Vec<[&'a Pictur
 
 /// Whether a node is active in a view that could have no quorum by its own database, even with the
 /// witness. It has no loss to detect, and so gets no time.
-fn has_too_few_votes(picture: &Picture) -> bool {
-    let settings = Settings::read(&picture.hive);
-    !settings.nodes.is_empty() && !Configuration::of(&settings).may_survive(members(picture))
+fn has_too_few_votes(snapshot: &NodeSnapshot) -> bool {
+    let settings = Settings::read(&snapshot.hive);
+    !settings.nodes.is_empty() && !Configuration::of(&settings).may_survive(members(snapshot))
 }
 
 /// A node has its detection time and one regroup, by the settings that it knows.
-fn time_to_give_up(picture: &Picture) -> Duration {
-    let settings = Settings::read(&picture.hive);
+fn time_to_give_up(snapshot: &NodeSnapshot) -> Duration {
+    let settings = Settings::read(&snapshot.hive);
     settings.detection_max() + settings.regroup.undecided_max()
 }
 
-fn members(picture: &Picture) -> NodeSet {
-    picture.view.map_or(NodeSet::EMPTY, |(_, members)| members)
+fn members(snapshot: &NodeSnapshot) -> NodeSet {
+    snapshot.view.map_or(NodeSet::EMPTY, |(_, members)| members)
 }
 
 #[cfg(test)]
@@ -170,9 +170,9 @@ mod tests {
     use super::super::testing::{Stage, active, tag};
     use super::*;
 
-    fn at_sequence(node: u8, sequence: u64) -> Picture {
+    fn at_sequence(node: u8, sequence: u64) -> NodeSnapshot {
         let tag = tag(1, sequence);
-        Picture {
+        NodeSnapshot {
             tag,
             ..active(node, node.into(), &[node])
         }

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use base::{NodeId, NodeSet, Timestamp};
 use middle::settings::Settings;
-use node::Picture;
+use node::NodeSnapshot;
 
 use super::{Change, Reason, Scene};
 
@@ -41,9 +41,9 @@ impl Pauses {
             Change::Ended { node, .. } => {
                 self.resuming.remove(node);
             }
-            Change::Picture(picture) => {
-                let resuming = self.resuming.get_mut(&picture.node);
-                if let Some(it) = resuming.filter(|_| has_next_view(scene, picture)) {
+            Change::NodeSnapshot(snapshot) => {
+                let resuming = self.resuming.get_mut(&snapshot.node);
+                if let Some(it) = resuming.filter(|_| has_next_view(scene, snapshot)) {
                     it.knows_at = it.knows_at.min(scene.now);
                 }
             }
@@ -67,7 +67,7 @@ impl Pauses {
 impl Resuming {
     /// By the node's own settings, which an administrator may have changed since setup.
     fn new(scene: &Scene<'_>, node: NodeId) -> Self {
-        let own = scene.picture(node).map(|it| Settings::read(&it.hive));
+        let own = scene.snapshot(node).map(|it| Settings::read(&it.hive));
         let settings = own.as_ref().unwrap_or(&scene.plan.settings);
         Self {
             knows_at: scene.now + settings.detection_by(node),
@@ -78,9 +78,9 @@ impl Resuming {
 
 /// Whether the node has installed a view that no other node has left behind. One that it installs
 /// from messages that waited during the pause tells it nothing.
-fn has_next_view(scene: &Scene<'_>, new: &Picture) -> bool {
-    let epoch = |it: &Picture| it.view.map(|(view, _)| view.epoch);
-    let is_new = scene.picture(new.node).and_then(epoch) < epoch(new);
-    let mut shown = scene.pictures.iter().flatten();
+fn has_next_view(scene: &Scene<'_>, new: &NodeSnapshot) -> bool {
+    let epoch = |it: &NodeSnapshot| it.view.map(|(view, _)| view.epoch);
+    let is_new = scene.snapshot(new.node).and_then(epoch) < epoch(new);
+    let mut shown = scene.snapshots.iter().flatten();
     is_new && shown.all(|it| epoch(it) <= epoch(new))
 }

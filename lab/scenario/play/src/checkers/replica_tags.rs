@@ -40,18 +40,18 @@ impl Checker for ReplicaTags {
         {
             self.joined.insert(*node);
         }
-        let Change::Picture(picture) = change else {
+        let Change::NodeSnapshot(snapshot) = change else {
             return Ok(());
         };
-        if !is_active(picture) {
+        if !is_active(snapshot) {
             return Ok(());
         }
-        let (node, tag) = (picture.node, picture.tag);
-        let last = self.last.insert(node, (tag, Arc::clone(&picture.hive)));
+        let (node, tag) = (snapshot.node, snapshot.tag);
+        let last = self.last.insert(node, (tag, Arc::clone(&snapshot.hive)));
         let (before, judged) = last.unwrap_or_default();
         let changes_side = self.joined.contains(node) && tag.authority() != before.authority();
         self.joined.remove(node);
-        if tag == before && Arc::ptr_eq(&judged, &picture.hive) {
+        if tag == before && Arc::ptr_eq(&judged, &snapshot.hive) {
             return Ok(());
         }
         if tag < before && !changes_side {
@@ -61,8 +61,8 @@ impl Checker for ReplicaTags {
         let known = self
             .contents
             .entry(tag)
-            .or_insert_with(|| picture.hive.clone());
-        if !Arc::ptr_eq(known, &picture.hive) && *known != picture.hive {
+            .or_insert_with(|| snapshot.hive.clone());
+        if !Arc::ptr_eq(known, &snapshot.hive) && *known != snapshot.hive {
             let node = scene.node(node);
             return Err(format!(
                 "the replica of {node} differs from another one with the tag {tag}"
@@ -102,11 +102,11 @@ mod tests {
     #[test]
     fn a_tag_that_goes_back_is_found() {
         let mut stage = Stage::new(ReplicaTags::default());
-        let mut picture = active(1, 5, &[1]);
-        picture.tag = tag(2, 3);
-        stage.shows(picture.clone());
-        picture.tag = tag(2, 2);
-        stage.shows(picture);
+        let mut snapshot = active(1, 5, &[1]);
+        snapshot.tag = tag(2, 3);
+        stage.shows(snapshot.clone());
+        snapshot.tag = tag(2, 2);
+        stage.shows(snapshot);
         assert!(stage.verdict().is_err());
     }
 
@@ -116,9 +116,9 @@ mod tests {
             let mut stage = Stage::new(ReplicaTags::default());
             for epoch in [1 << 62 | 1 << 20, 3] {
                 stage.says(1, Notice::Joined { formed });
-                let mut picture = active(1, 1, &[1]);
-                picture.tag = tag(epoch, 5);
-                stage.shows(picture);
+                let mut snapshot = active(1, 1, &[1]);
+                snapshot.tag = tag(epoch, 5);
+                stage.shows(snapshot);
             }
             assert_eq!(stage.verdict().is_err(), formed);
         }

@@ -127,8 +127,8 @@ fn subject(command: &AdminCommand) -> Option<(NodeId, bool)> {
 
 /// Whether an active node shows itself as paused.
 fn shown(scene: &Scene<'_>, node: NodeId) -> Option<bool> {
-    let picture = scene.pictures.get(node.index())?.as_ref()?;
-    is_active(picture).then_some(picture.state == NodeState::Paused)
+    let snapshot = scene.snapshots.get(node.index())?.as_ref()?;
+    is_active(snapshot).then_some(snapshot.state == NodeState::Paused)
 }
 
 #[cfg(test)]

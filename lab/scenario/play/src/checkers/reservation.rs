@@ -96,10 +96,10 @@ mod tests {
     use super::super::testing::{Stage, active, node};
     use super::*;
 
-    fn holds(by: u8, epoch: u64) -> node::Picture {
-        let mut picture = active(by, epoch, &[1, 2]);
-        picture.disks = vec![DiskId(0)];
-        picture
+    fn holds(by: u8, epoch: u64) -> node::NodeSnapshot {
+        let mut snapshot = active(by, epoch, &[1, 2]);
+        snapshot.disks = vec![DiskId(0)];
+        snapshot
     }
 
     #[test]

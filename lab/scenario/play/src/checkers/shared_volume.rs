@@ -30,16 +30,16 @@ impl Checker for SharedVolume {
                 holder.map_or("nobody".to_owned(), |holder| format!("node {holder}"))
             ));
         }
-        let Change::Picture(new) = change else {
+        let Change::NodeSnapshot(new) = change else {
             return Ok(());
         };
-        let coordinates = |picture: &node::Picture, disk: &DiskId| {
-            let fact = picture.volumes.get(disk);
+        let coordinates = |snapshot: &node::NodeSnapshot, disk: &DiskId| {
+            let fact = snapshot.volumes.get(disk);
             fact.is_some_and(|fact| fact.is_coordinator)
         };
         let view = new.view.filter(|_| is_active(new));
         for disk in new.volumes.keys().filter(|disk| coordinates(new, disk)) {
-            let same = |it: &&node::Picture| {
+            let same = |it: &&node::NodeSnapshot| {
                 it.node != new.node && is_active(it) && it.view == view && it.applied == new.applied
             };
             let mut others = scene.shown(change).filter(same);
@@ -63,14 +63,14 @@ mod tests {
     use super::super::testing::{Stage, active, node};
     use super::*;
 
-    fn coordinates(by: u8) -> node::Picture {
-        let mut picture = active(by, 1, &[1, 2]);
+    fn coordinates(by: u8) -> node::NodeSnapshot {
+        let mut snapshot = active(by, 1, &[1, 2]);
         let fact = VolumeFact {
             state: VolumeState::Direct,
             is_coordinator: true,
         };
-        picture.volumes.insert(DiskId(0), fact);
-        picture
+        snapshot.volumes.insert(DiskId(0), fact);
+        snapshot
     }
 
     #[test]

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use base::{NodeId, NodeSet, Timestamp, ViewId};
-use node::Picture;
+use node::NodeSnapshot;
 
 use super::grace::{Grace, stop_bound};
 use super::{Change, Checker, Scene, is_active};
@@ -31,7 +31,7 @@ impl Checker for StaleLife {
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
         self.grace.see(scene, change);
         match change {
-            Change::Picture(picture) => self.remember(scene, picture),
+            Change::NodeSnapshot(snapshot) => self.remember(scene, snapshot),
             Change::Ended { node, .. } => {
                 self.views.remove(node);
                 self.outside_since.remove(node);
@@ -44,20 +44,22 @@ impl Checker for StaleLife {
         if are_in_all_views(scene, change) && self.outside_since.is_empty() {
             return Ok(());
         }
-        let judged = |it: &&Picture| is_active(it) && self.grace.paused(scene, it.node).is_none();
-        let shown: Vec<&Picture> = scene.shown(change).filter(judged).collect();
-        for picture in &shown {
-            if !self.is_excluded(scene, picture, &shown) || !scene.running.contains(picture.node) {
-                self.outside_since.remove(&picture.node);
+        let judged =
+            |it: &&NodeSnapshot| is_active(it) && self.grace.paused(scene, it.node).is_none();
+        let shown: Vec<&NodeSnapshot> = scene.shown(change).filter(judged).collect();
+        for snapshot in &shown {
+            if !self.is_excluded(scene, snapshot, &shown) || !scene.running.contains(snapshot.node)
+            {
+                self.outside_since.remove(&snapshot.node);
                 continue;
             }
-            let since = *self.outside_since.entry(picture.node).or_insert(scene.now);
+            let since = *self.outside_since.entry(snapshot.node).or_insert(scene.now);
             let outside = scene.now.since(since);
             if outside > stop_bound(scene.plan) {
                 return Err(format!(
                     "{} has been outside the surviving view for {outside:?} and is still \
                      active",
-                    scene.node(picture.node)
+                    scene.node(snapshot.node)
                 ));
             }
         }
@@ -68,37 +70,42 @@ impl Checker for StaleLife {
 /// Whether no active node is missing from the view of another, as nearly always.
 fn are_in_all_views(scene: &Scene<'_>, change: &Change<'_>) -> bool {
     let (mut active, mut common) = (NodeSet::EMPTY, NodeSet(u64::MAX));
-    for picture in scene.shown(change).filter(|it| is_active(it)) {
-        active.insert(picture.node);
-        common = picture.view.map_or(common, |it| common.intersection(it.1));
+    for snapshot in scene.shown(change).filter(|it| is_active(it)) {
+        active.insert(snapshot.node);
+        common = snapshot.view.map_or(common, |it| common.intersection(it.1));
     }
     active.is_subset(common)
 }
 
 impl StaleLife {
-    fn remember(&mut self, scene: &Scene<'_>, picture: &Picture) {
-        let view = picture.view.filter(|_| is_active(picture));
+    fn remember(&mut self, scene: &Scene<'_>, snapshot: &NodeSnapshot) {
+        let view = snapshot.view.filter(|_| is_active(snapshot));
         let Some((view, _)) = view else {
-            self.views.remove(&picture.node);
+            self.views.remove(&snapshot.node);
             return;
         };
-        let known = self.views.get(&picture.node).map(|(known, _)| *known);
+        let known = self.views.get(&snapshot.node).map(|(known, _)| *known);
         if known != Some(view) {
-            self.views.insert(picture.node, (view, scene.now));
+            self.views.insert(snapshot.node, (view, scene.now));
         }
     }
 
     /// Whether a node of the same side has installed a view without this one since this one
     /// installed its own.
-    fn is_excluded(&self, scene: &Scene<'_>, picture: &Picture, shown: &[&Picture]) -> bool {
+    fn is_excluded(
+        &self,
+        scene: &Scene<'_>,
+        snapshot: &NodeSnapshot,
+        shown: &[&NodeSnapshot],
+    ) -> bool {
         let since = |node: NodeId| self.views.get(&node).map(|(_, since)| *since);
-        let later = |it: &&&Picture| {
+        let later = |it: &&&NodeSnapshot| {
             let without = it
                 .view
-                .is_some_and(|(_, members)| !members.contains(picture.node));
+                .is_some_and(|(_, members)| !members.contains(snapshot.node));
             without
-                && since(it.node) > since(picture.node)
-                && !self.grace.are_apart(scene, it.node, picture.node)
+                && since(it.node) > since(snapshot.node)
+                && !self.grace.are_apart(scene, it.node, snapshot.node)
         };
         shown.iter().any(|it| later(&it))
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use ResourceState::{Failed, Offline, OfflinePending, Online, OnlinePending};
 use base::{NodeId, Notice, ResourceId, ResourceState};
-use node::Picture;
+use node::NodeSnapshot;
 
 use super::{Change, Checker, Scene};
 
@@ -13,7 +13,7 @@ use super::{Change, Checker, Scene};
 #[derive(Clone, Debug, Default)]
 pub(super) struct States {
     last: BTreeMap<(NodeId, ResourceId), ResourceState>,
-    /// The resources that each node has logged since its latest picture.
+    /// The resources that each node has logged since its latest snapshot.
     logged: BTreeMap<NodeId, Vec<ResourceId>>,
 }
 
@@ -29,7 +29,9 @@ impl Checker for States {
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
         match change {
             Change::Started { node, .. } => self.last.retain(|(it, _), _| it != node),
-            Change::Picture(picture) => self.forget_gone(scene.picture(picture.node), picture),
+            Change::NodeSnapshot(snapshot) => {
+                self.forget_gone(scene.snapshot(snapshot.node), snapshot)
+            }
             Change::Notice {
                 node,
                 notice: Notice::GroupMoved { group, .. },
@@ -67,7 +69,7 @@ impl Checker for States {
 
 impl States {
     /// A resource that was deleted may come back under its number.
-    fn forget_gone(&mut self, old: Option<&Picture>, new: &Picture) {
+    fn forget_gone(&mut self, old: Option<&NodeSnapshot>, new: &NodeSnapshot) {
         let changed = old.into_iter().flat_map(|it| it.running.diff(&new.running));
         let logged = self.logged.remove(&new.node).unwrap_or_default();
         let known = changed.map(|(id, ..)| *id).chain(logged);

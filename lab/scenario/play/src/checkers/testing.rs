@@ -9,7 +9,7 @@ use base::{
     Rng, Timestamp, ViewId,
 };
 use middle::database::Hive;
-use node::Picture;
+use node::NodeSnapshot;
 use plan::Plan;
 use surroundings::names::Clocks;
 use surroundings::net::{Networks, Segment};
@@ -84,8 +84,8 @@ pub(super) fn counted(have: u32, needed: u32, total: u32, held: bool) -> Notice 
 }
 
 /// An active member of a quorate view.
-pub(super) fn active(by: u8, epoch: u64, members: &[u8]) -> Picture {
-    Picture {
+pub(super) fn active(by: u8, epoch: u64, members: &[u8]) -> NodeSnapshot {
+    NodeSnapshot {
         events: std::sync::Arc::default(),
         node: node(by),
         incarnation: Incarnation(1),
@@ -129,7 +129,7 @@ pub(super) struct Stage<C> {
     verdict: Result<(), String>,
     plan: Plan,
     now: Timestamp,
-    pictures: Vec<Option<Picture>>,
+    snapshots: Vec<Option<NodeSnapshot>>,
     outside: Outside,
     networks: Networks,
     asked: BTreeMap<RequestId, Asked>,
@@ -148,7 +148,7 @@ impl<C: Checker> Stage<C> {
             verdict: Ok(()),
             plan: plan(),
             now: Timestamp::ZERO,
-            pictures: vec![None, None, None],
+            snapshots: vec![None, None, None],
             outside: Outside::default(),
             networks: Networks::new(vec![segment], Rng::new(1, 0)),
             asked: BTreeMap::new(),
@@ -170,7 +170,7 @@ impl<C: Checker> Stage<C> {
         let scene = Scene {
             now: self.now,
             plan: &self.plan,
-            pictures: &self.pictures,
+            snapshots: &self.snapshots,
             outside: &self.outside,
             asked: &self.asked,
             running: set(&[1, 2, 3]),
@@ -196,16 +196,16 @@ impl<C: Checker> Stage<C> {
         });
     }
 
-    pub(super) fn shows(&mut self, picture: Picture) {
-        self.sees(&Change::Picture(&picture));
-        let place = picture.node.index();
-        self.pictures[place] = Some(picture);
+    pub(super) fn shows(&mut self, snapshot: NodeSnapshot) {
+        self.sees(&Change::NodeSnapshot(&snapshot));
+        let place = snapshot.node.index();
+        self.snapshots[place] = Some(snapshot);
     }
 
     /// The node shows this already.
-    pub(super) fn has(&mut self, picture: Picture) {
-        let place = picture.node.index();
-        self.pictures[place] = Some(picture);
+    pub(super) fn has(&mut self, snapshot: NodeSnapshot) {
+        let place = snapshot.node.index();
+        self.snapshots[place] = Some(snapshot);
     }
 
     pub(super) fn starts(&mut self, which: u8, incarnation: u64) {
@@ -216,7 +216,7 @@ impl<C: Checker> Stage<C> {
     }
 
     pub(super) fn ends(&mut self, which: u8) {
-        self.pictures[node(which).index()] = None;
+        self.snapshots[node(which).index()] = None;
         self.sees(&Change::Ended {
             node: node(which),
             why: Ended::Killed,

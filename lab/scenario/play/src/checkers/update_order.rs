@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use base::{GroupId, PaxosTag, SharedMap, ViewId};
 use middle::object::GroupRow;
-use node::Picture;
+use node::NodeSnapshot;
 
 use super::{Change, Checker, Scene, is_active};
 
@@ -38,30 +38,30 @@ impl Checker for UpdateOrder {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        let Change::Picture(picture) = change else {
+        let Change::NodeSnapshot(snapshot) = change else {
             return Ok(());
         };
-        let Some((view, _)) = picture.view.filter(|_| is_active(picture)) else {
+        let Some((view, _)) = snapshot.view.filter(|_| is_active(snapshot)) else {
             return Ok(());
         };
-        let is_known = |old: &Picture| {
-            let place = |it: &Picture| (it.view, it.applied, it.tag);
-            is_active(old) && place(old) == place(picture) && old.groups == picture.groups
+        let is_known = |old: &NodeSnapshot| {
+            let place = |it: &NodeSnapshot| (it.view, it.applied, it.tag);
+            is_active(old) && place(old) == place(snapshot) && old.groups == snapshot.groups
         };
-        if scene.picture(picture.node).is_some_and(is_known) {
+        if scene.snapshot(snapshot.node).is_some_and(is_known) {
             return Ok(());
         }
         let state = State {
-            tag: picture.tag,
-            owners: picture.groups.clone(),
+            tag: snapshot.tag,
+            owners: snapshot.groups.clone(),
         };
-        let place = (view, picture.applied);
+        let place = (view, snapshot.applied);
         match self.states.get(&place) {
             Some(known) if *known != state => {
                 return Err(format!(
                     "after update {} {} has {state:?}, another had {known:?}",
-                    picture.applied,
-                    scene.node(picture.node)
+                    snapshot.applied,
+                    scene.node(snapshot.node)
                 ));
             }
             Some(_) => {}
@@ -85,12 +85,14 @@ mod tests {
     fn two_nodes_with_different_owners_after_the_same_update_are_found() {
         let mut stage = Stage::new(UpdateOrder::default());
         let owned = |by: u8, owner: u8| {
-            let mut picture = active(by, 5, &[1, 2]);
-            picture.applied = 7;
+            let mut snapshot = active(by, 5, &[1, 2]);
+            snapshot.applied = 7;
             let owner = node(owner);
             let cause = base::StateChangeCause::Unknown;
-            picture.groups.insert(GroupId(1), GroupRow { owner, cause });
-            picture
+            snapshot
+                .groups
+                .insert(GroupId(1), GroupRow { owner, cause });
+            snapshot
         };
         stage.shows(owned(1, 1));
         stage.shows(owned(2, 1));

@@ -27,7 +27,7 @@ impl Checker for ViewAgreement {
                 notice: Notice::ViewInstalled { view, members },
                 ..
             } => (*view, *members),
-            Change::Picture(picture) => match picture.view {
+            Change::NodeSnapshot(snapshot) => match snapshot.view {
                 Some(view) => view,
                 None => return Ok(()),
             },

@@ -10,7 +10,7 @@ use base::{NodeId, NodeSet, Notice};
 use middle::database::Hive;
 use middle::quorum::Tally;
 use middle::settings::functional_level;
-use node::Picture;
+use node::NodeSnapshot;
 
 use super::{Change, Checker, Scene, is_active};
 
@@ -33,8 +33,10 @@ impl Checker for Votes {
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
         match *change {
             Change::Notice { node, notice } => self.check_notice(scene, node, notice),
-            Change::Picture(picture) if is_active(picture) && !is_checked(scene, picture) => {
-                self.recount(scene, picture)
+            Change::NodeSnapshot(snapshot)
+                if is_active(snapshot) && !is_checked(scene, snapshot) =>
+            {
+                self.recount(scene, snapshot)
             }
             _ => Ok(()),
         }
@@ -68,14 +70,14 @@ impl Votes {
         Ok(())
     }
 
-    fn recount(&self, scene: &Scene<'_>, picture: &Picture) -> Result<(), String> {
-        let (Some((_, members)), Some(Tally { have, total, .. })) = (picture.view, picture.tally)
+    fn recount(&self, scene: &Scene<'_>, snapshot: &NodeSnapshot) -> Result<(), String> {
+        let (Some((_, members)), Some(Tally { have, total, .. })) = (snapshot.view, snapshot.tally)
         else {
             return Ok(());
         };
-        let (voters, witness) = voters(&picture.hive);
+        let (voters, witness) = voters(&snapshot.hive);
         let (present, configured) = (voters.intersection(members).len(), voters.len() + witness);
-        let node = || scene.node(picture.node);
+        let node = || scene.node(snapshot.node);
         if total != configured || !(present..=present + witness).contains(&have) {
             return Err(format!(
                 "{} counts {have} of {total} votes, but its database has {configured}: {present} \
@@ -83,7 +85,7 @@ impl Votes {
                 node()
             ));
         }
-        if have * 2 <= total && !self.forced.contains(picture.node) {
+        if have * 2 <= total && !self.forced.contains(snapshot.node) {
             return Err(format!("{} is active with {have} of {total} votes", node()));
         }
         Ok(())
@@ -91,12 +93,12 @@ impl Votes {
 }
 
 /// Whether the node's last snapshot had the same count, view and settings.
-fn is_checked(scene: &Scene<'_>, picture: &Picture) -> bool {
-    scene.picture(picture.node).is_some_and(|before| {
+fn is_checked(scene: &Scene<'_>, snapshot: &NodeSnapshot) -> bool {
+    scene.snapshot(snapshot.node).is_some_and(|before| {
         is_active(before)
-            && (before.view, before.tally) == (picture.view, picture.tally)
-            && (Arc::ptr_eq(&before.hive, &picture.hive)
-                || picture.hive.has_settings_of(&before.hive))
+            && (before.view, before.tally) == (snapshot.view, snapshot.tally)
+            && (Arc::ptr_eq(&before.hive, &snapshot.hive)
+                || snapshot.hive.has_settings_of(&before.hive))
     })
 }
 
@@ -149,19 +151,19 @@ mod tests {
     }
 
     /// Node 1 is active with `members`, of three nodes with a vote each.
-    fn counting(members: &[u8], have: u32, total: u32) -> Picture {
-        let mut picture = active(1, 5, members);
+    fn counting(members: &[u8], have: u32, total: u32) -> NodeSnapshot {
+        let mut snapshot = active(1, 5, members);
         for number in 1..=3 {
             let key = format!("Nodes\\{number}");
-            Arc::make_mut(&mut picture.hive).set(&key, "NodeWeight", Value::Dword(1));
+            Arc::make_mut(&mut snapshot.hive).set(&key, "NodeWeight", Value::Dword(1));
         }
         let needed = total / 2 + 1;
-        picture.tally = Some(Tally {
+        snapshot.tally = Some(Tally {
             have,
             needed,
             total,
         });
-        picture
+        snapshot
     }
 
     #[test]
@@ -171,9 +173,9 @@ mod tests {
             (counting(&[1, 2], 2, 2), false),
             (counting(&[1], 2, 3), false),
         ];
-        for (picture, is_right) in counts {
+        for (snapshot, is_right) in counts {
             let mut stage = Stage::new(Votes::default());
-            stage.shows(picture);
+            stage.shows(snapshot);
             assert_eq!(stage.verdict().is_ok(), is_right);
         }
     }

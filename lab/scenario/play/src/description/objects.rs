@@ -65,9 +65,13 @@ pub(super) fn node(world: &dyn Backend, described: &Described) -> Option<NodeInf
         return None;
     };
     // Members know nothing of a node that is cut off from them.
-    let is_member = |other| world.picture(other).is_some_and(crate::checkers::is_active);
+    let is_member = |other| {
+        world
+            .snapshot(other)
+            .is_some_and(crate::checkers::is_active)
+    };
     let joins = world
-        .picture(node)
+        .snapshot(node)
         .is_some_and(|it| it.state == NodeState::Joining && it.reachable.iter().any(is_member));
     let state = match described.entry.state.as_str() {
         "Down" if joins => "Joining",

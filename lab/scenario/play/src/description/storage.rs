@@ -79,7 +79,7 @@ fn user<'d>(
 fn volumes(world: &dyn Backend, disk: DiskId) -> Option<BTreeMap<String, VolumeAccess>> {
     let mut nodes = BTreeMap::new();
     for node in world.live().iter() {
-        let known = world.picture(node).and_then(|it| it.volumes.get(&disk));
+        let known = world.snapshot(node).and_then(|it| it.volumes.get(&disk));
         if let Some(known) = known {
             let state = VolumeAccess {
                 state: VolumeState::from_label(known.state.label()),

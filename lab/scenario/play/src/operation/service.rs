@@ -52,7 +52,7 @@ impl ServiceWait {
     /// For the next start of the service.
     pub(crate) fn start(world: &dyn Backend, node: NodeId) -> Self {
         Self {
-            old: world.picture(node).map(|it| it.incarnation),
+            old: world.snapshot(node).map(|it| it.incarnation),
             ..Self::join(node)
         }
     }
@@ -86,7 +86,7 @@ impl ServiceWait {
     }
 
     pub(super) fn poll(&mut self, world: &dyn Backend) -> Option<Outcome> {
-        let running = world.picture(self.node).map(|it| it.incarnation);
+        let running = world.snapshot(self.node).map(|it| it.incarnation);
         if running.is_some() && running == self.old {
             return None;
         }
@@ -99,22 +99,22 @@ impl ServiceWait {
     /// Whether no member has the old service in its view. A successor that has joined shows it too.
     fn is_out(&self, world: &dyn Backend) -> bool {
         let live = world.live();
-        let pictures = live.iter().filter_map(|it| world.picture(it));
-        let mut members = pictures.filter(|it| it.state != NodeState::Joining);
-        let counts = |it: &node::Picture| it.view.is_some_and(|it| it.1.contains(self.node));
-        world.picture(self.node).is_some_and(is_active) || members.all(|it| !counts(it))
+        let snapshots = live.iter().filter_map(|it| world.snapshot(it));
+        let mut members = snapshots.filter(|it| it.state != NodeState::Joining);
+        let counts = |it: &node::NodeSnapshot| it.view.is_some_and(|it| it.1.contains(self.node));
+        world.snapshot(self.node).is_some_and(is_active) || members.all(|it| !counts(it))
     }
 
     /// Whether the node is active, and every member has recorded the release that it runs: the
     /// next operation may depend on that.
     fn is_member(&self, world: &dyn Backend) -> bool {
-        let Some(own) = world.picture(self.node).filter(|it| is_active(it)) else {
+        let Some(own) = world.snapshot(self.node).filter(|it| is_active(it)) else {
             return false;
         };
         let members = own.view.map(|it| it.1).unwrap_or_default();
         let members = members.intersection(world.live());
-        let mut pictures = members.iter().filter_map(|it| world.picture(it));
-        pictures.all(|it| {
+        let mut snapshots = members.iter().filter_map(|it| world.snapshot(it));
+        snapshots.all(|it| {
             let recorded = Settings::read(&it.hive)
                 .nodes
                 .get(&self.node)

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use base::{Incarnation, NodeId, RequestId, Timestamp, code};
-use node::Picture;
+use node::NodeSnapshot;
 use plan::Names;
 use top::api::{AdminCommand, AdminReply, Task, Work};
 
@@ -126,11 +126,11 @@ fn is_transient(code: u32) -> bool {
     [code::NOT_GROUP_OWNER, code::BUSY, code::CALL_FAILED].contains(&code)
 }
 
-fn active(world: &dyn Backend, node: NodeId) -> Option<&Picture> {
-    let picture = world.picture(node).filter(|it| is_active(it));
-    picture.filter(|_| world.live().contains(node))
+fn active(world: &dyn Backend, node: NodeId) -> Option<&NodeSnapshot> {
+    let snapshot = world.snapshot(node).filter(|it| is_active(it));
+    snapshot.filter(|_| world.live().contains(node))
 }
 
-fn member(picture: &Picture) -> Member {
-    (picture.node, picture.incarnation)
+fn member(snapshot: &NodeSnapshot) -> Member {
+    (snapshot.node, snapshot.incarnation)
 }

@@ -60,9 +60,9 @@ impl<'s> Answers<'s> {
 
     /// Whether the step is over.
     pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
-        let decision = self.decision(&mut player.session);
+        let decision = self.decision(player.session);
         let is_late = player.now() >= self.since + self.timeout();
-        let late = || self.timed_out(&player.session);
+        let late = || self.timed_out(player.session);
         let Some((verdict, why)) = decision.or_else(|| is_late.then(late)) else {
             return false;
         };

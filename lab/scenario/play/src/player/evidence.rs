@@ -8,14 +8,14 @@ use file::model::Claim;
 
 use super::Player;
 use super::watch::check_pause;
-use crate::machines::SHUTDOWN_PATIENCE;
+use crate::machines::SHUTDOWN_TIMEOUT;
 use crate::report::{Target, Verdict};
 use crate::session::Injection;
 use crate::workload::Record;
 
 /// How long a run goes on after its scenario for evidence: a machine may take that long to shut
 /// down.
-const CLOSING_MAX: Duration = SHUTDOWN_PATIENCE.saturating_add(Duration::from_secs(10));
+const CLOSING_MAX: Duration = SHUTDOWN_TIMEOUT.saturating_add(Duration::from_secs(10));
 /// How often clients are looked at, whose answers are no change in the lab.
 const CLIENT_POLL: Duration = Duration::from_millis(100);
 

@@ -54,7 +54,7 @@ impl Expecting {
     /// As in a run, a violated invariant fails it whatever the expectations say.
     fn verdict(&self, session: &Session) -> Response {
         let rules = &session.lab().invariants.rules;
-        let violations = session.world().jury.violations().iter();
+        let violations = session.world().checkers.violations().iter();
         let violations = violations.filter(|it| is_wanted(it.checker, rules));
         let violations: Vec<String> = violations
             .map(|it| format!("{}: {}", it.checker, it.what))

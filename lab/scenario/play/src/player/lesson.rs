@@ -160,7 +160,7 @@ impl Player<'_> {
             text: &question.text,
             options: &question.options,
             hint: question.hint.as_deref(),
-            picture: picture(&self.session),
+            picture: picture(self.session),
         };
         if let Answer::Deed(_) = question.answer {
             let attempt = self.pupil.attempt(&asking, question.position);

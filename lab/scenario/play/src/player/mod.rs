@@ -157,7 +157,7 @@ impl<'p> Player<'p> {
         session
             .world_mut()
             .state_mut()
-            .jury
+            .checkers
             .keep(|name| is_wanted(name, &rules));
         Self {
             session,

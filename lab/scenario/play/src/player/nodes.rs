@@ -24,14 +24,14 @@ impl Judge<'_> {
             if self.session.world().life(by) == Life::Frozen {
                 return Err(format!("{} is frozen", names.of_node(by)));
             }
-            let Some(picture) = self.session.world().picture(by) else {
+            let Some(snapshot) = self.session.world().snapshot(by) else {
                 return Err(format!("{} runs no cluster service", names.of_node(by)));
             };
             for node in &judged {
-                let view = picture
+                let view = snapshot
                     .view
                     .is_some_and(|(_, members)| members.contains(*node));
-                let standing = picture.standings.get(node).copied().unwrap_or_default();
+                let standing = snapshot.standings.get(node).copied().unwrap_or_default();
                 let own = self.node(*node).map(|seen| seen.state);
                 let state = match own {
                     Some(NodeState::Joining) if *node == by => NodeState::Joining,
@@ -117,7 +117,7 @@ impl Judge<'_> {
         let tallies = world
             .live()
             .iter()
-            .filter_map(|it| world.picture(it)?.tally);
+            .filter_map(|it| world.snapshot(it)?.tally);
         let votes = self.member().ok().and_then(|it| it.tally);
         let votes = votes
             .or_else(|| tallies.max_by_key(|it| (it.have, it.total)))

@@ -3,7 +3,7 @@
 use base::{DiskId, InterfaceState, NetworkId, NetworkState, NodeId, NodeSet, VolumeState};
 use file::model::{NicSelector, Selector, VolumeWord};
 use middle::settings::NetworkRole;
-use node::Picture;
+use node::NodeSnapshot;
 use surroundings::Life;
 use surroundings::net::Station;
 
@@ -35,8 +35,8 @@ impl Judge<'_> {
             if self.session.world().life(node) == Life::Frozen {
                 return Err(format!("{} is frozen", plan.names.of_node(node)));
             }
-            let picture = self.session.world().picture(node);
-            let fact = picture.and_then(|it| it.volumes.get(&disk)).copied();
+            let snapshot = self.session.world().snapshot(node);
+            let fact = snapshot.and_then(|it| it.volumes.get(&disk)).copied();
             let state = fact.unwrap_or_default().state;
             if !fits(state, is) {
                 let name = plan.names.of_node(node);
@@ -81,7 +81,7 @@ impl Judge<'_> {
     }
 
     /// What a member of the newest quorate view shows: all of them show the same.
-    pub(super) fn member(&self) -> Result<&Picture, String> {
+    pub(super) fn member(&self) -> Result<&NodeSnapshot, String> {
         let member = authority(self.session.world());
         member.ok_or_else(|| "no running node belongs to a view with quorum".to_owned())
     }

@@ -44,7 +44,13 @@ impl Player<'_> {
         }
         let mut report = self.report_so_far(lab, seed);
         self.session.world_mut().end_lab();
-        let violations = self.session.world().jury.violations().iter().map(broken);
+        let violations = self
+            .session
+            .world()
+            .checkers
+            .violations()
+            .iter()
+            .map(broken);
         report.violations.splice(0..0, violations);
         (report.verdict, report.why) = self.verdict(lab, &report);
         report.failure = match report.verdict {
@@ -141,7 +147,7 @@ impl Player<'_> {
             },
         };
         let mut all: Vec<Unchecked> = world
-            .jury
+            .checkers
             .unchecked()
             .iter()
             .copied()
@@ -185,7 +191,7 @@ impl Player<'_> {
             trace: world.trace_hash(),
             elapsed: world.now().into(),
             unchecked_invariants: self.unchecked(lab, &failovers),
-            exempted_overlaps: exempted(world.jury.overlaps().cloned().collect(), world.now()),
+            exempted_overlaps: exempted(world.checkers.overlaps().cloned().collect(), world.now()),
             failovers,
             workloads: self.clients.iter().map(Record::seen).collect(),
             violations,
@@ -215,9 +221,9 @@ fn exempted(mut overlaps: Vec<Overlap>, end: Timestamp) -> Vec<Exempted> {
 fn databases(world: &dyn Backend) -> Vec<(String, String)> {
     let nodes = world.live().iter();
     let shown = nodes.filter_map(|node| {
-        let picture = world.picture(node)?;
+        let snapshot = world.snapshot(node)?;
         let name = world.plan.names.of_node(node);
-        Some((name, database_text::text(&picture.hive)))
+        Some((name, database_text::text(&snapshot.hive)))
     });
     shown.collect()
 }

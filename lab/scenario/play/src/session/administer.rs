@@ -46,8 +46,8 @@ impl Session {
             if self.world.life(*node) == Life::Off {
                 return Err(Unfit::NoPower(name(*node)));
             }
-            let picture = self.world.picture(*node);
-            if picture.is_some_and(|it| it.state != NodeState::Joining) {
+            let snapshot = self.world.snapshot(*node);
+            if snapshot.is_some_and(|it| it.state != NodeState::Joining) {
                 return Err(Unfit::UpAlready(name(*node)));
             }
         }
@@ -81,7 +81,7 @@ impl Session {
     fn needs_prevent_quorum(&self, node: NodeId) -> bool {
         let key = NodeSettings::key(node);
         let live = self.world.live();
-        let active = live.iter().filter_map(|it| self.world.picture(it));
+        let active = live.iter().filter_map(|it| self.world.snapshot(it));
         let mut active = active.filter(|it| it.ready);
         active.any(|it| it.hive.dword(&key, "NeedsPreventQuorum") == Some(1))
     }

@@ -221,7 +221,7 @@ impl Session {
     #[must_use]
     pub fn database(&self, node: &str) -> Option<BTreeMap<String, BTreeMap<String, String>>> {
         let node = self.world.plan.names.node(node)?;
-        let picture = self.world.picture(node)?;
+        let snapshot = self.world.snapshot(node)?;
         let shown = |(key, values): (
             &std::sync::Arc<str>,
             &std::sync::Arc<BTreeMap<String, Value>>,
@@ -229,7 +229,7 @@ impl Session {
             let values = values.iter().map(|(name, it)| (name.clone(), text(it)));
             (key.to_string(), values.collect())
         };
-        Some(picture.hive.keys().iter().map(shown).collect())
+        Some(snapshot.hive.keys().iter().map(shown).collect())
     }
 
     fn told(&mut self, request: RequestId) -> Told {

@@ -14,7 +14,7 @@ use directory::store::{Call, Caller, Guid, NewObject, Store};
 use file::model::Prestaged;
 use top::restype::{NameAccount, NameEvent, NameSettings};
 
-use super::control::Deed;
+use super::control::AccountOperation;
 use super::record::Signer;
 use super::services::{ask_store, with_store};
 use super::{Clocks, Services, prestaged};
@@ -244,24 +244,24 @@ impl Accounts {
         name: &str,
         account: &NameAccount,
         at: &At,
-        deed: Deed,
+        operation: AccountOperation,
     ) -> Lived {
         let lived = self.live(
             services,
             (name, account),
             at,
             |this, store, computer, entropy| {
-                let by_administrator =
-                    deed == Deed::Repair && computer.settings.role == Role::ClusterName;
+                let by_administrator = operation == AccountOperation::Repair
+                    && computer.settings.role == Role::ClusterName;
                 let caller = match administrator(store).filter(|_| by_administrator) {
                     Some(administrator) => Ok(administrator),
                     None => this.asks_as(store, computer, at.clocks.directory),
                 };
-                let first = match deed {
-                    Deed::Repair => computer.repair(),
-                    Deed::Reset => computer.reset_password(entropy),
-                    Deed::Delete => computer.delete(false),
-                    Deed::Disable => computer.delete(true),
+                let first = match operation {
+                    AccountOperation::Repair => computer.repair(),
+                    AccountOperation::Reset => computer.reset_password(entropy),
+                    AccountOperation::Delete => computer.delete(false),
+                    AccountOperation::Disable => computer.delete(true),
                 };
                 Some((caller, first))
             },

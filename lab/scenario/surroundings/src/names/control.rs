@@ -26,7 +26,7 @@ pub const REPAIR_OBJECT: u32 = 0x0100_018d;
 
 /// What can be done to a computer object beside bringing its name online.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Deed {
+pub(super) enum AccountOperation {
     /// As an administrator does it, with the rights that has.
     Repair,
     /// As the cluster does it.
@@ -64,13 +64,13 @@ impl Names {
             REPAIR_OBJECT | RESET_OBJECT if !self.generation.has(Feature::ClusterNameObject) => {
                 Err(code::INVALID_FUNCTION)
             }
-            REPAIR_OBJECT => self.change_object(asker, name, settings, Deed::Repair),
-            RESET_OBJECT => self.change_object(asker, name, settings, Deed::Reset),
+            REPAIR_OBJECT => self.change_object(asker, name, settings, AccountOperation::Repair),
+            RESET_OBJECT => self.change_object(asker, name, settings, AccountOperation::Reset),
             DELETE_OBJECT => {
                 let named = Guid::parse(&text(input))
                     .filter(|it| it.digits() == settings.account.object_guid);
                 named.ok_or(code::INVALID_PARAMETER)?;
-                self.change_object(asker, name, settings, Deed::Delete)
+                self.change_object(asker, name, settings, AccountOperation::Delete)
             }
             RESOURCE_DELETE => {
                 let report = self.delete(asker, name, settings);
@@ -105,11 +105,11 @@ impl Names {
             report.events.extend(failed);
         }
         if !settings.account.object_guid.is_empty() {
-            let deed = match settings.delete_object {
-                true => Deed::Delete,
-                false => Deed::Disable,
+            let operation = match settings.delete_object {
+                true => AccountOperation::Delete,
+                false => AccountOperation::Disable,
             };
-            let changed = self.change_object(asker, name, settings, deed);
+            let changed = self.change_object(asker, name, settings, operation);
             let told = changed.into_iter().flat_map(|(_, it)| it.report.events);
             report.events.extend(told);
         }
@@ -124,14 +124,14 @@ impl Names {
         asker: &Asker,
         name: &str,
         settings: &NameSettings,
-        deed: Deed,
+        operation: AccountOperation,
     ) -> Result<(Vec<u8>, Outcome), u32> {
         let at = self.at(asker, name, settings);
         let accounts = self.accounts.as_mut().filter(|it| it.wants(settings));
         let accounts = accounts.ok_or(status::NO_SUCH_DOMAIN)?;
         let services = self.services.as_mut();
         let Lived { account, failed } =
-            accounts.change(services, name, &settings.account, &at, deed);
+            accounts.change(services, name, &settings.account, &at, operation);
         let mut outcome = Outcome::default();
         let report = &mut outcome.report;
         report.kerberos = Some(failed.map_or(0, |event: Event| event.status));

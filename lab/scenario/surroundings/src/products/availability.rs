@@ -1,7 +1,7 @@
 //! An availability group: which replica may become primary, and which writes each one has.
 //!
 //! Facts: reference section 16. A replica decides by its own node and by what the replicas that it
-//! reaches tell it. The exception is the lease of a hung primary ([`super::Sight::is_removed`]).
+//! reaches tell it. The exception is the lease of a hung primary ([`super::Inputs::is_removed`]).
 //! What else the lab knows, such as the acknowledged writes, serves only the checkers.
 
 use std::collections::BTreeMap;
@@ -11,9 +11,9 @@ use file::model::{ReplicaRole, ReplicaState, SqlFault};
 use plan::products::SqlServer;
 use top::api::replicas::ReplicaRecord;
 
+use super::inputs::Turn;
 use super::log::{Commit, Log};
 use super::primary::{Primary, Session};
-use super::sight::Turn;
 
 /// See the module.
 #[derive(Clone, Debug, Default)]
@@ -196,9 +196,9 @@ impl AvailabilityGroup {
         };
         if let Some(mut primary) = self.primaries.remove(&node) {
             // Nobody tells SQL Server that the cluster service was killed.
-            let goes_on = primary.has_host || turn.sight.killed.contains(node);
-            primary.is_removed &= turn.sight.hung.contains(node);
-            primary.is_removed |= turn.sight.is_removed(node);
+            let goes_on = primary.has_host || turn.inputs.killed.contains(node);
+            primary.is_removed &= turn.inputs.hung.contains(node);
+            primary.is_removed |= turn.inputs.is_removed(node);
             if !goes_on || !is_up(id, node, turn) {
                 replica.has_lost_lease = primary.has_host;
             } else if primary.keeps_lease(replica.works && !primary.is_removed, of, turn) {
@@ -264,7 +264,7 @@ impl AvailabilityGroup {
     /// The latest primary of its own cluster that a secondary gets its log from.
     fn followed_by(&self, node: NodeId, turn: &Turn<'_>) -> Option<NodeId> {
         let secondary = self.replicas.get(&node).filter(|it| it.works)?;
-        turn.sight
+        turn.inputs
             .member(node)
             .filter(|_| !self.primaries.contains_key(&node))?;
         let (at, primary) = self.latest_for(node, |at, _| self.answers(at, node, turn))?;
@@ -278,7 +278,7 @@ impl AvailabilityGroup {
     /// Whether the SQL Server on `other` answers that on `node`.
     fn answers(&self, other: NodeId, node: NodeId, turn: &Turn<'_>) -> bool {
         self.replicas.get(&other).is_some_and(|it| it.works)
-            && turn.sight.are_connected(other, node)
+            && turn.inputs.are_connected(other, node)
     }
 
     /// The latest primary that a replica accepts, of those that it `knows` of.
@@ -298,8 +298,8 @@ impl AvailabilityGroup {
     /// group as far as its own node knows.
     fn awaits_primary(&self, id: ResourceId, node: NodeId, turn: &Turn<'_>) -> bool {
         let owner = || {
-            let group = turn.sight.plan.model.resources.get(&id)?.group;
-            let own = turn.sight.member(node)?;
+            let group = turn.inputs.plan.model.resources.get(&id)?.group;
+            let own = turn.inputs.member(node)?;
             let (owner, (_, members)) = (own.groups.get(&group)?.owner, own.view?);
             members.contains(owner).then_some(owner)
         };
@@ -322,7 +322,7 @@ impl AvailabilityGroup {
         let replica = self
             .replicas
             .get(&node)
-            .filter(|_| turn.sight.member(node).is_some());
+            .filter(|_| turn.inputs.member(node).is_some());
         let knows =
             |at, it: &Primary| it.sessions.contains_key(&node) || self.answers(at, node, turn);
         let primary = replica.and(self.latest_for(node, knows)).map(|it| it.1);
@@ -366,14 +366,14 @@ impl AvailabilityGroup {
 
 impl Replica {
     fn look(&mut self, id: ResourceId, node: NodeId, of: &SqlServer, turn: &Turn<'_>) {
-        if let Some(picture) = (turn.sight.picture)(node) {
-            self.record = ReplicaRecord::read(&picture.hive, id);
-            let authority = picture.tag.authority();
+        if let Some(snapshot) = (turn.inputs.snapshot)(node) {
+            self.record = ReplicaRecord::read(&snapshot.hive, id);
+            let authority = snapshot.tag.authority();
             if std::mem::replace(&mut self.authority, authority) != authority {
                 self.known_term = 0;
             }
         }
-        let runs = turn.sight.awake.contains(node) && !turn.has(id, node, SqlFault::Stalled);
+        let runs = turn.inputs.awake.contains(node) && !turn.has(id, node, SqlFault::Stalled);
         self.works = runs && is_up(id, node, turn);
         self.refusal = self.why_not_primary(node, of);
     }
@@ -395,7 +395,7 @@ impl Replica {
 
 /// Whether the service of SQL Server is started on a node.
 fn is_up(id: ResourceId, node: NodeId, turn: &Turn<'_>) -> bool {
-    turn.sight.powered.contains(node) && !turn.has(id, node, SqlFault::ServiceDown)
+    turn.inputs.powered.contains(node) && !turn.has(id, node, SqlFault::ServiceDown)
 }
 
 fn role_event(role: ReplicaRole) -> ProductEvent {

@@ -10,7 +10,7 @@ use base::{Feature, NodeId, NodeSet, ProductEvent, ResourceId, Timestamp, code};
 use file::model::GuestState;
 use plan::products::VirtualMachine;
 
-use super::sight::{Sight, Turn};
+use super::inputs::{Inputs, Turn};
 
 /// How long a guest waits for I/O that is queued. Unsourced.
 const IO_TIMEOUT: Duration = Duration::from_secs(60);
@@ -127,7 +127,7 @@ impl Guest {
     fn update(&mut self, id: ResourceId, of: &VirtualMachine, turn: &mut Turn<'_>) {
         self.update_handover(turn);
         if let Phase::Running(node) | Phase::Paused(node) = self.phase
-            && turn.sight.awake.contains(node)
+            && turn.inputs.awake.contains(node)
         {
             self.update_storage(node, of, turn);
         }
@@ -141,7 +141,7 @@ impl Guest {
             return;
         };
         let until = *handover.until.get_or_insert(turn.now + HANDOVER_TIMEOUT);
-        if turn.has_reached(until) || !turn.sight.powered.contains(handover.to) {
+        if turn.has_reached(until) || !turn.inputs.powered.contains(handover.to) {
             self.handover = None;
             if let Phase::Migrated(_) = self.phase {
                 self.phase = Phase::Off;
@@ -151,7 +151,7 @@ impl Guest {
 
     fn update_storage(&mut self, node: NodeId, of: &VirtualMachine, turn: &mut Turn<'_>) {
         let is_paused = self.phase == Phase::Paused(node);
-        if has_volume(node, of, &turn.sight) {
+        if has_volume(node, of, &turn.inputs) {
             self.waits_since = None;
             if is_paused {
                 self.enter(Phase::Running(node), node, ProductEvent::GuestResumed);
@@ -160,7 +160,7 @@ impl Guest {
         }
         // Without the cluster service nothing queues the I/O.
         let queued = turn
-            .sight
+            .inputs
             .member(node)
             .map_or(Duration::ZERO, |_| IO_TIMEOUT);
         let patience = if is_paused { of.pause_timeout } else { queued };
@@ -168,7 +168,7 @@ impl Guest {
             return;
         }
         let release =
-            (turn.sight.picture)(node).map_or(turn.sight.plan.generation, |it| it.version);
+            (turn.inputs.snapshot)(node).map_or(turn.inputs.plan.generation, |it| it.version);
         if is_paused || !release.has(Feature::StorageResiliency) {
             return self.enter(Phase::Failed, node, ProductEvent::GuestTurnedOff);
         }
@@ -188,37 +188,37 @@ pub(super) fn update(
     guests: &mut BTreeMap<ResourceId, Guest>,
     turn: &mut Turn<'_>,
 ) -> BTreeMap<NodeId, u64> {
-    let sight = turn.sight;
-    let machines = &sight.plan.products.machines;
+    let inputs = turn.inputs;
+    let machines = &inputs.plan.products.machines;
     guests.retain(|id, _| machines.contains_key(id));
     // Many guests share a node and a volume.
     let mut targets = BTreeMap::new();
     for (id, machine) in machines {
         let guest = guests.entry(*id).or_default();
         guest.update(*id, machine, turn);
-        guest.memory = sight.plan.memory.get(id).copied().unwrap_or_default();
+        guest.memory = inputs.plan.memory.get(id).copied().unwrap_or_default();
         guest.targets = match guest.phase {
             Phase::Running(node) => *targets
                 .entry((node, machine.volume))
-                .or_insert_with(|| reachable(node, machine, &sight)),
+                .or_insert_with(|| reachable(node, machine, &inputs)),
             _ => NodeSet::EMPTY,
         };
     }
-    free_memory(&sight)
+    free_memory(&inputs)
 }
 
 /// The nodes that a host could send a guest to.
-fn reachable(from: NodeId, of: &VirtualMachine, sight: &Sight<'_>) -> NodeSet {
-    let fits = |it: &NodeId| sight.are_connected(from, *it) && has_volume(*it, of, sight);
-    sight.awake.without(from).iter().filter(fits).collect()
+fn reachable(from: NodeId, of: &VirtualMachine, inputs: &Inputs<'_>) -> NodeSet {
+    let fits = |it: &NodeId| inputs.are_connected(from, *it) && has_volume(*it, of, inputs);
+    inputs.awake.without(from).iter().filter(fits).collect()
 }
 
-fn free_memory(sight: &Sight<'_>) -> BTreeMap<NodeId, u64> {
-    let members = sight.plan.members.iter();
+fn free_memory(inputs: &Inputs<'_>) -> BTreeMap<NodeId, u64> {
+    let members = inputs.plan.members.iter();
     let limits = members.filter_map(|it| Some((it.id, it.machine.memory_bytes?)));
     let mut free: BTreeMap<NodeId, u64> = limits.collect();
-    for (resource, bytes) in &sight.plan.memory {
-        for node in sight.outside.runs(*resource).iter() {
+    for (resource, bytes) in &inputs.plan.memory {
+        for node in inputs.outside.runs(*resource).iter() {
             free.entry(node)
                 .and_modify(|it| *it = it.saturating_sub(*bytes));
         }
@@ -226,9 +226,9 @@ fn free_memory(sight: &Sight<'_>) -> BTreeMap<NodeId, u64> {
     free
 }
 
-fn has_volume(node: NodeId, of: &VirtualMachine, sight: &Sight<'_>) -> bool {
+fn has_volume(node: NodeId, of: &VirtualMachine, inputs: &Inputs<'_>) -> bool {
     of.volume.is_none_or(|disk| {
-        let known = sight.member(node).and_then(|it| it.volumes.get(&disk));
+        let known = inputs.member(node).and_then(|it| it.volumes.get(&disk));
         known.is_some_and(|it| it.state.is_usable())
     })
 }

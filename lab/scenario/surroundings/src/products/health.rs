@@ -10,7 +10,7 @@ use file::model::SqlFault;
 use plan::products::SqlServer;
 
 use super::ProductFault;
-use super::sight::Turn;
+use super::inputs::Turn;
 
 /// Of one resource on the node where it runs, since it came online.
 #[derive(Clone, Copy, Debug, Default)]

@@ -9,10 +9,10 @@
 mod availability;
 mod guests;
 mod health;
+mod inputs;
 mod log;
 mod primary;
 mod request;
-mod sight;
 mod spaces;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,9 +25,9 @@ use top::api::AdminCommand;
 pub use availability::AvailabilityGroup;
 pub use guests::Guest;
 use health::Health;
+pub use inputs::Inputs;
+use inputs::Turn;
 pub use log::Commit;
-pub use sight::Sight;
-use sight::Turn;
 pub use spaces::Spaces;
 
 use crate::FaultId;
@@ -171,23 +171,23 @@ impl Products {
     }
 
     /// Lets the time since the last update pass, and then acts on what is so now.
-    pub fn update(&mut self, sight: Sight<'_>) -> Effects {
+    pub fn update(&mut self, inputs: Inputs<'_>) -> Effects {
         let faults: Vec<ProductFault> = self.faults.iter().map(|it| it.1).collect();
-        let mut turn = Turn::new(sight, faults, std::mem::take(&mut self.held));
+        let mut turn = Turn::new(inputs, faults, std::mem::take(&mut self.held));
         self.update_sql(&mut turn);
         self.free_memory = guests::update(&mut self.guests, &mut turn);
         self.spaces.update(&mut turn);
         let events = &mut turn.effects.events;
-        events.retain(|it| sight.powered.contains(it.0));
+        events.retain(|it| inputs.powered.contains(it.0));
         self.held = events
-            .extract_if(.., |it| !sight.awake.contains(it.0))
+            .extract_if(.., |it| !inputs.awake.contains(it.0))
             .collect();
-        (self.deadline, self.seen) = (turn.deadline, Some(sight.changes));
+        (self.deadline, self.seen) = (turn.deadline, Some(inputs.changes));
         turn.effects
     }
 
     fn update_sql(&mut self, turn: &mut Turn<'_>) {
-        let servers = &turn.sight.plan.products.sql;
+        let servers = &turn.inputs.plan.products.sql;
         self.health.retain(|id, _| servers.contains_key(id));
         self.groups.retain(|id, _| servers.contains_key(id));
         for (id, server) in servers {

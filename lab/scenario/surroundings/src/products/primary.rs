@@ -11,8 +11,8 @@ use plan::products::SqlServer;
 use top::api::AdminCommand;
 use top::api::replicas::ReplicaReport;
 
+use super::inputs::Turn;
 use super::request::Request;
-use super::sight::Turn;
 
 /// The connection to a secondary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -6,7 +6,7 @@ use base::{NodeId, RequestId, Timestamp};
 use top::api::{AdminCommand, AdminReply};
 
 use super::Call;
-use super::sight::Turn;
+use super::inputs::Turn;
 
 /// The pause after a refusal, and how long a reply may take. Both are our choice.
 const RETRY: Duration = Duration::from_secs(1);
@@ -54,7 +54,7 @@ impl Request {
     /// Whether the cluster has just carried it out.
     pub(super) fn poll(&mut self, turn: &mut Turn<'_>) -> bool {
         let reply = match *self {
-            Self::Pending { id, .. } => (turn.sight.reply)(id),
+            Self::Pending { id, .. } => (turn.inputs.reply)(id),
             _ => None,
         };
         match reply {

@@ -14,8 +14,8 @@ use top::api::{AdminCommand, SPACE_DEGRADED};
 use top::rcm::ResourceParameters;
 
 use super::ProductFault;
+use super::inputs::{Inputs, Turn};
 use super::request::Request;
-use super::sight::{Sight, Turn};
 
 /// A lab begins with a cluster that has been running, so nodes that join this soon missed nothing.
 const FIRST_START: Duration = Duration::from_secs(30);
@@ -67,7 +67,7 @@ impl Spaces {
     }
 
     pub(super) fn update(&mut self, turn: &mut Turn<'_>) {
-        let pools = &turn.sight.plan.products.pools;
+        let pools = &turn.inputs.plan.products.pools;
         if pools.is_empty() {
             return;
         }
@@ -86,14 +86,14 @@ impl Spaces {
 
     /// During a regroup the members stay as they were.
     fn update_members(&mut self, turn: &mut Turn<'_>) {
-        let sight = turn.sight;
-        let views = sight
+        let inputs = turn.inputs;
+        let views = inputs
             .active
             .iter()
-            .filter_map(|it| (sight.picture)(it)?.view);
+            .filter_map(|it| (inputs.snapshot)(it)?.view);
         match views.max_by_key(|(view, _)| view.epoch) {
             Some((_, members)) => self.present = members,
-            None if self.present.iter().any(|it| sight.member(it).is_some()) => {}
+            None if self.present.iter().any(|it| inputs.member(it).is_some()) => {}
             None => self.present = NodeSet::EMPTY,
         }
         self.joined = self.joined.union(self.present);
@@ -114,7 +114,7 @@ impl Spaces {
             .iter()
             .filter(|it| drives(*it) < pool.drives)
             .collect();
-        let state = match has_quorum(pool, &drives, &turn.sight) {
+        let state = match has_quorum(pool, &drives, &turn.inputs) {
             false => PoolState::ReadOnly,
             true if failed.is_empty() => PoolState::Healthy,
             true => PoolState::Degraded,
@@ -148,7 +148,7 @@ impl Spaces {
             .disks
             .values()
             .any(|it| *it != VirtualDiskState::Healthy);
-        let Some(member) = turn.sight.active.first().and_then(turn.sight.picture) else {
+        let Some(member) = turn.inputs.active.first().and_then(turn.inputs.snapshot) else {
             return true;
         };
         let is_recorded = (member.hive.dword("", SPACE_DEGRADED) == Some(1)) == degraded;
@@ -201,13 +201,13 @@ fn failed_drives(pool: &Pool, node: NodeId, faults: &[ProductFault]) -> u32 {
 
 /// Drives vote, and a tie needs a witness: that gives Microsoft's table of outcomes. The racks of a
 /// campus cluster have one vote each, since it outlives the loss of a rack and one more node.
-fn has_quorum(pool: &Pool, drives: &dyn Fn(NodeId) -> u32, sight: &Sight<'_>) -> bool {
+fn has_quorum(pool: &Pool, drives: &dyn Fn(NodeId) -> u32, inputs: &Inputs<'_>) -> bool {
     let working = |nodes: NodeSet| nodes.iter().map(drives).sum::<u32>();
     let (have, total) = match pool.domains[..] {
         [one, other] if pool.nodes().len() > 2 => (working(one).min(1) + working(other).min(1), 2),
         _ => (working(pool.nodes()), pool.drives * pool.nodes().len()),
     };
-    2 * have + u32::from(sight.plan.settings.witness != Witness::None) > total
+    2 * have + u32::from(inputs.plan.settings.witness != Witness::None) > total
 }
 
 /// Whether all data of a disk with so many copies has one outside the `failed` nodes. Data is
@@ -222,8 +222,8 @@ fn survives(pool: &Pool, copies: u32, failed: NodeSet) -> bool {
 
 /// The events are about the resources of the disks; the lowest member logs them.
 fn log_changes(old: &States, new: &States, turn: &mut Turn<'_>) {
-    let plan = turn.sight.plan;
-    let Some(node) = turn.sight.active.first().or(turn.sight.awake.first()) else {
+    let plan = turn.inputs.plan;
+    let Some(node) = turn.inputs.active.first().or(turn.inputs.awake.first()) else {
         return;
     };
     for (id, resource) in &plan.model.resources {

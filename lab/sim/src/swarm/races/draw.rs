@@ -12,7 +12,7 @@ use top::rcm::model::CORE_GROUP;
 use super::Race;
 use crate::swarm::draw::QUIET;
 use crate::swarm::outline::{another_release, draw_shape};
-use crate::swarm::{Act, Deed, Setting, SwarmPlan, operations};
+use crate::swarm::{Act, AdminAction, Setting, SwarmPlan, operations};
 use crate::world::Options;
 
 /// Random stream of the cluster and the trigger.
@@ -48,7 +48,12 @@ impl Race {
         });
         let cluster = Plan::new(&lab)?;
         let mode = rng.pick(&["0", "0", "1", "2"]).filter(|mode| **mode != "0");
-        let mode = mode.map(|mode| (QUIET, Act::Deed(Deed::Set(Setting::of_mode(mode)))));
+        let mode = mode.map(|mode| {
+            (
+                QUIET,
+                Act::AdminAction(AdminAction::Set(Setting::of_mode(mode))),
+            )
+        });
         let faults = faults(&cluster);
         let trigger = std::iter::repeat_with(|| trigger(&lab, &cluster, &faults, &mut rng));
         let trigger = trigger.flatten().next().map(|act| (TRIGGER_AT, act));
@@ -84,13 +89,16 @@ pub(super) fn plan(seed: u64, lab: Lab, acts: Vec<(Duration, Act)>) -> SwarmPlan
 fn trigger(lab: &Lab, plan: &Plan, faults: &[Vec<Fault>], rng: &mut Rng) -> Option<Act> {
     let nodes: Vec<NodeId> = plan.all().iter().collect();
     let disks: Vec<_> = plan.disks.iter().filter(|it| it.can_be_witness()).collect();
-    Some(Act::Deed(match rng.below(10) {
-        0 => Deed::SetQuorum(Witness::None, false),
-        1 | 2 => Deed::SetQuorum(Witness::Disk(rng.pick(&disks)?.id), rng.chance(500_000)),
-        3 => Deed::Operate(operations::pick_endpoint(lab, plan, rng)?),
-        4 => Deed::Set(Setting::of_quorum(plan, rng)?),
-        5 => Deed::Evict(*rng.pick(&nodes)?),
-        6 => *rng.pick(&[Deed::MoveGroup(CORE_GROUP), Deed::OfflineGroup(CORE_GROUP)])?,
+    Some(Act::AdminAction(match rng.below(10) {
+        0 => AdminAction::SetQuorum(Witness::None, false),
+        1 | 2 => AdminAction::SetQuorum(Witness::Disk(rng.pick(&disks)?.id), rng.chance(500_000)),
+        3 => AdminAction::Operate(operations::pick_endpoint(lab, plan, rng)?),
+        4 => AdminAction::Set(Setting::of_quorum(plan, rng)?),
+        5 => AdminAction::Evict(*rng.pick(&nodes)?),
+        6 => *rng.pick(&[
+            AdminAction::MoveGroup(CORE_GROUP),
+            AdminAction::OfflineGroup(CORE_GROUP),
+        ])?,
         _ => {
             let faults = rng.pick(faults)?.clone();
             return Some(Act::Break {

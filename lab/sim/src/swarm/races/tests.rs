@@ -8,7 +8,7 @@ use top::rcm::model::CORE_GROUP;
 use super::draw::{TRIGGER_AT, partition, plan};
 use super::*;
 use crate::shape::{Shape, WitnessShape};
-use crate::swarm::{Deed, Operation, operations};
+use crate::swarm::{AdminAction, Operation, operations};
 
 /// `trigger` in a cluster of this outline, and `fault` for `seconds` at every step after it.
 fn race(
@@ -61,14 +61,14 @@ fn power_off_first(seconds: u64) -> Act {
 }
 
 fn to_share(endpoint: u8) -> Act {
-    Act::Deed(Deed::Operate(Operation::SetWitness(
+    Act::AdminAction(AdminAction::Operate(Operation::SetWitness(
         Witness::Share,
         endpoint,
     )))
 }
 
 fn to_disk_only() -> Act {
-    Act::Deed(Deed::SetQuorum(Witness::Disk(DiskId(0)), true))
+    Act::AdminAction(AdminAction::SetQuorum(Witness::Disk(DiskId(0)), true))
 }
 
 #[test]
@@ -117,7 +117,7 @@ fn a_reachable_node_is_told_that_it_was_removed_although_another_view_follows_at
     let pause = |_: &_| on(NodeSet(0b110), MachineFault::Freeze);
     let mut race = race(cluster, power_off_first(100), pause, 300);
     let later = TRIGGER_AT + Duration::from_secs(100);
-    let offline = Act::Deed(Deed::OfflineGroup(CORE_GROUP));
+    let offline = Act::AdminAction(AdminAction::OfflineGroup(CORE_GROUP));
     race.plan.acts.push((later, offline));
     race.plan.length = later + Duration::from_secs(1);
     assert_safe(&race);
@@ -141,7 +141,7 @@ cluster: { name: C1, address: 10.1.1.100, groups: { db: { owners: { preferred: [
     let lab = file::check("planted.lab.yaml", text.as_bytes())
         .lab
         .unwrap();
-    let trigger = Act::Deed(Deed::MoveGroup(CORE_GROUP));
+    let trigger = Act::AdminAction(AdminAction::MoveGroup(CORE_GROUP));
     let race = Race {
         plan: plan(1, lab, vec![(TRIGGER_AT, trigger)]),
         faults: vec![on(NodeSet(0b1), MachineFault::KillService)],

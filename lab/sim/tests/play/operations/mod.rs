@@ -6,12 +6,12 @@ mod nodes;
 mod outcomes;
 mod witness;
 
-use play::Backend;
 use std::time::Duration;
 
 use admin::snapshot::ResourceInfo;
 use admin::{ResourceState, Snapshot};
 use base::RequestId;
+use play::Backend;
 use play::report::Verdict;
 use sim::{Options, Session};
 use top::api::AdminReply;
@@ -79,7 +79,7 @@ impl Cluster {
     fn settle(&mut self) {
         let until = self.0.world().now() + MINUTE;
         self.0.run_to(until);
-        assert_eq!(self.0.world().jury.violations(), []);
+        assert_eq!(self.0.world().checkers.violations(), []);
     }
 
     /// The error number of an operation in JSON; none if it was carried out.

@@ -5,9 +5,7 @@ use std::time::Duration;
 
 use base::{NodeId, NodeSet, StartMode, code};
 use middle::settings::{NodeSettings, Settings, votes};
-use play::Backend;
-use play::machines;
-use play::requests;
+use play::{Backend, machines, requests};
 use top::api::{AdminCommand, AdminReply};
 
 use super::{Cluster, LAB, MINUTE, failure};
@@ -113,7 +111,7 @@ fn moments() -> impl Iterator<Item = Duration> {
 
 /// Whether the database of `at` has the first update of the eviction of `node`, and not the second.
 fn is_marked(world: &sim::World, at: NodeId, node: NodeId) -> bool {
-    let hive = world.picture(at).map(|it| &it.hive);
+    let hive = world.snapshot(at).map(|it| &it.hive);
     hive.is_some_and(|it| it.dword(&NodeSettings::key(node), "Evicting").is_some())
 }
 

@@ -29,7 +29,7 @@ fn a_disk_of_available_storage_becomes_the_witness_under_its_name_and_returns() 
         cluster.has_disk("san/free", "Cluster Group/q", Online);
         cluster.has_disk("san/vote", "Available Storage/Cluster Disk 3", Offline);
         let owner = cluster.0.observe().owner(base::GroupId(0)).unwrap();
-        assert!(cluster.0.world().picture(owner).unwrap().witness_hive);
+        assert!(cluster.0.world().snapshot(owner).unwrap().witness_hive);
         assert_eq!(cluster.snapshot().disks[2].holder, None);
         cluster.step("quorum, witness: { disk: san/vote }");
         cluster.has_disk("san/vote", "Cluster Group/Cluster Disk 3", Online);

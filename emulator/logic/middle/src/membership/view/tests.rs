@@ -52,7 +52,7 @@ fn an_active_member_without_which_the_cluster_was_formed_anew_only_seems_active(
     let mut formed = report(false, 1, 1);
     formed.tag.next_epoch = 3;
     let view = of(&[report(true, 4, 4), formed]);
-    assert_eq!(view.ghosts(None), nodes(&[1]));
+    assert_eq!(view.outdated(None), nodes(&[1]));
 }
 
 #[test]
@@ -98,37 +98,37 @@ fn brought_to(report: MemberReport, epoch: u64, members: &[u8]) -> MemberReport 
 }
 
 #[test]
-fn an_active_member_that_others_went_on_without_is_a_ghost() {
+fn an_active_member_that_others_went_on_without_is_a_outdated_member() {
     let left = brought_to(report(true, 4, 4), 5, &[1, 2]);
     let ahead = brought_to(report(false, 4, 4), 6, &[2, 3]);
-    assert_eq!(of(&[left, ahead]).ghosts(None), NodeSet::one(node(1)));
+    assert_eq!(of(&[left, ahead]).outdated(None), NodeSet::one(node(1)));
 }
 
 #[test]
-fn a_view_that_never_opened_because_a_member_did_not_come_makes_that_member_no_ghost() {
+fn a_view_that_never_opened_because_a_member_did_not_come_makes_that_member_no_outdated_member() {
     let slow = brought_to(report(true, 4, 4), 5, &[1, 2]);
     let quick = brought_to(report(true, 4, 4), 6, &[1, 2]);
-    assert!(of(&[slow, quick]).ghosts(None).is_empty());
+    assert!(of(&[slow, quick]).outdated(None).is_empty());
 }
 
 #[test]
-fn a_view_with_the_number_of_one_that_was_given_up_makes_a_ghost_too() {
+fn a_view_with_the_number_of_one_that_was_given_up_makes_a_outdated_member_too() {
     let left = brought_to(report(true, 4, 4), 6, &[1, 2]);
     let ahead = brought_to(report(false, 4, 4), 6, &[2]);
-    assert_eq!(of(&[left, ahead]).ghosts(None), NodeSet::one(node(1)));
+    assert_eq!(of(&[left, ahead]).outdated(None), NodeSet::one(node(1)));
 }
 
 #[test]
-fn the_copy_on_the_witness_tells_of_ghosts_too() {
+fn the_copy_on_the_witness_tells_of_outdated_members_too() {
     let left = brought_to(report(true, 4, 4), 5, &[1, 2]);
     let fresh = brought_to(report(false, 4, 4), 6, &[3]).standing();
     let view = of(&[left, report(false, 4, 4)]);
-    assert_eq!(view.ghosts(Some((node(2), fresh))), NodeSet::one(node(1)));
+    assert_eq!(view.outdated(Some((node(2), fresh))), NodeSet::one(node(1)));
 }
 
 #[test]
-fn a_member_that_was_not_active_is_never_a_ghost() {
+fn a_member_that_was_not_active_is_never_a_outdated_member() {
     let joiner = brought_to(report(false, 1, 1), 5, &[1]);
     let view = of(&[joiner, brought_to(report(true, 6, 6), 6, &[2])]);
-    assert!(view.ghosts(None).is_empty());
+    assert!(view.outdated(None).is_empty());
 }

@@ -350,7 +350,7 @@ impl Rcm {
         }
     }
 
-    /// What a change of state entails: a report, a new picture and another look at the group.
+    /// What a change of state entails: a report, a new snapshot and another look at the group.
     fn note_change(&mut self, id: ResourceId, group: GroupId) {
         self.arm_resource(id);
         self.report.touch(id);

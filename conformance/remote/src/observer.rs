@@ -9,12 +9,12 @@ use conformance::{
 };
 
 use crate::cluster::Looks;
-use crate::deed::Own;
 use crate::look::{Count, Held, Look, Program, Records};
+use crate::operation::Own;
 use crate::survey::Survey;
 
 #[derive(Debug)]
-pub(crate) struct Sight {
+pub(crate) struct Observer {
     survey: Arc<Survey>,
     pub(crate) seen: Observation,
     /// How far the logs of each node were read.
@@ -29,7 +29,7 @@ pub(crate) struct Sight {
     numbered: Vec<String>,
 }
 
-impl Sight {
+impl Observer {
     pub(crate) fn new(survey: Arc<Survey>) -> Self {
         Self {
             records: survey.records.clone(),

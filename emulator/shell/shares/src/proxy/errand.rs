@@ -1,4 +1,4 @@
-//! Requests for which the door goes to the server behind it more than once: locks that wait until
+//! Requests for which the proxy goes to the server behind it more than once: locks that wait until
 //! others are gone (MS-SMB2 3.3.5.14.2), and copies whose data does not leave the server
 //! (3.3.5.15.5, 3.3.5.15.6).
 
@@ -33,7 +33,7 @@ pub(super) enum Kind {
     Copy,
 }
 
-/// Whether a request is an errand of the door.
+/// Whether a request is an errand of the proxy.
 pub(super) fn kind(request: &[u8]) -> Option<Kind> {
     let body = request.get(HEADER_BYTES..)?;
     match Header::Command.read(request) {
@@ -58,8 +58,8 @@ fn may_wait(lock: &[u8]) -> bool {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cancelled(Arc<Mutex<BTreeMap<u64, Arc<Notify>>>>);
 
-/// Sets the numbers that the door gives to waiting requests apart from those of the server.
-const OF_DOOR: u64 = 1 << 63;
+/// Sets the numbers that the proxy gives to waiting requests apart from those of the server.
+const OF_PROXY: u64 = 1 << 63;
 /// Where a request that waits has its number (MS-SMB2 2.2.1.1).
 const ASYNC_ID: usize = 32;
 
@@ -75,7 +75,7 @@ impl Cancelled {
         }
         let id = match Header::Flags.read(request) & u64::from(FLAG_ASYNC) {
             0 => Header::MessageId.read(request),
-            _ => number(request, ASYNC_ID, 8) ^ OF_DOOR,
+            _ => number(request, ASYNC_ID, 8) ^ OF_PROXY,
         };
         let waits = self.all().remove(&id);
         if let Some(waits) = &waits {
@@ -168,7 +168,7 @@ impl Errand {
     async fn answer_late(&mut self, status: u32, body: &[u8]) -> io::Result<()> {
         let mut answer = self.reply(status, body);
         Header::Flags.write(&mut answer, (FLAG_RESPONSE | FLAG_ASYNC).into());
-        let id = self.waiting.message_id ^ OF_DOOR;
+        let id = self.waiting.message_id ^ OF_PROXY;
         put(&mut answer, ASYNC_ID, &id.to_le_bytes());
         self.to.answer(answer, &self.waiting).await
     }

@@ -1,4 +1,4 @@
-//! The door of a virtual server: clients log on here, by ticket or by NTLM, and what they say is
+//! The proxy of a virtual server: clients log on here, by ticket or by NTLM, and what they say is
 //! checked, decrypted and passed on to the library behind it, which knows neither tickets nor whose
 //! request it works at (docs/adr/0052).
 //!
@@ -54,19 +54,19 @@ pub trait Admission: Send + Sync + 'static {
     fn authority(&self, server: &str) -> Box<dyn Authority + Send>;
 }
 
-/// The door of one virtual server.
-pub(crate) struct Door {
+/// The proxy of one virtual server.
+pub(crate) struct Proxy {
     name: String,
     admission: Arc<dyn Admission>,
     guid: [u8; 16],
-    /// Where the library listens, and the hash of the password that it knows the door by.
+    /// Where the library listens, and the hash of the password that it knows the proxy by.
     behind: SocketAddr,
     hash: Vec<u8>,
     asker: Asker,
     sessions: AtomicU64,
 }
 
-impl Door {
+impl Proxy {
     pub(crate) fn new(
         name: &str,
         admission: Arc<dyn Admission>,

@@ -13,7 +13,7 @@ pub(super) const FRAMES_HELD_MAX: usize = 1_024;
 
 /// One member's machine.
 #[derive(Clone, Debug)]
-pub(super) struct Seat {
+pub(super) struct Server {
     pub(super) networks: Vec<NetworkId>,
     /// Adapters that the node believes to be without a link.
     pub(super) unlinked: Vec<NetworkId>,
@@ -34,7 +34,7 @@ pub(super) struct Seat {
     pub(super) frames_held: usize,
 }
 
-impl Seat {
+impl Server {
     pub(super) fn draw_entropy(&mut self) -> [u8; 32] {
         let mut entropy = [0; 32];
         for chunk in entropy.chunks_exact_mut(8) {

@@ -33,7 +33,7 @@ pub(super) mod command {
     pub(in super::super) const SET_INFO: u64 = 17;
 }
 
-/// NTSTATUS values that the door answers itself.
+/// NTSTATUS values that the proxy answers itself.
 pub(super) mod status {
     pub(in super::super) const SUCCESS: u32 = 0;
     pub(in super::super) const PENDING: u32 = 0x103;
@@ -155,7 +155,7 @@ pub(super) fn reply(request: &[u8], status: u32, credits: u16, body: &[u8]) -> V
     message
 }
 
-/// A request of the door's own.
+/// A request of the proxy's own.
 pub(super) fn request(command: u64, message_id: u64, session: u64, body: &[u8]) -> Vec<u8> {
     let mut message = reply(&[], 0, u16::MAX, body);
     Header::Flags.write(&mut message, 0);

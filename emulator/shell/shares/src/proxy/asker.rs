@@ -1,4 +1,4 @@
-//! Who asks: the library behind the door does not tell contents whose request it is, so requests
+//! Who asks: the library behind the proxy does not tell contents whose request it is, so requests
 //! that depend on it are let through one at a time, each with its user's name put up beside it.
 
 use std::sync::{Arc, Mutex, PoisonError};

@@ -24,7 +24,7 @@ use crate::{LabError, LabFolder};
 
 /// One member's machine.
 #[derive(Debug)]
-pub(super) struct Seat {
+pub(super) struct Server {
     pub(super) name: String,
     pub(super) id: NodeId,
     machine: Box<dyn Machine>,
@@ -61,7 +61,7 @@ pub(super) struct Start<'a> {
     pub(super) inbox: &'a Sender<Input>,
 }
 
-impl Seat {
+impl Server {
     pub(super) fn new(
         member: &Member,
         machine: Box<dyn Machine>,
@@ -292,7 +292,7 @@ fn hear(
     thread::spawn(move || {
         while let Ok(Some(said)) = frames::read(&mut stdout) {
             let said = Box::new(said);
-            if inbox.send(Input::Said { node, life, said }).is_err() {
+            if inbox.send(Input::Record { node, life, said }).is_err() {
                 return;
             }
             heard.one_more();

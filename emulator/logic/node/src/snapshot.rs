@@ -16,14 +16,14 @@ use top::eventlog::EventRecord;
 
 /// What a node is and knows, at one instant.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Picture {
+pub struct NodeSnapshot {
     /// The node.
     pub node: NodeId,
     /// Its life.
     pub incarnation: Incarnation,
     /// The release that it runs.
     pub version: Generation,
-    /// Up, paused or joining; a node that does not run has no picture.
+    /// Up, paused or joining; a node that does not run has no snapshot.
     pub state: NodeState,
     /// Nodes that are isolated or quarantined, as all members have it; this node itself, if it was
     /// not let in because of that.

@@ -1,4 +1,4 @@
-//! Controls (IOCTL) that the door answers itself (MS-SMB2 2.2.31 and 2.2.32).
+//! Controls (IOCTL) that the proxy answers itself (MS-SMB2 2.2.31 and 2.2.32).
 
 use super::message::{HEADER_BYTES, number};
 

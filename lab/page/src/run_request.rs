@@ -9,14 +9,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::ask;
 use crate::deed::{self, Outcome};
-use crate::film::{self, Film, Recorder};
 use crate::length::{self, LENGTH_MAX};
+use crate::recording::{self, Recorder, Recording};
 
-/// Longest wish in bytes: a lab file and its acts.
-pub const WISH_BYTES_MAX: usize = 2 << 20;
-/// Most acts in one wish.
+/// Longest run request in bytes: a lab file and its acts.
+pub const RUN_REQUEST_BYTES_MAX: usize = 2 << 20;
+/// Most acts in one run request.
 const ACTS_MAX: usize = 100;
-/// How long a run goes on after the last act, unless the wish says more.
+/// How long a run goes on after the last act, unless the run request says more.
 const AFTER_ACTS: Duration = Duration::from_secs(90);
 /// Changes of the world after which it is asked again whether anybody waits.
 const ASKED_EVERY: u64 = 1_024;
@@ -26,13 +26,13 @@ const ASKED_AFTER: Duration = Duration::from_secs(10);
 /// What a page asks for.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct Wish {
+pub struct RunRequest {
     /// The text of a lab file, which includes no other.
     pub lab: String,
     /// Decides every draw; beats the lab file. As text, because scripts round large numbers.
     pub seed: Option<String>,
     /// What somebody does beside the scenario, in any order.
-    pub acts: Vec<Wished>,
+    pub acts: Vec<RequestedAct>,
     /// The run does not end before, in milliseconds of virtual time.
     pub until: f64,
     /// The line of a question that asks for a deed, and the orders that are tried on it.
@@ -42,7 +42,7 @@ pub struct Wish {
 /// One thing that somebody does.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct Wished {
+pub struct RequestedAct {
     /// When, in milliseconds of virtual time.
     pub at: f64,
     /// As after `fault:` in a lab file.
@@ -56,14 +56,16 @@ pub struct Wished {
     pub offer: Option<(u32, usize)>,
 }
 
-impl Wish {
+impl RunRequest {
     /// Reads one from JSON.
     ///
     /// # Errors
-    /// It is too long, or no wish.
+    /// It is too long, or no run request.
     pub fn read(bytes: &[u8]) -> Result<Self, String> {
-        if bytes.len() > WISH_BYTES_MAX {
-            return Err(format!("a request has at most {WISH_BYTES_MAX} bytes"));
+        if bytes.len() > RUN_REQUEST_BYTES_MAX {
+            return Err(format!(
+                "a request has at most {RUN_REQUEST_BYTES_MAX} bytes"
+            ));
         }
         serde_json::from_slice(bytes).map_err(|why| format!("invalid run request: {why}"))
     }
@@ -72,7 +74,7 @@ impl Wish {
     ///
     /// # Errors
     /// What is wrong with the lab file or with an act, ready to print; or nobody waits any more.
-    pub fn play(&self, is_awaited: &dyn Fn() -> bool) -> Result<Film, String> {
+    pub fn play(&self, is_awaited: &dyn Fn() -> bool) -> Result<Recording, String> {
         let checked = file::check("the lab", self.lab.as_bytes());
         let Some(lab) = checked.lab else {
             return Err(file::render::render(&checked, false));
@@ -81,7 +83,7 @@ impl Wish {
         let seed = self.seed(&lab)?;
         let acts = self.acts(&lab)?;
         length::check(&lab)?;
-        let options = film::sim_options(&lab, seed, acts.until);
+        let options = recording::sim_options(&lab, seed, acts.until);
         let mut session = sim::open(lab, options).map_err(|why| why.to_string())?;
         session.world_mut().stop_while_idle();
         let mut recorder = Recorder::default();
@@ -101,11 +103,11 @@ impl Wish {
             return Err("the client has disconnected".to_owned());
         }
         let deed = self.deed.as_ref().map(|_| Outcome::of(&report, &session));
-        let film = recorder.end(&session, report);
-        Ok(Film {
+        let recording = recorder.end(&session, report);
+        Ok(Recording {
             deed,
-            cut_short: film.cut_short || is_too_long,
-            ..film
+            cut_short: recording.cut_short || is_too_long,
+            ..recording
         })
     }
 
@@ -142,7 +144,7 @@ impl Wish {
     }
 }
 
-impl Wished {
+impl RequestedAct {
     /// What it is in a lab.
     ///
     /// # Errors
@@ -199,19 +201,19 @@ mod tests {
                    nodes: { n1: { networks: [lan] } }\ncluster: { name: C, address: 10.1.0.100 }\n\
                    scenario:\n  - expect: { cluster: quorate, within: 60s }\n\
                    \x20 - expect: { cluster: quorate, always: true }\n  - run: 5m\n";
-        let broken = Wished {
+        let broken = RequestedAct {
             at: 100_000.0,
             fault: Some("{ node: n1, do: power-off }".to_owned()),
-            ..Wished::default()
+            ..RequestedAct::default()
         };
-        let wish = Wish {
+        let run_request = RunRequest {
             lab: lab.to_owned(),
             acts: vec![broken],
-            ..Wish::default()
+            ..RunRequest::default()
         };
-        let steps = wish.play(&|| true).unwrap().report.steps;
+        let steps = run_request.play(&|| true).unwrap().report.steps;
         let failed = steps.iter().any(|row| row.verdict == Verdict::Failed);
         assert!(!failed, "{steps:#?}");
-        assert!(wish.play(&|| false).is_err(), "nobody waits");
+        assert!(run_request.play(&|| false).is_err(), "nobody waits");
     }
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use base::Timestamp;
 use play::Backend;
-use play::checkers::{Change, Jury};
+use play::checkers::{Change, Checkers};
 use rhs::family;
 use rustix::process::Pid;
 
@@ -38,9 +38,9 @@ const TRANSIT_MAX: Duration = Duration::from_secs(1);
 const SCAN_EVERY: Duration = Duration::from_millis(100);
 
 /// Turns off the checkers that need the simulator, and defers those that need events in order.
-pub(super) fn select_checkers(jury: &mut Jury) {
-    jury.keep(|name| IN_ANY_ORDER.contains(&name) || IN_ORDER.contains(&name));
-    jury.defer(&IN_ORDER);
+pub(super) fn select_checkers(checkers: &mut Checkers) {
+    checkers.keep(|name| IN_ANY_ORDER.contains(&name) || IN_ORDER.contains(&name));
+    checkers.defer(&IN_ORDER);
 }
 
 /// The evidence that the checkers of a live lab need.
@@ -99,7 +99,7 @@ impl Live {
     /// Takes the lab down, and checks that nothing is left of it.
     pub(super) fn check_for_leaks(&mut self) {
         self.drop_closed_connections(None, self.clock.mono());
-        self.seats.iter_mut().for_each(|seat| seat.kill());
+        self.servers.iter_mut().for_each(|server| server.kill());
         let removed = self.take_down().err();
         let mut leftovers: Vec<String> = removed.iter().map(ToString::to_string).collect();
         leftovers.extend(self.kill_survivors());
@@ -120,12 +120,12 @@ mod tests {
 
     #[test]
     fn every_invariant_is_either_checked_or_listed_as_unchecked() {
-        let mut jury = Jury::standard();
-        select_checkers(&mut jury);
-        let named = [&IN_ANY_ORDER[..], &IN_ORDER, jury.unchecked()].concat();
-        assert_eq!(named.len(), Jury::standard().rules().count());
-        assert!(!jury.unchecked().contains(&"single-owner"));
-        jury.keep(|name| name != "single-owner");
-        assert!(jury.unchecked().contains(&"single-owner"));
+        let mut checkers = Checkers::standard();
+        select_checkers(&mut checkers);
+        let named = [&IN_ANY_ORDER[..], &IN_ORDER, checkers.unchecked()].concat();
+        assert_eq!(named.len(), Checkers::standard().rules().count());
+        assert!(!checkers.unchecked().contains(&"single-owner"));
+        checkers.keep(|name| name != "single-owner");
+        assert!(checkers.unchecked().contains(&"single-owner"));
     }
 }

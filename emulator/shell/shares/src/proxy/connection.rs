@@ -20,7 +20,7 @@ use super::gaps::Gap;
 use super::link::{Destination, FRAME_BYTES_MAX, Link, Waiting, read_frame};
 use super::message::{ERROR, FLAG_SIGNED, HEADER_BYTES, Header, chain, command, reply, status};
 use super::negotiate::{Identity, Negotiated, answer_to_smb_1};
-use super::{Door, now, now_as_file_time};
+use super::{Proxy, now, now_as_file_time};
 use crate::admission::GUEST;
 use crate::random::Random;
 
@@ -39,7 +39,7 @@ const ECHO: &[u8] = &[4, 0, 0, 0];
 const VALIDATE_NEGOTIATE_INFO: u64 = 0x0014_0204;
 
 pub(super) struct Connection {
-    door: Arc<Door>,
+    proxy: Arc<Proxy>,
     reader: OwnedReadHalf,
     client: Arc<ToClient>,
     identity: Identity,
@@ -72,13 +72,13 @@ fn broken() -> io::Error {
 }
 
 impl Connection {
-    pub(super) fn new(door: Arc<Door>, stream: TcpStream) -> Self {
+    pub(super) fn new(proxy: Arc<Proxy>, stream: TcpStream) -> Self {
         // Answers are small and waited for.
         let _as_it_is = stream.set_nodelay(true);
         let (reader, writer) = stream.into_split();
         Self {
-            identity: door.identity(),
-            door,
+            identity: proxy.identity(),
+            proxy,
             reader,
             client: Arc::new(ToClient::new(writer)),
             is_greeted: false,
@@ -208,7 +208,7 @@ impl Connection {
             0 if self.beginning.len() + self.sessions.len() >= SESSIONS_MAX => {
                 return self.refuse(frame, status::INSUFFICIENT_RESOURCES).await;
             }
-            0 => (self.door.next_session(), self.beginner()),
+            0 => (self.proxy.next_session(), self.beginner()),
             _ => match self.beginning.remove(&known) {
                 Some(beginner) => (known, beginner),
                 None if self.sessions.contains_key(&known) => (known, self.beginner()),
@@ -218,7 +218,7 @@ impl Connection {
         transcript.add(frame);
         let mut request = frame.to_vec();
         Header::SessionId.write(&mut request, id);
-        let mut authority = self.door.authority();
+        let mut authority = self.proxy.authority();
         let token = &setup.security_buffer;
         // Keys from passwords and the directory's disk take their time.
         let progress = tokio::task::block_in_place(|| {
@@ -288,7 +288,7 @@ impl Connection {
                 keys: keys.clone(),
                 ended: Arc::clone(&self.ended),
             };
-            let link = Link::open(self.door.behind, &self.door.hash, destination).await?;
+            let link = Link::open(self.proxy.behind, &self.proxy.hash, destination).await?;
             self.sessions.retain(|_, session| !session.is_over);
             let session = SmbSession {
                 is_strict: is_strict && keys.is_some(),
@@ -330,7 +330,7 @@ impl Connection {
             return self.client.send(&answer).await;
         }
         if depends_on_user(&frame) {
-            let turn = self.door.asker.speaks_for(session.user.as_deref()).await;
+            let turn = self.proxy.asker.speaks_for(session.user.as_deref()).await;
             let turn = Arc::new(turn);
             waits
                 .iter_mut()

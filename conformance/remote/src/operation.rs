@@ -134,7 +134,7 @@ pub(crate) enum Verify {
 /// One command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Deed {
+pub(crate) enum RemoteOperation {
     Read(Property),
     Set(Property, String),
     /// Sets it if it has another value.
@@ -197,7 +197,7 @@ pub(crate) enum Deed {
     },
 }
 
-impl Deed {
+impl RemoteOperation {
     pub(crate) fn needs(&self) -> May {
         match self {
             Self::Read(_) | Self::Verify(..) => May::Read,
@@ -295,13 +295,14 @@ impl Deed {
 }
 
 /// Splits operations into those that are done at one moment, each on a node of its own.
-pub(crate) fn batches(deeds: &[Deed]) -> Vec<Vec<Deed>> {
-    let mut batches: Vec<Vec<Deed>> = Vec::new();
-    for deed in deeds {
-        let fits = |it: &Deed| deed.goes_with(it) && deed.place() != it.place();
+pub(crate) fn batches(operations: &[RemoteOperation]) -> Vec<Vec<RemoteOperation>> {
+    let mut batches: Vec<Vec<RemoteOperation>> = Vec::new();
+    for operation in operations {
+        let fits =
+            |it: &RemoteOperation| operation.goes_with(it) && operation.place() != it.place();
         match batches.last_mut().filter(|it| it.iter().all(fits)) {
-            Some(batch) => batch.push(deed.clone()),
-            None => batches.push(vec![deed.clone()]),
+            Some(batch) => batch.push(operation.clone()),
+            None => batches.push(vec![operation.clone()]),
         }
     }
     batches

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use base::{NodeId, NodeSet, NodeState, ProductEvent, RequestId, ResourceId, Timestamp};
 use file::model::SqlFault;
-use node::Picture;
+use node::NodeSnapshot;
 use plan::Plan;
 use top::api::AdminReply;
 
@@ -14,7 +14,7 @@ use crate::outside::Outside;
 
 /// A lab at one moment.
 #[derive(Clone, Copy)]
-pub struct Sight<'a> {
+pub struct Inputs<'a> {
     /// When.
     pub now: Timestamp,
     /// The backend's count of changes.
@@ -36,26 +36,29 @@ pub struct Sight<'a> {
     /// Active members of a view with quorum, whose service neither hangs nor is frozen.
     pub active: NodeSet,
     /// What a node's cluster service shows.
-    pub picture: &'a dyn Fn(NodeId) -> Option<&'a Picture>,
+    pub snapshot: &'a dyn Fn(NodeId) -> Option<&'a NodeSnapshot>,
     /// The reply to a request, once there is one.
     pub reply: &'a dyn Fn(RequestId) -> Option<&'a AdminReply>,
 }
 
-impl std::fmt::Debug for Sight<'_> {
+impl std::fmt::Debug for Inputs<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "Sight at {:?}", self.now)
     }
 }
 
-impl<'a> Sight<'a> {
+impl<'a> Inputs<'a> {
     /// What a node shows while it is a member of a cluster, a regroup included.
-    pub(super) fn member(&self, node: NodeId) -> Option<&'a Picture> {
-        (self.picture)(node).filter(|it| it.state != NodeState::Joining)
+    pub(super) fn member(&self, node: NodeId) -> Option<&'a NodeSnapshot> {
+        (self.snapshot)(node).filter(|it| it.state != NodeState::Joining)
     }
 
     /// Whether a node has lost quorum without knowing it, because its cluster service hangs.
     pub(super) fn is_removed(&self, node: NodeId) -> bool {
-        let mut views = self.active.iter().filter_map(|it| (self.picture)(it)?.view);
+        let mut views = self
+            .active
+            .iter()
+            .filter_map(|it| (self.snapshot)(it)?.view);
         self.hung.contains(node) && views.any(|(_, members)| !members.contains(node))
     }
 
@@ -66,7 +69,7 @@ impl<'a> Sight<'a> {
 
 /// One update.
 pub(super) struct Turn<'a> {
-    pub sight: Sight<'a>,
+    pub inputs: Inputs<'a>,
     pub now: Timestamp,
     pub faults: Vec<ProductFault>,
     pub effects: Effects,
@@ -75,7 +78,7 @@ pub(super) struct Turn<'a> {
 
 impl<'a> Turn<'a> {
     pub(super) fn new(
-        sight: Sight<'a>,
+        inputs: Inputs<'a>,
         faults: Vec<ProductFault>,
         events: Vec<(NodeId, ResourceId, ProductEvent)>,
     ) -> Self {
@@ -84,8 +87,8 @@ impl<'a> Turn<'a> {
             ..Effects::default()
         };
         Self {
-            sight,
-            now: sight.now,
+            inputs,
+            now: inputs.now,
             faults,
             effects,
             deadline: None,

@@ -40,7 +40,7 @@ pub(super) struct Protection {
     pub(super) cipher: Option<Cipher>,
 }
 
-/// Most bytes that are read or written at a time: what the server behind the door takes.
+/// Most bytes that are read or written at a time: what the server behind the proxy takes.
 pub(crate) const TRANSFER_BYTES_MAX: u32 = 1 << 20;
 /// The same for 2.0.2, where a request costs one credit.
 const TRANSFER_BYTES_SMALL: u32 = 64 << 10;

@@ -1,5 +1,5 @@
-//! The way from the door to the server behind it: one connection for each session, on which the
-//! door has logged on and where nothing is signed or encrypted.
+//! The way from the proxy to the server behind it: one connection for each session, on which the
+//! proxy has logged on and where nothing is signed or encrypted.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -21,7 +21,7 @@ use super::greeting::log_on;
 use super::message::{FLAG_ASYNC, Header, SAME_SESSION, UNASKED, chain, command, status};
 use super::negotiate::Dialect;
 
-/// The user that the server behind the door knows.
+/// The user that the server behind the proxy knows.
 pub(crate) const USER: &str = "door";
 /// Longest frame: the largest transfer, and as much again for a chain around it.
 pub(super) const FRAME_BYTES_MAX: usize = 2 << 20;
@@ -75,8 +75,8 @@ pub(super) struct Waiting {
 enum Asked {
     /// The client.
     Client(Waiting),
-    /// An errand of the door.
-    Door(oneshot::Sender<Vec<u8>>),
+    /// An errand of the proxy.
+    Proxy(oneshot::Sender<Vec<u8>>),
 }
 
 type Pending = Arc<Mutex<BTreeMap<u64, Asked>>>;
@@ -146,20 +146,20 @@ impl Way {
         let pending = lock(&self.pending);
         let is_it = |asked: &Asked| match asked {
             Asked::Client(waiting) => waiting.message_id == message_id,
-            Asked::Door(_) => false,
+            Asked::Proxy(_) => false,
         };
         let mut all = pending.iter();
         all.find(|(_, asked)| is_it(asked)).map(|(id, _)| *id)
     }
 
-    /// Asks the server something for the door itself: one request, one answer.
+    /// Asks the server something for the proxy itself: one request, one answer.
     pub(super) async fn ask(&self, mut request: Vec<u8>) -> io::Result<Vec<u8>> {
         let (sender, answer) = oneshot::channel();
         Header::SessionId.write(&mut request, self.session);
         {
             let mut writer = self.writer.lock().await;
             let id = writer.number(&mut request);
-            lock(&self.pending).insert(id, Asked::Door(sender));
+            lock(&self.pending).insert(id, Asked::Proxy(sender));
             writer.write(&request).await?;
         }
         let gone = |_| io::ErrorKind::UnexpectedEof.into();
@@ -204,7 +204,7 @@ impl Destination {
         self.client.send(&frame).await
     }
 
-    /// Sends one answer of the door's own the way that its request came.
+    /// Sends one answer of the proxy's own the way that its request came.
     pub(super) async fn answer(&self, mut answer: Vec<u8>, waiting: &Waiting) -> io::Result<()> {
         let is_interim = Header::Status.read(&answer) == u64::from(status::PENDING);
         if let Some(keys) = self
@@ -219,7 +219,7 @@ impl Destination {
 }
 
 impl Link {
-    /// Logs on at the server, with the hash of the door's password.
+    /// Logs on at the server, with the hash of the proxy's password.
     pub(super) async fn open(
         at: SocketAddr,
         hash: &[u8],
@@ -269,7 +269,7 @@ async fn answers(mut reader: OwnedReadHalf, pending: Pending, to: Arc<Destinatio
     while let Ok(Some(mut frame)) = read_frame(&mut reader, FRAME_BYTES_MAX).await {
         let sent = match restore(&mut frame, &pending, &to) {
             None => break,
-            Some(For::Door) => continue,
+            Some(For::Proxy) => continue,
             Some(For::Client { is_sealed }) => to.send(frame, is_sealed).await,
         };
         if sent.is_err() {
@@ -282,7 +282,7 @@ async fn answers(mut reader: OwnedReadHalf, pending: Pending, to: Arc<Destinatio
 /// Whom a frame of the server is for.
 enum For {
     Client { is_sealed: bool },
-    Door,
+    Proxy,
 }
 
 /// Gives the messages of an answer the numbers that the client knows, and signs them; nothing if
@@ -302,10 +302,10 @@ fn restore(frame: &mut [u8], pending: &Pending, to: &Destination) -> Option<For>
             && Header::Flags.read(message) & u64::from(FLAG_ASYNC) != 0;
         let mut waiting = match lock(pending).remove(&id)? {
             Asked::Client(waiting) => waiting,
-            Asked::Door(sender) => {
+            Asked::Proxy(sender) => {
                 // An errand that has ended wants no answer.
                 let _ended = sender.send(message.to_vec());
-                return Some(For::Door);
+                return Some(For::Proxy);
             }
         };
         Header::MessageId.write(message, waiting.message_id);

@@ -1,4 +1,4 @@
-//! The first words of the door with the server behind it: a dialect, and the door's own log-on.
+//! The first words of the proxy with the server behind it: a dialect, and the proxy's own log-on.
 
 use std::io;
 
@@ -11,7 +11,7 @@ use super::link::{FRAME_BYTES_MAX, prefix, read_frame};
 use super::message::{HEADER_BYTES, Header, command, request, status};
 use crate::random::Random;
 
-/// Dialect between door and server.
+/// Dialect between proxy and server.
 const DIALECT: u16 = 0x0302;
 const LARGE_TRANSFERS: u32 = 0x4;
 
@@ -107,7 +107,7 @@ impl Said<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::door::talker::server;
+    use crate::proxy::talker::server;
     use tokio::net::TcpStream;
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

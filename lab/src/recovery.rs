@@ -10,10 +10,8 @@ use base::{
     DiskId, GroupId, NodeId, NodeSet, NodeStanding, ResourceId, ResourceState, StartMode, Timestamp,
 };
 use play::backend::FaultCommand;
-use play::faults;
 use play::log::{What, WorldEvent};
-use play::machines;
-use play::{Backend, Session};
+use play::{Backend, Session, faults, machines};
 use surroundings::{Fault, Life};
 use top::api::AdminCommand;
 
@@ -44,14 +42,14 @@ pub(crate) fn machine(world: &mut Live, name: &str) -> Result<(), String> {
 
 /// Somebody looks after the cluster.
 #[derive(Debug)]
-pub(crate) struct Mending {
+pub(crate) struct Recovery {
     until: Timestamp,
     next: Timestamp,
     /// Disks that had failed when somebody looked last.
     failed: BTreeSet<DiskId>,
 }
 
-impl Mending {
+impl Recovery {
     /// Begins now: machines that lost their power behind the lab's back get it again.
     pub(crate) fn begin(session: &mut Session<Live>) -> Self {
         let world = session.world_mut();
@@ -93,7 +91,7 @@ impl Mending {
     }
 }
 
-impl Mending {
+impl Recovery {
     /// An array that had no room for its reservations refuses them until it is started again, so
     /// disks that fail time and again have that done.
     fn restart_arrays(&mut self, session: &mut Session<Live>, given_up: &[ResourceId]) {

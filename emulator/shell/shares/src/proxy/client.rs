@@ -10,7 +10,7 @@ use tokio::time::timeout;
 
 use super::link::prefix;
 
-/// Most requests that a client may have under way (credits): fewer than the server behind the door
+/// Most requests that a client may have under way (credits): fewer than the server behind the proxy
 /// takes.
 const CREDITS_MAX: i64 = 256;
 /// How long a client may take nothing.

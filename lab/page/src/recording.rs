@@ -1,4 +1,4 @@
-//! A run as a film: what there is, what was said at every moment, and what was not as before.
+//! A run as a recording: what there is, what was said at every moment, and what was not as before.
 
 use std::collections::BTreeMap;
 
@@ -20,9 +20,10 @@ use crate::{copy, length};
 
 /// Version of the document.
 const VERSION: u32 = 1;
-/// A film with more moments than this ends early: nobody watches them, and a page has to hold them.
+/// A recording with more moments than this ends early: nobody watches them, and a page has to hold
+/// them.
 const FRAMES_MAX: usize = 20_000;
-/// More nodes than this would fill a film while they form their cluster.
+/// More nodes than this would fill a recording while they form their cluster.
 const FINE_NODES_MAX: usize = 16;
 /// What they say within this time is one moment.
 const GRAIN_MILLIS: f64 = 50.0;
@@ -46,7 +47,7 @@ pub fn sim_options(lab: &Lab, seed: u64, until: Timestamp) -> sim::Options {
 
 /// A run as a page shows it.
 #[derive(Debug, Serialize)]
-pub struct Film {
+pub struct Recording {
     /// Version of this document.
     pub version: u32,
     /// Version of the program that played it.
@@ -69,7 +70,7 @@ pub struct Film {
     pub report: RunReport,
     /// What the lab file says of the steps of its scenario.
     pub chapters: Vec<Chapter>,
-    /// The run was longer than a film can be.
+    /// The run was longer than a recording can be.
     pub cut_short: bool,
     /// What came of the orders that were given for a deed.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -195,7 +196,7 @@ pub struct Said {
     news: Option<News>,
 }
 
-impl Film {
+impl Recording {
     fn new(lab: &Lab, world: &dyn Backend, report: RunReport, frames: Vec<Frame>) -> Self {
         Self {
             version: VERSION,
@@ -232,14 +233,14 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// Whether the film may go on.
+    /// Whether the recording may go on.
     #[must_use]
     pub fn has_room(&self) -> bool {
         self.frames.len() < FRAMES_MAX
     }
 
-    /// Looks at the world after something may have changed. A film that is full stays as it is,
-    /// however long the run goes on.
+    /// Looks at the world after something may have changed. A recording that is full stays as it
+    /// is, however long the run goes on.
     pub fn look(&mut self, world: &dyn Backend) {
         if !self.has_room() {
             return;
@@ -272,15 +273,15 @@ impl Recorder {
         }
     }
 
-    /// The film of a run that is over.
+    /// The recording of a run that is over.
     #[must_use]
-    pub fn end(mut self, session: &Session, report: RunReport) -> Film {
+    pub fn end(mut self, session: &Session, report: RunReport) -> Recording {
         let (lab, world) = (session.lab(), session.world());
         self.look(world);
-        Film {
+        Recording {
             asks: ask::all(lab, &report, &self.frames),
             copy: copy::lab_file(lab, &report, &session.observe(), &world.plan.names),
-            ..Film::new(lab, world, report, self.frames)
+            ..Recording::new(lab, world, report, self.frames)
         }
     }
 
