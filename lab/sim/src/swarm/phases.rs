@@ -305,7 +305,8 @@ impl<'w> Run<'w> {
         }
         let level = self.world.functional_level();
         if !self.world.version(node).fits(level) {
-            // The cluster was upgraded without machines::install(&mut it.self.world, node, level);
+            // The cluster was upgraded without it.
+            machines::install(&mut self.world, node, level);
             return;
         }
         if let Some((asked, command)) = seen.quorate().first().zip(self.world.addition(node)) {
