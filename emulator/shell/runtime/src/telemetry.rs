@@ -1,4 +1,6 @@
-//! What a node says about itself, as frames on its standard output: nothing is lost when it dies.
+//! What a node says about itself, as frames on its standard output.
+//!
+//! A full queue drops reports, and what is still queued is lost with the process.
 
 use std::cell::Cell;
 use std::io;

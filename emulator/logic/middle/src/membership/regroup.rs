@@ -249,7 +249,8 @@ impl Membership {
             self.timers.clear(Timer::Tick);
             return self.rearm_join(cx);
         }
-        let stage = cx.facts.settings.regroup.stage;
+        let awaits_forming = !self.proposes(cx) && !self.gossip.values().any(|row| row.active);
+        let stage = cx.facts.settings.regroup.closing(awaits_forming);
         self.arm(cx, Timer::Stage, stage);
         self.notice_stage(RegroupStage::Closing, out);
         if !self.proposes(cx) {
@@ -337,7 +338,15 @@ impl Membership {
         }
         self.epoch = view.epoch;
         self.timers.clear(Timer::Opening);
-        let stage = cx.facts.settings.regroup.stage;
+        let times = cx.facts.settings.regroup;
+        // While a cluster forms, the proposer may wait a whole opening stage for a node whose
+        // eviction it has missed. A new round before that would start its wait again.
+        let is_forming = !self.gossip.values().any(|row| row.active);
+        let stage = if is_forming && !self.proposes(cx) {
+            times.stage.max(times.opening)
+        } else {
+            times.stage
+        };
         self.arm(cx, Timer::Stage, stage);
         self.state = State::ExpectRepair { view, members };
         self.timers.clear(Timer::Tick);

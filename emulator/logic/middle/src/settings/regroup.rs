@@ -61,6 +61,17 @@ impl Regroup {
         self.tick * 10 / 3
     }
 
+    /// The timeout of the closing stage. A node that `awaits_forming` by another one allows for a
+    /// whole opening stage: the proposer may be waiting for a node whose eviction it has missed,
+    /// and each new round would start that wait again.
+    pub(crate) fn closing(&self, awaits_forming: bool) -> Duration {
+        if awaits_forming {
+            self.stage.max(self.opening)
+        } else {
+            self.stage
+        }
+    }
+
     /// How long an active node may be without quorum where no witness can help.
     #[must_use]
     pub fn undecided_max(self) -> Duration {
