@@ -83,7 +83,7 @@ impl Underway {
         }
     }
 
-    /// The requests that it began with; [`Backend::asked`] has their replies.
+    /// The requests that it began with; [`crate::LabState::asked`] has their replies.
     #[must_use]
     pub fn requests(&self) -> &[RequestId] {
         &self.requests

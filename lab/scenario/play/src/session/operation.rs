@@ -17,7 +17,7 @@ use crate::requests;
 
 impl Session {
     /// Begins an operation at the lowest node that is an active member. The reply to a read stays
-    /// until [`Backend::forget`].
+    /// until [`requests::forget`].
     ///
     /// # Errors
     /// It names something that does not exist, or no node can be asked.
