@@ -338,15 +338,7 @@ impl Membership {
         }
         self.epoch = view.epoch;
         self.timers.clear(Timer::Opening);
-        let times = cx.facts.settings.regroup;
-        // While a cluster forms, the proposer may wait a whole opening stage for a node whose
-        // eviction it has missed. A new round before that would start its wait again.
-        let is_forming = !self.gossip.values().any(|row| row.active);
-        let stage = if is_forming && !self.proposes(cx) {
-            times.stage.max(times.opening)
-        } else {
-            times.stage
-        };
+        let stage = cx.facts.settings.regroup.stage;
         self.arm(cx, Timer::Stage, stage);
         self.state = State::ExpectRepair { view, members };
         self.timers.clear(Timer::Tick);
