@@ -5,7 +5,9 @@
 //! tag is HMAC-SHA-256 over header and body, cut to 16 bytes. Encrypted: the body is sealed with
 //! ChaCha20-Poly1305, the header as associated data, the number as nonce.
 
-use chacha20poly1305::aead::{Aead, Payload};
+use std::borrow::Cow;
+
+use chacha20poly1305::aead::{Aead, AeadInPlace, Payload};
 use chacha20poly1305::{ChaCha20Poly1305, Key, KeyInit, Nonce};
 use hkdf::Hkdf;
 use hmac::{Hmac, Mac};
@@ -21,7 +23,8 @@ const WINDOW: u64 = 128;
 /// Keys of one direction.
 #[derive(Clone)]
 struct Keys {
-    sign: [u8; 32],
+    /// Keyed already, which is half of the work for a short frame.
+    sign: Hmac<Sha256>,
     seal: [u8; 32],
 }
 
@@ -59,7 +62,7 @@ pub(super) struct Frame<'a> {
     pub(super) level: SecurityLevel,
     pub(super) header: &'a [u8],
     pub(super) number: u64,
-    /// What stands behind the header: the body, with its tag once it is protected.
+    /// What stands behind the header: the body with its tag.
     pub(super) rest: &'a [u8],
 }
 
@@ -99,8 +102,10 @@ impl Transcript {
     }
 
     fn keys(&self, from: &str) -> Keys {
+        let sign =
+            <Hmac<Sha256> as Mac>::new_from_slice(&self.derive(&format!("sign from {from}")));
         Keys {
-            sign: self.derive(&format!("sign from {from}")),
+            sign: sign.unwrap_or_else(|_| unreachable!("a key of any length will do")),
             seal: self.derive(&format!("seal from {from}")),
         }
     }
@@ -147,23 +152,27 @@ impl Channel {
         self.sent
     }
 
-    /// Body and tag as they travel behind this header.
-    pub(super) fn protect(&self, frame: &Frame<'_>) -> Vec<u8> {
-        let (header, body) = (frame.header, frame.rest);
-        if frame.level == SecurityLevel::Encrypt {
-            let payload = Payload {
-                msg: body,
-                aad: header,
-            };
-            let sealed = cipher(&self.out.seal).encrypt(&nonce(frame.number), payload);
-            return sealed.unwrap_or_else(|_| unreachable!("a frame is far below the limit"));
+    /// Appends the tag to a datagram of header and body, and encrypts the body if `level` says so.
+    pub(super) fn protect(
+        &self,
+        level: SecurityLevel,
+        number: u64,
+        datagram: &mut Vec<u8>,
+        header_len: usize,
+    ) {
+        if level == SecurityLevel::Encrypt {
+            let (header, body) = datagram.split_at_mut(header_len);
+            let tag =
+                cipher(&self.out.seal).encrypt_in_place_detached(&nonce(number), header, body);
+            datagram.extend(tag.unwrap_or_else(|_| unreachable!("a frame is far below the limit")));
+        } else {
+            let hash = self.out.sign.clone().chain_update(&datagram).finalize();
+            datagram.extend_from_slice(&hash.into_bytes()[..TAG_LEN]);
         }
-        let tag = sign(&self.out.sign, &[header, body]);
-        [body, &tag].concat()
     }
 
     /// The body behind this header, if all is well.
-    pub(super) fn verify(&mut self, frame: &Frame<'_>) -> Result<Vec<u8>, Refusal> {
+    pub(super) fn verify<'a>(&mut self, frame: &Frame<'a>) -> Result<Cow<'a, [u8]>, Refusal> {
         let (number, body) = (frame.number, self.unprotect(frame)?);
         // Only a genuine frame moves the window; a forged one would shut it.
         if !self.window.is_new(number) {
@@ -173,7 +182,7 @@ impl Channel {
         Ok(body)
     }
 
-    fn unprotect(&self, frame: &Frame<'_>) -> Result<Vec<u8>, Refusal> {
+    fn unprotect<'a>(&self, frame: &Frame<'a>) -> Result<Cow<'a, [u8]>, Refusal> {
         let (header, rest) = (frame.header, frame.rest);
         if frame.level == SecurityLevel::Encrypt {
             let payload = Payload {
@@ -181,15 +190,22 @@ impl Channel {
                 aad: header,
             };
             let opened = cipher(&self.into.seal).decrypt(&nonce(frame.number), payload);
-            return opened.map_err(|_| Refusal::Tampered);
+            return opened.map(Cow::Owned).map_err(|_| Refusal::Tampered);
         }
         let body = rest.len().checked_sub(TAG_LEN);
         let (body, tag) = body
             .and_then(|len| rest.split_at_checked(len))
             .ok_or(Refusal::Malformed)?;
-        is_signed(&self.into.sign, &[header, body], tag)
-            .then(|| body.to_vec())
-            .ok_or(Refusal::Tampered)
+        let hash = self
+            .into
+            .sign
+            .clone()
+            .chain_update(header)
+            .chain_update(body);
+        // Compared in constant time.
+        hash.verify_truncated_left(tag)
+            .map_err(|_| Refusal::Tampered)?;
+        Ok(Cow::Borrowed(body))
     }
 }
 
@@ -201,25 +217,6 @@ fn nonce(number: u64) -> Nonce {
     let mut bytes = [0; 12];
     bytes[4..].copy_from_slice(&number.to_be_bytes());
     bytes.into()
-}
-
-fn hash(key: &[u8; 32], parts: &[&[u8]]) -> Hmac<Sha256> {
-    let made = <Hmac<Sha256> as Mac>::new_from_slice(key);
-    let mut hash = made.unwrap_or_else(|_| unreachable!("a key of any length will do"));
-    parts.iter().for_each(|part| hash.update(part));
-    hash
-}
-
-fn sign(key: &[u8; 32], parts: &[&[u8]]) -> [u8; TAG_LEN] {
-    let whole: [u8; 32] = hash(key, parts).finalize().into_bytes().into();
-    let mut tag = [0; TAG_LEN];
-    tag.copy_from_slice(&whole[..TAG_LEN]);
-    tag
-}
-
-/// Compared in constant time.
-fn is_signed(key: &[u8; 32], parts: &[&[u8]], tag: &[u8]) -> bool {
-    hash(key, parts).verify_truncated_left(tag).is_ok()
 }
 
 /// Whether two proofs are equal; compared in constant time.

@@ -4,6 +4,8 @@
 //! receives through [`Security::open`]. Frames of connections that are not secured yet, and
 //! heartbeats, travel open: with a checksum against accidents in place of a signature.
 
+use std::borrow::Cow;
+
 use base::NodeId;
 use wire::{Codec, Reader, Writer, checksum};
 
@@ -17,13 +19,13 @@ const OPEN: u8 = 0xff;
 
 /// A frame whose protection has been taken off.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Opened {
+pub struct Opened<'a> {
     /// Who says so: proven, unless the frame is open or the cluster's level is clear.
     pub from: NodeId,
     /// Whether it travelled open. Only frames that need no connection may.
     pub is_open: bool,
     /// The frame's bytes.
-    pub body: Vec<u8>,
+    pub body: Cow<'a, [u8]>,
 }
 
 /// What stands before the body of a frame.
@@ -35,14 +37,15 @@ struct Header {
 }
 
 impl Header {
-    fn to_bytes(&self) -> Vec<u8> {
+    /// A datagram that has only its header yet.
+    fn begin(&self) -> Writer {
         let mut writer = Writer::default();
         writer.put(&MAGIC);
         self.from.encode(&mut writer);
         self.level.encode(&mut writer);
         self.own_level.encode(&mut writer);
         self.number.encode(&mut writer);
-        writer.into_bytes()
+        writer
     }
 
     fn read(reader: &mut Reader<'_>) -> Option<Self> {
@@ -73,20 +76,23 @@ pub fn open_frame(from: NodeId, body: &[u8]) -> Vec<u8> {
         own_level: 0,
         number: 0,
     };
-    with_checksum(header.to_bytes(), body)
+    let mut datagram = header.begin();
+    datagram.put(body);
+    with_checksum(datagram)
 }
 
-fn with_checksum(header: Vec<u8>, body: &[u8]) -> Vec<u8> {
-    let sum = checksum(&[&header, body]).to_be_bytes();
-    [&header, body, &sum[..]].concat()
+fn with_checksum(mut datagram: Writer) -> Vec<u8> {
+    let sum = checksum(&[datagram.as_slice()]);
+    datagram.put(&sum.to_be_bytes());
+    datagram.into_bytes()
 }
 
-fn without_checksum<'a>(header: &[u8], rest: &'a [u8]) -> Result<&'a [u8], Refusal> {
-    let body = rest.len().checked_sub(4);
-    let split = body.and_then(|len| rest.split_at_checked(len));
-    let (body, sum) = split.ok_or(Refusal::Malformed)?;
-    let fits = checksum(&[header, body]).to_be_bytes() == sum;
-    fits.then_some(body).ok_or(Refusal::Malformed)
+/// The body of a datagram whose checksum is right.
+fn without_checksum(datagram: &[u8], header_len: usize) -> Result<Cow<'_, [u8]>, Refusal> {
+    let (checked, sum) = datagram.split_last_chunk().ok_or(Refusal::Malformed)?;
+    let body = checked.get(header_len..).map(Cow::Borrowed);
+    body.filter(|_| checksum(&[checked]).to_be_bytes() == *sum)
+        .ok_or(Refusal::Malformed)
 }
 
 impl Security {
@@ -95,9 +101,6 @@ impl Security {
     /// there is no secured connection.
     pub fn protect(&mut self, me: NodeId, to: NodeId, frame: &[u8]) -> Option<Vec<u8>> {
         let own_level = self.level;
-        let mut body = Writer::default();
-        self.name(me).encode(&mut body);
-        body.put(frame);
         let link = self.links.get_mut(&to)?;
         let level = own_level.max(link.peer_level);
         let channel = link.channel()?;
@@ -108,58 +111,72 @@ impl Security {
             own_level: byte(own_level),
             number,
         };
-        let header = header.to_bytes();
+        let mut datagram = header.begin();
+        let header_len = datagram.as_slice().len();
+        self.names
+            .get(&me)
+            .unwrap_or(&String::new())
+            .encode(&mut datagram);
+        datagram.put(frame);
         if level == SecurityLevel::Clear {
-            return Some(with_checksum(header, body.as_slice()));
+            return Some(with_checksum(datagram));
         }
-        let rest = channel.protect(&Frame {
-            level,
-            header: &header,
-            number,
-            rest: body.as_slice(),
-        });
-        Some([header, rest].concat())
+        let mut datagram = datagram.into_bytes();
+        channel.protect(level, number, &mut datagram, header_len);
+        Some(datagram)
     }
 
     /// What is in these bytes from the network.
     ///
     /// # Errors
     /// When they are to be dropped; that is counted already.
-    pub fn open(&mut self, bytes: &[u8]) -> Result<Opened, Refusal> {
+    pub fn open<'a>(&mut self, bytes: &'a [u8]) -> Result<Opened<'a>, Refusal> {
         self.try_open(bytes).map_err(|refusal| self.count(refusal))
     }
 
-    fn try_open(&mut self, bytes: &[u8]) -> Result<Opened, Refusal> {
+    fn try_open<'a>(&mut self, bytes: &'a [u8]) -> Result<Opened<'a>, Refusal> {
         if bytes.len() > wire::FRAME_LEN_MAX {
             return Err(Refusal::Malformed);
         }
         let mut reader = Reader::new(bytes);
         let header = Header::read(&mut reader).ok_or(Refusal::Malformed)?;
-        let (head, rest) = bytes.split_at(bytes.len() - reader.remaining());
+        let header_len = bytes.len() - reader.remaining();
         let from = header.from;
         if header.level == OPEN {
-            let body = without_checksum(head, rest)?.to_vec();
+            let body = without_checksum(bytes, header_len)?;
             return Ok(Opened {
                 from,
                 is_open: true,
                 body,
             });
         }
-        let body = self.take_off(&header, head, rest)?;
+        let body = self.unprotect(&header, bytes, header_len)?;
         let mut reader = Reader::new(&body);
         let name = String::decode(&mut reader).map_err(|_| Refusal::Malformed)?;
         if self.names.get(&from) != Some(&name) {
             return Err(Refusal::WrongName);
         }
-        let body = reader.take(reader.remaining());
+        let name_len = body.len() - reader.remaining();
+        let body = match body {
+            Cow::Borrowed(body) => Cow::Borrowed(&body[name_len..]),
+            Cow::Owned(mut body) => {
+                body.drain(..name_len);
+                Cow::Owned(body)
+            }
+        };
         Ok(Opened {
             from,
             is_open: false,
-            body: body.map_err(|_| Refusal::Malformed)?.to_vec(),
+            body,
         })
     }
 
-    fn take_off(&mut self, header: &Header, head: &[u8], rest: &[u8]) -> Result<Vec<u8>, Refusal> {
+    fn unprotect<'a>(
+        &mut self,
+        header: &Header,
+        datagram: &'a [u8],
+        header_len: usize,
+    ) -> Result<Cow<'a, [u8]>, Refusal> {
         let frame_level = level(header.level).ok_or(Refusal::Malformed)?;
         let peer_level = level(header.own_level).ok_or(Refusal::Malformed)?;
         let link = self.links.get_mut(&header.from);
@@ -169,8 +186,9 @@ impl Security {
         }
         if frame_level == SecurityLevel::Clear {
             link.peer_level = peer_level;
-            return without_checksum(head, rest).map(<[u8]>::to_vec);
+            return without_checksum(datagram, header_len);
         }
+        let (head, rest) = datagram.split_at(header_len);
         let body = link.verify(&Frame {
             level: frame_level,
             header: head,

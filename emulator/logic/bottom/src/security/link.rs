@@ -4,6 +4,8 @@
 //! the other never hears of. Each end therefore hears the last few, and speaks on the newest of
 //! which it knows that the other end has it too.
 
+use std::borrow::Cow;
+
 use base::Incarnation;
 
 use super::channel::{Channel, Frame};
@@ -71,7 +73,7 @@ impl Link {
     }
 
     /// The body behind this header, if it is of one of the connections.
-    pub(super) fn verify(&mut self, frame: &Frame<'_>) -> Result<Vec<u8>, Refusal> {
+    pub(super) fn verify<'a>(&mut self, frame: &Frame<'a>) -> Result<Cow<'a, [u8]>, Refusal> {
         for connection in self.connections.iter_mut().rev() {
             match connection.channel.verify(frame) {
                 Err(Refusal::Tampered) => {}

@@ -72,7 +72,9 @@ impl End {
     }
 
     fn open(&mut self, bytes: &[u8]) -> Result<Vec<u8>, Refusal> {
-        self.security.open(bytes).map(|opened| opened.body)
+        self.security
+            .open(bytes)
+            .map(|opened| opened.body.into_owned())
     }
 
     fn protect(&mut self, to: &Self, body: &[u8]) -> Vec<u8> {
@@ -324,8 +326,9 @@ fn a_cluster_that_signs_hears_no_frame_in_the_clear() {
 #[test]
 fn an_open_frame_says_that_it_is_open() {
     let mut b = End::new(2, 7, SecurityLevel::Sign);
-    let opened = b.security.open(&open_frame(node(1), b"heartbeat"));
-    assert!(opened.is_ok_and(|it| it.is_open && it.body == b"heartbeat"));
+    let heartbeat = open_frame(node(1), b"heartbeat");
+    let opened = b.security.open(&heartbeat);
+    assert!(opened.is_ok_and(|it| it.is_open && *it.body == *b"heartbeat"));
 }
 
 #[test]
