@@ -116,6 +116,7 @@ impl NodeStart {
                 start: self.start,
                 trace_polls: self.trace_polls,
                 defaults: plan.defaults.clone(),
+                setup: None,
             },
             working_directory: plan.programs.start_at_node.then(|| self.folder.clone()),
             folder: self.folder,

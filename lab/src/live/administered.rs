@@ -107,7 +107,7 @@ impl Live {
         node: NodeId,
         damage: DatabaseDamage,
     ) -> Result<(), LabError> {
-        let image = self.state.plan.database_image();
+        let image = self.state.plan.checkpoint().image();
         let Some(server) = self.server(node) else {
             return Ok(());
         };

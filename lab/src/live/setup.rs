@@ -74,7 +74,7 @@ fn write_files(plan: &Plan, text: &str, folder: &LabFolder) -> Result<(), LabErr
         fs::create_dir(&folder).map_err(LabError::path("make", &folder))?;
     }
     crate::chap::create(plan, &folder.chap_file())?;
-    let image = plan.database_image();
+    let image = plan.checkpoint().image();
     for member in &plan.members {
         // A spare server gets its database when it is added.
         let image = member.spare.as_ref().map_or(image.as_slice(), |_| &[]);

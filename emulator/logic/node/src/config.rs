@@ -1,6 +1,10 @@
 //! What a node knows before it reads its database.
 
+use std::sync::Arc;
+
 use base::{Defaults, DiskId, Generation, NetworkId, NodeId, StartMode};
+use middle::database::Checkpoint;
+use top::rcm::model::Model;
 
 /// What a node knows from its own machine; everything cluster-wide comes from the hive.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,4 +24,24 @@ pub struct NodeConfig {
     pub trace_polls: bool,
     /// Documented timing of the node's generation, with what the lab file overrides.
     pub defaults: Defaults,
+    /// Saves time and memory, and has no other effect.
+    pub setup: Option<SetupDatabase>,
+}
+
+/// The cluster database as setup has written it, decoded and parsed once for all nodes of a
+/// simulation. A node uses it only as far as its own disk holds the same.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SetupDatabase {
+    pub(crate) checkpoint: Arc<Checkpoint>,
+    pub(crate) model: Arc<Model>,
+}
+
+impl SetupDatabase {
+    /// Parses the groups and resources of a checkpoint; nothing if they are invalid.
+    #[must_use]
+    pub fn parse(checkpoint: Checkpoint) -> Option<Self> {
+        let model = Arc::new(Model::read(checkpoint.hive()).ok()?);
+        let checkpoint = Arc::new(checkpoint);
+        Some(Self { checkpoint, model })
+    }
 }

@@ -14,7 +14,7 @@ mod route;
 mod snapshot;
 mod tunnel;
 
-pub use config::NodeConfig;
+pub use config::{NodeConfig, SetupDatabase};
 pub use effect::Effect;
 pub use event::Event;
 pub use frame::{Frame, Payload};

@@ -30,7 +30,7 @@ use top::eventlog::EventLog;
 use top::rcm::Rcm;
 
 use crate::route::Hop;
-use crate::{Effect, Event, Frame, NodeConfig, NodeSnapshot, Payload};
+use crate::{Effect, Event, Frame, NodeConfig, NodeSnapshot, Payload, SetupDatabase};
 
 /// A manager together with its reusable outbox.
 #[derive(Clone, Debug)]
@@ -90,6 +90,7 @@ impl Node {
     #[must_use]
     pub fn boot(config: NodeConfig, incarnation: Incarnation, entropy: [u8; 32], now: Now) -> Self {
         let me = config.me;
+        let checkpoint = config.setup.as_ref().map(|it| Arc::clone(&it.checkpoint));
         let mut node = Self {
             now,
             rng: Rng::from_entropy(entropy),
@@ -112,7 +113,7 @@ impl Node {
             membership: Slot::new(Membership::default()),
             messaging: Slot::new(Messaging::default()),
             gum: Slot::new(Gum::default()),
-            database: Slot::new(Database::default()),
+            database: Slot::new(Database::expecting(checkpoint)),
             object: Slot::new(Objects::default()),
             quorum: Slot::new(Quorum::default()),
             witness: Slot::new(WitnessManager::default()),
@@ -129,6 +130,11 @@ impl Node {
             config,
         };
         node.rcm.manager.set_trace_polls(node.config.trace_polls);
+        if let Some(SetupDatabase { checkpoint, model }) = node.config.setup.take() {
+            node.rcm
+                .manager
+                .expect_model(Arc::clone(checkpoint.hive()), model);
+        }
         node.notice(Notice::ServiceStarted { incarnation });
         node.start();
         node.settle();

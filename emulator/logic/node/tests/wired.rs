@@ -89,6 +89,7 @@ impl Pair {
                 generation: Generation::V2022,
                 trace_polls: false,
                 defaults: Generation::V2022.defaults(),
+                setup: None,
             };
             let node = Node::boot(config, Incarnation(1), [number; 32], Now::default());
             let files = files.clone();

@@ -93,7 +93,11 @@ pub(crate) fn later_group(
     products::set_owners(&mut planner.model, &planner.names);
     let settings = planner.model.groups.remove(&id);
     let settings = settings.ok_or_else(|| PlanError::unknown("group", &group.name))?;
-    Ok((settings, planner.model.resources))
+    let resources = planner.model.resources.iter();
+    Ok((
+        settings,
+        resources.map(|(id, it)| (*id, it.clone())).collect(),
+    ))
 }
 
 /// A resource that is made later in a group that is there.

@@ -22,7 +22,7 @@ use std::time::Duration;
 
 use base::{Defaults, Generation, NetworkId, NodeId, NodeSet, PaxosTag, ResourceId};
 use file::model::{AccessPoint, Directory, Lab, NodeKind};
-use middle::database::{Hive, Value};
+use middle::database::{Checkpoint, Hive, Value};
 use middle::settings::{NodeSettings, Settings};
 use top::api::AdminCommand;
 use top::api::private;
@@ -330,10 +330,10 @@ impl Plan {
         self.members.iter().map(|member| member.id).collect()
     }
 
-    /// The file of the cluster database as setup writes it on every member's disk.
+    /// The cluster database as setup writes it on every member's disk.
     #[must_use]
-    pub fn database_image(&self) -> Vec<u8> {
-        middle::database::image(&self.hive, SETUP_TAG)
+    pub fn checkpoint(&self) -> Checkpoint {
+        Checkpoint::new(&self.hive, SETUP_TAG)
     }
 
     /// A member by its number.

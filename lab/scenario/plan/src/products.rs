@@ -228,7 +228,7 @@ fn replicas(settings: &ResourceSettings, model: &Model, names: &Names) -> Vec<Re
 /// Gives availability groups with listed replicas the owners that SQL Server gives them. The first
 /// primary is the first preferred owner that has a replica, or else the first replica.
 pub(crate) fn set_owners(model: &mut Model, names: &Names) {
-    for settings in model.resources.values_mut() {
+    for (id, settings) in &model.resources.clone() {
         let replicas = listed(settings, names);
         let Some(group) = model.groups.get_mut(&settings.group) else {
             continue;
@@ -240,7 +240,9 @@ pub(crate) fn set_owners(model: &mut Model, names: &Names) {
             .find(|node| nodes().any(|it| it == *node))
         {
             group.preferred_owners = owners(&replicas, primary);
+            let mut settings = settings.clone();
             settings.possible_owners = Some(group.preferred_owners.iter().copied().collect());
+            model.resources.insert(*id, settings);
         }
     }
 }

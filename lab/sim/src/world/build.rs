@@ -127,13 +127,16 @@ impl World {
         let ties = options.shuffle_ties.then(|| rng(stream::TIES));
         let mut clocks = rng(stream::CLOCKS);
         let storage = storage(&plan);
-        let mut server = |member: &Member| server(member, &plan, options, &mut clocks);
+        let checkpoint = plan.checkpoint();
+        let image = checkpoint.image();
+        let mut server = |member: &Member| server(member, &image, options, &mut clocks);
         let is_small = plan.settings.nodes.len() <= BY_BYTES_MAX;
         let mut world = Self {
             now: Timestamp::ZERO,
             queue: Queue::new(networks.count(), ties),
             servers: plan.members.iter().map(&mut server).collect(),
             boot,
+            setup: node::SetupDatabase::parse(checkpoint),
             shared_files: shared_files(&plan, &storage),
             files: Files {
                 places: written_files(&plan, &storage),
@@ -183,11 +186,11 @@ impl World {
     }
 }
 
-fn server(member: &Member, plan: &Plan, options: Options, clocks: &mut Rng) -> Server {
+fn server(member: &Member, image: &[u8], options: Options, clocks: &mut Rng) -> Server {
     let number = u64::from(member.id.number());
     let mut disk = NodeDisk::new(Rng::new(options.seed, stream::DISK + number));
     if member.spare.is_none() {
-        disk.install(FileName::Hive, plan.database_image());
+        disk.install(FileName::Hive, image.to_vec());
     }
     let drift_max = u64::from(options.drift_ppm_max) * 1_000;
     let drift = i64::try_from(clocks.below(2 * drift_max + 1)).unwrap_or(0);

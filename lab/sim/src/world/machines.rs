@@ -55,7 +55,7 @@ impl World {
                 server.disk.install(FileName::Hive, image.to_vec());
             }
             MachineCommand::DamageDatabase(damage) => {
-                let image = self.state.plan.database_image();
+                let image = self.state.plan.checkpoint().image();
                 for file in [FileName::Hive, FileName::Log] {
                     let damaged = damaged(damage, file, server.disk.content(file), &image);
                     server.disk.install(file, damaged);
@@ -87,6 +87,7 @@ impl World {
             start: std::mem::replace(&mut machine.start, StartMode::Normal),
             trace_polls: self.trace_polls,
             defaults: self.state.plan.defaults.clone(),
+            setup: self.setup.clone(),
         };
         let mut service = (self.boot)(config, incarnation, entropy, server.clock.read(self.now));
         if self.assertions {

@@ -144,6 +144,7 @@ pub struct World {
     assertions: bool,
     /// Whether datagrams travel as bytes.
     by_bytes: bool,
+    setup: Option<node::SetupDatabase>,
     /// When the checkers look even if nothing has changed.
     review_at: Timestamp,
     /// Running stops at each review, as if something had changed.

@@ -31,7 +31,7 @@ use bottom::txlog;
 use wire::Codec;
 
 pub use hive::{Hive, HiveChange, Value};
-pub use replica::{is_behind, promise};
+pub use replica::{Checkpoint, is_behind, promise};
 
 pub use messages::{Change, Input, Output, Snapshot, Update};
 pub use witness::{witness_garbage, witness_tag};
@@ -46,12 +46,7 @@ use witness::WitnessCopy;
 /// first start. Use a tag above the default one, which a blank disk has.
 #[must_use]
 pub fn image(hive: &Hive, tag: PaxosTag) -> Vec<u8> {
-    let replica = Replica {
-        hive: Arc::new(hive.clone()),
-        tag,
-        ..Replica::default()
-    };
-    txlog::image(&replica.to_bytes())
+    Checkpoint::new(hive, tag).image()
 }
 
 /// What the manager waits for.
@@ -98,6 +93,8 @@ struct Unanswered {
 pub struct Database {
     state: State,
     replica: Replica,
+    /// The checkpoint that the disk probably holds.
+    expected: Option<Arc<Checkpoint>>,
     /// The prepared update is committed, and the record of that is on its way.
     committing: bool,
     /// An update to agree to once the commit before it is done.
@@ -126,6 +123,15 @@ pub struct Database {
 }
 
 impl Database {
+    /// A manager that does not decode its checkpoint if that is the `expected` one.
+    #[must_use]
+    pub fn expecting(expected: Option<Arc<Checkpoint>>) -> Self {
+        Self {
+            expected,
+            ..Self::default()
+        }
+    }
+
     /// Whether the copy on the witness disk is loaded here, as the hive `0.Cluster`.
     #[must_use]
     pub fn has_witness_hive(&self) -> bool {
@@ -176,7 +182,7 @@ impl Database {
         records: &[Vec<u8>],
         out: &mut Outbox<Output>,
     ) {
-        let Ok(replica) = Replica::recover(checkpoint, records) else {
+        let Ok(replica) = Replica::recover(checkpoint, records, self.expected.as_deref()) else {
             return self.fail(false, out);
         };
         self.replica = replica;

@@ -21,6 +21,39 @@ pub(super) struct Replica {
     pub synchronised: Synchronised,
 }
 
+/// A checkpoint of the transaction log, both encoded and decoded.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Checkpoint {
+    bytes: Vec<u8>,
+    replica: Replica,
+}
+
+impl Checkpoint {
+    /// The checkpoint of a node that has this hive and has been in no view.
+    #[must_use]
+    pub fn new(hive: &Hive, tag: PaxosTag) -> Self {
+        let replica = Replica {
+            hive: Arc::new(hive.clone()),
+            tag,
+            ..Replica::default()
+        };
+        let bytes = replica.to_bytes();
+        Self { bytes, replica }
+    }
+
+    /// The hive that it holds.
+    #[must_use]
+    pub fn hive(&self) -> &Arc<Hive> {
+        &self.replica.hive
+    }
+
+    /// The content of the hive file that holds it.
+    #[must_use]
+    pub fn image(&self) -> Vec<u8> {
+        bottom::txlog::image(&self.bytes)
+    }
+}
+
 /// One record of the transaction log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Record {
@@ -131,8 +164,16 @@ impl Replica {
     }
 
     /// What a checkpoint with the records after it amounts to.
-    pub(super) fn recover(checkpoint: Option<&[u8]>, records: &[Vec<u8>]) -> Result<Self, Misfit> {
-        let mut replica = checkpoint.map_or(Ok(Self::default()), Self::from_bytes)?;
+    pub(super) fn recover(
+        checkpoint: Option<&[u8]>,
+        records: &[Vec<u8>],
+        expected: Option<&Checkpoint>,
+    ) -> Result<Self, Misfit> {
+        let mut replica = match (checkpoint, expected) {
+            (Some(bytes), Some(expected)) if bytes == expected.bytes => expected.replica.clone(),
+            (Some(bytes), _) => Self::from_bytes(bytes)?,
+            (None, _) => Self::default(),
+        };
         for record in records {
             replica.replay(Record::from_bytes(record)?)?;
         }

@@ -75,6 +75,8 @@ pub struct Rcm {
     model: Arc<Model>,
     /// What the model was read from.
     model_source: Arc<middle::database::Hive>,
+    /// A hive that is probably like the first one to be read, with its model.
+    expected: Option<(Arc<middle::database::Hive>, Arc<Model>)>,
     /// The view is open: decisions and proposals may be made.
     open: bool,
     /// When this node saw the cluster form.
@@ -125,6 +127,7 @@ impl Rcm {
             trace_polls: false,
             model: Arc::default(),
             model_source: Arc::default(),
+            expected: None,
             open: false,
             formed_at: None,
             members: NodeSet::EMPTY,

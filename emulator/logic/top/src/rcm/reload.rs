@@ -8,7 +8,7 @@ use base::{GroupId, Notice, ResourceId, ResourceState};
 use middle::database::{Change, Hive, HiveChange};
 
 use super::Rcm;
-use super::model::{Model, default_owners};
+use super::model::{Model, default_owners, is_model_key};
 use super::turn::Turn;
 use crate::rcm::groups::group::Group;
 use crate::rcm::requests::disks::disk_in;
@@ -16,6 +16,12 @@ use crate::rcm::resources::resource::{Place, Resource};
 use crate::rcm::resources::state::Cause;
 
 impl Rcm {
+    /// Names a hive and what [`Model::read`] makes of it. Of the first hive that this manager gets,
+    /// it then reads only what differs.
+    pub fn expect_model(&mut self, hive: Arc<Hive>, model: Arc<Model>) {
+        self.expected = Some((hive, model));
+    }
+
     /// Reads groups and resources anew; a hive that makes no sense leaves the old ones in force.
     /// Returns whether more has changed than where groups were last.
     pub(crate) fn reload_model(&mut self, turn: &mut Turn<'_, '_>) -> bool {
@@ -25,7 +31,10 @@ impl Rcm {
             self.model_source = Arc::clone(hive);
             return false;
         }
-        let read = self.model.reread(&self.model_source, hive);
+        let read = match self.expected.take() {
+            Some((source, model)) => model.reread(&source, hive),
+            None => self.model.reread(&self.model_source, hive),
+        };
         let old_witness = witness_disk(&self.model_source);
         if read.is_ok() {
             self.model_source = Arc::clone(hive);
@@ -138,7 +147,5 @@ pub(crate) fn is_ours(change: &Change) -> bool {
         ) => key,
         Change::State(_) => return false,
     };
-    ["", "Groups", "Resources", "ResourceTypes"]
-        .iter()
-        .any(|root| key.split('\\').next() == Some(root))
+    is_model_key(key)
 }

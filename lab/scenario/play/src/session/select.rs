@@ -184,11 +184,10 @@ impl Session {
                     by_name || (!undeclared && selector.picks(name, None, None) == Some(true))
                 })
         };
-        let all = plan
-            .model
-            .groups
-            .range(first..)
-            .chain(plan.model.groups.range(..first));
+        let groups = &plan.model.groups;
+        let all = groups
+            .iter_from(&first)
+            .chain(groups.iter().take_while(move |it| *it.0 < first));
         all.map(|(id, _)| *id).filter(picks)
     }
 

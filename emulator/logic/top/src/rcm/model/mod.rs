@@ -19,12 +19,12 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-use base::{Defaults, Generation, GroupId, NodeId, NodeSet, ResourceId};
+use base::{Defaults, Generation, GroupId, NodeId, NodeSet, ResourceId, SharedMap};
 use middle::database::Hive;
 
 pub use cluster::ClusterPolicy;
 pub use group::{ColdStart, Failback, GroupDependency, GroupSettings, Priority};
-pub(crate) use reread::default_owners;
+pub(crate) use reread::{default_owners, is_model_key};
 pub use resource::{ResourceSettings, RestartAction};
 pub use types::{Registration, TypeSettings};
 
@@ -44,9 +44,9 @@ pub struct Model {
     /// Properties of the cluster as a whole.
     pub cluster: ClusterPolicy,
     /// Groups by number.
-    pub groups: BTreeMap<GroupId, GroupSettings>,
+    pub groups: SharedMap<GroupId, GroupSettings>,
     /// Resources by number.
-    pub resources: BTreeMap<ResourceId, ResourceSettings>,
+    pub resources: SharedMap<ResourceId, ResourceSettings>,
     /// Types whose timing differs from the generation's, by name.
     pub types: BTreeMap<String, TypeSettings>,
     /// Types that are not built in, by name.

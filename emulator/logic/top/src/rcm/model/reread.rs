@@ -3,7 +3,7 @@
 use base::{GroupId, NodeId, ResourceId};
 use middle::database::{Hive, Value};
 
-use super::{GroupSettings, Model, ModelError, ResourceSettings, generation};
+use super::{ClusterPolicy, GroupSettings, Model, ModelError, ResourceSettings, generation};
 
 const DEFAULT_OWNER: &str = "DefaultOwner";
 
@@ -22,30 +22,52 @@ pub(crate) fn default_owners(before: &Hive, hive: &Hive) -> Option<Vec<(GroupId,
     hive.touched_since(before)?.into_iter().map(owner).collect()
 }
 
+/// Whether the model is read from this key.
+pub(crate) fn is_model_key(key: &str) -> bool {
+    let root = key.split('\\').next();
+    matches!(root, Some("" | "Groups" | "Resources" | "ResourceTypes"))
+}
+
 impl Model {
     /// Takes over what [`default_owners`] has found.
     pub(crate) fn set_default_owners(&mut self, owners: Vec<(GroupId, NodeId)>) {
         for (id, owner) in owners {
-            self.groups
-                .entry(id)
-                .and_modify(|it| it.default_owner = Some(owner));
+            if let Some(group) = self.groups.get_mut(&id) {
+                group.default_owner = Some(owner);
+            }
         }
     }
 
     /// What [`Self::read`] makes of `hive`, given that this model was read from `before`.
     pub(crate) fn reread(&self, before: &Hive, hive: &Hive) -> Result<Self, ModelError> {
-        let touched = hive.touched_since(before);
-        let updated = touched.and_then(|keys| {
-            let mut model = self.clone();
-            keys.iter()
-                .try_for_each(|key| model.reread_key(hive, key))?;
-            model.validate().ok().map(|()| model)
-        });
-        updated.map_or_else(|| Self::read(hive), Ok)
+        self.updated(before, hive)
+            .map_or_else(|| Self::read(hive), Ok)
+    }
+
+    /// Nothing where keys have come or gone, or the whole hive has to be read for another reason.
+    fn updated(&self, before: &Hive, hive: &Hive) -> Option<Self> {
+        if generation(before) != generation(hive) {
+            return None;
+        }
+        let mut model = self.clone();
+        for (key, old, new) in before.keys().diff(hive.keys()) {
+            if is_model_key(key) {
+                old.and(new)?;
+                model.reread_key(hive, key)?;
+            }
+        }
+        if model.groups != self.groups || model.resources != self.resources {
+            model.validate().ok()?;
+        }
+        Some(model)
     }
 
     /// Nothing where more than one object may follow from the key, or it makes no sense.
     fn reread_key(&mut self, hive: &Hive, key: &str) -> Option<()> {
+        if key.is_empty() {
+            self.cluster = ClusterPolicy::read(hive, generation(hive));
+            return Some(());
+        }
         let defaults = generation(hive).defaults();
         let mut parts = key.split('\\');
         let is_used = |label: &str| self.resources.values().any(|it| it.type_name() == label);

@@ -33,8 +33,8 @@ fn model() -> Model {
     group.resources = vec![ResourceId(1), ResourceId(2)];
     Model {
         cluster: ClusterPolicy::default(),
-        groups: BTreeMap::from([(GroupId(1), group)]),
-        resources: BTreeMap::from([
+        groups: base::SharedMap::from_iter([(GroupId(1), group)]),
+        resources: base::SharedMap::from_iter([
             (ResourceId(1), ip(GroupId(1))),
             (ResourceId(2), name(GroupId(1), "[1]")),
         ]),
@@ -170,12 +170,14 @@ fn possible_owners_of_a_group_are_those_of_all_its_resources() {
     assert_eq!(model.possible_owners(GroupId(1), all), all);
     model
         .resources
-        .entry(ResourceId(1))
-        .and_modify(|r| r.possible_owners = Some(set(&[1, 2, 3])));
+        .get_mut(&ResourceId(1))
+        .into_iter()
+        .for_each(|r| r.possible_owners = Some(set(&[1, 2, 3])));
     model
         .resources
-        .entry(ResourceId(2))
-        .and_modify(|r| r.possible_owners = Some(set(&[2, 3, 4])));
+        .get_mut(&ResourceId(2))
+        .into_iter()
+        .for_each(|r| r.possible_owners = Some(set(&[2, 3, 4])));
     assert_eq!(model.possible_owners(GroupId(1), all), set(&[2, 3]));
 }
 
@@ -200,17 +202,22 @@ fn a_resources_interval_beats_its_types_which_beats_the_generations() {
     let own = Some(Duration::from_secs(1));
     model
         .resources
-        .entry(ResourceId(1))
-        .and_modify(|r| r.looks_alive_interval = own);
+        .get_mut(&ResourceId(1))
+        .into_iter()
+        .for_each(|r| r.looks_alive_interval = own);
     assert_eq!(seconds(&model), (1, 30));
 }
 
 #[test]
 fn what_cannot_mean_anything_is_refused_in_words() {
     let mut cycle = model();
-    cycle.resources.entry(ResourceId(1)).and_modify(|r| {
-        r.dependencies = Dependencies(vec![vec![ResourceId(2)]]);
-    });
+    cycle
+        .resources
+        .get_mut(&ResourceId(1))
+        .into_iter()
+        .for_each(|r| {
+            r.dependencies = Dependencies(vec![vec![ResourceId(2)]]);
+        });
     let mut foreign = model();
     foreign
         .resources
@@ -222,8 +229,9 @@ fn what_cannot_mean_anything_is_refused_in_words() {
     let mut stray = model();
     stray
         .groups
-        .entry(GroupId(1))
-        .and_modify(|g| g.resources.push(ResourceId(7)));
+        .get_mut(&GroupId(1))
+        .into_iter()
+        .for_each(|g| g.resources.push(ResourceId(7)));
     let cases = [
         (cycle, "group 1: dependency cycle among resources 1 2"),
         (
@@ -261,16 +269,22 @@ fn reading_only_what_was_touched_gives_what_reading_all_does() {
     let mut before = Hive::default();
     model().write(&mut before);
     let known = Model::read(&before).expect("a model");
-    for (key, values) in before.keys() {
-        for name in values.keys() {
-            let mut hive = before.clone();
-            hive.set(key, name, Value::Dword(7));
-            assert_eq!(
-                known.reread(&before, &hive),
-                Model::read(&hive),
-                "{key}: {name}"
-            );
-        }
+    let others = [
+        ("", "ShutdownTimeoutInMinutes"),
+        ("", "Generation"),
+        ("Nodes\\9", "NodeWeight"),
+        ("Groups\\9", "Priority"),
+    ];
+    let keys = before.keys().iter();
+    let written = keys.flat_map(|(key, values)| values.keys().map(move |name| (&**key, &**name)));
+    for (key, name) in written.chain(others) {
+        let mut hive = before.clone();
+        hive.set(key, name, Value::Dword(7));
+        assert_eq!(
+            known.reread(&before, &hive),
+            Model::read(&hive),
+            "{key}: {name}"
+        );
     }
 }
 

@@ -19,7 +19,7 @@ use super::private::private_key;
 use crate::api::property::{Property, Stored, VOTING};
 use crate::api::{Entry, Object, code, private};
 use crate::rcm::Rcm;
-use crate::rcm::model::{Model, ResourceSettings};
+use crate::rcm::model::ResourceSettings;
 use crate::rcm::owners::isolated;
 use crate::rcm::owners::owner::members;
 use crate::rcm::turn::Turn;
@@ -183,6 +183,23 @@ impl Rcm {
         self.judge_known(turn, object, known, value)
     }
 
+    /// Why the cluster database would make no sense with a change, if so.
+    fn contradiction(&self, hive: &Hive, change: &HiveChange, object: &Object) -> Option<String> {
+        let mut hive = hive.clone();
+        hive.apply(change);
+        let model = match self.model.reread(&self.model_source, &hive) {
+            Ok(model) => model,
+            Err(error) => return Some(error.to_string()),
+        };
+        let Object::Resource { resource } = object else {
+            return None;
+        };
+        let settings = model.resources.get(resource)?;
+        let retry = settings.retry_period?;
+        (retry < settings.restart_period)
+            .then(|| "RetryPeriodOnFailure is at least RestartPeriod".to_owned())
+    }
+
     /// A value for a property that is known, with the key that it stands under.
     pub(crate) fn judge_known(
         &self,
@@ -216,7 +233,7 @@ impl Rcm {
             self.refuse_rename(object, text)?;
         }
         let change = HiveChange::Set { key, name, value };
-        if let Some(reason) = contradiction(hive, &change, object) {
+        if let Some(reason) = self.contradiction(hive, &change, object) {
             return refuse(reason);
         }
         let mut changes = match object {
@@ -432,21 +449,4 @@ fn entailed(
         }
         _ => Vec::new(),
     })
-}
-
-/// Why the cluster database would make no sense with a change, if so.
-fn contradiction(hive: &Hive, change: &HiveChange, object: &Object) -> Option<String> {
-    let mut hive = hive.clone();
-    hive.apply(change);
-    let model = match Model::read(&hive) {
-        Ok(model) => model,
-        Err(error) => return Some(error.to_string()),
-    };
-    let Object::Resource { resource } = object else {
-        return None;
-    };
-    let settings = model.resources.get(resource)?;
-    let retry = settings.retry_period?;
-    (retry < settings.restart_period)
-        .then(|| "RetryPeriodOnFailure is at least RestartPeriod".to_owned())
 }

@@ -403,7 +403,9 @@ impl World {
             let model = Model::read(&self.hive).expect("groups and resources make sense");
             // Of what is gone the last words are still to come.
             self.model.groups = model.groups;
-            self.model.resources.extend(model.resources);
+            for (id, settings) in &model.resources {
+                self.model.resources.insert(*id, settings.clone());
+            }
         }
         let update = Update {
             key: UpdateKey {
