@@ -23,7 +23,7 @@ const TRIES_MAX: usize = 4;
 /// flaky case from a broken one: the first result stands. A case that violates an invariant is
 /// never run again.
 #[must_use]
-pub fn judge(case: &Case, generation: Generation, factory: &dyn Factory) -> Row {
+pub fn run_case(case: &Case, generation: Generation, factory: &dyn Factory) -> Row {
     let start = Instant::now();
     let (first, voided) = first_valid(case, generation, factory);
     let slower = factory.slower().filter(|_| first.may_be_flaky());
@@ -69,14 +69,14 @@ fn with_predictions(times: &[Timed], predict: impl FnOnce() -> Vec<Timed>) -> Ve
 ///
 /// # Errors
 /// When it takes longer than it is given.
-pub fn in_time(takes: Duration, patience: Duration) -> Result<(), Refusal> {
-    if takes <= patience {
+pub fn in_time(takes: Duration, timeout: Duration) -> Result<(), Refusal> {
+    if takes <= timeout {
         return Ok(());
     }
     Err(Refusal::NotApplicable(format!(
         "it takes {} s on its clock, and a case is given {} s",
         takes.as_secs(),
-        patience.as_secs()
+        timeout.as_secs()
     )))
 }
 
@@ -170,8 +170,8 @@ fn guarded(case: &Case, generation: Generation, factory: &dyn Factory) -> Attemp
 }
 
 fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result<Attempt, Stop> {
-    if let Some(patience) = factory.patience() {
-        check_time(case, generation, patience)?;
+    if let Some(timeout) = factory.timeout() {
+        check_time(case, generation, timeout)?;
     }
     factory.admits(case, generation)?;
     let mut subject = factory.make()?;
@@ -231,11 +231,18 @@ fn violation_text(violation: &Violation) -> String {
     format!("invariant {checker} violated after {at}: {what}")
 }
 
+/// The name that [`run_case`] was released under.
+#[deprecated(note = "use `run_case`")]
+#[must_use]
+pub fn judge(case: &Case, generation: Generation, factory: &dyn Factory) -> Row {
+    run_case(case, generation, factory)
+}
+
 /// Whether a case is short enough: the simulator tells how long it takes without taking that long.
-fn check_time(case: &Case, generation: Generation, patience: Duration) -> Result<(), Stop> {
+fn check_time(case: &Case, generation: Generation, timeout: Duration) -> Result<(), Stop> {
     let mut subject = Simulator.make()?;
     let mut trial = Trial::new(subject.as_mut(), generation);
     // How it ends there says nothing about how it ends here.
     let _elsewhere = (case.run)(&mut trial);
-    Ok(in_time(subject.elapsed(), patience)?)
+    Ok(in_time(subject.elapsed(), timeout)?)
 }

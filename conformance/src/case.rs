@@ -16,7 +16,7 @@ pub struct Case {
     pub clauses: &'static [&'static str],
     /// Rows of the reference that its assertions rest on, besides the clauses.
     pub source: &'static [Source],
-    /// Generations of the product that it applies to.
+    /// Generations of Windows Server that it applies to.
     pub generations: &'static [Generation],
     /// The steps and assertions.
     pub run: Steps,

@@ -22,7 +22,7 @@ const FIRST_LOST: &str =
 pub struct Kept {
     /// Id of the case.
     pub case: String,
-    /// The generation, in the lab file's word.
+    /// The generation, in the lab file's syntax.
     pub generation: String,
     /// The verdict.
     pub verdict: Verdict,

@@ -1,6 +1,6 @@
 //! The conformance suite: what a failover cluster must do, written once and run on any subject.
 //!
-//! A [`Case`] drives a [`Subject`] in the lab file's words and judges only what can be seen from
+//! A [`Case`] drives a [`Subject`] in the lab file's syntax and checks only what can be seen from
 //! outside: an [`Observation`]. It names the clauses of the register that it shows and the rows of
 //! the reference that it rests on. Facts that nobody could source are not asserted anywhere: the
 //! marks of [`Mark`] leave no word for them.
@@ -28,7 +28,7 @@ mod words;
 #[cfg(test)]
 mod tests;
 
-pub use attempt::{in_time, judge, simulated_times};
+pub use attempt::{in_time, run_case, simulated_times};
 pub use case::{Case, Mark, Source, Stop, Verdict};
 pub use cases::all as all_cases;
 pub use kept::{Kept, UnknownRun};
@@ -42,14 +42,16 @@ pub use register::{Clause, Register, Scope, Status};
 pub use report::{Html, Report, Row};
 pub use shape::{Corosync, Shape, Stack};
 pub use subject::{
-    Check, Database, Factory, Health, Of, Refusal, Shaped, Simulator, Staged, Subject, Told,
-    Violation,
+    BackendSubject, Check, Database, Factory, Health, Of, Refusal, Shaped, Simulator, Subject,
+    Told, Violation,
 };
 pub use suite::{Heard, Listed, Selection, list, run_silently, run_with_progress};
 pub use table::{Line, Outcome, Table};
 pub use timed::{Bound, Timed};
 pub use trial::{Stopwatch, Trial};
 pub use words::Worded;
+#[expect(deprecated, reason = "released names")]
+pub use {attempt::judge, subject::Staged};
 
 /// The register of clauses as text.
 pub const CLAUSES: &str = include_str!("../clauses.toml");

@@ -79,9 +79,9 @@ impl Sign {
 pub struct Frame {
     /// When, since the lab was formed.
     pub at: Duration,
-    /// By whom.
+    /// The sender's name.
     pub from: String,
-    /// To whom.
+    /// The receiver's name.
     pub to: String,
     /// By which service of messaging: `unicast`, `multicast`, `causal`, `request`, `reply`,
     /// `acknowledge`, `repair` or `forward`; or `membership`, `host`, `security`.
@@ -122,7 +122,8 @@ pub struct NodeSeen {
     pub id: NodeId,
     /// Whether anything runs on it.
     pub service: Service,
-    /// Its state as the cluster shows it: by its own word while it runs, else [`NodeState::Down`].
+    /// Its state as the cluster shows it: by its own report while it runs, else
+    /// [`NodeState::Down`].
     pub state: NodeState,
     /// Members of the view that this node has installed; empty without one.
     pub view: BTreeSet<String>,
@@ -133,7 +134,7 @@ pub struct NodeSeen {
     /// What its machine answers when it is asked for its cluster service (GetNodeClusterState),
     /// where the subject can ask it.
     pub cluster_state: Option<u32>,
-    /// Its event log while it runs: who noticed what, by the product's numbers.
+    /// Its event log while it runs: who noticed what, by the Windows numbers.
     pub log: Vec<(String, u16)>,
     /// It has the hive of the copy on the witness disk loaded, `0.Cluster`.
     pub has_witness_hive: bool,
@@ -220,7 +221,7 @@ pub struct Event {
     pub at: Duration,
     /// Which node.
     pub node: String,
-    /// What.
+    /// The notice that it logged.
     pub notice: Notice,
 }
 
@@ -305,10 +306,10 @@ impl Observation {
 
     /// Signs after the mark, each with its node.
     pub fn signs(&self, mark: usize) -> impl Iterator<Item = (&str, Sign)> {
-        let said = self.events.iter().skip(mark);
-        let said = said.filter_map(|it| Some((it.node.as_str(), Sign::of(&it.notice)?)));
+        let logged = self.events.iter().skip(mark);
+        let logged = logged.filter_map(|it| Some((it.node.as_str(), Sign::of(&it.notice)?)));
         let outward = self.outward.iter().skip(mark);
-        said.chain(outward.map(|(node, sign)| (node.as_str(), *sign)))
+        logged.chain(outward.map(|(node, sign)| (node.as_str(), *sign)))
     }
 
     /// The node of each such sign after the mark.

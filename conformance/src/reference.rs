@@ -56,15 +56,16 @@ impl Fact {
     /// What becomes of it; nothing where the register does not say.
     #[must_use]
     pub fn answer(&self) -> Option<Answer> {
-        let said = |text: &Option<String>| text.as_ref().is_some_and(|it| !it.trim().is_empty());
+        let has_text =
+            |text: &Option<String>| text.as_ref().is_some_and(|it| !it.trim().is_empty());
         if !self.cases.is_empty() {
             Some(Answer::Shown)
-        } else if said(&self.elsewhere) {
+        } else if has_text(&self.elsewhere) {
             Some(Answer::Elsewhere)
-        } else if said(&self.later) {
+        } else if has_text(&self.later) {
             Some(Answer::Later)
         } else {
-            said(&self.not_here).then_some(Answer::NotHere)
+            has_text(&self.not_here).then_some(Answer::NotHere)
         }
     }
 

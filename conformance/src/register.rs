@@ -41,7 +41,7 @@ pub enum Scope {
     Out,
 }
 
-/// Whether the part of the product that a clause speaks of is built.
+/// Whether the part of Windows Server that a clause speaks of is built.
 #[derive(Debug, Deserialize, PartialEq, Eq, Clone, Copy)]
 #[serde(rename_all = "lowercase")]
 pub enum Status {

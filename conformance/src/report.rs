@@ -20,7 +20,7 @@ pub struct Row {
     pub case: String,
     /// Its sentence.
     pub title: String,
-    /// The generation that this run was for, in the lab file's word; absent where there is none.
+    /// The generation that this run was for, in the lab file's syntax; absent where there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub generation: Option<String>,
     /// Clauses that it shows.
@@ -263,7 +263,7 @@ impl fmt::Display for Report {
         }
         let mut timed: Vec<&Row> = self.cases.iter().collect();
         timed.retain(|row| !row.times.is_empty());
-        // Times that were judged come last, where they are seen.
+        // Times that were checked come last, where they are seen.
         timed.sort_by_key(|row| row.times.iter().any(|it| it.bound.is_some()));
         for row in timed {
             let generation = row.generation.as_deref().unwrap_or_default();

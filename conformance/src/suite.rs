@@ -1,6 +1,6 @@
 //! Choosing cases and running them.
 
-use crate::attempt::judge;
+use crate::attempt::run_case;
 use crate::case::{Case, Source, Verdict};
 use crate::cases;
 use crate::report::{Report, Row};
@@ -71,7 +71,7 @@ pub struct Listed {
     pub clauses: &'static [&'static str],
     /// Rows of the reference that it rests on.
     pub source: &'static [Source],
-    /// Generations that it applies to, in the lab file's words.
+    /// Generations that it applies to, in the lab file's syntax.
     pub generations: Vec<&'static str>,
 }
 
@@ -102,7 +102,7 @@ pub fn list(selection: &Selection) -> Vec<Listed> {
     cases::all().into_iter().filter_map(listed).collect()
 }
 
-/// Runs the selection without a word, so many cases at a time, for reports that machines read.
+/// Runs the selection silently, so many cases at a time, for reports that machines read.
 #[must_use]
 pub fn run_silently(
     selection: &Selection,
@@ -115,7 +115,7 @@ pub fn run_silently(
     let next = || lock(&runs).next();
     let work = || {
         while let Some((case, generation)) = next() {
-            let row = judge(&case, generation, factory);
+            let row = run_case(&case, generation, factory);
             heard(&row);
             lock(&rows).push(row);
         }
@@ -148,7 +148,7 @@ pub fn run_with_progress(
         let heard = Arc::clone(heard);
         let name = format!("{} {generation}", case.id);
         libtest_mimic::Trial::ignorable_test(name, move || {
-            let row = judge(&case, generation, factory.as_ref());
+            let row = run_case(&case, generation, factory.as_ref());
             let outcome = in_libtest_words(&row);
             heard(&row);
             lock(&rows).push(row);

@@ -53,9 +53,9 @@ impl Line {
     #[must_use]
     pub fn differs(&self) -> bool {
         let verdicts = self.outcomes.iter().map(|it| it.verdict);
-        let mut judged = verdicts.filter(|it| *it != Verdict::NotApplicable);
-        let first = judged.next();
-        judged.any(|it| Some(it) != first)
+        let mut applicable = verdicts.filter(|it| *it != Verdict::NotApplicable);
+        let first = applicable.next();
+        applicable.any(|it| Some(it) != first)
     }
 }
 

@@ -6,7 +6,7 @@ use crate::observation::{
     Event, GroupSeen, NodeSeen, Observation, ResourceSeen, Service, Votes, WitnessSeen,
 };
 use crate::subject::{Check, Database, Factory, Health, Of, Refusal, Subject, Told};
-use crate::{Clause, Register, Report, Scope, Status, all_cases, judge};
+use crate::{Clause, Register, Report, Scope, Status, all_cases, run_case};
 use base::{
     Generation, GroupState, NodeId, NodeState, Notice, PaxosTag, QuorumModel, ResourceId,
     ResourceState,
@@ -205,7 +205,7 @@ fn case(run: fn(&mut crate::Trial<'_>) -> Result<(), Stop>) -> Case {
 
 fn verdict(run: fn(&mut crate::Trial<'_>) -> Result<(), Stop>) -> (Verdict, String) {
     let script: Vec<(u64, Happening)> = vec![(30, fail)];
-    let row = judge(&case(run), Generation::V2022, &Make(script));
+    let row = run_case(&case(run), Generation::V2022, &Make(script));
     (row.verdict, row.why.unwrap_or_default())
 }
 

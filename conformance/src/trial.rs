@@ -108,7 +108,7 @@ impl<'a> Trial<'a> {
         self.assertions
     }
 
-    /// Begins a fault in the lab file's words.
+    /// Begins a fault in the lab file's syntax.
     ///
     /// # Errors
     /// When the subject has no such fault.
@@ -131,7 +131,7 @@ impl<'a> Trial<'a> {
         })
     }
 
-    /// Does what an administrator would do, in the lab file's words.
+    /// Does what an administrator would do, in the lab file's syntax.
     ///
     /// # Errors
     /// When the subject or the cluster refuses.
@@ -175,7 +175,8 @@ impl<'a> Trial<'a> {
         Ok(self.state()?.property(through, of, name)?)
     }
 
-    /// Sends a control code of the product to an object; bytes are answered in hexadecimal digits.
+    /// Sends a control code of Windows Server to an object; bytes are answered in hexadecimal
+    /// digits.
     ///
     /// # Errors
     /// When the subject cannot.

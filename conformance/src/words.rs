@@ -8,7 +8,7 @@ use crate::subject::Told;
 
 /// Something that a case compares.
 pub trait Worded {
-    /// It in words.
+    /// The value as text.
     fn words(&self) -> String;
 }
 

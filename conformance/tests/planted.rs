@@ -12,7 +12,7 @@ use std::time::Duration;
 use base::Generation;
 use conformance::{
     Case, Check, Database, Factory, Health, Observation, Of, Protection, Refusal, Shape, Simulator,
-    Subject, Told, Verdict, Witness, all_cases, judge,
+    Subject, Told, Verdict, Witness, all_cases, run_case,
 };
 
 /// What is wrong.
@@ -225,7 +225,7 @@ fn judged(case: &Case, generation: Generation, wrong: Wrong) -> (Verdict, bool) 
         wrong,
         withheld: Arc::clone(&withheld),
     };
-    let verdict = judge(case, generation, &planting).verdict;
+    let verdict = run_case(case, generation, &planting).verdict;
     (verdict, withheld.load(Ordering::Relaxed))
 }
 

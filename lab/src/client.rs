@@ -17,7 +17,7 @@ pub struct Found {
     /// Its name, if its file can be read.
     pub name: String,
     /// Whether its keeper lives.
-    pub lives: bool,
+    pub is_running: bool,
     /// Whether it answers commands; labs of a `run` do not.
     pub answers: bool,
 }
@@ -32,7 +32,7 @@ fn look(folder: LabFolder) -> Found {
     let name = std::fs::read_to_string(folder.path().join("name"));
     Found {
         name: name.unwrap_or_default().trim().to_owned(),
-        lives: is_kept(&folder),
+        is_running: is_kept(&folder),
         answers: connect(&folder).is_ok(),
         folder,
     }

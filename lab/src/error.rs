@@ -16,7 +16,7 @@ pub enum LabError {
     Path {
         /// What was tried.
         what: &'static str,
-        /// With what.
+        /// The path that the operation failed on.
         path: PathBuf,
         /// Why not.
         error: io::Error,
@@ -24,7 +24,7 @@ pub enum LabError {
     /// A process of the lab.
     #[error("{what} cannot be started: {why}")]
     Process {
-        /// Which.
+        /// The process's name.
         what: String,
         /// Why not.
         why: String,
@@ -70,7 +70,7 @@ pub enum LabError {
     /// The lab has something that the backend cannot give it.
     #[error("backend `{backend}` cannot have {what}; backend `sim` can")]
     NotHere {
-        /// The backend's word.
+        /// The backend's name.
         backend: &'static str,
         /// What is in the way.
         what: &'static str,

@@ -113,10 +113,10 @@ impl LabFolder {
     ///
     /// # Errors
     /// When the lab has not made such a machine.
-    pub fn launch(&self, machine: &str, words: Vec<String>) -> Result<Launch, LabError> {
+    pub fn launch(&self, machine: &str, argv: Vec<String>) -> Result<Launch, LabError> {
         let file = self.launch_file(machine);
         let launch = Launch::read(&file).map_err(LabError::path("read", &file))?;
-        Ok(Launch { words, ..launch })
+        Ok(Launch { argv, ..launch })
     }
 
     /// The file that says how commands start on a machine.

@@ -24,7 +24,7 @@ pub(crate) enum LedgerEntry {
     Folder,
     /// A process, with a mark in its environment by which it is found.
     Process {
-        /// What it is.
+        /// The process's name, for messages.
         what: String,
     },
     /// The cgroup of the lab, which its first command creates.

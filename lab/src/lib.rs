@@ -1,10 +1,10 @@
 //! The orchestrator: labs that run for real on this computer, as processes or as containers.
 //!
 //! A lab file becomes a folder, a fabric, targets and nodes, each on a machine of its own; the same
-//! scenarios play on them as in the simulator, with the same judge. Whatever a lab makes
-//! outside its folder is written to its ledger before it is made, so that what a killed lab leaves
-//! behind can be taken away. Deliberately not done here: deciding anything that a node decides, and
-//! judging expectations.
+//! scenarios play on them as in the simulator, with the same checks. Whatever a lab makes outside
+//! its folder is written to its ledger before it is made, so that what a killed lab leaves behind
+//! can be taken away. Deliberately not done here: deciding anything that a node decides, and
+//! checking expectations.
 
 mod binds;
 mod capacity;
@@ -30,7 +30,6 @@ pub mod parity;
 mod part_logs;
 mod ports;
 mod programs;
-mod recovery;
 mod regroup;
 mod remove;
 pub mod requirements;

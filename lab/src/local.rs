@@ -181,10 +181,11 @@ impl Machine for Processes {
         let mut command = command(&self.program, part)?;
         let child = command.stdout(Stdio::piped()).spawn();
         let mut child = child.map_err(|why| LabError::process(&self.name, why))?;
-        let said = child.stdout.take();
+        let part_output = child.stdout.take();
         self.programs.part = Some(child);
-        let said = said.ok_or_else(|| LabError::process(&self.name, "it has no output"))?;
-        Ok(Box::new(said))
+        let part_output =
+            part_output.ok_or_else(|| LabError::process(&self.name, "it has no output"))?;
+        Ok(Box::new(part_output))
     }
 
     fn stop(&mut self) {

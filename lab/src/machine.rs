@@ -126,7 +126,7 @@ pub(crate) trait Machine: Debug + Send {
 
 /// What makes machines.
 pub(crate) trait Machines: Debug + Send {
-    /// The backend's word.
+    /// The backend's name.
     fn backend(&self) -> &'static str;
 
     /// Makes the machines of a lab, in the order in which they are wanted, and gives them power.

@@ -138,7 +138,7 @@ fn title(entries: &[Entry], plan: &Plan) -> String {
     };
     match &entry.what {
         What::World(WorldEvent::Fault(_, fault @ Fault::Machine(..))) => {
-            let text = words::fault_words(fault, &plan.names);
+            let text = words::fault_text(fault, &plan.names);
             let what = text.split_once(' ').map_or(text.as_str(), |(_, what)| what);
             format!("a node: {what}")
         }
@@ -174,7 +174,7 @@ fn node_chain(entries: &[Entry], plan: &Plan, node: NodeId) -> Vec<String> {
                 chain.replace("quorum", word.to_owned());
             }
             Notice::WitnessArbitrated { .. } => {
-                chain.push(words::notice_words(notice, &plan.names));
+                chain.push(words::notice_text(notice, &plan.names));
             }
             Notice::Halted { reason } => chain.push(format!("ends: {}", reason.label())),
             _ => continue,

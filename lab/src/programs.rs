@@ -84,7 +84,7 @@ impl Programs {
     pub(crate) fn activity(&self) -> Activity {
         let mut all = self.others(&Processes::read());
         all.extend(self.part_pid());
-        all.retain(|it| family::lives(*it));
+        all.retain(|it| family::is_running(*it));
         let stands_still = |it: &Pid| has_states(*it, &['T', 't', 'Z', 'X', 'D']);
         match all.iter().all(stands_still) {
             _ if all.is_empty() => Activity::None,

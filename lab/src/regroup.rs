@@ -9,7 +9,7 @@ use base::{NodeState, Timestamp};
 use play::Backend;
 use play::checkers::is_active;
 
-/// How long an order waits for a regroup. Members that get no quorum end before that, unless
+/// How long a command waits for a regroup. Members that get no quorum end before that, unless
 /// somebody has given them more time to arbitrate.
 pub(crate) const REGROUP_MAX: Duration = Duration::from_secs(80);
 

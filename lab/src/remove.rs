@@ -121,12 +121,12 @@ fn is_still_kept(folder: &LabFolder) -> bool {
     let until = Instant::now() + ENDING_MAX;
     while is_kept(folder) {
         let keeper = fs::read_to_string(folder.lock()).unwrap_or_default();
-        let lives = match keeper.parse() {
+        let is_running = match keeper.parse() {
             Ok(keeper) => !family::is_ending(keeper),
             // Earlier versions do not say who keeps a lab.
             Err(_) => !family::members(family::LAB, folder.uid().as_str()).is_empty(),
         };
-        if lives || Instant::now() >= until {
+        if is_running || Instant::now() >= until {
             return true;
         }
         std::thread::sleep(Duration::from_millis(10));
@@ -138,8 +138,8 @@ fn is_still_kept(folder: &LabFolder) -> bool {
 const ENDING_MAX: Duration = Duration::from_secs(30);
 
 /// Whether a lab is below another root. A process that is just becoming another program has neither
-/// words nor environment for a moment, and one whose lab is taken down outlives its folder, so one
-/// look is not enough to say no.
+/// arguments nor environment for a moment, and one whose lab is taken down outlives its folder, so
+/// one look is not enough to say no.
 fn stays_elsewhere(folder: &LabFolder) -> bool {
     (0..LOOKS_MAX).any(|look| {
         std::thread::sleep(LOOK_PAUSE * look);

@@ -1,6 +1,6 @@
 //! The programs that the seeds and the suites run: those that the build of the tests leaves.
 //!
-//! One run of the gate so compiles everything once, and debug assertions judge what foreign tools
+//! One run of the gate so compiles everything once, and debug assertions check what foreign tools
 //! send.
 
 use crate::{program, tree};

@@ -2,7 +2,8 @@
 //! those that are known.
 //!
 //! A known failure stands in `fixtures/known-seeds.toml` with the rule it breaks and why it is not
-//! mended yet. A known seed that passes fails the chore too, so the list can only shrink honestly.
+//! repaired yet. A known seed that passes fails the chore too, so the list can only shrink
+//! honestly.
 
 use crate::{built, flags};
 use anyhow::{Context, Result, bail};
@@ -80,7 +81,7 @@ pub(crate) fn command(args: &[String]) -> Result<()> {
     Ok(())
 }
 
-/// What a swarm prints; seeds that fail make it end with 1, which the list of known ones judges.
+/// What a swarm prints; seeds that fail make it end with 1, which the list of known ones checks.
 fn printed(swarm: &mut Command) -> Result<String> {
     let output = swarm.output()?;
     match output.status.code() {
@@ -119,11 +120,11 @@ fn verdict(one: &str, two: &str, known: &[Known]) -> Result<String> {
     }
     let ran = |known: &&Known| one.traces.iter().any(|trace| trace.seed == known.number);
     let fails = |known: &&Known| one.failures.iter().any(|it| it.seed == known.number);
-    if let Some(mended) = known.iter().filter(ran).find(|known| !fails(known)) {
+    if let Some(fixed) = known.iter().filter(ran).find(|known| !fails(known)) {
         bail!(
             "seed {} passes now; take it out of fixtures/known-seeds.toml ({})",
-            mended.number,
-            mended.why
+            fixed.number,
+            fixed.why
         );
     }
     Ok(format!(

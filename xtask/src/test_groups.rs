@@ -77,12 +77,12 @@ impl Tests {
         let (verdict, output) = verdict::run(command, &verdict::logs().join(log));
         print!("{output}");
         match verdict {
-            Verdict::Passed => self.judge_ignored(&output),
+            Verdict::Passed => self.check_ignored(&output),
             other => other,
         }
     }
 
-    fn judge_ignored(&self, output: &str) -> Verdict {
+    fn check_ignored(&self, output: &str) -> Verdict {
         let is_ignored = |line: &&str| line.starts_with("test ") && line.contains("... ignored");
         let lines = output.lines().filter(is_ignored);
         let lines = lines.filter(|line| !self.may_ignore(line));
@@ -129,7 +129,7 @@ mod tests {
     fn an_ignored_test_is_a_skip_unless_the_simulator_cannot_play_its_case() {
         let passes = |package, name, output| {
             let tests = announced(package, name, true).unwrap();
-            tests.judge_ignored(output) == Verdict::Passed
+            tests.check_ignored(output) == Verdict::Passed
         };
         let real_only = "test a ... ignored (not applicable: backend `sim` cannot do this: run)";
         let inconclusive = "test a ... ignored (inconclusive: no view)";

@@ -70,7 +70,7 @@ pub(crate) fn logs() -> PathBuf {
 /// Runs a check without standard input, and returns its verdict and all its output.
 pub(crate) fn run(command: Command, log: &Path) -> (Verdict, String) {
     match capture(command, log) {
-        Ok((status, output)) => (judge(status, &output), output),
+        Ok((status, output)) => (verdict_of(status, &output), output),
         Err(error) => (Verdict::Failed(format!("{error:#}")), String::new()),
     }
 }
@@ -85,7 +85,7 @@ fn capture(mut command: Command, log: &Path) -> Result<(ExitStatus, String)> {
     Ok((status, String::from_utf8_lossy(&fs::read(log)?).into()))
 }
 
-fn judge(status: ExitStatus, output: &str) -> Verdict {
+fn verdict_of(status: ExitStatus, output: &str) -> Verdict {
     let skips = status.code() == Some(SKIP_CODE.into());
     if !status.success() && !skips {
         return Verdict::Failed(status.to_string());

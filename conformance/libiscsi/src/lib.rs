@@ -1,9 +1,9 @@
 //! Sessions of libiscsi, the iSCSI initiator that others wrote and use, loaded at run time.
 //!
-//! The conformance suite drives storage through it so that the emulator's target is not judged by
+//! The conformance suite drives storage through it so that the emulator's target is not tested by
 //! the emulator's own initiator. Nothing of the library is needed to build: its functions and how
-//! its tasks lie in memory come from bindings that `generate` made, one for each known layout.
-//! Not done here: what the bytes mean.
+//! its tasks lie in memory come from bindings that `generate` made, one for each known layout. Not
+//! done here: what the bytes mean.
 
 mod library;
 mod session;

@@ -22,7 +22,7 @@ pub enum Error {
     /// No connection, or not with these credentials.
     #[error("cannot log in to {portal}: {why}")]
     Login {
-        /// Where.
+        /// The portal's address and port.
         portal: String,
         /// What the library said.
         why: String,

@@ -50,7 +50,7 @@ pub(crate) struct Cluster {
     pub(crate) away: BTreeSet<String>,
     /// Nodes that have answered, and are of no other cluster.
     pub(crate) known: BTreeSet<String>,
-    /// The member that orders go through, as of the last look.
+    /// The member that commands go through, as of the last look.
     pub(crate) speaker: Option<String>,
 }
 

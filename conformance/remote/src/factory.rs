@@ -1,4 +1,4 @@
-//! A real cluster for a run of the suite: taken, judged case by case, and left as it was found.
+//! A real cluster for a run of the suite: taken, tested case by case, and left as it was found.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
@@ -25,17 +25,17 @@ static TAKEN: Mutex<Vec<Weak<Mutex<Guarded>>>> = Mutex::new(Vec::new());
 pub struct Remote {
     shared: Shared,
     survey: Arc<Survey>,
-    patience: Duration,
+    timeout: Duration,
 }
 
 impl Remote {
-    /// Connects, and takes back what a killed run has left. Cases may take as long as `patience`.
+    /// Connects, and takes back what a killed run has left. Cases may take as long as `timeout`.
     ///
     /// # Errors
-    /// What keeps the cluster from being judged, a line each.
+    /// What keeps the cluster from being tested, a line each.
     pub fn open(
         file: &RealCluster,
-        patience: Duration,
+        timeout: Duration,
         progress: fn(&str),
     ) -> Result<Self, Refusal> {
         let mut guarded = guard(file, progress)?;
@@ -49,7 +49,7 @@ impl Remote {
         Ok(Self {
             shared,
             survey,
-            patience,
+            timeout,
         })
     }
 }
@@ -60,7 +60,7 @@ impl Factory for Remote {
     }
 
     fn admits(&self, case: &Case, generation: Generation) -> Result<(), Refusal> {
-        self.survey.rehearse(case, generation, self.patience)?;
+        self.survey.rehearse(case, generation, self.timeout)?;
         transcript::write("", "case", &case.id);
         Ok(())
     }

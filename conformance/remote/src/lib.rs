@@ -1,9 +1,9 @@
 //! Real clusters as subjects of the conformance suite: Windows and Pacemaker, reached over SSH.
 //!
 //! A case is first played in the simulator (`rehearsal`), which tells whether it applies and what
-//! it would send. Then `script` turns its words into a `deed` each, the `journal` notes how that is
-//! taken back, a `dialect` words it, and the agent at the end of a `link` runs it. What nodes tell
-//! (`look`) becomes what cases see (`sight`).
+//! it would send. Then `script` turns its words into a `RemoteOperation` each, the `journal` notes
+//! how that is taken back, a `dialect` words it, and the agent at the end of a `link` runs it. What
+//! nodes tell (`look`) becomes what cases see (`sight`).
 //!
 //! Not done here: forming a cluster, and anything that could not be taken back.
 

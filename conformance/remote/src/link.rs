@@ -108,16 +108,16 @@ impl Link {
         dialect: &'static dyn Dialect,
         secrets: &Secrets,
     ) -> std::io::Result<Self> {
-        let (said, says) = std::io::pipe()?;
+        let (part_output, writer) = std::io::pipe()?;
         command
             .stdin(Stdio::piped())
-            .stdout(says.try_clone()?)
-            .stderr(says);
+            .stdout(writer.try_clone()?)
+            .stderr(writer);
         // Ctrl-C is not to reach it: changes are taken back through it.
         let ssh = command.process_group(0).spawn()?;
         let (sender, lines) = mpsc::sync_channel(LINES_MAX);
         let (name, hidden) = (node.to_owned(), secrets.clone());
-        thread::spawn(move || listen(BufReader::new(said), &sender, &name, &hidden));
+        thread::spawn(move || listen(BufReader::new(part_output), &sender, &name, &hidden));
         let mut link = Self {
             node: node.to_owned(),
             dialect,
@@ -258,9 +258,14 @@ impl Drop for Link {
 const ANSWER: &str = "#la ";
 
 /// Records lines as they arrive, and passes them on.
-fn listen(mut said: impl BufRead, lines: &SyncSender<String>, node: &str, secrets: &Secrets) {
+fn listen(
+    mut part_output: impl BufRead,
+    lines: &SyncSender<String>,
+    node: &str,
+    secrets: &Secrets,
+) {
     let (mut others, mut last_long) = (0, String::new());
-    while let Some(line) = next_line(&mut said) {
+    while let Some(line) = next_line(&mut part_output) {
         match line.split_once(ANSWER) {
             // Polls mostly have the same long answer.
             Some((_, it)) if it == last_long => transcript::write(node, "same-reply", ""),
@@ -284,9 +289,9 @@ fn listen(mut said: impl BufRead, lines: &SyncSender<String>, node: &str, secret
     }
 }
 
-fn next_line(said: &mut impl BufRead) -> Option<String> {
+fn next_line(part_output: &mut impl BufRead) -> Option<String> {
     let mut line = Vec::new();
-    let read = said
+    let read = part_output
         .take(LINE_BYTES_MAX)
         .read_until(b'\n', &mut line)
         .ok()?;

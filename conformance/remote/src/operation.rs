@@ -191,7 +191,8 @@ pub(crate) enum RemoteOperation {
         from: Vec<String>,
     },
     /// Removes such a rule if it is there.
-    Mend {
+    #[serde(rename = "mend")]
+    Reconnect {
         node: Member,
         rule: Own,
     },
@@ -208,7 +209,7 @@ impl RemoteOperation {
             Self::Node(_, Turn::Kill) => May::KillService,
             Self::Node(_, Turn::Reboot | Turn::PowerOff | Turn::PowerOn) => May::Reboot,
             Self::Node(..) => May::StopService,
-            Self::Expire { .. } | Self::Cut { .. } | Self::Mend { .. } => May::Partition,
+            Self::Expire { .. } | Self::Cut { .. } | Self::Reconnect { .. } => May::Partition,
             _ => May::OwnGroups,
         }
     }
@@ -237,7 +238,7 @@ impl RemoteOperation {
             Self::Node(node, Turn::Pause | Turn::Drain) => Self::Node(node, Turn::Unpause),
             Self::Node(node, Turn::Stop) => Self::Node(node, Turn::Start),
             Self::Node(node, Turn::PowerOff) => Self::Node(node, Turn::PowerOn),
-            Self::Cut { node, rule, .. } => Self::Mend { node, rule },
+            Self::Cut { node, rule, .. } => Self::Reconnect { node, rule },
             Self::Recorder(node, Files::Flags(resource, _)) => {
                 Self::Recorder(node, Files::Flags(resource, Vec::new()))
             }
@@ -249,7 +250,7 @@ impl RemoteOperation {
     /// with the group. The service of any node may end when another is lost.
     pub(crate) fn undone_by(&self, before: Option<String>, members: &[Member]) -> Vec<Self> {
         match self.clone() {
-            Self::Expire { node, rule } => return vec![Self::Mend { node, rule }],
+            Self::Expire { node, rule } => return vec![Self::Reconnect { node, rule }],
             Self::Recorder(node, Files::Install) => {
                 return vec![Self::Recorder(node, Files::Uninstall)];
             }
@@ -272,7 +273,7 @@ impl RemoteOperation {
             | Self::Verify(node, _)
             | Self::Expire { node, .. }
             | Self::Cut { node, .. }
-            | Self::Mend { node, .. } => Some(node),
+            | Self::Reconnect { node, .. } => Some(node),
             _ => None,
         }
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use base::{Generation, PaxosTag};
 use conformance::{
     Case, Factory, Health, Observation, Of, Refusal, Shape, Shaped, Stop, Subject, Told, Trial,
-    Verdict, in_time, judge,
+    Verdict, in_time, run_case,
 };
 use file::ClusterKind;
 
@@ -28,7 +28,7 @@ impl Survey {
         &self,
         case: &Case,
         generation: Generation,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Vec<String>, Refusal> {
         if generation != self.generation {
             let own = self.generation;
@@ -44,22 +44,19 @@ impl Survey {
             Err(_) => return Err(unfit(self.why_it_fails(case))),
             Ok(()) => {}
         }
-        // It would judge where groups begin, which we have chosen.
+        // It would test where groups begin, which we have chosen.
         let seen = &rehearsal.veil.seen;
         if rehearsal.steps == 0 && !seen.groups.is_empty() && seen.calls.is_empty() {
             return Err(unfit(FORMS_NONE));
         }
-        in_time(
-            rehearsal.elapsed(),
-            patience.saturating_mul(self.file.speed),
-        )?;
+        in_time(rehearsal.elapsed(), timeout.saturating_mul(self.file.speed))?;
         rehearsal.finish()?;
         Ok(rehearsal.commands)
     }
 
     /// Why a case failed its rehearsal: for what was hidden from it, or for the cluster's shape.
     fn why_it_fails(&self, case: &Case) -> &'static str {
-        match judge(case, self.generation, &Shaped(self.shape())).verdict {
+        match run_case(case, self.generation, &Shaped(self.shape())).verdict {
             Verdict::Passed => INSIDE,
             _ => "it does not hold in the simulator with this cluster's shape and settings",
         }
@@ -72,7 +69,7 @@ struct Rehearsal {
     veil: Veil,
     commands: Vec<String>,
     owed: Vec<RemoteOperation>,
-    /// Faults, orders and questions so far.
+    /// Faults, commands and questions so far.
     steps: u32,
 }
 

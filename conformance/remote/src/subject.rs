@@ -21,7 +21,7 @@ use crate::{broken, transcript, unfit};
 
 /// The least time between two looks.
 const REST: Duration = Duration::from_millis(100);
-/// How long an order waits for a member that takes it.
+/// How long a command waits for a member that takes it.
 const MEMBER_MAX: Duration = Duration::from_secs(60);
 /// A poll that takes longer is blocked in the cluster service.
 const BLOCKED: Duration = Duration::from_secs(3);
@@ -47,7 +47,7 @@ pub(crate) struct Real {
     looked: Span,
     /// Nothing was done since the last look.
     is_fresh: bool,
-    /// A time is being measured that the case judges.
+    /// A time is being measured that the case tests.
     is_timed: bool,
     /// When the last look began that did not show what was waited for.
     unmet: Duration,

@@ -1,4 +1,4 @@
-//! What a cluster is like before anything is done to it, and whether it is fit to be judged.
+//! What a cluster is like before anything is done to it, and whether it is fit to be tested.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -16,7 +16,7 @@ use crate::{diagnosis, transcript};
 /// How long [`diagnose`] waits for all nodes together.
 const DIAGNOSIS_MAX: Duration = Duration::from_secs(25);
 
-/// One thing that judging a cluster needs.
+/// One thing that testing a cluster needs.
 #[derive(Debug, Clone)]
 pub struct Finding {
     /// What is needed.
@@ -24,15 +24,15 @@ pub struct Finding {
     /// Why it is not there.
     pub missing: Option<String>,
     /// What to do then.
-    pub mend: &'static str,
+    pub remedy: &'static str,
 }
 
 impl Finding {
-    fn new(needs: impl Into<String>, missing: Option<String>, mend: &'static str) -> Self {
+    fn new(needs: impl Into<String>, missing: Option<String>, remedy: &'static str) -> Self {
         Self {
             needs: needs.into(),
             missing,
-            mend,
+            remedy,
         }
     }
 
@@ -40,7 +40,7 @@ impl Finding {
     #[must_use]
     pub fn complaint(&self) -> Option<String> {
         let why = self.missing.as_ref()?;
-        Some(format!("needs {}: {why}; {}", self.needs, self.mend))
+        Some(format!("needs {}: {why}; {}", self.needs, self.remedy))
     }
 }
 
@@ -57,7 +57,7 @@ pub struct Survey {
     pub(crate) generation: Generation,
 }
 
-/// Only reads: all that judging the cluster needs, and the cluster if all its nodes tell of it.
+/// Only reads: all that testing the cluster needs, and the cluster if all its nodes tell of it.
 #[must_use]
 pub fn examine(file: &RealCluster) -> (Vec<Finding>, Option<Survey>) {
     examine_until(file, None)
@@ -81,8 +81,8 @@ fn examine_until(file: &RealCluster, deadline: Option<Instant>) -> (Vec<Finding>
             .map(|_| "a run has left changes behind".to_owned()),
         Err(why) => Some(why),
     };
-    let mend = "`looksalive gc --subject FILE`, once no run has the cluster";
-    findings.push(Finding::new("an empty ledger", missing, mend));
+    let remedy = "`looksalive gc --subject FILE`, once no run has the cluster";
+    findings.push(Finding::new("an empty ledger", missing, remedy));
     record(&findings);
     (findings, survey)
 }
@@ -109,8 +109,8 @@ fn take(cluster: &mut Cluster) -> (Vec<Finding>, Option<Survey>) {
         let needs = format!("{alias} as a member that answers");
         let node = answers.and_then(|(look, setup)| Told::of(alias, look, setup));
         let missing = node.map(|it| told.push(it)).err();
-        let mend = diagnosis::advice(cluster.file.kind, missing.as_deref().unwrap_or_default());
-        findings.push(Finding::new(needs, missing, mend));
+        let remedy = diagnosis::advice(cluster.file.kind, missing.as_deref().unwrap_or_default());
+        findings.push(Finding::new(needs, missing, remedy));
     }
     let survey = Survey::of(&cluster.file, told);
     findings.extend(survey.iter().flat_map(Survey::findings));
@@ -178,7 +178,7 @@ impl Survey {
         })
     }
 
-    /// The release whose cases it is judged by.
+    /// The release whose cases it is tested by.
     #[must_use]
     pub fn generation(&self) -> Generation {
         self.generation
@@ -249,20 +249,20 @@ impl Survey {
         let like_ours = |name: &&String| Own::in_cases(&name.to_lowercase()).is_some();
         let resources = self.look.resources.iter().map(|it| &it.name);
         let taken = listed("it has", groups().chain(resources).filter(like_ours));
-        let mend = "remove or rename what no ledger of this machine knows";
-        let mut findings = vec![Finding::new("names with la- for itself", taken, mend)];
+        let remedy = "remove or rename what no ledger of this machine knows";
+        let mut findings = vec![Finding::new("names with la- for itself", taken, remedy)];
         if !self.allows(May::DisturbRoles) {
             let roles = groups().filter(|it| !like_ours(it));
             let roles = listed("it has", roles.chain(&self.setup.storage));
-            let mend = "add `disturb-roles` to `may` if they may move and go offline";
-            findings.push(Finding::new("a cluster without other roles", roles, mend));
+            let remedy = "add `disturb-roles` to `may` if they may move and go offline";
+            findings.push(Finding::new("a cluster without other roles", roles, remedy));
         }
         findings
     }
 
     /// What only some faults need. Without it their cases are inconclusive, and the others run.
     pub(crate) fn for_fault(&self, fault: May) -> Option<Finding> {
-        let (needs, missing, mend) = match fault {
+        let (needs, missing, remedy) = match fault {
             May::Partition => (
                 "a firewall on every node",
                 &self.setup.no_firewall,
@@ -277,7 +277,7 @@ impl Survey {
             ),
             _ => return None,
         };
-        Some(Finding::new(needs, missing.clone(), mend))
+        Some(Finding::new(needs, missing.clone(), remedy))
     }
 
     fn for_faults(&self) -> impl Iterator<Item = Finding> {

@@ -1,5 +1,5 @@
 //! Changes that are taken back: power first, then firewalls and services, and when all nodes are
-//! members again, whatever was ordered.
+//! members again, whatever was requested.
 
 use std::collections::BTreeMap;
 use std::thread::sleep;
@@ -82,7 +82,7 @@ impl Guarded {
 
     /// Ends a partition before nodes are polled, because a poll may block until it has ended.
     fn heals_at_once(&mut self, operation: &RemoteOperation) -> bool {
-        let RemoteOperation::Mend { node, .. } = operation else {
+        let RemoteOperation::Reconnect { node, .. } = operation else {
             return false;
         };
         let Cluster { known, away, .. } = &self.cluster;
@@ -129,7 +129,7 @@ impl Guarded {
             // A hook may refuse to switch on what is on.
             _ if operation.is_hook() => look.is_ok() || self.succeeds(operation, why),
             (_, Err(_)) => false,
-            (RemoteOperation::Mend { .. } | RemoteOperation::Recorder(..), _) => {
+            (RemoteOperation::Reconnect { .. } | RemoteOperation::Recorder(..), _) => {
                 self.succeeds(operation, why)
             }
             (_, Ok(look)) => {
@@ -172,7 +172,7 @@ pub(crate) fn in_order(written: Vec<RemoteOperation>) -> Vec<RemoteOperation> {
         (
             is_last(it),
             !it.is_hook(),
-            !matches!(it, RemoteOperation::Mend { .. }),
+            !matches!(it, RemoteOperation::Reconnect { .. }),
             it.place().is_none(),
         )
     });

@@ -92,7 +92,7 @@ impl Faults {
                     made: Instant::now(),
                     is_checked: false,
                 }),
-                RemoteOperation::Mend { node, rule } => {
+                RemoteOperation::Reconnect { node, rule } => {
                     self.rules.retain(|it| !it.is(&node, &rule))
                 }
                 _ => {}
@@ -112,7 +112,7 @@ impl Faults {
         let lifetime = cluster.file.partition_timeout / 2;
         self.check_rules(cluster, |rule| {
             let ends = |it: &RemoteOperation| match it {
-                RemoteOperation::Mend { node, rule: name } => rule.is(node, name),
+                RemoteOperation::Reconnect { node, rule: name } => rule.is(node, name),
                 _ => false,
             };
             let is_known = is_timed && rule.is_checked && rule.made.elapsed() < lifetime;

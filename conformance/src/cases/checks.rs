@@ -240,7 +240,7 @@ fn case(looked: &'static Looked) -> Case {
         clauses: looked.clauses,
         source: looked.source,
         generations: looked.generations,
-        run: Box::new(|trial| judged(trial, looked)),
+        run: Box::new(|trial| verify(trial, looked)),
     }
 }
 
@@ -249,7 +249,7 @@ fn says_no(notice: &Notice) -> bool {
     looks || matches!(notice, Notice::IsAliveFailed { .. })
 }
 
-fn judged(trial: &mut Trial<'_>, looked: &Looked) -> Result<(), Stop> {
+fn verify(trial: &mut Trial<'_>, looked: &Looked) -> Result<(), Stop> {
     let lab = (looked.lab)();
     trial.form(&lab)?;
     if let Some(property) = looked.with {

@@ -137,7 +137,7 @@ fn a_name_registers_again_on_request() -> Case {
             let told = trial.control(&name, REGISTER_DNS_RECORDS, &[])?;
             trial.equal("the answer", told, Told::Value(String::new()))?;
             trial.within(secs(10), "a registration fails", |seen| {
-                seen.since(mark).any(|said| refused(&said.notice))
+                seen.since(mark).any(|logged| refused(&logged.notice))
             })?;
             let state = trial.seen().state("fs/name");
             trial.equal("the state of the name", state, ResourceState::Online)

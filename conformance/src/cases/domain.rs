@@ -12,7 +12,7 @@ pub(super) fn cases() -> Vec<Case> {
     let mut cases = vec![
         a_name_has_a_computer_object(),
         a_name_of_2003_has_one_on_request(),
-        a_password_out_of_step_is_mended(),
+        a_password_out_of_step_is_repaired(),
         a_name_that_loses_its_registration_says_so(),
         netbios_is_bound_until_2016(),
         netbios_is_gone_from_2016_on(),
@@ -62,7 +62,8 @@ fn has_event(event: u16) -> impl Fn(&Notice) -> bool {
 pub(super) fn is_told(trial: &mut Trial<'_>, mark: usize, event: u16) -> Result<(), Stop> {
     let what = format!("event {event} is told");
     trial.within(secs(120), &what, |seen| {
-        seen.since(mark).any(|said| has_event(event)(&said.notice))
+        seen.since(mark)
+            .any(|logged| has_event(event)(&logged.notice))
     })
 }
 
@@ -169,7 +170,7 @@ fn a_name_of_2003_has_one_on_request() -> Case {
     }
 }
 
-fn a_password_out_of_step_is_mended() -> Case {
+fn a_password_out_of_step_is_repaired() -> Case {
     Case {
         id: "domain/a-password-out-of-step-is-mended".into(),
         title:
@@ -397,7 +398,7 @@ fn trouble_of_an_object_is_told_while_the_name_is_online() -> Case {
                     event.is_some_and(|event| (1683..=1688).contains(&event))
                 };
                 trial.within(secs(150), "the trouble is told", |seen| {
-                    seen.since(mark).any(|said| of_object(&said.notice))
+                    seen.since(mark).any(|logged| of_object(&logged.notice))
                 })?;
                 is_online(trial)?;
             }

@@ -68,7 +68,7 @@ fn fault(trial: &mut Trial<'_>, fault: &str) -> Result<(), Stop> {
     Ok(())
 }
 
-/// An administrator's word that the cluster takes.
+/// A command that the cluster accepts.
 fn act(trial: &mut Trial<'_>, action: &str) -> Result<(), Stop> {
     trial.act(action)
 }
@@ -240,8 +240,8 @@ fn the_cluster_log_tells_who_speaks() -> Case {
             trial.run(secs(60));
             for (node, words) in SPEAKERS {
                 let log = trial.cluster_log(node)?;
-                let said = log.iter().any(|line| line.contains(words));
-                trial.check(&format!("{node} says `{words}`"), said)?;
+                let logged = log.iter().any(|line| line.contains(words));
+                trial.check(&format!("{node} says `{words}`"), logged)?;
             }
             Ok(())
         }),

@@ -25,8 +25,8 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// SameSubnetDelay and SameSubnetThreshold as documented (reference 6.1); kept apart from the
-/// product's own table, which they are to judge.
+/// SameSubnetDelay and SameSubnetThreshold as documented (reference 6.1); kept apart from Windows
+/// Server's own table, which they are to check.
 fn documented(generation: Generation) -> (Duration, u32) {
     (
         secs(1),

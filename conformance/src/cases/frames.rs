@@ -25,8 +25,8 @@ pub(super) fn of_some_changes(trial: &mut Trial<'_>) -> Result<Vec<Frame>, Stop>
     trial.frames(mark)
 }
 
-/// Frames that carry this word.
-pub(super) fn saying<'a>(
+/// Frames that carry this message.
+pub(super) fn frames_with<'a>(
     frames: &'a [Frame],
     word: &'a str,
 ) -> impl Iterator<Item = &'a Frame> + Clone {

@@ -1,6 +1,6 @@
 //! Messaging: how nodes speak to each other, seen in the frames between them.
 
-use super::frames::{of_some_changes, saying};
+use super::frames::{frames_with, of_some_changes};
 use super::{EVENTUALLY, SAMPLE, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
@@ -28,7 +28,7 @@ pub(super) fn cases() -> Vec<Case> {
 /// Requests by round: who asked, and whom.
 fn rounds(frames: &[Frame]) -> BTreeMap<(String, u64), BTreeSet<String>> {
     let mut rounds: BTreeMap<_, BTreeSet<String>> = BTreeMap::new();
-    for frame in saying(frames, "gum prepare").filter(|it| it.service == "request") {
+    for frame in frames_with(frames, "gum prepare").filter(|it| it.service == "request") {
         if let Some(request) = frame.request {
             let asked = rounds.entry((frame.from.clone(), request)).or_default();
             asked.insert(frame.to.clone());
@@ -50,7 +50,7 @@ fn an_update_is_a_round_of_requests_and_replies() -> Case {
             let rounds = rounds(&frames);
             trial.check("there were several rounds", rounds.len() >= 5)?;
             for ((asker, request), asked) in rounds {
-                let replies = saying(&frames, "gum prepared");
+                let replies = frames_with(&frames, "gum prepared");
                 let replies = replies.filter(|it| it.to == asker && it.request == Some(request));
                 let answered: BTreeSet<_> = replies.map(|it| it.from.clone()).collect();
                 trial.equal("the number of members asked", asked.len(), 2)?;
@@ -75,7 +75,7 @@ fn only_the_owner_of_the_lock_sends_updates() -> Case {
                 let nodes = trial.seen().nodes.iter();
                 nodes.map(|(name, node)| (name.clone(), node.id)).collect()
             };
-            let requests = saying(&frames, "gum prepare").filter(|it| it.service == "request");
+            let requests = frames_with(&frames, "gum prepare").filter(|it| it.service == "request");
             let mut senders = BTreeSet::new();
             for request in requests {
                 senders.insert(request.from.clone());
@@ -102,7 +102,7 @@ fn the_lock_changes_hands_by_causal_multicast() -> Case {
         generations: SAMPLE,
         run: Box::new(|trial| {
             let frames = of_some_changes(trial)?;
-            let locks: Vec<_> = saying(&frames, "gum lock").collect();
+            let locks: Vec<_> = frames_with(&frames, "gum lock").collect();
             trial.check("the lock changed hands", !locks.is_empty())?;
             let stamped = locks
                 .iter()
@@ -179,7 +179,7 @@ fn a_word_to_several_nodes_is_a_word_to_each() -> Case {
             trial.run(secs(5));
             let frames = trial.frames(0)?;
             let mut opened: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
-            for frame in saying(&frames, "gum open").filter(|it| it.service == "unicast") {
+            for frame in frames_with(&frames, "gum open").filter(|it| it.service == "unicast") {
                 let to = opened.entry((&frame.from, frame.view)).or_default();
                 to.insert(&frame.to);
             }
@@ -248,7 +248,7 @@ fn a_lost_round_is_repaired_by_good_enough_multicast() -> Case {
                 common_tag(seen) > before
             })?;
             let frames = trial.frames(mark)?;
-            let again = saying(&frames, "gum prepare");
+            let again = frames_with(&frames, "gum prepare");
             let again = again.filter(|it| it.service == "multicast" && it.request.is_some());
             let asked: BTreeSet<_> = rounds(&trial.frames(0)?).into_keys().collect();
             let mut known = again.clone().map(|it| (it.from.clone(), it.request));
@@ -331,7 +331,7 @@ fn a_command_goes_to_the_owner_of_its_object() -> Case {
                 trial.act("{ do: online, group: app }")?;
                 trial.run(secs(15));
                 let frames = trial.frames(mark)?;
-                let commands = saying(&frames, "rcm command");
+                let commands = frames_with(&frames, "rcm command");
                 let commands: Vec<_> = commands.map(|it| (&*it.from, &*it.to)).collect();
                 let routed = !commands.is_empty() && commands.iter().all(|it| *it == ("n1", owner));
                 trial.check("both commands went from n1 to the owner", routed)?;
@@ -358,8 +358,8 @@ fn gossip_goes_round_before_a_view_is_proposed() -> Case {
                 ["n1", "n2", "n3"].into_iter().all(of)
             })?;
             let frames = trial.frames(mark)?;
-            let proposed = saying(&frames, "propose").map(|it| it.at).max();
-            let gossip = saying(&frames, "gossip").filter(|it| Some(it.at) <= proposed);
+            let proposed = frames_with(&frames, "propose").map(|it| it.at).max();
+            let gossip = frames_with(&frames, "gossip").filter(|it| Some(it.at) <= proposed);
             let pairs: BTreeSet<_> = gossip.map(|it| (&*it.from, &*it.to)).collect();
             let told = ["n1", "n2", "n3"].into_iter().all(|from| {
                 let mut others = ["n1", "n2", "n3"].into_iter().filter(|to| *to != from);
@@ -405,7 +405,7 @@ fn every_word_of_a_manager_goes_through_messaging() -> Case {
             let loose = words.iter().find(|it| it.view.is_none());
             let loose = loose.map(|it| it.word.clone());
             trial.equal("the first word outside a view", loose, None)?;
-            // A node that is cut off is in no view, and nobody has words for it.
+            // A node that is cut off is in no view, and nobody sends it messages.
             trial.fault("{ nic: n3/lan, do: down }")?;
             trial.needs(secs(60), "n3 is out", |seen| {
                 let views = ["n1", "n2"].map(|node| seen.nodes.get(node).map(|it| it.view.len()));

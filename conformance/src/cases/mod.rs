@@ -263,7 +263,7 @@ fn starts_on(trial: &mut Trial<'_>, node: &str) -> Result<(), Stop> {
     })
 }
 
-/// Stops all cluster services in order, and waits until they have ended.
+/// Stops all cluster services gracefully, and waits until they have ended.
 fn stop_all(trial: &mut Trial<'_>) -> Result<(), Stop> {
     trial.act("{ do: stop, node: all }")?;
     trial.needs(secs(120), "all services have ended", |seen| {

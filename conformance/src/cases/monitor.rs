@@ -14,7 +14,7 @@ pub(super) fn cases() -> Vec<Case> {
         the_end_of_the_service_ends_its_hosts(),
         a_slow_online_fails_after_the_pending_timeout(),
         a_slow_online_within_the_pending_timeout_succeeds(),
-        an_online_that_never_returns_is_judged_by_the_deadlock_timeout(),
+        an_online_that_never_returns_is_checked_by_the_deadlock_timeout(),
         nobody_watches_calls_in_2003(),
         a_service_that_hangs_is_ended_after_its_timeout(),
         a_service_that_hangs_takes_its_machine_along_up_to_2016(),
@@ -136,7 +136,7 @@ fn a_slow_online_within_the_pending_timeout_succeeds() -> Case {
     }
 }
 
-fn an_online_that_never_returns_is_judged_by_the_deadlock_timeout() -> Case {
+fn an_online_that_never_returns_is_checked_by_the_deadlock_timeout() -> Case {
     Case {
         id: "monitor/an-online-that-never-returns-is-judged-by-the-deadlock-timeout".into(),
         title:

@@ -55,7 +55,7 @@ fn is_told(trial: &mut Trial<'_>, mark: usize, event: Option<u16>) -> Result<(),
         not_registered(notice) && event.is_none_or(|event| notice.event_id() == Some(event))
     };
     trial.within(secs(60), "the failed registration is reported", |seen| {
-        seen.since(mark).any(|said| fits(&said.notice))
+        seen.since(mark).any(|logged| fits(&logged.notice))
     })
 }
 

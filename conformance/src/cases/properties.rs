@@ -46,11 +46,11 @@ fn case(row: &'static Row) -> Case {
         clauses: &["ARCH-5", "DM-1", "TOP-1"],
         source: row.source,
         generations: row.generations(),
-        run: Box::new(move |trial| judged(trial, row)),
+        run: Box::new(move |trial| verify(trial, row)),
     }
 }
 
-fn judged(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
+fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
     let (is_real, lab) = (trial.shape().is_some(), Lab::at_least(1));
     let is_shown = !is_real || row.is_in_module;
     trial.requires("a property that the PowerShell module lacks", is_shown)?;

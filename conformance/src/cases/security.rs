@@ -1,4 +1,4 @@
-//! Host manager and security manager: who is connected, and how words travel.
+//! Host manager and security manager: who is connected, and how messages travel.
 
 use super::frames::of_some_changes;
 use super::{SAMPLE, secs};
@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 pub(super) fn cases() -> Vec<Case> {
     vec![
         a_connection_passes_host_security_netft_and_membership(),
-        nothing_is_said_before_the_connection_is_secured(),
+        nothing_is_reported_before_the_connection_is_secured(),
         words_between_members_are_signed_by_default(),
         nothing_between_nodes_is_a_certificate(),
     ]
@@ -82,7 +82,7 @@ fn a_connection_passes_host_security_netft_and_membership() -> Case {
     }
 }
 
-fn nothing_is_said_before_the_connection_is_secured() -> Case {
+fn nothing_is_reported_before_the_connection_is_secured() -> Case {
     Case {
         id: "security/nothing-is-said-before-the-connection-is-secured".into(),
         title: "A node that comes back says nothing to a member before its connection is secured"

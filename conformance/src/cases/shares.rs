@@ -60,11 +60,11 @@ fn a_share_that_cannot_be_seen_fails_both_checks_and_comes_back() -> Case {
             let mark = remove(trial)?;
             trial.within(secs(30), "LooksAlive says no", |seen| {
                 seen.since(mark)
-                    .any(|said| matches!(said.notice, Notice::LooksAliveFailed { .. }))
+                    .any(|logged| matches!(logged.notice, Notice::LooksAliveFailed { .. }))
             })?;
             trial.within(secs(30), "IsAlive says no", |seen| {
                 seen.since(mark)
-                    .any(|said| matches!(said.notice, Notice::IsAliveFailed { .. }))
+                    .any(|logged| matches!(logged.notice, Notice::IsAliveFailed { .. }))
             })?;
             trial.within(EVENTUALLY, "the share is online", |seen| {
                 seen.state(SHARE) == ResourceState::Online
@@ -89,7 +89,7 @@ fn a_share_that_is_gone_is_reported() -> Case {
             let mark = remove(trial)?;
             trial.within(secs(60), "event 1055 is logged", |seen| {
                 seen.since(mark)
-                    .any(|said| said.notice.event_id() == Some(1055))
+                    .any(|logged| logged.notice.event_id() == Some(1055))
             })
         }),
     }
@@ -179,7 +179,7 @@ fn a_share_of_2003_gets_a_user_limit() -> Case {
             trial.lose(SHARE, Check::Directory)?;
             trial.within(secs(61), "IsAlive misses the directory", |seen| {
                 seen.since(mark)
-                    .any(|said| matches!(said.notice, Notice::IsAliveFailed { .. }))
+                    .any(|logged| matches!(logged.notice, Notice::IsAliveFailed { .. }))
             })
         }),
     }

@@ -145,8 +145,8 @@ fn a_corrupt_quorum_log_is_reset() -> Case {
                 seen.all_up(["n1", "n2"]) && seen.online("app")
             })?;
             let event = ServiceEvent::QuorumLogCorrupt;
-            let said = trial.events(mark, |it| *it == Notice::OfService { event });
-            trial.equal("how often event 1019 is logged", said.len(), 1)
+            let logged = trial.events(mark, |it| *it == Notice::OfService { event });
+            trial.equal("how often event 1019 is logged", logged.len(), 1)
         }),
     }
 }

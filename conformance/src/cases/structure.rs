@@ -18,7 +18,7 @@ pub(super) fn cases() -> Vec<Case> {
         a_new_resource_comes_online_by_its_own_request(),
         what_is_deleted_stays_away(),
         what_is_in_use_is_not_deleted(),
-        names_and_types_are_judged(),
+        names_and_types_are_checked(),
         dependencies_are_added_and_removed(),
         a_resource_moves_with_what_it_is_tied_to(),
     ]
@@ -209,7 +209,7 @@ fn what_is_in_use_is_not_deleted() -> Case {
     }
 }
 
-fn names_and_types_are_judged() -> Case {
+fn names_and_types_are_checked() -> Case {
     Case {
         id: "structure/a-name-is-taken-once".into(),
         title: "A group or resource whose name is in use is not made, whatever its case".into(),

@@ -75,8 +75,8 @@ fn a_node_of_the_next_release_joins() -> Case {
                 seen.all_up(["n1", "n2", "n3"]) && seen.online("app")
             })?;
             let event = ServiceEvent::VersionsMixed;
-            let said = trial.events(mark, |it| *it == Notice::OfService { event });
-            trial.check("event 1548 is logged", !said.is_empty())
+            let logged = trial.events(mark, |it| *it == Notice::OfService { event });
+            trial.check("event 1548 is logged", !logged.is_empty())
         }),
     }
 }
@@ -220,8 +220,8 @@ fn the_level_rises_once_every_node_is_new() -> Case {
                 code::UPGRADE_INCOMPATIBLE_VERSIONS,
             )?;
             let event = ServiceEvent::FunctionalLevelKept;
-            let said = trial.events(mark, |it| *it == Notice::OfService { event });
-            trial.equal("how often event 1664 is logged", said.len(), 1)?;
+            let logged = trial.events(mark, |it| *it == Notice::OfService { event });
+            trial.equal("how often event 1664 is logged", logged.len(), 1)?;
             upgrade(trial, "n2", next)?;
             trial.needs(EVENTUALLY, "n2 is back", |seen| seen.all_up(["n1", "n2"]))?;
             trial.run(secs(10));
@@ -231,8 +231,8 @@ fn the_level_rises_once_every_node_is_new() -> Case {
             trial.run(secs(10));
             is(trial, new)?;
             let event = ServiceEvent::FunctionalLevelRaised;
-            let said = trial.events(mark, |it| *it == Notice::OfService { event });
-            trial.check("event 1594 is logged", !said.is_empty())?;
+            let logged = trial.events(mark, |it| *it == Notice::OfService { event });
+            trial.check("event 1594 is logged", !logged.is_empty())?;
             let online = trial.seen().online("app");
             trial.check("the group is online", online)
         }),

@@ -2,7 +2,7 @@
 
 use super::Case;
 use super::answer::Want;
-use super::bench::{Bench, ROLES, Role, TYPES, is_for_registrants, is_write_exclusive, type_words};
+use super::bench::{Bench, ROLES, Role, TYPES, is_for_registrants, is_write_exclusive, type_text};
 use crate::case::{Mark, Source, Stop};
 
 const SECTION: &[Source] = &[
@@ -16,7 +16,7 @@ pub(super) fn cases() -> Vec<Case> {
             [false, true].map(|writes| {
                 let (verb, who) = (if writes { "writes" } else { "reads" }, role.word());
                 let id = format!("access/type-{kind}-the-{who}-{verb}");
-                let title = format!("The {who} {verb} as {} says", type_words(kind));
+                let title = format!("The {who} {verb} as {} says", type_text(kind));
                 Case::new(id, title, SECTION, move |bench| {
                     cell(bench, kind, role, writes)
                 })

@@ -15,7 +15,7 @@ use crate::case::Stop;
 pub(super) const TYPES: [u8; 6] = [1, 3, 5, 6, 7, 8];
 
 /// The words for a type.
-pub(super) fn type_words(kind: u8) -> &'static str {
+pub(super) fn type_text(kind: u8) -> &'static str {
     match kind {
         1 => "write exclusive",
         3 => "exclusive access",
@@ -293,9 +293,9 @@ impl<'a> Bench<'a> {
                 .collect::<Vec<_>>()
                 .join(", "),
         };
-        let (word, heard_words, wanted_words) = (role.word(), list(&heard), list(wanted));
+        let (word, heard_text, wanted_text) = (role.word(), list(&heard), list(wanted));
         self.check(
-            &format!("the {word} gets {heard_words} instead of {wanted_words}"),
+            &format!("the {word} gets {heard_text} instead of {wanted_text}"),
             heard == wanted,
         )
     }
@@ -305,12 +305,12 @@ impl<'a> Bench<'a> {
         let state = self.state()?;
         let mut keys = keys.to_vec();
         keys.sort_unstable();
-        let told = keys_words(&state.keys);
+        let told = keys_text(&state.keys);
         self.check(
-            &format!("the keys are {told} instead of {}", keys_words(&keys)),
+            &format!("the keys are {told} instead of {}", keys_text(&keys)),
             state.keys == keys,
         )?;
-        let (told, wanted) = (held_words(state.held), held_words(held));
+        let (told, wanted) = (held_text(state.held), held_text(held));
         self.check(
             &format!("the reservation is {told} instead of {wanted}"),
             state.held == held,
@@ -318,7 +318,7 @@ impl<'a> Bench<'a> {
     }
 }
 
-fn keys_words(keys: &[u64]) -> String {
+fn keys_text(keys: &[u64]) -> String {
     match keys {
         [] => "none".to_owned(),
         keys => keys
@@ -329,7 +329,7 @@ fn keys_words(keys: &[u64]) -> String {
     }
 }
 
-fn held_words(held: Option<(u64, u8)>) -> String {
+fn held_text(held: Option<(u64, u8)>) -> String {
     match held {
         None => "none".to_owned(),
         Some((key, kind)) => format!("type {kind} with key {key:x}"),

@@ -2,7 +2,7 @@
 
 use super::Case;
 use super::answer::{RESERVATION_CONFLICT, Want, is_unknown};
-use super::bench::{Bench, ROLES, Role, TYPES, is_for_registrants, is_write_exclusive, type_words};
+use super::bench::{Bench, ROLES, Role, TYPES, is_for_registrants, is_write_exclusive, type_text};
 use super::initiator::{ALL, Initiator, REPORT_CAPABILITIES};
 use crate::case::{Mark, Source, Stop};
 use libiscsi::Answer;
@@ -120,7 +120,7 @@ impl Case {
 
 fn under_type(line: Line, kind: u8, cell: char) -> Case {
     let id = format!("conflict/type-{kind}-{}", line.name);
-    let (name, words) = (line.name.replace('-', " "), type_words(kind));
+    let (name, words) = (line.name.replace('-', " "), type_text(kind));
     let title = format!("{name} of outsider, registrant and holder under {words}");
     let section = if is_inferred(&line.name) {
         UNSOURCED

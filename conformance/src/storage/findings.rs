@@ -51,7 +51,7 @@ impl Findings {
         let floor = match (windows.as_ref().map(|it| it.verdict), gap) {
             (Some(Fitness::NotFit), _) => Some((Verdict::Failed, "not fit for Windows")),
             (_, Some(gap)) => Some((Verdict::Inconclusive, gap)),
-            (Some(Fitness::NotJudged), _) => Some((Verdict::Inconclusive, "no Windows verdict")),
+            (Some(Fitness::Undetermined), _) => Some((Verdict::Inconclusive, "no Windows verdict")),
             (Some(Fitness::Fit) | None, None) => None,
         };
         let floor = floor.filter(|(verdict, _)| *verdict >= report.verdict);

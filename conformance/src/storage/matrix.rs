@@ -2,7 +2,7 @@
 
 use super::action::{self, Action};
 use super::answer::{INVALID_FIELD_IN_CDB, Want};
-use super::bench::{Bench, ROLES, Role, TYPES, type_words};
+use super::bench::{Bench, ROLES, Role, TYPES, type_text};
 use super::expect::{Standing, outcome};
 use super::{Case, answer};
 use crate::case::{Mark, Source, Stop};
@@ -31,7 +31,7 @@ fn cell(action: Action, name: &str, role: Role, kind: Option<u8>) -> Case {
         ),
         Some(kind) => (
             format!("type-{kind}"),
-            format!("under {} (type {kind})", type_words(kind)),
+            format!("under {} (type {kind})", type_text(kind)),
         ),
     };
     let verb = name.replace('-', " ");

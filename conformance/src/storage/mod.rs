@@ -91,7 +91,7 @@ impl Harm {
 enum Basis {
     /// A standard, a manual, or several sources that agree.
     Sourced,
-    /// General knowledge: a deviation is told, and judged by whoever reads the standard.
+    /// General knowledge: a deviation is told, and checked by whoever reads the standard.
     Hearsay,
 }
 
@@ -206,8 +206,8 @@ struct Array {
     may_clear_foreign_keys: bool,
 }
 
-/// Runs one case and judges it.
-fn judge(case: &Case, array: &Array) -> Row {
+/// Runs one case and checks it.
+fn run_case(case: &Case, array: &Array) -> Row {
     let start = Instant::now();
     let (verdict, why) = match attempt(case, array) {
         Ok(()) => (Verdict::Passed, None),

@@ -13,7 +13,7 @@ use super::options::Options;
 use super::port::Port;
 use super::safety::{self, Announce, Protection, SCRATCH_BLOCK, Unprepared};
 use super::windows::{self, Validation};
-use super::{Array, Case, Harm, all, chosen, judge};
+use super::{Array, Case, Harm, all, chosen, run_case};
 use crate::case::Verdict;
 use crate::report::Row;
 
@@ -85,7 +85,7 @@ pub fn run_cases(
             protection = safety::protect(&mut luns, (options, announce), |luns, mut scratches| {
                 array.may_clear_foreign_keys = safety::is_named(&luns[0], options);
                 array.scratch = Ok(scratches.remove(0));
-                rows = Some(judge_all(&cases, &array, announce));
+                rows = Some(run_all(&cases, &array, announce));
             });
         }
     }
@@ -94,7 +94,7 @@ pub fn run_cases(
         Some(Unprepared::Refused(why)) => array.scratch = Err(why),
         Some(Unprepared::Problem(_, problem)) => array.scratch = Err(problem.summary()),
     }
-    let rows = rows.unwrap_or_else(|| judge_all(&cases, &array, announce));
+    let rows = rows.unwrap_or_else(|| run_all(&cases, &array, announce));
     let is_proof =
         |(case, row): (&Case, &Row)| case.harm != Harm::None && row.verdict == Verdict::Passed;
     let gap = match cases.iter().zip(&rows).any(is_proof) {
@@ -112,18 +112,18 @@ const READ_ONLY: &str = "it registers keys and writes a block: allow that with -
 /// How often a long run says how far it is.
 const PROGRESS: Duration = Duration::from_secs(20);
 
-fn judge_all(cases: &[Case], array: &Array, announce: Announce<'_>) -> Vec<Row> {
-    let (mut rows, mut said) = (Vec::new(), Instant::now());
+fn run_all(cases: &[Case], array: &Array, announce: Announce<'_>) -> Vec<Row> {
+    let (mut rows, mut printed_at) = (Vec::new(), Instant::now());
     for case in cases {
         if array.options.interrupt.load(Ordering::SeqCst) {
             break;
         }
-        if said.elapsed() > PROGRESS {
+        if printed_at.elapsed() > PROGRESS {
             announce(&format!("{} of {} cases done", rows.len(), cases.len()));
-            said = Instant::now();
+            printed_at = Instant::now();
         }
         array.options.transcript.heading(&case.id);
-        rows.push(judge(case, array));
+        rows.push(run_case(case, array));
     }
     rows
 }

@@ -1,11 +1,11 @@
 //! What a case drives: a cluster of some kind, known only by what can be done to it and seen of it.
 
+mod backend;
 mod calls;
 mod simulator;
-mod staged;
 
+pub use backend::BackendSubject;
 pub use simulator::{Shaped, Simulator};
-pub use staged::Staged;
 
 use crate::case::Case;
 use crate::observation::Observation;
@@ -117,7 +117,8 @@ pub trait Subject {
         self.property(None, of, name)
     }
 
-    /// Sends a control code of the product to an object; bytes are answered in hexadecimal digits.
+    /// Sends a control code of Windows Server to an object; bytes are answered in hexadecimal
+    /// digits.
     ///
     /// # Errors
     /// A [`Refusal`] when this subject cannot; what the cluster refuses is an answer.
@@ -189,7 +190,8 @@ pub trait Subject {
         Err(cannot("slow a resource down"))
     }
 
-    /// From now on Online of a resource, as `group/resource`, fails with this error of the product.
+    /// From now on Online of a resource, as `group/resource`, fails with this error of Windows
+    /// Server.
     ///
     /// # Errors
     /// A [`Refusal`] when this subject has no such fault.
@@ -229,7 +231,7 @@ pub trait Subject {
     /// ten times a second (wall time).
     fn wait(&mut self, bound: Duration, until: &mut dyn FnMut(&Observation) -> bool) -> bool;
 
-    /// As [`Subject::wait`], for a time that is judged: polls as often as it can.
+    /// As [`Subject::wait`], for a time that is checked: polls as often as it can.
     fn wait_closely(
         &mut self,
         bound: Duration,
@@ -279,6 +281,10 @@ impl fmt::Display for Refusal {
 
 impl std::error::Error for Refusal {}
 
+/// The name that [`BackendSubject`] was released under.
+#[deprecated(note = "use `BackendSubject`")]
+pub type Staged<W> = BackendSubject<W>;
+
 /// Makes a fresh subject for every case, on the thread that runs the case.
 pub trait Factory: Send + Sync {
     /// The word under which people choose this subject, for example `sim`.
@@ -286,6 +292,13 @@ pub trait Factory: Send + Sync {
 
     /// The longest time that a case may take on this subject; absent where time costs nothing. What
     /// takes longer in the simulator does not apply.
+    #[expect(deprecated, reason = "factories may implement the released name")]
+    fn timeout(&self) -> Option<Duration> {
+        self.patience()
+    }
+
+    /// The name that [`Self::timeout`] was released under.
+    #[deprecated(note = "use `timeout`")]
     fn patience(&self) -> Option<Duration> {
         None
     }

@@ -3,7 +3,7 @@
 use base::Generation;
 use sim::{Options, Session};
 
-use super::{Factory, Refusal, Staged, Subject};
+use super::{BackendSubject, Factory, Refusal, Subject};
 use crate::{Case, Shape, Timed};
 
 /// The seed of every case: a case proves behaviour, not luck; luck is what swarms are for.
@@ -23,7 +23,7 @@ impl Factory for Simulator {
     }
 
     fn make(&self) -> Result<Box<dyn Subject>, Refusal> {
-        Ok(Box::new(Staged::new(open)))
+        Ok(Box::new(BackendSubject::new(open)))
     }
 }
 
@@ -41,7 +41,7 @@ impl Factory for Shaped {
     }
 
     fn make(&self) -> Result<Box<dyn Subject>, Refusal> {
-        let mut subject = Staged::new(open);
+        let mut subject = BackendSubject::new(open);
         subject.shape = Some(Shape {
             corosync: None,
             ..self.0.clone()

@@ -14,7 +14,7 @@ fn observes_an_effect(case: &Case) -> bool {
         Err(Stop::Failed(_)) => true,
         // It takes what is hidden for something that the subject cannot show.
         Err(Stop::NotApplicable(_)) => {
-            judge(case, generation, &Simulator).verdict == Verdict::Passed
+            run_case(case, generation, &Simulator).verdict == Verdict::Passed
         }
         Ok(()) | Err(Stop::Inconclusive(_)) => false,
     }
@@ -55,7 +55,7 @@ fn reads_the_timeline(trial: &mut crate::Trial<'_>) -> Result<(), Stop> {
 #[test]
 fn a_clause_whose_case_only_reads_the_timeline_is_named() {
     let planted = case(reads_the_timeline);
-    let row = judge(&planted, Generation::V2022, &Simulator);
+    let row = run_case(&planted, Generation::V2022, &Simulator);
     assert_eq!(row.verdict, Verdict::Passed);
     assert_eq!(only_in_the_timeline(&[planted]), ["TOP-2"]);
     let sound = case(|trial| {

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use play::Backend;
 
 use super::*;
-use crate::{Kept, Staged, Table};
+use crate::{BackendSubject, Kept, Table};
 
 /// The simulator; in one of the labs that it builds the program also runs on every node.
 #[derive(Clone, Default)]
@@ -47,12 +47,14 @@ impl Factory for Doubled {
 
     fn make(&self) -> Result<Box<dyn Subject>, Refusal> {
         let doubled = self.clone();
-        Ok(Box::new(Staged::new(move |lab, _| Ok(doubled.build(lab)))))
+        Ok(Box::new(BackendSubject::new(move |lab, _| {
+            Ok(doubled.build(lab))
+        })))
     }
 }
 
 /// Forms two labs and looks only at their nodes.
-fn judged(on: &Doubled) -> crate::Row {
+fn outcome_of(on: &Doubled) -> crate::Row {
     let blind = case(|trial| {
         (0..2).try_for_each(|_| {
             trial.start(&lab())?;
@@ -61,18 +63,18 @@ fn judged(on: &Doubled) -> crate::Row {
             trial.check("both nodes are up", up)
         })
     });
-    judge(&blind, Generation::V2022, on)
+    run_case(&blind, Generation::V2022, on)
 }
 
 #[test]
 fn a_violation_in_any_lab_of_a_case_fails_it_and_is_not_retried() {
-    assert_eq!(judged(&Doubled::default()).verdict, Verdict::Passed);
+    assert_eq!(outcome_of(&Doubled::default()).verdict, Verdict::Passed);
     for in_lab in [Some(0), Some(1)] {
         let doubled = Doubled {
             in_lab,
             ..Doubled::default()
         };
-        let row = judged(&doubled);
+        let row = outcome_of(&doubled);
         assert_eq!((row.label().as_str(), row.slower), ("failed", false));
         let why = row.why.unwrap();
         assert!(why.starts_with("invariant single-owner violated"), "{why}");
@@ -94,7 +96,7 @@ fn a_case_that_is_about_a_violation_needs_that_one_and_excuses_no_other() {
             in_lab,
             ..Doubled::default()
         };
-        judge(&case, Generation::V2022, &doubled)
+        run_case(&case, Generation::V2022, &doubled)
             .why
             .unwrap_or_default()
     };
@@ -105,9 +107,9 @@ fn a_case_that_is_about_a_violation_needs_that_one_and_excuses_no_other() {
 
 #[test]
 fn every_format_names_the_invariants_that_were_not_checked() {
-    let all_checked = Report::new("doubled", vec![judged(&Doubled::default())]);
+    let all_checked = Report::new("doubled", vec![outcome_of(&Doubled::default())]);
     assert!(all_checked.unchecked.is_empty() && all_checked.unchecked_line().is_none());
-    let mut row = judged(&Doubled {
+    let mut row = outcome_of(&Doubled {
         without: Some("single-owner"),
         ..Doubled::default()
     });
@@ -125,7 +127,7 @@ fn every_format_names_the_invariants_that_were_not_checked() {
 
 #[test]
 fn a_subject_that_says_nothing_about_invariants_has_checked_none() {
-    let row = judge(
+    let row = run_case(
         &case(|it| it.check("so", true)),
         Generation::V2022,
         &Make(Vec::new()),

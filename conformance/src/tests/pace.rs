@@ -12,7 +12,7 @@ impl Factory for Hurried {
         "hurried"
     }
 
-    fn patience(&self) -> Option<Duration> {
+    fn timeout(&self) -> Option<Duration> {
         Some(Duration::from_secs(5))
     }
 
@@ -24,11 +24,11 @@ impl Factory for Hurried {
 #[test]
 fn what_takes_too_long_for_a_subject_does_not_apply_and_says_how_long_it_takes() {
     let cases = all_cases();
-    let judged = |id: &str| {
+    let outcome_of = |id: &str| {
         let case = cases.iter().find(|case| case.id == id).unwrap();
-        crate::judge(case, Generation::V2022, &Hurried)
+        crate::run_case(case, Generation::V2022, &Hurried)
     };
-    let mut verdicts = cases.iter().take(12).map(|case| judged(&case.id));
+    let mut verdicts = cases.iter().take(12).map(|case| outcome_of(&case.id));
     let long = verdicts.find(|row| row.verdict == Verdict::NotApplicable);
     let why = long.and_then(|row| row.why).unwrap_or_default();
     assert!(why.contains("s on its clock"), "{why}");
@@ -74,7 +74,7 @@ fn at_speed(hurries: bool, fails_slowly: bool) -> crate::Row {
         hurries,
         fails_slowly,
     };
-    judge(&stays_online(), Generation::V2022, &speedy)
+    run_case(&stays_online(), Generation::V2022, &speedy)
 }
 
 #[test]
@@ -134,7 +134,7 @@ impl Factory for Doubting {
 
 #[test]
 fn an_attempt_that_the_subject_declares_void_is_repeated_and_reported() {
-    let row = judge(&stays_online(), Generation::V2022, &Doubting(false.into()));
+    let row = run_case(&stays_online(), Generation::V2022, &Doubting(false.into()));
     assert_eq!(row.verdict, Verdict::Passed);
     let text = Report::new("doubting", vec![row]).to_string();
     let note = "repeated after a void attempt: tests/made-up\n    quarantined\n";

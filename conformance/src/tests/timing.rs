@@ -72,7 +72,7 @@ fn an_error_that_reaches_over_the_bound_is_inconclusive_and_the_time_is_always_r
         (Some((28, 29)), Verdict::Failed),
         (None, Verdict::Failed),
     ] {
-        let row = judge(&timed, Generation::V2022, &Takes(took));
+        let row = run_case(&timed, Generation::V2022, &Takes(took));
         assert_eq!(row.verdict, verdict, "{took:?}: {row}");
         let predicted = row.times.iter().filter(|it| it.predicted_ms.is_some());
         assert_eq!(predicted.count(), usize::from(took.is_some()));

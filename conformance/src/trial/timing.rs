@@ -1,4 +1,4 @@
-//! Times from a fault to its consequences, judged with the error of their measurement.
+//! Times from a fault to its consequences, checked with the error of their measurement.
 
 use std::time::Duration;
 

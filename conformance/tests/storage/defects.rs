@@ -87,16 +87,16 @@ fn healthy_storage_is_fit_in_every_shape() {
 }
 
 #[test]
-fn one_host_or_a_lost_connection_is_not_judged() {
+fn one_host_or_a_lost_connection_is_not_checked() {
     let array = Array::new("one");
     let report = validate(array.hosts(1), &options().0);
-    assert_eq!(report.verdict, Fitness::NotJudged, "{report}");
+    assert_eq!(report.verdict, Fitness::Undetermined, "{report}");
     let lost = array.host(2).with(|paths, cdb, data| match cdb[0] {
         0x12 => pass(paths, cdb, data),
         _ => Err("connection closed".into()),
     });
     let report = validate(vec![array.host(1), lost], &options().0);
-    assert_eq!(report.verdict, Fitness::NotJudged, "{report}");
+    assert_eq!(report.verdict, Fitness::Undetermined, "{report}");
 }
 
 #[test]

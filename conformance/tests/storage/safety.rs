@@ -43,7 +43,7 @@ fn with_serial(serial: &str, options: &Options) -> Options {
 fn refused(array: &Array, options: &Options, reason: &str) {
     let hosts = watched(array, |cdb| assert!(!matches!(cdb[0], 0x2a | 0x5f)));
     let report = validate(hosts, options);
-    assert_eq!(report.verdict, Fitness::NotJudged, "{report}");
+    assert_eq!(report.verdict, Fitness::Undetermined, "{report}");
     assert!(report.to_string().contains(reason), "{report}");
 }
 
@@ -115,7 +115,7 @@ fn keys_of_a_released_program_are_removed_but_do_not_hide_data() {
     let (array, (options, _folder)) = (filled(), options());
     for (verdict, magic) in [
         (Fitness::Fit, b"nothing."),
-        (Fitness::NotJudged, b"EFI PART"),
+        (Fitness::Undetermined, b"EFI PART"),
     ] {
         array.put(512, magic);
         let before = array.state();
@@ -137,7 +137,7 @@ fn a_key_that_appears_during_the_run_is_left_alone() {
         }
     });
     let report = validate(hosts, &options);
-    assert_eq!(report.verdict, Fitness::NotJudged, "{report}");
+    assert_eq!(report.verdict, Fitness::Undetermined, "{report}");
     assert!(array.state().1.ends_with(&KEY.to_be_bytes()));
 }
 
@@ -160,7 +160,7 @@ fn an_interrupt_at_any_command_leaves_the_lun_as_it_was() {
         let (before, interrupt) = (array.state(), Arc::clone(&options.interrupt));
         let hosts = at_command(&array, number, move || interrupt.store(true, SeqCst));
         let report = storage::validate(hosts, &with_serial("one", &options), &|_| {}).unwrap();
-        assert_eq!(report.verdict, Fitness::NotJudged, "{number}: {report}");
+        assert_eq!(report.verdict, Fitness::Undetermined, "{number}: {report}");
         assert!(array.state() == before, "{number}: {report}");
         let mut files = folder.path().read_dir().unwrap().flatten();
         assert!(!files.any(|it| it.file_name().to_string_lossy().starts_with("block")));

@@ -201,7 +201,7 @@ api! {
 
     /// An object that has properties.
     pub struct Target {
-        /// What it is.
+        /// The kind of object.
         pub kind: Kind,
         /// Its name: `GROUP/RESOURCE` of a resource, `NODE/NETWORK` of an interface. The cluster
         /// needs none.

@@ -83,7 +83,7 @@ api! {
 
     /// An object in a list.
     pub struct ObjectEntry {
-        /// What it is.
+        /// The kind of object.
         pub kind: Kind,
         /// Its name, as a target takes it.
         pub name: String,

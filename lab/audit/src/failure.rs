@@ -83,7 +83,7 @@ pub(crate) struct Part {
 
 /// When the second part of a pair comes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Order {
+pub(crate) enum Timing {
     /// At once, which for a drain is while it goes on.
     Together,
     /// When the cluster has got over the first.
@@ -94,7 +94,7 @@ pub(crate) enum Order {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Failure {
     pub(crate) parts: Vec<Part>,
-    pub(crate) order: Order,
+    pub(crate) timing: Timing,
 }
 
 impl Part {
@@ -155,10 +155,10 @@ impl Failure {
 
     /// For people; `name` gives what they call an object.
     pub(crate) fn words(&self, name: &dyn Fn(&str) -> String) -> String {
-        let joint = match self.order {
-            Order::InSequence => ", then ",
-            Order::Together if self.has(&[FailureKind::Drain]) => " while ",
-            Order::Together => " and ",
+        let joint = match self.timing {
+            Timing::InSequence => ", then ",
+            Timing::Together if self.has(&[FailureKind::Drain]) => " while ",
+            Timing::Together => " and ",
         };
         self.parts
             .iter()
@@ -177,7 +177,7 @@ pub(crate) fn all(baseline: &Baseline, with_pairs: bool) -> Vec<Failure> {
         .unwrap_or_default();
     let singles = parts.iter().map(|it| Failure {
         parts: vec![it.clone()],
-        order: Order::Together,
+        timing: Timing::Together,
     });
     singles
         .chain(pairs(if with_pairs { &parts } else { &[] }))
@@ -194,12 +194,12 @@ fn pairs(parts: &[Part]) -> Vec<Failure> {
         {
             let is_new = first.kind == FailureKind::Drain || (one < other && !second.covers(first));
             let orders = is_new
-                .then_some(Order::Together)
+                .then_some(Timing::Together)
                 .into_iter()
-                .chain([Order::InSequence]);
-            pairs.extend(orders.map(|order| Failure {
+                .chain([Timing::InSequence]);
+            pairs.extend(orders.map(|timing| Failure {
                 parts: vec![first.clone(), second.clone()],
-                order,
+                timing,
             }));
         }
     }

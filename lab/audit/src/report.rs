@@ -24,7 +24,7 @@ pub enum Verdict {
     Passed,
     /// One does.
     Failed,
-    /// The input does not allow that judgement.
+    /// The input does not allow that assessment.
     Inconclusive,
 }
 
@@ -42,7 +42,7 @@ pub struct Report {
     pub verdict: Verdict,
     /// The kinds of failures that the verdict is about.
     pub fail_on: Vec<FailureKind>,
-    /// The roles that run now, and were judged.
+    /// The roles that run now, and were assessed.
     pub roles: Vec<String>,
     /// Where the simulated cluster is not the listed one. No failure is played if there is any.
     pub differences: Vec<String>,
@@ -60,7 +60,7 @@ pub struct Report {
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Finding {
-    /// Why.
+    /// The cause, as a sentence.
     pub cause: String,
     /// Whether it fails the audit.
     pub fails: bool,

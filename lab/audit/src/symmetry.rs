@@ -61,7 +61,7 @@ impl Symmetry {
             let is_one_node =
                 matches!(failure.parts.as_slice(), [one, other] if one.node() == other.node());
             *known
-                .entry((parts.collect::<Vec<_>>(), is_one_node, failure.order))
+                .entry((parts.collect::<Vec<_>>(), is_one_node, failure.timing))
                 .or_insert_with(|| {
                     distinct.push(failure);
                     distinct.len() - 1

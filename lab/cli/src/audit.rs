@@ -24,7 +24,7 @@ const SILENCE: Duration = Duration::from_secs(1);
 /// Play every failure on a copy of a cluster: what takes it down, and what fixes it
 ///
 /// Takes what `import` does, or one lab file. Exits with 1 if the loss of one node or of the
-/// witness leaves a role down, with 2 if the input does not allow that judgement, and otherwise
+/// witness leaves a role down, with 2 if the input does not allow that assessment, and otherwise
 /// with 0. Nothing on the cluster is changed.
 #[derive(Debug, Args)]
 pub(crate) struct Audit {

@@ -1,4 +1,4 @@
-//! Where a lab runs: the command line's word, else the file's, else the command's default.
+//! Where a lab runs: the command line's choice, else the file's, else the command's default.
 
 use clap::ValueEnum;
 use file::model::{BackendKind, Lab};
@@ -39,7 +39,7 @@ impl Backend {
         }
     }
 
-    /// Its word.
+    /// Its name.
     pub(crate) fn label(self) -> &'static str {
         self.kind().label()
     }

@@ -10,7 +10,7 @@ use serde_json::{Value as Json, json};
 
 use crate::backend::Backend;
 use crate::exit::Exit;
-use crate::format::{Format, Judged};
+use crate::format::{Format, VerdictFormat};
 use crate::github::{self, Finding, Level};
 use crate::variables::Variables;
 use crate::{built_in, output, real};
@@ -32,12 +32,12 @@ pub(crate) struct Check {
     backend: Option<Backend>,
     /// Output format
     #[arg(long, value_enum)]
-    format: Option<Judged>,
+    format: Option<VerdictFormat>,
 }
 
 impl Check {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let format = Judged::or_usual(self.format);
+        let format = VerdictFormat::or_usual(self.format);
         let mut exit = Exit::Good;
         let mut documents = Vec::new();
         for path in &self.files {
@@ -60,7 +60,7 @@ impl Check {
                 }
                 Format::Json => documents.push(document(path, outcome.as_ref(), &advice)),
             }
-            if format == Judged::Github {
+            if format == VerdictFormat::Github {
                 annotate(path, outcome.as_ref())?;
             }
         }

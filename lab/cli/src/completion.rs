@@ -16,7 +16,7 @@ pub(crate) struct Completion {
     /// The shell
     #[arg(value_enum)]
     shell: Shell,
-    /// The words of a command line before the cursor: print the names that may come next
+    /// The arguments of a command line before the cursor: print the names that may come next
     #[arg(last = true, hide = true)]
     line: Vec<String>,
 }
@@ -24,9 +24,9 @@ pub(crate) struct Completion {
 impl Completion {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let mut program = crate::Arguments::command();
-        if let [_program, words @ ..] = self.line.as_slice() {
+        if let [_program, argv @ ..] = self.line.as_slice() {
             program.build();
-            for name in names::after(&program, words) {
+            for name in names::after(&program, argv) {
                 output::print(&format!("{name}\n"))?;
             }
             return Ok(Exit::Good);

@@ -13,9 +13,9 @@ pub(crate) enum Format {
     Json,
 }
 
-/// How a command that judges something prints its verdict.
+/// How a command that checks something prints its verdict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Judged {
+pub(crate) enum VerdictFormat {
     /// For people; the default
     Text,
     /// One JSON document on standard output
@@ -24,7 +24,7 @@ pub(crate) enum Judged {
     Github,
 }
 
-impl Judged {
+impl VerdictFormat {
     /// What was asked for, or what is usual where this runs.
     pub(crate) fn or_usual(asked: Option<Self>) -> Self {
         let usual = if github::is_here() {

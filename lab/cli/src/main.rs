@@ -132,7 +132,7 @@ fn run() -> Exit {
         #[cfg(feature = "real")]
         Command::Real(command) => command.run(),
         #[cfg(not(feature = "real"))]
-        Command::Missing(words) => Ok(missing::refuse(&words)),
+        Command::Missing(argv) => Ok(missing::refuse(&argv)),
     };
     outcome.unwrap_or_else(|error| {
         output::error(&format!("{error:#}"));
@@ -142,7 +142,7 @@ fn run() -> Exit {
 
 impl Command {
     /// Ctrl-C takes down what the command has brought up and ends it, with the exit code of the
-    /// contract. The others stop in order by themselves.
+    /// contract. The others stop gracefully by themselves.
     fn end_on_interrupt(&self) {
         let ends = match self {
             Self::Run(_)

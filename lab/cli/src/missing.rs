@@ -14,8 +14,8 @@ use crate::output;
 const WHOLE: &str = "`cargo build --release` makes the whole program, target/release/looksalive";
 
 /// Says where a command is that this build has not.
-pub(crate) fn refuse(words: &[OsString]) -> Exit {
-    let name = words.first().map(|it| it.to_string_lossy());
+pub(crate) fn refuse(argv: &[OsString]) -> Exit {
+    let name = argv.first().map(|it| it.to_string_lossy());
     let name = name.unwrap_or_default();
     output::error(&format!("this build has no command `{name}`; {WHOLE}"));
     Exit::Usage

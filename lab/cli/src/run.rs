@@ -1,4 +1,4 @@
-//! `looksalive run`: plays the scenario of a lab file and judges its expectations.
+//! `looksalive run`: plays the scenario of a lab file and checks its expectations.
 
 mod annotated;
 mod case;
@@ -27,7 +27,7 @@ use sim::Options;
 
 use crate::backend::{Backend, Expose};
 use crate::exit::Exit;
-use crate::format::{Format, Judged};
+use crate::format::{Format, VerdictFormat};
 use crate::variables::{self, Variables};
 use crate::{check, output, real};
 
@@ -55,7 +55,7 @@ pub(crate) struct Run {
     seed: Option<u64>,
     /// Output format
     #[arg(long, value_enum)]
-    format: Option<Judged>,
+    format: Option<VerdictFormat>,
     /// Ask the questions of the lab before their steps are played, and keep score; answers are read
     /// from standard input, one a line
     #[arg(long, conflicts_with = "format")]
@@ -79,7 +79,7 @@ pub(crate) struct Run {
 impl Run {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let Some(file) = &self.file else {
-            return listed::print(Judged::or_usual(self.format).printed());
+            return listed::print(VerdictFormat::or_usual(self.format).printed());
         };
         let Some(lab) = check::load_for(file, &self.variables, self.backend, Backend::Sim) else {
             return Ok(Exit::Usage);
@@ -144,13 +144,13 @@ impl Run {
         wanted.page = recording.as_ref().map(page_of).transpose()?;
         warn_of_skipped(&report);
         warn_of_steps(&report);
-        let format = Judged::or_usual(self.format);
+        let format = VerdictFormat::or_usual(self.format);
         self.print(format.printed(), &report)?;
         if let (Some(path), Some(page)) = (&self.html, &wanted.page) {
             let written = std::fs::write(path, page);
             written.with_context(|| format!("cannot write the page to {}", path.display()))?;
         }
-        if format == Judged::Github {
+        if format == VerdictFormat::Github {
             annotated::tell(file, &report)?;
         }
         if let Some(folder) = folder {

@@ -52,7 +52,7 @@ pub(crate) fn own(flag: Option<Shard>) -> Option<Shard> {
     shard
 }
 
-/// What the engine says, without a word about it.
+/// The shard that the CI engine names; prints nothing.
 pub(crate) fn of_engine() -> Option<Shard> {
     told(&|name| std::env::var(name).ok())?.0
 }
@@ -101,7 +101,7 @@ impl Numbering {
 mod tests {
     use super::*;
 
-    fn said(variables: &[(&str, &str)]) -> Option<(Option<Shard>, String)> {
+    fn from_variables(variables: &[(&str, &str)]) -> Option<(Option<Shard>, String)> {
         told(&|name| {
             let found = variables.iter().find(|(it, _)| *it == name)?;
             Some(found.1.to_owned())
@@ -109,7 +109,7 @@ mod tests {
     }
 
     fn shard(variables: &[(&str, &str)]) -> Option<Shard> {
-        said(variables).and_then(|(shard, _)| shard)
+        from_variables(variables).and_then(|(shard, _)| shard)
     }
 
     #[test]
@@ -125,16 +125,16 @@ mod tests {
         ];
         assert_eq!(shard(&slurm), Some((3, 3)));
         let gitlab = [("CI_NODE_INDEX", "2"), ("CI_NODE_TOTAL", "4")];
-        let (shard, line) = said(&gitlab).unwrap();
+        let (shard, line) = from_variables(&gitlab).unwrap();
         assert_eq!(shard, Some((2, 4)));
         assert_eq!(line, "shard 2 of 4, as CI_NODE_INDEX and CI_NODE_TOTAL say");
     }
 
     #[test]
     fn without_an_engine_there_is_no_word_of_shards() {
-        assert_eq!(said(&[]), None);
+        assert_eq!(from_variables(&[]), None);
         // GitLab sets it for every job.
-        assert_eq!(said(&[("CI_NODE_TOTAL", "1")]), None);
+        assert_eq!(from_variables(&[("CI_NODE_TOTAL", "1")]), None);
     }
 
     #[test]
@@ -152,7 +152,7 @@ mod tests {
             &[("CI_NODE_INDEX", "0"), ("CI_NODE_TOTAL", "4")],
             &gaps,
         ] {
-            let (shard, line) = said(variables).unwrap();
+            let (shard, line) = from_variables(variables).unwrap();
             assert_eq!(shard, None, "{variables:?}");
             assert!(line.contains("everything runs here"), "{line}");
         }

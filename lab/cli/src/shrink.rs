@@ -200,7 +200,7 @@ impl Shrink {
 pub(crate) fn options(backend: Option<Backend>, length: Option<Duration>) -> Vec<String> {
     let is_simulated = backend.is_none_or(|it| it == Backend::Sim);
     let length = length.or(is_simulated.then_some(SIMULATED_LENGTH));
-    let length = length.map(|it| ["--for".to_owned(), file::span_words(it)]);
+    let length = length.map(|it| ["--for".to_owned(), file::span_text(it)]);
     let backend = backend.map(|it| ["--backend", it.label()].map(str::to_owned));
     length.into_iter().chain(backend).flatten().collect()
 }

@@ -86,7 +86,7 @@ pub(crate) struct Attack {
 }
 
 impl Attack {
-    /// Fills in what the lab decides, so that the words of the command say all of it.
+    /// Fills in what the lab decides, so that the arguments of the command say all of it.
     pub(crate) fn resolve(&mut self, lab: &Lab) {
         if let Some(backend) = Backend::live(lab, self.backend) {
             self.backend = Some(backend);
@@ -103,15 +103,15 @@ impl Attack {
         shrink::options(self.backend, self.length)
     }
 
-    /// The words of the command that makes it.
-    pub(crate) fn words(&self, file: Option<&Path>) -> Vec<String> {
-        let mut words = vec!["swarm".to_owned()];
-        words.extend(file.map(|it| it.display().to_string()));
-        words.extend(self.variables.arguments());
+    /// The arguments of the command that makes it.
+    pub(crate) fn argv(&self, file: Option<&Path>) -> Vec<String> {
+        let mut argv = vec!["swarm".to_owned()];
+        argv.extend(file.map(|it| it.display().to_string()));
+        argv.extend(self.variables.arguments());
         let (seeds, first) = (self.seeds.to_string(), self.first_seed.to_string());
-        words.extend(["--seeds", &seeds, "--first-seed", &first].map(str::to_owned));
-        words.extend(self.options());
-        words
+        argv.extend(["--seeds", &seeds, "--first-seed", &first].map(str::to_owned));
+        argv.extend(self.options());
+        argv
     }
 
     /// The command that plays one seed again.
@@ -203,8 +203,8 @@ impl Swarm {
         let Some(folder) = &self.report else {
             return Ok((nothing, None));
         };
-        let words = self.attack.words(self.attack.file.as_deref());
-        let work = Work::of(words, lab.map(|it| it.text.as_str()))?;
+        let argv = self.attack.argv(self.attack.file.as_deref());
+        let work = Work::of(argv, lab.map(|it| it.text.as_str()))?;
         let (journal, found) = Journal::open::<Tally>(folder, work, shard)?;
         let Some(tally) = found else {
             return Ok((nothing, Some(journal)));

@@ -333,7 +333,7 @@ fn an_interrupt_ends_in_130() {
 }
 
 #[test]
-fn without_a_container_engine_a_lab_of_containers_is_not_built_and_doctor_says_what_mends_it() {
+fn without_a_container_engine_a_lab_of_containers_is_not_built_and_doctor_says_what_repairs_it() {
     let nowhere = |arguments: &[&str]| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_looksalive"));
         let command = command.args(arguments).current_dir(root());
@@ -390,13 +390,13 @@ fn a_lesson_asks_before_each_step_and_keeps_score() {
     let output = running.wait_with_output().expect("it ends");
     let shown = text(&output.stdout);
     assert_eq!(output.status.code(), Some(0), "{shown}");
-    for words in [
+    for argv in [
         "level: advanced\n",
         "> Wrong, the answer is: no\n",
         "> Right: n4, n5\n",
         "score: 1 of 2\n",
     ] {
-        assert!(shown.contains(words), "`{words}` in {shown}");
+        assert!(shown.contains(argv), "`{argv}` in {shown}");
     }
     let output = looksalive(&["run", "--ask", GOOD]);
     assert_eq!(output.status.code(), Some(64));

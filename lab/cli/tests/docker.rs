@@ -64,7 +64,7 @@ const TESTS: [Test; 16] = [
     ),
     (
         "a_lab_that_dies_at_any_deed_is_removed_by_gc",
-        clean::a_lab_that_dies_at_any_deed_is_removed_by_gc,
+        clean::a_lab_that_dies_at_any_ledger_entry_is_removed_by_gc,
     ),
     (
         "an_interrupt_in_the_middle_of_up_leaves_nothing",

@@ -87,8 +87,8 @@ SQL Server                Online  SQL Server (PROD) SQL Server
 #[test]
 fn four_pasted_listings_become_a_lab_that_shows_the_loss_of_each_node() {
     let output = import(TABLES, &[]);
-    let said = text(&output.stderr);
-    assert_eq!(output.status.code(), Some(0), "{said}");
+    let printed = text(&output.stderr);
+    assert_eq!(output.status.code(), Some(0), "{printed}");
     let lab = text(&output.stdout);
     for part in [
         "Heartbeat: { subnet: 10.254.0.0/16, role: cluster }",
@@ -102,8 +102,8 @@ fn four_pasted_listings_become_a_lab_that_shows_the_loss_of_each_node() {
         assert!(lab.contains(part), "{part}: {lab}");
     }
     assert!(
-        said.contains("not modelled: unused disks: Cluster Disk 9\n"),
-        "{said}"
+        printed.contains("not modelled: unused disks: Cluster Disk 9\n"),
+        "{printed}"
     );
     let output = run(&lab);
     assert_eq!(
@@ -196,8 +196,8 @@ SameSubnetThreshold    : 20
 #[test]
 fn votes_policies_addresses_and_owners_are_those_of_the_listings() {
     let output = import(LISTS, &[]);
-    let said = text(&output.stderr);
-    assert_eq!(output.status.code(), Some(0), "{said}");
+    let printed = text(&output.stderr);
+    assert_eq!(output.status.code(), Some(0), "{printed}");
     let lab = text(&output.stdout);
     for part in [
         "name: CLU7",
@@ -234,10 +234,10 @@ fn text_that_is_not_enough_is_refused_with_what_is_missing() {
     let squeezed = TABLES.replace("ORI-1     Offline", "ORI-1_____Offline");
     let output = import(&squeezed, &[]);
     assert_eq!(output.status.code(), Some(64));
-    let said = text(&output.stderr);
+    let printed = text(&output.stderr);
     assert!(
-        said.contains("standard input:20:") && said.contains("does not fit"),
-        "{said}"
+        printed.contains("standard input:20:") && printed.contains("does not fit"),
+        "{printed}"
     );
 
     let output = import(TABLES, &["--lose", "n9"]);

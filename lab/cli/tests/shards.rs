@@ -70,21 +70,22 @@ fn a_shard_that_was_killed_goes_on_where_it_was() {
     let path = folder.path().to_str().expect("the path is text");
     let arguments = ["swarm", "--seeds", "200", "--for", "1s", "--report", path];
     let arguments = [&arguments[..], &["--format", "json"]].concat();
-    let mut life = started(&arguments, &[]);
-    let life = life.stdout(Stdio::null()).stderr(Stdio::null());
-    let mut life = life.spawn().expect("the program starts");
+    let mut command = started(&arguments, &[]);
+    let command = command.stdout(Stdio::null()).stderr(Stdio::null());
+    let mut command = command.spawn().expect("the program starts");
     let file = folder.path().join("shard-1-of-1.json");
     while !file.exists() {
         assert_eq!(
-            life.try_wait()
+            command
+                .try_wait()
                 .expect("it can be asked")
                 .filter(|_| !file.exists()),
             None
         );
         std::thread::sleep(Duration::from_millis(20));
     }
-    life.kill().expect("it can be killed");
-    life.wait().expect("it ends");
+    command.kill().expect("it can be killed");
+    command.wait().expect("it ends");
     let kept: Json = serde_json::from_slice(&fs::read(&file).unwrap()).expect("it is whole");
     let before = kept["found"]["seeds"].as_u64().expect("a number");
     assert!(before > 0);
@@ -95,8 +96,11 @@ fn a_shard_that_was_killed_goes_on_where_it_was() {
     let (played, next) = (seeds(&document), before + 1);
     // None is played twice, and none is left out.
     assert_eq!(played, (next..=200).collect::<Vec<_>>());
-    let said = text(&output.stderr);
-    assert!(said.contains(&format!("going on at seed {next}")), "{said}");
+    let printed = text(&output.stderr);
+    assert!(
+        printed.contains(&format!("going on at seed {next}")),
+        "{printed}"
+    );
 
     let other = [&arguments[..], &["--first-seed", "2"]].concat();
     let output = looksalive(&other);
@@ -180,8 +184,8 @@ fn results_that_do_not_belong_together_are_refused_by_name() {
         fs::write(&file, content).unwrap();
         let output = looksalive(&["merge", path]);
         assert_eq!(output.status.code(), Some(64), "{name}");
-        let said = text(&output.stderr);
-        assert!(said.contains(name) && said.contains(why), "{said}");
+        let printed = text(&output.stderr);
+        assert!(printed.contains(name) && printed.contains(why), "{printed}");
         fs::remove_file(file).unwrap();
     };
     let good = fs::read_to_string(folder.path().join("shard-1-of-4.json")).unwrap();

@@ -96,46 +96,46 @@ const MARKS: [(&[&str], Kind); 30] = [
     (&["Name", "DrainStatus"], Kind::Node),
 ];
 
-type Words = &'static [(u32, &'static str)];
+type Labels = &'static [(u32, &'static str)];
 
 // The numbers of the enums of Microsoft.FailoverClusters.PowerShell, which JSON has for the words.
-const NODE_STATES: Words = &[(0, "Up"), (1, "Down"), (2, "Paused"), (3, "Joining")];
-const NODE_STATUS: Words = &[(0, "Normal"), (1, "Isolated"), (2, "Quarantined")];
-const GROUP_STATES: Words = &[
+const NODE_STATES: Labels = &[(0, "Up"), (1, "Down"), (2, "Paused"), (3, "Joining")];
+const NODE_STATUS: Labels = &[(0, "Normal"), (1, "Isolated"), (2, "Quarantined")];
+const GROUP_STATES: Labels = &[
     (0, "Online"),
     (1, "Offline"),
     (2, "Failed"),
     (3, "Partial Online"),
     (4, "Pending"),
 ];
-const RESOURCE_STATES: Words = &[
+const RESOURCE_STATES: Labels = &[
     (2, "Online"),
     (3, "Offline"),
     (4, "Failed"),
     (129, "Online Pending"),
     (130, "Offline Pending"),
 ];
-const NETWORK_STATES: Words = &[
+const NETWORK_STATES: Labels = &[
     (0, "Unavailable"),
     (1, "Down"),
     (2, "Partitioned"),
     (3, "Up"),
 ];
-const INTERFACE_STATES: Words = &[
+const INTERFACE_STATES: Labels = &[
     (0, "Unavailable"),
     (1, "Failed"),
     (2, "Unreachable"),
     (3, "Up"),
 ];
-const GROUP_TYPES: Words = &[(1, "Cluster"), (2, "AvailableStorage")];
-const QUORUM_TYPES: Words = &[(2, "DiskOnly")];
-const FAULT_DOMAINS: Words = &[
+const GROUP_TYPES: Labels = &[(1, "Cluster"), (2, "AvailableStorage")];
+const QUORUM_TYPES: Labels = &[(2, "DiskOnly")];
+const FAULT_DOMAINS: Labels = &[
     (1_000, "Site"),
     (2_000, "Rack"),
     (3_000, "Chassis"),
     (4_000, "Node"),
 ];
-const HEALTH: Words = &[(0, "Healthy")];
+const HEALTH: Labels = &[(0, "Healthy")];
 
 /// Whether a word is the state of any object.
 pub(crate) fn is_state(word: &str) -> bool {
@@ -146,15 +146,15 @@ pub(crate) fn is_state(word: &str) -> bool {
         NETWORK_STATES,
         INTERFACE_STATES,
     ];
-    all.iter().any(|words| word_for(words, word).is_some())
+    all.iter().any(|labels| label_for(labels, word).is_some())
 }
 
 /// The word for a number, or for another spelling or the beginning of only that word.
-fn word_for(words: Words, text: &str) -> Option<&'static str> {
+fn label_for(labels: Labels, text: &str) -> Option<&'static str> {
     let text = text.replace(' ', "");
     let fits =
         |it: &&(u32, &str)| text.parse() == Ok(it.0) || may_be_same(&it.1.replace(' ', ""), &text);
-    match words.iter().filter(fits).collect::<Vec<_>>()[..] {
+    match labels.iter().filter(fits).collect::<Vec<_>>()[..] {
         [(_, word)] => Some(word),
         _ => None,
     }
@@ -211,11 +211,12 @@ impl Kind {
     /// Nodes and networks may both show no more than a name and a state; the name of a node has no
     /// space. The inventory sets right what is left.
     fn by_states(listing: &Listing) -> Option<Self> {
-        let all = |words| {
-            listing
-                .records
-                .iter()
-                .all(|it| it.get("State").and_then(|it| word_for(words, it)).is_some())
+        let all = |labels| {
+            listing.records.iter().all(|it| {
+                it.get("State")
+                    .and_then(|it| label_for(labels, it))
+                    .is_some()
+            })
         };
         let has_space = listing.records.iter().any(|it| it.name().contains(' '));
         match () {
@@ -232,7 +233,7 @@ impl Kind {
 
     /// Gives the enums of an object one spelling, whatever the format.
     pub(crate) fn spell(self, record: &mut Record) {
-        let enums: &[(&str, Words)] = match self {
+        let enums: &[(&str, Labels)] = match self {
             Self::Node => &[("State", NODE_STATES), ("StatusInformation", NODE_STATUS)],
             Self::Group => &[("State", GROUP_STATES), ("GroupType", GROUP_TYPES)],
             Self::Resource | Self::Volume => &[("State", RESOURCE_STATES)],
@@ -243,8 +244,8 @@ impl Kind {
             Self::VirtualDisk => &[("HealthStatus", HEALTH)],
             _ => &[],
         };
-        for (name, words) in enums {
-            if let Some(word) = record.get(name).and_then(|it| word_for(words, it)) {
+        for (name, labels) in enums {
+            if let Some(word) = record.get(name).and_then(|it| label_for(labels, it)) {
                 record.set(name, Value::Text(word.to_owned()));
             }
         }

@@ -1,9 +1,9 @@
-//! Questions of a lab as a page puts them: by clicking, and judged by what came of the step.
+//! Questions of a lab as a page puts them: by clicking, and graded by what came of the step.
 
 use file::Position;
 use file::model::{Answer, Lab, Question, Step, StepKind};
 use play::ahead;
-use play::report::{RunReport, StepWord};
+use play::report::{RunReport, StepType};
 use serde::Serialize;
 
 use crate::recording::Frame;
@@ -21,10 +21,10 @@ pub struct Ask {
     step: Option<String>,
     /// The question.
     text: String,
-    /// What the step is about to do, in the words of the file.
+    /// What the step is about to do, in the lab file's syntax.
     ahead: Vec<String>,
-    /// `nodes`: any number of them; `deed`: orders; else one of `options`, or any words where there
-    /// are none.
+    /// `nodes`: any number of them; `deed`: commands; else one of `options`, or any words where
+    /// there are none.
     kind: &'static str,
     /// What to choose from.
     options: Vec<String>,
@@ -40,7 +40,7 @@ pub struct Ask {
 
 /// All questions of a run that were answered by it, in its order.
 pub(crate) fn all(lab: &Lab, report: &RunReport, frames: &[Frame]) -> Vec<Ask> {
-    let rows = report.steps.iter().filter(|row| row.step == StepWord::Ask);
+    let rows = report.steps.iter().filter(|row| row.step == StepType::Ask);
     let moments = frames.iter().enumerate().filter(|(_, it)| it.asks);
     let asks = rows.zip(moments).filter_map(|(row, (place, frame))| {
         let (step, question, steps) = find(&lab.scenario, &|it| it.line == row.line)?;
@@ -69,8 +69,8 @@ fn choice(lab: &Lab, question: &Question) -> (&'static str, Vec<String>) {
     match &question.answer {
         Answer::Holds(_) => ("one", words(["yes", "no"])),
         Answer::Nodes(_) => ("nodes", lab.cluster.members.clone()),
-        Answer::Deed(_) => ("deed", Vec::new()),
-        Answer::Words(_) => ("one", question.options.clone()),
+        Answer::Task(_) => ("deed", Vec::new()),
+        Answer::Text(_) => ("one", question.options.clone()),
     }
 }
 

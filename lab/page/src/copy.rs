@@ -1,5 +1,5 @@
 //! What was done in a run as a lab file that does it again: the lab as it was, and a scenario of
-//! what was broken and ordered, with its times.
+//! what was broken and done, with its times.
 
 use std::fmt::Write;
 
@@ -7,7 +7,7 @@ use base::GroupState;
 use file::model::{Action, Ending, Lab, ObjectKind, Operation, Step as LabStep, StepKind};
 use plan::Names;
 use play::observation::Observation;
-use play::report::{RunReport, Step, StepWord, Verdict};
+use play::report::{RunReport, Step, StepType, Verdict};
 
 /// Whoever copies a run wants to know what must come of it. This is what did.
 const HINT: &str = "  # This is what came of it. Change it to what must be true.\n";
@@ -18,11 +18,11 @@ pub(crate) fn lab_file(lab: &Lab, report: &RunReport, end: &Observation, names: 
     let _ = writeln!(text, "scenario:");
     let mut now = 0;
     let done = report.steps.iter();
-    let done = done.filter(|row| matches!(row.step, StepWord::Fault | StepWord::Do));
+    let done = done.filter(|row| matches!(row.step, StepType::Fault | StepType::Do));
     for row in done {
         wait(&mut text, &mut now, micros(row.at.0));
         let _ = match row.step {
-            StepWord::Fault => writeln!(text, "  - fault:{}", words(&lab.text, row)),
+            StepType::Fault => writeln!(text, "  - fault:{}", words(&lab.text, row)),
             _ => {
                 let step = action_of(&lab.scenario, row);
                 let owner = step.and_then(|it| owner(it.0)).unwrap_or_default();

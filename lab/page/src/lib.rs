@@ -9,7 +9,6 @@ pub mod builder;
 mod cmdlets;
 mod copy;
 pub mod course;
-pub mod deed;
 pub mod html;
 mod length;
 pub mod listing;
@@ -21,6 +20,7 @@ pub mod module;
 pub mod recording;
 pub mod run_request;
 pub mod scene;
+pub mod task;
 pub mod topology;
 
 use serde::Serialize;

@@ -9,7 +9,7 @@ use plan::Plan;
 use play::Backend;
 use play::log::{Entry, What, WorldEvent};
 use serde::Serialize;
-use surroundings::{Fault, Life, MachineFault};
+use surroundings::{Fault, MachineFault, RunState};
 
 use crate::recording::millis;
 
@@ -65,7 +65,7 @@ impl Heartbeats {
 
     fn silent_pairs(&self, world: &dyn Backend) -> Vec<(NodeId, NodeId)> {
         let (live, networks) = (world.live(), &world.networks);
-        let is_hung = |node| self.hung.contains(node) && world.life(node) == Life::Frozen;
+        let is_hung = |node| self.hung.contains(node) && world.run_state(node) == RunState::Frozen;
         let hears = |me: NodeId, peer: NodeId| {
             (live.contains(peer) || is_hung(peer))
                 && (networks.rules().is_empty() || networks.exchange(me.into(), peer.into()))

@@ -5,16 +5,16 @@ use std::collections::BTreeMap;
 use base::Timestamp;
 use file::model::{Lab, Level};
 use play::log::{Entry, What, WorldEvent};
-use play::report::{Event, RunReport, StepWord};
+use play::report::{Event, RunReport, StepType};
 use play::story::{Sentence, Story, Topic};
 use play::{Backend, Session, words};
 use serde::Serialize;
 
 use crate::ask::{self, Ask};
-use crate::deed::Outcome;
 use crate::logged::{News, as_it_stands};
 use crate::mechanism::{Polls, Wait};
 use crate::scene::{Changes, Scenery};
+use crate::task::Outcome;
 use crate::topology::Topology;
 use crate::{copy, length};
 
@@ -72,9 +72,10 @@ pub struct Recording {
     pub chapters: Vec<Chapter>,
     /// The run was longer than a recording can be.
     pub cut_short: bool,
-    /// What came of the orders that were given for a deed.
+    /// What came of the commands that were given for a task.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub deed: Option<Outcome>,
+    #[serde(rename = "deed")]
+    pub task: Option<Outcome>,
 }
 
 /// What a lab file says of itself.
@@ -84,7 +85,7 @@ pub struct Card {
     pub name: String,
     /// What it shows, in one line.
     pub title: Option<String>,
-    /// For whom.
+    /// The level of the intended reader.
     pub level: Option<&'static str>,
     /// What a person learns from it.
     pub objectives: Vec<String>,
@@ -136,7 +137,7 @@ pub struct Frame {
     pub at: f64,
     /// What was said.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub events: Vec<Said>,
+    pub events: Vec<TimelineLine>,
     /// What is not as it was at the moment before.
     #[serde(flatten)]
     pub changes: Changes,
@@ -152,8 +153,9 @@ impl Frame {
         let grain = |frame: &Self| (frame.at / GRAIN_MILLIS).floor().to_bits();
         let is_near = is_coarse && grain(self) == grain(next) && !breaks(self) && !breaks(next);
         // A scenario acts the moment that its expectation holds, and that moment is to be seen.
-        let is_step =
-            |it: &Said| it.fault.is_some() || it.told.iter().any(|it| it.topic == Topic::Order);
+        let is_step = |it: &TimelineLine| {
+            it.fault.is_some() || it.told.iter().any(|it| it.topic == Topic::Order)
+        };
         let acts = |frame: &Self| frame.events.iter().any(is_step);
         let is_same = self.at.to_bits() == next.at.to_bits() && (acts(self) || !acts(next));
         !self.asks && (is_near || is_same)
@@ -181,7 +183,7 @@ impl Frame {
 
 /// One thing that was said: a line of the timeline, and its sentence in the story if it has one.
 #[derive(Debug, Serialize)]
-pub struct Said {
+pub struct TimelineLine {
     #[serde(flatten)]
     pub(crate) event: Event,
     #[serde(flatten, skip_serializing_if = "Option::is_none")]
@@ -207,7 +209,7 @@ impl Recording {
             cut_short: frames.len() >= FRAMES_MAX,
             frames,
             polls: Polls::all(world),
-            deed: None,
+            task: None,
             asks: Vec::new(),
             copy: String::new(),
             chapters: lab
@@ -285,12 +287,12 @@ impl Recorder {
         }
     }
 
-    fn hear(&mut self, world: &dyn Backend) -> Vec<Said> {
+    fn hear(&mut self, world: &dyn Backend) -> Vec<TimelineLine> {
         let entries = world.log.entries();
         let new = entries.get(self.heard..).unwrap_or_default();
         self.heard = entries.len();
         let plan = &world.plan;
-        let said = |entry: &Entry| Said {
+        let timeline_line = |entry: &Entry| TimelineLine {
             event: words::event(entry, &plan.names),
             told: as_it_stands(entry, world).and_then(|it| self.story.tell(&it, plan)),
             news: News::of(entry),
@@ -298,12 +300,15 @@ impl Recorder {
             wait: Wait::of(entry, plan),
         };
         new.iter().for_each(|it| self.scenery.hear(it));
-        new.iter().filter(|it| !it.is_routine()).map(said).collect()
+        new.iter()
+            .filter(|it| !it.is_routine())
+            .map(timeline_line)
+            .collect()
     }
 }
 
 fn is_question(entry: &Entry) -> bool {
-    let word = StepWord::Ask.label();
+    let word = StepType::Ask.label();
     matches!(&entry.what, What::World(WorldEvent::Step(text)) if text.starts_with(word))
 }
 

@@ -8,9 +8,9 @@ use play::{Act, Acts, play_with};
 use serde::{Deserialize, Serialize};
 
 use crate::ask;
-use crate::deed::{self, Outcome};
 use crate::length::{self, LENGTH_MAX};
 use crate::recording::{self, Recorder, Recording};
+use crate::task::{self, Outcome};
 
 /// Longest run request in bytes: a lab file and its acts.
 pub const RUN_REQUEST_BYTES_MAX: usize = 2 << 20;
@@ -35,8 +35,9 @@ pub struct RunRequest {
     pub acts: Vec<RequestedAct>,
     /// The run does not end before, in milliseconds of virtual time.
     pub until: f64,
-    /// The line of a question that asks for a deed, and the orders that are tried on it.
-    pub deed: Option<(u32, String)>,
+    /// The line of a question that asks for a task, and the commands that are tried on it.
+    #[serde(rename = "deed")]
+    pub task: Option<(u32, String)>,
 }
 
 /// One thing that somebody does.
@@ -79,7 +80,7 @@ impl RunRequest {
         let Some(lab) = checked.lab else {
             return Err(file::render::render(&checked, false));
         };
-        let lab = self.with_deed(lab)?;
+        let lab = self.with_task(lab)?;
         let seed = self.seed(&lab)?;
         let acts = self.acts(&lab)?;
         length::check(&lab)?;
@@ -102,21 +103,21 @@ impl RunRequest {
         if is_left {
             return Err("the client has disconnected".to_owned());
         }
-        let deed = self.deed.as_ref().map(|_| Outcome::of(&report, &session));
+        let task = self.task.as_ref().map(|_| Outcome::of(&report, &session));
         let recording = recorder.end(&session, report);
         Ok(Recording {
-            deed,
+            task,
             cut_short: recording.cut_short || is_too_long,
             ..recording
         })
     }
 
-    fn with_deed(&self, lab: Lab) -> Result<Lab, String> {
-        let Some((line, orders)) = &self.deed else {
+    fn with_task(&self, lab: Lab) -> Result<Lab, String> {
+        let Some((line, commands)) = &self.task else {
             return Ok(lab);
         };
         let question = ask::question(&lab.scenario, *line).ok_or("this lab asks nothing there")?;
-        deed::with_orders(&lab, question.position, orders)
+        task::with_commands(&lab, question.position, commands)
     }
 
     fn seed(&self, lab: &Lab) -> Result<u64, String> {
@@ -174,7 +175,7 @@ impl RequestedAct {
             }
             _ => return Err("an act has one of `fault`, `step` and `offer`".to_owned()),
         };
-        let step = deed::by_hand(kind, text);
+        let step = task::by_hand(kind, text);
         Ok(Act { at, step })
     }
 }

@@ -14,7 +14,7 @@ use play::log::Entry;
 use play::observation::{NodeSeen, Observation};
 use serde::Serialize;
 use surroundings::net::Rule;
-use surroundings::{FaultId, Life};
+use surroundings::{FaultId, RunState};
 
 use crate::logged::{Logged, Votes};
 use crate::mechanism::{Heartbeats, Silence};
@@ -33,8 +33,9 @@ struct FailedCount {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct NodeScene {
     /// `off`, `stopped` (without a cluster service), `frozen` or `running`.
-    life: &'static str,
-    /// As the cluster has it, in the product's words.
+    #[serde(rename = "life")]
+    run_state: &'static str,
+    /// As the cluster has it, as Windows prints it.
     state: &'static str,
     /// `held`, `asking` while it tries for the witness, or `none`.
     quorum: &'static str,
@@ -60,7 +61,7 @@ pub struct NodeScene {
 /// A group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct GroupScene {
-    /// In the product's words; nothing while several nodes run it.
+    /// As Windows prints it; nothing while several nodes run it.
     state: Option<&'static str>,
     /// By what runs, or by the cluster's table where nothing does.
     owner: Option<String>,
@@ -70,7 +71,7 @@ pub struct GroupScene {
     /// One of its resources really runs on several nodes.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     split_brain: bool,
-    /// Its resources, in the product's words.
+    /// Its resources, as Windows prints it.
     resources: BTreeMap<String, &'static str>,
     /// Of an availability group: the role of each node's replica, with the state of a secondary.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -245,12 +246,12 @@ impl Scenery {
             lost: lost.map(|it| names.of_node(it)).collect(),
             failed_count: self
                 .failed_count(node, names)
-                .filter(|_| seen.life == Life::Stopped),
-            life: match seen.life {
-                Life::Off => "off",
-                Life::Stopped => "stopped",
-                Life::Running => "running",
-                Life::Frozen => "frozen",
+                .filter(|_| seen.run_state == RunState::Stopped),
+            run_state: match seen.run_state {
+                RunState::Off => "off",
+                RunState::Stopped => "stopped",
+                RunState::Running => "running",
+                RunState::Frozen => "frozen",
             },
             state: match seen.standing {
                 NodeStanding::Normal => seen.state.label(),

@@ -86,7 +86,7 @@ struct Group {
 #[derive(Debug, Serialize)]
 struct Resource {
     name: String,
-    /// The resource type, as the product calls it.
+    /// The resource type, as Windows Server calls it.
     r#type: String,
     /// The LUN of a disk.
     #[serde(skip_serializing_if = "Option::is_none")]

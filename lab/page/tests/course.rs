@@ -232,13 +232,14 @@ fn what_if_is_played_instead_of_the_step() {
     assert!(count >= 10, "only {count} offers");
 }
 
-fn attempt(lab: &str, ask: &Value, orders: &str) -> Value {
-    let run_request = serde_json::json!({ "lab": lab, "deed": [ask["line"], orders] }).to_string();
+fn attempt(lab: &str, ask: &Value, commands: &str) -> Value {
+    let run_request =
+        serde_json::json!({ "lab": lab, "deed": [ask["line"], commands] }).to_string();
     serde_json::from_slice(&page::answer(run_request.as_bytes())).unwrap()
 }
 
 #[test]
-fn a_deed_is_done_by_the_orders_of_its_step_and_not_by_idle_ones_or_by_healing() {
+fn a_task_is_done_by_the_commands_of_its_step_and_not_by_idle_ones_or_by_healing() {
     let labs = LESSONS.iter().filter(|lab| lab.contains("task: true"));
     assert!(labs.clone().count() >= 2);
     for lab in labs {
@@ -248,7 +249,7 @@ fn a_deed_is_done_by_the_orders_of_its_step_and_not_by_idle_ones_or_by_healing()
             asks
         );
         let ask = list(&asks).iter().find(|it| it["kind"] == "deed").unwrap();
-        let is_done = |orders| attempt(lab, ask, orders)["deed"]["is_done"].take();
+        let is_done = |commands| attempt(lab, ask, commands)["deed"]["is_done"].take();
         assert_eq!(is_done(text(&ask["answer"])), true, "{ask:#}");
         assert_eq!(is_done("do: online, group: web"), false, "{ask:#}");
         let healed = attempt(lab, ask, "do: heal");
@@ -260,21 +261,24 @@ fn a_deed_is_done_by_the_orders_of_its_step_and_not_by_idle_ones_or_by_healing()
 }
 
 #[test]
-fn a_deed_says_how_long_its_goal_is_waited_for() {
+fn a_task_says_how_long_its_goal_is_waited_for() {
     let lab = LESSONS[0].replace(
         "node: n2, within: 30s }\n      hint",
         "node: n2 }\n      hint",
     );
     let checked = file::check("a lesson", lab.as_bytes());
-    let said = file::render::render(&checked, false);
-    assert!(said.contains("an expectation with `within`"), "{said}");
+    let printed = file::render::render(&checked, false);
+    assert!(
+        printed.contains("an expectation with `within`"),
+        "{printed}"
+    );
 }
 
 #[test]
 fn the_frame_of_a_question_has_nothing_of_its_step() {
     let recording = recording(LESSONS[2]);
     let place = usize::try_from(recording["asks"][0]["frame"].as_u64().unwrap()).unwrap();
-    let life = |place: usize| &recording["frames"][place]["nodes"]["n1"]["life"];
-    assert_ne!(life(place), "off");
-    assert_eq!(life(place + 1), "off");
+    let run_state = |place: usize| &recording["frames"][place]["nodes"]["n1"]["life"];
+    assert_ne!(run_state(place), "off");
+    assert_eq!(run_state(place + 1), "off");
 }

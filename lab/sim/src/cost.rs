@@ -5,12 +5,12 @@
 
 use std::time::Duration;
 
-use base::{GroupId, NodeId, Timestamp};
+use base::{GroupId, NodeId, QuorumModel, Timestamp};
 use plan::{Plan, PlanError};
 use play::{Backend, machines, requests};
 use top::api::AdminCommand;
 
-use crate::shape::{Shape, WitnessShape};
+use crate::shape::Shape;
 use crate::world::{Options, World};
 
 /// Virtual time in which a cluster forms and settles before anything is counted.
@@ -23,7 +23,7 @@ const SETTLING: Duration = Duration::from_secs(60);
 pub fn settled(nodes: u8, groups: u8, record_frames: bool) -> Result<World, PlanError> {
     let shape = Shape {
         nodes,
-        witness: WitnessShape::None,
+        model: QuorumModel::NodeMajority,
         fenced_groups: groups,
         ..Shape::default()
     };

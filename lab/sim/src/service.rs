@@ -8,8 +8,8 @@ use bottom::netft::{Heartbeat, Routine};
 use dyn_clone::DynClone;
 use node::{Effect, Event, Frame, Node, NodeConfig, NodeSnapshot};
 
-/// One life of a cluster service. The driving rule: after any call, take all effects, then come
-/// back at the deadline or with the next event.
+/// One incarnation of a cluster service. The driving rule: after any call, take all effects, then
+/// come back at the deadline or with the next event.
 pub trait Service: DynClone + Send {
     /// Whether it can turn frames into bytes and back.
     #[must_use]
@@ -35,8 +35,7 @@ pub trait Service: DynClone + Send {
     fn drain(&mut self, effects: &mut Vec<Effect>);
     /// Its state as plain data.
     fn snapshot(&self) -> NodeSnapshot;
-    /// Where the quorum of its view stands, for services that have one: it may change without a
-    /// word.
+    /// Where the quorum of its view stands, for services that have one: it may change silently.
     fn quorum(&self) -> Option<QuorumState> {
         None
     }

@@ -14,19 +14,6 @@ use file::model::{
 };
 use file::position::Position;
 
-/// What votes beside the nodes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum WitnessShape {
-    /// Nothing.
-    None,
-    /// A disk.
-    Disk,
-    /// A share.
-    Share,
-    /// A disk, and no node votes.
-    DiskOnly,
-}
-
 /// The outline of a lab.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shape {
@@ -35,14 +22,14 @@ pub struct Shape {
     /// How many networks, 1 to 8.
     pub networks: u8,
     /// What votes beside the nodes.
-    pub witness: WitnessShape,
+    pub model: QuorumModel,
     /// How many groups with an address, a name, a disk and a file server.
     pub fenced_groups: u8,
     /// How many groups with an address, a name and a program.
     pub unfenced_groups: u8,
     /// How many groups with nothing but a cluster shared volume (2008 R2 and later).
     pub shared_volumes: u8,
-    /// The product version.
+    /// The release of Windows Server.
     pub generation: Generation,
     /// How soon a cluster service starts again.
     pub service_restart: Option<Duration>,
@@ -53,7 +40,7 @@ impl Default for Shape {
         Self {
             nodes: 3,
             networks: 1,
-            witness: WitnessShape::Disk,
+            model: QuorumModel::NodeAndDiskMajority,
             fenced_groups: 1,
             unfenced_groups: 0,
             shared_volumes: 0,
@@ -128,7 +115,10 @@ impl Shape {
     }
 
     fn array(&self) -> Array {
-        let witness = matches!(self.witness, WitnessShape::Disk | WitnessShape::DiskOnly);
+        let witness = matches!(
+            self.model,
+            QuorumModel::NodeAndDiskMajority | QuorumModel::DiskOnly
+        );
         let disks = (1..=self.fenced_groups).map(disk_name);
         let luns = witness
             .then(|| "quorum".to_owned())
@@ -139,7 +129,7 @@ impl Shape {
     }
 
     fn endpoint(&self) -> Option<Endpoint> {
-        (self.witness == WitnessShape::Share).then(|| Endpoint {
+        (self.model == QuorumModel::NodeAndFileShareMajority).then(|| Endpoint {
             name: "share".to_owned(),
             position: Position::default(),
             kind: EndpointKind::SmbShare {
@@ -155,16 +145,13 @@ impl Shape {
     }
 
     fn cluster(&self, groups: Vec<Group>) -> Cluster {
-        let model = match self.witness {
-            WitnessShape::None => QuorumModel::NodeMajority,
-            WitnessShape::Disk => QuorumModel::NodeAndDiskMajority,
-            WitnessShape::Share => QuorumModel::NodeAndFileShareMajority,
-            WitnessShape::DiskOnly => QuorumModel::DiskOnly,
-        };
-        let witness = match self.witness {
-            WitnessShape::None => Witness::None,
-            WitnessShape::Disk | WitnessShape::DiskOnly => Witness::Disk(lun("quorum")),
-            WitnessShape::Share => Witness::Share("share".to_owned()),
+        let model = self.model;
+        let witness = match self.model {
+            QuorumModel::NodeMajority => Witness::None,
+            QuorumModel::NodeAndDiskMajority | QuorumModel::DiskOnly => {
+                Witness::Disk(lun("quorum"))
+            }
+            QuorumModel::NodeAndFileShareMajority => Witness::Share("share".to_owned()),
         };
         Cluster {
             name: "CLU1".to_owned(),
@@ -343,17 +330,17 @@ mod tests {
 
     #[test]
     fn every_outline_can_be_planned() {
-        for witness in [
-            WitnessShape::None,
-            WitnessShape::Disk,
-            WitnessShape::Share,
-            WitnessShape::DiskOnly,
+        for model in [
+            QuorumModel::NodeMajority,
+            QuorumModel::NodeAndDiskMajority,
+            QuorumModel::NodeAndFileShareMajority,
+            QuorumModel::DiskOnly,
         ] {
             for nodes in [1, 2, 5, 64] {
                 let shape = Shape {
                     nodes,
                     networks: 2,
-                    witness,
+                    model,
                     fenced_groups: 2,
                     unfenced_groups: 1,
                     shared_volumes: 1,
@@ -362,7 +349,7 @@ mod tests {
                 let plan = Plan::new(&shape.lab()).unwrap();
                 assert_eq!(plan.members.len(), usize::from(nodes));
                 assert_eq!(plan.model.groups.len(), 5);
-                let has_witness = witness != WitnessShape::None;
+                let has_witness = model != QuorumModel::NodeMajority;
                 assert_eq!(plan.witness_resource.is_some(), has_witness);
             }
         }

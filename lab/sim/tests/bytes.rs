@@ -3,12 +3,12 @@
 
 use std::time::Duration;
 
-use base::{NetworkId, NodeId, NodeSet, Notice, Now, Timestamp};
+use base::{NetworkId, NodeId, NodeSet, Notice, Now, QuorumModel, Timestamp};
 use middle::database::Value;
 use node::{Effect, Event, Frame, Node, NodeConfig, NodeSnapshot};
 use plan::Plan;
 use play::{AdminCommand, Backend, faults, requests};
-use sim::shape::{Shape, WitnessShape};
+use sim::shape::Shape;
 use sim::{Options, Service, World};
 use surroundings::net::Rule;
 use surroundings::tap::Protection;
@@ -21,7 +21,7 @@ fn node(number: u8) -> NodeId {
 fn plan() -> Plan {
     let shape = Shape {
         networks: 2,
-        witness: WitnessShape::Disk,
+        model: QuorumModel::NodeAndDiskMajority,
         unfenced_groups: 1,
         ..Shape::default()
     };

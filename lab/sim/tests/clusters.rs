@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use base::{NodeId, ResourceState, Timestamp};
+use base::{NodeId, QuorumModel, ResourceState, Timestamp};
 use plan::Plan;
 use play::{Backend, machines};
-use sim::shape::{Shape, WitnessShape};
+use sim::shape::Shape;
 use sim::{Options, World};
 
 fn seconds(count: u64) -> Timestamp {
@@ -45,16 +45,16 @@ fn show(world: &World) {
 
 #[test]
 fn a_cluster_of_every_model_forms_and_brings_its_groups_online() {
-    for witness in [
-        WitnessShape::None,
-        WitnessShape::Disk,
-        WitnessShape::Share,
-        WitnessShape::DiskOnly,
+    for model in [
+        QuorumModel::NodeMajority,
+        QuorumModel::NodeAndDiskMajority,
+        QuorumModel::NodeAndFileShareMajority,
+        QuorumModel::DiskOnly,
     ] {
         for nodes in [2, 3] {
             let shape = Shape {
                 nodes,
-                witness,
+                model,
                 unfenced_groups: 1,
                 ..Shape::default()
             };
@@ -62,7 +62,7 @@ fn a_cluster_of_every_model_forms_and_brings_its_groups_online() {
             let formed = world.run_until(seconds(120), all_online);
             if !formed || !world.checkers.violations().is_empty() {
                 show(&world);
-                panic!("{witness:?} with {nodes} nodes");
+                panic!("{model:?} with {nodes} nodes");
             }
         }
     }

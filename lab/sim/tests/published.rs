@@ -8,12 +8,12 @@ use std::path::PathBuf;
 use std::thread;
 use std::time::Duration;
 
-use base::{Generation, NodeId, NodeSet, Timestamp};
+use base::{Generation, NodeId, NodeSet, QuorumModel, Timestamp};
 use middle::settings::votes::voters;
 use middle::settings::{Settings, Witness};
 use plan::Plan;
 use play::{Backend, faults};
-use sim::shape::{Shape, WitnessShape};
+use sim::shape::Shape;
 use sim::{Options, World};
 use surroundings::{Fault, MachineFault, storage};
 
@@ -30,19 +30,19 @@ const RELEASES: [(Generation, &str); 4] = [
     (Generation::V2012R2, "2012 R2 to 2022"),
 ];
 
-const WITNESSES: [(WitnessShape, &str); 3] = [
-    (WitnessShape::None, "none"),
-    (WitnessShape::Disk, "disk"),
-    (WitnessShape::Share, "share"),
+const WITNESSES: [(QuorumModel, &str); 3] = [
+    (QuorumModel::NodeMajority, "none"),
+    (QuorumModel::NodeAndDiskMajority, "disk"),
+    (QuorumModel::NodeAndFileShareMajority, "share"),
 ];
 
 /// A cluster, and which of its nodes are lost: those that vote, or those that do not as long as
-/// there are any. Which node votes is luck in the product, so both are played.
+/// there are any. Which node votes is luck in Windows Server, so both are played.
 #[derive(Clone, Copy)]
 struct Case {
     generation: Generation,
     nodes: u8,
-    witness: WitnessShape,
+    model: QuorumModel,
     voters_first: bool,
 }
 
@@ -62,13 +62,13 @@ impl fmt::Display for Range {
 impl Case {
     fn formed(self) -> World {
         // The quorum disk of 2003 is all the quorum there is.
-        let witness = match (self.generation, self.witness) {
-            (Generation::V2003, WitnessShape::Disk) => WitnessShape::DiskOnly,
+        let witness = match (self.generation, self.model) {
+            (Generation::V2003, QuorumModel::NodeAndDiskMajority) => QuorumModel::DiskOnly,
             (_, witness) => witness,
         };
         let lab = Shape {
             nodes: self.nodes,
-            witness,
+            model: witness,
             fenced_groups: 0,
             generation: self.generation,
             service_restart: Some(NEVER),
@@ -174,7 +174,7 @@ struct Row {
 }
 
 fn play(case: Case) -> Row {
-    let has_witness = case.witness != WitnessShape::None;
+    let has_witness = case.model != QuorumModel::NodeMajority;
     let goes_on = has_witness && case.after_the_witness().is_some();
     Row {
         one_by_one: both(case, |case| case.one_by_one(&mut case.formed())),
@@ -193,7 +193,7 @@ fn release(generation: Generation) -> BTreeMap<(u8, &'static str), Row> {
             let case = Case {
                 generation,
                 nodes,
-                witness,
+                model: witness,
                 voters_first: true,
             };
             ((nodes, word), play(case))

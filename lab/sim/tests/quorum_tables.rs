@@ -173,7 +173,7 @@ fn losses(left: &[u8]) -> Vec<Vec<Vec<u8>>> {
 }
 
 /// The fates by the quorum manager's own arithmetic, with what it counted.
-fn judged(case: &Case) -> Vec<(Fate, String)> {
+fn fates(case: &Case) -> Vec<(Fate, String)> {
     let mut settings = settings(case);
     let mut rng = Rng::new(1, 1);
     let mut fates = Vec::new();
@@ -306,10 +306,10 @@ fn every_small_case_is_decided_as_the_table_says_and_as_the_naive_rules_do() {
     );
     let cases: Vec<Case> = Case::all().into_iter().filter(|it| !draws(it)).collect();
     for case in &cases {
-        let judged = judged(case);
-        let fates: Vec<Fate> = judged.iter().map(|(fate, _)| *fate).collect();
+        let outcomes = fates(case);
+        let fates: Vec<Fate> = outcomes.iter().map(|(fate, _)| *fate).collect();
         assert_eq!(fates, naive(case), "{}", case.name());
-        let words = judged.iter().map(|(fate, counted)| {
+        let words = outcomes.iter().map(|(fate, counted)| {
             let word = match fate {
                 Fate::Quorum => "quorum",
                 Fate::QuorumByWitness => "quorum by the witness",
@@ -341,7 +341,7 @@ fn whoever_is_lost_in_whatever_order_both_versions_agree() {
             if draws(&case) {
                 continue;
             }
-            let fates: Vec<Fate> = judged(&case).iter().map(|(fate, _)| *fate).collect();
+            let fates: Vec<Fate> = fates(&case).iter().map(|(fate, _)| *fate).collect();
             assert_eq!(fates, naive(&case), "{}", case.name());
             count += 1;
         }
@@ -361,7 +361,7 @@ fn the_naive_version_catches_a_planted_mistake() {
     };
     let mut wrong = case.clone();
     wrong.votes = Votes::Fixed;
-    let fates = |case: &Case| -> Vec<Fate> { judged(case).iter().map(|it| it.0).collect() };
+    let fates = |case: &Case| -> Vec<Fate> { fates(case).iter().map(|it| it.0).collect() };
     assert_eq!(fates(&case), naive(&case));
     assert_ne!(fates(&wrong), naive(&case));
 }

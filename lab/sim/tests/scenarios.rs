@@ -2,13 +2,15 @@
 
 use std::time::Duration;
 
-use base::{DiskId, NetworkId, NodeId, NodeSet, Notice, QuorumState, ResourceState, Timestamp};
+use base::{
+    DiskId, NetworkId, NodeId, NodeSet, Notice, QuorumModel, QuorumState, ResourceState, Timestamp,
+};
 use middle::settings::Witness;
 use plan::Plan;
 use play::backend::MachineCommand;
 use play::report::Verdict;
 use play::{Backend, faults, machines, requests};
-use sim::shape::{Shape, WitnessShape};
+use sim::shape::Shape;
 use sim::{Options, World};
 use surroundings::Fault;
 use surroundings::net::Rule;
@@ -77,7 +79,7 @@ fn assert_sound(world: &World) {
 fn an_array_that_loses_power_does_not_hide_a_challenger_from_the_owner() {
     let mut world = formed(&Shape {
         nodes: 2,
-        witness: WitnessShape::Disk,
+        model: QuorumModel::NodeAndDiskMajority,
         ..Shape::default()
     });
     let disk = witness(&world);
@@ -108,7 +110,7 @@ fn an_array_that_loses_power_does_not_hide_a_challenger_from_the_owner() {
 fn a_node_that_wakes_up_in_a_view_that_is_long_gone_takes_nothing_back() {
     let mut world = formed(&Shape {
         nodes: 5,
-        witness: WitnessShape::None,
+        model: QuorumModel::NodeMajority,
         unfenced_groups: 1,
         ..Shape::default()
     });
@@ -153,7 +155,7 @@ fn change_witness(world: &mut World, at: NodeId, witness: Witness, disk_only: bo
 fn a_witness_that_comes_back_is_another_resource() {
     let mut world = formed(&Shape {
         nodes: 3,
-        witness: WitnessShape::Disk,
+        model: QuorumModel::NodeAndDiskMajority,
         fenced_groups: 0,
         ..Shape::default()
     });
@@ -171,7 +173,7 @@ fn a_witness_that_comes_back_is_another_resource() {
 fn a_node_that_was_away_when_a_witness_came_knows_who_holds_it() {
     let mut world = formed(&Shape {
         nodes: 3,
-        witness: WitnessShape::Disk,
+        model: QuorumModel::NodeAndDiskMajority,
         ..Shape::default()
     });
     let disk = Witness::Disk(witness(&world));
@@ -196,7 +198,7 @@ fn the_vote_of_a_node_that_is_evicted_is_with_the_others() {
     for evicted in [1, 2] {
         let mut world = formed(&Shape {
             nodes: 2,
-            witness: WitnessShape::None,
+            model: QuorumModel::NodeMajority,
             ..Shape::default()
         });
         let (node, other) = (node(evicted), node(3 - evicted));
@@ -212,14 +214,17 @@ fn the_vote_of_a_node_that_is_evicted_is_with_the_others() {
 /// and the node carried its own eviction out alone. Nobody had a vote afterwards.
 #[test]
 fn an_eviction_that_its_other_member_cannot_write_leaves_a_cluster_that_forms() {
-    for witness in [WitnessShape::None, WitnessShape::Share] {
+    for model in [
+        QuorumModel::NodeMajority,
+        QuorumModel::NodeAndFileShareMajority,
+    ] {
         for (evicted, after) in [1, 2]
             .into_iter()
             .flat_map(|it| (0..60).map(move |ms| (it, ms)))
         {
             let mut world = formed(&Shape {
                 nodes: 2,
-                witness,
+                model,
                 ..Shape::default()
             });
             let (node, other) = (node(evicted), node(3 - evicted));
@@ -235,7 +240,7 @@ fn an_eviction_that_its_other_member_cannot_write_leaves_a_cluster_that_forms() 
                 .unwrap();
             runs(&mut world, 300);
             let ready = world.snapshot(other).is_some_and(|it| it.ready);
-            assert!(ready, "without node {evicted}, {witness:?}, {after} ms");
+            assert!(ready, "without node {evicted}, {model:?}, {after} ms");
             assert_sound(&world);
         }
     }

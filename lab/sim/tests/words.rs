@@ -181,8 +181,8 @@ scenario:
 fn a_domain_may_take_clocks_that_are_far_off_and_members_may_follow_its_own() {
     assert_eq!(run(&[], SKEWED).verdict, Verdict::Failed);
     let domain = "ad: { domain: corp.example }";
-    let patient = format!("{domain}\n  time: {{ max-skew: 15m }}");
-    assert_passes(&run(&[(domain, &patient)], SKEWED));
+    let tolerant = format!("{domain}\n  time: {{ max-skew: 15m }}");
+    assert_passes(&run(&[(domain, &tolerant)], SKEWED));
     let followed = format!("{domain}\n  time: {{ source: dc1, every: 10s }}");
     let waits = ("offset: 10m }", "offset: 10m }\n  - run: 20s");
     assert_passes(&run(&[(domain, &followed), waits], SKEWED));
@@ -262,11 +262,11 @@ scenario:
   n[2-3]: { networks: [lan], needs: { node: n1 } }",
     );
     assert_eq!(run(&[needs], waits).verdict, Verdict::Failed);
-    let patient = (
+    let tolerant = (
         "n1: { networks: [lan] }",
         "n1: { networks: [lan], health: { timeout: 60s } }",
     );
-    assert_passes(&run(&[needs, patient], waits));
+    assert_passes(&run(&[needs, tolerant], waits));
 }
 
 #[test]

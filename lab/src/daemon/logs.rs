@@ -22,7 +22,7 @@ pub(super) fn events(world: &dyn Backend, node: Option<&str>) -> Response {
             start + at.as_millis(),
             name,
             id,
-            words::notice_words(notice, names),
+            words::notice_text(notice, names),
         ))
     });
     let reader = names.node(node).and_then(|node| world.snapshot(node));

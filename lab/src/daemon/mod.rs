@@ -16,12 +16,12 @@ use std::time::Duration;
 use admin::{Operation, Request, Response, Status};
 use base::Timestamp;
 use file::model::Lab;
+use play::recovery::{self, Recovery};
 use play::{Backend, Expecting, Session};
 
 use crate::Live;
 use crate::capacity::Capacity;
 use crate::live::asking::WAIT_MAX;
-use crate::recovery::{self, Recovery};
 use crate::regroup::{REGROUP_MAX, holds_up};
 use pending::{Failure, Pending};
 pub(crate) use socket::{Call, listen};
@@ -129,7 +129,9 @@ impl Daemon {
     fn turn(&mut self, limit: Timestamp) -> bool {
         let until = self.due(limit);
         self.session.run_to_change(until);
-        self.recovery.take_if(|it| !it.go_on(&mut self.session));
+        let is_starting = self.session.world().is_starting();
+        self.recovery
+            .take_if(|it| !it.poll(&mut self.session, is_starting));
         self.release_held();
         while let Some(call) = self.session.world_mut().next_call() {
             if call.request == Request::Down {
@@ -206,7 +208,13 @@ impl Daemon {
             Request::Fault { fault } => self.fault(fault)?,
             Request::Heal => self.heal(),
             Request::HealNode { node } => {
-                recovery::machine(self.session.world_mut(), node).map(|()| Response::Done)?
+                let world = self.session.world_mut();
+                let id = world.plan.names.node(node);
+                recovery::heal_machine(
+                    world,
+                    id.ok_or_else(|| format!("there is no node `{node}`"))?,
+                );
+                Response::Done
             }
             Request::EventLog { node } => logs::events(world, node.as_deref()),
             Request::ClusterLog {
@@ -264,7 +272,10 @@ impl Daemon {
     fn heal(&mut self) -> Response {
         self.session.world_mut().note_step("heal");
         self.session.heal();
-        self.recovery = Some(Recovery::begin(&mut self.session));
+        let live = self.session.world_mut();
+        let speed = live.speed();
+        self.recovery = Some(Recovery::begin(live, speed));
+        live.end_hangs();
         Response::Done
     }
 

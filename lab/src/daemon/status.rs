@@ -97,7 +97,7 @@ fn node(live: &Live, seen: &Observation, member: &plan::Member) -> NodeStatus {
         });
     NodeStatus {
         name: member.machine.name.clone(),
-        machine: machine_state(live.life(member.id)),
+        machine: machine_state(live.run_state(member.id)),
         state: known.map(state).map(NodeState::from_label),
         quorate: known.is_some_and(|it| it.quorate),
         process: live.process_of(member.id),
@@ -167,17 +167,6 @@ fn disks(live: &Live, seen: &Observation) -> Vec<DiskStatus> {
 }
 
 fn faults(live: &Live) -> Vec<String> {
-    use play::log::{What, WorldEvent};
-    let names = &live.plan.names;
-    let mut standing: Vec<(surroundings::FaultId, String)> = Vec::new();
-    for entry in live.log.entries() {
-        match &entry.what {
-            What::World(WorldEvent::Fault(id, _)) => {
-                standing.push((*id, play::words::event(entry, names).text));
-            }
-            What::World(WorldEvent::Healed(id)) => standing.retain(|(it, _)| it != id),
-            _ => {}
-        }
-    }
-    standing.into_iter().map(|(_, text)| text).collect()
+    let text = |(_, entry)| play::words::event(entry, &live.plan.names).text;
+    live.log.active_faults().into_iter().map(text).collect()
 }

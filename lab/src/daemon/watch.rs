@@ -74,8 +74,8 @@ impl Watch {
     pub(super) fn serve(&mut self, session: &mut Session) -> bool {
         let now = session.world().now();
         if let Some((inquiry, at)) = self.asked.take() {
-            let patiently = now < at + OTHERS_MAX;
-            match session.learned(&inquiry, patiently) {
+            let waits_for_all = now < at + OTHERS_MAX;
+            match session.learned(&inquiry, waits_for_all) {
                 Some(document) => {
                     session.forget(inquiry);
                     return self.respond(Ok(document));

@@ -16,8 +16,8 @@ use rhs::family;
 use rhs::launch::remote;
 use rustix::process::{Pid, Signal, WaitOptions, wait};
 
+use super::protocol::{self, AgentCommand, Hello};
 use super::relay;
-use super::words::{self, Hello, Order};
 use crate::local;
 use crate::programs::Programs;
 
@@ -59,9 +59,9 @@ pub fn run_machine(options: MachineOptions) -> io::Result<()> {
     let lab = UnixStream::connect(&options.lab)?;
     let hello = Hello {
         machine: options.name.clone(),
-        life: None,
+        incarnation: None,
     };
-    words::say(&lab, &hello)?;
+    protocol::say(&lab, &hello)?;
     let mut agent = Agent {
         options,
         beside,
@@ -73,13 +73,13 @@ pub fn run_machine(options: MachineOptions) -> io::Result<()> {
     };
     let mut answers = lab.try_clone()?;
     for line in BufReader::new(lab).lines() {
-        let Ok(order) = line.and_then(|line| Ok(serde_json::from_str(&line)?)) else {
+        let Ok(agent_command) = line.and_then(|line| Ok(serde_json::from_str(&line)?)) else {
             break;
         };
-        if order == Order::Die {
+        if agent_command == AgentCommand::Die {
             break;
         }
-        agent.obey(order);
+        agent.execute(agent_command);
         answers.write_all(b"\n")?;
     }
     agent.die();
@@ -110,14 +110,15 @@ fn run_beside(arguments: &[String]) -> io::Result<Option<Pid>> {
         .stdout(Stdio::piped());
     // Without the mark of the node's processes, because it outlives the service.
     let mut child = command.env(family::NODE, "").spawn()?;
-    let said = child.stdout.take();
-    let mut said = BufReader::new(said.ok_or_else(|| io::Error::other("it has no output"))?);
+    let part_output = child.stdout.take();
+    let mut part_output =
+        BufReader::new(part_output.ok_or_else(|| io::Error::other("it has no output"))?);
     let mut ready = String::new();
-    if said.read_line(&mut ready)? == 0 {
+    if part_output.read_line(&mut ready)? == 0 {
         return Err(io::Error::other("the machine's adapters cannot be made"));
     }
     thread::spawn(move || {
-        let _ended = io::copy(&mut said, &mut io::sink());
+        let _ended = io::copy(&mut part_output, &mut io::sink());
         // Nothing is left on a machine whose first process ends.
         std::process::exit(1);
     });
@@ -132,46 +133,46 @@ struct Agent {
 }
 
 impl Agent {
-    fn obey(&mut self, order: Order) {
-        match order {
-            Order::Start {
-                life,
+    fn execute(&mut self, agent_command: AgentCommand) {
+        match agent_command {
+            AgentCommand::Start {
+                incarnation,
                 arguments,
                 environment,
                 log,
             } => {
-                if let Err(error) = self.start(life, &arguments, environment, &log) {
+                if let Err(error) = self.start(incarnation, &arguments, environment, &log) {
                     tracing::error!("{} cannot be started: {error}", self.options.name);
                 }
             }
-            Order::Stop => self.programs.signal_part(Signal::TERM),
-            Order::Pause => {
+            AgentCommand::Stop => self.programs.signal_part(Signal::TERM),
+            AgentCommand::Pause => {
                 self.programs.pause();
                 family::signal(&self.beside, Signal::STOP);
             }
-            Order::Resume => {
+            AgentCommand::Resume => {
                 family::signal(&self.beside, Signal::CONT);
                 self.programs.resume();
             }
-            Order::Kill => self.kill(),
-            // Whoever takes orders has seen to it.
-            Order::Die => {}
+            AgentCommand::Kill => self.kill(),
+            // Whoever takes commands has seen to it.
+            AgentCommand::Die => {}
         }
     }
 
     fn start(
         &mut self,
-        life: u64,
+        incarnation: u64,
         arguments: &[String],
         environment: Vec<(String, String)>,
         log: &PathBuf,
     ) -> io::Result<()> {
-        let voice = UnixStream::connect(&self.options.lab)?;
+        let output = UnixStream::connect(&self.options.lab)?;
         let hello = Hello {
             machine: self.options.name.clone(),
-            life: Some(life),
+            incarnation: Some(incarnation),
         };
-        words::say(&voice, &hello)?;
+        protocol::say(&output, &hello)?;
         let errors = File::options().create(true).append(true).open(log)?;
         let program = std::env::current_exe()?;
         let mut command: Command = local::bound_to_this(&program);
@@ -179,7 +180,7 @@ impl Agent {
             .args(arguments)
             .envs(environment)
             .stdin(Stdio::null())
-            .stdout(OwnedFd::from(voice))
+            .stdout(OwnedFd::from(output))
             .stderr(errors);
         self.programs.part = Some(command.spawn()?);
         Ok(())

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use super::engine::Engine;
 use super::line::Line;
-use super::words::Order;
+use super::protocol::AgentCommand;
 use crate::LabError;
 use crate::machine::{Activity, Machine, Part};
 
@@ -18,7 +18,7 @@ use crate::machine::{Activity, Machine, Part};
 pub(super) const START_MAX: Duration = Duration::from_secs(60);
 /// How soon an engine is asked again that did not start a machine.
 const START_AGAIN: Duration = Duration::from_secs(1);
-/// How long its own end may take; then the engine's word counts.
+/// How long its own end may take; then the engine's answer counts.
 const DIE_MAX: Duration = Duration::from_secs(1);
 /// How long killing a part may take.
 const KILL_MAX: Duration = Duration::from_secs(10);
@@ -77,7 +77,7 @@ fn work(engine: &Engine, container: &str, due: &Receiver<Job>) {
                     // The lab hears of it by the machine that does not go.
                     tracing::error!("{error}");
                 }
-                let _impatient = killed.send(());
+                let _ignored = killed.send(());
                 due.recv().ok()
             }
         };
@@ -110,15 +110,15 @@ impl Machine for Container {
     /// The machine ends itself, which takes a moment, and the engine makes sure of it, which takes
     /// longer.
     fn power_off(&mut self) {
-        self.line.next_life();
+        self.line.next_incarnation();
         self.line.expect_end();
         let (killed, is_killed) = mpsc::channel();
         if !self.frozen {
-            self.line.give(&Order::Die);
+            self.line.give(&AgentCommand::Die);
         }
         self.ask(Job::Kill(killed));
         if self.frozen || !self.line.ended(DIE_MAX) {
-            let _impatient = is_killed.recv_timeout(ENGINE_KILL_MAX);
+            let _ignored = is_killed.recv_timeout(ENGINE_KILL_MAX);
         }
         (self.frozen, self.is_paused) = (false, false);
     }
@@ -128,34 +128,34 @@ impl Machine for Container {
         self.ask(Job::Start);
         let text = |it: &std::ffi::OsString| it.to_string_lossy().into_owned();
         let marks = part.environment.iter();
-        let order = Order::Start {
-            life: self.line.next_life(),
+        let agent_command = AgentCommand::Start {
+            incarnation: self.line.next_incarnation(),
             arguments: part.arguments.iter().map(text).collect(),
             environment: marks
                 .map(|(name, value)| ((*name).to_owned(), value.clone()))
                 .collect(),
             log: part.log.clone(),
         };
-        Ok(Box::new(Voice {
+        Ok(Box::new(PartOutput {
             line: Arc::clone(&self.line),
-            order,
+            agent_command,
             stream: None,
         }))
     }
 
     fn stop(&mut self) {
-        self.line.give(&Order::Stop);
+        self.line.give(&AgentCommand::Stop);
     }
 
     fn kill(&mut self) {
-        self.line.next_life();
-        self.line.obeyed(&Order::Kill, KILL_MAX);
+        self.line.next_incarnation();
+        self.line.executed(&AgentCommand::Kill, KILL_MAX);
     }
 
     fn set_frozen(&mut self, frozen: bool) -> Result<(), LabError> {
         if frozen {
             // The freezer would wait for ever for a program that waits for the frozen part.
-            let is_stopped = self.frozen || self.line.obeyed(&Order::Pause, KILL_MAX);
+            let is_stopped = self.frozen || self.line.executed(&AgentCommand::Pause, KILL_MAX);
             // Even so one may still wait for its disk. It stops when it wakes, by the signal.
             match self.engine.pause(&self.name) {
                 Err(why) if is_stopped => tracing::warn!("{why}"),
@@ -166,7 +166,7 @@ impl Machine for Container {
                 self.engine.unpause(&self.name)?;
             }
             self.frozen = false;
-            self.line.obeyed(&Order::Resume, KILL_MAX);
+            self.line.executed(&AgentCommand::Resume, KILL_MAX);
         }
         self.is_paused = frozen;
         Ok(())
@@ -197,19 +197,21 @@ impl Machine for Container {
     }
 }
 
-/// What a life of a part says. Whoever listens first waits until it has begun.
+/// What an incarnation of a part says. Whoever listens first waits until it has begun.
 #[derive(Debug)]
-struct Voice {
+struct PartOutput {
     line: Arc<Line>,
-    order: Order,
+    agent_command: AgentCommand,
     stream: Option<UnixStream>,
 }
 
-impl Read for Voice {
+impl Read for PartOutput {
     fn read(&mut self, bytes: &mut [u8]) -> io::Result<usize> {
         let stream = match &mut self.stream {
             Some(stream) => stream,
-            None => self.stream.insert(self.line.begin(&self.order, START_MAX)?),
+            None => self
+                .stream
+                .insert(self.line.begin(&self.agent_command, START_MAX)?),
         };
         stream.read(bytes)
     }

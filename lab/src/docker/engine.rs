@@ -1,7 +1,7 @@
 //! The container engine, asked one thing after another, each within a time of its own.
 //!
-//! Docker and Podman speak the same words on a Unix socket. An engine on another computer is of no
-//! use here: machines and the lab talk over sockets in the lab's folder.
+//! Docker and Podman speak the same protocol on a Unix socket. An engine on another computer is of
+//! no use here: machines and the lab talk over sockets in the lab's folder.
 
 use std::collections::HashMap;
 use std::fs;
@@ -233,14 +233,14 @@ impl Engine {
     fn run<T>(
         &self,
         what: &str,
-        patience: Duration,
+        timeout: Duration,
         call: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, LabError> {
-        let limited = async { tokio::time::timeout(patience, call).await };
+        let limited = async { tokio::time::timeout(timeout, call).await };
         let why = match self.runtime.block_on(limited) {
             Ok(Ok(done)) => return Ok(done),
             Ok(Err(error)) => reason(error),
-            Err(_) => format!("it did not answer within {} s", patience.as_secs()),
+            Err(_) => format!("it did not answer within {} s", timeout.as_secs()),
         };
         Err(self.error(what, why))
     }

@@ -1,4 +1,5 @@
-//! The lab's lines to its machines: over one it gives orders, over others it hears lives of parts.
+//! The lab's lines to its machines: over one it gives commands, over others it hears incarnations
+//! of parts.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader};
@@ -8,7 +9,7 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use super::words::{self, Order};
+use super::protocol::{self, AgentCommand};
 use crate::machine::{MachineId, Power};
 
 /// The lab's line to one machine.
@@ -20,27 +21,27 @@ pub(crate) struct Line {
 
 #[derive(Debug, Default)]
 struct State {
-    /// Takes orders; absent while the machine has no power.
-    orders: Option<UnixStream>,
-    /// Orders that were carried out on this connection.
+    /// Takes commands; absent while the machine has no power.
+    commands: Option<UnixStream>,
+    /// Commands that were carried out on this connection.
     done: u64,
-    /// Orders that were given on this connection.
+    /// Commands that were given on this connection.
     given: u64,
-    /// Lives that have begun to speak.
+    /// Incarnations that have begun to speak.
     voices: BTreeMap<u64, UnixStream>,
-    /// The life that is wanted; an order to start another one comes too late.
-    life: u64,
+    /// The incarnation that is wanted; a command to start another one comes too late.
+    incarnation: u64,
     /// The machine's end is the lab's own doing.
     is_ending: bool,
 }
 
 impl Line {
-    /// A life is wanted; those before it are not any more.
-    pub(crate) fn next_life(&self) -> u64 {
+    /// An incarnation is wanted; those before it are not any more.
+    pub(crate) fn next_incarnation(&self) -> u64 {
         let mut state = self.lock();
-        state.life += 1;
+        state.incarnation += 1;
         state.voices.clear();
-        state.life
+        state.incarnation
     }
 
     /// From now on the end of the machine is no news.
@@ -48,56 +49,60 @@ impl Line {
         self.lock().is_ending = true;
     }
 
-    /// Gives an order, and waits so long until it is carried out; whether it was.
-    pub(crate) fn obeyed(&self, order: &Order, patience: Duration) -> bool {
+    /// Gives a command, and waits so long until it is carried out; whether it was.
+    pub(crate) fn executed(&self, agent_command: &AgentCommand, timeout: Duration) -> bool {
         let mut state = self.lock();
-        let Ok(number) = state.give(order) else {
+        let Ok(number) = state.give(agent_command) else {
             return false;
         };
-        let obeyed = |state: &State| state.orders.is_none() || state.done >= number;
-        let state = self.wait(state, patience, obeyed);
+        let executed = |state: &State| state.commands.is_none() || state.done >= number;
+        let state = self.wait(state, timeout, executed);
         state.done >= number
     }
 
-    /// Gives an order; the machine may have no power.
-    pub(crate) fn give(&self, order: &Order) {
-        let _no_power = self.lock().give(order);
+    /// Gives a command; the machine may have no power.
+    pub(crate) fn give(&self, agent_command: &AgentCommand) {
+        let _no_power = self.lock().give(agent_command);
     }
 
     /// Waits until the machine has power; whether it has.
-    pub(crate) fn begun(&self, patience: Duration) -> bool {
+    pub(crate) fn begun(&self, timeout: Duration) -> bool {
         let state = self.lock();
-        self.wait(state, patience, |it| it.orders.is_some())
-            .orders
+        self.wait(state, timeout, |it| it.commands.is_some())
+            .commands
             .is_some()
     }
 
     /// Waits until the machine has ended; whether it has.
-    pub(crate) fn ended(&self, patience: Duration) -> bool {
+    pub(crate) fn ended(&self, timeout: Duration) -> bool {
         let state = self.lock();
-        self.wait(state, patience, |it| it.orders.is_none())
-            .orders
+        self.wait(state, timeout, |it| it.commands.is_none())
+            .commands
             .is_none()
     }
 
-    /// Has a life started once the machine has power; returns what it says.
-    pub(crate) fn begin(&self, order: &Order, patience: Duration) -> io::Result<UnixStream> {
-        let Order::Start { life, .. } = order else {
+    /// Has an incarnation started once the machine has power; returns what it says.
+    pub(crate) fn begin(
+        &self,
+        agent_command: &AgentCommand,
+        timeout: Duration,
+    ) -> io::Result<UnixStream> {
+        let AgentCommand::Start { incarnation, .. } = agent_command else {
             return Err(io::Error::other("this order starts nothing"));
         };
-        let until = Instant::now() + patience;
+        let until = Instant::now() + timeout;
         let state = self.lock();
-        let wanted = |state: &State| state.life == *life;
-        let mut state = self.wait(state, patience, |it| it.orders.is_some() || !wanted(it));
+        let wanted = |state: &State| state.incarnation == *incarnation;
+        let mut state = self.wait(state, timeout, |it| it.commands.is_some() || !wanted(it));
         if !wanted(&state) {
             return Err(io::Error::other("the machine has lost its power"));
         }
-        state.give(order)?;
+        state.give(agent_command)?;
         let left = until.saturating_duration_since(Instant::now());
-        let speaks = |it: &State| it.voices.contains_key(life) || it.orders.is_none();
+        let speaks = |it: &State| it.voices.contains_key(incarnation) || it.commands.is_none();
         let mut state = self.wait(state, left, |it| speaks(it) || !wanted(it));
-        let voice = state.voices.remove(life);
-        voice.ok_or_else(|| io::Error::other("the machine did not start its process"))
+        let output = state.voices.remove(incarnation);
+        output.ok_or_else(|| io::Error::other("the machine did not start its process"))
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -112,28 +117,28 @@ impl Line {
     fn wait<'a>(
         &'a self,
         state: MutexGuard<'a, State>,
-        patience: Duration,
+        timeout: Duration,
         until: impl Fn(&State) -> bool,
     ) -> MutexGuard<'a, State> {
         let waited = self
             .changed
-            .wait_timeout_while(state, patience, |state| !until(state));
+            .wait_timeout_while(state, timeout, |state| !until(state));
         waited.unwrap_or_else(PoisonError::into_inner).0
     }
 
-    /// Serves a connection that takes orders, until the machine ends.
+    /// Serves a connection that takes commands, until the machine ends.
     fn serve(&self, stream: UnixStream, power: impl Fn(bool)) -> io::Result<()> {
         let answers = BufReader::new(stream.try_clone()?);
         self.change(|state| {
             (state.given, state.done, state.is_ending) = (0, 0, false);
-            state.orders = Some(stream);
+            state.commands = Some(stream);
         });
         power(true);
         for _done in answers.lines().map_while(Result::ok) {
             self.change(|state| state.done += 1);
         }
         let expected = self.lock().is_ending;
-        self.change(|state| state.orders = None);
+        self.change(|state| state.commands = None);
         if !expected {
             power(false);
         }
@@ -142,11 +147,11 @@ impl Line {
 }
 
 impl State {
-    /// Gives an order; its number on this connection.
-    fn give(&mut self, order: &Order) -> io::Result<u64> {
-        let stream = self.orders.as_ref();
+    /// Gives a command; its number on this connection.
+    fn give(&mut self, agent_command: &AgentCommand) -> io::Result<u64> {
+        let stream = self.commands.as_ref();
         let stream = stream.ok_or_else(|| io::Error::other("the machine has no power"))?;
-        words::say(stream, order)?;
+        protocol::say(stream, agent_command)?;
         self.given += 1;
         Ok(self.given)
     }
@@ -174,14 +179,14 @@ pub(crate) fn listen(path: &Path, lines: Lines, power: Power) -> io::Result<()> 
 }
 
 fn serve(mut stream: UnixStream, lines: &Lines, power: &Power) -> io::Result<()> {
-    let hello = words::hello(&mut stream)?;
+    let hello = protocol::hello(&mut stream)?;
     let Some((id, line)) = lines.get(&hello.machine) else {
         return Ok(());
     };
-    match hello.life {
-        Some(life) => line.change(|state| {
-            if state.life == life {
-                state.voices.insert(life, stream);
+    match hello.incarnation {
+        Some(incarnation) => line.change(|state| {
+            if state.incarnation == incarnation {
+                state.voices.insert(incarnation, stream);
             }
         }),
         None => line.serve(stream, |on| power.tell(*id, on))?,
@@ -194,14 +199,14 @@ mod tests {
     use std::io::{Read, Write};
     use std::sync::mpsc;
 
-    use super::words::Hello;
+    use super::protocol::Hello;
     use super::*;
 
-    const PATIENCE: Duration = Duration::from_secs(5);
+    const TIMEOUT: Duration = Duration::from_secs(5);
 
-    fn order(life: u64) -> Order {
-        Order::Start {
-            life,
+    fn agent_command(incarnation: u64) -> AgentCommand {
+        AgentCommand::Start {
+            incarnation,
             arguments: vec!["node".to_owned()],
             environment: Vec::new(),
             log: "log".into(),
@@ -232,38 +237,53 @@ mod tests {
             }
         }
 
-        fn connect(&self, life: Option<u64>) -> UnixStream {
+        fn connect(&self, incarnation: Option<u64>) -> UnixStream {
             let stream = UnixStream::connect(self.folder.path().join("machines")).unwrap();
             let machine = "san".to_owned();
-            words::say(&stream, &Hello { machine, life }).unwrap();
+            protocol::say(
+                &stream,
+                &Hello {
+                    machine,
+                    incarnation,
+                },
+            )
+            .unwrap();
             stream
         }
     }
 
     #[test]
-    fn a_life_begins_once_the_machine_has_power_and_is_heard() {
+    fn an_incarnation_begins_once_the_machine_has_power_and_is_heard() {
         let bench = Bench::new();
-        let life = bench.line.next_life();
+        let incarnation = bench.line.next_incarnation();
         let line = Arc::clone(&bench.line);
-        let begun = thread::spawn(move || line.begin(&order(life), PATIENCE));
-        let orders = bench.connect(None);
-        let mut lines = BufReader::new(orders.try_clone().unwrap()).lines();
+        let begun = thread::spawn(move || line.begin(&agent_command(incarnation), TIMEOUT));
+        let commands = bench.connect(None);
+        let mut lines = BufReader::new(commands.try_clone().unwrap()).lines();
         assert!(lines.next().unwrap().unwrap().contains("start"));
-        bench.connect(Some(life)).write_all(b"hello").unwrap();
-        let mut said = String::new();
-        let mut voice = begun.join().unwrap().unwrap();
-        voice.read_to_string(&mut said).unwrap();
-        assert_eq!(said, "hello");
+        bench
+            .connect(Some(incarnation))
+            .write_all(b"hello")
+            .unwrap();
+        let mut part_output = String::new();
+        let mut output = begun.join().unwrap().unwrap();
+        output.read_to_string(&mut part_output).unwrap();
+        assert_eq!(part_output, "hello");
         assert_eq!(bench.heard.recv().unwrap(), (MachineId::Array(0), true));
     }
 
     #[test]
-    fn a_life_that_is_no_longer_wanted_does_not_begin() {
+    fn an_incarnation_that_is_no_longer_wanted_does_not_begin() {
         let bench = Bench::new();
-        let life = bench.line.next_life();
-        bench.line.next_life();
-        let _orders = bench.connect(None);
-        assert!(bench.line.begin(&order(life), PATIENCE).is_err());
+        let incarnation = bench.line.next_incarnation();
+        bench.line.next_incarnation();
+        let _commands = bench.connect(None);
+        assert!(
+            bench
+                .line
+                .begin(&agent_command(incarnation), TIMEOUT)
+                .is_err()
+        );
     }
 
     #[test]
@@ -272,27 +292,27 @@ mod tests {
         drop(bench.connect(None));
         assert!(bench.heard.recv().unwrap().1);
         assert!(!bench.heard.recv().unwrap().1);
-        let orders = bench.connect(None);
+        let commands = bench.connect(None);
         assert!(bench.heard.recv().unwrap().1);
         bench.line.expect_end();
-        drop(orders);
-        assert!(bench.line.ended(PATIENCE));
+        drop(commands);
+        assert!(bench.line.ended(TIMEOUT));
         assert!(bench.heard.try_recv().is_err());
     }
 
     #[test]
     fn an_order_is_obeyed_when_the_machine_says_so_and_not_without_power() {
         let bench = Bench::new();
-        assert!(!bench.line.obeyed(&Order::Kill, PATIENCE));
-        let orders = bench.connect(None);
+        assert!(!bench.line.executed(&AgentCommand::Kill, TIMEOUT));
+        let commands = bench.connect(None);
         bench.heard.recv().unwrap();
         let machine = thread::spawn(move || {
-            let mut answers = orders.try_clone().unwrap();
-            let first = BufReader::new(orders).lines().next();
+            let mut answers = commands.try_clone().unwrap();
+            let first = BufReader::new(commands).lines().next();
             answers.write_all(b"\n").unwrap();
             first
         });
-        assert!(bench.line.obeyed(&Order::Kill, PATIENCE));
+        assert!(bench.line.executed(&AgentCommand::Kill, TIMEOUT));
         assert!(machine.join().unwrap().is_some());
     }
 }

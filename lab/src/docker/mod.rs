@@ -15,12 +15,12 @@ mod image_ledger;
 mod inject;
 mod line;
 mod listing;
+mod protocol;
 mod pull;
 pub(crate) mod relay;
 mod saved;
 mod spec;
 mod sweep;
-mod words;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;

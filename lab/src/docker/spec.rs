@@ -138,8 +138,8 @@ impl Spec<'_> {
         let (lab, wanted) = (self.lab, self.wanted);
         let path = |path: PathBuf| path.display().to_string();
         let socket = |array: usize| path(portal_socket(&lab.sockets(), array));
-        let mut words = vec!["machine".to_owned(), wanted.name.clone()];
-        let mut add = |flag: &str, value| words.extend([flag.to_owned(), value]);
+        let mut protocol = vec!["machine".to_owned(), wanted.name.clone()];
+        let mut add = |flag: &str, value| protocol.extend([flag.to_owned(), value]);
         add("--lab", path(lab.sockets().join(MACHINES)));
         let reach = |array| format!("{}={}", portal(array), socket(array));
         match wanted.id {
@@ -162,15 +162,15 @@ impl Spec<'_> {
             add("--commands", path(socket));
         }
         if self.docker_options.adapters {
-            words.push("--".to_owned());
+            protocol.push("--".to_owned());
             let agent = match wanted.id {
                 MachineId::Node(node) => nics::agent_arguments(lab, &wanted.name, node.index()),
                 MachineId::Other(station) => nics::agent_arguments(lab, &wanted.name, station),
                 MachineId::Array(array) => nics::array_arguments(lab, &wanted.name, portal(array)),
             }?;
-            words.extend(agent.iter().map(|it| it.to_string_lossy().into_owned()));
+            protocol.extend(agent.iter().map(|it| it.to_string_lossy().into_owned()));
         }
-        Ok(words)
+        Ok(protocol)
     }
 
     fn labels(&self) -> HashMap<String, String> {

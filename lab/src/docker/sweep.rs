@@ -123,6 +123,6 @@ fn lab_below(listed: &Listed, root: &Path) -> Option<Uid> {
     let uid = lab_of(listed)?;
     let of = listed.label(ROOT_LABEL).map(PathBuf::from);
     let elsewhere = of.filter(|it| it != root);
-    let lives = elsewhere.is_some_and(|it| LabFolder::of(&it, uid.clone()).path().exists());
-    (!lives).then_some(uid)
+    let is_running = elsewhere.is_some_and(|it| LabFolder::of(&it, uid.clone()).path().exists());
+    (!is_running).then_some(uid)
 }

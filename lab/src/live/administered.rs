@@ -9,7 +9,6 @@ use bottom::txlog::FileName;
 use file::model::DatabaseDamage;
 use middle::database::Hive;
 use middle::settings::NodeSettings;
-use node::NodeSnapshot;
 use play::{Backend, machines};
 use surroundings::damage::damaged;
 use top::api::{AdminCommand, AdminReply};
@@ -83,22 +82,22 @@ impl Live {
         }
     }
 
-    /// An answer may come before the snapshot of what it is about, and before the life that the
-    /// eviction has ended is over.
+    /// An answer may come before the snapshot of what it is about, and before the incarnation that
+    /// the eviction has ended is over.
     pub(super) fn set_up_once_shown(&mut self, asked: NodeId, node: NodeId, until: Timestamp) {
-        let has = |it: &NodeSnapshot| has_node(&it.hive, node);
-        let shown = self.snapshot(asked).is_some_and(has);
+        let shown = self.snapshot(asked).filter(|it| has_node(&it.hive, node));
         let over = self.machine(node).is_some_and(|machine| !machine.runs);
-        if !(shown && over) && self.now() < until {
+        if !(shown.is_some() && over) && self.now() < until {
             let again = Later::SetUp { asked, node, until };
             return self.do_later(SHOWN_EVERY, again);
         }
-        if !shown {
+        let Some(snapshot) = shown else {
             let name = self.state.plan.names.of_node(node);
             let why = format!("{name} was not set up: the node that was asked does not show it");
             return self.note_step(&why);
-        }
-        self.set_up(asked, node);
+        };
+        let image = middle::database::image(&snapshot.hive, snapshot.tag);
+        machines::set_up(self, node, &image);
     }
 
     /// Something happens to the files of a node's cluster database.
@@ -119,14 +118,6 @@ impl Live {
             fs::write(&path, content).map_err(LabError::path("write to", &path))?;
         }
         Ok(())
-    }
-
-    fn set_up(&mut self, asked: NodeId, node: NodeId) {
-        let Some(snapshot) = self.snapshot(asked) else {
-            return;
-        };
-        let image = middle::database::image(&snapshot.hive, snapshot.tag);
-        machines::set_up(self, node, &image);
     }
 }
 

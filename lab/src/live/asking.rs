@@ -36,7 +36,7 @@ impl Live {
         let Some(path) = self.server(node).map(|server| server.control().to_owned()) else {
             return;
         };
-        let patience = match command {
+        let timeout = match command {
             AdminCommand::AwaitTask { .. } => WAIT_MAX,
             _ if self.is_kept && command.is_read() => READ_MAX,
             _ => ANSWER_MAX,
@@ -47,7 +47,7 @@ impl Live {
         };
         let sender = self.sender.clone();
         thread::spawn(move || {
-            let heard = match control::ask(&path, &Request::Admin { request, command }, patience) {
+            let heard = match control::ask(&path, &Request::Admin { request, command }, timeout) {
                 Ok(Answer::Admin(reply)) => {
                     changed.iter().for_each(Heard::catch_up);
                     Input::Replied(request, reply)
@@ -82,13 +82,13 @@ impl Live {
         self.heard_reply(request, reply);
     }
 
-    /// Takes an answer as the last word, unless it is one that passes with a regroup.
+    /// Takes an answer as final, unless it is one that passes with a regroup.
     pub(super) fn heard_reply(&mut self, request: RequestId, reply: AdminReply) {
         let Some(asked) = self.state.asked.get(&request) else {
             return;
         };
-        let is_patient = self.is_kept && self.now() < asked.at + REGROUP_MAX;
-        let again = is_patient && may_ask_again(&reply, &asked.command);
+        let may_retry = self.is_kept && self.now() < asked.at + REGROUP_MAX;
+        let again = may_retry && may_ask_again(&reply, &asked.command);
         let is_open = matches!(reply, AdminReply::Refused { definite, .. } if !definite);
         if self.is_kept && is_open && !asked.command.is_read() {
             self.may_be_done.insert(request);

@@ -70,7 +70,7 @@ impl Backend for Live {
         if let Some(event) = self.in_history(&event) {
             self.checks.history.record(now, event);
         }
-        tracing::info!("{}", words::world_words(&event, &self.state.plan.names));
+        tracing::info!("{}", words::world_text(&event, &self.state.plan.names));
         self.state.log.world(now, event);
     }
 

@@ -90,8 +90,8 @@ impl Live {
         if !self.folder.launch_file(name).exists() {
             return Err("the machine has no container; use `--expose tun`".to_owned());
         }
-        let words = ["sh", "-c", line].map(str::to_owned).to_vec();
-        let launch = self.folder.launch(name, words);
+        let argv = ["sh", "-c", line].map(str::to_owned).to_vec();
+        let launch = self.folder.launch(name, argv);
         let launch = launch.map_err(|why| why.to_string())?;
         let mut process = launch.command(&self.options.program);
         process.process_group(0).stdin(Stdio::null());

@@ -253,7 +253,7 @@ impl Carrier {
             }
         }
         let mut switch = self.fabric.lock();
-        // A later life of the machine may have its own by now.
+        // A later incarnation of the machine may have its own by now.
         let ports = &mut switch.ports;
         if ports
             .get(&station)

@@ -43,7 +43,7 @@ pub(super) fn poll(
                 }
             }
             if let Ok(asker) = asker {
-                let _impatient = asker.send(());
+                let _ignored = asker.send(());
             }
         }
     });

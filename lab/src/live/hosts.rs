@@ -190,7 +190,7 @@ impl Live {
         self.count_runs();
     }
 
-    /// What a resource asks for; an error is the product's number.
+    /// What a resource asks for; an error is the Windows number.
     fn serve(
         &mut self,
         node: NodeId,

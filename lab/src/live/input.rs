@@ -20,16 +20,16 @@ pub(crate) struct ConnectionId(pub(crate) u64);
 /// Something that happened.
 #[derive(Debug)]
 pub(crate) enum Input {
-    /// A life of a node said something.
+    /// An incarnation of a node said something.
     Record {
         node: NodeId,
-        life: u32,
-        said: Box<Record>,
+        incarnation: u32,
+        record: Box<Record>,
     },
-    /// A life of a node has ended.
+    /// An incarnation of a node has ended.
     Ended {
         node: NodeId,
-        life: u32,
+        incarnation: u32,
         at: Timestamp,
     },
     /// A node asks the file server of the witness share for something.
@@ -61,15 +61,15 @@ pub(crate) enum Input {
     /// A machine has lost or got power without the lab's doing.
     Power(MachineId, bool),
     /// The agent behind a machine's adapters has ended.
-    NicEnded { station: usize, life: u32 },
+    NicEnded { station: usize, incarnation: u32 },
     /// A background client has looked.
     Looked { name: String, look: Look },
     /// The mount service has something for the timeline.
     MountEvent(String),
     /// A shell command has ended, at this time.
     CommandEnded(CommandId, Timestamp, Box<Finished>),
-    /// A life of a target process listens.
-    TargetReady { place: usize, life: u32 },
-    /// A life of a target process has ended.
-    TargetEnded { place: usize, life: u32 },
+    /// An incarnation of a target process listens.
+    TargetReady { place: usize, incarnation: u32 },
+    /// An incarnation of a target process has ended.
+    TargetEnded { place: usize, incarnation: u32 },
 }

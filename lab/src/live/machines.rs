@@ -141,7 +141,7 @@ impl Live {
         Ok(())
     }
 
-    /// Starts a life of a node's cluster service.
+    /// Starts an incarnation of a node's cluster service.
     fn launch(&mut self, node: NodeId) -> Result<(), LabError> {
         let nic = self.sockets_of(node.index());
         let start = Start {
@@ -169,11 +169,11 @@ impl Live {
         Ok(())
     }
 
-    /// The process of a life is gone.
-    pub(super) fn life_ended(&mut self, node: NodeId, life: u32, at: Timestamp) {
+    /// The process of an incarnation is gone.
+    pub(super) fn incarnation_ended(&mut self, node: NodeId, incarnation: u32, at: Timestamp) {
         if self
             .machine(node)
-            .is_some_and(|machine| machine.life == life && machine.runs)
+            .is_some_and(|machine| machine.incarnation == incarnation && machine.runs)
         {
             let halted = self.servers[node.index()].halted;
             self.checks.history.record(at, Event::Ended(node));

@@ -85,7 +85,7 @@ pub enum Backend {
 }
 
 impl Backend {
-    /// Its word.
+    /// Its name.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -172,7 +172,7 @@ pub struct Live {
     failures: Vec<applications::Reported>,
     /// Absent without mounted disks.
     mounts: Option<crate::mounts::Mounts>,
-    /// Somebody gives orders from outside.
+    /// Somebody gives commands from outside.
     is_kept: bool,
     /// Entered while the lab exists, on the thread that drives it.
     _span: tracing::span::EnteredSpan,

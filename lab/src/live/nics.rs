@@ -39,7 +39,7 @@ pub(super) struct Nic {
     station: usize,
     child: Option<Child>,
     /// Which start of it this is; what an earlier one said late is dropped.
-    life: u32,
+    incarnation: u32,
     namespace: PathBuf,
     sockets: Sockets,
     /// What its agent is started with.
@@ -110,16 +110,16 @@ impl Sockets {
 
     /// What the machine's cluster service is started with.
     pub(super) fn arguments(&self) -> Vec<OsString> {
-        let mut words: Vec<OsString> = vec![
+        let mut argv: Vec<OsString> = vec![
             "--fabric".into(),
             (&self.node).into(),
             "--adapters".into(),
             (&self.addresses).into(),
         ];
         if let Some(namespace) = &self.namespace {
-            words.extend(["--namespace".into(), namespace.into()]);
+            argv.extend(["--namespace".into(), namespace.into()]);
         }
-        words
+        argv
     }
 }
 
@@ -138,7 +138,7 @@ impl Nic {
             name: name.to_owned(),
             station,
             child: None,
-            life: 0,
+            incarnation: 0,
             sockets,
             arguments: agent_arguments(folder, name, station)?,
         })
@@ -165,10 +165,15 @@ impl Nic {
         let mut child = command
             .spawn()
             .map_err(|why| LabError::process(&what, why))?;
-        self.life = self.life.wrapping_add(1);
+        self.incarnation = self.incarnation.wrapping_add(1);
         let (ready, readiness) = mpsc::channel();
         if let Some(stdout) = child.stdout.take() {
-            watch((self.station, self.life), stdout, ready, inbox.clone());
+            watch(
+                (self.station, self.incarnation),
+                stdout,
+                ready,
+                inbox.clone(),
+            );
         }
         let namespace = format!("/proc/{}/ns/net", child.id());
         self.child = Some(child);
@@ -191,7 +196,7 @@ impl Nic {
             let _ended = child.kill();
             let _reaped = child.wait();
         }
-        self.life = self.life.wrapping_add(1);
+        self.incarnation = self.incarnation.wrapping_add(1);
         let _absent = fs::remove_file(&self.namespace);
     }
 
@@ -226,7 +231,7 @@ fn link(to: &Path, at: &Path) -> Result<(), LabError> {
 
 /// Hears that an agent is ready, and that it has ended.
 fn watch(
-    (station, life): (usize, u32),
+    (station, incarnation): (usize, u32),
     stdout: ChildStdout,
     ready: Sender<()>,
     inbox: Sender<Input>,
@@ -236,7 +241,10 @@ fn watch(
             let _waited = ready.send(());
         }
         drop(ready);
-        let _closing = inbox.send(Input::NicEnded { station, life });
+        let _closing = inbox.send(Input::NicEnded {
+            station,
+            incarnation,
+        });
     });
 }
 
@@ -383,8 +391,12 @@ impl Live {
     }
 
     /// An agent has ended by itself or was killed: a machine does not go on without its network.
-    pub(super) fn nic_ended(&mut self, station: usize, life: u32) {
-        let Some(nic) = self.nics.get_mut(station).filter(|it| it.life == life) else {
+    pub(super) fn nic_ended(&mut self, station: usize, incarnation: u32) {
+        let Some(nic) = self
+            .nics
+            .get_mut(station)
+            .filter(|it| it.incarnation == incarnation)
+        else {
             return;
         };
         nic.stop();

@@ -23,7 +23,7 @@ impl Live {
             }
             // Its network namespace stays, because the directory's sockets may be in it.
             if changed(Rule::Off(station)) == Some(true) {
-                // A paused container would not carry out the order.
+                // A paused container would not carry out the command.
                 if self.state.networks.has(Rule::Paused(station)) {
                     errors.extend(machine.set_frozen(false).err());
                 }

@@ -64,7 +64,7 @@ impl Live {
         let resource = all.resource_of(process).filter(|it| self.is_program(*it))?;
         let mark = all.mark(process, family::NODE)?;
         let server = self.servers.iter().find(|it| it.mark == mark)?;
-        family::lives(process).then_some((server.id, resource))
+        family::is_running(process).then_some((server.id, resource))
     }
 
     /// Kills the processes that have survived the lab, and names them. Those are the programs that
@@ -90,7 +90,7 @@ impl Live {
             is_from_a_lab
                 && !of_other_lab
                 && !self.checks.children_before.contains(it)
-                && family::lives(*it)
+                && family::is_running(*it)
         };
         let mut found: Vec<Pid> = family::children().into_iter().filter(is_ours).collect();
         if !found.is_empty() {

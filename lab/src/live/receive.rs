@@ -22,8 +22,16 @@ impl Live {
     /// Takes in what has happened.
     pub(super) fn take(&mut self, input: Input) {
         match input {
-            Input::Record { node, life, said } => self.said(node, life, *said),
-            Input::Ended { node, life, at } => self.life_ended(node, life, at),
+            Input::Record {
+                node,
+                incarnation,
+                record,
+            } => self.record(node, incarnation, *record),
+            Input::Ended {
+                node,
+                incarnation,
+                at,
+            } => self.incarnation_ended(node, incarnation, at),
             Input::Share { node, io, request } => self.share_asked(node, io, request),
             Input::Connected(id, stream) => self.connected(id, stream),
             Input::Outside(id, message, at) => self.heard(id, message, at),
@@ -46,36 +54,39 @@ impl Live {
             // Its target says so too.
             Input::Power(MachineId::Array(_), _) => {}
             Input::Power(MachineId::Other(station), on) => self.other_has_power(station, on),
-            Input::NicEnded { station, life } => self.nic_ended(station, life),
+            Input::NicEnded {
+                station,
+                incarnation,
+            } => self.nic_ended(station, incarnation),
             Input::Looked { name, look } => self.looked(&name, look),
             Input::MountEvent(text) => self.note_step(&text),
             Input::CommandEnded(id, at, finished) => self.command_ended(id, at, *finished),
-            Input::TargetReady { place, life } => self.target_ready(place, life),
-            Input::TargetEnded { place, life } => self.target_ended(place, life),
+            Input::TargetReady { place, incarnation } => self.target_ready(place, incarnation),
+            Input::TargetEnded { place, incarnation } => self.target_ended(place, incarnation),
         }
     }
 
-    fn said(&mut self, node: NodeId, life: u32, said: Record) {
+    fn record(&mut self, node: NodeId, incarnation: u32, record: Record) {
         if self
             .machine(node)
-            .is_none_or(|machine| machine.life != life)
+            .is_none_or(|machine| machine.incarnation != incarnation)
         {
             return;
         }
-        match said.what {
-            RecordKind::Notice(notice) => self.noticed(node, said.at, notice),
+        match record.what {
+            RecordKind::Notice(notice) => self.noticed(node, record.at, notice),
             RecordKind::NodeSnapshot(snapshot) => {
                 self.state.follow(&snapshot);
                 self.check(&Change::NodeSnapshot(&snapshot));
                 // A service that has halted is nothing any more, though its process still ends.
                 if self.servers[node.index()].halted.is_none() {
                     let state = Event::State(snapshot.clone());
-                    self.checks.history.record(said.at, state);
+                    self.checks.history.record(record.at, state);
                     self.state.snapshots[node.index()] = Some(*snapshot);
                 }
             }
             RecordKind::DiskRefused => self.state.changes += 1,
-            RecordKind::Sent(sent) => self.sent(node, said.at, &sent),
+            RecordKind::Sent(sent) => self.sent(node, record.at, &sent),
         }
     }
 
@@ -131,11 +142,11 @@ impl Live {
         if let Notice::ServiceStarted { incarnation } = notice {
             self.check(&Change::Started { node, incarnation });
         }
-        let said = Change::Notice {
+        let record = Change::Notice {
             node,
             notice: &notice,
         };
-        self.check(&said);
+        self.check(&record);
         let at = self.forward(at);
         self.state.log.notice(at, node, notice);
         if let Some(entry) = self

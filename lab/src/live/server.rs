@@ -30,7 +30,7 @@ pub(super) struct Server {
     machine: Box<dyn Machine>,
     /// What was due while it was frozen.
     pub(super) kept: Vec<Due>,
-    /// What the life said about its end.
+    /// What the incarnation said about its end.
     pub(super) halted: Option<HaltReason>,
     /// Links that its service believes to be down are told by the fabric; disks are told by us.
     pub(super) conditions: Vec<(DiskId, DiskCondition)>,
@@ -40,7 +40,7 @@ pub(super) struct Server {
     /// The value of [`family::NODE`] in the environment of its processes.
     pub(super) mark: String,
     faults: Option<Told>,
-    /// The lives of its service, each with what exists until the kernel closes its output.
+    /// The incarnations of its service, each with what exists until the kernel closes its output.
     outputs: Vec<(u32, Weak<()>)>,
 }
 
@@ -88,10 +88,10 @@ impl Server {
         self.machine.process()
     }
 
-    /// The lives of its service whose processes have not ended.
+    /// The incarnations of its service whose processes have not ended.
     pub(super) fn services(&self) -> impl Iterator<Item = u64> {
         let open = self.outputs.iter().filter(|(_, it)| it.strong_count() > 0);
-        open.map(|(life, _)| u64::from(*life))
+        open.map(|(incarnation, _)| u64::from(*incarnation))
     }
 
     /// What the processes of the machine do.
@@ -119,7 +119,7 @@ impl Server {
         &self.control
     }
 
-    /// Starts a life of the cluster service.
+    /// Starts an incarnation of the cluster service.
     pub(super) fn start(
         &mut self,
         state: &mut MachineState,
@@ -136,18 +136,18 @@ impl Server {
         let file = with.folder.launch_file(&self.name).display().to_string();
         part.environment.push((launch::MACHINE, file));
         part.environment.extend_from_slice(with.environment);
-        let said = self.machine.start(&part)?;
+        let record = self.machine.start(&part)?;
         let heard = self.heard.insert(Heard::new(self.control.clone())).clone();
         let is_open = hear(
             self.id,
-            state.life,
-            said,
+            state.incarnation,
+            record,
             with.clock,
             with.inbox.clone(),
             heard,
         );
         self.outputs.retain(|(_, it)| it.strong_count() > 0);
-        self.outputs.push((state.life, is_open));
+        self.outputs.push((state.incarnation, is_open));
         state.runs = true;
         state.needs = NodeSet::EMPTY;
         // The option holds for one start.
@@ -203,13 +203,13 @@ impl Server {
         Ok(arguments)
     }
 
-    /// The life is over; what is left of it is ended too.
+    /// The incarnation is over; what is left of it is ended too.
     pub(super) fn bury(&mut self) {
         self.machine.kill();
         self.faults = None;
     }
 
-    /// The machine loses its power, and the life with it.
+    /// The machine loses its power, and the incarnation with it.
     pub(super) fn power_off(&mut self) {
         self.machine.power_off();
         self.faults = None;
@@ -260,7 +260,7 @@ impl Server {
     }
 }
 
-/// The words that start a service with an option.
+/// The arguments that start a service with an option.
 fn option(mode: StartMode, names: &[String]) -> Vec<OsString> {
     match mode {
         StartMode::Normal => Vec::new(),
@@ -278,10 +278,10 @@ fn option(mode: StartMode, names: &[String]) -> Vec<OsString> {
     }
 }
 
-/// Hears what a life says until it ends. What is returned exists that long.
+/// Hears what an incarnation says until it ends. What is returned exists that long.
 fn hear(
     node: NodeId,
-    life: u32,
+    incarnation: u32,
     mut stdout: Box<dyn Read + Send>,
     clock: Clock,
     inbox: Sender<Input>,
@@ -290,22 +290,34 @@ fn hear(
     let open = Arc::new(());
     let is_open = Arc::downgrade(&open);
     thread::spawn(move || {
-        while let Ok(Some(said)) = frames::read(&mut stdout) {
-            let said = Box::new(said);
-            if inbox.send(Input::Record { node, life, said }).is_err() {
+        while let Ok(Some(record)) = frames::read(&mut stdout) {
+            let record = Box::new(record);
+            if inbox
+                .send(Input::Record {
+                    node,
+                    incarnation,
+                    record,
+                })
+                .is_err()
+            {
                 return;
             }
             heard.one_more();
         }
         drop(open);
         let at = clock.mono();
-        let _closing = inbox.send(Input::Ended { node, life, at });
+        let _closing = inbox.send(Input::Ended {
+            node,
+            incarnation,
+            at,
+        });
     });
     is_open
 }
 
 /// Removes the cluster database from a node's disk, as the clean-up after an eviction does. What
-/// its resources keep in the registry and in files stays, and so does the number of its lives.
+/// its resources keep in the registry and in files stays, and so does the number of its
+/// incarnations.
 pub(super) fn wipe(folder: &Path) -> Result<(), LabError> {
     for file in [FileName::Hive, FileName::Log] {
         let path = folder.join(file.label());

@@ -49,8 +49,8 @@ pub(crate) struct Target {
     loses_cache: bool,
     /// How often its process has ended since it listened.
     ends: u32,
-    /// Which life of its process this is; what an earlier one said late is dropped.
-    life: u32,
+    /// Which incarnation of its process this is; what an earlier one said late is dropped.
+    incarnation: u32,
     looks: Sender<Sender<()>>,
     /// When it last did not answer.
     silent_at: Cell<Option<Instant>>,
@@ -82,7 +82,7 @@ impl Lab<'_> {
     /// and the address at which it listens to whoever waits for it.
     fn run(
         &self,
-        (place, life): (usize, u32),
+        (place, incarnation): (usize, u32),
         machine: &mut dyn Machine,
         control: &Path,
         listen: SocketAddr,
@@ -98,7 +98,7 @@ impl Lab<'_> {
         };
         let (ready, readiness) = mpsc::channel();
         let stdout = machine.start(&part)?;
-        watch((place, life), stdout, ready, self.inbox.clone());
+        watch((place, incarnation), stdout, ready, self.inbox.clone());
         Ok(readiness)
     }
 
@@ -177,7 +177,7 @@ impl Target {
             disks,
             loses_cache: loss == Some(CacheLoss::PowerOff),
             ends: 0,
-            life: 0,
+            incarnation: 0,
             looks,
             silent_at: Cell::default(),
         };
@@ -196,9 +196,9 @@ impl Target {
 
     /// Starts a target that has ended, where it was; waits for nothing.
     fn restart(&mut self, lab: &Lab<'_>, place: usize) -> Result<(), LabError> {
-        let life = (place, self.life);
+        let incarnation = (place, self.incarnation);
         let machine = self.machine.as_mut();
-        lab.run(life, machine, &self.control, self.reach.from_nodes)?;
+        lab.run(incarnation, machine, &self.control, self.reach.from_nodes)?;
         Ok(())
     }
 
@@ -256,23 +256,23 @@ impl Target {
         Err(std::io::Error::other(why.to_owned()))
     }
 
-    /// A life of its process is over, and what is left of it is ended too.
+    /// An incarnation of its process is over, and what is left of it is ended too.
     fn reap(&mut self) {
         self.silent_at.set(None);
         self.machine.kill();
-        self.life = self.life.wrapping_add(1);
+        self.incarnation = self.incarnation.wrapping_add(1);
     }
 }
 
 impl Live {
-    fn target_of(&mut self, place: usize, life: u32) -> Option<&mut Target> {
+    fn target_of(&mut self, place: usize, incarnation: u32) -> Option<&mut Target> {
         let target = self.targets.get_mut(place);
-        target.filter(|it| it.life == life)
+        target.filter(|it| it.incarnation == incarnation)
     }
 
     /// A target process has died: its array has lost power, and gets it back.
-    pub(super) fn target_ended(&mut self, place: usize, life: u32) {
-        let Some(target) = self.target_of(place, life) else {
+    pub(super) fn target_ended(&mut self, place: usize, incarnation: u32) {
+        let Some(target) = self.target_of(place, incarnation) else {
             return;
         };
         target.reap();
@@ -313,8 +313,11 @@ impl Live {
     }
 
     /// A target that was started again listens.
-    pub(super) fn target_ready(&mut self, place: usize, life: u32) {
-        let Some(target) = self.target_of(place, life).filter(|it| it.life > 0) else {
+    pub(super) fn target_ready(&mut self, place: usize, incarnation: u32) {
+        let Some(target) = self
+            .target_of(place, incarnation)
+            .filter(|it| it.incarnation > 0)
+        else {
             return;
         };
         target.ends = 0;
@@ -380,7 +383,7 @@ fn lay_out(plan: &Plan, place: usize, folder: &Path) -> std::io::Result<()> {
 
 /// Passes its address on when it listens, and says that, what it logs, and when it ends.
 fn watch(
-    (place, life): (usize, u32),
+    (place, incarnation): (usize, u32),
     stdout: Box<dyn Read + Send>,
     ready: Sender<SocketAddr>,
     inbox: Sender<Input>,
@@ -394,13 +397,13 @@ fn watch(
                     .and_then(|it| it.parse().ok());
                 address.into_iter().for_each(|it| {
                     let _nobody_waits = ready.send(it);
-                    let _closing = inbox.send(Input::TargetReady { place, life });
+                    let _closing = inbox.send(Input::TargetReady { place, incarnation });
                 });
             } else if let Ok(logged) = serde_json::from_value(event) {
                 let _closing = inbox.send(Input::Reserved { place, logged });
             }
         }
-        let _closing = inbox.send(Input::TargetEnded { place, life });
+        let _closing = inbox.send(Input::TargetEnded { place, incarnation });
     });
 }
 

@@ -128,7 +128,7 @@ fn hear(name: String, stdout: impl std::io::Read + Send + 'static, inbox: Sender
 }
 
 fn read(line: &str) -> Option<Look> {
-    let said: Value = serde_json::from_str(line).ok()?;
-    let at = Duration::from_millis(said["at_ms"].as_u64()?);
-    Some((Timestamp::ZERO + at, said["answers"].as_bool()?))
+    let reported: Value = serde_json::from_str(line).ok()?;
+    let at = Duration::from_millis(reported["at_ms"].as_u64()?);
+    Some((Timestamp::ZERO + at, reported["answers"].as_bool()?))
 }

@@ -27,7 +27,7 @@ use config::Config;
 use source::Sources;
 use std::fmt;
 
-/// One place where a rule is broken, worded for the person who has to mend it.
+/// One place where a rule is broken, worded for the person who has to repair it.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Problem {
     path: String,

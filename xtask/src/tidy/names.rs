@@ -1,12 +1,13 @@
 //! Names in Rust code use the field's standard terms.
 
-use proc_macro2::{TokenStream, TokenTree};
+use proc_macro2::{Delimiter, TokenStream, TokenTree};
 
 use super::Problem;
 use super::config::Config;
 use super::source::Sources;
 
-/// Finds identifiers that contain a word of `banned-words`.
+/// Finds identifiers that contain a word of `banned-words`. Deprecated aliases of released names
+/// are left out.
 pub(super) fn check(sources: &Sources<'_>, config: &Config) -> Vec<Problem> {
     let mut problems = Vec::new();
     for (path, source) in sources.iter() {
@@ -23,13 +24,30 @@ pub(super) fn check(sources: &Sources<'_>, config: &Config) -> Vec<Problem> {
 }
 
 fn visit(tokens: TokenStream, found: &mut dyn FnMut(&str, usize)) {
-    for token in tokens {
+    let mut tokens = tokens.into_iter();
+    while let Some(token) = tokens.next() {
         match token {
+            TokenTree::Group(group) if is_about_deprecation(&group) => skip_item(&mut tokens),
             TokenTree::Group(group) => visit(group.stream(), found),
             TokenTree::Ident(name) => found(&name.to_string(), name.span().start().line),
             TokenTree::Punct(_) | TokenTree::Literal(_) => {}
         }
     }
+}
+
+/// Whether it is the attribute that deprecates an item, or that lets an item use such a one.
+fn is_about_deprecation(group: &proc_macro2::Group) -> bool {
+    let text = group.stream().to_string().replace(' ', "");
+    group.delimiter() == Delimiter::Bracket
+        && (text.starts_with("deprecated") || text.starts_with("expect(deprecated"))
+}
+
+fn skip_item(tokens: &mut impl Iterator<Item = TokenTree>) {
+    tokens.find(|token| match token {
+        TokenTree::Group(body) => body.delimiter() == Delimiter::Brace,
+        TokenTree::Punct(end) => end.as_char() == ';',
+        TokenTree::Ident(_) | TokenTree::Literal(_) => false,
+    });
 }
 
 /// The words of an identifier, in lower case and without a plural s.

@@ -85,7 +85,7 @@ impl Dialect for Pacemaker {
                 let seconds = file.partition_timeout.as_secs();
                 format!("cut_off {} {seconds} {}", word(rule), from.join(" "))
             }
-            RemoteOperation::Mend { rule, .. } => {
+            RemoteOperation::Reconnect { rule, .. } => {
                 format!(
                     "nft add table inet {0} && nft delete table inet {0}",
                     word(rule)

@@ -97,7 +97,7 @@ impl Script {
                 to: to.as_deref().map(|it| self.member(it)).transpose()?,
                 ignore_lock: *ignore_lock,
             }]),
-            other => Ok(vec![order(other, seen)?]),
+            other => Ok(vec![remote_operation(other, seen)?]),
         }
     }
 
@@ -145,8 +145,8 @@ fn own(path: &str) -> Own {
     Own::resource(group, resource)
 }
 
-/// An order about one group or resource.
-fn order(operation: &Operation, seen: &Observation) -> Result<RemoteOperation, Refusal> {
+/// A command about one group or resource.
+fn remote_operation(operation: &Operation, seen: &Observation) -> Result<RemoteOperation, Refusal> {
     Ok(match operation {
         Operation::OnlineGroup { group } => RemoteOperation::SwitchGroup(Own::group(group), true),
         Operation::OfflineGroup { group } => RemoteOperation::SwitchGroup(Own::group(group), false),

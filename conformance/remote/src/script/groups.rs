@@ -82,7 +82,7 @@ pub(super) fn dependencies(group: &str, resource: &Resource) -> Option<RemoteOpe
         .then(|| RemoteOperation::Dependencies(Own::resource(group, &resource.name), all))
 }
 
-/// Defaults are not set: they are among what is judged.
+/// Defaults are not set: they are among what is tested.
 fn group_policy(of: &Object, group: &Group) -> Vec<RemoteOperation> {
     let priority = match group.priority {
         Priority::High => Some(3000),

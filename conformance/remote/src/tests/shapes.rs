@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use base::Generation::{self, V2016, V2019};
-use conformance::{Shaped, Verdict, judge};
+use conformance::{Shaped, Verdict, run_case};
 
 use super::*;
 
@@ -113,7 +113,7 @@ fn a_tuned_setting_is_reported_and_moves_the_bound() {
     let on = Shaped(tuned(cluster(2, "disk", 2, V2022), 1000, 40).shape());
     let row = |id: &str| {
         let case = all_cases().into_iter().find(|it| it.id.ends_with(id));
-        let row = judge(&case.unwrap(), V2022, &on);
+        let row = run_case(&case.unwrap(), V2022, &on);
         assert_eq!(row.verdict, Verdict::Passed, "{row}");
         row
     };

@@ -168,7 +168,7 @@ impl Dialect for Windows {
                 ))
             ),
             RemoteOperation::Cut { rule, from, .. } => cut(rule, from),
-            RemoteOperation::Mend { rule, .. } => format!(
+            RemoteOperation::Reconnect { rule, .. } => format!(
                 "Skip-Missing {{ Remove-NetFirewallRule -DisplayName {0} }}; \
                  Skip-Missing {{ Unregister-ScheduledTask -TaskName {0} -Confirm:$false }}",
                 text(rule)

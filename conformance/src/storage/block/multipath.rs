@@ -38,11 +38,11 @@ impl Multipath {
     }
 
     fn reserve_out(&mut self, command: &ReserveOut) -> Result<Answer, String> {
-        let Some(mut words) = arguments(command) else {
+        let Some(mut argv) = arguments(command) else {
             return Ok(request::check_condition(INVALID_FIELD));
         };
-        words.push(self.map.device.path.clone());
-        answer(&self.map.shell.run(&words, &[])?)
+        argv.push(self.map.device.path.clone());
+        answer(&self.map.shell.run(&argv, &[])?)
     }
 }
 
@@ -73,13 +73,13 @@ impl Port for Multipath {
 
 impl Drop for Multipath {
     fn drop(&mut self) {
-        let words: Vec<&str> = self.restore.iter().map(String::as_str).collect();
-        let _host_is_gone = multipathd(&mut self.map.shell, &words);
+        let argv: Vec<&str> = self.restore.iter().map(String::as_str).collect();
+        let _host_is_gone = multipathd(&mut self.map.shell, &argv);
     }
 }
 
-fn multipathd(shell: &mut Shell, words: &[&str]) -> Result<String, String> {
-    let output = shell.run(&[&["multipathd"], words].concat(), &[])?;
+fn multipathd(shell: &mut Shell, argv: &[&str]) -> Result<String, String> {
+    let output = shell.run(&[&["multipathd"], argv].concat(), &[])?;
     match output.code {
         0 => Ok(output.text()),
         _ => Err(format!("{}; is it running?", output.failure("multipathd"))),
@@ -111,12 +111,12 @@ fn arguments(command: &ReserveOut) -> Option<Vec<String>> {
         PREEMPT_AND_ABORT => ("--preempt-abort", true),
         _ => return None,
     };
-    let mut words = Vec::from(["mpathpersist", "--out", action].map(String::from));
-    words.push(format!("--param-rk={:#x}", command.key));
-    words.push(format!("--param-sark={:#x}", command.other));
-    words.extend(has_type.then(|| format!("--prout-type={}", command.kind)));
-    words.extend(command.persistent.then(|| "--param-aptpl".to_owned()));
-    Some(words)
+    let mut argv = Vec::from(["mpathpersist", "--out", action].map(String::from));
+    argv.push(format!("--param-rk={:#x}", command.key));
+    argv.push(format!("--param-sark={:#x}", command.other));
+    argv.extend(has_type.then(|| format!("--prout-type={}", command.kind)));
+    argv.extend(command.persistent.then(|| "--param-aptpl".to_owned()));
+    Some(argv)
 }
 
 /// Exit codes are the `MPATH_PR_` values of `mpath_persist.h`; they keep only the sense key.

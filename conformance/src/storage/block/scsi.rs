@@ -36,16 +36,16 @@ impl Port for Scsi {
     fn send(&mut self, cdb: &[u8], data_out: &[u8], data_in_max: usize) -> Result<Answer, String> {
         // Root may send anything on a read-only handle, and closing one does not wake udev.
         let options = ["sg_raw", "--verbose", "--readonly", "--binary"];
-        let mut words = Vec::from(options.map(String::from));
-        words.push(format!("--timeout={TIMEOUT_SECONDS}"));
+        let mut argv = Vec::from(options.map(String::from));
+        argv.push(format!("--timeout={TIMEOUT_SECONDS}"));
         match (data_out.len(), data_in_max) {
             (0, 0) => {}
-            (0, length) => words.push(format!("--request={length}")),
-            (length, _) => words.push(format!("--send={length}")),
+            (0, length) => argv.push(format!("--request={length}")),
+            (length, _) => argv.push(format!("--send={length}")),
         }
-        words.push(self.device.path.clone());
-        words.extend(cdb.iter().map(|byte| format!("{byte:02x}")));
-        answer(self.shell.run(&words, data_out)?)
+        argv.push(self.device.path.clone());
+        argv.extend(cdb.iter().map(|byte| format!("{byte:02x}")));
+        answer(self.shell.run(&argv, data_out)?)
     }
 
     fn bus(&self) -> Bus {

@@ -36,7 +36,7 @@ pub(super) fn password_in(authority: &str) -> Option<Range<usize>> {
 
 impl Host {
     fn command(&self) -> Command {
-        let mut words = Vec::new();
+        let mut argv = Vec::new();
         let url = self.ssh.as_ref().map(|it| format!("ssh://{it}"));
         if let (Some(authority), Some(url)) = (&self.ssh, &url) {
             let destination = if authority.contains(':') {
@@ -44,16 +44,16 @@ impl Host {
             } else {
                 authority
             };
-            words.push("ssh");
-            words.extend(SSH_OPTIONS);
-            words.extend(["--", destination]);
+            argv.push("ssh");
+            argv.extend(SSH_OPTIONS);
+            argv.extend(["--", destination]);
         }
         if self.sudo {
-            words.extend(["sudo", "-n"]);
+            argv.extend(["sudo", "-n"]);
         }
-        words.push("sh");
-        let mut command = Command::new(words[0]);
-        command.args(&words[1..]);
+        argv.push("sh");
+        let mut command = Command::new(argv[0]);
+        command.args(&argv[1..]);
         command
     }
 }
@@ -81,8 +81,8 @@ impl Output {
 }
 
 fn one_line(text: &str) -> String {
-    let words: Vec<&str> = text.split_whitespace().collect();
-    let line = words.join(" ");
+    let argv: Vec<&str> = text.split_whitespace().collect();
+    let line = argv.join(" ");
     line.chars()
         .filter(|it| !it.is_control())
         .take(400)
@@ -103,16 +103,12 @@ impl Shell {
     }
 
     /// Runs a program or a function of `shell.sh`. The error says why the shell gave no reply.
-    pub(super) fn run(
-        &mut self,
-        words: &[impl AsRef<str>],
-        input: &[u8],
-    ) -> Result<Output, String> {
+    pub(super) fn run(&mut self, argv: &[impl AsRef<str>], input: &[u8]) -> Result<Output, String> {
         let process = match self.process.take() {
             Some(process) => process,
             None => self.start()?,
         };
-        let output = process.exchange(request_line(words, input))?;
+        let output = process.exchange(request_line(argv, input))?;
         self.process = Some(process);
         Ok(output)
     }
@@ -124,12 +120,12 @@ impl Shell {
     }
 }
 
-fn request_line(words: &[impl AsRef<str>], input: &[u8]) -> String {
+fn request_line(argv: &[impl AsRef<str>], input: &[u8]) -> String {
     let mut line = String::from("request '");
     for byte in input {
         let _infallible = write!(line, "\\{byte:03o}");
     }
-    for word in words {
+    for word in argv {
         line.push_str("' '");
         line.push_str(&word.as_ref().replace('\'', r"'\''"));
     }

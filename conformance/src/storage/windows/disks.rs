@@ -116,7 +116,7 @@ fn median(mut measure: impl FnMut() -> Result<Duration, Problem>) -> Result<Dura
 }
 
 /// A defence takes two commands. If they cannot fit, the other tests would take many minutes to
-/// come to the same result. Their replies are for those tests to judge.
+/// come to the same result. Their replies are for those tests to check.
 fn quick_enough_to_defend(host: &mut Host, limit: Duration) -> Result<(), Problem> {
     let out = Command::reserve_out(&register(0));
     let took = median(|| {

@@ -21,10 +21,16 @@ pub enum Fitness {
     /// A test failed.
     NotFit,
     /// No test failed, but the run was not complete.
-    NotJudged,
+    #[serde(rename = "not-judged")]
+    Undetermined,
 }
 
 impl Fitness {
+    /// The name that [`Self::Undetermined`] was released under.
+    #[deprecated(note = "use `Undetermined`")]
+    #[expect(non_upper_case_globals, reason = "it was a variant")]
+    pub const NotJudged: Self = Self::Undetermined;
+
     /// The process exit code: 0, 1 or 2.
     #[must_use]
     pub fn exit_code(self) -> u8 {
@@ -37,7 +43,7 @@ impl fmt::Display for Fitness {
         f.write_str(match self {
             Self::Fit => "fit",
             Self::NotFit => "not fit",
-            Self::NotJudged => "not judged",
+            Self::Undetermined => "not judged",
         })
     }
 }
@@ -136,7 +142,7 @@ impl Validation {
             version: 1,
             profile: "windows",
             disclaimer: DISCLAIMER,
-            verdict: Fitness::NotJudged,
+            verdict: Fitness::Undetermined,
             reason: None,
             luns: Vec::new(),
             tests: names.map(test).collect(),
@@ -196,7 +202,7 @@ impl Validation {
         self.not_restored = [protection.lost, protection.errors].concat();
         self.verdict = match (self.count(Status::Failed), self.count(Status::NotRun)) {
             (0, 0) if self.reason.is_none() => Fitness::Fit,
-            (0, _) => Fitness::NotJudged,
+            (0, _) => Fitness::Undetermined,
             _ => Fitness::NotFit,
         };
         self

@@ -1,4 +1,4 @@
-//! The product's error numbers: the one table of them, with the names that people search for.
+//! The Windows error numbers: the one table of them, with the names that people search for.
 //!
 //! Facts: reference section 9; the vendor's list of system error codes; management protocol fact
 //! sheet, section 3. Deliberately not done here: events of the event log, which have numbers of
@@ -12,7 +12,7 @@ macro_rules! codes {
             pub const $name: u32 = $number;
         )*
 
-        /// The product's name of an error number.
+        /// Windows Server's name of an error number.
         #[must_use]
         pub fn name(code: u32) -> Option<&'static str> {
             match code {

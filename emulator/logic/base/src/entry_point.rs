@@ -30,7 +30,7 @@ pub enum EntryName {
 }
 
 impl EntryName {
-    /// The product's name.
+    /// Windows Server's name.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {

@@ -1,5 +1,5 @@
-//! Events of the product's event log that come from one place each: what a resource or the service
-//! itself has to report beyond its states (reference section 9).
+//! Events of Windows Server's event log that come from one place each: what a resource or the
+//! service itself has to report beyond its states (reference section 9).
 //!
 //! Each names its number and its words once; `Notice` carries it to the logs. Where the sources
 //! give a number and no moment, it is said when this node can first know it. Deliberately not done
@@ -22,7 +22,7 @@ macro_rules! events {
             /// All of them, in the order of their numbers.
             pub const ALL: &[Self] = &[$(Self::$event,)*];
 
-            /// The number under which the product logs it.
+            /// The number under which Windows Server logs it.
             #[must_use]
             pub fn id(self) -> u16 {
                 match self {

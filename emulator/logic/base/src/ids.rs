@@ -213,15 +213,15 @@ number!(/// One administrator's request.
 number!(/// Which life of a node this is: grows with every start of the service.
     Incarnation(u64));
 
-/// Names one membership view. Unique: the epoch is above every epoch that its members had seen,
-/// and one life of a coordinator uses an epoch once.
+/// Names one membership view. Unique: the epoch is above every epoch that its members had seen, and
+/// one incarnation of a coordinator uses an epoch once.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ViewId {
     /// Grows with every regroup.
     pub epoch: u64,
     /// The node that proposed the view.
     pub coordinator: NodeId,
-    /// That node's life.
+    /// That node's incarnation.
     pub incarnation: Incarnation,
 }
 
@@ -243,7 +243,7 @@ pub struct PaxosTag {
     pub next_epoch: u64,
     /// Epoch of the last update.
     pub last_epoch: u64,
-    /// Number of the last update within the database's life.
+    /// Number of the last update within the database's lifetime.
     pub sequence: u64,
 }
 
@@ -260,7 +260,7 @@ impl Ord for PaxosTag {
     }
 }
 
-/// Epochs from here on were begun by an administrator's word.
+/// Epochs from here on were begun by ForceQuorum.
 const FORCED_EPOCHS: u64 = 1 << 62;
 /// Room below the time stamp of such an epoch, for the node and for the epochs that follow it.
 const STAMP_SHIFT: u32 = 20;
@@ -268,9 +268,9 @@ const STAMP_SHIFT: u32 = 20;
 const NODE_SHIFT: u32 = 12;
 
 impl PaxosTag {
-    /// The epoch that `node` begins at `wall` by an administrator's word: a time stamp and the
-    /// node instead of a small number, so that it is above every epoch that counted up and above
-    /// whatever this replica has seen (reference section 4.3).
+    /// The epoch that `node` begins at `wall` by ForceQuorum: a time stamp and the node instead of
+    /// a small number, so that it is above every epoch that counted up and above whatever this
+    /// replica has seen (reference section 4.3).
     #[must_use]
     #[inline]
     pub fn forced_epoch(self, wall: WallTime, node: NodeId) -> u64 {
@@ -286,8 +286,8 @@ impl PaxosTag {
         })
     }
 
-    /// The time stamp and node of the administrator's word that this replica descends from; 0
-    /// where there never was one. Of two replicas the one with the later word counts.
+    /// The time stamp and node of the ForceQuorum start that this replica descends from; 0 where
+    /// there never was one. Of two replicas the one with the later ForceQuorum counts.
     #[must_use]
     #[inline]
     pub fn authority(self) -> u64 {
@@ -304,8 +304,8 @@ fn stamped_millis(epoch: u64) -> u64 {
     (epoch & !FORCED_EPOCHS) >> STAMP_SHIFT
 }
 
-/// One epoch of a tag: a number, or the time stamp and the node of an administrator's word with
-/// the number of epochs since.
+/// One epoch of a tag: a number, or the time stamp and the node of a ForceQuorum start with the
+/// number of epochs since.
 struct Epoch(u64);
 
 impl fmt::Display for Epoch {

@@ -41,7 +41,7 @@ pub use ids::{
     RequestId, ResourceId, ViewId,
 };
 pub use manager::Manager;
-pub use name_event::{name_event_words, object_event_words};
+pub use name_event::{name_event_text, object_event_text};
 pub use notice::{
     ConnectionRefusal, HaltReason, Notice, ServerChange, VolumeFault, WitnessVerdict,
 };

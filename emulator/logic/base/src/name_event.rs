@@ -5,7 +5,7 @@ use crate::code;
 
 /// What happened to the network name `name`; `status` is the error number that the event carries.
 #[must_use]
-pub fn name_event_words(name: &str, event: u16, status: u32) -> String {
+pub fn name_event_text(name: &str, event: u16, status: u32) -> String {
     let what = match event {
         1052 => "cannot be added to the system",
         1078 => "is not registered with the NetBIOS name server",
@@ -26,7 +26,7 @@ pub fn name_event_words(name: &str, event: u16, status: u32) -> String {
         1683 => "finds no domain controller",
         1684 | 1686 => "has no computer object any more",
         1685 | 1687 => "has a disabled computer object",
-        _ => return format!("{name}: {}", object_event_words(event.into(), status)),
+        _ => return format!("{name}: {}", object_event_text(event.into(), status)),
     };
     match status {
         code::SUCCESS => format!("{name} {what}"),
@@ -36,7 +36,7 @@ pub fn name_event_words(name: &str, event: u16, status: u32) -> String {
 
 /// What happened to the computer object of a network name, and what helps.
 #[must_use]
-pub fn object_event_words(event: u32, status: u32) -> String {
+pub fn object_event_text(event: u32, status: u32) -> String {
     let what = match event {
         1192 => "the computer object could not be deleted",
         1194 => "the computer object could not be created",

@@ -233,7 +233,7 @@ pub enum Notice {
     },
     /// An address was not taken: another machine answers for it (event 1049).
     AddressInUse { resource: ResourceId },
-    /// A share did not come online; `code` is the product's number of what was in the way (event
+    /// A share did not come online; `code` is the Windows number of what was in the way (event
     /// 1053).
     ShareNotCreated { resource: ResourceId, code: u32 },
     /// A share that is online was not found under its network name (event 1055).
@@ -280,7 +280,7 @@ pub enum Notice {
     },
     /// A resource noticed its own failure and signalled it.
     FailureSignalled { resource: ResourceId },
-    /// Something happened to a network name in the directory: the product's event, and the Win32
+    /// Something happened to a network name in the directory: Windows Server's event, and the Win32
     /// status that it names (reference section 9).
     NetworkName {
         resource: ResourceId,

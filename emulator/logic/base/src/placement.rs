@@ -36,7 +36,7 @@ pub enum PlacementRule {
     WitnessHolder,
     /// A better preferred owner has joined.
     Failback,
-    /// Nothing: the product picks one at random.
+    /// Nothing: Windows Server picks one at random.
     Random,
     /// A node of the site that the group was at.
     SameSite,

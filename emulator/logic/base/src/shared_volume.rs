@@ -54,7 +54,7 @@ impl VolumeState {
         }
     }
 
-    /// The number of the event by which the product tells of it, if it has one.
+    /// The number of the event by which Windows Server tells of it, if it has one.
     #[must_use]
     pub fn event_id(self) -> Option<u16> {
         match self {

@@ -9,9 +9,9 @@ pub enum StartMode {
     /// Join a cluster, or else form one with enough votes.
     #[default]
     Normal,
-    /// ForceQuorum: join a cluster, or else form one by the administrator's word; this node's
-    /// database becomes the one that counts. `nodes` matters in 2003 only, whose `/forcequorum`
-    /// names the nodes that the majority is counted among.
+    /// ForceQuorum: join a cluster, or else form one by ForceQuorum; this node's database becomes
+    /// the one that counts. `nodes` matters in 2003 only, whose `/forcequorum` names the nodes that
+    /// the majority is counted among.
     ForceQuorum {
         /// The node list of 2003, for a majority node set.
         nodes: NodeSet,

@@ -1,4 +1,4 @@
-//! The product's state enumerations with the numbers that its API shows (reference section 1.3).
+//! Windows Server's state enumerations with the numbers that its API shows (reference section 1.3).
 
 use std::fmt;
 
@@ -31,7 +31,7 @@ impl ResourceState {
         }
     }
 
-    /// The name as the product prints it.
+    /// The name as Windows Server prints it.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -107,7 +107,7 @@ impl GroupState {
         }
     }
 
-    /// The name as the product prints it.
+    /// The name as Windows Server prints it.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -141,7 +141,7 @@ pub enum NodeState {
 }
 
 impl NodeState {
-    /// The name as the product prints it.
+    /// The name as Windows Server prints it.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -172,7 +172,7 @@ pub enum NodeClusterState {
 }
 
 impl NodeClusterState {
-    /// The product's number.
+    /// The Windows number.
     #[must_use]
     pub fn number(self) -> u32 {
         match self {
@@ -207,7 +207,7 @@ impl NodeStanding {
         }
     }
 
-    /// The name as the product prints it.
+    /// The name as Windows Server prints it.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -232,7 +232,7 @@ pub enum QuorumModel {
 }
 
 impl QuorumModel {
-    /// The name as the product prints it.
+    /// The name as Windows Server prints it.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -274,7 +274,7 @@ pub enum StateChangeCause {
 }
 
 impl StateChangeCause {
-    /// The word for people and JSON.
+    /// The label for people and JSON.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {

@@ -1,5 +1,5 @@
 //! Versions of the cluster service: which releases may meet in one cluster, and the numbers by
-//! which the product calls them.
+//! which Windows Server calls them.
 //!
 //! Facts, all from the vendor's published documentation: major versions and upgrade versions are
 //! the constants of its Win32 metadata (`NT51_MAJOR_VERSION` and the like); a version number is the
@@ -33,7 +33,7 @@ impl Generation {
         self.release().major
     }
 
-    /// ClusterUpgradeVersion of a cluster at this level; 0 where the product has none.
+    /// ClusterUpgradeVersion of a cluster at this level; 0 where Windows Server has none.
     #[must_use]
     pub fn upgrade_version(self) -> u32 {
         self.release().upgrade.unwrap_or_default()

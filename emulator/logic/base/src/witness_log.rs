@@ -14,7 +14,7 @@ pub struct UpdateKey {
     pub sender: NodeId,
 }
 
-/// The content of `witness.log` (reference section 4.1). What the product writes there is not
+/// The content of `witness.log` (reference section 4.1). What Windows Server writes there is not
 /// documented.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct WitnessLog {

@@ -17,7 +17,7 @@ pub trait Authority {
     fn names(&self) -> &Names;
     /// Whether it has keys, so that clients may come with tickets.
     fn takes_tickets(&self) -> bool;
-    /// Judges a token of the Kerberos mechanism.
+    /// Verifies a token of the Kerberos mechanism.
     fn ticket(&mut self, token: &[u8], now: WallTime, entropy: &mut dyn Entropy) -> Step;
     /// The hash of a user's password ([`crate::crypto::nt_hash`]).
     fn hash_of(&mut self, user: &str) -> Option<Vec<u8>>;
@@ -193,7 +193,7 @@ impl Logon {
                 None => message,
             });
         };
-        let proven = challenge.judge(token, &mut |user| authority.hash_of(user));
+        let proven = challenge.verify(token, &mut |user| authority.hash_of(user));
         let admitted = |it: &Proven| it.user.is_some() || authority.admits_anybody();
         match proven.filter(admitted) {
             Some(proven) => self.finish(Proof::Password(proven), mic),

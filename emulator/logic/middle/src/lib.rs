@@ -31,15 +31,15 @@ use settings::votes::Configuration;
 pub struct Facts {
     /// This node.
     pub me: NodeId,
-    /// This life of the node.
+    /// This incarnation of the node.
     pub incarnation: Incarnation,
-    /// How an administrator started this life.
+    /// How an administrator started this incarnation.
     pub start: StartMode,
     /// The release that this node runs; the cluster's functional level is in the settings.
     pub version: Generation,
     /// membership: the current view, none before the first.
     pub view: Option<Arc<membership::View>>,
-    /// This node has been in an open view in this life: without quorum it must end.
+    /// This node has been in an open view in this incarnation: without quorum it must end.
     pub active: bool,
     /// quorum: whether the current view has it.
     pub quorum: QuorumState,

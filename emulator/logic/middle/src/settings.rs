@@ -1,6 +1,6 @@
 //! Cluster-wide settings in typed form, read from and written to the hive.
 //!
-//! Value names are the product's (reference section 7). Subkey names other than `Nodes` are
+//! Value names are Windows Server's (reference section 7). Subkey names other than `Nodes` are
 //! unsourced and carry no meaning outside this project.
 
 mod mode;
@@ -93,7 +93,7 @@ pub struct Settings {
     pub dynamic_quorum: bool,
     /// Whether the witness's vote is toggled to keep the total odd (2012 R2 and later).
     pub dynamic_witness: bool,
-    /// FixQuorum: the cluster has quorum by an administrator's word (reference section 4.3).
+    /// FixQuorum: the cluster has quorum by ForceQuorum (reference section 4.3).
     pub fix_quorum: bool,
     /// LowerQuorumPriorityNodeID, if set.
     pub lower_priority_node: Option<NodeId>,
@@ -331,7 +331,7 @@ impl Settings {
         self.witness_endpoint = u8::try_from(endpoint.saturating_sub(1)).unwrap_or(u8::MAX);
         self.model = match (hive.text("Quorum", "Type"), self.witness) {
             (Some("No Majority"), _) => QuorumModel::DiskOnly,
-            // The product has no word of its own for a majority of nodes and a cloud.
+            // Windows Server has no word of its own for a majority of nodes and a cloud.
             (_, Witness::None | Witness::Cloud) => QuorumModel::NodeMajority,
             (_, Witness::Disk(_)) => QuorumModel::NodeAndDiskMajority,
             (_, Witness::Share) => QuorumModel::NodeAndFileShareMajority,

@@ -42,9 +42,9 @@ pub enum GssStep {
     Rejected,
 }
 
-/// Judges the tokens of one client after the other.
+/// Verifies the tokens of one client after the other.
 pub trait GssAcceptor: fmt::Debug + Send {
-    /// Judges the next token of a client.
+    /// Verifies the next token of a client.
     fn accept(self: Box<Self>, now: WallTime, token: &[u8]) -> GssStep;
 }
 

@@ -86,7 +86,7 @@ pub struct Node {
 }
 
 impl Node {
-    /// Starts the cluster service in a new life. `entropy` seeds everything random in it.
+    /// Starts the cluster service in a new incarnation. `entropy` seeds everything random in it.
     #[must_use]
     pub fn boot(config: NodeConfig, incarnation: Incarnation, entropy: [u8; 32], now: Now) -> Self {
         let me = config.me;

@@ -19,7 +19,7 @@ use top::eventlog::EventRecord;
 pub struct NodeSnapshot {
     /// The node.
     pub node: NodeId,
-    /// Its life.
+    /// Its incarnation.
     pub incarnation: Incarnation,
     /// The release that it runs.
     pub version: Generation,

@@ -207,8 +207,8 @@ impl Array {
         Some(read)
     }
 
-    /// Puts bytes on the medium, durably and without a word to anybody: what was on a unit before
-    /// the lab began. False for a unit that does not exist, or bytes beyond its end.
+    /// Puts bytes on the medium, durably and silently: what was on a unit before the lab began.
+    /// False for a unit that does not exist, or bytes beyond its end.
     pub fn poke(&mut self, lun: Lun, offset: u64, bytes: &[u8]) -> bool {
         let Some(store) = self.target.store_mut(lun) else {
             return false;

@@ -275,7 +275,7 @@ impl Connection {
         }
     }
 
-    /// Asks the initiator for a sign of life; `false` when the last one was not answered.
+    /// Pings the initiator; `false` when the last one was not answered.
     pub fn ping(&mut self) -> bool {
         match &mut self.phase {
             Phase::Full(full) => full.session.ping(),

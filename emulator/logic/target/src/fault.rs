@@ -1,4 +1,4 @@
-//! What can be broken on a unit, in the lab file's words.
+//! What can be broken on a unit, in the lab file's syntax.
 
 use std::ops::Range;
 

@@ -1,7 +1,7 @@
 //! The state flags in the boot sector of a volume.
 //!
 //! FAT knows two: one for a volume that somebody has mounted, and one for a volume whose medium
-//! gave trouble. The second stands for what the product calls the dirty bit: it is set where
+//! gave trouble. The second stands for what Windows Server calls the dirty bit: it is set where
 //! something was found to be wrong, not by every loss of power, and the next mount has the volume
 //! checked (reference section 2.1).
 

@@ -1,8 +1,8 @@
 //! What is on a clustered disk: a partition table with the disk's signature, and a FAT volume.
 //!
 //! Duty: lay both out on a blank disk ([`format()`]), and list the root of the volume block by
-//! block ([`RootReader`]), as IsAlive of a physical disk does (DISK-3).
-//! The product uses NTFS; docs/adr/0008 says why a FAT volume stands for it here.
+//! block ([`RootReader`]), as IsAlive of a physical disk does (DISK-3). Windows Server uses NTFS;
+//! docs/adr/0008 says why a FAT volume stands for it here.
 //!
 //! Deliberately not done here: files and folders. What a program keeps on the volume it writes
 //! with a library of its own.

@@ -1,10 +1,10 @@
 //! What a cluster shared volume has besides other volumes: one file that every node writes in
 //! place.
 //!
-//! Clauses: BOT-4. Writing a file in place needs no change
-//! of the file system, so each node may do that by itself; the mark in the boot sector is part of
-//! the file system, and only the coordinator writes it. The product's way of telling content from
-//! file system is unsourced; this split is ours.
+//! Clauses: BOT-4. Writing a file in place needs no change of the file system, so each node may do
+//! that by itself; the mark in the boot sector is part of the file system, and only the coordinator
+//! writes it. Windows Server's way of telling content from file system is unsourced; this split is
+//! ours.
 
 use crate::Root;
 

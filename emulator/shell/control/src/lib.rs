@@ -1,5 +1,5 @@
-//! Orders to a running service, faults above all, through a socket: one JSON object of words a
-//! line, one answer each. What words there are is the service's business.
+//! Commands to a running service, faults above all, through a socket: one JSON object a line, one
+//! answer each. Which keys there are is the service's business.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -10,14 +10,14 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-/// An order as it was read: keys, each with its words.
-pub type Words = BTreeMap<String, Vec<String>>;
+/// A command as it was read: keys, each with its values.
+pub type Fields = BTreeMap<String, Vec<String>>;
 
-/// The word of a key, if it has just one.
+/// The value of a key, if it has just one.
 #[must_use]
-pub fn one<'a>(words: &'a Words, key: &str) -> Option<&'a str> {
-    match words.get(key).map(Vec::as_slice) {
-        Some([word]) => Some(word),
+pub fn one<'a>(fields: &'a Fields, key: &str) -> Option<&'a str> {
+    match fields.get(key).map(Vec::as_slice) {
+        Some([field_value]) => Some(field_value),
         _ => None,
     }
 }
@@ -67,18 +67,18 @@ impl Control {
     /// The socket cannot be made.
     pub fn listen(
         path: &Path,
-        perform: impl Fn(&Words) -> Result<(), String> + Send + Sync + 'static,
+        perform: impl Fn(&Fields) -> Result<(), String> + Send + Sync + 'static,
     ) -> io::Result<Self> {
-        Self::listen_and_reply(path, move |words| perform(words).map(|()| Words::new()))
+        Self::listen_and_reply(path, move |fields| perform(fields).map(|()| Fields::new()))
     }
 
-    /// As [`Self::listen`]; words that `perform` returns are in the answer as `reply`.
+    /// As [`Self::listen`]; fields that `perform` returns are in the answer as `reply`.
     ///
     /// # Errors
     /// The socket cannot be made.
     pub fn listen_and_reply(
         path: &Path,
-        perform: impl Fn(&Words) -> Result<Words, String> + Send + Sync + 'static,
+        perform: impl Fn(&Fields) -> Result<Fields, String> + Send + Sync + 'static,
     ) -> io::Result<Self> {
         if UnixStream::connect(path).is_err() && is_socket(path) {
             fs::remove_file(path)?;
@@ -111,19 +111,19 @@ impl Drop for Control {
     }
 }
 
-fn serve(stream: UnixStream, perform: impl Fn(&Words) -> Result<Words, String>) {
+fn serve(stream: UnixStream, perform: impl Fn(&Fields) -> Result<Fields, String>) {
     let Ok(mut answers) = stream.try_clone() else {
         return;
     };
     let mut lines = BufReader::new(stream.take(REQUEST_BYTES_MAX));
     let mut line = String::new();
     while lines.read_line(&mut line).is_ok_and(|count| count > 0) {
-        let words = serde_json::from_str::<Words>(&line)
+        let fields = serde_json::from_str::<Fields>(&line)
             .map_err(|error| format!("not a JSON object of string lists: {error}"));
-        let outcome = words.and_then(|words| {
+        let outcome = fields.and_then(|fields| {
             // Other keys may hold passwords.
-            let _request = tracing::info_span!("request", action = one(&words, "do")).entered();
-            let outcome = perform(&words);
+            let _request = tracing::info_span!("request", action = one(&fields, "do")).entered();
+            let outcome = perform(&fields);
             tracing::debug!(refused = outcome.is_err(), "answered");
             outcome
         });
@@ -165,8 +165,8 @@ mod tests {
     fn every_line_is_answered_and_the_file_goes_with_the_socket() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("control");
-        let known = |words: &Words| {
-            let known = words.contains_key("lun");
+        let known = |fields: &Fields| {
+            let known = fields.contains_key("lun");
             known.then_some(()).ok_or_else(|| "unknown".to_owned())
         };
         let control = Control::listen(&path, known).unwrap();

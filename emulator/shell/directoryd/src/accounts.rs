@@ -271,7 +271,7 @@ fn put(store: &mut Store, user: &UserOption) -> Result<(), String> {
 /// userAccountControl of a user whose password does not expire: 0x200 and 0x10000.
 const NORMAL_ACCOUNT: &str = "66048";
 
-/// What judges the tokens of a client that wants to sign updates.
+/// What verifies the tokens of a client that wants to sign updates.
 pub(crate) fn acceptor(accounts: &Arc<Accounts>) -> Box<dyn GssAcceptor> {
     let service = accounts.lock().controller();
     match service {
@@ -294,7 +294,7 @@ impl GssAcceptor for Tokens {
         // The name server's clock is not the one that tickets are made by.
         let now = now.max(self.accounts.now());
         let acceptor = &mut self.acceptor;
-        let judged = self.accounts.ask(|store, entropy| {
+        let checked = self.accounts.ask(|store, entropy| {
             let step = acceptor.accept(store, token, now, entropy);
             let who = match &step {
                 Step::Established(established) => established.account,
@@ -303,7 +303,7 @@ impl GssAcceptor for Tokens {
             let is_trusted = |who| store.is_administrator(who) || store.controller() == Some(who);
             (who.is_some_and(is_trusted), step)
         });
-        let (is_trusted, step) = judged.unzip();
+        let (is_trusted, step) = checked.unzip();
         match step {
             Some(Step::Continue(token)) => GssStep::Continue {
                 half_open: self,

@@ -1,11 +1,11 @@
-//! Faults on a running directory, and orders to its virtual servers, as they come through its
+//! Faults on a running directory, and commands to its virtual servers, as they come through its
 //! control socket. The words are the lab file's.
 
 use std::sync::Weak;
 use std::thread;
 use std::time::Duration;
 
-use control::{Words, duration, one};
+use control::{Fields, duration, one};
 use directory::store::Fault as AccountFault;
 use nameservice::dns::Fault;
 
@@ -91,12 +91,12 @@ impl Wrong {
     }
 }
 
-pub(crate) fn perform(services: &Weak<Services>, words: &Words) -> Result<(), String> {
-    if words.contains_key("server") {
+pub(crate) fn perform(services: &Weak<Services>, fields: &Fields) -> Result<(), String> {
+    if fields.contains_key("server") {
         let standing = services.upgrade().ok_or("the directory is about to stop")?;
-        return standing.shares.perform(words);
+        return standing.shares.perform(fields);
     }
-    let (wrong, time) = read(words)?;
+    let (wrong, time) = read(fields)?;
     let standing = services.upgrade().ok_or("the directory is about to stop")?;
     let number = standing.accounts.next_fault();
     wrong.make(&standing, number)?;
@@ -113,7 +113,7 @@ pub(crate) fn perform(services: &Weak<Services>, words: &Words) -> Result<(), St
 }
 
 /// What is to be wrong, and for how long.
-fn read(words: &Words) -> Result<(Wrong, Option<Duration>), String> {
+fn read(fields: &Fields) -> Result<(Wrong, Option<Duration>), String> {
     let known = [
         "directory",
         "do",
@@ -125,13 +125,13 @@ fn read(words: &Words) -> Result<(Wrong, Option<Duration>), String> {
         "by",
         "offset",
     ];
-    if let Some(key) = words.keys().find(|key| !known.contains(&key.as_str())) {
+    if let Some(key) = fields.keys().find(|key| !known.contains(&key.as_str())) {
         return Err(format!("`{key}` is not known here; what is: {FORMS}"));
     }
-    let one = |key: &str| one(words, key);
+    let one = |key: &str| one(fields, key);
     let time = |key: &str| -> Result<Option<Duration>, String> {
         let wrong = || format!("`{key}` must be a duration such as 900ms, 30s or 5m");
-        match words.contains_key(key) {
+        match fields.contains_key(key) {
             false => Ok(None),
             true => one(key).and_then(duration).map(Some).ok_or_else(wrong),
         }
@@ -196,8 +196,10 @@ fn account_fault(
 mod tests {
     use super::*;
 
-    fn words(pairs: &[(&str, &str)]) -> Words {
-        let pair = |(key, word): &(&str, &str)| ((*key).to_owned(), vec![(*word).to_owned()]);
+    fn fields(pairs: &[(&str, &str)]) -> Fields {
+        let pair = |(key, field_value): &(&str, &str)| {
+            ((*key).to_owned(), vec![(*field_value).to_owned()])
+        };
         pairs.iter().map(pair).collect()
     }
 
@@ -213,10 +215,10 @@ mod tests {
             Wrong::DnsSlow(Duration::from_secs(2)),
             Some(Duration::from_secs(300)),
         );
-        assert_eq!(read(&words(&slow)), Ok(wanted));
+        assert_eq!(read(&fields(&slow)), Ok(wanted));
         let refuse = [("directory", "dns"), ("do", "refuse-updates")];
         assert_eq!(
-            read(&words(&refuse)),
+            read(&fields(&refuse)),
             Ok((Wrong::Dns(Fault::RefuseUpdates), None))
         );
         let disable = [
@@ -225,18 +227,21 @@ mod tests {
             ("account", "VS1$"),
         ];
         let wanted = Wrong::Accounts(AccountFault::Disabled("VS1$".into()));
-        assert_eq!(read(&words(&disable)), Ok((wanted, None)));
+        assert_eq!(read(&fields(&disable)), Ok((wanted, None)));
         let of_lab = [("directory", "ad"), ("do", "disable"), ("account", "VS1")];
-        assert_eq!(read(&words(&of_lab)), read(&words(&disable)));
+        assert_eq!(read(&fields(&of_lab)), read(&fields(&disable)));
         let skew = |service, key| {
-            read(&words(&[
+            read(&fields(&[
                 ("directory", service),
                 ("do", "skew"),
                 (key, "10m"),
             ]))
         };
         assert_eq!(skew("ad", "offset"), skew("accounts", "by"));
-        assert_eq!(read(&words(&[("heal", "all")])), Ok((Wrong::Nothing, None)));
+        assert_eq!(
+            read(&fields(&[("heal", "all")])),
+            Ok((Wrong::Nothing, None))
+        );
         for wrong in [
             &[("directory", "dns"), ("do", "slow")][..],
             &[("directory", "ldap"), ("do", "down")],
@@ -246,7 +251,7 @@ mod tests {
             &[("directory", "dns"), ("do", "down"), ("for", "9h")],
             &[("lun", "0")],
         ] {
-            assert!(read(&words(wrong)).is_err(), "{wrong:?}");
+            assert!(read(&fields(wrong)).is_err(), "{wrong:?}");
         }
     }
 }

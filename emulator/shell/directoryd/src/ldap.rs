@@ -12,10 +12,10 @@ use tokio::time::timeout;
 use crate::accounts::Accounts;
 use crate::sockets::Answers;
 
-/// How long a client may say nothing: the product's default of 15 minutes.
-const PATIENCE: Duration = Duration::from_secs(15 * 60);
+/// How long a client may say nothing: Windows Server's default of 15 minutes.
+const TIMEOUT: Duration = Duration::from_secs(15 * 60);
 /// How long a client may take nothing.
-const SEND_PATIENCE: Duration = Duration::from_secs(30);
+const SEND_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Answers a datagram.
 pub(crate) fn ping(accounts: &Accounts, asked: &[u8]) -> Answers {
@@ -38,7 +38,7 @@ async fn converse(
     stream.set_nodelay(true)?;
     let mut buffer = vec![0; 16 << 10];
     loop {
-        let length = timeout(PATIENCE, stream.read(&mut buffer)).await??;
+        let length = timeout(TIMEOUT, stream.read(&mut buffer)).await??;
         let bytes = buffer.get(..length).unwrap_or_default();
         if bytes.is_empty() {
             return Ok(());
@@ -46,7 +46,7 @@ async fn converse(
         let output = tokio::task::block_in_place(|| receive(accounts, &mut connection, bytes));
         // What could not be kept is not told; the client sees the connection end.
         let output = output.ok_or(io::ErrorKind::ConnectionAborted)?;
-        timeout(SEND_PATIENCE, stream.write_all(&output.bytes)).await??;
+        timeout(SEND_TIMEOUT, stream.write_all(&output.bytes)).await??;
         if output.close {
             return Ok(());
         }

@@ -7,7 +7,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use std::{fs, io};
 
 use base::WallTime;
-use control::{Control, Words};
+use control::{Control, Fields};
 use directory::ldap::Connection;
 use nameservice::dns::Transport;
 use tokio::net::{TcpListener, UdpSocket};
@@ -88,7 +88,7 @@ impl Server {
             None => None,
             Some(path) => {
                 let services = Arc::downgrade(&services);
-                let perform = move |words: &Words| perform(&services, words);
+                let perform = move |fields: &Fields| perform(&services, fields);
                 Some(Control::listen(path, perform).map_err(failed)?)
             }
         };

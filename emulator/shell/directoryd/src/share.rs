@@ -18,7 +18,7 @@ use crate::dns::Dns;
 use crate::netbios::Netbios;
 use crate::options::Options;
 use crate::server::StartError;
-use control::Words;
+use control::Fields;
 
 /// Threads that serve shares.
 const WORKERS: usize = 2;
@@ -80,16 +80,16 @@ impl VirtualServers {
         })
     }
 
-    /// Does what an order says, and says what was wrong with it.
-    pub(crate) fn perform(&self, words: &Words) -> Result<(), String> {
-        let order = Order::read(words, self.port)?;
+    /// Does what a command says, and says what was wrong with it.
+    pub(crate) fn perform(&self, fields: &Fields) -> Result<(), String> {
+        let command = ServerCommand::read(fields, self.port)?;
         let runtime = self.runtime.as_ref();
         let runtime = runtime.ok_or("the directory is about to stop")?;
-        runtime.block_on(self.carry_out(order))
+        runtime.block_on(self.carry_out(command))
     }
 
-    async fn carry_out(&self, order: Order) -> Result<(), String> {
-        let Order { server, action } = order;
+    async fn carry_out(&self, command: ServerCommand) -> Result<(), String> {
+        let ServerCommand { server, action } = command;
         let done = match action {
             Action::Online { at } => {
                 tokio::task::block_in_place(|| self.clients.join(&server))?;
@@ -131,7 +131,7 @@ impl VirtualServers {
 
 /// Something to do with a virtual server.
 #[derive(Debug, PartialEq, Eq)]
-struct Order {
+struct ServerCommand {
     server: String,
     action: Action,
 }
@@ -225,7 +225,7 @@ async fn laid_out(
     done.map_err(|error| format!("cannot lay the disk out: {error}"))
 }
 
-/// What an order may say.
+/// What a command may say.
 const KNOWN: [&str; 17] = [
     "server",
     "share",
@@ -246,17 +246,17 @@ const KNOWN: [&str; 17] = [
     "users",
 ];
 
-impl Order {
-    fn read(words: &Words, port: u16) -> Result<Self, String> {
-        if let Some(key) = words.keys().find(|key| !KNOWN.contains(&key.as_str())) {
+impl ServerCommand {
+    fn read(fields: &Fields, port: u16) -> Result<Self, String> {
+        if let Some(key) = fields.keys().find(|key| !KNOWN.contains(&key.as_str())) {
             return Err(format!(
                 "`{key}` is not known to virtual servers; what is: {}",
                 KNOWN.join(", ")
             ));
         }
-        let read = Reader { words };
+        let read = Reader { fields };
         let server = read.text("server")?.to_owned();
-        let action = match (read.text("do")?, words.contains_key("share")) {
+        let action = match (read.text("do")?, fields.contains_key("share")) {
             ("online", false) => {
                 let at: IpAddr = read.parsed("at", "an address such as 127.0.0.2")?;
                 let at = SocketAddr::new(at, port);
@@ -273,7 +273,7 @@ impl Order {
             ("readers", true) => Action::Readers {
                 share: read.text("share")?.to_owned(),
                 path: read.text("path")?.to_owned(),
-                users: words.get("users").cloned().unwrap_or_default(),
+                users: fields.get("users").cloned().unwrap_or_default(),
             },
             ("add", true) => Action::Add {
                 share: read.wanted()?,
@@ -291,13 +291,13 @@ impl Order {
 }
 
 struct Reader<'a> {
-    words: &'a Words,
+    fields: &'a Fields,
 }
 
 impl<'a> Reader<'a> {
     fn maybe(&self, key: &str) -> Option<&'a str> {
-        match self.words.get(key)?.as_slice() {
-            [word] => Some(word),
+        match self.fields.get(key)?.as_slice() {
+            [field_value] => Some(field_value),
             _ => None,
         }
     }
@@ -338,7 +338,7 @@ impl<'a> Reader<'a> {
         Ok(Wanted {
             name: self.text("share")?.to_owned(),
             remark: self.maybe("remark").unwrap_or_default().to_owned(),
-            flags: match self.words.contains_key("flags") {
+            flags: match self.fields.contains_key("flags") {
                 true => self.flags()?,
                 false => 0,
             },
@@ -347,7 +347,7 @@ impl<'a> Reader<'a> {
     }
 
     fn place(&self) -> Result<Place, String> {
-        let given = |key: &str| self.words.contains_key(key);
+        let given = |key: &str| self.fields.contains_key(key);
         let label = self.maybe("label").map(str::to_owned);
         match (given("folder"), given("image"), given("target")) {
             (true, false, false) => Ok(Place::Folder(self.text("folder")?.into())),
@@ -374,16 +374,16 @@ impl<'a> Reader<'a> {
 mod tests {
     use super::*;
 
-    fn words(text: &str) -> Words {
+    fn fields(text: &str) -> Fields {
         let pair = |pair: &str| {
-            let (key, word) = pair.split_once(": ").unwrap();
-            (key.to_owned(), vec![word.to_owned()])
+            let (key, field_value) = pair.split_once(": ").unwrap();
+            (key.to_owned(), vec![field_value.to_owned()])
         };
         text.split(", ").map(pair).collect()
     }
 
     fn read(text: &str) -> Result<Action, String> {
-        Order::read(&words(text), 10_445).map(|it| it.action)
+        ServerCommand::read(&fields(text), 10_445).map(|it| it.action)
     }
 
     #[test]
@@ -415,7 +415,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_said() {
+    fn what_makes_no_sense_is_reported() {
         for (text, why) in [
             ("server: FS1, do: dance", "`dance` is nothing to do"),
             ("server: FS1, do: online", "`at` is missing"),

@@ -16,7 +16,7 @@ const CONNECTIONS_MAX: usize = 256;
 /// Most datagrams that wait for a slow answer.
 const WAITING_MAX: usize = 1024;
 /// How long a connection may say nothing, or take nothing.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 /// The longest datagram.
 const DATAGRAM_BYTES_MAX: usize = 65_536;
 
@@ -157,14 +157,14 @@ async fn converse(
 ) -> io::Result<()> {
     stream.set_nodelay(true)?;
     loop {
-        let message = timeout(PATIENCE, read(&mut stream, prefix)).await??;
+        let message = timeout(TIMEOUT, read(&mut stream, prefix)).await??;
         let answers = tokio::task::block_in_place(|| service(peer, &message));
         sleep(answers.delay).await;
         if answers.messages.is_empty() {
             return Ok(());
         }
         for message in &answers.messages {
-            timeout(PATIENCE, write(&mut stream, prefix, message)).await??;
+            timeout(TIMEOUT, write(&mut stream, prefix, message)).await??;
         }
     }
 }

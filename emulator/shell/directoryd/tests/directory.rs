@@ -71,7 +71,7 @@ fn ask(at: SocketAddr, bytes: &[u8]) -> Option<Vec<u8>> {
     Some(answer)
 }
 
-fn order(control: &Path, line: &str) -> String {
+fn send_command(control: &Path, line: &str) -> String {
     let mut stream = UnixStream::connect(control).unwrap();
     writeln!(stream, "{line}").unwrap();
     let mut answer = String::new();
@@ -129,17 +129,17 @@ fn faults_come_and_go_through_the_control_socket() {
     let server = start(folder.path());
     let (at, control) = (address(&server, "dns"), folder.path().join("control"));
     let refuse = r#"{"directory":["dns"],"do":["refuse-updates"]}"#;
-    assert!(order(&control, refuse).contains("true"));
+    assert!(send_command(&control, refuse).contains("true"));
     assert_eq!(ask(at, UPDATE).unwrap()[3] & 15, 5);
     let down = r#"{"directory":["dns"],"do":["down"],"for":["2s"]}"#;
-    assert!(order(&control, down).contains("true"));
+    assert!(send_command(&control, down).contains("true"));
     assert_eq!(ask(at, QUESTION), None);
     assert_eq!(
         ask(at, UPDATE).unwrap()[3] & 15,
         0,
         "it has healed by itself"
     );
-    assert!(order(&control, r#"{"lun":["0"]}"#).contains("not known here"));
+    assert!(send_command(&control, r#"{"lun":["0"]}"#).contains("not known here"));
     server.stop();
     assert!(!control.exists());
 }
@@ -263,7 +263,7 @@ fn a_virtual_server_is_found_by_its_name() {
     let server = start(folder.path());
     let control = folder.path().join("control");
     let online = r#"{"server": ["FS1"], "do": ["online"], "at": ["127.0.0.2"]}"#;
-    assert!(order(&control, online).contains("true"));
+    assert!(send_command(&control, online).contains("true"));
     let question = [&QUESTION[..13], b"fs1", &QUESTION[16..]].concat();
     let answer = ask(address(&server, "dns"), &question).unwrap();
     assert!(answer.ends_with(&[127, 0, 0, 2]));
@@ -284,7 +284,7 @@ fn faults_of_one_account_are_healed_by_time_and_by_order_whichever_came_first() 
     let folder = tempfile::tempdir().unwrap();
     let server = start(folder.path());
     let control = folder.path().join("control");
-    let done = |line: &str| assert!(order(&control, line).contains("true"), "{line}");
+    let done = |line: &str| assert!(send_command(&control, line).contains("true"), "{line}");
     let fail = |what: &str| {
         done(&format!(
             r#"{{"directory":["ad"],"account":["FS1"],{what}}}"#

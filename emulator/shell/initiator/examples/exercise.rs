@@ -79,7 +79,7 @@ impl Bench {
         Path::open(Settings {
             portals: vec![self.address],
             identity,
-            patience: Timeouts::default(),
+            timeouts: Timeouts::default(),
         })
     }
 

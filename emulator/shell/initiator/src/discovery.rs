@@ -23,13 +23,13 @@ pub struct Found {
 pub async fn discover(
     portal: SocketAddr,
     identity: Identity,
-    patience: Duration,
+    timeout: Duration,
 ) -> Result<Vec<Found>, LinkError> {
     let identity = Identity {
         target_name: None,
         ..identity
     };
-    let asked = tokio::time::timeout(patience, ask(portal, identity));
+    let asked = tokio::time::timeout(timeout, ask(portal, identity));
     asked.await.unwrap_or(Err(LinkError::Silent))
 }
 

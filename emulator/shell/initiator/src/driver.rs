@@ -90,11 +90,11 @@ impl Driver {
 
     /// Runs until nobody holds the path any more.
     pub(crate) async fn run(mut self) {
-        let mut pause = self.settings.patience.retry;
+        let mut pause = self.settings.timeouts.retry;
         while !self.closed {
             let ended = match self.connect().await {
                 Ok(link) => {
-                    pause = self.settings.patience.retry;
+                    pause = self.settings.timeouts.retry;
                     self.serve(link).await
                 }
                 Err(error) => error,
@@ -105,7 +105,7 @@ impl Driver {
             if !self.closed {
                 self.meanwhile(tokio::time::sleep(pause)).await;
             }
-            pause = (pause * 2).min(self.settings.patience.retry_max);
+            pause = (pause * 2).min(self.settings.timeouts.retry_max);
         }
         self.state.send_replace(PathState::Closed);
     }
@@ -116,7 +116,7 @@ impl Driver {
         let portal = portals.get(self.portal).ok_or(LinkError::NoPortal)?;
         let link = Link::connect(*portal, self.settings.identity.clone());
         self.portal = (self.portal + 1) % portals.len();
-        let link = timeout(self.settings.patience.connect, link);
+        let link = timeout(self.settings.timeouts.connect, link);
         match self.meanwhile(link).await {
             Some(in_time) => in_time.unwrap_or(Err(LinkError::Silent)),
             None => Err(LinkError::Closed),
@@ -156,7 +156,7 @@ impl Driver {
     /// Serves a connection until it ends; says why it did.
     async fn serve(&mut self, mut link: Link) -> LinkError {
         self.state.send_replace(PathState::Connected);
-        let silence = self.settings.patience.silence;
+        let silence = self.settings.timeouts.silence;
         let mut heard = Instant::now();
         let mut pinged = false;
         loop {
@@ -279,7 +279,7 @@ impl Driver {
     fn expire(&mut self, link: &mut Link) -> Result<(), LinkError> {
         self.expire_waiting();
         let now = Instant::now();
-        let patience = self.settings.patience.abort;
+        let timeouts = self.settings.timeouts.abort;
         let late = self.flights.iter_mut();
         let late: Vec<_> = late.filter(|(_, flight)| flight.deadline <= now).collect();
         let mut aborts = Vec::new();
@@ -287,7 +287,7 @@ impl Driver {
             if flight.answer.take().is_none() || flight.sent != Sent::Command {
                 return Err(LinkError::Silent);
             }
-            flight.deadline = now + patience;
+            flight.deadline = now + timeouts;
             aborts.push((*tag, flight.lun));
         }
         for (aborted, lun) in aborts {
@@ -295,7 +295,7 @@ impl Driver {
             let flight = Flight {
                 sent: Sent::Abort(aborted),
                 lun,
-                deadline: now + patience,
+                deadline: now + timeouts,
                 answer: None,
             };
             self.flights.insert(tag, flight);
@@ -305,8 +305,8 @@ impl Driver {
 
     /// Says farewell, as long as the target listens.
     async fn log_out(&mut self, link: Link) -> LinkError {
-        let patience = self.settings.patience.abort;
-        match timeout(patience, link.log_out()).await {
+        let timeouts = self.settings.timeouts.abort;
+        match timeout(timeouts, link.log_out()).await {
             Ok(Ok(())) => LinkError::Closed,
             Ok(Err(error)) => error,
             Err(_) => LinkError::Silent,

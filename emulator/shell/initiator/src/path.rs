@@ -42,7 +42,7 @@ pub(crate) struct Request {
 pub struct Path {
     requests: mpsc::Sender<Request>,
     state: watch::Receiver<PathState>,
-    patience: Duration,
+    timeout: Duration,
 }
 
 impl Path {
@@ -52,18 +52,18 @@ impl Path {
     pub fn open(settings: Settings) -> Self {
         let (requests, incoming) = mpsc::channel(REQUESTS_MAX);
         let (announce, state) = watch::channel(PathState::Connecting(None));
-        let patience = settings.patience.command;
+        let timeout = settings.timeouts.command;
         tokio::spawn(Driver::new(settings, incoming, announce).run());
         Self {
             requests,
             state,
-            patience,
+            timeout,
         }
     }
 
-    /// Carries out a command within the path's patience.
+    /// Carries out a command within the path's timeout.
     pub async fn execute(&self, lun: Lun, command: Command) -> Outcome {
-        self.ask(Work::Command(lun, command), self.patience).await
+        self.ask(Work::Command(lun, command), self.timeout).await
     }
 
     /// Carries out a command; its path counts as lost when there is no outcome in time. Whether
@@ -75,7 +75,7 @@ impl Path {
 
     /// Resets a unit; `false` when the path was lost or the target refused.
     pub async fn reset(&self, lun: Lun) -> bool {
-        let outcome = self.ask(Work::Reset(lun), self.patience).await;
+        let outcome = self.ask(Work::Reset(lun), self.timeout).await;
         matches!(outcome, Outcome::Good(_))
     }
 

@@ -13,7 +13,7 @@ pub struct Settings {
     /// Who logs in, to which target, with which proof.
     pub identity: Identity,
     /// How long to wait for what.
-    pub patience: Timeouts,
+    pub timeouts: Timeouts,
 }
 
 /// How long a path waits for what. Unsourced values, chosen to be well below the cluster's own
@@ -26,8 +26,8 @@ pub struct Timeouts {
     pub command: Duration,
     /// For the answer to ABORT TASK, before the connection is given up.
     pub abort: Duration,
-    /// A connection that is silent for so long is asked for a sign of life, and given up after
-    /// as long again.
+    /// A connection that is silent for so long is pinged, and given up after as
+    /// long again.
     pub silence: Duration,
     /// Between two attempts to connect, at first; doubled each time up to [`Self::retry_max`].
     pub retry: Duration,

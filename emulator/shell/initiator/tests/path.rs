@@ -74,7 +74,7 @@ fn settings(address: SocketAddr, number: u8) -> Settings {
     Settings {
         portals: vec![address],
         identity: identity(number),
-        patience: Timeouts {
+        timeouts: Timeouts {
             command: Duration::from_secs(5),
             ..Timeouts::default()
         },
@@ -185,7 +185,7 @@ async fn a_wrong_secret_is_told_and_no_command_gets_through() {
     let array = Array::start(|options| options.chap = user("right-secret"));
     let mut settings = settings(array.address(), 1);
     settings.identity.credentials = user("wrong-secret");
-    settings.patience.command = Duration::from_secs(2);
+    settings.timeouts.command = Duration::from_secs(2);
     let path = Path::open(settings);
     assert_eq!(
         path.execute(LUN, Command::TestUnitReady).await,

@@ -90,7 +90,7 @@ async fn a_command_whose_abort_was_refused_is_alive_and_may_still_be_answered() 
             expected_of_target: None,
             parameters: Parameters::default(),
         },
-        patience: Timeouts::default(),
+        timeouts: Timeouts::default(),
     });
     assert!(path.connected(Duration::from_secs(10)).await);
     let ready = || Command::TestUnitReady;

@@ -69,7 +69,7 @@ pub(crate) struct Machine {
 pub fn run(options: Options, ready: impl FnOnce()) -> io::Result<()> {
     let portals = options.target.map(Portals::to);
     if options.own_namespace {
-        namespace::leave().map_err(said("make a network namespace"))?;
+        namespace::leave().map_err(failed_to("make a network namespace"))?;
     }
     let driver = tokio::runtime::Builder::new_current_thread()
         .enable_all()
@@ -81,7 +81,7 @@ async fn serve(options: Options, portals: Option<Portals>, ready: impl FnOnce())
     let node = options.node.as_deref().map(listen).transpose()?;
     let resources = options.addresses.as_deref().map(listen).transpose()?;
     let stream = UnixStream::connect(&options.fabric).await;
-    let (reader, mut writer) = stream.map_err(said("reach the fabric"))?.into_split();
+    let (reader, mut writer) = stream.map_err(failed_to("reach the fabric"))?.into_split();
     let (fabric, outgoing) = mpsc::channel(QUEUE_MAX);
     let machine = Arc::new(Machine::open(options, portals, fabric).await?);
     let station = machine.options.station;
@@ -91,8 +91,11 @@ async fn serve(options: Options, portals: Option<Portals>, ready: impl FnOnce())
         frames::encode(&it)
     }));
     machine.start();
-    machine.open_portals().await.map_err(said("serve iSCSI"))?;
-    echo::serve().await.map_err(said("serve echo"))?;
+    machine
+        .open_portals()
+        .await
+        .map_err(failed_to("serve iSCSI"))?;
+    echo::serve().await.map_err(failed_to("serve echo"))?;
     if let Some((node, resources)) = node.zip(resources) {
         tokio::spawn(node_side::serve(Arc::clone(&machine), node));
         tokio::spawn(addresses::serve(Arc::clone(&machine), resources));
@@ -120,15 +123,15 @@ impl Machine {
                 continue;
             }
             let tap = Tap::open(&links, adapter, options.station).await;
-            let tap = tap.map_err(said(&format!("make the adapter `{}`", adapter.name)))?;
+            let tap = tap.map_err(failed_to(&format!("make the adapter `{}`", adapter.name)))?;
             let routes = options.routes.get(&adapter.network);
             for (base, prefix) in routes.into_iter().flatten() {
                 let added = links.add_route(tap.index, *base, *prefix).await;
-                added.map_err(said(&format!("route to {base}/{prefix}")))?;
+                added.map_err(failed_to(&format!("route to {base}/{prefix}")))?;
             }
             taps.insert(adapter.network, tap);
         }
-        let tun = Device::tun(VIRTUAL_ADAPTER).map_err(said("make the virtual adapter"))?;
+        let tun = Device::tun(VIRTUAL_ADAPTER).map_err(failed_to("make the virtual adapter"))?;
         let tun_index = links.find(VIRTUAL_ADAPTER).await?;
         make_no_addresses_up(VIRTUAL_ADAPTER);
         let datagrams = Datagrams::open(&options)?;
@@ -305,8 +308,9 @@ impl Tap {
     }
 }
 
-/// Each adapter answers for its own addresses only, as on the product's machines; by default this
-/// kernel answers on any adapter for all of them. Without the right to say so it stays with that.
+/// Each adapter answers for its own addresses only, as on Windows Server's machines; by default
+/// this kernel answers on any adapter for all of them. Without the right to say so it stays with
+/// that.
 fn answer_for_own_addresses_only() {
     let _unable = std::fs::write("/proc/sys/net/ipv4/conf/all/arp_ignore", "1");
 }
@@ -317,15 +321,15 @@ fn make_no_addresses_up(name: &str) {
     let _unable = std::fs::write(setting, "1");
 }
 
-/// Listens at a path; what an earlier life left there is removed.
+/// Listens at a path; what an earlier incarnation left there is removed.
 fn listen(path: &std::path::Path) -> io::Result<UnixListener> {
     let _absent = std::fs::remove_file(path);
     let listener = UnixListener::bind(path);
-    listener.map_err(said(&format!("listen at {}", path.display())))
+    listener.map_err(failed_to(&format!("listen at {}", path.display())))
 }
 
 /// Says with an error what was tried.
-pub(crate) fn said(what: &str) -> impl Fn(io::Error) -> io::Error + '_ {
+pub(crate) fn failed_to(what: &str) -> impl Fn(io::Error) -> io::Error + '_ {
     move |error| io::Error::new(error.kind(), format!("cannot {what}: {error}"))
 }
 

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use base::{NetworkId, NodeSet};
 use tokio::net::UdpSocket;
 
-use crate::agent::{lock, said};
+use crate::agent::{failed_to, lock};
 use crate::pieces::{self, Pieces};
 use crate::{Adapter, Options, STORAGE_NETWORK};
 
@@ -44,7 +44,7 @@ impl Datagrams {
         let adapters = adapters.filter(|it| it.network != STORAGE_NETWORK);
         let ports: io::Result<_> = adapters.map(open).collect();
         Ok(Self {
-            ports: ports.map_err(said("listen on UDP port 3343"))?,
+            ports: ports.map_err(failed_to("listen on UDP port 3343"))?,
             cut: AtomicU32::new(0),
         })
     }

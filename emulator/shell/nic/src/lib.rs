@@ -6,10 +6,10 @@
 //! resources on the adapters, with a probe before and an announcement after. ARP, duplicate
 //! addresses, broadcast and the failover of connections are thereby the kernel's own.
 //!
-//! The cluster service talks to the agent in the words it would say to the fabric, and resource
-//! hosts in those that they say to the lab. Serves HM-2 (port 3343), TM-6
-//! and the IP Address rows of reference sections 3 and 13. Deliberately not done here: choosing a
-//! route, which is the network driver's affair, and breaking anything, which is the fabric's.
+//! The cluster service talks to the agent with the messages that it would send to the fabric, and
+//! resource hosts in those that they say to the lab. Serves HM-2 (port 3343), TM-6 and the IP
+//! Address rows of reference sections 3 and 13. Deliberately not done here: choosing a route, which
+//! is the network driver's affair, and breaking anything, which is the fabric's.
 
 mod addresses;
 mod agent;
@@ -60,7 +60,7 @@ pub struct Options {
     /// Where to listen for its resource hosts.
     pub addresses: Option<PathBuf>,
     /// Time between two of the three probes for an address. RFC 5227 section 1.1 says one to two
-    /// seconds; a lab's machines answer at once. What the product takes is not documented.
+    /// seconds; a lab's machines answer at once. What Windows Server takes is not documented.
     pub probe_every: Duration,
     /// The NetBIOS node type that network names answer with; absent: they do not answer.
     pub netbios: Option<NodeType>,

@@ -20,7 +20,7 @@ pub(crate) fn leave() -> io::Result<()> {
 /// Whether machines can have network namespaces and adapters of their own here; why not.
 ///
 /// # Errors
-/// What is missing, and what mends it.
+/// What is missing, and what repairs it.
 pub fn is_possible() -> Result<(), String> {
     let open = File::options().read(true).write(true).open(TUN);
     if let Err(error) = open {

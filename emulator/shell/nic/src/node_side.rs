@@ -10,7 +10,7 @@ use tokio::sync::mpsc;
 
 use crate::agent::Machine;
 
-/// Serves one life of the cluster service after the other.
+/// Serves one incarnation of the cluster service after the other.
 pub(crate) async fn serve(machine: Arc<Machine>, listener: UnixListener) {
     loop {
         let stream = stream::accept(&listener).await;

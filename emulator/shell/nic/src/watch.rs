@@ -54,10 +54,10 @@ pub fn watch(
     }
 }
 
-fn connect(address: Ipv4Addr, patience: Duration) -> io::Result<()> {
+fn connect(address: Ipv4Addr, timeout: Duration) -> io::Result<()> {
     let at = SocketAddr::from((address, ECHO_PORT));
-    let mut stream = TcpStream::connect_timeout(&at, patience)?;
-    stream.set_read_timeout(Some(patience))?;
+    let mut stream = TcpStream::connect_timeout(&at, timeout)?;
+    stream.set_read_timeout(Some(timeout))?;
     stream.write_all(b"?")?;
     stream.read_exact(&mut [0])
 }
@@ -84,9 +84,9 @@ impl Pings {
     }
 
     /// Whether an address answers in time.
-    fn ping(&mut self, address: Ipv4Addr, patience: Duration) -> bool {
+    fn ping(&mut self, address: Ipv4Addr, timeout: Duration) -> bool {
         self.sequence = self.sequence.wrapping_add(1);
-        let until = Instant::now() + patience;
+        let until = Instant::now() + timeout;
         let to = SocketAddr::from((address, 0));
         self.socket.send_to(&self.request(), &to.into()).is_ok() && self.hear(address, until)
     }
@@ -110,7 +110,7 @@ impl Pings {
             if left.is_zero() || self.socket.set_read_timeout(Some(left)).is_err() {
                 return false;
             }
-            // An error is the time-out, or somebody's word that the address cannot be reached.
+            // An error is the time-out, or a report that the address cannot be reached.
             let len = (&self.socket).read(&mut buffer).unwrap_or(0);
             if self.is_reply(address, buffer.get(..len).unwrap_or_default()) {
                 return true;

@@ -168,13 +168,13 @@ pub fn children() -> Vec<Pid> {
     };
     processes()
         .filter(is_child)
-        .filter(|it| lives(*it))
+        .filter(|it| is_running(*it))
         .collect()
 }
 
 /// Whether a process has neither ended nor been killed.
 #[must_use]
-pub fn lives(pid: Pid) -> bool {
+pub fn is_running(pid: Pid) -> bool {
     !is_ending(pid.as_raw_nonzero().get().unsigned_abs())
 }
 

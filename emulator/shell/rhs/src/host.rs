@@ -195,7 +195,7 @@ fn watch_registry(shared: &Arc<Shared>) {
     });
 }
 
-/// How often checkpoints are looked at; the product hears of every write.
+/// How often checkpoints are looked at; Windows Server hears of every write.
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 
 impl Shared {

@@ -26,11 +26,11 @@ use crate::plug_in::{Heard, PlugIn};
 use crate::program::{Program, Start};
 use crate::server::Published;
 
-/// From here on an entry point answers ERROR_IO_PENDING and reports later, as the product advises
-/// for anything above 300 ms (reference section 1.4).
+/// From here on an entry point answers ERROR_IO_PENDING and reports later, as Windows Server
+/// advises for anything above 300 ms (reference section 1.4).
 const PENDING_FROM: Duration = Duration::from_millis(300);
 /// How long a program may take to end after it was asked to; unsourced.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// What the thread of a resource has to do.
 #[derive(Debug)]
@@ -256,8 +256,8 @@ impl Instance {
         self.offered.acquire(&self.spec.parameters)
     }
 
-    /// Whether a program runs as long as the resource is online. Only what comes with the product
-    /// does without one: then the service is held with the lab, as an address is.
+    /// Whether a program runs as long as the resource is online. Only what comes with Windows
+    /// Server does without one: then the service is held with the lab, as an address is.
     fn is_program(&self) -> Result<bool, u32> {
         let parameters = &self.spec.parameters;
         let Some(service) = parameters.service() else {
@@ -362,7 +362,7 @@ impl Instance {
             let pending = EntryResult::Pending;
             self.shared.returned(call, self.resource, pending);
             if let Some(program) = &self.program {
-                program.wait(PATIENCE);
+                program.wait(TIMEOUT);
             }
             self.terminate();
             self.shared.save(self.resource);
@@ -411,7 +411,7 @@ impl Instance {
         self.hold.release();
     }
 
-    /// What a check says; an error is the product's number.
+    /// What a check says; an error is the Windows number.
     fn check(&mut self, thorough: bool) -> Result<(), u32> {
         self.checks += 1;
         let script = self.shared.script(self.resource);
@@ -421,8 +421,8 @@ impl Instance {
         }
         let flaps = script.flapping && self.checks.is_multiple_of(2);
         let runs = self.program.as_ref().is_none_or(Program::runs);
-        let lives = self.online && runs && !self.broken && !flaps;
-        let alive = match lives {
+        let is_healthy = self.online && runs && !self.broken && !flaps;
+        let alive = match is_healthy {
             true => self.look(thorough),
             false => Err(code::RESOURCE_FAILED),
         };

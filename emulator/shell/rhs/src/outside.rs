@@ -28,7 +28,7 @@ pub enum ToLab {
     Resource {
         /// Where it runs.
         node: NodeId,
-        /// Which.
+        /// The resource that the connection is for.
         resource: ResourceId,
     },
     /// Serve this from now on. Answered.
@@ -40,7 +40,7 @@ pub enum ToLab {
     /// Carry out a control code of what it serves, or served last. Answered by `Controlled`, or by
     /// the error.
     Control {
-        /// Which.
+        /// The control code.
         code: u32,
         /// Its input.
         input: Vec<u8>,
@@ -77,15 +77,15 @@ impl Failure {
 /// From the lab to a host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FromLab {
-    /// The answer: zero, or the product's error number.
+    /// The answer: zero, or the Windows error number.
     Answer(u32),
     /// What a control code answers.
     Controlled(Vec<u8>),
     /// From now on the resource behaves like this.
     Script {
-        /// Which.
+        /// The resource to change.
         resource: ResourceId,
-        /// How.
+        /// Its behaviour from now on.
         script: Script,
     },
     /// What the resource stands for stops working until it is started again.
@@ -161,7 +161,7 @@ impl Hold {
         })
     }
 
-    /// Serves something; an error is the product's number.
+    /// Serves something; an error is the Windows number.
     pub(crate) fn acquire(&mut self, parameters: &ResourceParameters) -> Result<(), u32> {
         self.ask(&ToLab::Acquire(parameters.clone()))
     }
@@ -172,7 +172,7 @@ impl Hold {
         let _gone = self.ask(&ToLab::Release);
     }
 
-    /// Whether it works; an error is the product's number.
+    /// Whether it works; an error is the Windows number.
     pub(crate) fn works(&mut self) -> Result<(), u32> {
         self.ask(&ToLab::Works)
     }

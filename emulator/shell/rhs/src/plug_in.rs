@@ -75,8 +75,8 @@ impl PlugIn {
         std::mem::take(&mut self.calls).into_keys()
     }
 
-    fn say(&mut self, words: &ToPlugIn) {
-        let line = plugin::render(words) + "\n";
+    fn say(&mut self, message: &ToPlugIn) {
+        let line = plugin::render(message) + "\n";
         // One that has ended is heard of.
         let _ended = self.to.write_all(line.as_bytes());
     }
@@ -87,13 +87,13 @@ fn hear(from: ChildStdout, run: u64, told: Sender<Work>) {
     thread::spawn(move || {
         let mut from = BufReader::new(from);
         loop {
-            let words = match next(&mut from) {
+            let message = match next(&mut from) {
                 Ok(Some(line)) => plugin::parse(&line).map_err(|why| why.to_string()),
                 Ok(None) => return,
                 Err(error) => Err(error.to_string()),
             };
-            let over = words.is_err();
-            if told.send(Work::Heard(run, words)).is_err() || over {
+            let over = message.is_err();
+            if told.send(Work::Heard(run, message)).is_err() || over {
                 return;
             }
         }

@@ -70,7 +70,7 @@ impl Start<'_> {
         let machine = machine.transpose()?.unwrap_or_default();
         let own_user = Some(self.user).filter(|it| !it.is_empty());
         let mut launch = Launch {
-            words: self.words()?,
+            argv: self.argv()?,
             directory: std::env::current_dir()?
                 .join(self.folder)
                 .components()
@@ -88,14 +88,14 @@ impl Start<'_> {
         Ok(launch)
     }
 
-    fn words(&self) -> io::Result<Vec<String>> {
-        let words = shlex::split(&self.command_line).filter(|words| !words.is_empty());
-        let mut words = words.ok_or_else(|| {
+    fn argv(&self) -> io::Result<Vec<String>> {
+        let argv = shlex::split(&self.command_line).filter(|argv| !argv.is_empty());
+        let mut argv = argv.ok_or_else(|| {
             let why = format!("`{}` is not a command line", self.command_line);
             io::Error::new(io::ErrorKind::InvalidInput, why)
         })?;
-        words.extend(self.argument.map(str::to_owned));
-        Ok(words)
+        argv.extend(self.argument.map(str::to_owned));
+        Ok(argv)
     }
 }
 
@@ -195,14 +195,14 @@ impl Program {
     }
 
     /// Asks it to end and waits so long; whether it has ended.
-    pub(crate) fn ask_to_end(&self, patience: Duration) -> bool {
+    pub(crate) fn ask_to_end(&self, timeout: Duration) -> bool {
         self.signal(Signal::TERM);
-        self.wait(patience)
+        self.wait(timeout)
     }
 
     /// Waits until it has ended, at most so long; whether it has.
-    pub(crate) fn wait(&self, patience: Duration) -> bool {
-        let until = Instant::now() + patience;
+    pub(crate) fn wait(&self, timeout: Duration) -> bool {
+        let until = Instant::now() + timeout;
         while self.runs() {
             if Instant::now() >= until {
                 return false;
@@ -236,7 +236,7 @@ fn lock(child: &Mutex<Child>) -> MutexGuard<'_, Child> {
 /// Becomes a program that ends with the resource host `host`, in a network namespace. Returns only
 /// when that fails.
 #[must_use]
-pub fn execute(host: i32, namespace: Option<&Path>, words: &[OsString]) -> io::Error {
+pub fn execute(host: i32, namespace: Option<&Path>, argv: &[OsString]) -> io::Error {
     if let Some(Err(error)) = namespace.map(crate::enter) {
         return error;
     }
@@ -247,7 +247,7 @@ pub fn execute(host: i32, namespace: Option<&Path>, words: &[OsString]) -> io::E
     if getppid() != Pid::from_raw(host) {
         return io::Error::other("the resource host has ended");
     }
-    let Some((program, arguments)) = words.split_first() else {
+    let Some((program, arguments)) = argv.split_first() else {
         return io::Error::new(
             io::ErrorKind::InvalidInput,
             "there is no command to execute",

@@ -66,7 +66,7 @@ pub enum ToServer {
 pub enum FromServer {
     /// It is so.
     Done,
-    /// It is not: the product's error number.
+    /// It is not: the Windows error number.
     Failed(u32),
     /// All shares that are online.
     Shares(Vec<Offered>),
@@ -130,7 +130,7 @@ impl Published {
         }
     }
 
-    /// Offers what clients of the machine's server service may meet; an error is the product's
+    /// Offers what clients of the machine's server service may meet; an error is the Windows
     /// number.
     pub(crate) fn acquire(&mut self, parameters: &ResourceParameters) -> Result<(), u32> {
         let is_met = match parameters {
@@ -182,7 +182,7 @@ impl Published {
         }
     }
 
-    /// Whether the name or share is as these checks want it; an error is the product's number.
+    /// Whether the name or share is as these checks want it; an error is the Windows number.
     pub(crate) fn look(&mut self, checks: &[Check]) -> Result<(), u32> {
         match &mut self.offered {
             Some(service) => done(exchange(service, &ToServer::Look(checks.to_vec()))),

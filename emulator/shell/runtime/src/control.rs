@@ -76,9 +76,9 @@ wire::codec!(enum Answer { 0 = Admin(reply), 1 = Done, 2 = Reports(count) });
 ///
 /// # Errors
 /// When nobody listens there, or no answer comes: then the outcome is unknown.
-pub fn ask(path: &Path, request: &Request, patience: Duration) -> io::Result<Answer> {
+pub fn ask(path: &Path, request: &Request, timeout: Duration) -> io::Result<Answer> {
     let mut stream = BlockingStream::connect(path)?;
-    stream.set_read_timeout(Some(patience))?;
+    stream.set_read_timeout(Some(timeout))?;
     frames::write(&mut stream, request)?;
     let gone = || io::Error::new(io::ErrorKind::UnexpectedEof, "the node ended");
     frames::read(&mut stream)?.ok_or_else(gone)
@@ -87,7 +87,7 @@ pub fn ask(path: &Path, request: &Request, patience: Duration) -> io::Result<Ans
 /// Listens for requests.
 pub(crate) fn listen(path: &Path, inbox: mpsc::Sender<Input>) -> io::Result<()> {
     match std::fs::remove_file(path) {
-        // Left by an earlier life of this node.
+        // Left by an earlier incarnation of this node.
         Ok(()) => {}
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(error),

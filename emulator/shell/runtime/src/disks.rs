@@ -228,7 +228,7 @@ fn settings(node: NodeId, disk: &DiskPath) -> Settings {
             expected_of_target: None,
             parameters: Default::default(),
         },
-        patience: Timeouts {
+        timeouts: Timeouts {
             command: ANSWER_DEADLINE,
             ..Timeouts::default()
         },

@@ -337,8 +337,8 @@ impl Driver {
                     frame: frame.clone(),
                     bytes: bytes.clone(),
                 };
-                let saying = RecordKind::Sent(Box::new(sent));
-                self.telemetry.say(self.clock.mono(), saying);
+                let kind = RecordKind::Sent(Box::new(sent));
+                self.telemetry.say(self.clock.mono(), kind);
             }
             let to = NodeSet::one(to);
             self.fabric.send(ToFabric::Send { network, to, bytes });
@@ -365,8 +365,8 @@ impl Driver {
     fn show(&mut self) {
         let snapshot = self.between.snapshot(self.node.snapshot());
         if self.shown.as_ref() != Some(&snapshot) {
-            let saying = RecordKind::NodeSnapshot(Box::new(snapshot.clone()));
-            self.telemetry.say(self.clock.mono(), saying);
+            let kind = RecordKind::NodeSnapshot(Box::new(snapshot.clone()));
+            self.telemetry.say(self.clock.mono(), kind);
             self.shown = Some(snapshot);
         }
     }

@@ -2,8 +2,8 @@
 //!
 //! The fabric is another process that carries datagrams between nodes and breaks them as the lab
 //! file says. A node without a fabric has no network at all, so it ends when the fabric does. On a
-//! machine with adapters of its own, their agent stands here in the fabric's place and says the
-//! same words; between the agent and the fabric the words are those for whole machines.
+//! machine with adapters of its own, their agent stands here in the fabric's place and sends the
+//! same messages; between the agent and the fabric the messages are those for whole machines.
 
 use std::io;
 use std::path::Path;
@@ -37,7 +37,7 @@ pub enum ToFabric {
     Send {
         /// On this network.
         network: NetworkId,
-        /// To whom.
+        /// The receivers.
         to: NodeSet,
         /// A datagram.
         bytes: Vec<u8>,
@@ -46,7 +46,7 @@ pub enum ToFabric {
     Share {
         /// Answered under this number.
         io: IoId,
-        /// What.
+        /// The operation on the share.
         request: ShareRequest,
     },
     /// The machine's virtual adapter is to have these addresses. A machine without adapters of its
@@ -191,7 +191,7 @@ impl Port {
     }
 
     /// What was sent leaves although the node ends, as it would from a socket of the system: others
-    /// wait for its last word.
+    /// wait for its last message.
     pub(crate) async fn finish(self) {
         drop(self.queue);
         let _late = timeout(LEAVE_MAX, self.sender).await;

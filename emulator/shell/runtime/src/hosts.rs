@@ -152,8 +152,8 @@ async fn live(
         .ok_or_else(|| io::Error::other("no standard output"))?;
     let writer = tokio::spawn(write(stdin, commands));
     let reports = async {
-        while let Ok(Some(said)) = stream::read(&mut stdout).await {
-            report(inbox, host, said).await;
+        while let Ok(Some(message)) = stream::read(&mut stdout).await {
+            report(inbox, host, message).await;
         }
     };
     tokio::select! {

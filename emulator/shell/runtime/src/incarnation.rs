@@ -1,4 +1,4 @@
-//! The number of a node's life: one more than that of the life before, kept on disk.
+//! The number of a node's incarnation: one more than that of the incarnation before, kept on disk.
 
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -7,10 +7,11 @@ use std::path::Path;
 use base::Incarnation;
 
 /// The file in the node's folder that holds it. It belongs to the machine: an evicted node's next
-/// life must not pass for an old one, so it outlives the cluster database.
+/// incarnation must not pass for an old one, so it outlives the cluster database.
 const FILE: &str = "incarnation";
 
-/// Begins a new life. It counts only once it is on disk, so no two lives share a number.
+/// Begins a new incarnation. It counts only once it is on disk, so no two incarnations share a
+/// number.
 pub(crate) fn next(folder: &Path) -> io::Result<Incarnation> {
     let last = match fs::read_to_string(folder.join(FILE)) {
         Ok(text) => text.trim().parse().map_err(|_| damaged(folder))?,
@@ -46,14 +47,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_life_has_a_number_of_its_own() {
+    fn each_incarnation_has_a_number_of_its_own() {
         let folder = tempfile::tempdir().unwrap();
-        let lives = [(); 3].map(|()| next(folder.path()).unwrap());
-        assert_eq!(lives, [Incarnation(1), Incarnation(2), Incarnation(3)]);
+        let incarnations = [(); 3].map(|()| next(folder.path()).unwrap());
+        assert_eq!(
+            incarnations,
+            [Incarnation(1), Incarnation(2), Incarnation(3)]
+        );
     }
 
     #[test]
-    fn a_damaged_number_is_an_error_and_not_a_first_life() {
+    fn a_damaged_number_is_an_error_and_not_a_first_incarnation() {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join(FILE), "x").unwrap();
         assert!(next(folder.path()).is_err());

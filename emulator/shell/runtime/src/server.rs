@@ -64,7 +64,7 @@ impl ServerService {
             });
         }
         let runtime = builder.enable_all().build()?;
-        let _left_by_an_earlier_life = std::fs::remove_file(&options.socket);
+        let _left_by_an_earlier_incarnation = std::fs::remove_file(&options.socket);
         let listener = {
             let _inside = runtime.enter();
             UnixListener::bind(&options.socket)?
@@ -420,7 +420,7 @@ fn first_opens(folder: &Path) -> bool {
         .is_none_or(|it| std::fs::File::open(it).is_ok())
 }
 
-/// The product's number for what went wrong with a share.
+/// The Windows number for what went wrong with a share.
 fn code(error: &ShareError) -> u32 {
     match error {
         ShareError::NoServer(_) | ShareError::NoShare(..) => code::SHARE_NOT_FOUND,

@@ -29,7 +29,7 @@ pub enum RecordKind {
 pub struct Sent {
     /// Over which network.
     pub network: NetworkId,
-    /// To whom.
+    /// The receiver.
     pub to: NodeId,
     /// What it says.
     pub frame: Frame,
@@ -42,9 +42,9 @@ wire::codec!(struct Sent { network, to, frame, bytes });
 /// One thing that a node says, with the time of its clock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
-    /// When.
+    /// When it was recorded, by the node's clock.
     pub at: Timestamp,
-    /// What.
+    /// The notice, snapshot or frame.
     pub what: RecordKind,
 }
 
@@ -99,11 +99,11 @@ pub(crate) struct Telemetry {
 
 impl Telemetry {
     pub(crate) fn new() -> Self {
-        let (queue, sayings) = mpsc::sync_channel::<Record>(QUEUE_MAX);
+        let (queue, records) = mpsc::sync_channel::<Record>(QUEUE_MAX);
         let writer = thread::spawn(move || {
             let mut stdout = io::stdout().lock();
-            for said in sayings {
-                if frames::write(&mut stdout, &said).is_err() {
+            for record in records {
+                if frames::write(&mut stdout, &record).is_err() {
                     return;
                 }
             }

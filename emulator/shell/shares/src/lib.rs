@@ -9,10 +9,10 @@
 //!
 //! Not done here: deciding whether a share is online. Whoever runs a virtual server says so.
 
+mod access;
 mod admission;
 mod disk;
 mod fat;
-mod judged;
 mod lun;
 mod moment;
 mod mount;

@@ -232,7 +232,7 @@ impl LunAddress {
                 expected_of_target: None,
                 parameters: Parameters::default(),
             },
-            patience: Timeouts::default(),
+            timeouts: Timeouts::default(),
         };
         let key = match self.key {
             None => None,

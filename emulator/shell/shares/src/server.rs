@@ -17,9 +17,9 @@ use tokio::sync::Mutex;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
+use crate::access::AccessChecked;
 use crate::disk::BlockDisk;
 use crate::fat::Fat;
-use crate::judged::Judged;
 use crate::mount::{Mount, UNMOUNT_MAX};
 use crate::proxy::{self, Admission, Asker, Proxy, TRANSFER_BYTES_MAX};
 use crate::random::Random;
@@ -30,7 +30,7 @@ pub const FLAG_ACCESS_BASED_ENUMERATION: u32 = 0x0800;
 
 /// Most virtual servers: no cluster has more NetBIOS devices (reference section 2.1).
 const SERVERS_MAX: usize = 64;
-/// Most shares of a virtual server. No document has it for the product.
+/// Most shares of a virtual server. No document has it for Windows Server.
 const SHARES_MAX: usize = 1024;
 
 /// Where the contents of a share stand.
@@ -122,7 +122,7 @@ impl From<ConfigError> for ShareError {
 
 struct Online {
     name: String,
-    contents: Judged,
+    contents: AccessChecked,
     unmounted: Option<Unmounted>,
 }
 
@@ -259,13 +259,13 @@ impl Shares {
         let (contents, unmounted) = match spec.contents {
             Contents::Folder(folder) => {
                 let failed = |error| ShareError::Folder(folder.clone(), error);
-                let contents = Judged::folder(&folder, flags, asker).await;
+                let contents = AccessChecked::folder(&folder, flags, asker).await;
                 (contents.map_err(failed)?, None)
             }
             Contents::Volume(disk) => {
                 let (volume, unmounted) = Volume::mount(disk).await?;
                 let contents = Fat::new(volume, SmbPath::root());
-                let contents = Judged::volume(contents, flags, asker).await;
+                let contents = AccessChecked::volume(contents, flags, asker).await;
                 let contents = contents.map_err(|error| failed(error.to_string()))?;
                 (contents, Some(unmounted))
             }
@@ -273,7 +273,7 @@ impl Shares {
                 let root = mount.folder(&path).await;
                 let root = root.map_err(|error| ShareError::Path(path, error.to_string()))?;
                 let contents = Fat::new(mount.volume, root);
-                let contents = Judged::volume(contents, flags, asker).await;
+                let contents = AccessChecked::volume(contents, flags, asker).await;
                 (contents.map_err(|error| failed(error.to_string()))?, None)
             }
         };
@@ -402,7 +402,7 @@ async fn unmounted(share: Online) {
     }
 }
 
-/// Tells one life of a server from the next.
+/// Tells one incarnation of a server from the next.
 fn guid() -> [u8; 16] {
     let mut guid = [0; 16];
     Random.fill(&mut guid);

@@ -13,10 +13,10 @@ use scsi::pr::{Out, ReservationType};
 use scsi::{Command, InitiatorPort, Isid, Outcome, ReservationKey};
 use smb_server::{FileTimes, OpenAction, OpenIntent, OpenOptions, ShareBackend, SmbError, SmbPath};
 
+use crate::access::AccessChecked;
 use crate::admission::Everybody;
 use crate::disk::{ImageFile, lay_out_blank};
 use crate::fat::Fat;
-use crate::judged::Judged;
 use crate::lun::Lun;
 use crate::mount::Mount;
 use crate::proxy::Asker;
@@ -206,7 +206,7 @@ fn settings(portal: SocketAddr, node: u8) -> Settings {
             expected_of_target: None,
             parameters: Parameters::default(),
         },
-        patience: Timeouts::default(),
+        timeouts: Timeouts::default(),
     }
 }
 
@@ -292,7 +292,9 @@ async fn with_the_flag_a_listing_leaves_out_what_may_not_be_read() {
     use std::os::unix::fs::PermissionsExt;
     let root = tempfile::tempdir().unwrap();
     let asker = Asker::default();
-    let share = Judged::folder(root.path(), 0, asker.clone()).await.unwrap();
+    let share = AccessChecked::folder(root.path(), 0, asker.clone())
+        .await
+        .unwrap();
     std::fs::set_permissions(root.path(), std::fs::Permissions::from_mode(0o755)).unwrap();
     for name in ["seen", "nobodys", "annas"] {
         put(&share, name, b"1").await;
@@ -318,7 +320,7 @@ async fn with_the_flag_a_listing_leaves_out_what_may_not_be_read() {
     assert_eq!(names(&share, "").await, ["annas", "seen"]);
     assert!(open("annas").await.is_none());
     // Whoever has the contents next has the list.
-    let next = Judged::folder(root.path(), FLAG_ACCESS_BASED_ENUMERATION, Asker::default());
+    let next = AccessChecked::folder(root.path(), FLAG_ACCESS_BASED_ENUMERATION, Asker::default());
     assert_eq!(names(&next.await.unwrap(), "").await, ["seen"]);
 }
 

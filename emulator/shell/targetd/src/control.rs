@@ -7,7 +7,7 @@ use std::sync::{Arc, Weak};
 use std::thread;
 use std::time::Duration;
 
-use control::{Words, duration, one};
+use control::{Fields, duration, one};
 use scsi::Lun;
 use target::{Fault, Intrusion, PortId};
 
@@ -45,9 +45,9 @@ const KEYS: [&str; 14] = [
 
 /// Makes a fault or, for `{show: holders}`, replies with the initiator that holds each unit. No
 /// SCSI command reveals who holds a unit by RESERVE.
-pub(crate) fn answer(shared: &Arc<Shared>, words: &Words) -> Result<Words, String> {
-    if words.len() > 1 || one(words, "show") != Some("holders") {
-        return perform(shared, words).map(|()| Words::new());
+pub(crate) fn answer(shared: &Arc<Shared>, fields: &Fields) -> Result<Fields, String> {
+    if fields.len() > 1 || one(fields, "show") != Some("holders") {
+        return perform(shared, fields).map(|()| Fields::new());
     }
     let target = &shared.core().target;
     let entry = |(lun, holder): (Lun, Option<&str>)| {
@@ -56,16 +56,16 @@ pub(crate) fn answer(shared: &Arc<Shared>, words: &Words) -> Result<Words, Strin
     Ok(target.holders().map(entry).collect())
 }
 
-fn perform(shared: &Arc<Shared>, words: &Words) -> Result<(), String> {
-    let strange = words.keys().find(|key| !KEYS.contains(&key.as_str()));
+fn perform(shared: &Arc<Shared>, fields: &Fields) -> Result<(), String> {
+    let strange = fields.keys().find(|key| !KEYS.contains(&key.as_str()));
     if let Some(key) = strange {
         return Err(format!("`{key}` is not known here; what is: {FORMS}"));
     }
-    let time = match words.get("for") {
+    let time = match fields.get("for") {
         None => None,
-        Some(_) => Some(healing_time(words)?),
+        Some(_) => Some(healing_time(fields)?),
     };
-    let undo = inject(shared, words)?;
+    let undo = inject(shared, fields)?;
     if let Some((undo, time)) = undo.zip(time) {
         undo.after(time, Arc::downgrade(shared));
     }
@@ -73,7 +73,7 @@ fn perform(shared: &Arc<Shared>, words: &Words) -> Result<(), String> {
 }
 
 /// After how long a fault heals; refused where there is nothing to heal.
-fn healing_time(words: &Words) -> Result<Duration, String> {
+fn healing_time(fields: &Fields) -> Result<Duration, String> {
     let heals = [
         "offline",
         "full",
@@ -82,28 +82,28 @@ fn healing_time(words: &Words) -> Result<Duration, String> {
         "slow",
         "drop",
     ];
-    if !heals.contains(&one(words, "do").unwrap_or_default()) {
+    if !heals.contains(&one(fields, "do").unwrap_or_default()) {
         return Err("this does not heal by itself: leave `for` out".to_owned());
     }
-    let time = one(words, "for").and_then(duration);
+    let time = one(fields, "for").and_then(duration);
     time.ok_or_else(|| "`for` must be a duration such as 900ms, 30s or 5m".to_owned())
 }
 
-fn inject(shared: &Shared, words: &Words) -> Result<Option<Undo>, String> {
-    if words.contains_key("lun") {
-        return on_unit(shared, words);
+fn inject(shared: &Shared, fields: &Fields) -> Result<Option<Undo>, String> {
+    if fields.contains_key("lun") {
+        return on_unit(shared, fields);
     }
     let is_path = |key: &String| key == "path" || key.starts_with("path.");
-    if words.keys().any(is_path) {
-        return on_path(shared, words);
+    if fields.keys().any(is_path) {
+        return on_path(shared, fields);
     }
-    match (one(words, "target"), one(words, "heal")) {
+    match (one(fields, "target"), one(fields, "heal")) {
         (Some("restart"), _) => {
-            let seed = match words.get("seed") {
+            let seed = match fields.get("seed") {
                 None => 1,
-                Some(_) => number(words, "seed")?,
+                Some(_) => number(fields, "seed")?,
             };
-            let power_loss = match (words.contains_key("power-loss"), one(words, "power-loss")) {
+            let power_loss = match (fields.contains_key("power-loss"), one(fields, "power-loss")) {
                 (false, _) | (true, Some("false")) => false,
                 (true, Some("true")) => true,
                 _ => return Err("`power-loss` is true or false".to_owned()),
@@ -170,8 +170,8 @@ fn unknown() -> String {
     format!("this is not a fault of a target; what is: {FORMS}")
 }
 
-fn number(words: &Words, key: &str) -> Result<u64, String> {
-    let value = one(words, key).and_then(|it| it.parse().ok());
+fn number(fields: &Fields, key: &str) -> Result<u64, String> {
+    let value = one(fields, key).and_then(|it| it.parse().ok());
     value.ok_or_else(|| format!("`{key}` must be a number"))
 }
 
@@ -189,24 +189,24 @@ fn heal(shared: &Shared, lun: Lun) {
     shared.latencies().remove(&lun);
 }
 
-fn on_unit(shared: &Shared, words: &Words) -> Result<Option<Undo>, String> {
+fn on_unit(shared: &Shared, fields: &Fields) -> Result<Option<Undo>, String> {
     // `array/lun` as in lab files, or the number alone.
-    let named = one(words, "lun").unwrap_or_default();
+    let named = one(fields, "lun").unwrap_or_default();
     let lun = named.rsplit('/').next().and_then(|it| it.parse().ok());
     let luns = shared.core().target.luns();
     let lun = lun.map(Lun).filter(|lun| luns.contains(lun));
     let lun = lun.ok_or_else(|| format!("there is no LUN `{named}` here"))?;
-    let fault = match one(words, "do").unwrap_or_default() {
+    let fault = match one(fields, "do").unwrap_or_default() {
         "offline" => Fault::Offline(lun),
         "full" => Fault::Full(lun),
         "save-fails" => Fault::SaveFails(lun),
-        "medium-error" => Fault::MediumError(lun, blocks(words)?),
+        "medium-error" => Fault::MediumError(lun, blocks(fields)?),
         "attention-storm" => {
-            let commands = u16::try_from(number(words, "commands")?);
+            let commands = u16::try_from(number(fields, "commands")?);
             Fault::AttentionStorm(lun, commands.map_err(|_| "at most 65535 commands")?)
         }
         "slow" => {
-            let latency = one(words, "latency").and_then(duration);
+            let latency = one(fields, "latency").and_then(duration);
             let latency = latency.ok_or("`latency` must be a duration such as 900ms or 2s")?;
             shared.latencies().insert(lun, latency);
             return Ok(Some(Undo::Slow(lun, latency)));
@@ -216,11 +216,11 @@ fn on_unit(shared: &Shared, words: &Words) -> Result<Option<Undo>, String> {
             return Ok(None);
         }
         "preempt-reservation" => {
-            let by = outsider(words)?;
+            let by = outsider(fields)?;
             return shared.intrude(&by, lun, Intrusion::Preempt).map(|()| None);
         }
         "clear-reservations" => {
-            let by = outsider(words)?;
+            let by = outsider(fields)?;
             return shared.intrude(&by, lun, Intrusion::Clear).map(|()| None);
         }
         "heal" => {
@@ -233,8 +233,8 @@ fn on_unit(shared: &Shared, words: &Words) -> Result<Option<Undo>, String> {
 }
 
 /// The name of whoever is to do it: a node's, which an initiator's name is made of, or a whole one.
-fn outsider(words: &Words) -> Result<String, String> {
-    let name = match (words.contains_key("by"), one(words, "by")) {
+fn outsider(fields: &Fields) -> Result<String, String> {
+    let name = match (fields.contains_key("by"), one(fields, "by")) {
         (false, _) => "outsider",
         (true, Some(name)) => name,
         (true, None) => return Err("`by` takes one name".to_owned()),
@@ -263,9 +263,9 @@ fn stand(shared: &Shared, fault: Fault) -> Option<u64> {
 }
 
 /// First and last block, as the lab file counts.
-fn blocks(words: &Words) -> Result<std::ops::Range<u64>, String> {
+fn blocks(fields: &Fields) -> Result<std::ops::Range<u64>, String> {
     let wrong = || "`blocks` must be [FIRST, LAST]".to_owned();
-    let Some([first, last]) = words.get("blocks").map(Vec::as_slice) else {
+    let Some([first, last]) = fields.get("blocks").map(Vec::as_slice) else {
         return Err(wrong());
     };
     match (first.parse::<u64>(), last.parse::<u64>()) {
@@ -274,18 +274,18 @@ fn blocks(words: &Words) -> Result<std::ops::Range<u64>, String> {
     }
 }
 
-fn on_path(shared: &Shared, words: &Words) -> Result<Option<Undo>, String> {
-    match one(words, "do") {
+fn on_path(shared: &Shared, fields: &Fields) -> Result<Option<Undo>, String> {
+    match one(fields, "do") {
         Some("heal") => {
             shared.paths().clear();
             Ok(None)
         }
         Some("drop") => {
-            let portal = match one(words, "path.portal") {
+            let portal = match one(fields, "path.portal") {
                 None => None,
                 Some(number) => Some(shared.portal(number)?),
             };
-            let initiator = one(words, "path.from").map(str::to_owned);
+            let initiator = one(fields, "path.from").map(str::to_owned);
             let lost = LostPath { portal, initiator };
             shared.drop_path(lost.clone());
             Ok(Some(Undo::Path(lost)))

@@ -8,17 +8,17 @@ use std::sync::Arc;
 pub enum Event {
     /// The target listens.
     Listening {
-        /// Where.
+        /// The address that it is bound to.
         address: SocketAddr,
     },
     /// Someone has connected.
     Connected {
-        /// From where.
+        /// The initiator's address.
         peer: SocketAddr,
     },
     /// An initiator has logged in.
     LoggedIn {
-        /// From where.
+        /// The initiator's address.
         peer: SocketAddr,
         /// Its iSCSI name and session identifier.
         initiator: String,
@@ -37,7 +37,7 @@ pub enum Event {
     Closed {
         /// From where it was.
         peer: SocketAddr,
-        /// Why.
+        /// The cause, for people.
         why: String,
     },
 }

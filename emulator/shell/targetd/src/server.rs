@@ -30,9 +30,9 @@ pub enum StartError {
     /// The state folder cannot be used.
     #[error("cannot use the state folder {path}: {error}")]
     State {
-        /// Which.
+        /// The folder's path.
         path: String,
-        /// Why.
+        /// The system's error.
         error: io::Error,
     },
     /// Something that is no folder has the state folder's name.
@@ -48,7 +48,7 @@ pub enum StartError {
         lun: u16,
         /// Its file.
         path: String,
-        /// Why.
+        /// The system's error.
         error: io::Error,
     },
     /// A unit has neither a size nor a file that has one.
@@ -68,23 +68,23 @@ pub enum StartError {
     Reservations {
         /// The unit.
         lun: u16,
-        /// Why.
+        /// What is wrong with the stored reservations.
         error: ImageError,
     },
     /// The control socket cannot be listened on.
     #[error("cannot listen for faults at {path}: {error}. Is another target using it?")]
     Control {
-        /// Which.
+        /// The socket's path.
         path: String,
-        /// Why.
+        /// The system's error.
         error: io::Error,
     },
     /// The address cannot be listened on.
     #[error("cannot listen on {address}: {error}")]
     Listen {
-        /// Which.
+        /// The address that was asked for.
         address: SocketAddr,
-        /// Why.
+        /// The system's error.
         error: io::Error,
     },
 }
@@ -159,7 +159,7 @@ impl Server {
         if let Some(path) = &options.control {
             let control = Control::listen_and_reply(path, {
                 let shared = Arc::clone(&server.shared);
-                move |words| answer(&shared, words)
+                move |fields| answer(&shared, fields)
             });
             server.control = Some(control.map_err(|error| StartError::Control {
                 path: path.display().to_string(),

@@ -108,7 +108,7 @@ fn variants(baseline: &Baseline, failure: &Failure) -> Vec<Variant> {
     )
 }
 
-/// How long after its last step a failure is judged.
+/// How long after its last step a failure is assessed.
 fn horizon(baseline: &Baseline) -> Duration {
     baseline.detection + baseline.isolation + RECOVERY_MAX
 }

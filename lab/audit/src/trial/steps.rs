@@ -8,7 +8,7 @@ use import::quoted;
 
 use crate::baseline::Baseline;
 use crate::failure::FailureKind::{Adapter, Array, Drain, Network, Node, Site, Split};
-use crate::failure::{Failure, FailureKind, Order, Part};
+use crate::failure::{Failure, FailureKind, Part, Timing};
 
 /// By how much a race is begun later in its other variants. Owners check their disk every 3 s and
 /// send heartbeats every second.
@@ -29,7 +29,7 @@ impl Step {
         match self {
             Self::Fault(fault) => format!("  - fault: {fault}\n"),
             Self::Do(action) => format!("  - {action}\n"),
-            Self::Run(time) => format!("  - run: {}\n", file::span_words(*time)),
+            Self::Run(time) => format!("  - run: {}\n", file::span_text(*time)),
         }
     }
 }
@@ -54,9 +54,9 @@ pub(super) fn variants(baseline: &Baseline, failure: &Failure, rest: Duration) -
         return Vec::new();
     };
     let scene = Scene { baseline, snapshot };
-    let pause = match failure.order {
-        Order::InSequence => Some(rest),
-        Order::Together => failure.has(&[Drain]).then_some(INTO_DRAIN),
+    let pause = match failure.timing {
+        Timing::InSequence => Some(rest),
+        Timing::Together => failure.has(&[Drain]).then_some(INTO_DRAIN),
     };
     let parts: Vec<Vec<Step>> = failure.parts.iter().map(|it| scene.steps(it)).collect();
     let steps = parts.join(pause.map(Step::Run).as_slice());
@@ -144,7 +144,7 @@ impl Scene<'_> {
             .witness()
             .is_some_and(|it| it.state == ResourceState::Online);
         let keeps_witness = has_witness
-            && !(failure.order == Order::InSequence
+            && !(failure.timing == Timing::InSequence
                 && failure.has(&[FailureKind::Witness, Array, Network]));
         if keeps_witness || !is("LowerQuorumPriorityNodeID", 0) || !is("DynamicQuorum", 1) {
             return Vec::new();

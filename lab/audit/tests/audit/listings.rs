@@ -192,7 +192,7 @@ fn a_state_that_the_lab_does_not_come_to_makes_lab_and_audit_inconclusive() {
 }
 
 #[test]
-fn what_cannot_be_judged_never_passes() {
+fn what_cannot_be_checked_never_passes() {
     let text = fixture("pool.txt")
         + "\nPS> Get-ClusterAffinityRule\n\nName  RuleType      Enabled\n\
            ----  --------      -------\napart DifferentNode       1\n";
@@ -208,7 +208,7 @@ fn what_cannot_be_judged_never_passes() {
 }
 
 #[test]
-fn a_type_whose_name_lab_files_reserve_is_judged_as_a_plain_resource() {
+fn a_type_whose_name_lab_files_reserve_is_checked_as_a_plain_resource() {
     let listing = fixture("real-names.txt");
     let report = audit(&listing.replace(") SQL Server\n", ") Scale Out File Server\n"));
     assert!(

@@ -18,7 +18,7 @@ struct Line<'l> {
 }
 
 /// The names that may follow these words.
-pub(super) fn after(program: &Command, words: &[String]) -> Vec<String> {
+pub(super) fn after(program: &Command, argv: &[String]) -> Vec<String> {
     let mut line = Line {
         command: program,
         plain: Vec::new(),
@@ -26,8 +26,7 @@ pub(super) fn after(program: &Command, words: &[String]) -> Vec<String> {
         lab: None,
     };
     // To bash the sign in `--lab=name` is a word.
-    words
-        .iter()
+    argv.iter()
         .filter(|it| *it != "=")
         .for_each(|word| line.take(word));
     let mut names = line.next().map(|it| line.names(it)).unwrap_or_default();

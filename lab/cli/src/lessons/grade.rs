@@ -8,7 +8,7 @@ use clap::Args;
 use file::Position;
 use file::model::Lab;
 use page::course;
-use page::deed::{self, Outcome};
+use page::task::{self, Outcome};
 use play::{Answered, Asking, Attempt, Pupil};
 use serde::Serialize;
 use sim::Options;
@@ -47,7 +47,7 @@ struct Row {
     given: Option<String>,
     answer: String,
     right: bool,
-    /// The answer was not understood, so the trainer has to judge it.
+    /// The answer was not understood, so the trainer has to grade it.
     review: bool,
     reason: Option<String>,
 }
@@ -232,11 +232,11 @@ impl Pupil for Student<'_> {
     }
 
     fn attempt(&mut self, asking: &Asking<'_>, question: Position) -> Option<Attempt> {
-        let orders = self.ask(asking)?;
-        let outcome = deed::attempt(self.lab, self.seed, question, &orders);
+        let commands = self.ask(asking)?;
+        let outcome = task::attempt(self.lab, self.seed, question, &commands);
         let is_done = outcome.as_ref().is_ok_and(|it| it.is_done);
         self.open.last_mut()?.1 = Some(outcome);
-        Some(Attempt { orders, is_done })
+        Some(Attempt { commands, is_done })
     }
 
     fn hear(&mut self, answered: &Answered, explain: Option<&str>) {

@@ -16,7 +16,7 @@ const HEADERS_MAX: usize = 100;
 /// Requests that are answered at a time; more are turned away.
 const AT_ONCE_MAX: usize = 16;
 /// How long a browser may take to send a request, or to go on taking the answer.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// How long the server waits after it could not accept.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
@@ -124,8 +124,8 @@ impl Read for Sender<'_> {
 }
 
 fn talk(stream: TcpStream, port: u16, answer: &Answer<'_>) -> io::Result<()> {
-    stream.set_read_timeout(Some(PATIENCE))?;
-    stream.set_write_timeout(Some(PATIENCE))?;
+    stream.set_read_timeout(Some(TIMEOUT))?;
+    stream.set_write_timeout(Some(TIMEOUT))?;
     // Browsers open connections in advance. An answer to nothing would be taken for that to the
     // request that comes later.
     if stream.peek(&mut [0])? == 0 {
@@ -133,7 +133,7 @@ fn talk(stream: TcpStream, port: u16, answer: &Answer<'_>) -> io::Result<()> {
     }
     let mut sender = Sender {
         stream: &stream,
-        until: Instant::now() + PATIENCE,
+        until: Instant::now() + TIMEOUT,
     };
     match read(BufReader::new(&mut sender)) {
         Ok(request) => match foreign(&request, port) {

@@ -5,12 +5,12 @@ mod failover;
 
 use std::time::Duration;
 
-use base::Timestamp;
+use base::{QuorumModel, Timestamp};
 use clap::{Args, Subcommand};
 use plan::Plan;
 use play::{Backend, requests};
 use serde_json::json;
-use sim::shape::{Shape, WitnessShape};
+use sim::shape::Shape;
 use sim::{Options, World};
 
 use crate::exit::Exit;
@@ -156,7 +156,7 @@ fn measure(situation: &Situation) -> anyhow::Result<Figure> {
 fn once(situation: &Situation, seed: u64) -> anyhow::Result<f64> {
     let shape = Shape {
         nodes: situation.nodes,
-        witness: WitnessShape::Disk,
+        model: QuorumModel::NodeAndDiskMajority,
         fenced_groups: situation.groups,
         ..Shape::default()
     };

@@ -19,7 +19,7 @@ use remote::Remote;
 use serde_json::json;
 
 use crate::exit::Exit;
-use crate::format::{Format, Judged};
+use crate::format::{Format, VerdictFormat};
 use crate::github::{self, Finding, Level};
 use crate::import::real_cluster;
 use crate::real::{local, subject};
@@ -74,7 +74,7 @@ pub(crate) struct Run {
     report: Option<PathBuf>,
     /// Output format
     #[arg(long, value_enum)]
-    format: Option<Judged>,
+    format: Option<VerdictFormat>,
     #[command(flatten)]
     storage: storage::Flags,
 }
@@ -92,7 +92,7 @@ pub(crate) struct Suite {
     /// How many seconds of real time a case may take; default: 60 on `local` and `docker`, 900 on a
     /// real cluster
     #[arg(long = "timeout", alias = "patience", value_name = "SECONDS")]
-    patience: Option<u64>,
+    timeout: Option<u64>,
     /// On `local` and `docker`, divides all cluster intervals and timeouts by N. CPU and I/O time
     /// do not shrink, so a high N can cause missed heartbeats: a case that passes only when rerun
     /// at a lower speed keeps its first verdict and is reported as flaky
@@ -106,11 +106,11 @@ pub(crate) struct Suite {
 }
 
 impl Suite {
-    /// The words of the command that runs it.
-    pub(crate) fn words(&self) -> Vec<String> {
-        let mut words = vec!["conformance".to_owned(), "run".to_owned()];
-        words.extend(self.choice.filter.clone());
-        let mut flag = |name: &str, value: String| words.extend([name.to_owned(), value]);
+    /// The arguments of the command that runs it.
+    pub(crate) fn argv(&self) -> Vec<String> {
+        let mut argv = vec!["conformance".to_owned(), "run".to_owned()];
+        argv.extend(self.choice.filter.clone());
+        let mut flag = |name: &str, value: String| argv.extend([name.to_owned(), value]);
         if let Some(generation) = self.choice.generation {
             flag("--generation", generation.to_string());
         }
@@ -118,12 +118,12 @@ impl Suite {
             flag("--subject", subject.clone());
         }
         let is_real = self.subjects.iter().any(|it| subject::is_file(it));
-        flag("--patience", self.patience(is_real).as_secs().to_string());
+        flag("--patience", self.timeout(is_real).as_secs().to_string());
         flag("--speed", self.speed.to_string());
         if let Some(jobs) = self.jobs {
             flag("--jobs", jobs.to_string());
         }
-        words
+        argv
     }
 
     /// Whether those words would show a CHAP secret.
@@ -132,26 +132,26 @@ impl Suite {
         self.subjects.iter().any(has)
     }
 
-    fn patience(&self, is_real: bool) -> Duration {
+    fn timeout(&self, is_real: bool) -> Duration {
         let usual = if is_real {
-            subject::PATIENCE
+            subject::TIMEOUT
         } else {
             Duration::from_secs(60)
         };
-        self.patience.map_or(usual, Duration::from_secs)
+        self.timeout.map_or(usual, Duration::from_secs)
     }
 
     /// The clusters that are to be tested; no list where a file has mistakes.
     fn clusters(&self) -> anyhow::Result<Option<Vec<Arc<dyn Factory>>>> {
         let mut factories: Vec<Arc<dyn Factory>> = Vec::new();
-        let labs = |on| local::Subjects::new(on, self.patience(false).as_secs(), self.speed);
+        let labs = |on| local::Subjects::new(on, self.timeout(false).as_secs(), self.speed);
         for subject in &self.subjects {
             factories.push(match subject.as_str() {
                 "sim" => Arc::new(Simulator),
                 "local" => Arc::new(labs(lab::Backend::Local)?),
                 "docker" => Arc::new(labs(lab::Backend::Docker)?),
                 path => match real_cluster(path.as_ref())? {
-                    Some(it) => Arc::new(Remote::open(&it, self.patience(true), output::error)?),
+                    Some(it) => Arc::new(Remote::open(&it, self.timeout(true), output::error)?),
                     None => return Ok(None),
                 },
             });
@@ -254,11 +254,11 @@ impl Run {
     }
 
     fn rehearse(&self) -> anyhow::Result<Exit> {
-        let (suite, format) = (&self.suite, Judged::or_usual(self.format).printed());
+        let (suite, format) = (&self.suite, VerdictFormat::or_usual(self.format).printed());
         match suite.subjects.as_slice() {
             _ if list(&suite.choice.selection()).is_empty() => nothing(&suite.choice),
             [path] if subject::is_file(path) => {
-                let run = (suite.choice.selection(), suite.patience(true));
+                let run = (suite.choice.selection(), suite.timeout(true));
                 subject::with(path.as_ref(), |it| subject::show(it, Some(run), format))
             }
             _ => {
@@ -273,7 +273,7 @@ impl Run {
             let nobody: Heard = Arc::new(|_| {});
             return print(self.format, &self.play(&selection, factory, &nobody));
         };
-        let kept = KeptRuns::open(folder, self.suite.words(), selection.shard)?;
+        let kept = KeptRuns::open(folder, self.suite.argv(), selection.shard)?;
         let selection = Selection {
             done: kept.done()?,
             ..selection
@@ -290,7 +290,7 @@ impl Run {
     fn play(&self, selection: &Selection, factory: &Arc<dyn Factory>, heard: &Heard) -> Report {
         let jobs = factory.shared().map(|_| 1).or(self.suite.jobs);
         let jobs = jobs.map_or_else(|| factory.jobs(), usize::from);
-        match Judged::or_usual(self.format).printed() {
+        match VerdictFormat::or_usual(self.format).printed() {
             Format::Json => run_silently(selection, factory.as_ref(), jobs, heard),
             Format::Text => {
                 let arguments = Arguments {
@@ -315,7 +315,7 @@ impl Run {
             .iter()
             .try_for_each(|it| annotate(self.format, it))?;
         let table = Table::of(reports);
-        match Judged::or_usual(self.format).printed() {
+        match VerdictFormat::or_usual(self.format).printed() {
             Format::Json => output::print(&format!("{}\n", table.json()?))?,
             Format::Text => output::print(&format!("{table}\n"))?,
         }
@@ -353,10 +353,10 @@ fn show(choice: &Choice, format: Format) -> anyhow::Result<Exit> {
         }
         Format::Text => {
             let line = |case: &conformance::Listed| {
-                let (clauses, words) = (case.clauses.join(" "), case.generations.join(" "));
+                let (clauses, argv) = (case.clauses.join(" "), case.generations.join(" "));
                 let about = match case.generations.is_empty() {
                     true => "for disk arrays".to_owned(),
-                    false => format!("{clauses} | {words}"),
+                    false => format!("{clauses} | {argv}"),
                 };
                 format!("{}\n    {}\n    {about}\n", case.id, case.title)
             };
@@ -381,8 +381,8 @@ fn progress() -> Arguments {
     }
 }
 
-fn print(format: Option<Judged>, report: &Report) -> anyhow::Result<Exit> {
-    match Judged::or_usual(format).printed() {
+fn print(format: Option<VerdictFormat>, report: &Report) -> anyhow::Result<Exit> {
+    match VerdictFormat::or_usual(format).printed() {
         Format::Json => output::print(&format!("{}\n", report.json()?))?,
         Format::Text => output::print(&format!("{report}\n"))?,
     }
@@ -391,8 +391,8 @@ fn print(format: Option<Judged>, report: &Report) -> anyhow::Result<Exit> {
 }
 
 /// Shows in GitHub Actions which cases did not pass.
-fn annotate(format: Option<Judged>, report: &Report) -> anyhow::Result<()> {
-    if Judged::or_usual(format) != Judged::Github {
+fn annotate(format: Option<VerdictFormat>, report: &Report) -> anyhow::Result<()> {
+    if VerdictFormat::or_usual(format) != VerdictFormat::Github {
         return Ok(());
     }
     let finding = |row: &Row| {

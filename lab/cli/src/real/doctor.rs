@@ -40,7 +40,7 @@ struct Need {
     what: Cow<'static, str>,
     /// Why it is not there.
     missing: Option<String>,
-    mend: &'static str,
+    remedy: &'static str,
 }
 
 /// What only labs with `expose: tun` need.
@@ -118,11 +118,11 @@ fn needs() -> Vec<Need> {
 
 /// What the user's own software may need.
 fn software_needs() -> [Need; 6] {
-    let need = |backend, what: &'static str, found: Result<(), String>, mend| Need {
+    let need = |backend, what: &'static str, found: Result<(), String>, remedy| Need {
         backend,
         what: what.into(),
         missing: found.err(),
-        mend,
+        remedy,
     };
     let (local, sudo) = (Backend::Local, "sudo looksalive");
     let delegate = "systemd-run --user --scope --property Delegate=yes looksalive";
@@ -144,7 +144,7 @@ fn basic_needs() -> Vec<Need> {
         backend: Backend::Sim,
         what: "nothing".into(),
         missing: None,
-        mend: "",
+        remedy: "",
     };
     vec![
         sim,
@@ -152,7 +152,7 @@ fn basic_needs() -> Vec<Need> {
             backend: Backend::Local,
             what: "a folder of one's own for labs".into(),
             missing: folder(&lab::root()).err(),
-            mend: "export LOOKSALIVE_STATE=$HOME/.looksalive",
+            remedy: "export LOOKSALIVE_STATE=$HOME/.looksalive",
         },
         Need {
             backend: Backend::Local,
@@ -160,7 +160,7 @@ fn basic_needs() -> Vec<Need> {
             missing: std::net::TcpListener::bind("127.0.0.1:0")
                 .err()
                 .map(|it| it.to_string()),
-            mend: "ip link set lo up",
+            remedy: "ip link set lo up",
         },
         Need {
             backend: Backend::Local,
@@ -168,31 +168,31 @@ fn basic_needs() -> Vec<Need> {
             missing: fs::read("/proc/self/environ")
                 .err()
                 .map(|it| it.to_string()),
-            mend: "mount -t proc proc /proc",
+            remedy: "mount -t proc proc /proc",
         },
         Need {
             backend: Backend::Local,
             what: ADAPTERS.into(),
             missing: nic::is_possible().err(),
-            mend: "sudo looksalive, with modprobe tun before it",
+            remedy: "sudo looksalive, with modprobe tun before it",
         },
         Need {
             backend: Backend::Docker,
             what: "an engine: Docker or Podman".into(),
             missing: lab::docker::missing_engine().err(),
-            mend: mend_engine(),
+            remedy: engine_remedy(),
         },
         Need {
             backend: Backend::Docker,
             what: format!("`cpu` up to {}", lab::docker::processors()).into(),
             missing: None,
-            mend: "",
+            remedy: "",
         },
         Need {
             backend: Backend::Docker,
             what: "/dev/net/tun".into(),
             missing: tun().err(),
-            mend: "modprobe tun",
+            remedy: "modprobe tun",
         },
     ]
 }
@@ -212,7 +212,7 @@ fn folder(root: &Path) -> Result<(), String> {
 }
 
 /// The one command that starts an engine here, or installs one.
-fn mend_engine() -> &'static str {
+fn engine_remedy() -> &'static str {
     let on_path = |program| lab::requirements::find_program(program).is_some();
     let has_systemd = Path::new("/run/systemd/system").exists();
     match (on_path("dockerd"), on_path("podman"), has_systemd) {
@@ -238,7 +238,7 @@ fn document(needs: &[Need]) -> Value {
             "backend": need.backend.label(),
             "needs": need.what,
             "missing": need.missing,
-            "mend": need.missing.as_ref().map(|_| need.mend),
+            "mend": need.missing.as_ref().map(|_| need.remedy),
         })
     };
     json!({ "version": 1, "needs": needs.iter().map(need).collect::<Vec<_>>() })
@@ -251,7 +251,7 @@ fn render(needs: &[Need]) -> String {
             None => format!("{backend:<8} {what:<36} ok\n"),
             Some(why) => format!(
                 "{backend:<8} {what:<36} missing: {why}\n{:<8} {:<36} fix it with: {}\n",
-                "", "", need.mend
+                "", "", need.remedy
             ),
         }
     };
@@ -263,14 +263,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_missing_comes_with_its_reason_and_the_command_that_mends_it() {
+    fn what_is_missing_comes_with_its_reason_and_the_command_that_repairs_it() {
         let why = folder(Path::new("/proc/no-such-folder")).unwrap_err();
         assert!(why.starts_with("/proc/no-such-folder: "), "{why}");
         let needs = [Need {
             backend: Backend::Local,
             what: "a folder".into(),
             missing: Some(why.clone()),
-            mend: "export A=B",
+            remedy: "export A=B",
         }];
         let text = render(&needs);
         assert!(
@@ -286,7 +286,7 @@ mod tests {
             backend: Backend::Sim,
             what: "nothing".into(),
             missing: None,
-            mend: "",
+            remedy: "",
         }];
         assert!(render(&needs).starts_with("sim      nothing"));
         assert!(document(&needs)["needs"][0]["mend"].is_null());

@@ -31,7 +31,7 @@ pub(crate) struct Events {
 pub(crate) struct Logs {
     /// The lab and the node; the lab optional if only one lab is running
     #[arg(value_name = "[LAB] NODE", num_args = 1..=2, required = true)]
-    words: Vec<String>,
+    argv: Vec<String>,
 }
 
 /// Run a command on a node, in its directory
@@ -39,7 +39,7 @@ pub(crate) struct Logs {
 pub(crate) struct Exec {
     /// The lab and the node; the lab optional if only one lab is running
     #[arg(value_name = "[LAB] NODE", num_args = 1..=2, required = true)]
-    words: Vec<String>,
+    argv: Vec<String>,
     /// The command
     #[arg(last = true, required = true)]
     command: Vec<String>,
@@ -84,7 +84,7 @@ fn line(Event { at, node, id, text }: &Event) -> String {
 
 impl Logs {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let (folder, node) = match of_node(&self.words) {
+        let (folder, node) = match of_node(&self.argv) {
             Ok(found) => found,
             Err(exit) => return Ok(exit),
         };
@@ -102,7 +102,7 @@ impl Logs {
 
 impl Exec {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let (folder, node) = match of_node(&self.words) {
+        let (folder, node) = match of_node(&self.argv) {
             Ok(found) => found,
             Err(exit) => return Ok(exit),
         };
@@ -117,8 +117,8 @@ impl Exec {
 }
 
 /// The lab and one of its nodes.
-fn of_node(words: &[String]) -> Result<(lab::LabFolder, String), Exit> {
-    let (name, node) = match words {
+fn of_node(argv: &[String]) -> Result<(lab::LabFolder, String), Exit> {
+    let (name, node) = match argv {
         [name, node] => (Some(name.as_str()), node),
         [node] => (None, node),
         _ => return Err(Exit::Usage),

@@ -23,7 +23,7 @@ checked, and 64 if one is invalid.")]
 pub(crate) struct Expect {
     /// The lab, optional if only one is running, and the expectation as in a lab file
     #[arg(value_name = "[LAB] YAML", num_args = 1..=2, required = true)]
-    words: Vec<String>,
+    argv: Vec<String>,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
@@ -31,8 +31,8 @@ pub(crate) struct Expect {
 
 impl Expect {
     pub(crate) fn run(mut self) -> anyhow::Result<Exit> {
-        let expectation = self.words.pop().unwrap_or_default();
-        let lab = self.words.first().map(String::as_str);
+        let expectation = self.argv.pop().unwrap_or_default();
+        let lab = self.argv.first().map(String::as_str);
         let (verdict, expectations, violations) =
             match local::send(lab, &Request::Expect { expectation })? {
                 Ok(Response::Verdict {

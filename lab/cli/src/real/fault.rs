@@ -62,7 +62,7 @@ impl Fault {
             _ => bail!("clap lets one or two words through"),
         };
         let Some(control) = self.control else {
-            return local::order(
+            return local::send_request(
                 lab,
                 &Request::Fault {
                     fault: fault.clone(),
@@ -91,7 +91,7 @@ impl Heal {
                 let request = self
                     .node
                     .map_or(Request::Heal, |node| Request::HealNode { node });
-                local::order(self.lab.as_deref(), &request)
+                local::send_request(self.lab.as_deref(), &request)
             }
         }
     }
@@ -100,7 +100,7 @@ impl Heal {
 /// How long a part may take for a fault.
 const DEADLINE: Duration = Duration::from_secs(30);
 
-fn send(control: &Path, words: &[file::words::Word]) -> anyhow::Result<Exit> {
+fn send(control: &Path, words: &[file::words::Field]) -> anyhow::Result<Exit> {
     let where_ = || {
         format!(
             "cannot connect to {}: is the target or directory running?",

@@ -63,7 +63,7 @@ struct Spread {
     place: Place,
 }
 
-/// Where.
+/// Where the Job runs.
 #[derive(Debug, Args)]
 struct Place {
     /// The name of the Job, and of the folder with its results
@@ -93,8 +93,8 @@ impl Job {
                         None => return Ok(Exit::Usage),
                     },
                 };
-                let words = attack.words(lab.as_ref().map(|it| Path::new(&it.path)));
-                (spread.place, Manifest::Shards(spread.shards, words, lab))
+                let argv = attack.argv(lab.as_ref().map(|it| Path::new(&it.path)));
+                (spread.place, Manifest::Shards(spread.shards, argv, lab))
             }
             What::Conformance { suite, .. } if suite.has_secret() => {
                 output::error("a manifest must not hold a CHAP secret; leave it out of --subject");
@@ -102,7 +102,7 @@ impl Job {
             }
             What::Conformance { suite, spread } => (
                 spread.place,
-                Manifest::Shards(spread.shards, suite.words(), None),
+                Manifest::Shards(spread.shards, suite.argv(), None),
             ),
             What::Merge { place } => (place, Manifest::Merge),
             What::Probe { folder } => return probe(&folder),

@@ -11,8 +11,8 @@ use serde_json::{Value, json};
 use super::local;
 use crate::open::Watched;
 
-/// The orders that a page offers. Others could make a resource that runs any command.
-const ORDERS: [&str; 9] = [
+/// The commands that a page offers. Others could make a resource that runs any command.
+const STEP_KEYS: [&str; 9] = [
     "move", "online", "offline", "start", "stop", "drain", "resume", "migrate", "failover",
 ];
 
@@ -53,7 +53,7 @@ fn answer(folder: &LabFolder, body: &[u8]) -> anyhow::Result<Value> {
     let what = match serde_json::from_slice(body)? {
         Asked::Since(since) => Request::Recording { since },
         Asked::Fault(fault) => Request::Fault { fault },
-        Asked::Step(words) => order(&words)?,
+        Asked::Step(words) => request_of(&words)?,
     };
     let response = local::ask(folder, &what).context("the lab is not up any more")?;
     Ok(match response {
@@ -68,13 +68,13 @@ fn answer(folder: &LabFolder, body: &[u8]) -> anyhow::Result<Value> {
     })
 }
 
-fn order(step: &str) -> anyhow::Result<Request> {
+fn request_of(step: &str) -> anyhow::Result<Request> {
     let words = file::words::words(step).map_err(anyhow::Error::msg)?;
     let verbs = words.iter().filter(|(key, _)| key == "do");
     let verbs: Vec<&str> = verbs.flat_map(|(_, it)| it).map(String::as_str).collect();
     match verbs.as_slice() {
         ["heal"] => Ok(Request::Heal),
-        [verb] if ORDERS.contains(verb) => Ok(Request::Step {
+        [verb] if STEP_KEYS.contains(verb) => Ok(Request::Step {
             step: step.to_owned(),
         }),
         _ => bail!("a page does not give this order; `looksalive cluster` does"),

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use admin::{Request, Response, Status};
 use anyhow::{Context, bail};
-use conformance::{Factory, Refusal, Staged, Subject};
+use conformance::{BackendSubject, Factory, Refusal, Subject};
 use file::model::Lab;
 use lab::client::{self, NotFound};
 use lab::{Backend, Capture, LabError, LabFolder, Live, LiveOptions};
@@ -52,7 +52,7 @@ pub(crate) fn build(
     Ok(Live::build(Plan::new(lab)?, &lab.text, options)?)
 }
 
-/// As [`build`], without a word of what takes long.
+/// As [`build`], without progress messages.
 pub(crate) fn build_silently(lab: &Lab, seed: u64, backend: Backend) -> anyhow::Result<Live> {
     let options = LiveOptions {
         progress: |_| {},
@@ -82,11 +82,11 @@ fn options(seed: u64, backend: Backend) -> anyhow::Result<LiveOptions> {
 #[derive(Debug)]
 pub(crate) struct Subjects {
     options: LiveOptions,
-    patience: Duration,
+    timeout: Duration,
 }
 
 impl Subjects {
-    pub(crate) fn new(backend: Backend, patience_seconds: u64, speed: u32) -> anyhow::Result<Self> {
+    pub(crate) fn new(backend: Backend, timeout_seconds: u64, speed: u32) -> anyhow::Result<Self> {
         Ok(Self {
             options: LiveOptions {
                 trace_polls: true,
@@ -95,7 +95,7 @@ impl Subjects {
                 progress: |_| {},
                 ..options(SEED, backend)?
             },
-            patience: Duration::from_secs(patience_seconds) * speed,
+            timeout: Duration::from_secs(timeout_seconds) * speed,
         })
     }
 }
@@ -112,8 +112,8 @@ impl Factory for Subjects {
         self.options.backend.label()
     }
 
-    fn patience(&self) -> Option<Duration> {
-        Some(self.patience)
+    fn timeout(&self) -> Option<Duration> {
+        Some(self.timeout)
     }
 
     fn slower(&self) -> Option<Box<dyn Factory>> {
@@ -121,8 +121,8 @@ impl Factory for Subjects {
             speed: self.options.speed.div_ceil(SLOWER),
             ..self.options.clone()
         };
-        let patience = self.patience;
-        let slower = Self { options, patience };
+        let timeout = self.timeout;
+        let slower = Self { options, timeout };
         (self.options.speed > 1).then(|| Box::new(slower) as Box<dyn Factory>)
     }
 
@@ -151,7 +151,7 @@ impl Factory for Subjects {
             })?;
             Ok(Session::on(lab, live, SEED))
         };
-        Ok(Box::new(Staged::new(build)))
+        Ok(Box::new(BackendSubject::new(build)))
     }
 }
 
@@ -181,7 +181,7 @@ pub(crate) fn send(
 }
 
 /// As [`send`], for a request whose response has nothing to print.
-pub(crate) fn order(name: Option<&str>, request: &Request) -> anyhow::Result<Exit> {
+pub(crate) fn send_request(name: Option<&str>, request: &Request) -> anyhow::Result<Exit> {
     Ok(send(name, request)?.err().unwrap_or(Exit::Good))
 }
 

@@ -43,8 +43,8 @@ impl Results {
     fn of(work: &Work) -> anyhow::Result<Self> {
         // The files may be somebody else's, so their command is read as strictly as a typed one.
         let name = "looksalive".to_owned();
-        let words = [name].into_iter().chain(work.command.iter().cloned());
-        let command = Arguments::try_parse_from(words).map(|it| it.command);
+        let argv = [name].into_iter().chain(work.command.iter().cloned());
+        let command = Arguments::try_parse_from(argv).map(|it| it.command);
         match command.context("it is of a command that this release lacks")? {
             Command::Swarm(swarm) => Ok(Self::Seeds(Box::new(swarm.attack), None)),
             Command::Real(command) => {

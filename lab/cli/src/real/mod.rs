@@ -113,8 +113,8 @@ impl Command {
         }
     }
 
-    /// Whether Ctrl-C takes down what the command has brought up and ends it; the others stop in
-    /// order by themselves.
+    /// Whether Ctrl-C takes down what the command has brought up and ends it; the others stop
+    /// gracefully by themselves.
     pub(crate) fn ends_on_interrupt(&self) -> bool {
         match self {
             Self::Conformance(command) => !command.is_on_storage(),

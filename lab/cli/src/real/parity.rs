@@ -89,7 +89,7 @@ impl Parity {
                 Some(why) => Outcome::NotApplicable(why),
                 None => {
                     let live = local::build_silently(lab, seed, machines)?;
-                    judge(
+                    outcome_of(
                         &expected,
                         &played(&mut Session::on(lab.clone(), live, seed), seed),
                     )
@@ -130,7 +130,7 @@ fn played(session: &mut Session, seed: u64) -> (RunReport, Vec<Piece>) {
     (report, pieces)
 }
 
-fn judge(first: &(RunReport, Vec<Piece>), second: &(RunReport, Vec<Piece>)) -> Outcome {
+fn outcome_of(first: &(RunReport, Vec<Piece>), second: &(RunReport, Vec<Piece>)) -> Outcome {
     for (report, _) in [first, second] {
         if report.verdict != Verdict::Passed {
             let (backend, verdict) = (report.backend, report.verdict.label());

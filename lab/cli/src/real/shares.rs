@@ -25,7 +25,7 @@ pub(crate) struct Shares {
     /// The lab and the node; the lab is optional if only one is running, and both are inside a
     /// resource's program
     #[arg(value_name = "[LAB] NODE", num_args = 0..=2)]
-    words: Vec<String>,
+    argv: Vec<String>,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
@@ -118,7 +118,7 @@ impl Shares {
     }
 
     fn service(&self) -> anyhow::Result<Result<PathBuf, Exit>> {
-        let (name, node) = match self.words.as_slice() {
+        let (name, node) = match self.argv.as_slice() {
             [] => match std::env::var_os(SERVER_SERVICE) {
                 Some(path) => return Ok(Ok(path.into())),
                 None => {

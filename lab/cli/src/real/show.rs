@@ -82,7 +82,7 @@ fn listed(found: Found) -> Listed {
         Err(_) => Listed::Silent {
             lab: found.name,
             uid: found.folder.uid().to_string(),
-            dead: !found.lives,
+            dead: !found.is_running,
         },
     }
 }

@@ -20,7 +20,7 @@ use crate::output;
 use coverage::Coverage;
 
 /// How long a case may take on a real cluster where nobody says how long.
-pub(super) const PATIENCE: Duration = Duration::from_secs(900);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(900);
 
 /// Whether a word after `--subject` means the file of a real cluster.
 pub(super) fn is_file(subject: &str) -> bool {
@@ -53,7 +53,7 @@ struct Planned {
     commands: Vec<String>,
 }
 
-/// Shows the cluster and what would be judged of it; in a dry run with every command.
+/// Shows the cluster and what would be tested of it; in a dry run with every command.
 pub(super) fn show(
     cluster: &RealCluster,
     dry_run: Option<(Selection, Duration)>,
@@ -67,9 +67,9 @@ pub(super) fn show(
     };
     output::error("rehearsing the cases in the simulator");
     let is_dry_run = dry_run.is_some();
-    let (selection, patience) = dry_run.unwrap_or((Selection::default(), PATIENCE));
-    let (mut document, cases) = (survey.document(), plan(&survey, selection, patience));
-    let text = head(&document) + &judged(&cases, is_dry_run) + &left_out(&cases);
+    let (selection, timeout) = dry_run.unwrap_or((Selection::default(), TIMEOUT));
+    let (mut document, cases) = (survey.document(), plan(&survey, selection, timeout));
+    let text = head(&document) + &applicable(&cases, is_dry_run) + &left_out(&cases);
     (document["cases"], document["missing"]) = (json!(cases), json!(complaints));
     print(format, document, &text)?;
     Ok(if is_dry_run && !complaints.is_empty() {
@@ -93,7 +93,7 @@ pub(super) fn collect(cluster: &RealCluster, format: Format) -> anyhow::Result<E
     Ok(Exit::Good)
 }
 
-/// Shows what judging the cluster needs, and what of it is missing.
+/// Shows what testing the cluster needs, and what of it is missing.
 pub(super) fn doctor(cluster: &RealCluster, format: Format) -> anyhow::Result<Exit> {
     let (mut findings, survey) = remote::diagnose(cluster);
     // Counting takes a rehearsal of every case, for which a diagnosis must not wait.
@@ -101,19 +101,19 @@ pub(super) fn doctor(cluster: &RealCluster, format: Format) -> anyhow::Result<Ex
     if survey.is_some() {
         output::error("the nodes lack nothing; counting the cases that apply");
     }
-    let cases = survey.map(|it| plan(&it, Selection::default(), PATIENCE));
+    let cases = survey.map(|it| plan(&it, Selection::default(), TIMEOUT));
     let coverage = cases.as_deref().map(Coverage::of);
     findings.extend(coverage.as_ref().and_then(Coverage::finding));
     let line = |it: &Finding| match &it.missing {
         None => format!("{:<36} ok\n", it.needs),
         Some(why) => format!(
             "{:<36} missing: {why}\n{:<36} to fix it: {}\n",
-            it.needs, "", it.mend
+            it.needs, "", it.remedy
         ),
     };
     let need = |it: &Finding| {
-        let mend = it.missing.as_ref().map(|_| it.mend);
-        json!({ "needs": it.needs, "missing": it.missing, "mend": mend })
+        let remedy = it.missing.as_ref().map(|_| it.remedy);
+        json!({ "needs": it.needs, "missing": it.missing, "mend": remedy })
     };
     let needs: Value = findings.iter().map(need).collect();
     let mut text: String = findings.iter().map(line).collect();
@@ -131,14 +131,14 @@ fn print(format: Format, mut document: Value, text: &str) -> std::io::Result<()>
     }
 }
 
-fn plan(survey: &Survey, mut selection: Selection, patience: Duration) -> Vec<Planned> {
+fn plan(survey: &Survey, mut selection: Selection, timeout: Duration) -> Vec<Planned> {
     let generation = *selection.generation.get_or_insert(survey.generation());
     let wanted = list(&selection);
     let cases = all_cases()
         .into_iter()
         .filter(|case| wanted.iter().any(|it| it.id == case.id));
     let planned = cases.map(|case| {
-        let commands = survey.rehearse(&case, generation, patience);
+        let commands = survey.rehearse(&case, generation, timeout);
         let why = commands.as_ref().err().map(ToString::to_string);
         Planned {
             case: case.id,
@@ -179,14 +179,14 @@ fn words(value: &Value) -> String {
     }
 }
 
-fn judged(cases: &[Planned], with_commands: bool) -> String {
-    let judged = cases.iter().filter(|it| it.why.is_none());
+fn applicable(cases: &[Planned], with_commands: bool) -> String {
+    let applicable = cases.iter().filter(|it| it.why.is_none());
     let mut text = format!(
         "\nwould be tested: {} of {}\n",
-        judged.clone().count(),
+        applicable.clone().count(),
         cases.len()
     );
-    for Planned { case, commands, .. } in judged {
+    for Planned { case, commands, .. } in applicable {
         text += &format!("  {case}\n");
         text.extend(
             commands

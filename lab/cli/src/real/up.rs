@@ -84,13 +84,13 @@ impl Up {
         let interrupts = Interrupts::listen()?;
         let mut keeper = self.start_keeper(machines)?;
         interrupts.pass_on_to(&keeper);
-        let word = wait(&mut keeper);
+        let first_line = wait(&mut keeper);
         if interrupts.heard() {
             // It takes everything down before it ends.
             let _ended = keeper.wait();
             return Ok(Exit::Interrupted);
         }
-        match word {
+        match first_line {
             Some(Response::Refused { refusal }) => {
                 // The message says that the lab was taken down, which the daemon is still doing.
                 let _ended = keeper.wait();
@@ -116,7 +116,7 @@ impl Up {
         command.args(["--speed", &self.speed.to_string()]);
         command.args(self.variables.arguments());
         if self.wait {
-            command.args(["--wait", "--timeout", &file::span_words(self.timeout)]);
+            command.args(["--wait", "--timeout", &file::span_text(self.timeout)]);
         }
         if let Some(seed) = self.seed {
             command.args(["--seed", &seed.to_string()]);

@@ -9,7 +9,7 @@ use file::model::{Lab, Step, StepKind};
 use page::run_request::RequestedAct;
 use play::log::{What, WorldEvent};
 use play::report::{RunReport, Verdict};
-use play::snapshot::Snapshot;
+use play::state_dump::StateDump;
 use play::{Act, Acts, Session};
 use sim::swarm::{self, Failure, SwarmPlan, run_watched};
 use sim::{Options, World};
@@ -54,7 +54,7 @@ impl Run {
                 let (outcome, world) = run_watched(plan, &mut watch)?;
                 watch(&world);
                 Ok(End {
-                    failure: outcome.failure.map(failure_words),
+                    failure: outcome.failure.map(failure_text),
                     refusal: None,
                 })
             }
@@ -62,10 +62,10 @@ impl Run {
     }
 
     /// The world at a look, counted from zero.
-    pub(super) fn snapshot(&self, place: usize) -> anyhow::Result<Snapshot> {
+    pub(super) fn snapshot(&self, place: usize) -> anyhow::Result<StateDump> {
         let (mut places, mut taken) = (0.., None);
         self.play(&mut |world| {
-            taken = (places.next() == Some(place)).then(|| Snapshot::of(world));
+            taken = (places.next() == Some(place)).then(|| StateDump::of(world));
             taken.is_none()
         })?;
         Ok(taken.unwrap_or_default())
@@ -109,9 +109,9 @@ fn of_swarm(plan: &SwarmPlan, step: &Step, place: usize) -> anyhow::Result<swarm
     let mut before = 0..place;
     let (_, world) = run_watched(plan, &mut |_| before.next().is_some())?;
     let mut session = Session::on(plan.lab.clone(), world, plan.seed);
-    let said = session.world().log.entries().len();
+    let printed = session.world().log.entries().len();
     session.fault(fault)?;
-    let news = session.world().log.entries().iter().skip(said);
+    let news = session.world().log.entries().iter().skip(printed);
     let faults = news.filter_map(|entry| match entry.what {
         What::World(WorldEvent::Fault(_, fault)) => Some(fault),
         _ => None,
@@ -131,7 +131,7 @@ fn end_of(report: &RunReport) -> End {
     }
 }
 
-fn failure_words(failure: Failure) -> String {
+fn failure_text(failure: Failure) -> String {
     let rule = failure.invariant.unwrap_or_default();
     let (kind, at) = (failure.kind.label(), failure.at.0);
     format!("{kind}, {rule} at {at:.3} ms: {}", failure.what)

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use anyhow::{Context, anyhow, bail};
 use base::Timestamp;
-use page::deed::braced;
 use page::run_request::RequestedAct;
+use page::task::braced;
 
 use super::again::Run;
 use super::tape::{Tape, millis};

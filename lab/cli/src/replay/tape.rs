@@ -20,8 +20,8 @@ pub(super) struct Look {
 impl Look {
     /// Whether a rule breaks, or one of these texts in small letters is said.
     pub(super) fn is_stop(&self, breaks: &[String]) -> bool {
-        let is_said = |text: &String| self.lines.iter().any(|it| it.to_lowercase().contains(text));
-        !self.broken.is_empty() || breaks.iter().any(is_said)
+        let is_given = |text: &String| self.lines.iter().any(|it| it.to_lowercase().contains(text));
+        !self.broken.is_empty() || breaks.iter().any(is_given)
     }
 }
 
@@ -42,7 +42,7 @@ impl Tape {
             looks.push(Look {
                 at: world.now(),
                 lines: lines(world, heard),
-                broken: broken.iter().skip(told).map(rule_words).collect(),
+                broken: broken.iter().skip(told).map(rule_text).collect(),
             });
             (heard, told) = (world.log.entries().len(), broken.len());
             looks.last().is_some_and(&goes_on)
@@ -93,7 +93,7 @@ fn lines(world: &World, from: usize) -> Vec<String> {
     told.map(line).collect()
 }
 
-fn rule_words(broken: &play::checkers::Violation) -> String {
+fn rule_text(broken: &play::checkers::Violation) -> String {
     let at = millis(broken.at);
     format!(
         "invariant {} is violated at {at}: {}",

@@ -6,7 +6,7 @@ use std::io::{self, BufRead, IsTerminal};
 
 use file::Position;
 use file::model::{About, Lab, Step as LabStep, StepKind};
-use page::deed::{self, Outcome};
+use page::task::{self, Outcome};
 use play::report::{RunReport, Step};
 use play::{Answered, Asking, Attempt, Pupil};
 
@@ -15,17 +15,18 @@ use crate::output;
 /// Who sits at the terminal, or a file of answers.
 #[derive(Debug)]
 pub(super) struct Reader {
-    /// What deeds are tried on.
+    /// What tasks are tried on.
     lab: Lab,
     seed: u64,
-    /// The last question asked for a deed.
-    was_deed: bool,
+    /// The last question asked for a task.
+    was_task: bool,
     /// Why standard output could not be written.
     failure: Option<io::Error>,
 }
 
-/// How orders are given.
-const ORDERS: &str = "  Type cmdlets or steps of a lab file, one a line; an empty line gives up.
+/// How commands are given.
+const COMMANDS_HINT: &str =
+    "  Type cmdlets or steps of a lab file, one a line; an empty line gives up.
   do: online, group: GROUP   also offline, and move with to: NODE
   do: start, node: NODE      also stop, drain, resume; start takes force-quorum: true
 ";
@@ -43,7 +44,7 @@ impl Reader {
         Self {
             lab,
             seed,
-            was_deed: false,
+            was_task: false,
             failure,
         }
     }
@@ -107,26 +108,26 @@ impl Reader {
 
 impl Pupil for Reader {
     fn ask(&mut self, asking: &Asking<'_>) -> Option<String> {
-        self.was_deed = false;
+        self.was_task = false;
         self.put(asking);
         self.listen(asking)
     }
 
     fn attempt(&mut self, asking: &Asking<'_>, question: Position) -> Option<Attempt> {
-        self.was_deed = true;
+        self.was_task = true;
         self.put(asking);
-        self.say(ORDERS);
+        self.say(COMMANDS_HINT);
         let mut last: Option<Attempt> = None;
         while last.as_ref().is_none_or(|it| !it.is_done)
-            && let Some(order) = self.listen(asking)
+            && let Some(command) = self.listen(asking)
         {
-            let before = last.as_ref().map(|it| format!("{}; ", it.orders));
-            let orders = before.unwrap_or_default() + &order;
-            match deed::attempt(&self.lab, self.seed, question, &orders) {
+            let before = last.as_ref().map(|it| format!("{}; ", it.commands));
+            let commands = before.unwrap_or_default() + &command;
+            match task::attempt(&self.lab, self.seed, question, &commands) {
                 Ok(outcome) => {
                     self.tell(&outcome);
                     let is_done = outcome.is_done;
-                    last = Some(Attempt { orders, is_done });
+                    last = Some(Attempt { commands, is_done });
                 }
                 Err(why) => self.say(&format!("{}\n", why.trim_end())),
             }
@@ -136,8 +137,8 @@ impl Pupil for Reader {
 
     fn hear(&mut self, answered: &Answered, explain: Option<&str>) {
         let verdict = match answered.right {
-            Some(true) if self.was_deed => "Done. The lesson goes on with",
-            _ if self.was_deed => "Not done. One way is",
+            Some(true) if self.was_task => "Done. The lesson goes on with",
+            _ if self.was_task => "Not done. One way is",
             Some(true) => "Right",
             _ if answered.undecided => "Not understood, the answer is",
             Some(false) => "Wrong, the answer is",
@@ -219,11 +220,11 @@ pub(crate) fn score(run: &RunReport) -> String {
 /// What became of a question, on a line of the report.
 pub(super) fn line(step: &Step) -> Option<String> {
     let answered = step.answer.as_ref()?;
-    let said = match (&answered.given, answered.right) {
+    let printed = match (&answered.given, answered.right) {
         (Some(given), Some(true)) => format!("; `{given}` is right"),
         (Some(given), _) if answered.undecided => format!("; `{given}` was not understood"),
         (Some(given), _) => format!("; `{given}` is wrong"),
         (None, _) => String::new(),
     };
-    Some(format!("answer: {}{said}", answered.answer))
+    Some(format!("answer: {}{printed}", answered.answer))
 }

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use play::report::{Event, Failover, Millis, RunReport, Step, StepWord, Verdict, WorkloadSeen};
+use play::report::{Event, Failover, Millis, RunReport, Step, StepType, Verdict, WorkloadSeen};
 
 /// Failures of programs that are shown: the first one, and the last of the others.
 const CAUSES_MAX: usize = 4;
@@ -160,13 +160,13 @@ fn timeline(event: &Event, width: usize) -> String {
 }
 
 fn line(step: &Step) -> String {
-    let word = step.step.label();
+    let step_type = step.step.label();
     let took = match step.step {
-        StepWord::Expect | StepWord::When => format!(" after {:.3} ms", step.until.0 - step.at.0),
-        StepWord::Fault | StepWord::Do | StepWord::Run | StepWord::Ask => String::new(),
+        StepType::Expect | StepType::When => format!(" after {:.3} ms", step.until.0 - step.at.0),
+        StepType::Fault | StepType::Do | StepType::Run | StepType::Ask => String::new(),
     };
     let mut text = format!(
-        "  {:<14} {:<9} {word:<6} {}{took}\n",
+        "  {:<14} {:<9} {step_type:<6} {}{took}\n",
         step.verdict.label(),
         step.place(),
         step.text

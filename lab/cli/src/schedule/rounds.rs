@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::Error;
 use base::Rng;
 use file::model::{Group, Lab, Step, StepKind};
-use file::span_words;
+use file::span_text;
 
 use super::Drawer;
 
@@ -198,7 +198,7 @@ impl Rounds<'_> {
         let owner = role.map_or("coordinator".to_owned(), |_| {
             scalar(&format!("owner-of({name})"))
         });
-        let lasting = span_words(lasts);
+        let lasting = span_text(lasts);
         let text = match kind {
             Kind::PowerOff => format!("node: {owner}, do: power-off, for: {lasting}"),
             Kind::Freeze | Kind::Stall => format!("node: {owner}, do: pause, for: {lasting}"),
@@ -221,7 +221,7 @@ impl Rounds<'_> {
 
     /// Waits for all nodes, then for the roles, then for a write of each real client.
     fn recovery(&self, drawer: &Drawer<'_>) -> anyhow::Result<Vec<Step>> {
-        let limit = span_words(self.limit);
+        let limit = span_text(self.limit);
         let roles = self.roles.iter();
         let roles = roles.map(|it| format!("group: {}, is: online", scalar(&it.0.name)));
         let clients = self.lab.workloads.iter().filter(|it| it.commands.is_some());

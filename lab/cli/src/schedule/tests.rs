@@ -1,6 +1,6 @@
 //! Schedules are played in the simulator here: it takes the same steps.
 
-use play::report::{RunReport, StepWord, Verdict};
+use play::report::{RunReport, StepType, Verdict};
 
 use super::*;
 
@@ -42,7 +42,7 @@ fn play(lab: Lab, seed: u64) -> RunReport {
 }
 
 fn faults(report: &RunReport) -> Vec<(f64, &str)> {
-    let faults = report.steps.iter().filter(|it| it.step == StepWord::Fault);
+    let faults = report.steps.iter().filter(|it| it.step == StepType::Fault);
     faults.map(|it| (it.at.0, it.text.as_str())).collect()
 }
 
@@ -60,7 +60,7 @@ fn a_seed_has_the_faults_of_its_run_and_those_that_are_kept_keep_their_times() {
     let part = play(part.lab, 5);
     assert_eq!(faults(&part), [faults(&run)[1]]);
     assert!(part.elapsed < run.elapsed);
-    let fault = part.steps.iter().find(|it| it.step == StepWord::Fault);
+    let fault = part.steps.iter().find(|it| it.step == StepType::Fault);
     assert_eq!(Schedule::number_at(&fault.unwrap().place()), Some(2));
 }
 

@@ -35,7 +35,7 @@ struct State<I: Iterator<Item = u64>> {
     early: BTreeMap<u64, (Outcome, Evidence)>,
     done: u64,
     failed: u64,
-    said: Instant,
+    printed_at: Instant,
 }
 
 impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
@@ -53,7 +53,7 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
             early: BTreeMap::new(),
             done: 0,
             failed: 0,
-            said: start,
+            printed_at: start,
         };
         Self {
             attack,
@@ -106,9 +106,9 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
         }
         if terminal && (done.is_multiple_of(10) || outcome.failure.is_some()) {
             output::error_text(&format!("\r{line} "));
-        } else if !terminal && state.said.elapsed() >= QUIET {
+        } else if !terminal && state.printed_at.elapsed() >= QUIET {
             output::error_text(&format!("{line}\n"));
-            state.said = Instant::now();
+            state.printed_at = Instant::now();
         }
     }
 

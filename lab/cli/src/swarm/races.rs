@@ -44,8 +44,8 @@ fn totals(outcomes: &[RaceOutcome]) -> (usize, usize) {
 /// The command that runs one seed again.
 fn command(attack: &Attack, seed: u64) -> String {
     let file = attack.file.iter().map(|it| it.display().to_string());
-    let words: Vec<String> = file.chain(attack.variables.arguments()).collect();
-    let lab = shlex::try_join(words.iter().map(String::as_str)).unwrap_or_default();
+    let argv: Vec<String> = file.chain(attack.variables.arguments()).collect();
+    let lab = shlex::try_join(argv.iter().map(String::as_str)).unwrap_or_default();
     let command = format!("looksalive swarm --races --seeds 1 --first-seed {seed} {lab}");
     command.trim_end().to_owned()
 }

@@ -40,10 +40,10 @@ fn gc(containers: Option<Vec<Value>>) -> (i32, Vec<String>) {
 fn answer(mut stream: &UnixStream, containers: Option<&[Value]>, deleted: &Mutex<Vec<String>>) {
     let lines = BufReader::new(stream).lines().map(Result::unwrap);
     let head: Vec<String> = lines.take_while(|it| !it.is_empty()).collect();
-    let words: Vec<&str> = head[0].split([' ', '?']).collect();
-    let (path, mut deleted) = (words[1], deleted.lock().unwrap());
+    let argv: Vec<&str> = head[0].split([' ', '?']).collect();
+    let (path, mut deleted) = (argv[1], deleted.lock().unwrap());
     let (status, body) = match containers {
-        _ if words[0] == "DELETE" => {
+        _ if argv[0] == "DELETE" => {
             let name = path
                 .split_once("/images/")
                 .or(path.split_once("/containers/"));

@@ -20,7 +20,7 @@ fn rights(output: &Output) -> Vec<bool> {
 }
 
 #[test]
-fn a_deed_takes_orders_until_it_is_done() {
+fn a_task_takes_commands_until_it_is_done() {
     let lines = "1\n\ndo: jump\ndo: resume, node: n2\ndo: move, group: web, to: n2\n";
     let shown = typed(&["lessons", "ask", "1"], lines);
     for part in ["jump", "Not yet: ", "Done. ", "score: 2 of 3"] {
@@ -36,9 +36,12 @@ fn a_table_is_graded_as_a_spreadsheet_saves_it() {
     let bytes: Vec<u8> = table.encode_utf16().flat_map(u16::to_le_bytes).collect();
     let output = grade(&bytes, &[]);
     assert_eq!(rights(&output), [true, false, true, false, false, false]);
-    let said = text(&output.stderr);
-    assert!(said.contains("Zoë, what-is-a-cluster: 2 of 3"), "{said}");
-    assert!(said.contains("line 4 is left out"), "{said}");
+    let printed = text(&output.stderr);
+    assert!(
+        printed.contains("Zoë, what-is-a-cluster: 2 of 3"),
+        "{printed}"
+    );
+    assert!(printed.contains("line 4 is left out"), "{printed}");
 }
 
 /// The marks of the rows that have an answer: `+` right, `-` wrong, `?` for the trainer.
@@ -86,7 +89,7 @@ fn titles_spelling_and_bad_rows_cost_no_other_answer() {
                  ADA BO;Lesson 6;3.;no\n";
     let output = grade(table.as_bytes(), &[]);
     assert_eq!(marks(&output), "+++");
-    let said = text(&output.stderr);
+    let printed = text(&output.stderr);
     for part in [
         "majority: 3 of 3",
         "line 6 has no",
@@ -94,7 +97,7 @@ fn titles_spelling_and_bad_rows_cost_no_other_answer() {
         "line 8: a",
         "line 10",
     ] {
-        assert!(said.contains(part), "{part}: {said}");
+        assert!(printed.contains(part), "{part}: {printed}");
     }
 }
 

@@ -37,17 +37,17 @@ pub(crate) fn a_lab_of_containers_is_broken_and_healed_and_leaves_nothing() {
     assert_clean(&bench, &uid);
 }
 
-pub(crate) fn a_lab_that_dies_at_any_deed_is_removed_by_gc() {
+pub(crate) fn a_lab_that_dies_at_any_ledger_entry_is_removed_by_gc() {
     // The image is there. The folder, the containers, the target and the first node.
     drop(Bench::new("docker").up());
-    for deed in ["1", "1+", "2", "2+", "3", "3+", "4", "4+"] {
+    for entry in ["1", "1+", "2", "2+", "3", "3+", "4", "4+"] {
         let bench = Bench::new("docker");
         let up = bench
             .command(&bench.up_line())
-            .env("LOOKSALIVE_DIE_AT_DEED", deed)
+            .env("LOOKSALIVE_DIE_AT_DEED", entry)
             .output()
             .unwrap();
-        assert_eq!(up.status.code(), Some(3), "deed {deed}");
+        assert_eq!(up.status.code(), Some(3), "deed {entry}");
         let uid = bench.collect().remove(0);
         assert_clean(&bench, &uid);
     }
@@ -59,7 +59,7 @@ pub(crate) fn an_interrupt_in_the_middle_of_up_leaves_nothing() {
         let mut up = bench.command(&bench.up_line());
         let up = up.stdout(Stdio::null()).stderr(Stdio::null());
         let mut up = up.spawn().unwrap();
-        // The handler stands before the first deed.
+        // The handler stands before the first ledger entry.
         let folders = || fs::read_dir(bench.root()).into_iter().flatten();
         let uid = wait("the lab's folder", || {
             let entry = folders().next()?.ok()?;
@@ -89,11 +89,11 @@ pub(crate) fn containers_of_a_killed_keeper_end_and_gc_removes_them() {
         let processes = fs::read_dir("/proc").unwrap().filter_map(Result::ok);
         let keeps = |entry: &fs::DirEntry| {
             let line = fs::read(entry.path().join("cmdline")).unwrap_or_default();
-            let words: Vec<&[u8]> = line.split(|byte| *byte == 0).collect();
+            let argv: Vec<&[u8]> = line.split(|byte| *byte == 0).collect();
             let environment = fs::read(entry.path().join("environ")).unwrap_or_default();
             let root = bench.root().display().to_string();
             let here = String::from_utf8_lossy(&environment).contains(&root);
-            words.contains(&b"--keep".as_slice()) && here
+            argv.contains(&b"--keep".as_slice()) && here
         };
         let found = processes.filter(keeps);
         let pid = found.filter_map(|it| it.file_name().to_str()?.parse().ok());

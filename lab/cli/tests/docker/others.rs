@@ -51,8 +51,8 @@ pub(crate) fn clients_and_the_directory_are_in_containers_of_their_own() {
     // lab's network.
     let reaches = |address: &str, port: u16| {
         let connect = format!("exec 3<>/dev/tcp/{address}/{port}");
-        let words = ["exec", "cli", "--", "timeout", "3", "bash", "-c", &connect];
-        bench.run(&words).status.success()
+        let argv = ["exec", "cli", "--", "timeout", "3", "bash", "-c", &connect];
+        bench.run(&argv).status.success()
     };
     assert!(reaches("10.10.1.5", 389));
     assert!(reaches("10.10.1.101", 7));

@@ -4,15 +4,15 @@ use std::{fs, thread};
 
 use crate::bench::{Bench, LAB, shown_group, shown_node};
 
-fn done(bench: &Bench, words: &[&str]) {
-    let output = bench.run(&[&["cluster"], words].concat());
+fn done(bench: &Bench, argv: &[&str]) {
+    let output = bench.run(&[&["cluster"], argv].concat());
     let why = String::from_utf8_lossy(&output.stderr).into_owned();
-    assert!(output.status.success(), "{words:?}: {why}");
+    assert!(output.status.success(), "{argv:?}: {why}");
 }
 
-fn refused(bench: &Bench, words: &[&str]) -> String {
-    let output = bench.run(&[&["cluster"], words].concat());
-    assert_eq!(output.status.code(), Some(64), "{words:?}");
+fn refused(bench: &Bench, argv: &[&str]) -> String {
+    let output = bench.run(&[&["cluster"], argv].concat());
+    assert_eq!(output.status.code(), Some(64), "{argv:?}");
     String::from_utf8_lossy(&output.stderr).into_owned()
 }
 
@@ -56,7 +56,7 @@ fn a_node_is_stopped_started_evicted_and_added() {
     done(&bench, &["add", "n3"]);
     bench.all_are_members();
     bench.wait("three votes count", |shown| shown["votes"]["total"] == 3);
-    for words in [
+    for argv in [
         &["evict", "n9"][..],
         &["pause", "n9"],
         &["move", "app", "n9"],
@@ -64,9 +64,9 @@ fn a_node_is_stopped_started_evicted_and_added() {
         &["witness", "disk"],
         &["witness", "none", "san/data"],
     ] {
-        let why = refused(&bench, words);
-        let named = words.iter().any(|word| why.contains(word));
-        assert!(named, "{words:?}: {why}");
+        let why = refused(&bench, argv);
+        let named = argv.iter().any(|word| why.contains(word));
+        assert!(named, "{argv:?}: {why}");
     }
     for path in ["", "..", "n1/..", "../n1"] {
         let output = bench.run(&["exec", path, "--", "true"]);
@@ -119,16 +119,16 @@ fn a_node_that_is_drained_twice_gets_back_what_it_had_at_first() {
     assert!(why.contains("n9"), "{why}");
 }
 
-/// Gives orders of several kinds side by side, and sees that each was carried out.
-fn orders_are_carried_out(bench: &Bench) {
+/// Gives commands of several kinds side by side, and sees that each was carried out.
+fn operations_are_carried_out(bench: &Bench) {
     thread::scope(|scope| {
-        for words in [
+        for argv in [
             &["set", "cluster", "AddEvictDelay", "7"][..],
             &["create", "new"],
             &["list"],
             &["snapshot"],
         ] {
-            scope.spawn(move || done(bench, words));
+            scope.spawn(move || done(bench, argv));
         }
     });
     let delay = bench.json(&["cluster", "show", "cluster", "--property", "AddEvictDelay"]);
@@ -154,7 +154,7 @@ fn orders_wait_for_the_end_of_a_regroup() {
     let off = bench.run(&["fault", "{ node: n2, do: power-off }"]);
     assert!(off.status.success());
     bench.wait("n3 regroups", |shown| shown["regrouping"] == true);
-    orders_are_carried_out(&bench);
+    operations_are_carried_out(&bench);
 }
 
 #[test]
@@ -164,7 +164,7 @@ fn orders_are_carried_out_though_a_node_is_lost_that_nobody_misses_yet() {
     bench.online("app");
     let off = bench.run(&["fault", "{ node: n2, do: power-off }"]);
     assert!(off.status.success());
-    orders_are_carried_out(&bench);
+    operations_are_carried_out(&bench);
 }
 
 #[test]
@@ -173,7 +173,7 @@ fn orders_go_to_another_node_than_the_one_that_was_just_evicted() {
     bench.up();
     bench.online("app");
     done(&bench, &["evict", "n1"]);
-    orders_are_carried_out(&bench);
+    operations_are_carried_out(&bench);
 }
 
 #[test]

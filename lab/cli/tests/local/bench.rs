@@ -82,8 +82,8 @@ impl Bench {
     pub(crate) fn json(&self, arguments: &[&str]) -> Value {
         let output = self.run(&[arguments, &["--format", "json"]].concat());
         let errors = String::from_utf8_lossy(&output.stderr);
-        let said = String::from_utf8_lossy(&output.stdout);
-        assert!(output.status.success(), "{arguments:?}: {errors}{said}");
+        let printed = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success(), "{arguments:?}: {errors}{printed}");
         serde_json::from_slice(&output.stdout).unwrap()
     }
 
@@ -119,8 +119,8 @@ impl Bench {
     }
 
     /// Waits for an event with these words.
-    pub(crate) fn told(&self, words: &str) {
-        wait(words, || self.events().contains(words).then_some(()));
+    pub(crate) fn told(&self, argv: &str) {
+        wait(argv, || self.events().contains(argv).then_some(()));
     }
 
     /// Waits until what `inspect` shows fits.
@@ -209,7 +209,7 @@ pub(crate) fn kill(pid: &Value, signal: Signal) {
 }
 
 /// Processes whose command line has a word.
-pub(crate) fn with_word(uid: &str, word: &str) -> Vec<Pid> {
+pub(crate) fn with_argument(uid: &str, word: &str) -> Vec<Pid> {
     let has = |pid: &Pid| {
         let line = fs::read(format!("/proc/{}/cmdline", pid.as_raw_nonzero()));
         let line = line.unwrap_or_default();
@@ -224,7 +224,7 @@ pub(crate) fn with_word(uid: &str, word: &str) -> Vec<Pid> {
 
 /// The one process with a word; one that starts another is there twice for a moment.
 pub(crate) fn the_one_with(uid: &str, word: &str) -> Pid {
-    wait(word, || match with_word(uid, word)[..] {
+    wait(word, || match with_argument(uid, word)[..] {
         [one] => Some(one),
         _ => None,
     })

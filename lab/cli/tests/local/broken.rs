@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Resource, Rlimit, Signal, kill_process, prlimit};
 
-use crate::bench::{Bench, kill, shown_node, wait, with_word};
+use crate::bench::{Bench, kill, shown_node, wait, with_argument};
 
 fn folder(bench: &Bench) -> PathBuf {
     let shown = bench.json(&["inspect"]);
@@ -25,7 +25,7 @@ fn an_array_whose_port_is_taken_for_a_while_comes_back_and_the_lab_answers_all_t
     let portal = shown["disks"][0]["portal"].as_str().unwrap().to_owned();
     // Whoever is too slow for the port before the restart tries again.
     let port = wait("its port is free", || {
-        for target in with_word(&uid, "target") {
+        for target in with_argument(&uid, "target") {
             let _ended = kill_process(target, Signal::KILL);
         }
         TcpListener::bind(&portal).ok()
@@ -35,7 +35,7 @@ fn an_array_whose_port_is_taken_for_a_while_comes_back_and_the_lab_answers_all_t
     let until = Instant::now() + Duration::from_secs(3);
     while Instant::now() < until {
         bench.json(&["inspect"]);
-        let targets = with_word(&uid, "target");
+        let targets = with_argument(&uid, "target");
         assert!(targets.len() <= 2, "one restart at a time");
     }
     drop(port);
@@ -161,8 +161,8 @@ fn a_lab_below_a_relative_folder_is_kept_whoever_collects_from_wherever() {
     for root in ["labs", "."] {
         let mut gc = bench.command(&["gc"]);
         let gc = gc.env("LOOKSALIVE_STATE", root).current_dir(&elsewhere);
-        let said = String::from_utf8(gc.output().unwrap().stdout).unwrap();
-        assert!(!said.contains(uid), "{said}");
+        let printed = String::from_utf8(gc.output().unwrap().stdout).unwrap();
+        assert!(!printed.contains(uid), "{printed}");
     }
     bench.online("app");
 }

@@ -61,8 +61,12 @@ fn check_accepts_exactly_what_then_starts() {
             });
             // A run that has begun ends with a verdict.
             let starts = matches!(run.status.code(), Some(0..=2));
-            let said = String::from_utf8_lossy(&run.stderr);
-            assert_eq!(checked.status.success(), starts, "{backend}: {said}{text}");
+            let printed = String::from_utf8_lossy(&run.stderr);
+            assert_eq!(
+                checked.status.success(),
+                starts,
+                "{backend}: {printed}{text}"
+            );
             starts
         }));
     }

@@ -84,16 +84,16 @@ fn a_lab_that_is_killed_ends_with_all_its_processes_even_frozen_ones_and_gc_remo
 }
 
 #[test]
-fn a_lab_that_dies_at_any_deed_is_removed_by_gc() {
-    // The folder, the target and three nodes: before each deed, and after it.
-    for deed in ["1", "1+", "2", "2+", "3", "3+", "4", "4+", "5", "5+"] {
+fn a_lab_that_dies_at_any_ledger_entry_is_removed_by_gc() {
+    // The folder, the target and three nodes: before each ledger entry, and after it.
+    for entry in ["1", "1+", "2", "2+", "3", "3+", "4", "4+", "5", "5+"] {
         let bench = Bench::new("local");
         let up = bench
             .command(&bench.up_line())
-            .env("LOOKSALIVE_DIE_AT_DEED", deed)
+            .env("LOOKSALIVE_DIE_AT_DEED", entry)
             .output()
             .unwrap();
-        assert_eq!(up.status.code(), Some(3), "deed {deed}");
+        assert_eq!(up.status.code(), Some(3), "deed {entry}");
         let uid = bench.collect().remove(0);
         bench.assert_clean(&uid);
     }
@@ -110,7 +110,7 @@ fn an_interrupt_in_the_middle_of_up_leaves_nothing() {
             .stderr(Stdio::null())
             .spawn()
             .unwrap();
-        // The handler stands before the first deed.
+        // The handler stands before the first ledger entry.
         wait("the lab's folder", || bench.root().exists().then_some(()));
         std::thread::sleep(Duration::from_millis(after));
         let pid = Pid::from_raw(i32::try_from(up.id()).unwrap()).unwrap();

@@ -7,8 +7,8 @@ fn completions_know_labs_groups_and_nodes() {
     let bench = Bench::new("local");
     let after = |line: &str| {
         let line = format!("completion bash -- looksalive {line}");
-        let words: Vec<&str> = line.split(' ').collect();
-        String::from_utf8(bench.run(&words).stdout).unwrap()
+        let argv: Vec<&str> = line.split(' ').collect();
+        String::from_utf8(bench.run(&argv).stdout).unwrap()
     };
     assert_eq!(after("down"), "");
     bench.up();

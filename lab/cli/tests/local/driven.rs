@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::Value;
 
-use crate::bench::{Bench, LAB, wait, with_word};
+use crate::bench::{Bench, LAB, wait, with_argument};
 
 /// The small lab with a client machine, and a variable that its program needs.
 pub(crate) fn lab(more: &str) -> String {
@@ -32,7 +32,7 @@ pub(crate) fn a_test_suite_waits_for_a_lab_and_checks_it(backend: &'static str) 
     let expect = |text| outcome(bench, &["expect", text]);
     let ready = "[{group: app, is: online}, {node: 'n*', is: up}, {exec: 'true', node: [n1, cli]}]";
     assert_eq!(expect(ready).0, 0, "{}", expect(ready).1);
-    assert_eq!(with_word(uid, "654").len(), 1);
+    assert_eq!(with_argument(uid, "654").len(), 1);
 
     let (code, text) = expect("{exec: 'echo $((6*7)) >&2; exit 3', node: cli}");
     assert!(
@@ -42,12 +42,12 @@ pub(crate) fn a_test_suite_waits_for_a_lab_and_checks_it(backend: &'static str) 
     let escapes = "{exec: '(setsid sleep 765 &); sleep 765', node: [n2, cli], timeout: 1s}";
     assert!(expect(escapes).1.contains("killed at its timeout of 1s"));
     wait("it has left no process", || {
-        with_word(uid, "765").is_empty().then_some(())
+        with_argument(uid, "765").is_empty().then_some(())
     });
     // What a command leaves running survives it, and the timeout of the next one.
     assert_eq!(expect("{exec: 'sleep 876 &', node: cli}").0, 0);
     assert_eq!(expect("{exec: 'sleep 9', node: cli, timeout: 10ms}").0, 1);
-    assert_eq!(with_word(uid, "876").len(), 1);
+    assert_eq!(with_argument(uid, "876").len(), 1);
 
     for invalid in [
         "{group: nope, is: online}",

@@ -1,8 +1,8 @@
-//! Whatever is killed, the cluster does what the product would do.
+//! Whatever is killed, the cluster does what Windows Server would do.
 
 use rustix::process::{Signal, kill_process};
 
-use crate::bench::{Bench, kill, shown_group, shown_node, the_one_with, wait, with_word};
+use crate::bench::{Bench, kill, shown_group, shown_node, the_one_with, wait, with_argument};
 
 #[test]
 fn a_killed_node_loses_its_groups_and_is_started_again() {
@@ -28,7 +28,7 @@ fn a_killed_program_is_started_again_where_it_was() {
     let before = the_one_with(&uid, "600");
     kill_process(before, Signal::KILL).unwrap();
     let after = wait("another one runs", || {
-        with_word(&uid, "600")
+        with_argument(&uid, "600")
             .into_iter()
             .find(|pid| *pid != before)
     });
@@ -41,14 +41,14 @@ fn a_killed_resource_host_takes_only_its_resources_with_it() {
     let bench = Bench::new("local");
     let uid = bench.up();
     bench.online("app");
-    let programs = with_word(&uid, "600");
-    let hosts = with_word(&uid, "rhs");
+    let programs = with_argument(&uid, "600");
+    let hosts = with_argument(&uid, "rhs");
     assert!(!hosts.is_empty());
     for host in hosts {
         kill_process(host, Signal::KILL).unwrap();
     }
     wait("the program runs again", || {
-        let now = with_word(&uid, "600");
+        let now = with_argument(&uid, "600");
         (!now.is_empty() && now.iter().all(|pid| !programs.contains(pid))).then_some(())
     });
     bench.online("app");
@@ -69,7 +69,7 @@ fn a_killed_target_comes_back_with_its_reservations() {
     let target = the_one_with(&uid, "target");
     kill_process(target, Signal::KILL).unwrap();
     let again = wait("the target runs again", || {
-        with_word(&uid, "target")
+        with_argument(&uid, "target")
             .into_iter()
             .find(|pid| *pid != target)
     });

@@ -230,20 +230,20 @@ fn damaged_contents_fail_a_share_and_a_disk_until_they_are_healed() {
 fn only_a_share_on_a_disk_has_a_first_file_to_damage() {
     let bench = Bench::new("local");
     let lab = FILES.replace("POLICY", "{}");
-    let said = |command: &str, lab: String| {
+    let printed = |command: &str, lab: String| {
         fs::write(bench.file("files.lab.yaml"), lab).unwrap();
         let output = bench.run(&[command, "files.lab.yaml"]);
         assert!(!output.status.success());
         String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
     };
-    let of_name = said("check", lab.replace("fs/share, do", "fs/name, do"));
+    let of_name = printed("check", lab.replace("fs/share, do", "fs/name, do"));
     assert!(of_name.contains("is not a file-share"), "{of_name}");
     let beside = lab.replace("name and disk", "name");
-    let played = said("run", beside.clone());
+    let played = printed("run", beside.clone());
     assert!(
         played.contains("no disk among the dependencies"),
         "{played}"
     );
-    let without = said("check", beside.replace("disk: { type", "# disk: { type"));
+    let without = printed("check", beside.replace("disk: { type", "# disk: { type"));
     assert!(without.contains("has no files to damage"), "{without}");
 }

@@ -3,7 +3,7 @@
 use std::fs;
 use std::time::Duration;
 
-use conformance::{Of, Staged, Subject, Told};
+use conformance::{BackendSubject, Of, Subject, Told};
 use lab::{Backend, Live, LiveOptions};
 use plan::Plan;
 use play::Session;
@@ -75,10 +75,10 @@ fn reads(bench: &Bench, text: &str) {
     wait(text, || read(bench).contains(text).then_some(()));
 }
 
-fn cluster(bench: &Bench, words: &[&str]) {
-    let output = bench.run(&[&["cluster"], words].concat());
+fn cluster(bench: &Bench, argv: &[&str]) {
+    let output = bench.run(&[&["cluster"], argv].concat());
     let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{words:?}: {errors}");
+    assert!(output.status.success(), "{argv:?}: {errors}");
 }
 
 #[test]
@@ -181,7 +181,7 @@ fn a_plug_in_reads_control_codes_and_its_output_is_the_answer() {
         expose_tun: false,
         capture: None,
     };
-    let mut subject = Staged::new(move |lab, text: &str| {
+    let mut subject = BackendSubject::new(move |lab, text: &str| {
         let live = Live::build(Plan::new(&lab).unwrap(), text, options.clone());
         Ok(Session::on(lab, live.unwrap(), 1))
     });

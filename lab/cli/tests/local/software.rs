@@ -53,19 +53,19 @@ pub(crate) fn shell(bench: &Bench, machine: &str, line: &str) -> Option<String> 
     output.status.success().then(|| text.trim().to_owned())
 }
 
-pub(crate) fn succeeds(bench: &Bench, words: &[&str]) {
-    let output = bench.run(words);
+pub(crate) fn succeeds(bench: &Bench, argv: &[&str]) {
+    let output = bench.run(argv);
     let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{words:?}: {errors}");
+    assert!(output.status.success(), "{argv:?}: {errors}");
 }
 
 /// `check` warns of it, and `up` refuses the lab and leaves nothing.
 pub(crate) fn is_named_and_refused(bench: &Bench, text: &str) {
     let up = bench.up_line();
-    for (words, code) in [([&["check"], &up[1..]].concat(), 0), (up.to_vec(), 3)] {
-        let output = bench.run(&words);
+    for (argv, code) in [([&["check"], &up[1..]].concat(), 0), (up.to_vec(), 3)] {
+        let output = bench.run(&argv);
         let errors = String::from_utf8_lossy(&output.stderr);
-        assert!(errors.contains(text), "{words:?}: {errors}");
+        assert!(errors.contains(text), "{argv:?}: {errors}");
         assert_eq!(output.status.code(), Some(code), "{errors}");
     }
     assert!(!bench.root().exists());

@@ -63,7 +63,10 @@ fn a_fault_that_misses_in_a_running_lab_is_an_error() {
     let fault = |how| bench.run(&["fault", &format!("{{ node: n1, do: {how} }}")]);
     assert!(fault("power-off").status.success());
     let missed = fault("crash");
-    let said = String::from_utf8_lossy(&missed.stderr);
-    assert!(said.contains("n1 was not hit: it has no power"), "{said}");
+    let printed = String::from_utf8_lossy(&missed.stderr);
+    assert!(
+        printed.contains("n1 was not hit: it has no power"),
+        "{printed}"
+    );
     assert_eq!(missed.status.code(), Some(64));
 }

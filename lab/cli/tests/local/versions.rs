@@ -70,9 +70,12 @@ fn version_1_starts_programs_where_it_was_started_and_has_open_arrays_and_a_warn
     let bench = Bench::new("local");
     write_lab(&bench, "lab: 1", "lab/serve");
     let up = bench.run(&["up", "lab/x.lab.yaml"]);
-    let said = String::from_utf8_lossy(&up.stderr);
-    assert!(up.status.success(), "{said}");
-    assert!(said.lines().count() == 1 && said.contains("CHAP"), "{said}");
+    let printed = String::from_utf8_lossy(&up.stderr);
+    assert!(up.status.success(), "{printed}");
+    assert!(
+        printed.lines().count() == 1 && printed.contains("CHAP"),
+        "{printed}"
+    );
     wait("the program has run", || {
         bench.file("mine").exists().then_some(())
     });

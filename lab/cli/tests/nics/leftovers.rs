@@ -10,7 +10,7 @@ use rhs::family;
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::Test;
-use crate::bench::{Bench, shown_node, wait, with_word};
+use crate::bench::{Bench, shown_node, wait, with_argument};
 use crate::machine::{ADDRESS, LAB, Lab};
 
 pub(crate) const TESTS: &[Test] = &[
@@ -20,7 +20,7 @@ pub(crate) const TESTS: &[Test] = &[
     ),
     (
         "a_lab_that_dies_at_any_deed_leaves_no_namespace_behind",
-        a_lab_that_dies_at_any_deed_leaves_no_namespace_behind,
+        a_lab_that_dies_at_any_ledger_entry_leaves_no_namespace_behind,
     ),
     (
         "a_killed_agent_is_a_machine_that_starts_again",
@@ -72,14 +72,14 @@ fn a_lab_leaves_no_namespace_behind() {
     }
 }
 
-fn a_lab_that_dies_at_any_deed_leaves_no_namespace_behind() {
-    // The folder, four agents, three nodes: before each deed, and after it.
-    for deed in ["2", "2+", "3+", "5", "6+", "8"] {
+fn a_lab_that_dies_at_any_ledger_entry_leaves_no_namespace_behind() {
+    // The folder, four agents, three nodes: before each ledger entry, and after it.
+    for entry in ["2", "2+", "3+", "5", "6+", "8"] {
         let bench = Bench::new("local");
         fs::write(bench.file("small.lab.yaml"), LAB).unwrap();
         let mut up = bench.command(&["up", "small.lab.yaml"]);
-        let up = up.env("LOOKSALIVE_DIE_AT_DEED", deed).output().unwrap();
-        assert_eq!(up.status.code(), Some(3), "deed {deed}");
+        let up = up.env("LOOKSALIVE_DIE_AT_DEED", entry).output().unwrap();
+        assert_eq!(up.status.code(), Some(3), "deed {entry}");
         let uid = bench.collect().remove(0);
         bench.assert_clean(&uid);
     }
@@ -89,7 +89,7 @@ fn a_killed_agent_is_a_machine_that_starts_again() {
     let lab = Lab::up();
     let owner = lab.bench.online("app");
     let before = shown_node(&lab.bench.json(&["inspect"]), &owner)["process"].clone();
-    let agents = with_word(&lab.uid, "serve");
+    let agents = with_argument(&lab.uid, "serve");
     let of_owner = |pid: &&Pid| {
         let line = fs::read(format!("/proc/{}/cmdline", pid.as_raw_nonzero())).unwrap();
         line.split(|byte| *byte == 0)
@@ -128,11 +128,11 @@ fn without_the_right_to_it_a_lab_is_refused() {
         .gid(NOBODY)
         .output()
         .unwrap();
-    let said = String::from_utf8_lossy(&up.stderr);
-    assert_eq!(up.status.code(), Some(3), "{said}");
+    let printed = String::from_utf8_lossy(&up.stderr);
+    assert_eq!(up.status.code(), Some(3), "{printed}");
     assert!(
-        said.contains("`expose: tun` is not available here") && said.contains("fix it"),
-        "{said}"
+        printed.contains("`expose: tun` is not available here") && printed.contains("fix it"),
+        "{printed}"
     );
     assert!(
         !folder.path().join("labs").exists(),

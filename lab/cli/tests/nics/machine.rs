@@ -61,10 +61,10 @@ impl Lab {
     }
 
     /// Whether a command of the lab's goes well.
-    pub(crate) fn does(&self, words: &[&str]) {
-        let done = self.bench.run(words);
+    pub(crate) fn does(&self, argv: &[&str]) {
+        let done = self.bench.run(argv);
         let errors = String::from_utf8_lossy(&done.stderr);
-        assert!(done.status.success(), "{words:?}: {errors}");
+        assert!(done.status.success(), "{argv:?}: {errors}");
     }
 
     /// Waits until the group is online somewhere else; where.

@@ -90,9 +90,9 @@ fn binds_need_no_root_and_users_do() {
     copy.arg(env!("CARGO_BIN_EXE_looksalive"))
         .arg(bench.file("looksalive"));
     assert!(copy.status().unwrap().success());
-    let run = |words: &[&str]| {
+    let run = |argv: &[&str]| {
         let mut command = Command::new(bench.file("looksalive"));
-        command.args(words).env("LOOKSALIVE_STATE", bench.root());
+        command.args(argv).env("LOOKSALIVE_STATE", bench.root());
         let output = command
             .current_dir(bench.file(""))
             .uid(NOBODY)

@@ -19,7 +19,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use base::Generation;
-use conformance::{Factory, Refusal, Staged, Subject, Verdict, all_cases, judge};
+use conformance::{BackendSubject, Factory, Refusal, Subject, Verdict, all_cases, run_case};
 use lab::{Backend, Live, LiveOptions};
 use libtest_mimic::{Arguments, Failed, Trial};
 use plan::Plan;
@@ -108,13 +108,13 @@ fn trials<const N: usize>(heading: &str, tests: [(&str, fn()); N]) -> Vec<Trial>
     tests.map(trial).into()
 }
 
-/// Judges a case on nodes with a fault.
+/// Checks a case on nodes with a fault.
 fn on_nodes(fault: &str, case: &str, (expected, reason): (Verdict, &str)) -> Result<(), Failed> {
     let folder = tempfile::tempdir()?;
     let nodes = Nodes::new(folder.path(), fault)?;
     let found = all_cases().into_iter().find(|it| it.id == case);
     let case = found.ok_or("the suite has no such case")?;
-    let row = judge(&case, Generation::V2022, &nodes);
+    let row = run_case(&case, Generation::V2022, &nodes);
     let why = row.why.unwrap_or_default();
     if row.verdict == expected && why.contains(reason) {
         return Ok(());
@@ -156,7 +156,7 @@ impl Factory for Nodes {
             let live = live.map_err(|why| broken(why.to_string()))?;
             Ok(Session::on(lab, live, 1))
         };
-        Ok(Box::new(Staged::new(build)))
+        Ok(Box::new(BackendSubject::new(build)))
     }
 }
 

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use file::model::{Claim, Expectation, GroupClaim, Step, StepKind, Timing};
 use libtest_mimic::Trial;
-use play::report::{RunReport, StepWord, Verdict};
+use play::report::{RunReport, StepType, Verdict};
 use serde_json::Value;
 
 use crate::labs::{On, broken, findings, play, read};
@@ -211,7 +211,7 @@ fn verdicts(run: &RunReport) -> Vec<(&str, Verdict)> {
         .steps
         .iter()
         .filter(|it| it.name.as_deref() == Some("tested"));
-    let tested = tested.filter(|it| it.step == StepWord::Expect);
+    let tested = tested.filter(|it| it.step == StepType::Expect);
     tested.map(|it| (it.text.as_str(), it.verdict)).collect()
 }
 
@@ -296,8 +296,8 @@ fn each_share_check_fails() {
         assert_eq!(run.verdict, Verdict::Passed, "{}", findings(&run));
         fails_by(check, &play(On::Sim, "honest", &text.replace(MOVE, other)));
     }
-    let impatient = SHARE_LAB.replace("at-most: 10m", "at-most: 1ms");
-    assert_eq!(play(On::Sim, "honest", &impatient).verdict, Verdict::Failed);
+    let strict = SHARE_LAB.replace("at-most: 10m", "at-most: 1ms");
+    assert_eq!(play(On::Sim, "honest", &strict).verdict, Verdict::Failed);
 }
 
 /// The simulator cannot run commands, and must not pass them either.
@@ -327,9 +327,9 @@ fn every_keyword_is_mutated() {
             .unwrap()
             .keys()
     };
-    let words = |of: &str| {
-        let words = schema["$defs"][of]["anyOf"][0]["oneOf"].as_array().unwrap();
-        words.iter().map(|it| it["const"].as_str().unwrap())
+    let argv = |of: &str| {
+        let argv = schema["$defs"][of]["anyOf"][0]["oneOf"].as_array().unwrap();
+        argv.iter().map(|it| it["const"].as_str().unwrap())
     };
     for key in ["ExpectationSpec", "VotesSpec", "BoundsMap", "PauseSpec"]
         .into_iter()
@@ -343,7 +343,7 @@ fn every_keyword_is_mutated() {
     }
     let limits: Vec<&String> = keys("LimitsSpec").collect();
     assert_eq!(limits, LIMITS.map(|it| it.0));
-    let checks: Vec<&str> = words("Verify").collect();
+    let checks: Vec<&str> = argv("Verify").collect();
     assert_eq!(
         checks,
         [SHARE_CHECKS[0].0, SHARE_CHECKS[1].0, "linearizable"]
@@ -351,7 +351,7 @@ fn every_keyword_is_mutated() {
     let workloads = [LAB, SHARE_LAB, COMMAND_LAB, PRODUCT_LAB]
         .map(|it| read(it).workloads)
         .concat();
-    for kind in words("WorkloadKind") {
+    for kind in argv("WorkloadKind") {
         let is_mutated = |name: &str| {
             let own = format!("workload: {name},");
             [SHARE_LAB, COMMAND_LAB].iter().any(|it| it.contains(&own))

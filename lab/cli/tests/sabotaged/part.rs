@@ -17,15 +17,15 @@ const REAL: &str = env!("CARGO_BIN_EXE_looksalive");
 
 /// A node with the fault in its way, or whatever else the real program is asked to be.
 pub(crate) fn run() -> ExitCode {
-    let words: Vec<String> = std::env::args().collect();
-    if words.get(1).is_none_or(|word| word != "node") {
-        let error = Command::new(REAL).args(&words[1..]).exec();
+    let argv: Vec<String> = std::env::args().collect();
+    if argv.get(1).is_none_or(|word| word != "node") {
+        let error = Command::new(REAL).args(&argv[1..]).exec();
         eprintln!("{REAL}: {error}");
         return ExitCode::FAILURE;
     }
-    let name = Path::new(&words[0]).file_name().map(OsString::from);
+    let name = Path::new(&argv[0]).file_name().map(OsString::from);
     let fault = name.unwrap_or_default().to_string_lossy().into_owned();
-    let given = Given::read(&words[2..]);
+    let given = Given::read(&argv[2..]);
     let text = std::fs::read(&given.file).expect("the lab file is there");
     let lab = file::check("lab", &text).lab.expect("the lab is good");
     let plan = Plan::new(&lab).expect("the lab can be planned");
@@ -39,16 +39,16 @@ pub(crate) fn run() -> ExitCode {
     ended.map_or(ExitCode::FAILURE, |_| ExitCode::SUCCESS)
 }
 
-/// The words that a lab starts a node with.
+/// The arguments that a lab starts a node with.
 struct Given {
     file: PathBuf,
     name: String,
-    words: BTreeMap<String, Vec<String>>,
+    argv: BTreeMap<String, Vec<String>>,
 }
 
 impl Given {
-    fn read(words: &[String]) -> Self {
-        let [file, name, rest @ ..] = words else {
+    fn read(argv: &[String]) -> Self {
+        let [file, name, rest @ ..] = argv else {
             unreachable!("a node is started with a file and its name");
         };
         let mut found: BTreeMap<String, Vec<String>> = BTreeMap::new();
@@ -65,12 +65,12 @@ impl Given {
         Self {
             file: file.into(),
             name: name.clone(),
-            words: found,
+            argv: found,
         }
     }
 
     fn word(&self, flag: &str) -> Option<&String> {
-        self.words.get(flag)?.first()
+        self.argv.get(flag)?.first()
     }
 
     fn start(&self, plan: &Plan) -> NodeStart {
@@ -78,7 +78,7 @@ impl Given {
         let secret = secret.map(|it| lab::chap::read(it.as_ref()).expect("a secret"));
         let arrays = plan.arrays.iter().filter(|it| it.chap);
         let path = |flag| PathBuf::from(self.word(flag).expect(flag));
-        let portals = self.words.get("portal").into_iter().flatten();
+        let portals = self.argv.get("portal").into_iter().flatten();
         let portals = portals.filter_map(|it| it.split_once('='));
         NodeStart {
             name: self.name.clone(),
@@ -102,8 +102,8 @@ impl Given {
             speed: self
                 .word("speed")
                 .map_or(1, |it| it.parse().expect("a number")),
-            trace_polls: self.words.contains_key("trace-polls"),
-            trace_frames: self.words.contains_key("trace-frames"),
+            trace_polls: self.argv.contains_key("trace-polls"),
+            trace_frames: self.argv.contains_key("trace-frames"),
             start: StartMode::Normal,
             release: self
                 .word("release")

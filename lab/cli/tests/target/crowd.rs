@@ -32,8 +32,8 @@ fn a_control_socket_that_could_not_accept_is_reached_again() {
     for limit in [40, 41] {
         let state = tempfile::tempdir().unwrap();
         let control = state.path().join("control");
-        let words = ["--control", control.to_str().unwrap()];
-        let _target = Target::start_limited(state.path(), &words, limit);
+        let argv = ["--control", control.to_str().unwrap()];
+        let _target = Target::start_limited(state.path(), &argv, limit);
         let connect = |_| UnixStream::connect(&control).unwrap();
         let mut crowd: Vec<UnixStream> = (0..limit).map(connect).collect();
         let last = crowd.last_mut().unwrap();
@@ -43,9 +43,9 @@ fn a_control_socket_that_could_not_accept_is_reached_again() {
         assert!(!matches!(answered, Ok(1..)), "{answered:?}");
         drop(crowd);
         let answer = once_there_is_room(|| {
-            let mut order = UnixStream::connect(&control).ok()?;
-            order.write_all(b"{\"heal\":[\"all\"]}\n").ok()?;
-            BufReader::new(order).lines().next()?.ok()
+            let mut socket = UnixStream::connect(&control).ok()?;
+            socket.write_all(b"{\"heal\":[\"all\"]}\n").ok()?;
+            BufReader::new(socket).lines().next()?.ok()
         });
         assert_eq!(answer, "{\"ok\":true}");
     }

@@ -28,11 +28,11 @@ impl Lab {
         }
     }
 
-    fn tell(&self, words: &[&str]) -> Output {
+    fn tell(&self, argv: &[&str]) -> Output {
         Process::new(env!("CARGO_BIN_EXE_looksalive"))
-            .args([words[0], "--control"])
+            .args([argv[0], "--control"])
             .arg(&self.control)
-            .args(&words[1..])
+            .args(&argv[1..])
             .output()
             .unwrap()
     }
@@ -256,9 +256,9 @@ fn what_is_no_fault_is_refused_with_what_is() {
         ("[1, 2]", "not a mapping"),
     ] {
         let output = lab.tell(&["fault", yaml]);
-        let said = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert_eq!(output.status.code(), Some(64), "{yaml}: {said}");
-        assert!(said.contains(says), "{yaml}: {said}");
+        let printed = String::from_utf8_lossy(&output.stderr).into_owned();
+        assert_eq!(output.status.code(), Some(64), "{yaml}: {printed}");
+        assert!(printed.contains(says), "{yaml}: {printed}");
     }
     assert!(lab.target.connect_as(&identity(1)).is_ok());
 }

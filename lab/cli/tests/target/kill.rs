@@ -172,9 +172,9 @@ fn a_damaged_record_is_refused_by_name_rather_than_forgotten() {
         .arg(state.path())
         .output()
         .unwrap();
-    let said = String::from_utf8_lossy(&output.stderr).into_owned();
-    assert_eq!(output.status.code(), Some(3), "{said}");
-    assert!(said.contains("reservations of LUN 0"), "{said}");
+    let printed = String::from_utf8_lossy(&output.stderr).into_owned();
+    assert_eq!(output.status.code(), Some(3), "{printed}");
+    assert!(printed.contains("reservations of LUN 0"), "{printed}");
 }
 
 /// `released` is the folder of a target of an earlier release (commit 7318aced): two initiators

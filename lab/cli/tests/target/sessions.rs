@@ -78,13 +78,13 @@ fn a_newer_session_of_the_same_initiator_port_replaces_the_older() {
 #[test]
 fn chap_is_asked_for_and_given_in_turn() {
     let state = tempfile::tempdir().unwrap();
-    let words = [
+    let argv = [
         "--chap",
         "user:open sesame",
         "--mutual-chap",
         "array:close sesame",
     ];
-    let target = Target::start(state.path(), &words);
+    let target = Target::start(state.path(), &argv);
     let credentials = |name: &str, secret: &str| {
         Some(Credentials {
             name: name.into(),
@@ -163,9 +163,9 @@ fn nobody_who_sends_garbage_keeps_others_from_working() {
             .unwrap();
         stream.write_all(garbage).unwrap();
         stream.shutdown(std::net::Shutdown::Write).unwrap();
-        let mut said = Vec::new();
+        let mut printed = Vec::new();
         // The connection ends, whether by a refusal or at once.
-        let _reset = stream.read_to_end(&mut said);
+        let _reset = stream.read_to_end(&mut printed);
     }
     let ready = client.insist(LUN, &Command::TestUnitReady).unwrap();
     assert_eq!(ready, Outcome::Good(Vec::new()));
@@ -187,7 +187,7 @@ fn a_second_target_does_not_share_the_state_folder() {
         .arg(state.path())
         .output()
         .unwrap();
-    let said = String::from_utf8_lossy(&second.stderr).into_owned();
-    assert_eq!(second.status.code(), Some(3), "{said}");
-    assert!(said.contains("another target uses"), "{said}");
+    let printed = String::from_utf8_lossy(&second.stderr).into_owned();
+    assert_eq!(second.status.code(), Some(3), "{printed}");
+    assert!(printed.contains("another target uses"), "{printed}");
 }

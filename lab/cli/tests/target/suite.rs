@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 
 use super::process::{NAME, Target};
 
-fn judge(subject: &str, filter: &str) -> Output {
+fn run_suite(subject: &str, filter: &str) -> Output {
     Process::new(env!("CARGO_BIN_EXE_looksalive"))
         .env("LOOKSALIVE_STATE", env!("CARGO_TARGET_TMPDIR"))
         .args(["conformance", "run", filter, "--destructive"])
@@ -37,7 +37,7 @@ fn our_target_passes_and_a_broken_one_does_not() {
     let control = state.path().join("control");
     let target = Target::start(state.path(), &["--control", control.to_str().unwrap()]);
     let subject = format!("iscsi://{}/{NAME}/0", target.address);
-    let output = judge(&subject, "storage/clustering");
+    let output = run_suite(&subject, "storage/clustering");
     let Some(found) = counts(&output) else { return };
     assert_eq!(found["passed"], 6, "{found}");
     assert_eq!(output.status.code(), Some(0));
@@ -47,7 +47,7 @@ fn our_target_passes_and_a_broken_one_does_not() {
         .arg("{lun: 0, do: medium-error, blocks: [0, 0]}")
         .status();
     assert!(fault.unwrap().success());
-    let output = judge(&subject, "storage/access/type-5-the-holder-");
+    let output = run_suite(&subject, "storage/access/type-5-the-holder-");
     assert_eq!(counts(&output).unwrap()["failed"], 2);
     assert_eq!(output.status.code(), Some(1));
 }
@@ -58,11 +58,11 @@ fn what_cannot_be_reached_ends_in_three_and_what_is_no_address_in_64() {
     let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let address = port.local_addr().unwrap();
     drop(port);
-    let output = judge(&format!("iscsi://{address}/{NAME}/0"), "storage");
+    let output = run_suite(&format!("iscsi://{address}/{NAME}/0"), "storage");
     assert_eq!(output.status.code(), Some(3));
     let told = String::from_utf8_lossy(&output.stderr);
     assert!(told.contains("cannot connect"), "{told}");
-    let output = judge("127.0.0.1", "storage");
+    let output = run_suite("127.0.0.1", "storage");
     assert_eq!(output.status.code(), Some(64));
     let told = String::from_utf8_lossy(&output.stderr);
     assert!(told.contains("iscsi://"), "{told}");

@@ -19,7 +19,7 @@ pub(super) enum Unit {
     Count,
     /// A duration of so many milliseconds for each unit.
     Time(u64),
-    Words(&'static [(u32, &'static str)]),
+    Labels(&'static [(u32, &'static str)]),
     Names,
 }
 
@@ -28,7 +28,7 @@ pub(super) type Keys = &'static [(&'static str, &'static str, Unit)];
 
 const MILLIS: Unit = Unit::Time(1);
 const SECONDS: Unit = Unit::Time(1_000);
-const BOOLEAN: Unit = Unit::Words(&[(0, "false"), (1, "true")]);
+const BOOLEAN: Unit = Unit::Labels(&[(0, "false"), (1, "true")]);
 
 pub(super) const CLUSTER: Keys = &[
     ("SameSubnetDelay", "heartbeat.same-subnet.every", MILLIS),
@@ -53,7 +53,7 @@ pub(super) const CLUSTER: Keys = &[
     (
         "ResiliencyLevel",
         "resiliency.level",
-        Unit::Words(&[(1, "special-heartbeat"), (2, "always")]),
+        Unit::Labels(&[(1, "special-heartbeat"), (2, "always")]),
     ),
     ("ResiliencyDefaultPeriod", "resiliency.period", SECONDS),
     (
@@ -67,7 +67,7 @@ pub(super) const NETWORK: Keys = &[
     (
         "Role",
         "role",
-        Unit::Words(&[(0, "none"), (1, "cluster"), (3, "cluster-and-client")]),
+        Unit::Labels(&[(0, "none"), (1, "cluster"), (3, "cluster-and-client")]),
     ),
     ("Metric", "metric", Unit::Count),
 ];
@@ -75,7 +75,7 @@ pub(super) const GROUP: Keys = &[
     (
         "Priority",
         "priority",
-        Unit::Words(&[(0, "no-auto-start"), (1_000, "low"), (3_000, "high")]),
+        Unit::Labels(&[(0, "no-auto-start"), (1_000, "low"), (3_000, "high")]),
     ),
     ("AntiAffinityClassNames", "anti-affinity", Unit::Names),
     ("FailoverThreshold", "failover.limit", Unit::Count),
@@ -86,7 +86,7 @@ pub(super) const RESOURCE: Keys = &[
     (
         "RestartAction",
         "policy.restart.on-failure",
-        Unit::Words(&[(0, "do-nothing"), (1, "restart")]),
+        Unit::Labels(&[(0, "do-nothing"), (1, "restart")]),
     ),
     ("RestartThreshold", "policy.restart.limit", Unit::Count),
     ("RestartPeriod", "policy.restart.within", MILLIS),
@@ -94,7 +94,7 @@ pub(super) const RESOURCE: Keys = &[
     (
         "RetryPeriodOnFailure",
         "policy.restart.retry-after",
-        Unit::Words(&[(NONE, "never")]),
+        Unit::Labels(&[(NONE, "never")]),
     ),
     ("RetryPeriodOnFailure", "policy.restart.retry-after", MILLIS),
     ("LooksAlivePollInterval", "policy.poll.looks-alive", MILLIS),
@@ -104,7 +104,7 @@ pub(super) const RESOURCE: Keys = &[
     (
         "SeparateMonitor",
         "policy.monitor",
-        Unit::Words(&[(1, "separate")]),
+        Unit::Labels(&[(1, "separate")]),
     ),
 ];
 
@@ -115,9 +115,9 @@ impl Unit {
             (Self::Names, Value::Texts(names)) => Some(list(names)),
             (Self::Count, Value::Number(count @ ..=COUNT_MAX)) => Some(raw(count)),
             (Self::Time(millis), Value::Number(count @ 1..)) if *count != u64::from(NONE) => {
-                Some(raw(file::span_words(Duration::from_millis(count * millis))))
+                Some(raw(file::span_text(Duration::from_millis(count * millis))))
             }
-            (Self::Words(words), Value::Number(number)) => words
+            (Self::Labels(labels), Value::Number(number)) => labels
                 .iter()
                 .find(|it| u64::from(it.0) == *number)
                 .map(|it| raw(it.1)),

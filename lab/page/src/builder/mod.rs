@@ -71,7 +71,7 @@ pub enum Change {
     },
     /// Removes an object, and what refers to it.
     Remove {
-        /// What it is.
+        /// The kind of object.
         kind: Kind,
         /// Its name.
         name: String,

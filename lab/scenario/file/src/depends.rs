@@ -1,7 +1,7 @@
 //! Dependency expressions: `and` over items, an item is a name or an `or` list.
 //!
 //! Facts: reference section 3.2, expression grammar; no `and` inside `or`. Names may stand in
-//! brackets, as the product prints them, and those with parentheses have to.
+//! brackets, as Windows Server prints them, and those with parentheses have to.
 
 use std::iter::Peekable;
 
@@ -13,19 +13,21 @@ const NAMES_MAX: usize = 256;
 
 /// All items must be online; of each item one name suffices.
 pub(crate) fn parse(text: &str) -> Result<Vec<Vec<String>>, Problem> {
-    let words = words(text)?;
-    let names = words.iter().filter(|word| matches!(word, Word::Name(_)));
+    let tokens = tokens(text)?;
+    let names = tokens
+        .iter()
+        .filter(|token| matches!(token, Token::Name(_)));
     if names.count() > NAMES_MAX {
         return Err(bad(format!("more than {NAMES_MAX} names")));
     }
     let mut parser = Parser {
-        words: without_outer(&words).iter().peekable(),
+        tokens: without_outer(&tokens).iter().peekable(),
     };
     parser.expression()
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Word {
+enum Token {
     Name(String),
     And,
     Or,
@@ -33,7 +35,7 @@ enum Word {
     Close,
 }
 
-impl std::fmt::Display for Word {
+impl std::fmt::Display for Token {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         formatter.write_str(match self {
             Self::Name(name) => name,
@@ -46,27 +48,27 @@ impl std::fmt::Display for Word {
 }
 
 struct Parser<'w> {
-    words: Peekable<std::slice::Iter<'w, Word>>,
+    tokens: Peekable<std::slice::Iter<'w, Token>>,
 }
 
 impl Parser<'_> {
     fn expression(&mut self) -> Result<Vec<Vec<String>>, Problem> {
         let mut items = vec![self.item()?];
-        while let Some(word) = self.words.next() {
-            match word {
-                Word::And => items.push(self.item()?),
-                Word::Or if items.len() == 1 => {
+        while let Some(token) = self.tokens.next() {
+            match token {
+                Token::And => items.push(self.item()?),
+                Token::Or if items.len() == 1 => {
                     // `a or b` needs no parentheses while nothing else is there.
                     let more = self.alternatives()?;
                     if let Some(item) = items.first_mut() {
                         item.extend(more);
                     }
-                    if self.words.peek() == Some(&&Word::And) {
+                    if self.tokens.peek() == Some(&&Token::And) {
                         return Err(mixed());
                     }
                 }
-                Word::Or => return Err(mixed()),
-                Word::Close => return Err(bad("a `)` has no `(`")),
+                Token::Or => return Err(mixed()),
+                Token::Close => return Err(bad("a `)` has no `(`")),
                 other => return Err(bad(format!("`and` or `or` is missing before `{other}`"))),
             }
         }
@@ -74,11 +76,11 @@ impl Parser<'_> {
     }
 
     fn item(&mut self) -> Result<Vec<String>, Problem> {
-        if self.words.next_if(|next| **next == Word::Open).is_some() {
+        if self.tokens.next_if(|next| **next == Token::Open).is_some() {
             let names = self.alternatives()?;
-            return match self.words.next() {
-                Some(Word::Close) => Ok(names),
-                Some(Word::And) => Err(mixed()),
+            return match self.tokens.next() {
+                Some(Token::Close) => Ok(names),
+                Some(Token::And) => Err(mixed()),
                 _ => Err(bad("a `(` has no `)`")),
             };
         }
@@ -87,56 +89,56 @@ impl Parser<'_> {
 
     fn alternatives(&mut self) -> Result<Vec<String>, Problem> {
         let mut names = vec![self.name()?];
-        while self.words.next_if(|next| **next == Word::Or).is_some() {
+        while self.tokens.next_if(|next| **next == Token::Or).is_some() {
             names.push(self.name()?);
         }
         Ok(names)
     }
 
     fn name(&mut self) -> Result<String, Problem> {
-        match self.words.next() {
-            Some(Word::Name(name)) => Ok(name.clone()),
-            Some(Word::Open) if self.words.peek() == Some(&&Word::Open) => {
+        match self.tokens.next() {
+            Some(Token::Name(name)) => Ok(name.clone()),
+            Some(Token::Open) if self.tokens.peek() == Some(&&Token::Open) => {
                 Err(bad("parentheses are nested more than 2 deep"))
             }
-            Some(word) => Err(bad(format!("a name is missing before `{word}`"))),
+            Some(token) => Err(bad(format!("a name is missing before `{token}`"))),
             None => Err(bad("a name is missing at the end")),
         }
     }
 }
 
-/// The product puts parentheses around the whole expression.
-fn without_outer(words: &[Word]) -> &[Word] {
-    let [Word::Open, inner @ .., Word::Close] = words else {
-        return words;
+/// Windows Server puts parentheses around the whole expression.
+fn without_outer(tokens: &[Token]) -> &[Token] {
+    let [Token::Open, inner @ .., Token::Close] = tokens else {
+        return tokens;
     };
     let mut depth = 0_usize;
-    for word in inner {
-        match word {
-            Word::Open => depth += 1,
-            Word::Close if depth == 0 => return words,
-            Word::Close => depth -= 1,
+    for token in inner {
+        match token {
+            Token::Open => depth += 1,
+            Token::Close if depth == 0 => return tokens,
+            Token::Close => depth -= 1,
             _ => {}
         }
     }
     inner
 }
 
-fn words(text: &str) -> Result<Vec<Word>, Problem> {
-    let mut words = Vec::new();
+fn tokens(text: &str) -> Result<Vec<Token>, Problem> {
+    let mut tokens = Vec::new();
     let mut rest = text.trim();
     while let Some(first) = rest.chars().next() {
-        let (word, after) = match first {
-            '(' => (Word::Open, &rest[1..]),
-            ')' => (Word::Close, &rest[1..]),
+        let (token, after) = match first {
+            '(' => (Token::Open, &rest[1..]),
+            ')' => (Token::Close, &rest[1..]),
             '[' => {
                 let named = rest[1..].split_once(']');
                 let (name, after) = named.ok_or_else(|| bad("a `[` has no `]`"))?;
-                (Word::Name(name.trim().to_owned()), after)
+                (Token::Name(name.trim().to_owned()), after)
             }
-            _ => word(rest),
+            _ => token(rest),
         };
-        if let Word::Name(name) = &word {
+        if let Token::Name(name) = &token {
             let mut parts = name.split(char::is_whitespace);
             let sign = parts.find(|part| !part.contains(char::is_alphanumeric));
             if let Some(sign) = sign.filter(|_| first != '[') {
@@ -146,26 +148,26 @@ fn words(text: &str) -> Result<Vec<Word>, Problem> {
                 return Err(bad(format!("`{name}` cannot be the name of a resource")));
             }
         }
-        words.push(word);
+        tokens.push(token);
         rest = after.trim_start();
     }
-    Ok(words)
+    Ok(tokens)
 }
 
 /// An operator, or a name up to the next operator or parenthesis.
-fn word(text: &str) -> (Word, &str) {
+fn token(text: &str) -> (Token, &str) {
     let is_end = |c: char| "()[".contains(c);
     let whole = text.split(is_end).next().unwrap_or_default();
     let mut end = 0;
     for part in whole.split_inclusive(char::is_whitespace) {
         match (part.trim_end(), end) {
-            ("and", 0) => return (Word::And, &text[part.len()..]),
-            ("or", 0) => return (Word::Or, &text[part.len()..]),
+            ("and", 0) => return (Token::And, &text[part.len()..]),
+            ("or", 0) => return (Token::Or, &text[part.len()..]),
             ("and" | "or", _) => break,
             _ => end += part.len(),
         }
     }
-    (Word::Name(text[..end].trim_end().to_owned()), &text[end..])
+    (Token::Name(text[..end].trim_end().to_owned()), &text[end..])
 }
 
 fn bad(reason: impl Into<String>) -> Problem {

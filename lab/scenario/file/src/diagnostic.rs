@@ -25,7 +25,7 @@ pub struct Diagnostic {
     pub severity: Severity,
     /// The rule that was broken; its name is stable.
     pub rule: Rule,
-    /// Where.
+    /// The place in the file.
     pub span: Span,
     /// What is wrong.
     pub message: String,

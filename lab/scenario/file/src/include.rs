@@ -1,8 +1,8 @@
 //! `include`: other files whose mappings lie below those of the file that names them.
 //!
 //! Every file is read where it stands, so what is wrong in it is shown in its own text. Files that
-//! are included come first, in the order in which they are named, and whoever includes them has the
-//! last word.
+//! are included come first, in the order in which they are named, and whoever includes them has
+//! final.
 
 mod layers;
 

@@ -20,7 +20,7 @@ use crate::{Checked, FILE_BYTES_MAX, read, render};
 pub struct Placed {
     /// The text.
     pub text: String,
-    /// Where.
+    /// The place in the file.
     pub span: Span,
 }
 

@@ -40,7 +40,7 @@ pub enum May {
 }
 
 impl May {
-    /// The word of the file.
+    /// The keyword of the file.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {

@@ -14,14 +14,14 @@ use crate::{Diagnostic, Severity, parse, render, resolve, variables};
 pub use crate::resolve::Known;
 
 /// A path of keys and the values that stand there: one, or those of a list.
-pub type Word = (String, Vec<String>);
+pub type Field = (String, Vec<String>);
 
 /// Reads one mapping.
 ///
 /// # Errors
 /// When the text is no YAML mapping of words, with where and why, ready to print.
-pub fn words(text: &str) -> Result<Vec<Word>, String> {
-    is_said("the fault", text)?;
+pub fn words(text: &str) -> Result<Vec<Field>, String> {
+    is_given("the fault", text)?;
     let (source, root) = parse("the fault", text.as_bytes());
     let root = root.map_err(|problem| show(source, vec![problem]))?;
     let mut words = Vec::new();
@@ -126,7 +126,7 @@ impl Context {
         text: &str,
         resolve: impl FnOnce(&Resolved, &S, &mut Decoder<'_>) -> Option<T>,
     ) -> Result<T, String> {
-        is_said(what, text)?;
+        is_given(what, text)?;
         let (source, root) = parse(what, text.as_bytes());
         let root = root.map_err(|problem| show(source.clone(), vec![problem]))?;
         let mut decoder = Decoder::new(&source);
@@ -178,7 +178,7 @@ fn first_error<T>(check: impl FnOnce(&mut Decoder<'_>) -> Option<T>) -> Result<T
 }
 
 /// What is missing here is no lab, which is what the parser would say.
-fn is_said(what: &str, text: &str) -> Result<(), String> {
+fn is_given(what: &str, text: &str) -> Result<(), String> {
     match text.trim() {
         "" => Err(format!("{what} is empty")),
         _ => Ok(()),
@@ -197,7 +197,7 @@ fn show(source: Source, diagnostics: Vec<Diagnostic>) -> String {
 }
 
 /// The depth is bounded by the parser.
-fn collect(path: &str, node: &Node, words: &mut Vec<Word>) {
+fn collect(path: &str, node: &Node, words: &mut Vec<Field>) {
     match &node.value {
         Value::Scalar { text, .. } => words.push((path.to_owned(), vec![text.clone()])),
         Value::List(items) => {

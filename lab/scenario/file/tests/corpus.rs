@@ -1,5 +1,5 @@
-//! Lab files on disk: the good ones are good without a word, the bad ones break exactly the rules
-//! that their first line names, at the place that it names, with the committed message.
+//! Lab files on disk: the good ones are good silently, the bad ones break exactly the rules that
+//! their first line names, at the place that it names, with the committed message.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -35,7 +35,7 @@ pub(crate) fn settings(lab: &Lab, names: &Names) -> Result<Settings, PlanError> 
         Some(Protection::Sign) => SecurityLevel::Sign,
         Some(Protection::Encrypt) => SecurityLevel::Encrypt,
     };
-    settings.secret = Secret::from_words(&cluster.name);
+    settings.secret = Secret::from_passphrase(&cluster.name);
     settings.model = cluster.quorum.model;
     settings.witness = witness(lab, names)?;
     if let Some(dynamic) = cluster.quorum.dynamic {

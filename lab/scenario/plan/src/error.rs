@@ -9,9 +9,9 @@ pub enum PlanError {
     /// More of something than a cluster may have.
     #[error("the lab has {count} {what}, a cluster at most {most}; split the lab")]
     TooMany {
-        /// Of what.
+        /// The kind of object, in the plural.
         what: &'static str,
-        /// How many.
+        /// How many the lab has.
         count: usize,
         /// The limit.
         most: usize,

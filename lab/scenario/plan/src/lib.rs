@@ -1,5 +1,5 @@
 //! From a lab file to what a cluster is made of: numbers for everything that has a name, settings
-//! in the product's terms, and the cluster database that every node starts with.
+//! in Windows Server's terms, and the cluster database that every node starts with.
 //!
 //! Serves every backend. What the lab file leaves out is filled in from the generation's table of
 //! documented defaults. Not done here: running anything, and anything that only one backend needs.
@@ -103,7 +103,7 @@ pub struct Member {
 pub struct Plan {
     /// Name of the lab.
     pub lab: String,
-    /// The product version.
+    /// The release of Windows Server.
     pub generation: Generation,
     /// Documented timing, with what the lab file overrides.
     pub defaults: Defaults,

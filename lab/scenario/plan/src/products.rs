@@ -13,7 +13,7 @@ use crate::{Disk, Names};
 /// Documented defaults (reference section 16).
 const SESSION_TIMEOUT: Duration = Duration::from_secs(10);
 const PAUSE_TIMEOUT: Duration = Duration::from_secs(30 * 60);
-/// Defaults of this emulator; in life they depend on the load.
+/// Defaults of this emulator; in practice they depend on the load.
 const CATCH_UP: Duration = Duration::from_secs(5);
 const LAG: Duration = Duration::from_secs(1);
 

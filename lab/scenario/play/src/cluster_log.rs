@@ -1,9 +1,9 @@
-//! The cluster log of each node, from what the nodes have said: the product's line format with the
-//! lab's names.
+//! The cluster log of each node, from what the nodes have said: Windows Server's line format with
+//! the lab's names.
 //!
 //! Facts: reference section 9 (line formats; words that tests look for) and 13 (who speaks).
-//! Process and thread numbers are made up: each life of the service and of a resource host is a
-//! process, with a thread per component or resource. Times are the lab's, not the nodes' own
+//! Process and thread numbers are made up: each incarnation of the service and of a resource host
+//! is a process, with a thread per component or resource. Times are the lab's, not the nodes' own
 //! drifting clocks. Not done here: sizes and levels that a cluster may be told.
 
 mod phrases;
@@ -17,12 +17,12 @@ use base::{
 use phrases::Phrases;
 use plan::Plan;
 pub use sections::sections;
-use top::eventlog::{ClusterLogRow, Component, Naming, notice_words, speaker};
+use top::eventlog::{ClusterLogRow, Component, Naming, notice_text, speaker};
 use top::rcm::ResourceParameters;
 
 use crate::log::{Entry, What};
 
-/// Numbers of processes and threads begin here; like all of the product's they are multiples of
+/// Numbers of processes and threads begin here; like all of Windows Server's they are multiples of
 /// four.
 const PROCESSES: u32 = 0x400;
 const COMPONENTS: u32 = 0x800;
@@ -87,7 +87,7 @@ impl<'a> NodeLog<'a> {
         let subject = self.subject(notice);
         let words = match subject.filter(|_| component == Component::Res) {
             Some(subject) => self.own_words(notice, subject),
-            None => notice_words(notice, &self.plan.names),
+            None => notice_text(notice, &self.plan.names),
         };
         let has_phrases = self.plan.generation.has(Feature::LogLevels);
         let phrases = has_phrases.then(|| self.phrases.of(notice));
@@ -197,9 +197,9 @@ impl<'a> NodeLog<'a> {
     /// What a resource DLL says of its resource: `Generic Service <web>: Online succeeded`.
     fn own_words(&self, notice: &Notice, subject: ResourceId) -> String {
         let Some(known) = self.plan.model.resources.get(&subject) else {
-            return notice_words(notice, &self.plan.names);
+            return notice_text(notice, &self.plan.names);
         };
-        let words = notice_words(notice, &OfDll(self.plan, subject));
+        let words = notice_text(notice, &OfDll(self.plan, subject));
         let words = words.strip_prefix("the resource: ").unwrap_or(&words);
         format!("{} <{}>: {words}", known.type_name(), known.name)
     }

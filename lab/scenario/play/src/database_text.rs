@@ -1,5 +1,5 @@
-//! The cluster database of a node as text: the format in which the product's registry editor writes
-//! a key, so that two nodes can be compared line by line.
+//! The cluster database of a node as text: the format in which Windows Server's registry editor
+//! writes a key, so that two nodes can be compared line by line.
 
 use std::fmt::Write;
 

@@ -15,10 +15,9 @@ use plan::Plan;
 use surroundings::contents::Corruption;
 use surroundings::script::Behaviour;
 use surroundings::{Fault, FaultId, MachineFault, net, storage};
-use top::rcm::ResourceParameters;
 use top::restype::Runner;
 
-use crate::backend::{Backend, FaultCommand, MachineCommand, Unable};
+use crate::backend::{Backend, FaultCommand, MachineCommand, Unable, log_failure};
 use crate::log::WorldEvent;
 use crate::machines;
 
@@ -101,13 +100,13 @@ pub fn heal(lab: &mut dyn Backend, id: FaultId) {
     state.disk_paths.heal(id);
     apply(lab, FaultCommand::Heal(id));
     let restored = contents::restore(lab, id);
-    lab.log_failure(restored);
+    log_failure(lab, restored);
     lab.state_mut().shares.heal(id);
     update_paths(lab);
     let active = &mut lab.state_mut().faults.machines;
     for (_, fault, node) in active.extract_if(.., |it| it.0 == id).collect::<Vec<_>>() {
         let healed = heal_machine(lab, node, fault);
-        lab.log_failure(healed);
+        log_failure(lab, healed);
     }
 }
 
@@ -142,7 +141,7 @@ pub fn update_paths(lab: &mut dyn Backend) {
 /// Sends a command whose failure is only logged.
 pub fn apply(lab: &mut dyn Backend, command: FaultCommand<'_>) {
     let result = lab.apply(command);
-    lab.log_failure(result);
+    log_failure(lab, result);
 }
 
 fn change_networks(lab: &mut dyn Backend, command: FaultCommand<'_>) {
@@ -317,10 +316,7 @@ fn cut_witness(lab: &mut dyn Backend, id: FaultId, from: NodeSet) {
 /// The disk that a resource stands for.
 #[must_use]
 pub fn disk_of(plan: &Plan, resource: ResourceId) -> Option<DiskId> {
-    match plan.model.resources.get(&resource)?.parameters {
-        ResourceParameters::PhysicalDisk { disk, .. } => Some(disk),
-        _ => None,
-    }
+    plan.model.resources.get(&resource)?.parameters.disk()
 }
 
 /// Whether a resource is the witness share.

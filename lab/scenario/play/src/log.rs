@@ -11,7 +11,7 @@ pub enum WorldEvent {
     PowerOff(NodeId),
     /// A machine has power again and boots.
     PowerOn(NodeId),
-    /// A cluster service began a life.
+    /// A cluster service began an incarnation.
     ServiceStarted(NodeId),
     /// A cluster service ended by its own decision.
     ServiceEnded(NodeId, HaltReason),
@@ -47,7 +47,7 @@ pub enum What {
 pub struct Entry {
     /// When, in world time.
     pub at: Timestamp,
-    /// What.
+    /// A notice of a node, or an event of the lab.
     pub what: What,
 }
 
@@ -109,6 +109,20 @@ impl Log {
     #[must_use]
     pub fn entries(&self) -> &[Entry] {
         &self.entries
+    }
+
+    /// The entries of the faults that have not been healed, in order.
+    #[must_use]
+    pub fn active_faults(&self) -> Vec<(FaultId, &Entry)> {
+        let mut active = Vec::new();
+        for entry in &self.entries {
+            match &entry.what {
+                What::World(WorldEvent::Fault(id, _)) => active.push((*id, entry)),
+                What::World(WorldEvent::Healed(id)) => active.retain(|(it, _)| it != id),
+                _ => {}
+            }
+        }
+        active
     }
 
     /// The notices among the entries from a place on.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use base::{Generation, NodeId, NodeSet, StartMode};
 use plan::Member;
-use surroundings::Life;
+use surroundings::RunState;
 
 use crate::machines::Due;
 
@@ -15,7 +15,7 @@ pub struct MachineState {
     pub id: NodeId,
     /// Members whose cluster service has to run before this machine starts with the lab.
     pub needs: NodeSet,
-    /// The release that the next life of the service is of.
+    /// The release that the next incarnation of the service is of.
     pub version: Generation,
     /// The option of the next start.
     pub start: StartMode,
@@ -27,18 +27,18 @@ pub struct MachineState {
     pub frozen: bool,
     /// Only the cluster service is frozen.
     pub hung: bool,
-    /// A life of the cluster service has begun and has not ended.
+    /// An incarnation of the cluster service has begun and has not ended.
     pub runs: bool,
-    /// Which life of the service this is; what belongs to an earlier one is dropped.
-    pub life: u32,
+    /// Which incarnation of the service this is; what belongs to an earlier one is dropped.
+    pub incarnation: u32,
     /// The service was asked to stop and has not ended yet.
     pub stopping: bool,
-    /// The process of the last life of the service died.
+    /// The process of the last incarnation of the service died.
     pub(crate) was_killed: bool,
     pub(crate) service_restart: Duration,
     /// Which order to start or stop is the last one; earlier ones are void.
-    pub(crate) order: u32,
-    /// The service was ordered to start while it was stopping, which waits for the end.
+    pub(crate) start_request: u32,
+    /// The service was asked to start while it was stopping, which waits for the end.
     pub(crate) start_after_stop: bool,
     /// It was evicted, or never added: its cluster service does not start by itself.
     pub(crate) evicted: bool,
@@ -46,7 +46,7 @@ pub struct MachineState {
     pub(crate) reboots: bool,
     /// It does not boot again by itself once it has shut down.
     pub(crate) stays_off: bool,
-    /// The last life could not read its cluster database.
+    /// The last incarnation could not read its cluster database.
     pub(crate) unreadable: bool,
     /// Damage to its cluster database was healed: one that cannot be read is replaced.
     pub(crate) restores: bool,
@@ -66,11 +66,11 @@ impl MachineState {
             frozen: false,
             hung: false,
             runs: false,
-            life: 0,
+            incarnation: 0,
             stopping: false,
             was_killed: false,
             service_restart: member.service_restart,
-            order: 0,
+            start_request: 0,
             start_after_stop: false,
             evicted: member.spare.is_some(),
             reboots: false,
@@ -82,12 +82,12 @@ impl MachineState {
 
     /// What runs on it.
     #[must_use]
-    pub fn life(&self) -> Life {
+    pub fn run_state(&self) -> RunState {
         match (self.powered, self.runs, self.frozen) {
-            (false, _, _) => Life::Off,
-            (true, _, true) => Life::Frozen,
-            (true, false, false) => Life::Stopped,
-            (true, true, false) => Life::Running,
+            (false, _, _) => RunState::Off,
+            (true, _, true) => RunState::Frozen,
+            (true, false, false) => RunState::Stopped,
+            (true, true, false) => RunState::Running,
         }
     }
 
@@ -106,19 +106,21 @@ impl MachineState {
     /// The first order to start, with the lab.
     #[must_use]
     pub fn first_start(&self) -> Due {
-        Due::Start { order: self.order }
+        Due::Start {
+            start_request: self.start_request,
+        }
     }
 
-    pub(crate) fn end_life(&mut self) {
+    pub(crate) fn end_incarnation(&mut self) {
         self.runs = false;
         self.was_killed = false;
         self.stopping = false;
-        self.life = self.life.wrapping_add(1);
+        self.incarnation = self.incarnation.wrapping_add(1);
     }
 
     /// Voids every order that was given before.
-    pub(crate) fn next_order(&mut self) -> u32 {
-        self.order = self.order.wrapping_add(1);
-        self.order
+    pub(crate) fn next_start_request(&mut self) -> u32 {
+        self.start_request = self.start_request.wrapping_add(1);
+        self.start_request
     }
 }

@@ -7,16 +7,16 @@ use std::time::Duration;
 
 use base::{Generation, HaltReason, NodeId, NodeSet, Notice, ServiceEvent, StartMode};
 use middle::database::Hive;
-use surroundings::Life;
+use surroundings::RunState;
 use top::api::{HangPolicy, HangRecovery};
 
-use crate::backend::{Backend, MachineCommand, Unable};
+use crate::backend::{Backend, MachineCommand, Unable, log_failure};
 use crate::checkers::{Change, Ended};
 use crate::faults::update_paths;
 use crate::log::WorldEvent;
 use crate::machine_state::MachineState;
 
-/// How long a machine that shuts down in order waits for the cluster service.
+/// How long a machine that shuts down gracefully waits for the cluster service.
 pub(crate) const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(120);
 /// How soon a service is started again at the earliest that could not be started.
 const START_AGAIN: Duration = Duration::from_secs(1);
@@ -24,20 +24,20 @@ const START_AGAIN: Duration = Duration::from_secs(1);
 /// What a machine does a while later, unless it is void by then.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Due {
-    /// The service control manager, or whoever gave the order, starts the cluster service.
+    /// The service control manager, or whoever gave the command, starts the cluster service.
     Start {
         /// Which order it was.
-        order: u32,
+        start_request: u32,
     },
     /// A machine that was asked to shut down has had enough time.
     ForceOff {
         /// Which order it was.
-        order: u32,
+        start_request: u32,
     },
     /// A cluster service that hangs has hung for as long as it may.
     HungTooLong {
-        /// Which life hangs.
-        life: u32,
+        /// Which incarnation hangs.
+        incarnation: u32,
     },
     /// A machine that others need has had enough time to run.
     NotHealthy,
@@ -59,7 +59,7 @@ fn machine_if(
 /// Sends a command whose failure is only logged.
 pub(crate) fn control(lab: &mut dyn Backend, node: NodeId, command: MachineCommand<'_>) {
     let result = lab.control(node, command);
-    lab.log_failure(result);
+    log_failure(lab, result);
 }
 
 /// The machine loses its power.
@@ -68,12 +68,12 @@ pub fn power_off(lab: &mut dyn Backend, node: NodeId) {
         return;
     };
     let was_running = machine.runs;
-    machine.end_life();
+    machine.end_incarnation();
     machine.powered = false;
     machine.frozen = false;
     machine.hung = false;
     machine.start_after_stop = false;
-    machine.next_order();
+    machine.next_start_request();
     control(lab, node, MachineCommand::PowerOff);
     lab.record(WorldEvent::PowerOff(node));
     if was_running {
@@ -127,11 +127,11 @@ pub fn reboot(lab: &mut dyn Backend, node: NodeId) {
         Duration::ZERO
     };
     stop(lab, node);
-    let order = lab.machine(node).map_or(0, |machine| machine.order);
+    let start_request = lab.machine(node).map_or(0, |machine| machine.start_request);
     control(
         lab,
         node,
-        MachineCommand::Schedule(timeout, Due::ForceOff { order }),
+        MachineCommand::Schedule(timeout, Due::ForceOff { start_request }),
     );
 }
 
@@ -168,7 +168,9 @@ pub(crate) fn hang(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> {
     let Some(machine) = machine_if(lab, node, |machine| machine.runs && !machine.frozen) else {
         return Ok(());
     };
-    let due = Due::HungTooLong { life: machine.life };
+    let due = Due::HungTooLong {
+        incarnation: machine.incarnation,
+    };
     pause(lab, node, true)?;
     lab.control(
         node,
@@ -233,7 +235,7 @@ fn recover_from_hang(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> 
 
 /// The process of the cluster service dies, and the service control manager starts it again.
 pub fn kill_service(lab: &mut dyn Backend, node: NodeId) {
-    if lab.life(node) == Life::Running {
+    if lab.run_state(node) == RunState::Running {
         service_ended(lab, node, None);
     }
 }
@@ -243,7 +245,7 @@ pub fn service_ended(lab: &mut dyn Backend, node: NodeId, halted: Option<HaltRea
     let Some(machine) = lab.state_mut().machine_mut(node) else {
         return;
     };
-    machine.end_life();
+    machine.end_incarnation();
     let (restart, reboots) = (machine.service_restart, machine.reboots);
     let start_again = std::mem::take(&mut machine.start_after_stop);
     machine.was_killed = halted.is_none();
@@ -275,7 +277,7 @@ pub fn stop(lab: &mut dyn Backend, node: NodeId) {
     let Some(machine) = lab.state_mut().machine_mut(node) else {
         return;
     };
-    machine.next_order();
+    machine.next_start_request();
     machine.start_after_stop = false;
     if machine.runs {
         machine.stopping = true;
@@ -290,7 +292,7 @@ pub fn start(lab: &mut dyn Backend, node: NodeId) {
 
 /// The cluster service is started with an option; one that runs is stopped for that.
 pub fn start_with(lab: &mut dyn Backend, node: NodeId, mode: StartMode) {
-    if lab.life(node) == Life::Running {
+    if lab.run_state(node) == RunState::Running {
         stop(lab, node);
     }
     if let Some(machine) = lab.state_mut().machine_mut(node) {
@@ -312,11 +314,11 @@ pub fn set_up(lab: &mut dyn Backend, node: NodeId, image: &[u8]) {
 /// Cancels earlier starts and stops that are still to come.
 fn start_after(lab: &mut dyn Backend, node: NodeId, after: Duration) {
     if let Some(machine) = lab.state_mut().machine_mut(node) {
-        let order = machine.next_order();
+        let start_request = machine.next_start_request();
         control(
             lab,
             node,
-            MachineCommand::Schedule(after, Due::Start { order }),
+            MachineCommand::Schedule(after, Due::Start { start_request }),
         );
     }
 }
@@ -327,11 +329,17 @@ pub fn on_due(lab: &mut dyn Backend, node: NodeId, due: Due) {
         return;
     };
     match due {
-        Due::Start { order } if machine.order == order => start_now(lab, node, due),
-        Due::ForceOff { order } if machine.order == order && machine.reboots => crash(lab, node),
-        Due::HungTooLong { life } if machine.life == life && machine.hung => {
+        Due::Start { start_request } if machine.start_request == start_request => {
+            start_now(lab, node, due)
+        }
+        Due::ForceOff { start_request }
+            if machine.start_request == start_request && machine.reboots =>
+        {
+            crash(lab, node)
+        }
+        Due::HungTooLong { incarnation } if machine.incarnation == incarnation && machine.hung => {
             let result = recover_from_hang(lab, node);
-            lab.log_failure(result);
+            log_failure(lab, result);
         }
         Due::NotHealthy => start_without(lab, node),
         Due::Start { .. } | Due::ForceOff { .. } | Due::HungTooLong { .. } | Due::Products => {}

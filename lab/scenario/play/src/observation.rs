@@ -1,4 +1,4 @@
-//! What can be seen of the world from outside: the vantage that expectations are judged from.
+//! What can be seen of the world from outside: the vantage that expectations are checked from.
 //!
 //! What live nodes really run counts, not what somebody believes: an address that its node no
 //! longer answers for is not online, whatever the node's tables say. A frozen machine is not live.
@@ -11,7 +11,7 @@ use base::{
 };
 use middle::quorum::Tally;
 use node::NodeSnapshot;
-use surroundings::Life;
+use surroundings::RunState;
 use top::rcm::{ResourceParameters, is_elsewhere};
 
 use crate::backend::Backend;
@@ -21,11 +21,11 @@ use crate::checkers::is_active;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeSeen {
     /// What runs on its machine.
-    pub life: Life,
-    /// By its own word while it is live; else down, once no live active node has it in its view.
+    pub run_state: RunState,
+    /// By its own report while it is live; else down, once no live active node has it in its view.
     pub state: NodeState,
-    /// What the cluster thinks of it beside that, by the newest active view; by its own word where
-    /// it was not let in.
+    /// What the cluster thinks of it beside that, by the newest active view; by its own report
+    /// where it was not let in.
     pub standing: NodeStanding,
     /// The release that its cluster service is of; nothing while it does not run.
     pub version: Option<Generation>,
@@ -76,7 +76,7 @@ impl ResourceSeen {
 /// The world at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Observation {
-    /// When.
+    /// The time of the lab.
     pub at: Timestamp,
     /// Every member.
     pub nodes: BTreeMap<NodeId, NodeSeen>,
@@ -219,7 +219,7 @@ pub fn authority(world: &dyn Backend) -> Option<&NodeSnapshot> {
 }
 
 fn see_node(observer: &Observer<'_>, node: NodeId) -> NodeSeen {
-    let (life, snapshots) = (observer.world.life(node), &observer.snapshots);
+    let (run_state, snapshots) = (observer.world.run_state(node), &observer.snapshots);
     let snapshot = snapshots.iter().find(|snapshot| snapshot.node == node);
     let counted_in = |it: &&&NodeSnapshot| {
         is_active(it) && it.view.is_some_and(|(_, members)| members.contains(node))
@@ -230,11 +230,11 @@ fn see_node(observer: &Observer<'_>, node: NodeId) -> NodeSeen {
         None if snapshots.iter().any(|it| counted_in(&it)) => NodeState::Up,
         None => NodeState::Down,
     };
-    let judge = observer.authority.or(snapshot.copied());
+    let authority = observer.authority.or(snapshot.copied());
     NodeSeen {
-        life,
+        run_state,
         state,
-        standing: judge
+        standing: authority
             .and_then(|it| it.standings.get(&node))
             .copied()
             .unwrap_or_default(),
@@ -304,10 +304,10 @@ fn left_alone(world: &dyn Backend, resource: ResourceId) -> NodeSet {
 
 /// A real process reports no state while it starts, or after the service in it has halted.
 fn has_no_service(world: &dyn Backend, node: NodeId) -> bool {
-    match world.life(node) {
-        Life::Stopped => true,
-        Life::Running => world.snapshot(node).is_none(),
-        Life::Off | Life::Frozen => false,
+    match world.run_state(node) {
+        RunState::Stopped => true,
+        RunState::Running => world.snapshot(node).is_none(),
+        RunState::Off | RunState::Frozen => false,
     }
 }
 

@@ -34,7 +34,7 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    /// The word for people.
+    /// The label for people.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -84,7 +84,7 @@ impl Millis {
 /// What a step of the scenario was.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum StepWord {
+pub enum StepType {
     /// Something was broken.
     Fault,
     /// An administrator did something.
@@ -99,8 +99,8 @@ pub enum StepWord {
     Ask,
 }
 
-impl StepWord {
-    /// The word of the lab file.
+impl StepType {
+    /// The keyword of the lab file.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -128,7 +128,7 @@ pub struct Step {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     /// What it was.
-    pub step: StepWord,
+    pub step: StepType,
     /// What the file has after the word.
     pub text: String,
     /// How it ended.
@@ -288,7 +288,7 @@ pub struct Broken {
     pub clause: String,
     /// When, in microseconds of virtual time.
     pub at_us: u64,
-    /// In words.
+    /// The description for people.
     pub what: String,
 }
 
@@ -304,7 +304,7 @@ pub struct Unchecked {
 /// One line of the timeline.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Event {
-    /// When.
+    /// The time of the lab.
     pub at: Millis,
     /// Who said it: a node, or nobody for the world and the scenario.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -312,7 +312,7 @@ pub struct Event {
     /// The id in the Windows event log, if it has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub id: Option<u16>,
-    /// In words.
+    /// The description for people.
     pub text: String,
 }
 
@@ -333,7 +333,7 @@ pub enum FailureKind {
 }
 
 impl FailureKind {
-    /// The word for people, which JSON has too.
+    /// The label for people, which JSON has too.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -355,7 +355,7 @@ pub struct RunReport {
     pub lab: String,
     /// What decided every draw.
     pub seed: u64,
-    /// The product version.
+    /// The release of Windows Server.
     #[serde(serialize_with = "generation_label")]
     pub generation: Generation,
     /// Where it ran: `sim`, `local` or `docker`.
@@ -412,7 +412,7 @@ impl RunReport {
         let count = |wanted: fn(&Step) -> bool| self.steps.iter().filter(|it| wanted(it)).count();
         let (skipped, all) = (
             self.skipped_expectations,
-            count(|it| it.step == StepWord::Expect),
+            count(|it| it.step == StepType::Expect),
         );
         let expectations = format!("{skipped} of {all} expectations");
         match (

@@ -1,4 +1,4 @@
-//! A lab with its world: faults and actions in the lab file's words, healing in time, and running
+//! A lab with its world: faults and actions in the lab file's syntax, healing in time, and running
 //! until something is true. What a scenario does step by step, and what a conformance case drives.
 
 mod act;
@@ -77,7 +77,7 @@ pub enum Unfit {
 /// What was so when the latest fault began.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Mark {
-    /// When.
+    /// The time of the lab.
     pub at: Timestamp,
     /// Place in the log.
     pub entry: usize,

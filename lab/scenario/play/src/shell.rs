@@ -85,7 +85,7 @@ impl Finished {
         let end = match &self.end {
             End::Exited(code) => format!("ended with {code}, not with exit code {expected}"),
             End::TimedOut(after) => {
-                format!("was killed at its timeout of {}", file::span_words(*after))
+                format!("was killed at its timeout of {}", file::span_text(*after))
             }
             End::NotStarted(why) => format!("could not be started: {why}"),
             End::Interrupted => "ended with the other processes of its machine".to_owned(),

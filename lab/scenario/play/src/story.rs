@@ -20,7 +20,7 @@ use surroundings::{Fault, MachineFault};
 
 use crate::faults::keeps_off;
 use crate::log::{Entry, What, WorldEvent};
-use crate::words::{command_words, fault_words, stations_words};
+use crate::words::{command_text, fault_text, stations_text};
 
 /// The same thing said again within this time is no news.
 const ECHO: Duration = Duration::from_secs(5);
@@ -60,7 +60,7 @@ pub struct Sentence {
 /// Tells a run in the order of its log.
 #[derive(Clone, Debug, Default)]
 pub struct Story {
-    said: BTreeMap<String, Timestamp>,
+    told: BTreeMap<String, Timestamp>,
     chosen: BTreeMap<GroupId, (NodeId, Placement)>,
     broken_at: Option<Timestamp>,
     /// How many votes there were in all when quorum was last held.
@@ -73,13 +73,13 @@ pub struct Story {
 }
 
 /// A sentence without its topic.
-type Said = (String, Option<String>);
+type Wording = (String, Option<String>);
 
-fn because(say: String, why: &str) -> Option<Said> {
+fn because(say: String, why: &str) -> Option<Wording> {
     Some((say, Some(why.to_owned())))
 }
 
-fn plainly(say: String) -> Option<Said> {
+fn plainly(say: String) -> Option<Wording> {
     Some((say, None))
 }
 
@@ -90,7 +90,7 @@ impl Story {
             What::World(event) => self.of_world(entry.at, event, plan)?,
             What::Notice(node, notice) => self.of_node(entry.at, *node, notice, plan)?,
         };
-        let before = self.said.insert(say.clone(), entry.at);
+        let before = self.told.insert(say.clone(), entry.at);
         let is_echo = before.is_some_and(|before| entry.at.since(before) < ECHO);
         (!is_echo).then_some(Sentence { topic, say, why })
     }
@@ -100,9 +100,9 @@ impl Story {
         at: Timestamp,
         event: &WorldEvent,
         plan: &Plan,
-    ) -> Option<(Topic, Said)> {
+    ) -> Option<(Topic, Wording)> {
         let name = |node: &NodeId| plan.names.of_node(*node);
-        let (topic, said) = match event {
+        let (topic, told) = match event {
             WorldEvent::PowerOff(node) => {
                 let fault = self.machine_faults.get(node).copied();
                 (Topic::Fault, goes_off(&name(node), fault))
@@ -147,20 +147,20 @@ impl Story {
             }
             WorldEvent::Fault(id, fault) => {
                 self.broken_at = Some(at);
-                if self.said.insert(format!("fault {}", id.0), at).is_some() {
+                if self.told.insert(format!("fault {}", id.0), at).is_some() {
                     return None;
                 }
-                let words = fault_words(fault, &plan.names);
+                let words = fault_text(fault, &plan.names);
                 (Topic::Fault, breaks(fault, &words, &plan.names))
             }
             WorldEvent::Healed(_) => (Topic::Repair, plainly("The fault is healed.".into())),
             WorldEvent::Asked(_, command) => {
-                let say = format!("An administrator: {}.", command_words(command, &plan.names));
+                let say = format!("An administrator: {}.", command_text(command, &plan.names));
                 (Topic::Order, plainly(say))
             }
             WorldEvent::ServiceStarted(_) | WorldEvent::Step(_) => return None,
         };
-        Some((topic, said?))
+        Some((topic, told?))
     }
 
     fn note_fault(&mut self, node: NodeId, fault: MachineFault) {
@@ -181,7 +181,7 @@ impl Story {
         node: NodeId,
         notice: &Notice,
         plan: &Plan,
-    ) -> Option<(Topic, Said)> {
+    ) -> Option<(Topic, Wording)> {
         // The heartbeats that a node has missed while it was frozen say nothing about the peer.
         if let Notice::PeerLost { last_heard, .. } = notice
             && self
@@ -192,7 +192,7 @@ impl Story {
             return None;
         }
         of_member(at, node, notice, plan)
-            .map(|said| (Topic::Node, said))
+            .map(|told| (Topic::Node, told))
             .or_else(|| Some((Topic::Votes, self.of_count(node, notice, plan)?)))
             .or_else(|| Some((Topic::Disk, self.of_disk(node, notice, plan)?)))
             .or_else(|| Some((Topic::Group, self.of_group(at, node, notice, plan)?)))
@@ -200,7 +200,7 @@ impl Story {
             .or_else(|| Some((Topic::Group, products::sentence(node, notice, plan)?)))
     }
 
-    fn of_count(&mut self, node: NodeId, notice: &Notice, plan: &Plan) -> Option<Said> {
+    fn of_count(&mut self, node: NodeId, notice: &Notice, plan: &Plan) -> Option<Wording> {
         let (say, why) = votes::sentence(node, notice, plan)?;
         if let Notice::QuorumCounted { total, held, .. } = *notice
             && held
@@ -213,7 +213,7 @@ impl Story {
         Some((say, why))
     }
 
-    fn of_disk(&mut self, node: NodeId, notice: &Notice, plan: &Plan) -> Option<Said> {
+    fn of_disk(&mut self, node: NodeId, notice: &Notice, plan: &Plan) -> Option<Wording> {
         let node = plan.names.of_node(node);
         match notice {
             Notice::DiskChallenged { disk } => {
@@ -256,7 +256,7 @@ impl Story {
         node: NodeId,
         notice: &Notice,
         plan: &Plan,
-    ) -> Option<Said> {
+    ) -> Option<Wording> {
         let name = |group: &GroupId| plan.names.of_group(*group);
         match notice {
             Notice::OwnerChosen {
@@ -348,7 +348,7 @@ impl Story {
     }
 }
 
-fn of_resource(notice: &Notice, plan: &Plan) -> Option<Said> {
+fn of_resource(notice: &Notice, plan: &Plan) -> Option<Wording> {
     let name = |resource: &ResourceId| plan.names.of_resource(*resource);
     match notice {
         Notice::LostOwnerAwaited { group, node, span } => {
@@ -382,24 +382,24 @@ fn of_resource(notice: &Notice, plan: &Plan) -> Option<Said> {
     }
 }
 
-fn breaks(fault: &Fault, words: &str, names: &Names) -> Option<Said> {
+fn breaks(fault: &Fault, words: &str, names: &Names) -> Option<Wording> {
     match fault {
         // Each direction on each network is one of these; people see one cut.
         Fault::Network(Rule::Cut { from, to, .. }) => because(
             format!(
                 "The network is partitioned between {} and {}.",
-                stations_words(*from, names),
-                stations_words(*to, names)
+                stations_text(*from, names),
+                stations_text(*to, names)
             ),
             "Each partition has to count its votes.",
         ),
         Fault::Network(Rule::Off(station)) => plainly(format!(
             "{} loses power.",
-            stations_words(Stations::one(*station), names)
+            stations_text(Stations::one(*station), names)
         )),
         Fault::Network(Rule::Paused(station)) => plainly(format!(
             "{} freezes.",
-            stations_words(Stations::one(*station), names)
+            stations_text(Stations::one(*station), names)
         )),
         _ => plainly(format!("Something breaks: {words}.")),
     }
@@ -419,7 +419,7 @@ fn is_told(fault: MachineFault) -> bool {
     )
 }
 
-fn goes_off(node: &str, fault: Option<MachineFault>) -> Option<Said> {
+fn goes_off(node: &str, fault: Option<MachineFault>) -> Option<Wording> {
     let unannounced = "There is no warning. The other nodes will miss its heartbeats.";
     match fault {
         Some(MachineFault::PowerOff) => because(format!("{node} loses power."), unannounced),
@@ -429,7 +429,7 @@ fn goes_off(node: &str, fault: Option<MachineFault>) -> Option<Said> {
     }
 }
 
-fn ended(node: &str, reason: HaltReason) -> Option<Said> {
+fn ended(node: &str, reason: HaltReason) -> Option<Wording> {
     let say = format!("{node} ends its cluster service.");
     let why = match reason {
         HaltReason::QuorumLost => {
@@ -445,7 +445,7 @@ fn ended(node: &str, reason: HaltReason) -> Option<Said> {
     because(say, why)
 }
 
-fn of_member(at: Timestamp, node: NodeId, notice: &Notice, plan: &Plan) -> Option<Said> {
+fn of_member(at: Timestamp, node: NodeId, notice: &Notice, plan: &Plan) -> Option<Wording> {
     let me = plan.names.of_node(node);
     let name = |node: &NodeId| plan.names.of_node(*node);
     match notice {

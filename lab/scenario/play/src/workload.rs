@@ -34,7 +34,7 @@ pub(crate) use lost::Disruption;
 use lost::Suspects;
 use plan::Plan;
 use sql::SqlClient;
-use surroundings::Life;
+use surroundings::RunState;
 use surroundings::net::Station;
 use surroundings::outside::Thing;
 use top::rcm::ResourceParameters;
@@ -77,20 +77,22 @@ impl Client {
     }
 
     /// Whether the target would answer now, as the lab's model has it.
-    pub fn is_answered(&self, stage: &dyn Backend) -> bool {
-        answering(stage, self.station, self.resource).is_some()
+    pub fn is_answered(&self, backend: &dyn Backend) -> bool {
+        answering(backend, self.station, self.resource).is_some()
     }
 }
 
 /// The node that answers a machine at the address of a resource, as the lab's model has it.
-fn answering(stage: &dyn Backend, station: Station, resource: ResourceId) -> Option<NodeId> {
-    let (network, address) = address_of(&stage.plan.model.resources.get(&resource)?.parameters)?;
+fn answering(backend: &dyn Backend, station: Station, resource: ResourceId) -> Option<NodeId> {
+    let (network, address) = address_of(&backend.plan.model.resources.get(&resource)?.parameters)?;
     let thing = Thing::Address(network, address.to_owned());
     let works = |node: &NodeId| {
-        matches!(stage.life(*node), Life::Running | Life::Stopped)
-            && !stage.is_broken(*node, resource)
+        matches!(
+            backend.run_state(*node),
+            RunState::Running | RunState::Stopped
+        ) && !backend.is_broken(*node, resource)
     };
-    let networks = &stage.networks;
+    let networks = &backend.networks;
     let answers = |node: &NodeId| {
         let there = Station::from(*node);
         if networks.attached(network).contains(station) {
@@ -99,16 +101,16 @@ fn answering(stage: &dyn Backend, station: Station, resource: ResourceId) -> Opt
             networks.exchange(station, there)
         }
     };
-    let served = stage.outside.served(&thing);
+    let served = backend.outside.served(&thing);
     served.iter().filter(works).find(answers)
 }
 
 /// The same for an address of any network.
-fn server_at(stage: &dyn Backend, station: Station, wanted: &str) -> Option<NodeId> {
-    let mut resources = stage.plan.model.resources.iter();
+fn server_at(backend: &dyn Backend, station: Station, wanted: &str) -> Option<NodeId> {
+    let mut resources = backend.plan.model.resources.iter();
     let (resource, _) = resources
         .find(|(_, it)| address_of(&it.parameters).is_some_and(|(_, address)| address == wanted))?;
-    answering(stage, station, *resource)
+    answering(backend, station, *resource)
 }
 
 fn address_of(parameters: &ResourceParameters) -> Option<(NetworkId, &str)> {
@@ -210,21 +212,21 @@ impl Record {
     }
 
     /// The client does what is due, and sees what comes of it.
-    pub(crate) fn work(&mut self, stage: &mut dyn Backend) {
-        let now = stage.now();
-        self.follow_failovers(stage);
+    pub(crate) fn work(&mut self, backend: &mut dyn Backend) {
+        let now = backend.now();
+        self.follow_failovers(backend);
         if !self.answered && self.silent_since.is_none() {
-            self.note_early_fault(stage);
+            self.note_early_fault(backend);
         }
         let looks = match &mut self.worker {
-            Worker::Looking(client) => stage
+            Worker::Looking(client) => backend
                 .probes(client)
-                .unwrap_or_else(|| vec![(stage.now(), client.is_answered(stage))]),
-            Worker::Connecting(client) => client.work(stage),
-            Worker::Writing(writer) => writer.work(stage),
-            Worker::Sql(client) => client.work(stage),
-            Worker::Calling(caller) => caller.work(stage),
-            Worker::Commands(client) => match stage.shell() {
+                .unwrap_or_else(|| vec![(backend.now(), client.is_answered(backend))]),
+            Worker::Connecting(client) => client.work(backend),
+            Worker::Writing(writer) => writer.work(backend),
+            Worker::Sql(client) => client.work(backend),
+            Worker::Calling(caller) => caller.work(backend),
+            Worker::Commands(client) => match backend.shell() {
                 Some(shell) => client.work(now, shell),
                 None => return self.worker = Worker::Unable,
             },
@@ -232,17 +234,17 @@ impl Record {
         };
         looks.into_iter().for_each(|look| self.see(look));
         // An outage goes on between two attempts, however long one of them takes.
-        self.last = self.last.max(stage.now());
+        self.last = self.last.max(backend.now());
     }
 
     /// The wait for the first answer is no outage, except from a fault on that comes after the
     /// target was online.
-    fn note_early_fault(&mut self, stage: &dyn Backend) {
-        let entries = stage.log.entries();
+    fn note_early_fault(&mut self, backend: &dyn Backend) {
+        let entries = backend.log.entries();
         let Some(from) = self.online_from else {
-            let (observer, target) = (Observer::of(stage), self.workload.target.as_ref());
+            let (observer, target) = (Observer::of(backend), self.workload.target.as_ref());
             let is_online = match target
-                .and_then(|(group, name)| stage.plan.names.resource(group, name))
+                .and_then(|(group, name)| backend.plan.names.resource(group, name))
             {
                 Some(target) => observer.resource(target).state() == Some(ResourceState::Online),
                 None => !observer.quorate().is_empty(),
@@ -257,18 +259,20 @@ impl Record {
     }
 
     /// Tells a `command` workload of a failover, and when to go on to its final read.
-    fn follow_failovers(&mut self, stage: &mut dyn Backend) {
-        let (now, entries) = (stage.now(), stage.log.entries());
-        let failed_over = self.failovers.follow(&self.workload, entries, &stage.plan);
+    fn follow_failovers(&mut self, backend: &mut dyn Backend) {
+        let (now, entries) = (backend.now(), backend.log.entries());
+        let failed_over = self
+            .failovers
+            .follow(&self.workload, entries, &backend.plan);
         let Worker::Commands(client) = &mut self.worker else {
             return;
         };
         failed_over.inspect(|at| client.note_failover(*at));
         // An owner that is cut off still serves for a while, and a read from it proves nothing.
-        let is_settled = || self.failovers.expected_until(entries, &stage.plan) <= Some(now);
+        let is_settled = || self.failovers.expected_until(entries, &backend.plan) <= Some(now);
         if self.is_finishing
             && is_settled()
-            && let Some(shell) = stage.shell()
+            && let Some(shell) = backend.shell()
         {
             self.is_finishing = false;
             client.finish(now, shell);
@@ -277,10 +281,10 @@ impl Record {
 
     /// The scenario is over: a `command` workload goes on to its final read, after a failover that
     /// the last steps may still cause.
-    pub(crate) fn finish(&mut self, stage: &mut dyn Backend) {
+    pub(crate) fn finish(&mut self, backend: &mut dyn Backend) {
         if self.runs_commands() {
             self.is_finishing = true;
-            self.work(stage);
+            self.work(backend);
         }
     }
 
@@ -289,10 +293,10 @@ impl Record {
     }
 
     /// The run ends: an `smb-io` workload reads back what was acknowledged.
-    pub(crate) fn read_back(&mut self, stage: &mut dyn Backend) {
+    pub(crate) fn read_back(&mut self, backend: &mut dyn Backend) {
         if let Worker::Writing(writer) = &mut self.worker
             && !self.workload.verify.is_empty()
-            && let look @ (_, false) = writer.finish(stage)
+            && let look @ (_, false) = writer.finish(backend)
         {
             self.see(look);
         }
@@ -311,20 +315,20 @@ impl Record {
     /// Compares the writes of a `command` or `sql-writes` workload with its final read, and checks
     /// that a verified workload has written around each failover. `steps` are in the order of
     /// their times.
-    pub(crate) fn assess(&mut self, steps: &[Disruption], stage: &dyn Backend) {
+    pub(crate) fn assess(&mut self, steps: &[Disruption], backend: &dyn Backend) {
         self.failovers
-            .follow(&self.workload, stage.log.entries(), &stage.plan);
-        let failovers = &evidence::explained(&self.failovers, steps, stage);
+            .follow(&self.workload, backend.log.entries(), &backend.plan);
+        let failovers = &evidence::explained(&self.failovers, steps, backend);
         let suspects = Suspects { steps, failovers };
         self.writes = match &self.worker {
-            Worker::Commands(client) => {
-                Some(client.assess(suspects, || evidence::doubt(client, &self.failovers, stage)))
-            }
+            Worker::Commands(client) => Some(client.assess(suspects, || {
+                evidence::doubt(client, &self.failovers, backend)
+            })),
             Worker::Sql(client) => {
-                let mut writes = client.assess(suspects, stage);
+                let mut writes = client.assess(suspects, backend);
                 if writes.lost == Some(0) && writes.inconclusive.is_none() {
                     let has_write = |time| client.has_written_within(&time);
-                    let unverified = self.failovers.unverified(&stage.plan, has_write);
+                    let unverified = self.failovers.unverified(&backend.plan, has_write);
                     writes.inconclusive = unverified.map(|(why, _)| why);
                 }
                 Some(writes)
@@ -332,7 +336,7 @@ impl Record {
             Worker::Unable => Some(Writes {
                 inconclusive: Some(format!(
                     "backend `{}` cannot run commands; use `--backend local` or `docker`",
-                    stage.info.name
+                    backend.info.name
                 )),
                 ..Writes::default()
             }),

@@ -24,7 +24,7 @@ pub enum MachineFault {
     Freeze,
     /// The machine shuts down gracefully and boots again by itself.
     Reboot,
-    /// The machine shuts down in order; healing switches it on again.
+    /// The machine shuts down gracefully; healing switches it on again.
     ShutDown,
     /// The cluster service is stopped; healing starts it.
     StopService,

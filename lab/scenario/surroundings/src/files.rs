@@ -14,14 +14,14 @@ pub const SLOTS: usize = PAGE_BYTES as usize / NUMBER;
 pub enum FileIo {
     /// Write a number.
     Write {
-        /// Where.
+        /// The place in the file.
         slot: usize,
-        /// What.
+        /// The number to store.
         value: u64,
     },
     /// Read a number.
     Read {
-        /// Where.
+        /// The place in the file.
         slot: usize,
     },
 }

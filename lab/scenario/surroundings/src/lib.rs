@@ -22,5 +22,5 @@ pub mod tap;
 pub mod volumes;
 
 pub use fault::{Fault, FaultId, MachineFault};
-pub use machine::Life;
+pub use machine::RunState;
 pub use top::restype::Check;

@@ -1,8 +1,8 @@
-//! How a machine of a lab lives.
+//! The run state of a machine of a lab.
 
 /// What runs on a member's machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Life {
+pub enum RunState {
     /// The machine is off.
     Off,
     /// The machine runs, the cluster service does not.

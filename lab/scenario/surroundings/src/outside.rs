@@ -1,5 +1,5 @@
 //! What resources put into the world: addresses, names, servers, shares, processes, and who serves
-//! each of them now. The truth that expectations and checkers are judged by.
+//! each of them now. The truth that expectations and checkers are checked by.
 
 mod addresses;
 mod records;
@@ -23,9 +23,9 @@ pub use thing::Thing;
 /// A change of what really runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RunChange {
-    /// Where.
+    /// The node on which it changed.
     pub node: NodeId,
-    /// What.
+    /// The resource that started or stopped.
     pub resource: ResourceId,
     /// Whether it runs now.
     pub runs: bool,
@@ -178,7 +178,7 @@ impl Outside {
     /// Carries out a control code of a resource that a host runs.
     ///
     /// # Errors
-    /// The product's number; ERROR_INVALID_FUNCTION for what the cluster service may answer.
+    /// The Windows number; ERROR_INVALID_FUNCTION for what the cluster service may answer.
     pub fn control(
         &mut self,
         node: NodeId,
@@ -253,7 +253,7 @@ impl Outside {
     /// `awake` are the machines that answer to others.
     ///
     /// # Errors
-    /// The product's number of what is in the way.
+    /// The Windows number of what is in the way.
     pub fn acquire(
         &mut self,
         node: NodeId,
@@ -284,7 +284,7 @@ impl Outside {
         Ok(())
     }
 
-    /// The product's number for a resource that does not work: of a share, that it is gone.
+    /// The Windows number for a resource that does not work: of a share, that it is gone.
     #[must_use]
     pub fn failure(parameters: &ResourceParameters) -> u32 {
         match parameters {
@@ -314,7 +314,7 @@ impl Outside {
         self.set_running(node, resource, true);
     }
 
-    /// The resource goes offline on the node in order.
+    /// The resource goes offline on the node gracefully.
     pub fn retire(
         &mut self,
         node: NodeId,
@@ -357,12 +357,12 @@ impl Outside {
     pub fn run_program(&mut self, parameters: &ResourceParameters) -> bool {
         let is_program = matches!(parameters.runner(), Runner::Program { .. });
         let program = parameters.hosted().filter(|_| is_program);
-        let order = program.and_then(|it| ShareFlags::of_command(it.command_line()?));
-        order.is_none_or(|order| {
-            let share = Thing::Share(order.server, order.share);
+        let flags = program.and_then(|it| ShareFlags::of_command(it.command_line()?));
+        flags.is_none_or(|flags| {
+            let share = Thing::Share(flags.server, flags.share);
             let is_served = !self.served(&share).is_empty();
             if is_served {
-                self.flags.insert(share, order.flags);
+                self.flags.insert(share, flags.flags);
             }
             is_served
         })

@@ -9,7 +9,7 @@ use plan::Plan;
 use crate::FaultId;
 use crate::net::{Networks, Station};
 
-/// How long an initiator waits for an outcome. The product's own deadline is unsourced: nothing
+/// How long an initiator waits for an outcome. Windows Server's own deadline is unsourced: nothing
 /// asserts this one.
 pub const ANSWER_DEADLINE: Duration = Duration::from_secs(5);
 

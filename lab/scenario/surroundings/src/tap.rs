@@ -27,13 +27,13 @@ pub enum Protection {
 /// One frame that was sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FrameSeen {
-    /// When.
+    /// The time of sending.
     pub at: Timestamp,
     /// Over which network.
     pub network: NetworkId,
-    /// By whom.
+    /// The sender.
     pub from: NodeId,
-    /// To whom.
+    /// The receiver.
     pub to: NodeId,
     /// By which service: `unicast`, `multicast`, `causal`, `request`, `reply`, `acknowledge`,
     /// `repair`, `forward`, `membership`, `host` or `security`.
@@ -130,7 +130,7 @@ impl FrameSeen {
         match frame {
             Frame::Heartbeat(_) => {}
             Frame::Membership(message) => {
-                (self.service, self.word) = ("membership", membership_word(message).to_owned());
+                (self.service, self.word) = ("membership", membership_name(message).to_owned());
             }
             Frame::Host(message) => {
                 let word = match **message {
@@ -167,7 +167,7 @@ impl FrameSeen {
             } => {
                 (self.service, self.view) = ("request", Some(view.epoch));
                 self.request = Some(round.request);
-                self.word = payload_word(payload);
+                self.word = payload_name(payload);
             }
             Segment::Repair { .. } => self.service = "repair",
             Segment::Forward(forward) => {
@@ -180,10 +180,10 @@ impl FrameSeen {
     fn packet(&mut self, packet: &Packet<Payload>) {
         match packet {
             Packet::Message(payload) => {
-                (self.service, self.word) = ("unicast", payload_word(payload));
+                (self.service, self.word) = ("unicast", payload_name(payload));
             }
             Packet::Reply(reply) => {
-                (self.service, self.word) = ("reply", payload_word(&reply.payload));
+                (self.service, self.word) = ("reply", payload_name(&reply.payload));
                 self.request = Some(reply.request);
             }
             Packet::Multicast(multicast) => self.multicast(multicast),
@@ -197,14 +197,14 @@ impl FrameSeen {
         } else {
             "multicast"
         };
-        self.word = payload_word(&multicast.payload);
+        self.word = payload_name(&multicast.payload);
         self.sequence = Some(multicast.sequence);
         self.request = multicast.round.map(|round| round.request);
         self.after = after.map(|stamp| stamp.0.values().sum());
     }
 }
 
-fn membership_word(message: &membership::Message) -> &'static str {
+fn membership_name(message: &membership::Message) -> &'static str {
     use membership::Message;
     match message {
         Message::Gossip { .. } => "gossip",
@@ -217,7 +217,7 @@ fn membership_word(message: &membership::Message) -> &'static str {
     }
 }
 
-fn payload_word(payload: &Payload) -> String {
+fn payload_name(payload: &Payload) -> String {
     use gum::Message;
     let word = match payload {
         Payload::Gum(message) => match message {

@@ -462,7 +462,7 @@ fn controlled(call: CallId, resource: ResourceId, output: Vec<u8>, slowness: Dur
     vec![(CONTROL_TIME + slowness, Later::Report(report))]
 }
 
-/// From here on Online answers ERROR_IO_PENDING and reports later, as the product advises for
+/// From here on Online answers ERROR_IO_PENDING and reports later, as Windows Server advises for
 /// anything above 300 ms (reference section 1.4).
 const PENDING_FROM: Duration = Duration::from_millis(300);
 

@@ -194,7 +194,7 @@ impl Storage {
         node_of(self.shelves[*place].array.holder(*lun)?)
     }
 
-    /// The bytes of a disk at `offset`, without a word to anybody.
+    /// The bytes of a disk at `offset`, read without any effect.
     #[must_use]
     pub fn peek(&self, disk: DiskId, offset: u64, bytes: usize) -> Option<Vec<u8>> {
         let (place, lun) = self.disks.get(&disk)?;

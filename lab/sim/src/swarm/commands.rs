@@ -226,10 +226,7 @@ impl Command {
             Kind::ScratchOwner => "possible owners",
             _ => {
                 let words = |plan: &Plan| {
-                    Some(play::words::command_words(
-                        &self.command(plan)?,
-                        &plan.names,
-                    ))
+                    Some(play::words::command_text(&self.command(plan)?, &plan.names))
                 };
                 return plan.and_then(words).unwrap_or_else(|| "nothing".to_owned());
             }

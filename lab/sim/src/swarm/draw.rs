@@ -392,7 +392,7 @@ impl<'a> Drawer<'a> {
         let slow = Behaviour::Slow(Duration::from_millis(self.rng.between(10, 60_000)));
         Some(match self.rng.below(8) {
             0 => Fault::BreakOnce(resource),
-            // Where nobody looks for deadlocks it would hang for good, as on the product.
+            // Where nobody looks for deadlocks it would hang for good, as on Windows Server.
             1 if self.finds_deadlocks => Fault::HangOnce(resource),
             1 => Fault::Resource(resource, Behaviour::Hung),
             2 => Fault::Resource(resource, Behaviour::BROKEN),

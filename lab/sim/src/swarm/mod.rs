@@ -220,9 +220,9 @@ pub struct Failure {
     /// The clause that it stands for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub clause: Option<String>,
-    /// When.
+    /// The time of the lab at which it failed.
     pub at: Millis,
-    /// In words.
+    /// The description for people.
     pub what: String,
 }
 

@@ -8,7 +8,7 @@ use base::{NodeId, RequestId, Timestamp};
 use play::Backend;
 use play::operation::Underway;
 use play::report::FailureKind;
-use play::words::command_words;
+use play::words::command_text;
 
 use super::Failure;
 
@@ -20,7 +20,7 @@ const END_MAX: Duration = Duration::from_secs(15 * 60);
 struct Open {
     request: RequestId,
     /// The start of the asked node's service; a request dies with it.
-    life: u32,
+    incarnation: u32,
     underway: Underway,
 }
 
@@ -39,7 +39,7 @@ impl OpenOperations {
     pub(super) fn follow(&mut self, world: &dyn Backend, node: NodeId, request: RequestId) {
         self.requests.push(Open {
             request,
-            life: world.machine(node).map_or(0, |it| it.life),
+            incarnation: world.machine(node).map_or(0, |it| it.incarnation),
             underway: Underway::of_requests(vec![request]),
         });
     }
@@ -72,7 +72,7 @@ impl OpenOperations {
         let request = self.requests.iter().find_map(|it| {
             let asked = world.asked(it.request).filter(|it| is_late(it.at))?;
             let (command, what) = (
-                command_words(&asked.command, names),
+                command_text(&asked.command, names),
                 it.underway.waits_for(world),
             );
             Some(format!("the request to {command} still waits for {what}"))
@@ -95,7 +95,11 @@ impl Open {
     /// Whether the node that was asked has ended without an answer.
     fn is_lost(&self, world: &dyn Backend) -> bool {
         let unanswered = world.asked(self.request).filter(|it| it.reply.is_none());
-        unanswered.is_some_and(|it| world.machine(it.node).is_none_or(|it| it.life != self.life))
+        unanswered.is_some_and(|it| {
+            world
+                .machine(it.node)
+                .is_none_or(|it| it.incarnation != self.incarnation)
+        })
     }
 }
 

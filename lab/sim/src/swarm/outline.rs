@@ -1,8 +1,8 @@
 //! The outline of the lab that a seed generates.
 
-use base::{Feature, Generation, Rng};
+use base::{Feature, Generation, QuorumModel, Rng};
 
-use crate::shape::{Shape, WitnessShape};
+use crate::shape::Shape;
 
 /// Random stream of whether another release is attacked than seeds had at first.
 const RELEASE_STREAM: u64 = 0x404;
@@ -18,11 +18,11 @@ pub(super) fn draw_shape(rng: &mut Rng) -> Shape {
         96..99 => 8,
         _ => 16,
     };
-    let witness = match rng.below(10) {
-        0..3 => WitnessShape::None,
-        3..7 => WitnessShape::Disk,
-        7..9 => WitnessShape::Share,
-        _ => WitnessShape::DiskOnly,
+    let model = match rng.below(10) {
+        0..3 => QuorumModel::NodeMajority,
+        3..7 => QuorumModel::NodeAndDiskMajority,
+        7..9 => QuorumModel::NodeAndFileShareMajority,
+        _ => QuorumModel::DiskOnly,
     };
     let generation = match rng.below(4) {
         0 => Generation::V2008R2,
@@ -32,7 +32,7 @@ pub(super) fn draw_shape(rng: &mut Rng) -> Shape {
     Shape {
         nodes,
         networks: if rng.chance(500_000) { 2 } else { 1 },
-        witness,
+        model,
         fenced_groups: small(rng, 3),
         unfenced_groups: small(rng, 3),
         shared_volumes: 0,
@@ -59,13 +59,15 @@ pub(super) fn another_release(seed: u64, shape: Shape) -> Shape {
         };
     }
     // A cluster of 2003 has eight nodes at most; its quorum is a disk or a majority of the nodes.
-    let witness = match shape.witness {
-        WitnessShape::None | WitnessShape::Share => WitnessShape::None,
-        WitnessShape::Disk | WitnessShape::DiskOnly => WitnessShape::DiskOnly,
+    let model = match shape.model {
+        QuorumModel::NodeMajority | QuorumModel::NodeAndFileShareMajority => {
+            QuorumModel::NodeMajority
+        }
+        QuorumModel::NodeAndDiskMajority | QuorumModel::DiskOnly => QuorumModel::DiskOnly,
     };
     Shape {
         generation,
-        witness,
+        model,
         nodes: shape.nodes.min(8),
         ..shape
     }

@@ -11,7 +11,7 @@ use play::checkers::{Violation, is_active};
 use play::observation::Observation;
 use play::report::FailureKind;
 use play::{Backend, Stop, faults, machines, requests};
-use surroundings::{FaultId, Life};
+use surroundings::{FaultId, RunState};
 use top::api::AdminCommand;
 
 use super::open_operations::OpenOperations;
@@ -223,7 +223,7 @@ impl<'w> Run<'w> {
                 let id = faults::next_id(&mut self.world);
                 for fault in faults {
                     let done = faults::inject(&mut self.world, id, *fault);
-                    <dyn Backend>::log_failure(&mut self.world, done);
+                    play::backend::log_failure(&mut self.world, done);
                 }
                 self.open.push((self.world.now() + *lasts, id));
             }
@@ -281,7 +281,10 @@ impl<'w> Run<'w> {
 
     /// Whether a node's machine runs and the node is no active member.
     fn is_waiting(&self, node: NodeId) -> bool {
-        matches!(self.world.life(node), Life::Running | Life::Stopped) && !self.is_active(node)
+        matches!(
+            self.world.run_state(node),
+            RunState::Running | RunState::Stopped
+        ) && !self.is_active(node)
     }
 
     /// One that has the next release already waits until the functional level is raised.
@@ -299,7 +302,10 @@ impl<'w> Run<'w> {
     /// it is set up.
     pub(super) fn add(&mut self, node: NodeId) {
         let seen = Observation::of(&self.world);
-        let powered = matches!(self.world.life(node), Life::Running | Life::Stopped);
+        let powered = matches!(
+            self.world.run_state(node),
+            RunState::Running | RunState::Stopped
+        );
         if !powered || !self.is_unknown(&seen, node) {
             return;
         }

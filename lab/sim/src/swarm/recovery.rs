@@ -1,17 +1,16 @@
-//! The liveness phase of a seed: nothing fails any more, and a patient administrator brings back
-//! what does not come by itself.
+//! The liveness phase of a seed: nothing fails any more, and an administrator brings back what does
+//! not come by itself.
 
 use std::time::Duration;
 
-use base::{
-    GroupState, NodeId, NodeSet, NodeStanding, NodeState, PaxosTag, ResourceState, StartMode,
-};
+use base::{GroupState, NodeId, NodeSet, NodeState, PaxosTag, ResourceState, StartMode};
 use middle::settings::NodeSettings;
 use plan::{Names, Plan};
 use play::observation::{Observation, ResourceSeen};
+use play::recovery::clear_quarantine;
 use play::report::FailureKind;
 use play::{Backend, faults, machines, requests};
-use surroundings::Life;
+use surroundings::RunState;
 use top::api::AdminCommand;
 use top::rcm::model::CORE_GROUP;
 
@@ -39,14 +38,14 @@ impl Run<'_> {
         }
         let nodes: Vec<_> = self.world.plan.all().iter().collect();
         for node in nodes {
-            match self.world.life(node) {
-                Life::Off => machines::power_on(&mut self.world, node),
-                Life::Frozen => {
+            match self.world.run_state(node) {
+                RunState::Off => machines::power_on(&mut self.world, node),
+                RunState::Frozen => {
                     let done = machines::thaw(&mut self.world, node);
-                    <dyn Backend>::log_failure(&mut self.world, done);
+                    play::backend::log_failure(&mut self.world, done);
                 }
-                Life::Stopped => machines::start(&mut self.world, node),
-                Life::Running => self.start_to_form(node),
+                RunState::Stopped => machines::start(&mut self.world, node),
+                RunState::Running => self.start_to_form(node),
             }
         }
         let mut limit = self.world.now() + LIVENESS_MAX;
@@ -89,10 +88,7 @@ impl Run<'_> {
     fn bring_back(&mut self) -> bool {
         let seen = Observation::of(&self.world);
         for (node, it) in &seen.nodes {
-            if it.standing == NodeStanding::Quarantined && !it.quorate {
-                let clear = StartMode::ClearQuarantine;
-                machines::start_with(&mut self.world, *node, clear);
-            } else if it.life == Life::Stopped {
+            if !clear_quarantine(&mut self.world, *node, it) && it.run_state == RunState::Stopped {
                 machines::start(&mut self.world, *node);
             }
         }

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use plan::{Names, Plan};
-use play::words::{command_words, fault_words};
+use play::words::{command_text, fault_text};
 
 use super::{Act, AdminAction, SwarmPlan};
 use crate::world::Options;
@@ -20,7 +20,7 @@ impl fmt::Display for SwarmPlan {
             self.lab.networks.len(),
             cluster.quorum.model.label(),
             cluster.groups.len(),
-            options_words(self.options)
+            options_text(self.options)
         )?;
         // A lab that cannot be built has no names; what is in its plan goes by number.
         let plan = Plan::new(&self.lab).ok();
@@ -29,14 +29,14 @@ impl fmt::Display for SwarmPlan {
         let mut acts: Vec<_> = (1..).zip(&self.acts).collect();
         acts.sort_by_key(|(_, (at, _))| *at);
         for (number, (at, act)) in acts {
-            let act = act_words(act, plan.as_ref(), names, cluster.members.len());
+            let act = act_text(act, plan.as_ref(), names, cluster.members.len());
             writeln!(f, "{number:>4} {:>10.3} s  {act}", at.as_secs_f64())?;
         }
         Ok(())
     }
 }
 
-fn options_words(options: Options) -> String {
+fn options_text(options: Options) -> String {
     let ties = if options.shuffle_ties {
         "ties drawn"
     } else {
@@ -48,10 +48,10 @@ fn options_words(options: Options) -> String {
     }
 }
 
-fn act_words(act: &Act, plan: Option<&Plan>, names: &Names, members: usize) -> String {
+fn act_text(act: &Act, plan: Option<&Plan>, names: &Names, members: usize) -> String {
     match act {
         Act::Break { faults, lasts } => {
-            let faults: Vec<String> = faults.iter().map(|it| fault_words(it, names)).collect();
+            let faults: Vec<String> = faults.iter().map(|it| fault_text(it, names)).collect();
             format!("for {:.3} s: {}", lasts.as_secs_f64(), faults.join("; "))
         }
         Act::AdminAction(AdminAction::PreventQuorum(node)) => {
@@ -81,7 +81,7 @@ fn act_words(act: &Act, plan: Option<&Plan>, names: &Names, members: usize) -> S
         }
         Act::AdminAction(action) => {
             let command = action.command();
-            let command = command.map(|command| command_words(&command, names));
+            let command = command.map(|command| command_text(&command, names));
             let command = command.unwrap_or_else(|| "nothing".to_owned());
             format!("an administrator asks: {command}")
         }

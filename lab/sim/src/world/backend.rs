@@ -114,7 +114,11 @@ impl Backend for World {
             boot: (machine.powered || server.service.is_some()).then_some(machine.boots),
             is_paused: machine.frozen && !machine.hung,
             is_hung: machine.hung,
-            services: server.service.iter().map(|_| machine.life.into()).collect(),
+            services: server
+                .service
+                .iter()
+                .map(|_| machine.incarnation.into())
+                .collect(),
             hosts: server.hosts.ids().map(|host| host.0.into()).collect(),
             cluster_state: machine.powered.then_some(cluster_state),
         }

@@ -67,7 +67,7 @@ pub struct Options {
     pub shuffle_ties: bool,
     /// Clocks run up to so many parts in a million too fast or too slow, and start apart.
     pub drift_ppm_max: u32,
-    /// Remember every notice, for reports; otherwise only what judging needs.
+    /// Remember every notice, for reports; otherwise only what checking needs.
     pub keep: bool,
     /// Remember a line for each state of each node, which names all of its groups.
     pub keep_states: bool,

@@ -106,8 +106,8 @@ impl World {
         }
     }
 
-    /// The NetBIOS names of a virtual server go as they do in life: somebody contests them. A name
-    /// without any is told so by its host.
+    /// The NetBIOS names of a virtual server go as they do in practice: somebody contests them. A
+    /// name without any is told so by its host.
     fn lose(&mut self, resource: ResourceId, check: Check) {
         let clocks = self.clocks();
         let contested = check == Check::NetbtName

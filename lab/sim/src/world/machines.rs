@@ -19,7 +19,7 @@ impl World {
         match command {
             MachineCommand::PowerOff => {
                 server.disk.lose_power();
-                self.end_life(node);
+                self.end_incarnation(node);
                 self.storage.lose_node(node);
                 self.files.lose(node);
                 self.state.outside.lose_machine(node);
@@ -32,7 +32,7 @@ impl World {
             }
             MachineCommand::ReapService => {
                 server.disk.lose_process();
-                self.end_life(node);
+                self.end_incarnation(node);
                 self.state.shares.close(node);
                 self.share_seen();
             }
@@ -107,8 +107,8 @@ impl World {
         }
     }
 
-    /// What belonged to a life of the service is gone.
-    fn end_life(&mut self, node: NodeId) {
+    /// What belonged to an incarnation of the service is gone.
+    fn end_incarnation(&mut self, node: NodeId) {
         let server = &mut self.servers[node.index()];
         server.service = None;
         server.wake_at = Timestamp::NEVER;

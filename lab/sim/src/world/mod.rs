@@ -58,16 +58,16 @@ pub(crate) enum Happening {
     },
     /// The wake-up of a node.
     Wake { node: NodeId, generation: u32 },
-    /// Something for one life of a node.
+    /// Something for one incarnation of a node.
     Node {
         node: NodeId,
-        life: u32,
+        incarnation: u32,
         what: Box<ForNode>,
     },
     /// A SCSI command arrives at its array; without one, a reset of the unit.
     Scsi {
         node: NodeId,
-        life: u32,
+        incarnation: u32,
         io: IoId,
         disk: base::DiskId,
         command: Option<Box<scsi::Command>>,
@@ -75,7 +75,7 @@ pub(crate) enum Happening {
     /// A request arrives at the witness share's server.
     Share {
         node: NodeId,
-        life: u32,
+        incarnation: u32,
         io: IoId,
         request: ShareRequest,
     },
@@ -105,7 +105,7 @@ impl Happening {
     }
 }
 
-/// Something for one life of a node.
+/// Something for one incarnation of a node.
 #[derive(Clone, Debug)]
 pub(crate) enum ForNode {
     /// An event as it is.

@@ -105,11 +105,11 @@ impl World {
         {
             return self.scsi_lost(node, io);
         }
-        let life = self.state.machines[node.index()].life;
+        let incarnation = self.state.machines[node.index()].incarnation;
         let command = command.map(Box::new);
         let arrival = Happening::Scsi {
             node,
-            life,
+            incarnation,
             io,
             disk,
             command,
@@ -128,13 +128,13 @@ impl World {
     pub(super) fn scsi_arrives(
         &mut self,
         node: NodeId,
-        life: u32,
+        incarnation: u32,
         io: IoId,
         disk: DiskId,
         command: Option<&Command>,
     ) {
         let machine = &self.state.machines[node.index()];
-        let (current, powered) = (machine.life, machine.powered);
+        let (current, powered) = (machine.incarnation, machine.powered);
         if !powered {
             return;
         }
@@ -143,7 +143,7 @@ impl World {
             .disk_paths
             .reaches(node, disk, &self.state.networks)
         {
-            if current == life {
+            if current == incarnation {
                 self.scsi_lost(node, io);
             }
             return;
@@ -157,7 +157,7 @@ impl World {
         if let Some(holder) = executed.holder {
             self.holder_seen(disk, holder);
         }
-        if current != life {
+        if current != incarnation {
             return;
         }
         let outcome = executed.outcome;
@@ -181,10 +181,10 @@ impl World {
     }
 
     fn send_share(&mut self, node: NodeId, io: IoId, request: ShareRequest) {
-        let life = self.state.machines[node.index()].life;
+        let incarnation = self.state.machines[node.index()].incarnation;
         let arrival = Happening::Share {
             node,
-            life,
+            incarnation,
             io,
             request,
         };
@@ -194,12 +194,12 @@ impl World {
     pub(super) fn share_arrives(
         &mut self,
         node: NodeId,
-        life: u32,
+        incarnation: u32,
         io: IoId,
         request: ShareRequest,
     ) {
         let machine = &self.state.machines[node.index()];
-        if machine.life != life || !machine.powered {
+        if machine.incarnation != incarnation || !machine.powered {
             return;
         }
         let (outcome, after) =

@@ -1,4 +1,4 @@
-//! One member's machine: power, clock, disk, resource hosts, and the life that runs on it.
+//! One member's machine: power, clock, disk, resource hosts, and the incarnation that runs on it.
 
 use base::{Incarnation, NetworkId, Rng, Timestamp};
 use surroundings::clock::Clock;
@@ -19,7 +19,7 @@ pub(super) struct Server {
     pub(super) unlinked: Vec<NetworkId>,
     /// Networks on which the service knows that no outside host answers.
     pub(super) silent: Vec<NetworkId>,
-    /// The life that runs; there is one when the machine says so.
+    /// The incarnation that runs; there is one when the machine says so.
     pub(super) service: Option<Box<dyn Service>>,
     pub(super) incarnation: Incarnation,
     pub(super) clock: Clock,

@@ -90,20 +90,24 @@ impl World {
             } => self.deliver(network, from, to, frame),
             Happening::Bytes { network, to, bytes } => self.deliver_bytes(network, to, bytes),
             Happening::Wake { node, generation } => self.wake(node, generation),
-            Happening::Node { node, life, what } => self.happen_at(node, life, what),
+            Happening::Node {
+                node,
+                incarnation,
+                what,
+            } => self.happen_at(node, incarnation, what),
             Happening::Scsi {
                 node,
-                life,
+                incarnation,
                 io,
                 disk,
                 command,
-            } => self.scsi_arrives(node, life, io, disk, command.as_deref()),
+            } => self.scsi_arrives(node, incarnation, io, disk, command.as_deref()),
             Happening::Share {
                 node,
-                life,
+                incarnation,
                 io,
                 request,
-            } => self.share_arrives(node, life, io, request),
+            } => self.share_arrives(node, incarnation, io, request),
             Happening::Due { node, what } => machines::on_due(self, node, what),
             Happening::WriteBack { node, share } => self.write_back(node, share),
             Happening::SetClocks => self.set_clocks(),
@@ -195,16 +199,20 @@ impl World {
         }
     }
 
-    /// Something for one life of a node; a frozen machine keeps it for later.
-    fn happen_at(&mut self, node: NodeId, life: u32, what: Box<ForNode>) {
+    /// Something for one incarnation of a node; a frozen machine keeps it for later.
+    fn happen_at(&mut self, node: NodeId, incarnation: u32, what: Box<ForNode>) {
         let Some(server) = self.servers.get_mut(node.index()) else {
             return;
         };
-        if self.state.machines[node.index()].life != life {
+        if self.state.machines[node.index()].incarnation != incarnation {
             return;
         }
         if self.state.machines[node.index()].frozen {
-            server.held.push(Happening::Node { node, life, what });
+            server.held.push(Happening::Node {
+                node,
+                incarnation,
+                what,
+            });
             return;
         }
         // Health checks and disk arbitration go on all the time and say when they find something.
@@ -250,7 +258,7 @@ impl World {
         let Some(service) = &mut server.service else {
             return;
         };
-        let life = self.state.machines[node.index()].life;
+        let incarnation = self.state.machines[node.index()].incarnation;
         let mut effects = std::mem::take(&mut self.effects);
         service.drain(&mut effects);
         let shown = self.state.snapshots[node.index()]
@@ -260,7 +268,7 @@ impl World {
             self.touched.insert(node);
         }
         for effect in effects.drain(..) {
-            if self.state.machines[node.index()].life == life {
+            if self.state.machines[node.index()].incarnation == incarnation {
                 self.perform(node, effect);
             }
         }
@@ -289,9 +297,9 @@ impl World {
         }
     }
 
-    /// Puts something for the current life of a node into the queue.
+    /// Puts something for the current incarnation of a node into the queue.
     pub(super) fn send_to_node(&mut self, node: NodeId, after: Duration, what: ForNode) {
-        let Some(life) = self.machine(node).map(|machine| machine.life) else {
+        let Some(incarnation) = self.machine(node).map(|machine| machine.incarnation) else {
             return;
         };
         // A host reads its commands from one stream, so Terminate never overtakes Online.
@@ -305,7 +313,11 @@ impl World {
             })
         );
         let (at, what) = (self.now + after, Box::new(what));
-        let happening = Happening::Node { node, life, what };
+        let happening = Happening::Node {
+            node,
+            incarnation,
+            what,
+        };
         match is_ordered {
             _ if is_passive => self.queue.push_passive(at, happening),
             true => self.queue.push_in_order(at, happening),

@@ -16,7 +16,7 @@ use plan::Plan;
 use play::log::WorldEvent;
 use play::{faults, machines};
 use surroundings::net::Rule;
-use surroundings::{Fault, Life, MachineFault};
+use surroundings::{Fault, MachineFault, RunState};
 
 use super::*;
 use crate::service::Service;
@@ -156,7 +156,7 @@ fn seconds(count: u64) -> Timestamp {
     Timestamp::ZERO + Duration::from_secs(count)
 }
 
-fn said(world: &World, from: usize, notice: &Notice) -> usize {
+fn count_notices(world: &World, from: usize, notice: &Notice) -> usize {
     world
         .log
         .notices(from)
@@ -209,14 +209,14 @@ fn a_quiet_world_costs_its_heartbeats_and_nothing_else() {
 }
 
 #[test]
-fn a_machine_without_power_is_silent_and_boots_into_a_new_life() {
+fn a_machine_without_power_is_silent_and_boots_into_a_new_incarnation() {
     let mut world = world(1);
     world.run_to(seconds(5));
     machines::power_off(&mut world, node(1));
-    assert_eq!(world.life(node(1)), Life::Off);
+    assert_eq!(world.run_state(node(1)), RunState::Off);
     assert_eq!(world.snapshot(node(1)), None);
     machines::power_on(&mut world, node(1));
-    assert_eq!(world.life(node(1)), Life::Stopped);
+    assert_eq!(world.run_state(node(1)), RunState::Stopped);
     world.run_to(seconds(60));
     let incarnation = world.snapshot(node(1)).unwrap().incarnation;
     assert_eq!(incarnation, Incarnation(2));
@@ -229,14 +229,14 @@ fn a_dead_process_is_started_again_after_its_time_and_a_stopped_one_is_not() {
     machines::kill_service(&mut world, node(1));
     machines::stop(&mut world, node(2));
     world.run_to(seconds(64));
-    assert_eq!(world.life(node(1)), Life::Stopped);
+    assert_eq!(world.run_state(node(1)), RunState::Stopped);
     world.run_to(seconds(66));
-    assert_eq!(world.life(node(1)), Life::Running);
+    assert_eq!(world.run_state(node(1)), RunState::Running);
     world.run_to(seconds(600));
-    assert_eq!(world.life(node(2)), Life::Stopped);
+    assert_eq!(world.run_state(node(2)), RunState::Stopped);
     machines::start(&mut world, node(2));
     world.run_to(seconds(601));
-    assert_eq!(world.life(node(2)), Life::Running);
+    assert_eq!(world.run_state(node(2)), RunState::Running);
 }
 
 #[test]
@@ -262,14 +262,14 @@ fn a_frozen_machine_goes_on_with_what_came_in_meanwhile() {
         network: NetworkId(0),
         up: false,
     };
-    assert_eq!(said(&world, 0, &down), 0);
+    assert_eq!(count_notices(&world, 0, &down), 0);
     machines::thaw(&mut world, node(1)).unwrap();
     world.run_to(seconds(21));
-    assert_eq!(said(&world, before, &down), 1);
+    assert_eq!(count_notices(&world, before, &down), 1);
 }
 
 #[test]
-fn a_reboot_stops_the_service_in_order_and_starts_it_in_a_new_life() {
+fn a_reboot_stops_the_service_in_order_and_starts_it_in_a_new_incarnation() {
     let mut world = world(1);
     world.run_to(seconds(5));
     machines::reboot(&mut world, node(3));

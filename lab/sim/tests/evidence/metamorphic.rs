@@ -4,7 +4,7 @@
 //! plan, and has to find it.
 
 use plan::Plan;
-use play::report::{StepWord, Verdict};
+use play::report::{StepType, Verdict};
 use sim::{Options, World};
 
 use crate::generated::{Generated, Machine, Role};
@@ -24,7 +24,7 @@ fn outcome(text: &str, seed: u64, plant: Plant) -> Vec<Verdict> {
     plant(&mut plan);
     let world: World = World::new(plan, Options::new(seed));
     let run = play::play_in(&mut play::Session::on(lab, world, seed), seed, &mut |_| {});
-    let expectations = run.steps.iter().filter(|it| it.step == StepWord::Expect);
+    let expectations = run.steps.iter().filter(|it| it.step == StepType::Expect);
     let expectations = expectations.map(|it| it.verdict);
     [run.verdict].into_iter().chain(expectations).collect()
 }

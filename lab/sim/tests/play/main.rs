@@ -7,7 +7,7 @@ mod operations;
 mod quarantine;
 mod secondaries;
 mod sides;
-mod snapshot;
+mod state_dump;
 mod steps;
 mod types;
 mod verdicts;

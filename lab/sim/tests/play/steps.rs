@@ -1,7 +1,7 @@
 //! What the words of a scenario mean, shown with small labs.
 
 use file::model::Lab;
-use play::report::{FailureKind, RunReport, StepWord, Verdict};
+use play::report::{FailureKind, RunReport, StepType, Verdict};
 use play::{Answered, Asking, Pupil, play_lesson};
 use sim::{Options, play};
 
@@ -160,7 +160,7 @@ fn a_selector_that_picks_nothing_is_inconclusive() {
 }
 
 #[test]
-fn an_expectation_judges_the_nodes_that_the_fault_before_it_drew() {
+fn an_expectation_checks_the_nodes_that_the_fault_before_it_drew() {
     for seed in 1..=6 {
         let lab = lab("  - fault: { partition: { between: [minority, majority] } }
   - expect: { cluster: not-quorate, where: minority, within: 60s }
@@ -360,10 +360,10 @@ fn a_step_waits_for_its_condition_and_is_left_out_without_it() {
     fault: { node: all, do: power-off }
 ");
     let steps = &report.steps;
-    assert_eq!(steps[2].step, StepWord::When);
+    assert_eq!(steps[2].step, StepType::When);
     assert_eq!(
         (steps[2].verdict, steps[3].step),
-        (Verdict::Passed, StepWord::Do)
+        (Verdict::Passed, StepType::Do)
     );
     assert!(steps[3].at.0 > 10_000.0, "{:?}", steps[3]);
     assert_eq!(steps[4].verdict, Verdict::Inconclusive);
@@ -409,7 +409,7 @@ impl Pupil for Scripted {
 }
 
 #[test]
-fn answers_are_judged_by_what_came_of_the_step_and_fail_nobody() {
+fn answers_are_checked_by_what_came_of_the_step_and_fail_nobody() {
     let lab = lab("  - fault: { node: n1, do: power-off }
     expect: { group: fs1, is: online, within: 60s }
     ask: { text: Which nodes are left?, answer: [n2, n3] }

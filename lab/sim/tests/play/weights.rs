@@ -1,11 +1,11 @@
 //! Changes of NodeWeight and DynamicQuorum never take quorum from the cluster that makes them.
 
-use base::{NodeId, NodeSet};
+use base::{NodeId, NodeSet, QuorumModel};
 use middle::database::Value;
 use middle::settings::{Settings, votes};
 use play::checkers::is_active;
 use play::{Backend, machines, requests};
-use sim::shape::{Shape, WitnessShape};
+use sim::shape::Shape;
 use sim::{Options, World};
 use top::api::{AdminCommand, AdminReply, Object};
 
@@ -13,7 +13,7 @@ use top::api::{AdminCommand, AdminReply, Object};
 fn pair() -> (World, NodeId, NodeId) {
     let shape = Shape {
         nodes: 2,
-        witness: WitnessShape::None,
+        model: QuorumModel::NodeMajority,
         ..Shape::default()
     };
     let mut world = World::new(plan::Plan::new(&shape.lab()).unwrap(), Options::new(1));

@@ -1,11 +1,11 @@
 //! Faults that come to light although something is excused at the moment: frozen nodes, nodes that
-//! were just lost, a witness that was taken away, two sides of which one rests on an
-//! administrator's word.
+//! were just lost, a witness that was taken away, two sides of which one rests on a ForceQuorum
+//! start.
 
-use base::{DiskId, NodeSet, StartMode};
+use base::{DiskId, NodeSet, QuorumModel, StartMode};
 use play::{faults, machines, requests};
 use sim::World;
-use sim::shape::{Shape, WitnessShape};
+use sim::shape::Shape;
 use surroundings::Fault;
 use top::api::AdminCommand;
 
@@ -17,7 +17,7 @@ use super::{
 pub(super) fn host_runs_on_a_forced_side() -> Vec<&'static str> {
     let shape = Shape {
         nodes: 5,
-        witness: WitnessShape::None,
+        model: QuorumModel::NodeMajority,
         ..unfenced()
     };
     let mut world = formed_of::<{ cheat::HOSTS_GO_ON }>(&program_only(shape));
@@ -62,7 +62,7 @@ pub(super) fn never_halts_after_a_short_pause() -> Vec<&'static str> {
 pub(super) fn claims_quorum_on_one_of_two_sides() -> Vec<&'static str> {
     let shape = Shape {
         nodes: 5,
-        witness: WitnessShape::None,
+        model: QuorumModel::NodeMajority,
         ..unfenced()
     };
     let mut world = formed_of::<{ cheat::CLAIMS_QUORUM }>(&shape.lab());
@@ -95,7 +95,7 @@ pub(super) fn claims_quorum_while_the_witness_is_stolen() -> Vec<&'static str> {
 pub(super) fn old_reservation_on_one_of_two_sides() -> Vec<&'static str> {
     let shape = Shape {
         nodes: 5,
-        witness: WitnessShape::None,
+        model: QuorumModel::NodeMajority,
         ..Shape::default()
     };
     let mut world = formed_of::<{ cheat::OLD_RESERVATION }>(&shape.lab());
@@ -110,7 +110,7 @@ pub(super) fn old_reservation_on_one_of_two_sides() -> Vec<&'static str> {
 }
 
 /// Five nodes become two sides that both go on: the first three by their votes, the fourth and the
-/// fifth by an administrator's word.
+/// fifth by ForceQuorum.
 fn two_sides(world: &mut World) {
     let minority: NodeSet = [4, 5].map(node).into_iter().collect();
     cut_off(world, minority);

@@ -6,6 +6,7 @@
 //! `cargo xtask sabotage` runs them and counts.
 
 mod cheat;
+mod cluster;
 mod excuses;
 mod products;
 
@@ -13,16 +14,18 @@ use std::collections::BTreeSet;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use base::{DiskId, GroupId, NetworkId, NodeId, NodeSet, ResourceId, Timestamp};
+use base::{DiskId, GroupId, NodeId, ResourceId, Timestamp};
 use cheat::Cheated;
+use cluster::{
+    cut_off, formed, formed_of, found, isolate, moves, node, owner, runs, shape, unfenced,
+};
 use file::model::{Lab, ResourceKind};
 use libtest_mimic::{Arguments, Failed, Trial};
 use plan::Plan;
 use play::checkers::Checkers;
 use play::{Backend, faults, machines, requests};
-use sim::shape::{Shape, WitnessShape};
+use sim::shape::Shape;
 use sim::{Options, World};
-use surroundings::net::Rule;
 use surroundings::script::Behaviour;
 use surroundings::{Fault, MachineFault};
 use top::api::AdminCommand;
@@ -185,7 +188,7 @@ const PLANTS: &[Plant] = &[
 fn main() -> ExitCode {
     let caught = PLANTS.iter().chain(products::PLANTS).map(|plant| {
         let name = format!("{}: {}", plant.checkers.join(", "), plant.name);
-        Trial::test(name, || judge(plant))
+        Trial::test(name, || check(plant))
     });
     let others = [
         Trial::test("every checker has its planted fault", covered),
@@ -195,7 +198,7 @@ fn main() -> ExitCode {
     libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
 }
 
-fn judge(plant: &Plant) -> Result<(), Failed> {
+fn check(plant: &Plant) -> Result<(), Failed> {
     let found = (plant.play)();
     match plant.checkers.iter().find(|it| !found.contains(it)) {
         Some(missed) => Err(format!("{missed} did not find it; found by {found:?}").into()),
@@ -426,82 +429,4 @@ fn moved<const WHAT: u8>() -> Vec<&'static str> {
 
 fn formed_only<const WHAT: u8>() -> Vec<&'static str> {
     found(&formed::<WHAT>(3))
-}
-
-fn node(number: u8) -> NodeId {
-    NodeId::new(number).unwrap()
-}
-
-fn shape(nodes: u8) -> Shape {
-    Shape {
-        nodes,
-        witness: WitnessShape::Disk,
-        ..Shape::default()
-    }
-}
-
-/// Three nodes and a group that no disk fences.
-fn unfenced() -> Shape {
-    Shape {
-        fenced_groups: 0,
-        unfenced_groups: 1,
-        ..shape(3)
-    }
-}
-
-/// A cluster that has formed and brought everything online.
-fn formed<const WHAT: u8>(nodes: u8) -> World {
-    formed_of::<WHAT>(&shape(nodes).lab())
-}
-
-fn formed_of<const WHAT: u8>(lab: &Lab) -> World {
-    let mut world = World::with_service::<Cheated<WHAT>>(Plan::new(lab).unwrap(), Options::new(1));
-    world.run_to(Timestamp::ZERO + Duration::from_secs(30));
-    world
-}
-
-fn owner(world: &World) -> NodeId {
-    let snapshots = world.plan.all();
-    let mut snapshots = snapshots.iter().filter_map(|it| world.snapshot(it));
-    snapshots
-        .find_map(|it| it.groups.get(&GROUP))
-        .unwrap()
-        .owner
-}
-
-fn runs(world: &mut World, seconds: u64) {
-    let until = world.now() + Duration::from_secs(seconds);
-    world.run_to(until);
-}
-
-fn moves(world: &mut World) {
-    let owner = owner(world);
-    let to = world.plan.all().without(owner).first();
-    requests::ask(world, owner, AdminCommand::MoveGroup { group: GROUP, to });
-    runs(world, 30);
-}
-
-fn found(world: &World) -> Vec<&'static str> {
-    let violations = world.checkers.violations().iter();
-    violations.map(|it| it.checker).collect()
-}
-
-/// Cuts a node off from all others, in both directions.
-fn isolate(world: &mut World, which: NodeId) {
-    cut_off(world, NodeSet::one(which));
-}
-
-fn cut_off(world: &mut World, inside: NodeSet) {
-    let outside = world.plan.all().difference(inside);
-    let fault = faults::next_id(world);
-    for (from, to) in [(inside, outside), (outside, inside)] {
-        let (from, to) = (from.into(), to.into());
-        let network = NetworkId(0);
-        faults::inject(
-            world,
-            fault,
-            Fault::Network(Rule::Cut { from, to, network }),
-        )
-        .unwrap();
-    }
 }

@@ -84,15 +84,15 @@ impl Nvme {
              --cdw11={cdw11} --cdw12={cdw12} --data-len={length} {direction} \
              --timeout={TIMEOUT_SECONDS}000"
         );
-        let words = line.split(' ').chain([self.device.path.as_str()]);
-        words.map(String::from).collect()
+        let argv = line.split(' ').chain([self.device.path.as_str()]);
+        argv.map(String::from).collect()
     }
 }
 
 impl Controller for Nvme {
     fn execute(&mut self, command: &Command) -> Result<Answer, String> {
-        let words = self.arguments(command);
-        let output = self.shell.run(&words, &command.data_out)?;
+        let argv = self.arguments(command);
+        let output = self.shell.run(&argv, &command.data_out)?;
         answer(output, command.data_in_length)
     }
 }

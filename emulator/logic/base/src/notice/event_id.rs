@@ -4,7 +4,7 @@ use super::Notice;
 use crate::{InterfaceState, NetworkState, ResourceState};
 
 impl Notice {
-    /// The id under which the product logs this, if it has one.
+    /// The id under which Windows Server logs this, if it has one.
     #[must_use]
     pub fn event_id(&self) -> Option<u16> {
         match self {

@@ -18,8 +18,8 @@ pub enum HaltReason {
     UpdateFailed,
     /// An administrator stopped the service.
     Stopped,
-    /// Another side of the cluster was formed by an administrator's word and is the one that
-    /// counts (event 5396); this node must rejoin.
+    /// Another side of the cluster was formed by ForceQuorum and is the one that counts (event
+    /// 5396); this node must rejoin.
     ForcedElsewhere,
     /// An administrator evicted this node from the cluster; what it keeps of the cluster database
     /// is to be removed.
@@ -33,7 +33,7 @@ impl HaltReason {
         !matches!(self, Self::Stopped | Self::Evicted)
     }
 
-    /// The number of the event by which the product tells of it, if it has one.
+    /// The number of the event by which Windows Server tells of it, if it has one.
     #[must_use]
     pub fn event_id(self) -> Option<u16> {
         match self {
@@ -92,7 +92,7 @@ pub enum ServerChange {
 }
 
 impl ServerChange {
-    /// The word for people and plug-ins.
+    /// The label for people and plug-ins.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -119,7 +119,7 @@ pub enum ConnectionRefusal {
 }
 
 impl ConnectionRefusal {
-    /// The number of the event by which the product tells of it, if it has one.
+    /// The number of the event by which Windows Server tells of it, if it has one.
     #[must_use]
     pub fn event_id(self) -> Option<u16> {
         match self {
@@ -158,7 +158,7 @@ pub enum VolumeFault {
 }
 
 impl VolumeFault {
-    /// The number of the event by which the product tells of it.
+    /// The number of the event by which Windows Server tells of it.
     #[must_use]
     pub fn event_id(self) -> u16 {
         match self {

@@ -79,7 +79,7 @@ impl Disk {
     fn scrub(&mut self, now: Timestamp, data: &[u8]) {
         let keys = Keys::parse(data).map_or(Vec::new(), |keys| keys.keys);
         if !keys.contains(&self.key) {
-            // Gone since the look, whose word is out of date.
+            // Gone since the look, whose result is out of date.
             return self.lose();
         }
         match keys.into_iter().find(|key| self.is_foreign(*key)) {
@@ -108,8 +108,8 @@ impl Disk {
         self.generation = None;
         let since = *self.doubted.get_or_insert(now);
         let is_recent = now.since(self.renewal.proven) <= self.unproven_max();
-        let patient = now.since(since) < REPEAT && is_recent;
-        if matches!(end, Outcome::ReservationConflict) || !patient {
+        let may_repeat = now.since(since) < REPEAT && is_recent;
+        if matches!(end, Outcome::ReservationConflict) || !may_repeat {
             self.lose();
         } else {
             self.healthy = false;

@@ -8,7 +8,7 @@ use scsi::{Command, Outcome, ReservationKey, ReservationType};
 use volume::RootReader;
 
 use super::file_system::FileSystem;
-pub(super) use super::order::{Order, Purpose};
+pub(super) use super::request::{DiskRequest, Purpose};
 use super::reserve::Renewal;
 use super::shared::Sharing;
 use super::{DiskFact, DiskReport, Output, Repair, Report, Request, Timing};
@@ -46,7 +46,7 @@ pub(super) enum Phase {
 #[derive(Clone, Debug)]
 pub(super) struct Flight {
     purpose: Purpose,
-    order: Order,
+    request: DiskRequest,
     attentions: u32,
 }
 
@@ -94,8 +94,8 @@ pub(super) struct Disk {
     /// Reads and writes that waited when the disk was to be given back; whoever asked for them
     /// counts on one answer each.
     pub(super) dropped: Vec<Request>,
-    orders: Vec<Order>,
-    pub(super) words: Vec<Output>,
+    requests: Vec<DiskRequest>,
+    pub(super) outputs: Vec<Output>,
 }
 
 impl Disk {
@@ -124,8 +124,8 @@ impl Disk {
             deferred: None,
             waiting: VecDeque::new(),
             dropped: Vec::new(),
-            orders: Vec::new(),
-            words: Vec::new(),
+            requests: Vec::new(),
+            outputs: Vec::new(),
         }
     }
 
@@ -137,11 +137,11 @@ impl Disk {
         }
     }
 
-    /// What to send and words to say since the last call.
-    pub(super) fn take(&mut self) -> (Vec<Order>, Vec<Output>) {
+    /// What to send and the outputs since the last call.
+    pub(super) fn take(&mut self) -> (Vec<DiskRequest>, Vec<Output>) {
         (
-            std::mem::take(&mut self.orders),
-            std::mem::take(&mut self.words),
+            std::mem::take(&mut self.requests),
+            std::mem::take(&mut self.outputs),
         )
     }
 
@@ -270,14 +270,14 @@ impl Disk {
     }
 
     pub(super) fn send(&mut self, purpose: Purpose, command: Command) {
-        self.order(purpose, Order::Command(command));
+        self.submit(purpose, DiskRequest::Command(command));
     }
 
-    pub(super) fn order(&mut self, purpose: Purpose, order: Order) {
-        self.orders.push(order.clone());
+    pub(super) fn submit(&mut self, purpose: Purpose, request: DiskRequest) {
+        self.requests.push(request.clone());
         self.flight = Some(Flight {
             purpose,
-            order,
+            request,
             attentions: 0,
         });
     }
@@ -327,7 +327,7 @@ impl Disk {
                 return self.shared_done(now, purpose, &outcome);
             }
             flight.attentions += 1;
-            self.orders.push(flight.order.clone());
+            self.requests.push(flight.request.clone());
             self.flight = Some(flight);
             return;
         }
@@ -346,7 +346,7 @@ impl Disk {
                 );
             }
             Purpose::Unregister => self.released(),
-            Purpose::Repair(step) => self.mended(step, &outcome),
+            Purpose::Repair(step) => self.repair_step_done(step, &outcome),
             Purpose::Shared(purpose) => self.shared_done(now, purpose, &outcome),
             Purpose::Spc2(purpose) => {
                 self.done_spc2(now, purpose, flight.attentions > 0, &outcome);
@@ -385,7 +385,7 @@ impl Disk {
 
     pub(super) fn pass_on(&mut self, report: Report) {
         let given_back = report == Report::Released;
-        self.words.push(Output::Report(DiskReport {
+        self.outputs.push(Output::Report(DiskReport {
             disk: self.id,
             report,
         }));
@@ -397,7 +397,7 @@ impl Disk {
     }
 
     pub(super) fn say(&mut self, notice: Notice) {
-        self.words.push(Output::Notice(notice));
+        self.outputs.push(Output::Notice(notice));
     }
 }
 

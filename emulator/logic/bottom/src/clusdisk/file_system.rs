@@ -130,6 +130,6 @@ impl Disk {
 
     fn tell_shell(&mut self, request: FileSystemRequest) {
         let disk = self.id;
-        self.words.push(Output::FileSystem { disk, request });
+        self.outputs.push(Output::FileSystem { disk, request });
     }
 }

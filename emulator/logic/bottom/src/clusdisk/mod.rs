@@ -18,7 +18,7 @@ mod disk;
 mod file_system;
 mod messages;
 mod mount;
-mod order;
+mod request;
 mod reserve;
 mod shared;
 #[cfg(test)]
@@ -36,13 +36,13 @@ pub use messages::{
 };
 
 use crate::Context;
-use disk::{Disk, Order};
+use disk::{Disk, DiskRequest};
 
 /// Bytes of a page, the unit in which others read and write a disk: blocks of 512 and of 4096 bytes
 /// both fill it.
 pub const PAGE_BYTES: u32 = 4096;
 
-/// Low half of every key: marks a registration as one of a cluster's. The product's own constant
+/// Low half of every key: marks a registration as one of a cluster's. Windows Server's own constant
 /// is unsourced; this one is ours.
 const KEY_MARK: u64 = 0x4c41_4356;
 
@@ -66,7 +66,7 @@ pub struct Clusdisk {
 }
 
 impl Clusdisk {
-    /// A driver for node `me` in its life `incarnation`.
+    /// A driver for node `me` in this `incarnation`.
     #[must_use]
     pub fn new(me: NodeId, incarnation: Incarnation) -> Self {
         Self {
@@ -109,25 +109,25 @@ impl Clusdisk {
         };
         disk.renew_lease();
         let fact = disk.fact();
-        let (orders, words) = disk.take();
+        let (requests, outputs) = disk.take();
         if fact != before {
             out.push(Output::Publish { disk: id, fact });
         }
-        for order in orders {
+        for request in requests {
             self.next_io += 1;
             let io = IoId(self.next_io);
             self.flights.insert(io, id);
-            out.push(match order {
-                Order::Command(command) => Output::Scsi {
+            out.push(match request {
+                DiskRequest::Command(command) => Output::Scsi {
                     io,
                     disk: id,
                     command,
                 },
-                Order::Reset => Output::Reset { io, disk: id },
+                DiskRequest::Reset => Output::Reset { io, disk: id },
             });
         }
-        for word in words {
-            out.push(word);
+        for output in outputs {
+            out.push(output);
         }
     }
 
@@ -144,11 +144,11 @@ impl Clusdisk {
     }
 }
 
-/// The key of a node in one of its lives: unique per node, and a node recognises what an earlier
-/// life of its own left behind.
+/// The key of a node in one of its incarnations: unique per node, and a node recognises what an
+/// earlier incarnation of its own left behind.
 fn key_of(me: NodeId, incarnation: Incarnation) -> ReservationKey {
-    let life = incarnation.0 & 0x00ff_ffff;
-    let value = u64::from(me.number()) << 56 | life << 32 | KEY_MARK;
+    let low_bits = incarnation.0 & 0x00ff_ffff;
+    let value = u64::from(me.number()) << 56 | low_bits << 32 | KEY_MARK;
     ReservationKey::new(value).unwrap_or(ReservationKey(std::num::NonZeroU64::MIN))
 }
 
@@ -160,7 +160,7 @@ pub fn node_of(key: ReservationKey) -> Option<NodeId> {
     number.filter(|_| marked).and_then(NodeId::new)
 }
 
-/// Whether `key` belongs to node `me`, in whichever life.
+/// Whether `key` belongs to node `me`, in whichever incarnation.
 fn is_own(key: ReservationKey, mine: ReservationKey) -> bool {
     key.value() >> 56 == mine.value() >> 56 && key.value() & 0xffff_ffff == KEY_MARK
 }

@@ -24,7 +24,7 @@ pub(super) enum RepairStep {
 impl Disk {
     /// The root of a volume that is about to be mounted was listed. True if something has to happen
     /// before it can be.
-    pub(super) fn mends(&mut self, root: &Root) -> bool {
+    pub(super) fn begins_repair(&mut self, root: &Root) -> bool {
         let Some(repair) = self.mounting.take().filter(|_| root.is_corrupt) else {
             return false;
         };
@@ -46,7 +46,7 @@ impl Disk {
     }
 
     /// A step of the repair ended.
-    pub(super) fn mended(&mut self, step: RepairStep, outcome: &Outcome) {
+    pub(super) fn repair_step_done(&mut self, step: RepairStep, outcome: &Outcome) {
         match (step, outcome.good()) {
             (RepairStep::Boot { lba, repair }, Some(data)) => {
                 let mut data = data.to_vec();

@@ -12,7 +12,7 @@ use base::{Notice, Timestamp};
 use scsi::{Command, Outcome};
 
 use super::Request;
-use super::disk::{Disk, Order, Phase, Purpose};
+use super::disk::{Disk, DiskRequest, Phase, Purpose};
 
 /// How long an owner may take to learn that its renewal was lost on the way. One whose path broke
 /// right after a renewal asks again an interval later, and has to have stopped by the time that a
@@ -81,7 +81,7 @@ impl Disk {
             self.phase = Phase::Arbitrating;
             match request {
                 Request::Arbitrate { for_quorum: true } => {
-                    self.order(Purpose::Spc2(Spc2::Reset), Order::Reset);
+                    self.submit(Purpose::Spc2(Spc2::Reset), DiskRequest::Reset);
                 }
                 _ => self.reserve(Spc2::Claim),
             }
@@ -121,7 +121,7 @@ impl Disk {
             Spc2::Release => self.released(),
             Spc2::Claim if conflict => {
                 self.say(Notice::DiskChallenged { disk: self.id });
-                self.order(Purpose::Spc2(Spc2::Reset), Order::Reset);
+                self.submit(Purpose::Spc2(Spc2::Reset), DiskRequest::Reset);
             }
             Spc2::Reset if good => {
                 let until = now + self.timing.challenge_wait;

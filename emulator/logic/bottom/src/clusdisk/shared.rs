@@ -1,10 +1,10 @@
 //! A disk under a cluster shared volume: members register beside the owner, and the owner marks
 //! the volume as in use.
 //!
-//! Clauses: BOT-3, BOT-4. "Write exclusive, registrants only" lets
-//! every registered node write, so a member that is no owner registers and does not reserve. Who
-//! is no member any more is taken out by the owner, as any foreign registration is, and can write
-//! nothing from then on. Which reservation the product takes for such a disk is unsourced.
+//! Clauses: BOT-3, BOT-4. "Write exclusive, registrants only" lets every registered node write, so
+//! a member that is no owner registers and does not reserve. Who is no member any more is taken out
+//! by the owner, as any foreign registration is, and can write nothing from then on. Which
+//! reservation Windows Server takes for such a disk is unsourced.
 
 use base::{DiskFence, NodeSet, Timestamp};
 use scsi::pr::{InAction, Keys, Out, Reservation};

@@ -131,7 +131,7 @@ impl Disk {
                 };
                 self.send(Purpose::CheckRoot, command);
             }
-            Step::Listed(root) if self.mends(&root) => {}
+            Step::Listed(root) if self.begins_repair(&root) => {}
             Step::Listed(root) => self.listed(&root),
             Step::Damaged(Damage::NoTable) => self.unusable(VolumeFault::Missing),
             Step::Damaged(Damage::NoVolume | Damage::NoFileSystem | Damage::Corrupt) => {

@@ -60,7 +60,7 @@ fn online(known: &Known, owner: NodeId) -> VolumeState {
     }
 }
 
-/// A pause is to be expected when the owner takes the disk offline, or gives it away, in order.
+/// A pause is to be expected when the owner takes the disk offline, or gives it away, gracefully.
 fn is_expected(known: &Known) -> bool {
     let role = known.role;
     let stays = role.owner.is_some() && role.owner == known.last_owner;

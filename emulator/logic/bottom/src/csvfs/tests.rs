@@ -30,7 +30,7 @@ struct Bench {
     me: NodeId,
     driver: Csvfs,
     now: Timestamp,
-    said: Vec<Output>,
+    emitted: Vec<Output>,
 }
 
 impl Bench {
@@ -39,7 +39,7 @@ impl Bench {
             me: node(me),
             driver: Csvfs::default(),
             now: Timestamp::ZERO,
-            said: Vec::new(),
+            emitted: Vec::new(),
         }
     }
 
@@ -48,7 +48,7 @@ impl Bench {
         let mut bench = Self::new(1);
         bench.becomes(online(1));
         bench.disk(Report::SharedFile(FILE));
-        bench.said.clear();
+        bench.emitted.clear();
         bench
     }
 
@@ -57,7 +57,7 @@ impl Bench {
         let mut bench = Self::new(2);
         bench.becomes(online(1));
         bench.disk(Report::Attached { ok: true });
-        bench.said.clear();
+        bench.emitted.clear();
         bench
     }
 
@@ -78,7 +78,7 @@ impl Bench {
             None => self.driver.expire(&mut cx, &mut out),
         }
         self.driver.check(&cx);
-        self.said.extend(out.drain());
+        self.emitted.extend(out.drain());
     }
 
     fn becomes(&mut self, role: Role) {
@@ -122,7 +122,7 @@ impl Bench {
     }
 
     fn events(&mut self) -> Vec<Option<u16>> {
-        let notices = self.said.drain(..).filter_map(|said| match said {
+        let notices = self.emitted.drain(..).filter_map(|emitted| match emitted {
             Output::Notice(notice) => Some(notice.event_id()),
             _ => None,
         });
@@ -131,7 +131,7 @@ impl Bench {
 
     /// Requests to clusdisk other than registrations.
     fn at_disk(&self) -> Vec<&Request> {
-        let requests = self.said.iter().filter_map(|said| match said {
+        let requests = self.emitted.iter().filter_map(|emitted| match emitted {
             Output::Disk { request, .. } => Some(request),
             _ => None,
         });
@@ -141,7 +141,7 @@ impl Bench {
     }
 
     fn sent(&self) -> Vec<&Message> {
-        let sent = self.said.iter().filter_map(|said| match said {
+        let sent = self.emitted.iter().filter_map(|emitted| match emitted {
             Output::Send { message, .. } => Some(message),
             _ => None,
         });
@@ -149,7 +149,7 @@ impl Bench {
     }
 
     fn done(&self) -> Vec<(u64, &IoResult)> {
-        let done = self.said.iter().filter_map(|said| match said {
+        let done = self.emitted.iter().filter_map(|emitted| match emitted {
             Output::Done { ticket, result } => Some((*ticket, result)),
             _ => None,
         });
@@ -166,12 +166,12 @@ fn the_owner_coordinates_and_the_others_register() {
     let mut other = Bench::new(2);
     other.becomes(online(1));
     assert!(
-        other.said.contains(&Output::Disk {
+        other.emitted.contains(&Output::Disk {
             disk: DISK,
             request: Request::Attach
         }),
         "{:?}",
-        other.said
+        other.emitted
     );
     assert_eq!(other.state(), VolumeState::Offline, "not known yet");
     other.disk(Report::Attached { ok: true });
@@ -187,7 +187,7 @@ fn a_registered_node_writes_the_disk_once_it_knows_where_the_file_is() {
     let [Message::Request { id, io, .. }] = bench.sent()[..] else {
         panic!(
             "the coordinator is asked where the file is: {:?}",
-            bench.said
+            bench.emitted
         );
     };
     assert_eq!(*io, PageIo::Open);
@@ -211,7 +211,7 @@ fn a_node_without_a_way_to_the_disk_writes_through_the_coordinator() {
     bench.writes(1);
     assert!(bench.at_disk().is_empty());
     let [Message::Request { id, io, .. }] = bench.sent()[..] else {
-        panic!("the coordinator is asked to write: {:?}", bench.said);
+        panic!("the coordinator is asked to write: {:?}", bench.emitted);
     };
     assert!(matches!(io, PageIo::Write { page: 3, .. }));
     bench.replies(*id, IoResult::Written);
@@ -313,7 +313,7 @@ fn a_write_that_the_disk_refuses_goes_round_by_the_coordinator() {
     bench.writes(1);
     let (page, pages) = (FILE.page, FILE.pages);
     bench.replies(1, IoResult::Opened { page, pages });
-    bench.said.clear();
+    bench.emitted.clear();
     bench.disk(Report::Written { ok: false });
     assert_eq!(bench.state(), VolumeState::BlockRedirected);
     bench.sleep();
@@ -327,7 +327,7 @@ fn what_was_asked_of_a_lost_coordinator_is_asked_again() {
     bench.writes(1);
     bench.becomes(online(3));
     bench.disk(Report::Attached { ok: false });
-    let to = bench.said.iter().filter_map(|said| match said {
+    let to = bench.emitted.iter().filter_map(|emitted| match emitted {
         Output::Send { to, .. } => Some(*to),
         _ => None,
     });
@@ -379,13 +379,13 @@ fn a_failed_disk_is_told_apart_on_its_owner() {
 fn a_node_that_was_fenced_registers_again_as_long_as_it_is_a_member() {
     let mut bench = Bench::member();
     bench.disk(Report::Fenced);
-    bench.said.clear();
+    bench.emitted.clear();
     bench.sleep();
     let attach = Output::Disk {
         disk: DISK,
         request: Request::Attach,
     };
-    assert!(bench.said.contains(&attach));
+    assert!(bench.emitted.contains(&attach));
 }
 
 #[test]

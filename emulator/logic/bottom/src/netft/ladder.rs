@@ -16,7 +16,7 @@ impl Netft {
     ) {
         let (network, linked, up) = (self.links[slot].network, self.links[slot].up, false);
         for peer in peers.iter() {
-            let unplugged = !linked && self.lives[peer.index()].answers.is_some();
+            let unplugged = !linked && self.incarnations[peer.index()].answers.is_some();
             let route = self.links[slot].route_mut(peer);
             let lost = unplugged || (route.up && route.missed >= limit);
             if lost && !std::mem::replace(&mut route.silent, true) {

@@ -7,7 +7,7 @@ use base::{Incarnation, NetworkId, NodeId, NodeSet, Timestamp};
 /// The heartbeat datagram: a request, or the reply to one (reference section 6.1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Heartbeat {
-    /// The sender's life.
+    /// The sender's incarnation.
     pub incarnation: Incarnation,
     /// When the request was sent, by the clock of its sender; a reply brings it back unread.
     pub asked: Timestamp,
@@ -22,7 +22,7 @@ pub struct Heartbeat {
 }
 
 impl Heartbeat {
-    /// What a life answers to this request.
+    /// What an incarnation answers to this request.
     #[inline]
     pub(super) fn reply_of(self, incarnation: Incarnation, losses: u32, partings: u32) -> Self {
         Self {
@@ -51,7 +51,7 @@ pub struct Peer {
 /// A cluster network that this node shares with others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Network {
-    /// Which.
+    /// The network's id.
     pub network: NetworkId,
     /// The lowest metric is preferred.
     pub metric: u32,
@@ -77,10 +77,18 @@ pub enum Input {
         from: NodeId,
         heartbeat: Heartbeat,
     },
-    /// From host: the connection with this life of the peer is secured, so it may have routes.
-    Admit { peer: NodeId, life: Incarnation },
-    /// From membership: this life of the peer has ended in order. Its routes are over at once.
-    Left { peer: NodeId, life: Incarnation },
+    /// From host: the connection with this incarnation of the peer is secured, so it may have
+    /// routes.
+    Admit {
+        peer: NodeId,
+        incarnation: Incarnation,
+    },
+    /// From membership: this incarnation of the peer has ended gracefully. Its routes are over at
+    /// once.
+    Left {
+        peer: NodeId,
+        incarnation: Incarnation,
+    },
     /// From the shell: an interface of this node changed its link.
     Interface { network: NetworkId, up: bool },
 }
@@ -94,11 +102,11 @@ pub enum Output {
         to: NodeSet,
         heartbeat: Heartbeat,
     },
-    /// To host: a life that was not admitted sends heartbeats. Said with each of them.
+    /// To host: an incarnation that was not admitted sends heartbeats. Said with each of them.
     Stranger {
         network: NetworkId,
         peer: NodeId,
-        life: Incarnation,
+        incarnation: Incarnation,
     },
     /// To the event log: a route came up.
     RouteUp { network: NetworkId, peer: NodeId },
@@ -130,7 +138,7 @@ pub enum Output {
         last_heard: Timestamp,
         last_seen: Timestamp,
     },
-    /// To membership: the peer has ended in order, and nothing has failed.
+    /// To membership: the peer has ended gracefully, and nothing has failed.
     PeerLeft { peer: NodeId, last_seen: Timestamp },
     /// To the facts: a peer that is lost still sends.
     PeerSeen { peer: NodeId, at: Timestamp },

@@ -11,16 +11,16 @@
 //! node to end rests on that.
 //!
 //! Both ends agree on whether a route is up: whoever calls it down says so in its replies, because
-//! a route that loses a part of its datagrams may fail for one end alone. The product's own way is
-//! not documented.
+//! a route that loses a part of its datagrams may fail for one end alone. Windows Server's own way
+//! is not documented.
 //!
-//! Only an admitted life of a peer has routes: host hears of every other and opens a connection to
-//! it first.
+//! Only an admitted incarnation of a peer has routes: host hears of every other and opens a
+//! connection to it first.
 //!
 //! Publishes `reachable`. Deliberately not done here: deciding who is a member (membership).
 
+mod incarnations;
 mod ladder;
-mod lives;
 mod messages;
 mod routes;
 mod routine;
@@ -32,7 +32,7 @@ use base::limits::NODES_MAX;
 use base::{Incarnation, Manager, NetworkId, NodeId, NodeSet, Outbox, Timestamp};
 use std::time::Duration;
 
-use lives::Lives;
+use incarnations::Incarnations;
 pub use messages::{Heartbeat, Input, Network, Output, Peer};
 use routes::{Link, Route};
 pub use routine::Routine;
@@ -55,8 +55,8 @@ pub struct Netft {
     incarnation: Incarnation,
     rhythms: Vec<Rhythm>,
     links: Vec<Link>,
-    /// What is known of each peer's lives, by node index.
-    lives: Vec<Lives>,
+    /// What is known of each peer's incarnations, by node index.
+    incarnations: Vec<Incarnations>,
     reachable: NodeSet,
 }
 
@@ -106,7 +106,7 @@ impl Netft {
         networks: &[Network],
         out: &mut Outbox<Output>,
     ) {
-        self.lives.resize(NODES_MAX, Lives::default());
+        self.incarnations.resize(NODES_MAX, Incarnations::default());
         self.rhythms.clear();
         for peer in peers.iter().filter(|peer| peer.node != cx.me) {
             let same = |r: &&mut Rhythm| (r.delay, r.threshold) == (peer.delay, peer.threshold);
@@ -159,11 +159,11 @@ impl Netft {
         out: &mut Outbox<Output>,
     ) {
         if !self.is_configured(peer) && !heartbeat.reply {
-            let life = heartbeat.incarnation;
+            let incarnation = heartbeat.incarnation;
             out.push(Output::Stranger {
                 network,
                 peer,
-                life,
+                incarnation,
             });
         }
     }
@@ -186,17 +186,18 @@ impl Netft {
         if self.links[slot].route(from).is_none() {
             return self.heard_unknown(network, from, heartbeat, out);
         }
-        if self.lives[from.index()].left == Some(heartbeat.incarnation) {
+        if self.incarnations[from.index()].left == Some(heartbeat.incarnation) {
             return;
         }
         let route = self.links[slot].route_mut(from);
         route.last_seen = cx.now.mono;
         let losses = route.losses;
-        let lives = self.lives[from.index()];
-        let parted = self.reachable.contains(from) && heartbeat.partings > lives.peer_partings;
+        let incarnations = self.incarnations[from.index()];
+        let parted =
+            self.reachable.contains(from) && heartbeat.partings > incarnations.peer_partings;
         let told = heartbeat.reply && route.up && heartbeat.losses > route.peer_losses;
         if !heartbeat.reply {
-            let heartbeat = heartbeat.reply_of(self.incarnation, losses, lives.partings);
+            let heartbeat = heartbeat.reply_of(self.incarnation, losses, incarnations.partings);
             out.push(Output::Send {
                 network,
                 to: NodeSet::one(from),
@@ -204,24 +205,24 @@ impl Netft {
             });
         }
         self.tell_seen(cx, from, heartbeat.incarnation, out);
-        if lives
+        if incarnations
             .answers
-            .is_some_and(|life| life != heartbeat.incarnation)
+            .is_some_and(|incarnation| incarnation != heartbeat.incarnation)
         {
-            self.forget_life(from, heartbeat.incarnation, out);
+            self.forget_incarnation(from, heartbeat.incarnation, out);
         } else if parted {
             return self.lower_all(from, out);
         } else if told {
             // The peer has called this route down: what it decided since is not known here.
             return self.give_up(slot, from, out);
         }
-        let life = heartbeat.incarnation;
-        if lives.admitted != Some(life) {
+        let incarnation = heartbeat.incarnation;
+        if incarnations.admitted != Some(incarnation) {
             let peer = from;
             out.push(Output::Stranger {
                 network,
                 peer,
-                life,
+                incarnation,
             });
         } else if heartbeat.reply {
             self.replied(cx, slot, from, heartbeat, out);
@@ -239,9 +240,9 @@ impl Netft {
         let Some(missed) = self.missed_since(cx, from, heartbeat.asked) else {
             return;
         };
-        self.lives[from.index()].answers = Some(heartbeat.incarnation);
+        self.incarnations[from.index()].answers = Some(heartbeat.incarnation);
         if !self.reachable.contains(from) {
-            self.lives[from.index()].peer_partings = heartbeat.partings;
+            self.incarnations[from.index()].peer_partings = heartbeat.partings;
         }
         let route = self.links[slot].route_mut(from);
         route.missed = route.missed.min(missed);
@@ -269,16 +270,18 @@ impl Netft {
         beats.ok().filter(|beats| *beats < rhythm.threshold)
     }
 
-    /// A life that had routes still asks although it was lost: it may believe in this node for as
-    /// long as it is answered.
+    /// An incarnation that had routes still asks although it was lost: it may believe in this node
+    /// for as long as it is answered.
     fn tell_seen(
         &self,
         cx: &Context<'_>,
         peer: NodeId,
-        life: Incarnation,
+        incarnation: Incarnation,
         out: &mut Outbox<Output>,
     ) {
-        if self.lives[peer.index()].admitted == Some(life) && !self.reachable.contains(peer) {
+        if self.incarnations[peer.index()].admitted == Some(incarnation)
+            && !self.reachable.contains(peer)
+        {
             let at = cx.now.mono;
             out.push(Output::PeerSeen { peer, at });
         }
@@ -313,7 +316,7 @@ impl Netft {
     /// A route is down; if it was the last one, the peer is told so in every reply from now on.
     fn give_up(&mut self, slot: usize, peer: NodeId, out: &mut Outbox<Output>) {
         self.lower(slot, peer, out);
-        self.lives[peer.index()].partings += u32::from(!self.reachable.contains(peer));
+        self.incarnations[peer.index()].partings += u32::from(!self.reachable.contains(peer));
     }
 
     fn lower(&mut self, slot: usize, peer: NodeId, out: &mut Outbox<Output>) {
@@ -416,8 +419,8 @@ impl Manager for Netft {
                 out.push(Output::Resumed { after: by });
             }
             Input::Overdue { .. } => {}
-            Input::Admit { peer, life } => self.admit(cx, peer, life, out),
-            Input::Left { peer, life } => self.left(peer, life, out),
+            Input::Admit { peer, incarnation } => self.admit(cx, peer, incarnation, out),
+            Input::Left { peer, incarnation } => self.left(peer, incarnation, out),
             Input::Interface { network, up } => self.interface(network, up, out),
         }
     }

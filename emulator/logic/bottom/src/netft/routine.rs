@@ -1,5 +1,5 @@
-//! The short way of a heartbeat without news: it comes in time, over a route that is up, from
-//! the life that is known. An idle cluster does little else, and with the square of its nodes.
+//! The short way of a heartbeat without news: it comes in time, over a route that is up, from the
+//! incarnation that is known. An idle cluster does little else, and with the square of its nodes.
 
 use base::{NetworkId, NodeId, Timestamp};
 
@@ -25,8 +25,13 @@ impl Netft {
         from: NodeId,
         heartbeat: Heartbeat,
     ) -> Option<Routine> {
-        let (lives, life) = (self.lives.get(from.index())?, Some(heartbeat.incarnation));
-        let is_known = lives.admitted == life && lives.answers == life && lives.left != life;
+        let (incarnations, incarnation) = (
+            self.incarnations.get(from.index())?,
+            Some(heartbeat.incarnation),
+        );
+        let is_known = incarnations.admitted == incarnation
+            && incarnations.answers == incarnation
+            && incarnations.left != incarnation;
         let link = self
             .links
             .iter_mut()
@@ -40,13 +45,13 @@ impl Netft {
             return Some(Routine::Reply(heartbeat.reply_of(
                 self.incarnation,
                 route.losses,
-                lives.partings,
+                incarnations.partings,
             )));
         }
         let rhythm = self.rhythms.iter().find(|it| it.peers.contains(from))?;
         let is_prompt = u128::from(now.0.checked_sub(heartbeat.asked.0)?) < rhythm.delay.as_nanos();
         let tells =
-            heartbeat.losses > route.peer_losses || heartbeat.partings > lives.peer_partings;
+            heartbeat.losses > route.peer_losses || heartbeat.partings > incarnations.peer_partings;
         (is_prompt && !tells).then(|| {
             (route.missed, route.last_heard, route.last_seen) = (0, now, now);
             Routine::Noted

@@ -70,26 +70,26 @@ impl Bench {
         self.call(Some(input))
     }
 
-    fn reply(&mut self, network: NetworkId, life: u64) -> Vec<Output> {
-        self.reply_after(network, life, 0)
+    fn reply(&mut self, network: NetworkId, incarnation: u64) -> Vec<Output> {
+        self.reply_after(network, incarnation, 0)
     }
 
     /// A reply of a peer that has declared the route down so many times.
-    fn reply_after(&mut self, network: NetworkId, life: u64, losses: u32) -> Vec<Output> {
+    fn reply_after(&mut self, network: NetworkId, incarnation: u64, losses: u32) -> Vec<Output> {
         let asked = self.now;
-        self.reply_to(network, life, asked, losses)
+        self.reply_to(network, incarnation, asked, losses)
     }
 
     /// A reply to the request that was sent then.
     fn reply_to(
         &mut self,
         network: NetworkId,
-        life: u64,
+        incarnation: u64,
         asked: Timestamp,
         losses: u32,
     ) -> Vec<Output> {
         let heartbeat = Heartbeat {
-            incarnation: Incarnation(life),
+            incarnation: Incarnation(incarnation),
             asked,
             reply: true,
             losses,
@@ -102,20 +102,20 @@ impl Bench {
         })
     }
 
-    fn admit(&mut self, life: u64) -> Vec<Output> {
+    fn admit(&mut self, incarnation: u64) -> Vec<Output> {
         self.handle(Input::Admit {
             peer: node(2),
-            life: Incarnation(life),
+            incarnation: Incarnation(incarnation),
         })
     }
 
     fn beats(&mut self, count: u64) -> Vec<Output> {
-        let mut said = Vec::new();
+        let mut emitted = Vec::new();
         for _ in 0..count {
             self.now = self.netft.deadline().expect("a beat is armed");
-            said.extend(self.call(None));
+            emitted.extend(self.call(None));
         }
-        said
+        emitted
     }
 }
 
@@ -160,7 +160,7 @@ fn a_request_alone_raises_nothing_but_is_answered() {
         partings: 0,
     };
     bench.admit(3);
-    let said = bench.handle(Input::Heartbeat {
+    let emitted = bench.handle(Input::Heartbeat {
         network: LAN,
         from: node(2),
         heartbeat,
@@ -173,7 +173,7 @@ fn a_request_alone_raises_nothing_but_is_answered() {
         partings: 0,
     };
     assert_eq!(
-        said,
+        emitted,
         [
             Output::Send {
                 network: LAN,
@@ -231,8 +231,8 @@ fn five_missed_replies_lower_the_route_and_the_last_route_loses_the_peer() {
     bench.reply(LAN, 1);
     let quiet = bench.beats(5);
     assert_eq!(lost(&quiet), 0, "the fifth request has not been missed yet");
-    let said = bench.beats(1);
-    assert_eq!(lost(&said), 1);
+    let emitted = bench.beats(1);
+    assert_eq!(lost(&emitted), 1);
     assert_eq!(bench.now, Timestamp::ZERO + Duration::from_secs(6));
     assert_eq!(lost(&bench.beats(9)), 0, "a lost peer is lost once");
 }
@@ -243,31 +243,35 @@ fn a_peer_with_one_network_left_is_not_lost() {
     bench.beats(1);
     bench.reply(LAN, 1);
     bench.reply(PRIVATE, 1);
-    let mut said = Vec::new();
+    let mut emitted = Vec::new();
     for _ in 0..9 {
-        said.extend(bench.beats(1));
+        emitted.extend(bench.beats(1));
         bench.reply(PRIVATE, 1);
     }
     assert!(
-        said.iter()
+        emitted
+            .iter()
             .any(|o| matches!(o, Output::RouteDown { network: LAN, .. }))
     );
-    assert_eq!(lost(&said), 0);
+    assert_eq!(lost(&emitted), 0);
 }
 
 #[test]
-fn another_life_of_a_peer_is_first_lost_and_then_found() {
+fn another_incarnation_of_a_peer_is_first_lost_and_then_found() {
     let mut bench = Bench::new();
     bench.beats(1);
     bench.reply(LAN, 1);
-    let said = bench.reply(LAN, 2);
-    assert_eq!(lost(&said), 1);
+    let emitted = bench.reply(LAN, 2);
+    assert_eq!(lost(&emitted), 1);
     let stranger = Output::Stranger {
         network: LAN,
         peer: node(2),
-        life: Incarnation(2),
+        incarnation: Incarnation(2),
     };
-    assert!(said.contains(&stranger), "host has to connect to it first");
+    assert!(
+        emitted.contains(&stranger),
+        "host has to connect to it first"
+    );
     assert_eq!(
         bench.admit(2).len(),
         2,
@@ -313,7 +317,11 @@ fn replies_that_come_after_the_route_was_lost_for_want_of_them_do_not_raise_it()
     bench.beats(1);
     let asked = bench.now;
     bench.beats(5);
-    let raised = |said: &[Output]| said.iter().any(|it| matches!(it, Output::RouteUp { .. }));
+    let raised = |emitted: &[Output]| {
+        emitted
+            .iter()
+            .any(|it| matches!(it, Output::RouteUp { .. }))
+    };
     assert!(!raised(&bench.reply_to(LAN, 1, asked, 0)));
     let asked = bench.now + Duration::from_secs(1);
     assert!(
@@ -323,7 +331,7 @@ fn replies_that_come_after_the_route_was_lost_for_want_of_them_do_not_raise_it()
 }
 
 #[test]
-fn a_lost_peer_that_still_asks_is_said_to_be_seen() {
+fn a_lost_peer_that_still_asks_is_reported_to_be_seen() {
     let mut bench = Bench::new();
     bench.beats(1);
     bench.reply(LAN, 1);
@@ -335,13 +343,13 @@ fn a_lost_peer_that_still_asks_is_said_to_be_seen() {
         losses: 0,
         partings: 0,
     };
-    let said = bench.handle(Input::Heartbeat {
+    let emitted = bench.handle(Input::Heartbeat {
         network: LAN,
         from: node(2),
         heartbeat,
     });
     let (peer, at) = (node(2), bench.now);
-    assert!(said.contains(&Output::PeerSeen { peer, at }));
+    assert!(emitted.contains(&Output::PeerSeen { peer, at }));
 }
 
 #[test]
@@ -349,17 +357,21 @@ fn a_peer_that_stops_in_order_is_gone_at_once_and_misses_no_heartbeat() {
     let mut bench = Bench::new();
     bench.reply(LAN, 1);
     bench.reply(PRIVATE, 1);
-    let (peer, life) = (node(2), Incarnation(1));
+    let (peer, incarnation) = (node(2), Incarnation(1));
     let another = Incarnation(7);
     let late = bench.handle(Input::Left {
         peer,
-        life: another,
+        incarnation: another,
     });
     assert_eq!(late, [], "the word of another life");
-    let said = bench.handle(Input::Left { peer, life });
-    assert!(said.iter().any(|it| matches!(it, Output::PeerLeft { .. })));
+    let emitted = bench.handle(Input::Left { peer, incarnation });
+    assert!(
+        emitted
+            .iter()
+            .any(|it| matches!(it, Output::PeerLeft { .. }))
+    );
     let lost = |it: &Output| matches!(it, Output::PeerLost { .. } | Output::RouteDown { .. });
-    assert!(!said.iter().any(lost), "{said:?}");
+    assert!(!emitted.iter().any(lost), "{emitted:?}");
     assert_eq!(bench.reply(LAN, 1), [], "what was still under way");
     assert!(
         matches!(bench.reply(LAN, 2)[..], [Output::Stranger { .. }]),

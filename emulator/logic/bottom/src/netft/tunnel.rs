@@ -1,10 +1,10 @@
 //! The virtual adapter: its addresses, and the header under which its packets travel from node to
 //! node inside datagrams on port 3343.
 //!
-//! Serves TM-6 and reference section 13: 169.254.0.0/16 and fe80::. How
-//! the product derives the rest of the addresses, and what its header looks like, is not
-//! documented; both are this emulator's own and asserted nowhere. Deliberately not done here:
-//! choosing the network (the driver's routes), protecting what is inside.
+//! Serves TM-6 and reference section 13: 169.254.0.0/16 and fe80::. How Windows Server derives the
+//! rest of the addresses, and what its header looks like, is not documented; both are this
+//! emulator's own and asserted nowhere. Deliberately not done here: choosing the network (the
+//! driver's routes), protecting what is inside.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 

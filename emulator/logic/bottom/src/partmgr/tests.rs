@@ -19,7 +19,7 @@ fn table() -> Table {
     }
 }
 
-fn said(driver: &mut Partmgr, input: Input) -> Vec<Output> {
+fn outputs_for(driver: &mut Partmgr, input: Input) -> Vec<Output> {
     let (facts, mut rng, mut out) = (Facts::default(), Rng::new(1, 1), Outbox::default());
     let mut cx = Context {
         now: Now::default(),
@@ -33,7 +33,7 @@ fn said(driver: &mut Partmgr, input: Input) -> Vec<Output> {
 
 fn reported(driver: &mut Partmgr, report: Report) -> Vec<Output> {
     let report = DiskReport { disk: DISK, report };
-    said(driver, Input::Disk { report })
+    outputs_for(driver, Input::Disk { report })
 }
 
 fn known() -> Partmgr {
@@ -43,7 +43,7 @@ fn known() -> Partmgr {
         request: Request::Identify,
     };
     let disks = BTreeSet::from([DISK]);
-    assert_eq!(said(&mut driver, Input::Disks { disks }), [asked]);
+    assert_eq!(outputs_for(&mut driver, Input::Disks { disks }), [asked]);
     driver
 }
 
@@ -93,8 +93,8 @@ fn a_disk_that_could_not_be_read_is_read_once_it_is_owned() {
         disk: DISK,
         request: Request::Identify,
     };
-    let said = reported(&mut driver, Report::Held);
-    assert_eq!(said, [asked, look(None, true)]);
+    let outputs_for = reported(&mut driver, Report::Held);
+    assert_eq!(outputs_for, [asked, look(None, true)]);
 }
 
 #[test]

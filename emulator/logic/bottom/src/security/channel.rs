@@ -112,20 +112,21 @@ impl Transcript {
 }
 
 impl Secret {
-    /// Proof that `word` comes from somebody who knows the secret, for one that no connection
-    /// carries. The word must name the life that it is meant for, or it could be repeated.
+    /// Proof that `message` comes from somebody who knows the secret, for one that no connection
+    /// carries. The message must name the incarnation that it is meant for, or it could be
+    /// repeated.
     #[must_use]
-    pub fn sign(&self, word: &impl wire::Codec) -> [u8; 32] {
+    pub fn sign(&self, message: &impl wire::Codec) -> [u8; 32] {
         let mut facts = wire::Writer::default();
-        word.encode(&mut facts);
+        message.encode(&mut facts);
         let (secret, facts) = (self.0, facts.into_bytes());
         Transcript { secret, facts }.derive("proof of an open word")
     }
 
-    /// Whether `proof` is what [`Self::sign`] makes of `word`.
+    /// Whether `proof` is what [`Self::sign`] makes of `message`.
     #[must_use]
-    pub fn has_signed(&self, word: &impl wire::Codec, proof: &[u8; 32]) -> bool {
-        is_equal(proof, &self.sign(word))
+    pub fn has_signed(&self, message: &impl wire::Codec, proof: &[u8; 32]) -> bool {
+        is_equal(proof, &self.sign(message))
     }
 }
 

@@ -17,7 +17,7 @@ const HEARD: usize = 4;
 /// A connection, and whether the peer has shown that it knows its keys.
 #[derive(Clone, Debug)]
 struct Connection {
-    life: Incarnation,
+    incarnation: Incarnation,
     channel: Channel,
     shared: bool,
 }
@@ -33,15 +33,16 @@ pub(super) struct Link {
 }
 
 impl Link {
-    /// The handshake with this life of the peer has ended. `shared`: the peer has the keys already.
-    pub(super) fn add(&mut self, life: Incarnation, channel: Channel, shared: bool) {
+    /// The handshake with this incarnation of the peer has ended. `shared`: the peer has the keys
+    /// already.
+    pub(super) fn add(&mut self, incarnation: Incarnation, channel: Channel, shared: bool) {
         self.unfinished = 0;
         if self.connections.len() >= HEARD {
             let spoken = self.spoken();
             self.connections.remove(usize::from(spoken == 0));
         }
         self.connections.push(Connection {
-            life,
+            incarnation,
             channel,
             shared,
         });
@@ -54,14 +55,14 @@ impl Link {
         self.unfinished >= HEARD
     }
 
-    /// Which life of the peer the newest connection is with.
-    fn life(&self) -> Option<Incarnation> {
-        self.connections.last().map(|it| it.life)
+    /// Which incarnation of the peer the newest connection is with.
+    fn run_state(&self) -> Option<Incarnation> {
+        self.connections.last().map(|it| it.incarnation)
     }
 
     /// Where the connection stands that this end speaks on.
     fn spoken(&self) -> usize {
-        let fits = |it: &Connection| it.shared && Some(it.life) == self.life();
+        let fits = |it: &Connection| it.shared && Some(it.incarnation) == self.run_state();
         let newest = self.connections.len().saturating_sub(1);
         self.connections.iter().rposition(fits).unwrap_or(newest)
     }

@@ -43,12 +43,12 @@ impl SecurityLevel {
 pub struct Secret(pub [u8; 32]);
 
 impl Secret {
-    /// The secret of a lab that is made from words: repeatable, and no secret to whoever knows
-    /// them. A cluster that is to keep one is made with 32 bytes of entropy instead.
+    /// The secret of a lab that is made from a passphrase: repeatable, and no secret to whoever
+    /// knows them. A cluster that is to keep one is made with 32 bytes of entropy instead.
     #[must_use]
-    pub fn from_words(words: &str) -> Self {
+    pub fn from_passphrase(passphrase: &str) -> Self {
         use sha2::{Digest, Sha256};
-        Self(Sha256::digest(words).into())
+        Self(Sha256::digest(passphrase).into())
     }
 }
 
@@ -58,12 +58,12 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// The two ends of a connection: who connects and who is connected to, each with its life.
+/// The two ends of a connection: who connects and who is connected to, each with its incarnation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ends {
-    /// The node that connects, and its life.
+    /// The node that connects, and its incarnation.
     pub connector: (NodeId, Incarnation),
-    /// The node that accepts, and its life.
+    /// The node that accepts, and its incarnation.
     pub acceptor: (NodeId, Incarnation),
 }
 
@@ -149,7 +149,10 @@ pub enum Output {
     /// To the peer, over every route there is.
     Send { to: NodeId, message: Message },
     /// To host: this connection is secured.
-    Secured { peer: NodeId, life: Incarnation },
+    Secured {
+        peer: NodeId,
+        incarnation: Incarnation,
+    },
     /// To host and the event log: the peer could not prove itself.
     Refused { peer: NodeId, refusal: Refusal },
     /// To the facts: nodes with a secured connection.

@@ -114,7 +114,7 @@ impl Security {
         }
     }
 
-    /// Begins a handshake, or says its first word again. The acceptor challenges; the connector
+    /// Begins a handshake, or repeats its first message. The acceptor challenges; the connector
     /// waits for that.
     fn secure(&mut self, me: NodeId, ends: Ends, out: &mut Outbox<Output>) {
         let (peer, _) = ends.peer(me);
@@ -137,7 +137,7 @@ impl Security {
         let (Message::Challenge { ends, .. }
         | Message::Answer { ends, .. }
         | Message::Finish { ends, .. }) = &message;
-        // A word of a handshake that is over or was never begun is late, not hostile.
+        // A message of a handshake that is over or was never begun is late, not hostile.
         let Some(handshake) = self.handshakes.get(&from).filter(|it| it.ends == *ends) else {
             return;
         };
@@ -203,7 +203,7 @@ impl Security {
         out.push(Output::Send { to, message });
     }
 
-    /// As acceptor: judge the proof, give the own one, and use the new keys.
+    /// As acceptor: verify the proof, give the own one, and use the new keys.
     fn finish(
         &mut self,
         from: NodeId,
@@ -231,7 +231,7 @@ impl Security {
         None
     }
 
-    /// As connector: judge the other end's proof and use the new keys.
+    /// As connector: verify the other end's proof and use the new keys.
     fn finished(
         &mut self,
         from: NodeId,
@@ -255,7 +255,7 @@ impl Security {
     fn adopt(
         &mut self,
         peer: NodeId,
-        life: Incarnation,
+        incarnation: Incarnation,
         transcript: &Transcript,
         is_connector: bool,
         out: &mut Outbox<Output>,
@@ -266,11 +266,15 @@ impl Security {
         let link = self.links.entry(peer).or_default();
         link.peer_level = self.level;
         // The acceptor has the keys before it proves itself.
-        link.add(life, Channel::new(transcript, is_connector), is_connector);
+        link.add(
+            incarnation,
+            Channel::new(transcript, is_connector),
+            is_connector,
+        );
         out.push(Output::Publish {
             secured: self.secured(),
         });
-        out.push(Output::Secured { peer, life });
+        out.push(Output::Secured { peer, incarnation });
     }
 
     fn secured(&self) -> NodeSet {

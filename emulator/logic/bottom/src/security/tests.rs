@@ -90,10 +90,10 @@ fn connect(a: &mut End, b: &mut End) {
         acceptor: (b.me, Incarnation(1)),
     };
     a.tell(Input::Secure { ends });
-    let mut words = b.tell(Input::Secure { ends });
+    let mut messages = b.tell(Input::Secure { ends });
     for _ in 0..2 {
-        let answers = a.hear(b.me, words);
-        words = b.hear(a.me, answers);
+        let answers = a.hear(b.me, messages);
+        messages = b.hear(a.me, answers);
     }
 }
 
@@ -232,7 +232,7 @@ fn a_connector_is_secured_only_while_the_acceptor_still_has_its_keys() {
     assert!(b.open(&a.protect(&b, b"still")).is_ok());
 }
 
-/// Words of handshakes on their way, each with where it goes.
+/// Messages of handshakes on their way, each with where it goes.
 #[derive(Default)]
 struct Way(Vec<(bool, Message)>);
 
@@ -265,8 +265,8 @@ proptest! {
                 way.deliver(at, &mut both);
             } else {
                 both[0].tell(Input::Secure { ends });
-                let words = both[1].tell(Input::Secure { ends });
-                way.0.extend(words.into_iter().map(|word| (false, word)));
+                let messages = both[1].tell(Input::Secure { ends });
+                way.0.extend(messages.into_iter().map(|message| (false, message)));
             }
         }
         let [a, b] = &mut both;

@@ -53,9 +53,9 @@ impl Bench {
             owns_core_group: true,
         }));
         self.done(1, ShareOutcome::Done);
-        let said = self.done(2, ShareOutcome::Read(None));
+        let emitted = self.done(2, ShareOutcome::Read(None));
         assert_eq!(
-            said,
+            emitted,
             [
                 Output::Held { log: None },
                 remembers(Some(WitnessLog::default()))
@@ -79,10 +79,10 @@ fn asked(outputs: &[Output]) -> Vec<ShareRequest> {
 #[test]
 fn the_core_groups_owner_goes_first_and_others_wait_six_seconds() {
     let mut owner = Bench::new();
-    let said = owner.call(Some(Input::Arbitrate {
+    let emitted = owner.call(Some(Input::Arbitrate {
         owns_core_group: true,
     }));
-    assert_eq!(asked(&said), [ShareRequest::Lock(0)]);
+    assert_eq!(asked(&emitted), [ShareRequest::Lock(0)]);
     let mut other = Bench::new();
     assert!(
         other
@@ -117,8 +117,8 @@ fn a_held_file_is_checked_and_its_loss_is_reported() {
     bench.hold();
     bench.now = bench.share.deadline().expect("the check is armed");
     assert_eq!(asked(&bench.call(None)), [ShareRequest::Read]);
-    let said = bench.done(3, ShareOutcome::Unreachable);
-    assert_eq!(said, [Output::Failed, remembers(None)]);
+    let emitted = bench.done(3, ShareOutcome::Unreachable);
+    assert_eq!(emitted, [Output::Failed, remembers(None)]);
     assert!(!bench.share.is_held());
 }
 
@@ -128,8 +128,8 @@ fn a_file_that_another_node_opened_meanwhile_is_reported_as_lost() {
     bench.hold();
     bench.now = bench.share.deadline().expect("the check is armed");
     bench.call(None);
-    let said = bench.done(3, ShareOutcome::Held);
-    assert_eq!(said, [Output::Failed, remembers(None)]);
+    let emitted = bench.done(3, ShareOutcome::Held);
+    assert_eq!(emitted, [Output::Failed, remembers(None)]);
 }
 
 #[test]
@@ -138,8 +138,8 @@ fn a_lock_that_may_have_been_granted_is_given_back_until_the_server_confirms_it(
     bench.call(Some(Input::Arbitrate {
         owns_core_group: true,
     }));
-    let said = bench.done(1, ShareOutcome::Unreachable);
-    assert_eq!(said, [Output::Lost { unreachable: true }]);
+    let emitted = bench.done(1, ShareOutcome::Unreachable);
+    assert_eq!(emitted, [Output::Lost { unreachable: true }]);
     for io in 2..5 {
         bench.now = bench.share.deadline().expect("another try is armed");
         assert_eq!(asked(&bench.call(None)), [ShareRequest::Unlock]);
@@ -168,9 +168,9 @@ fn the_newest_content_is_written_after_the_one_in_flight() {
     );
     assert!(bench.call(Some(Input::Remember(log(2)))).is_empty());
     assert!(bench.call(Some(Input::Remember(log(3)))).is_empty());
-    let said = bench.done(3, ShareOutcome::Done);
-    assert_eq!(asked(&said), [ShareRequest::Write(log(3))]);
-    assert!(said.contains(&remembers(Some(log(1)))));
+    let emitted = bench.done(3, ShareOutcome::Done);
+    assert_eq!(asked(&emitted), [ShareRequest::Write(log(3))]);
+    assert!(emitted.contains(&remembers(Some(log(1)))));
 }
 
 #[test]

@@ -15,7 +15,7 @@ struct Rig {
     log: Txlog,
     disk: DiskModel,
     queue: VecDeque<(IoId, DiskRequest)>,
-    said: Vec<Output>,
+    emitted: Vec<Output>,
 }
 
 impl Rig {
@@ -42,7 +42,7 @@ impl Rig {
         for output in out.drain() {
             match output {
                 Output::Disk { io, request } => self.queue.push_back((io, request)),
-                said => self.said.push(said),
+                emitted => self.emitted.push(emitted),
             }
         }
     }
@@ -69,7 +69,7 @@ impl Rig {
     }
 
     fn recovered(&self) -> (Option<Vec<u8>>, Vec<Vec<u8>>) {
-        match self.said.first() {
+        match self.emitted.first() {
             Some(Output::Recovered {
                 checkpoint,
                 records,
@@ -99,9 +99,9 @@ fn nothing_is_durable_before_its_sync_has_ended() {
     let mut rig = Rig::boot(DiskModel::default());
     rig.append(b"one");
     rig.run(1);
-    assert_eq!(rig.said.len(), 1, "only Recovered so far");
+    assert_eq!(rig.emitted.len(), 1, "only Recovered so far");
     rig.run(1);
-    assert_eq!(rig.said.last(), Some(&Output::Durable));
+    assert_eq!(rig.emitted.last(), Some(&Output::Durable));
 }
 
 #[test]
@@ -112,7 +112,7 @@ fn a_checkpoint_voids_the_records_before_it() {
     rig.append(b"new");
     rig.run(usize::MAX);
     let expected = [Output::Durable, Output::CheckpointDone, Output::Durable];
-    assert_eq!(rig.said[1..], expected);
+    assert_eq!(rig.emitted[1..], expected);
     let again = Rig::boot(rig.disk);
     assert_eq!(
         again.recovered(),
@@ -164,7 +164,7 @@ fn a_rotten_checkpoint_is_unreadable() {
     let mut file = image(b"hive");
     *file.last_mut().unwrap() ^= 1;
     disk.files.insert(FileName::Hive, file);
-    assert_eq!(Rig::boot(disk).said, [Output::Unreadable]);
+    assert_eq!(Rig::boot(disk).emitted, [Output::Unreadable]);
 }
 
 #[test]
@@ -173,7 +173,7 @@ fn a_log_without_its_checkpoint_is_unreadable() {
     rig.checkpoint(b"state");
     rig.run(usize::MAX);
     rig.disk.files.remove(&FileName::Hive);
-    assert_eq!(Rig::boot(rig.disk).said, [Output::Unreadable]);
+    assert_eq!(Rig::boot(rig.disk).emitted, [Output::Unreadable]);
 }
 
 #[test]
@@ -184,7 +184,7 @@ fn the_first_refusal_of_the_disk_is_the_last_word() {
     rig.run(usize::MAX);
     rig.append(b"two");
     rig.run(usize::MAX);
-    assert_eq!(rig.said[1..], [Output::Failed]);
+    assert_eq!(rig.emitted[1..], [Output::Failed]);
 }
 
 #[derive(Clone, Debug)]
@@ -226,7 +226,11 @@ fn history(
             Step::Run(steps) => rig.run(steps),
         }
     }
-    let durable = rig.said.iter().filter(|o| **o == Output::Durable).count();
+    let durable = rig
+        .emitted
+        .iter()
+        .filter(|o| **o == Output::Durable)
+        .count();
     let (checkpoint, records) = Rig::boot(rig.disk.crash(kept, rot)).recovered();
     let recovered = [checkpoint.unwrap_or_default(), content(&records)].concat();
     (asked, durable, recovered)

@@ -1,4 +1,4 @@
-//! What the life cycle asks of a directory, and a store that answers it.
+//! What the lifecycle asks of a directory, and a store that answers it.
 
 use super::status;
 use crate::store::object::control;
@@ -15,21 +15,21 @@ pub enum Ask {
     FindByAccount(String),
     /// A new computer.
     Create {
-        /// Where.
+        /// The distinguished name of the new object.
         name: Name,
         /// Logon name.
         account: String,
     },
     /// A password without the old one.
     ResetPassword {
-        /// Whose.
+        /// The account whose password is reset.
         guid: Guid,
         /// The new one.
         password: String,
     },
     /// A password by who knows the old one.
     ChangePassword {
-        /// Whose.
+        /// The account whose password is changed.
         guid: Guid,
         /// The one before.
         old: String,
@@ -56,7 +56,7 @@ pub enum Ask {
     },
     /// Another name for an object that is there.
     Rename {
-        /// Which.
+        /// The object to rename.
         guid: Guid,
         /// What it is called in its container.
         label: String,

@@ -1,7 +1,7 @@
 //! Events of the system log about computer objects (reference section 9).
 
 use super::status;
-use base::object_event_words;
+use base::object_event_text;
 use std::fmt;
 
 /// A documented event with the status that it names.
@@ -30,7 +30,8 @@ impl Event {
         }
     }
 
-    /// The cluster's own account (CNO, or the service's) cannot be used to make or mend the object.
+    /// The cluster's own account (CNO, or the service's) cannot be used to make or repair the
+    /// object.
     #[must_use]
     pub fn of_cluster_name(status: u32, has_object: bool) -> Self {
         if has_object {
@@ -90,6 +91,6 @@ impl Event {
 
 impl fmt::Display for Event {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&object_event_words(self.number, self.status))
+        f.write_str(&object_event_text(self.number, self.status))
     }
 }

@@ -1,4 +1,4 @@
-//! The life cycle of a cluster's computer object, as the Network Name resource drives it.
+//! The lifecycle of a cluster's computer object, as the Network Name resource drives it.
 //!
 //! Duty: say what to ask of the directory next ([`Ask`]), take its answer, and end with the object
 //! in order or with the documented event. It asks through data, so that the simulator lets it run
@@ -32,7 +32,7 @@ pub const PASSWORD_AGE: Duration = Duration::from_secs(30 * 24 * 3_600);
 pub enum Role {
     /// The object of the cluster's own name (CNO): its creator's credentials make it.
     ClusterName,
-    /// The object of another Network Name (VCO): the CNO makes and mends it.
+    /// The object of another Network Name (VCO): the CNO makes and repairs it.
     VirtualServer,
 }
 
@@ -108,7 +108,7 @@ pub enum Next {
     Failed(Event),
 }
 
-/// Where the life cycle stands.
+/// Where the lifecycle stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
     Idle,
@@ -116,7 +116,7 @@ enum Stage {
     FindingByName,
     Creating,
     Renaming,
-    Resetting { mends: bool },
+    Resetting { repairs: bool },
     Describing,
     LoggingOn { again: bool },
     Rotating,
@@ -124,7 +124,7 @@ enum Stage {
     Disabling,
 }
 
-/// The life cycle of one computer object.
+/// The lifecycle of one computer object.
 #[derive(Clone, Debug)]
 pub struct Computer {
     /// What the object is to be.
@@ -204,7 +204,7 @@ impl Computer {
     }
 
     /// Takes the directory's answer. `in_use` says that some other system answers to the name,
-    /// which keeps the cluster from mending a password (KB 2797272).
+    /// which keeps the cluster from repairing a password (KB 2797272).
     pub fn answered(
         &mut self,
         answer: Answer,
@@ -247,7 +247,7 @@ impl Computer {
                 Some(guid) => self.reset(guid, false, entropy),
                 None => self.find_by_name(),
             },
-            (Stage::Resetting { mends }, Answer::Done) => self.is_reset(mends, now),
+            (Stage::Resetting { repairs }, Answer::Done) => self.is_reset(repairs, now),
             (Stage::Describing, Answer::Done) => self.log_on(false),
             (Stage::LoggingOn { .. } | Stage::Disabling, Answer::Done) => Next::Done,
             (Stage::LoggingOn { again }, Answer::Refused(status)) => {
@@ -322,19 +322,19 @@ impl Computer {
         }
     }
 
-    fn reset(&mut self, guid: Guid, mends: bool, entropy: &mut dyn Entropy) -> Next {
+    fn reset(&mut self, guid: Guid, repairs: bool, entropy: &mut dyn Entropy) -> Next {
         let password = random_password(entropy);
         self.fresh = Some(password.clone());
         self.ask(
-            Stage::Resetting { mends },
+            Stage::Resetting { repairs },
             Ask::ResetPassword { guid, password },
         )
     }
 
-    fn is_reset(&mut self, mends: bool, now: WallTime) -> Next {
+    fn is_reset(&mut self, repairs: bool, now: WallTime) -> Next {
         self.keep_fresh(now);
         match self.kept.guid {
-            Some(guid) if !mends => self.describe(guid),
+            Some(guid) if !repairs => self.describe(guid),
             _ => self.log_on(true),
         }
     }
@@ -366,12 +366,12 @@ impl Computer {
         self.ask(Stage::LoggingOn { again }, ask)
     }
 
-    /// The password of a VCO is mended by the CNO, once; that of the CNO is an administrator's
+    /// The password of a VCO is repaired by the CNO, once; that of the CNO is an administrator's
     /// task (Repair).
     fn not_logged_on(&mut self, status: u32, last: bool, entropy: &mut dyn Entropy) -> Next {
-        let mends = status == status::LOGON_FAILURE && self.settings.role == Role::VirtualServer;
+        let repairs = status == status::LOGON_FAILURE && self.settings.role == Role::VirtualServer;
         match self.kept.guid {
-            Some(guid) if mends && !last => self.reset(guid, true, entropy),
+            Some(guid) if repairs && !last => self.reset(guid, true, entropy),
             _ => self.fail(Event::log_on(status)),
         }
     }

@@ -1,4 +1,4 @@
-//! The requests of the life cycle as messages of Kerberos and LDAP to a domain controller.
+//! The requests of the lifecycle as messages of Kerberos and LDAP to a domain controller.
 
 use base::WallTime;
 use rasn::types::{OctetString, SetOf};

@@ -50,7 +50,7 @@ impl Lab {
         Caller::Account(self.store.by_account("administrator").unwrap().guid)
     }
 
-    /// Plays the asks of one life cycle against the store, as `caller`.
+    /// Plays the asks of one lifecycle against the store, as `caller`.
     fn play(&mut self, mut computer: Computer, caller: Caller, first: Next) -> (Computer, Next) {
         let mut next = first;
         while let Next::Ask(ask) = next {
@@ -251,7 +251,7 @@ fn a_disabled_object_fails_the_name_until_somebody_enables_it() {
 }
 
 #[test]
-fn the_cluster_mends_the_password_of_a_virtual_server_but_not_its_own() {
+fn the_cluster_repairs_the_password_of_a_virtual_server_but_not_its_own() {
     let mut lab = Lab::both_online();
     lab.fail(Fault::PasswordOutOfStep("VS1$".into()));
     assert_eq!(lab.vco_online(), Next::Done);
@@ -305,7 +305,7 @@ fn a_name_that_was_changed_renames_its_object_unless_the_new_one_is_taken() {
 }
 
 #[test]
-fn a_password_is_not_mended_while_another_system_answers_to_the_name() {
+fn a_password_is_not_repaired_while_another_system_answers_to_the_name() {
     let mut lab = Lab::both_online();
     lab.fail(Fault::PasswordOutOfStep("VS1$".into()));
     lab.in_use = true;

@@ -35,7 +35,7 @@ pub const MAX_TOKEN_BYTES: usize = 64 * 1024;
 
 /// The Kerberos mechanism, 1.2.840.113554.1.2.2, as contents of an object identifier.
 const KERBEROS: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x12, 0x01, 0x02, 0x02];
-/// The same under the number that the product gave it by mistake, 1.2.840.48018.1.2.2.
+/// The same under the number that Windows Server gave it by mistake, 1.2.840.48018.1.2.2.
 const KERBEROS_TOO: &[u8] = &[0x2a, 0x86, 0x48, 0x82, 0xf7, 0x12, 0x01, 0x02, 0x02];
 
 /// Tag of an AP-REQ.
@@ -209,8 +209,8 @@ fn rejected(reason: Rejection) -> Step {
     }
 }
 
-/// The AP-REQ in a token of the mechanism (RFC 4121 section 4.1), or bare: the product takes both,
-/// and some clients know nothing of the frame.
+/// The AP-REQ in a token of the mechanism (RFC 4121 section 4.1), or bare: Windows Server takes
+/// both, and some clients know nothing of the frame.
 fn request(token: &[u8]) -> Option<ApReq> {
     if token.starts_with(&[AP_REQ]) {
         return rasn::der::decode(token).ok();

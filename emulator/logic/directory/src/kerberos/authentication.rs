@@ -6,8 +6,8 @@ use super::messages::{
     time, unseal,
 };
 use super::ticket::{
-    ENTERPRISE, Grant, Life, MAX_RENEW_MILLIS, bits, find_client, find_service, granting_service,
-    is_our_realm, is_skewed, issue, longest_life, supported, wanted_end,
+    ENTERPRISE, Grant, MAX_RENEW_MILLIS, Validity, bits, find_client, find_service,
+    granting_service, is_our_realm, is_skewed, issue, longest_validity, supported, wanted_end,
 };
 use crate::Entropy;
 use crate::crypto::{EncryptionType, Key, Usage};
@@ -58,8 +58,8 @@ pub(super) fn answer(
     let key = prove(store, request, &client, now)?;
     check_password_age(store, client.account, service, &service_name, now)?;
     let session = session_key(store, request, service, entropy)?;
-    let life = life(request, &service_name, now)?;
-    let flags = ticket_flags(request, &life, key.1);
+    let validity = validity(request, &service_name, now)?;
+    let flags = ticket_flags(request, &validity, key.1);
     let shown = shown_client(store, request, &name, client.account);
     let grant = Grant {
         service,
@@ -67,7 +67,7 @@ pub(super) fn answer(
         client: &shown,
         session: &session,
         flags,
-        life: &life,
+        validity: &validity,
     };
     let ticket = issue(store, &grant, entropy)?;
     let part = reply_part(store, request, &grant);
@@ -218,7 +218,7 @@ fn check_password_age(
 }
 
 /// A session key of the strongest type that the service takes and the client lists: the order of
-/// its list does not matter to the product.
+/// its list does not matter to Windows Server.
 pub(super) fn session_key(
     store: &Store,
     request: &Request<'_>,
@@ -234,13 +234,17 @@ pub(super) fn session_key(
     Ok(Key::random(kind, entropy))
 }
 
-fn life(request: &Request<'_>, service: &PrincipalName, now: WallTime) -> Result<Life, Failure> {
+fn validity(
+    request: &Request<'_>,
+    service: &PrincipalName,
+    now: WallTime,
+) -> Result<Validity, Failure> {
     let options = request.options();
     if options & bits::POSTDATED != 0 {
         return Err(Code::BadOption.into());
     }
     let body = &request.body;
-    let end = wanted_end(&body.till, now.0 + longest_life(service));
+    let end = wanted_end(&body.till, now.0 + longest_validity(service));
     if end <= now {
         return Err(Code::NeverValid.into());
     }
@@ -252,7 +256,7 @@ fn life(request: &Request<'_>, service: &PrincipalName, now: WallTime) -> Result
         _ if longer => Some(wanted_end(&body.till, latest)),
         _ => None,
     };
-    Ok(Life {
+    Ok(Validity {
         authenticated: now,
         start: now,
         end,
@@ -260,12 +264,12 @@ fn life(request: &Request<'_>, service: &PrincipalName, now: WallTime) -> Result
     })
 }
 
-fn ticket_flags(request: &Request<'_>, life: &Life, proven: bool) -> u32 {
+fn ticket_flags(request: &Request<'_>, validity: &Validity, proven: bool) -> u32 {
     let mut flags = request.options() & (bits::FORWARDABLE | bits::PROXIABLE) | bits::INITIAL;
     if proven {
         flags |= bits::PREAUTHENTICATED;
     }
-    if life.renew_till.is_some() {
+    if validity.renew_till.is_some() {
         flags |= bits::RENEWABLE;
     }
     flags
@@ -289,19 +293,19 @@ fn shown_client(
 
 /// The part of a reply that the client decrypts.
 pub(super) fn reply_part(store: &Store, request: &Request<'_>, grant: &Grant<'_>) -> ReplyPart {
-    let life = grant.life;
+    let validity = grant.validity;
     ReplyPart {
         key: encryption_key(grant.session),
         last_req: vec![LastReqValue {
             r#type: 0,
-            value: time(life.start),
+            value: time(validity.start),
         }],
         nonce: request.body.nonce,
         flags: TicketFlags(flags(grant.flags)),
-        auth_time: time(life.authenticated),
-        start_time: Some(time(life.start)),
-        end_time: time(life.end),
-        renew_till: life.renew_till.map(time),
+        auth_time: time(validity.authenticated),
+        start_time: Some(time(validity.start)),
+        end_time: time(validity.end),
+        renew_till: validity.renew_till.map(time),
         srealm: text(&store.domain().realm()),
         sname: grant.service_name.clone(),
     }

@@ -22,7 +22,7 @@ use rasn_kerberos::{
 /// The type of the keys that are used.
 const KIND: EncryptionType = EncryptionType::Aes256;
 /// How long a ticket is asked for, in milliseconds.
-const LIFE_MILLIS: u64 = 3_600_000;
+const LIFETIME_MILLIS: u64 = 3_600_000;
 
 /// A computer of the domain with its password.
 #[derive(Clone, Copy, Debug)]
@@ -177,7 +177,7 @@ impl Account {
             realm: text(&self.realm),
             sname: Some(principal(2, &service)),
             from: None,
-            till: time(WallTime(now.0.saturating_add(LIFE_MILLIS))),
+            till: time(WallTime(now.0.saturating_add(LIFETIME_MILLIS))),
             rtime: None,
             nonce: i64::from(u32::from_be_bytes(nonce) >> 1),
             etype: vec![KIND.number()],

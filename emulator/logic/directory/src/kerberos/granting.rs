@@ -4,8 +4,8 @@ use super::authentication::{reply_part, seal_reply, session_key};
 use super::error::{Code, Failure};
 use super::messages::{Request, encode, flags_of, moment_of, text};
 use super::ticket::{
-    Grant, Life, Presented, Proof, bits, find_service, is_for_passwords, issue, longest_life,
-    present, wanted_end,
+    Grant, Presented, Proof, Validity, bits, find_service, is_for_passwords, issue,
+    longest_validity, present, wanted_end,
 };
 use crate::Entropy;
 use crate::crypto::{Key, Usage, verify_md5};
@@ -40,7 +40,7 @@ pub(super) fn answer(
     store.usable_service(service)?;
     let service = service.guid;
     let session = session_key(store, request, service, entropy)?;
-    let (life, flags) = if options & bits::RENEW != 0 {
+    let (validity, flags) = if options & bits::RENEW != 0 {
         renewed(&presented, now)?
     } else {
         fresh(request, &presented, &name, now)?
@@ -51,7 +51,7 @@ pub(super) fn answer(
         client: &presented.proof.ticket.cname,
         session: &session,
         flags,
-        life: &life,
+        validity: &validity,
     };
     reply(store, request, &presented, &grant, entropy)
 }
@@ -73,7 +73,7 @@ fn opened(store: &mut Store, request: &Request<'_>, now: WallTime) -> Result<Pre
     Ok(presented)
 }
 
-/// The authenticator covers the request's body. The product also takes one that covers nothing,
+/// The authenticator covers the request's body. Windows Server also takes one that covers nothing,
 /// and there are clients that send no other.
 fn check_body(proof: &Proof, body: &[u8]) -> Result<(), Failure> {
     /// RSA-MD5 has no key, but stands in what the session key seals. Clients send it with RC4 keys
@@ -104,7 +104,7 @@ impl Store {
     }
 }
 
-fn renewed(presented: &Presented, now: WallTime) -> Result<(Life, u32), Failure> {
+fn renewed(presented: &Presented, now: WallTime) -> Result<(Validity, u32), Failure> {
     let ticket = &presented.proof.ticket;
     let flags = flags_of(&ticket.flags.0);
     let renew_till = ticket.renew_till.as_ref().map(moment_of);
@@ -116,13 +116,13 @@ fn renewed(presented: &Presented, now: WallTime) -> Result<(Life, u32), Failure>
     }
     let start = moment_of(ticket.start_time.as_ref().unwrap_or(&ticket.auth_time));
     let length = moment_of(&ticket.end_time).0.saturating_sub(start.0);
-    let life = Life {
+    let validity = Validity {
         authenticated: moment_of(&ticket.auth_time),
         start: now,
         end: WallTime(now.0.saturating_add(length).min(renew_till.0)),
         renew_till: Some(renew_till),
     };
-    Ok((life, flags & !bits::INITIAL))
+    Ok((validity, flags & !bits::INITIAL))
 }
 
 fn fresh(
@@ -130,7 +130,7 @@ fn fresh(
     presented: &Presented,
     service: &PrincipalName,
     now: WallTime,
-) -> Result<(Life, u32), Failure> {
+) -> Result<(Validity, u32), Failure> {
     let ticket = &presented.proof.ticket;
     let had = flags_of(&ticket.flags.0);
     let wanted = request.options();
@@ -140,7 +140,7 @@ fn fresh(
     }
     let last = moment_of(&ticket.end_time)
         .0
-        .min(now.0 + longest_life(service));
+        .min(now.0 + longest_validity(service));
     let end = wanted_end(&request.body.till, last);
     if end <= now {
         return Err(Code::NeverValid.into());
@@ -149,13 +149,13 @@ fn fresh(
     let mut flags = had & wanted & keeps | had & bits::PREAUTHENTICATED;
     flags |= wanted & bits::FORWARDED;
     let renew_till = ticket.renew_till.as_ref().map(moment_of);
-    let life = Life {
+    let validity = Validity {
         authenticated: moment_of(&ticket.auth_time),
         start: now,
         end,
         renew_till: renew_till.filter(|_| flags & bits::RENEWABLE != 0),
     };
-    Ok((life, flags))
+    Ok((validity, flags))
 }
 
 fn reply(

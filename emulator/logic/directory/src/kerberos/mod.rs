@@ -21,7 +21,7 @@ pub use error::Code;
 pub use files::{KeyTableEntry, configuration, key_table};
 pub(crate) use password::ProofPart;
 pub use password::answer as answer_password;
-pub use ticket::{MAX_LIFE_MILLIS, MAX_RENEW_MILLIS, MAX_SKEW_MILLIS};
+pub use ticket::{MAX_LIFETIME_MILLIS, MAX_RENEW_MILLIS, MAX_SKEW_MILLIS};
 
 use crate::Entropy;
 use crate::store::Store;

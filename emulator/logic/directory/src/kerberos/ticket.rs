@@ -37,8 +37,8 @@ pub(crate) mod bits {
 
 /// How far a client's clock may be off where the domain says nothing else.
 pub const MAX_SKEW_MILLIS: u64 = 5 * 60 * 1_000;
-/// Longest life of a ticket.
-pub const MAX_LIFE_MILLIS: u64 = 10 * 60 * 60 * 1_000;
+/// Longest lifetime of a ticket.
+pub const MAX_LIFETIME_MILLIS: u64 = 10 * 60 * 60 * 1_000;
 /// Longest time a ticket can be renewed for.
 pub const MAX_RENEW_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
 
@@ -47,9 +47,9 @@ pub(crate) fn is_skewed(one: WallTime, other: WallTime, most: u64) -> bool {
     one.0.abs_diff(other.0) > most
 }
 
-/// The life of a ticket.
+/// When a ticket is valid.
 #[derive(Clone, Debug)]
-pub(super) struct Life {
+pub(super) struct Validity {
     pub(super) authenticated: WallTime,
     pub(super) start: WallTime,
     pub(super) end: WallTime,
@@ -64,7 +64,7 @@ pub(super) struct Grant<'a> {
     pub(super) client: &'a PrincipalName,
     pub(super) session: &'a Key,
     pub(super) flags: u32,
-    pub(super) life: &'a Life,
+    pub(super) validity: &'a Validity,
 }
 
 /// A ticket under the service's strongest key.
@@ -75,7 +75,7 @@ pub(super) fn issue(
 ) -> Result<Ticket, Code> {
     let realm = store.domain().realm();
     let (key, version) = service_key(store, grant.service).ok_or(Code::NoEncryptionType)?;
-    let life = grant.life;
+    let validity = grant.validity;
     let part = EncTicketPart {
         flags: TicketFlags(flags(grant.flags)),
         key: encryption_key(grant.session),
@@ -85,10 +85,10 @@ pub(super) fn issue(
             r#type: 0,
             contents: Vec::new().into(),
         },
-        auth_time: time(life.authenticated),
-        start_time: Some(time(life.start)),
-        end_time: time(life.end),
-        renew_till: life.renew_till.map(time),
+        auth_time: time(validity.authenticated),
+        start_time: Some(time(validity.start)),
+        end_time: time(validity.end),
+        renew_till: validity.renew_till.map(time),
         caddr: None,
         authorization_data: names_passwords(grant.service_name).then(for_passwords),
     };
@@ -100,15 +100,15 @@ pub(super) fn issue(
     })
 }
 
-/// Life of a ticket for the password service (Samba and the product give two minutes).
-const PASSWORD_LIFE_MILLIS: u64 = 2 * 60 * 1_000;
+/// Lifetime of a ticket for the password service (Samba and Windows Server give two minutes).
+const PASSWORD_LIFETIME_MILLIS: u64 = 2 * 60 * 1_000;
 
 /// The longest that a ticket for this service lives.
-pub(super) fn longest_life(service: &PrincipalName) -> u64 {
+pub(super) fn longest_validity(service: &PrincipalName) -> u64 {
     if names_passwords(service) {
-        PASSWORD_LIFE_MILLIS
+        PASSWORD_LIFETIME_MILLIS
     } else {
-        MAX_LIFE_MILLIS
+        MAX_LIFETIME_MILLIS
     }
 }
 
@@ -339,7 +339,7 @@ fn check_times(
     Ok(())
 }
 
-/// The end of a ticket's life that a client asked for; 1970 means "as long as possible".
+/// The end of a ticket's lifetime that a client asked for; 1970 means "as long as possible".
 pub(super) fn wanted_end(till: &KerberosTime, latest: u64) -> WallTime {
     match moment_of(till) {
         WallTime(0) => WallTime(latest),
@@ -352,8 +352,8 @@ pub(crate) fn granting_service(store: &Store) -> PrincipalName {
     principal(2, &["krbtgt", &store.domain().realm()])
 }
 
-/// Whether both name the same client. Case is no difference to the product, and some clients write
-/// names as they were typed.
+/// Whether both name the same client. Case is no difference to Windows Server, and some clients
+/// write names as they were typed.
 fn names_same(authenticator: &Authenticator, ticket: &EncTicketPart) -> bool {
     let theirs = authenticator.cname.string.iter();
     let ours = ticket.cname.string.iter();

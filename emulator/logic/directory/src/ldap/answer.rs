@@ -11,7 +11,7 @@ pub(super) fn result(code: ResultCode, text: impl Into<String>) -> LdapResult {
     LdapResult::new(code, "".into(), text.into().into())
 }
 
-/// Success without a word.
+/// Success silently.
 pub(super) fn success() -> LdapResult {
     result(ResultCode::Success, "")
 }

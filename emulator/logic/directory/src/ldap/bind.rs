@@ -210,7 +210,7 @@ impl Authority for Controller<'_> {
         &self.names
     }
 
-    /// Tickets are judged elsewhere.
+    /// Tickets are verified elsewhere.
     fn takes_tickets(&self) -> bool {
         false
     }

@@ -10,7 +10,7 @@ use rasn_ldap::{
     SearchResultDone,
 };
 
-/// Most entries of one answer or page (the product's MaxPageSize).
+/// Most entries of one answer or page (Windows Server's MaxPageSize).
 const MAX_ENTRIES: usize = 1_000;
 
 /// What a search found, and where its next page begins.

@@ -1,4 +1,4 @@
-//! Binds by NTLM in the three choices that the product added to a BindRequest, and that no codec
+//! Binds by NTLM in the three choices that Windows Server added to a BindRequest, and that no codec
 //! knows (MS-ADTS 5.1.1.1.3). Old clients and many scripts bind so.
 
 use crate::der;

@@ -117,7 +117,7 @@ fn code(messages: &[LdapMessage]) -> ResultCode {
     }
 }
 
-/// A bind in one of the product's own choices: code, and what the server says.
+/// A bind in one of Windows Server's own choices: code, and what the server says.
 fn bind_by_ntlm(client: &mut Client, choice: u8, token: &[u8]) -> (u8, Vec<u8>) {
     let bind = [
         der::wrap(2, &[3]),

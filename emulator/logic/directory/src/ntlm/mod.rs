@@ -170,8 +170,8 @@ impl Challenge {
         &self.sent
     }
 
-    /// Judges the client's answer. `hash_of` knows users' hashes ([`crate::crypto::nt_hash`]).
-    pub fn judge(
+    /// Verifies the client's answer. `hash_of` knows users' hashes ([`crate::crypto::nt_hash`]).
+    pub fn verify(
         &self,
         answer: &[u8],
         hash_of: &mut dyn FnMut(&str) -> Option<Vec<u8>>,
@@ -416,7 +416,7 @@ mod tests {
         let challenge = Challenge::new(&ask(), &Names::alone("FS1"), NOW, &mut rng).unwrap();
         let answer = answer(challenge.message(), "anna", &nt_hash(password), &mut rng).unwrap();
         let hash = |user: &str| (user == "anna").then(|| nt_hash("Secret.123"));
-        challenge.judge(&answer, &mut { hash })
+        challenge.verify(&answer, &mut { hash })
     }
 
     #[test]
@@ -442,9 +442,9 @@ mod tests {
         let challenge = Challenge::new(&ask(), &fs1, NOW, &mut rng).unwrap();
         let mut nobody = |_: &str| Some(nt_hash(""));
         let whole = answer(challenge.message(), "anna", &nt_hash(""), &mut rng).unwrap();
-        assert!(challenge.judge(&whole, &mut nobody).is_some());
+        assert!(challenge.verify(&whole, &mut nobody).is_some());
         for end in 0..whole.len() {
-            assert_eq!(challenge.judge(&whole[..end], &mut nobody), None, "{end}");
+            assert_eq!(challenge.verify(&whole[..end], &mut nobody), None, "{end}");
         }
     }
 }

@@ -64,7 +64,7 @@ impl Store {
     /// Adds an object and answers its GUID.
     ///
     /// # Errors
-    /// The refusal that the product gives: name or account in use, no right and no quota left,
+    /// The refusal that Windows Server gives: name or account in use, no right and no quota left,
     /// unknown class, or what the attributes break.
     pub fn create(&mut self, new: &NewObject, call: &mut Call<'_>) -> Result<Guid, Refusal> {
         let class = new.class().ok_or_else(|| unknown_class(new))?;

@@ -112,8 +112,8 @@ impl Domain {
 pub struct Policy {
     /// RC4 keys are issued and accepted.
     pub rc4: bool,
-    /// Clients of LDAP have to sign or seal: binds that leave the connection open fail, as with the
-    /// product's "Domain controller: LDAP server signing requirements".
+    /// Clients of LDAP have to sign or seal: binds that leave the connection open fail, as with
+    /// Windows Server's "Domain controller: LDAP server signing requirements".
     pub ldap_signing: bool,
     /// Address of the domain controller, as the netlogon ping tells it.
     pub address: Ipv4Addr,

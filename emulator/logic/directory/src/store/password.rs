@@ -84,7 +84,7 @@ impl Store {
         Some(key.bytes().to_vec())
     }
 
-    /// The object of a name in any form that a bind may have, in the product's order (MS-ADTS
+    /// The object of a name in any form that a bind may have, in Windows Server's order (MS-ADTS
     /// 5.1.1.1.1): distinguished name, principal name, `CORP\anna`, GUID in braces, display name,
     /// service principal name, security identifier. Canonical names are not looked for.
     pub(crate) fn by_any_name(&self, name: &str) -> Option<&Object> {
@@ -223,7 +223,7 @@ impl Store {
             return Err(Refusal::constraint(0x52d, text));
         }
         if call.caller != Caller::System {
-            self.judge(object, password)?;
+            self.check(object, password)?;
         }
         let version = object.secrets.as_ref().map_or(0, |secrets| secrets.version);
         let salt = self.salt(object);

@@ -7,7 +7,7 @@ use crate::Entropy;
 use crate::moment;
 use base::WallTime;
 
-/// 100-nanosecond steps of 42 days: the product's default age of passwords.
+/// 100-nanosecond steps of 42 days: Windows Server's default age of passwords.
 const MAX_PASSWORD_AGE: i64 = -36_288_000_000_000;
 
 /// Containers that clients find by a fixed GUID (MS-ADTS 6.1.1.4), with their names.

@@ -1,8 +1,8 @@
 //! Who asks, and what they may do with which object.
 //!
-//! A small model of the product's access control: administrators, the object itself, its creator,
-//! and grants on an object and all below it. Deliberately not done here: security descriptors as
-//! clients read and write them (nTSecurityDescriptor).
+//! A small model of Windows Server's access control: administrators, the object itself, its
+//! creator, and grants on an object and all below it. Deliberately not done here: security
+//! descriptors as clients read and write them (nTSecurityDescriptor).
 
 use super::Store;
 use super::identity::Guid;
@@ -100,7 +100,7 @@ impl Rights {
 pub struct Grant {
     /// Whose rights they are.
     pub trustee: Guid,
-    /// Which.
+    /// The rights that are granted.
     pub rights: Rights,
 }
 

@@ -1,9 +1,8 @@
 //! The attributes the directory knows: their spelling, syntax and who may write them.
 //!
-//! What users, computers, groups, contacts and containers may have by the product's schema
-//! (MS-ADA1 to MS-ADA3, MS-ADSC). Deliberately not done here: reading the
-//! schema through LDAP, security descriptors, and what replication, licences and message queues
-//! keep.
+//! What users, computers, groups, contacts and containers may have by Windows Server's schema
+//! (MS-ADA1 to MS-ADA3, MS-ADSC). Deliberately not done here: reading the schema through LDAP,
+//! security descriptors, and what replication, licences and message queues keep.
 
 use std::sync::LazyLock;
 

@@ -5,8 +5,8 @@ use super::{Refusal, Store};
 
 impl Store {
     /// Whether the domain's rules allow a password (MS-SAMR 3.1.1.7.2).
-    pub(super) fn judge(&self, object: &Object, password: &str) -> Result<(), Refusal> {
-        if !is_judged(object) {
+    pub(super) fn check(&self, object: &Object, password: &str) -> Result<(), Refusal> {
+        if !is_checked(object) {
             return Ok(());
         }
         let domain = self.by_name(&self.domain.base());
@@ -31,7 +31,7 @@ impl Store {
 
 /// The domain's rules are for people: not for computers, nor where no password is needed
 /// (MS-SAMR 3.1.1.7.2).
-fn is_judged(object: &Object) -> bool {
+fn is_checked(object: &Object) -> bool {
     let bits = object.control();
     bits & control::NORMAL != 0 && bits & control::PASSWORD_NOT_REQUIRED == 0
 }

@@ -41,9 +41,9 @@ pub enum HiveChange {
     DeleteKey { key: String },
 }
 
-/// The cluster database: key path (backslash-separated, no leading one; the root is empty) to
-/// named values. Key and value names compare without case in the product; here they are always
-/// written in the documented spelling.
+/// The cluster database: key path (backslash-separated, no leading one; the root is empty) to named
+/// values. Key and value names compare without case in Windows Server; here they are always written
+/// in the documented spelling.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Hive {
     /// Every update makes a copy, which shares the keys that it leaves alone.

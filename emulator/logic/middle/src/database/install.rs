@@ -25,7 +25,7 @@ pub(super) struct Installation {
 pub(super) enum Request {
     /// Take over this replica.
     Install(Snapshot),
-    /// Begin a new epoch, by an administrator's word if there is one for that.
+    /// Begin a new epoch, by ForceQuorum if there is one for that.
     BeginEpoch { forced: Option<u64> },
 }
 
@@ -40,7 +40,7 @@ impl Database {
     /// Remembers what gum asks for; nothing that was asked for before is answered any more.
     pub(super) fn ask(&mut self, request: Request) {
         self.installation += 1;
-        self.unsaid = None;
+        self.unannounced = None;
         self.request = Some(request);
     }
 
@@ -144,15 +144,15 @@ impl Database {
         // next report tells of both.
         if let Some((number, objects)) = installation.request {
             out.push(Output::Replaced { objects });
-            self.unsaid = Some(version).filter(|_| number == self.installation);
+            self.unannounced = Some(version).filter(|_| number == self.installation);
         }
     }
 
     /// Says that the snapshot is there, once the witness copy tells of the view too.
-    pub(super) fn say_installed(&mut self, out: &mut Outbox<Output>) {
+    pub(super) fn announce_installed(&mut self, out: &mut Outbox<Output>) {
         let written = self.witness.written();
         let kept = |version: &mut u64| written.is_none_or(|written| written >= *version);
-        if self.unsaid.take_if(kept).is_some() {
+        if self.unannounced.take_if(kept).is_some() {
             out.push(Output::Installed);
         }
     }

@@ -62,8 +62,8 @@ pub enum Input {
     /// From gum: replace the local replica by this one durably; answer `Installed`.
     Install { snapshot: Snapshot },
     /// From gum on the node that forms the cluster: begin a new epoch durably; answer `Installed`.
-    /// `forced` is an epoch by an administrator's word: this replica is of it from here on, so that
-    /// it goes before every other one.
+    /// `forced` is an epoch by ForceQuorum: this replica is of it from here on, so that it goes
+    /// before every other one.
     BeginEpoch { forced: Option<u64> },
     /// From witness: this node holds the witness disk now: read its replica and answer
     /// `WitnessReplica`. From then on every commit is written there too, until `WitnessReleased`.

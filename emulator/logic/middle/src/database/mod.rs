@@ -106,10 +106,10 @@ pub struct Database {
     records: usize,
     /// What gum asked for last, until the replica that it is compared with is settled.
     request: Option<Request>,
-    /// The view whose source's replica this node has taken over in this life.
+    /// The view whose source's replica this node has taken over in this incarnation.
     installed_in: Option<ViewId>,
     /// `Installed` is to be said once the witness copy has this version.
-    unsaid: Option<u64>,
+    unannounced: Option<u64>,
     /// Numbers requests of gum that end in `Installed`; only the newest is answered.
     installation: u64,
     witness: WitnessCopy,
@@ -162,8 +162,8 @@ impl Database {
         });
     }
 
-    fn log_said(&mut self, said: txlog::Output, out: &mut Outbox<Output>) {
-        match said {
+    fn log_output(&mut self, output: txlog::Output, out: &mut Outbox<Output>) {
+        match output {
             txlog::Output::Recovered {
                 checkpoint,
                 records,
@@ -228,7 +228,7 @@ impl Database {
         }
         self.inform_share(out);
         self.answer(cx, out);
-        self.say_installed(out);
+        self.announce_installed(out);
     }
 }
 
@@ -243,7 +243,9 @@ impl Manager for Database {
                 self.state = State::ExpectRecovery;
                 out.push(Output::Log(txlog::Input::Open));
             }
-            (State::ExpectRecovery | State::Open, Input::Log(said)) => self.log_said(said, out),
+            (State::ExpectRecovery | State::Open, Input::Log(output)) => {
+                self.log_output(output, out)
+            }
             (State::Open, Input::Prepare { update }) => self.prepare(update, out),
             (State::Open, Input::Commit { number }) => self.commit(number, out),
             (State::Open, Input::Install { snapshot }) => self.ask(Request::Install(snapshot)),

@@ -65,8 +65,8 @@ pub(super) enum Record {
     Synchronised { view: Synchronised },
     /// A cluster formed: updates carry this epoch from here on.
     Epoch { next_epoch: u64 },
-    /// A cluster formed by an administrator's word: the replica as it is, and updates from here on,
-    /// are of this epoch.
+    /// A cluster formed by ForceQuorum: the replica as it is, and updates from here on, are of this
+    /// epoch.
     Forced { epoch: u64 },
 }
 

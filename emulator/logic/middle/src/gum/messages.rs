@@ -104,8 +104,8 @@ pub enum Input {
     /// From membership: the view fact changed. Updates stop until `QuorumHeld`.
     ViewInstalled,
     /// From quorum: the view has quorum (and the local replica is reconciled with the witness):
-    /// synchronise the members. `witness` is the node whose replica was reconciled with the
-    /// witness copy, and its tag now; `forced` if it is an administrator's word that holds.
+    /// synchronise the members. `witness` is the node whose replica was reconciled with the witness
+    /// copy, and its tag now; `forced` if it is a ForceQuorum start that holds.
     QuorumHeld {
         witness: Option<(NodeId, PaxosTag)>,
         forced: bool,
@@ -131,8 +131,8 @@ pub enum Output {
     Commit { number: u64 },
     /// To database.
     Install { snapshot: Snapshot },
-    /// To database: this node leads the forming of the cluster; by an administrator's word if
-    /// there is an epoch for that, which goes before all others.
+    /// To database: this node leads the forming of the cluster; by ForceQuorum if there is an epoch
+    /// for that, which goes before all others.
     BeginEpoch { forced: Option<u64> },
     /// To the facts: whether updates flow and who owns the lock.
     Publish {

@@ -75,7 +75,7 @@ pub struct Gum {
     /// As source: number of the synchronisation.
     number: u64,
     formed: bool,
-    /// The view has quorum by an administrator's word.
+    /// The view has quorum by ForceQuorum.
     forced: bool,
     /// As source: members that are not synchronised yet.
     awaiting: NodeSet,
@@ -116,8 +116,8 @@ impl Gum {
     }
 
     fn arm(&mut self, cx: &Context<'_>) {
-        let patience = cx.facts.settings.generation.defaults().update_reply_timeout;
-        self.timers.set(Timer::Reply, cx.now.mono + patience);
+        let timeout = cx.facts.settings.generation.defaults().update_reply_timeout;
+        self.timers.set(Timer::Reply, cx.now.mono + timeout);
     }
 
     /// Nothing of the old view is answered or sent from here on.

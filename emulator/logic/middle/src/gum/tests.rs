@@ -1,4 +1,4 @@
-//! One order, all or nothing, one lock, whatever order the members' words arrive in.
+//! One order, all or nothing, one lock, whatever order the members' messages arrive in.
 
 use crate::settings::{NodeSettings, ReadWriteMode, Settings};
 use std::collections::{BTreeMap, VecDeque};
@@ -151,11 +151,11 @@ impl Group {
         }
         member.gum.check(&cx);
         for output in out.drain().collect::<Vec<_>>() {
-            self.said(id, output);
+            self.route(id, output);
         }
     }
 
-    fn said(&mut self, id: NodeId, output: Output) {
+    fn route(&mut self, id: NodeId, output: Output) {
         match output {
             Output::Send { to, message } => {
                 for other in to.iter() {

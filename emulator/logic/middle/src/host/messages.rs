@@ -5,7 +5,7 @@ use bottom::security::{Ends, Refusal};
 
 use crate::settings::NodeSettings;
 
-/// What opens a connection; in the product a TCP connection to port 3343.
+/// What opens a connection; in Windows Server a TCP connection to port 3343.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
     /// A node asks to be connected.
@@ -55,12 +55,12 @@ pub enum Message {
 /// What the host manager hears.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// From netft: a life of `peer` is on the network that was not admitted; said with each of its
-    /// heartbeats.
+    /// From netft: an incarnation of `peer` is on the network that was not admitted; said with each
+    /// of its heartbeats.
     Stranger {
         network: NetworkId,
         peer: NodeId,
-        life: Incarnation,
+        incarnation: Incarnation,
     },
     /// From the wire.
     Message {
@@ -68,8 +68,11 @@ pub enum Input {
         from: NodeId,
         message: Message,
     },
-    /// From security: the connection with this life of `peer` is secured.
-    Secured { peer: NodeId, life: Incarnation },
+    /// From security: the connection with this incarnation of `peer` is secured.
+    Secured {
+        peer: NodeId,
+        incarnation: Incarnation,
+    },
     /// From security: `peer` could not prove itself.
     Unproven { peer: NodeId, refusal: Refusal },
 }
@@ -87,9 +90,12 @@ pub enum Output {
     Secure { ends: Ends },
     /// To security: the handshake with this peer has taken too long.
     Abandon { peer: NodeId },
-    /// To netft, second: this life of the peer may have routes. Netft tells membership, third, when
-    /// the first route is up.
-    Admit { peer: NodeId, life: Incarnation },
+    /// To netft, second: this incarnation of the peer may have routes. Netft tells membership,
+    /// third, when the first route is up.
+    Admit {
+        peer: NodeId,
+        incarnation: Incarnation,
+    },
     /// To the facts, then to those that connect: a node that the replica does not know may be one
     /// of the cluster.
     Introduced {

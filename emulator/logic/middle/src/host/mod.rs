@@ -1,11 +1,11 @@
 //! The host manager: who may connect (HM-1 to HM-7; port 3343, handshake time-out with
 //! event 1282, events 1070, 1546, 1547, 1570 and 1571, reference sections 6.1, 6.2 and 9).
 //!
-//! Duty: open a connection to each life of a node that turns up, judge those that others open
-//! (frames, release, cluster name, node name), and hand what is sound to security, then to netft,
-//! which hands it on to membership. Of two nodes the one with the lower number connects, so that
-//! they never connect to each other at the same time (who does is unsourced). What is not secured
-//! within the handshake time-out is dropped.
+//! Duty: open a connection to each incarnation of a node that turns up, validate those that others
+//! open (frames, release, cluster name, node name), and hand what is sound to security, then to
+//! netft, which hands it on to membership. Of two nodes the one with the lower number connects, so
+//! that they never connect to each other at the same time (who does is unsourced). What is not
+//! secured within the handshake time-out is dropped.
 //!
 //! Reads settings. Deliberately not done here: proofs and keys (security), sockets (shell), who
 //! becomes a member (membership).
@@ -39,11 +39,12 @@ const RETRY_AFTER: Duration = Duration::from_millis(900);
 struct Peer {
     /// Where it was last heard.
     network: NetworkId,
-    /// How often this node has asked, or been asked, for a connection between these lives.
+    /// How often this node has asked, or been asked, for a connection between these incarnations.
     attempt: u64,
     /// The ends of those attempts.
     ends: Option<Ends>,
-    /// The life that the connection is with. Only what was proven counts against another claim.
+    /// The incarnation that the connection is with. Only what was proven counts against another
+    /// claim.
     secured: Option<Incarnation>,
     state: State,
 }
@@ -53,7 +54,7 @@ struct Peer {
 enum State {
     /// Nothing: no connection is being made.
     Idle,
-    /// Security's word.
+    /// Security's output.
     ExpectSecured {
         /// When it has taken too long.
         until: Timestamp,
@@ -66,13 +67,13 @@ enum State {
 #[derive(Clone, Debug, Default)]
 pub struct Host {
     peers: BTreeMap<NodeId, Peer>,
-    /// It was said in this life that the cluster does not know this node.
+    /// It was said in this incarnation that the cluster does not know this node.
     disowned: bool,
     /// When the first connection has taken too long; asked for with every heartbeat.
     due: Option<Timestamp>,
-    /// It was said in this life that another node refuses this one.
+    /// It was said in this incarnation that another node refuses this one.
     told: bool,
-    /// Refusals that were said: wishes are repeated every second, and one word is enough.
+    /// Refusals that were said: wishes are repeated every second, and one notice is enough.
     refusals: BTreeMap<NodeId, (Incarnation, ConnectionRefusal)>,
 }
 
@@ -108,13 +109,13 @@ impl Host {
         cx: &Context<'_>,
         network: NetworkId,
         node: NodeId,
-        life: Incarnation,
+        incarnation: Incarnation,
         out: &mut Outbox<Output>,
     ) {
         let me = cx.facts.me;
         let ends = Ends {
             connector: (me, cx.facts.incarnation),
-            acceptor: (node, life),
+            acceptor: (node, incarnation),
         };
         let send = |message| Output::Send {
             network,
@@ -136,7 +137,7 @@ impl Host {
                 }
                 until
             }
-            _ => now + patience(cx),
+            _ => now + timeout(cx),
         };
         if peer.ends != Some(ends) {
             (peer.ends, peer.attempt) = (Some(ends), 0);
@@ -251,20 +252,21 @@ impl Host {
         }
     }
 
-    /// Tells the event log that there is no connection with this life of a peer, once for a reason.
+    /// Tells the event log that there is no connection with this incarnation of a peer, once for a
+    /// reason.
     fn say_refused(
         &mut self,
-        (peer, life): (NodeId, Incarnation),
+        (peer, incarnation): (NodeId, Incarnation),
         reason: ConnectionRefusal,
         out: &mut Outbox<Output>,
     ) {
-        if self.refusals.insert(peer, (life, reason)) != Some((life, reason)) {
+        if self.refusals.insert(peer, (incarnation, reason)) != Some((incarnation, reason)) {
             out.push(refused(peer, reason));
         }
     }
 
     /// A member does not know this node, whichever end it is: it was evicted, or has another name.
-    /// True if this life was meant and is in no cluster.
+    /// True if this incarnation was meant and is in no cluster.
     fn disowned(&mut self, cx: &Context<'_>, ends: Ends, out: &mut Outbox<Output>) -> bool {
         let me = (cx.facts.me, cx.facts.incarnation);
         let is_meant = (ends.connector == me || ends.acceptor == me) && !cx.facts.active;
@@ -303,13 +305,15 @@ impl Host {
         out: &mut Outbox<Output>,
     ) {
         let me = (cx.facts.me, cx.facts.incarnation);
-        // Another life of this node was meant, or the wrong one of the two asks.
+        // Another incarnation of this node was meant, or the wrong one of the two asks.
         if ends.acceptor != me || ends.connector.0 != from || from >= me.0 {
             return;
         }
         let now = cx.now.mono;
         let peer = self.peer(from, network);
-        let older = peer.secured.is_some_and(|life| life > ends.connector.1);
+        let older = peer
+            .secured
+            .is_some_and(|incarnation| incarnation > ends.connector.1);
         if older || (peer.ends == Some(ends) && attempt <= peer.attempt) {
             return;
         }
@@ -319,25 +323,28 @@ impl Host {
         (peer.ends, peer.attempt) = (Some(ends), attempt);
         if peer.state == State::Idle {
             peer.state = State::ExpectSecured {
-                until: now + patience(cx),
+                until: now + timeout(cx),
                 asked: now,
             };
         }
         out.push(Output::Secure { ends });
     }
 
-    fn secured(&mut self, node: NodeId, life: Incarnation, out: &mut Outbox<Output>) {
+    fn secured(&mut self, node: NodeId, incarnation: Incarnation, out: &mut Outbox<Output>) {
         if let Some(peer) = self.peers.get_mut(&node) {
             peer.state = State::Idle;
-            peer.secured = Some(life);
+            peer.secured = Some(incarnation);
         }
         out.push(Output::Notice(Notice::ConnectionSecured { peer: node }));
-        out.push(Output::Admit { peer: node, life });
+        out.push(Output::Admit {
+            peer: node,
+            incarnation,
+        });
     }
 }
 
 /// How long a connection may take to be secured.
-fn patience(cx: &Context<'_>) -> Duration {
+fn timeout(cx: &Context<'_>) -> Duration {
     cx.facts.settings.generation.defaults().handshake_timeout
 }
 
@@ -379,14 +386,14 @@ impl Manager for Host {
             Input::Stranger {
                 network,
                 peer,
-                life,
-            } => self.stranger(cx, network, peer, life, out),
+                incarnation,
+            } => self.stranger(cx, network, peer, incarnation, out),
             Input::Message {
                 network,
                 from,
                 message,
             } => self.message(cx, network, from, message, out),
-            Input::Secured { peer, life } => self.secured(peer, life, out),
+            Input::Secured { peer, incarnation } => self.secured(peer, incarnation, out),
             Input::Unproven { peer, .. } => {
                 out.push(refused(peer, ConnectionRefusal::Unproven));
             }

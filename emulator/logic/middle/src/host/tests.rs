@@ -46,11 +46,11 @@ impl Bench {
         out.drain().collect()
     }
 
-    fn stranger(&mut self, peer: u8, life: u64) -> Vec<Output> {
+    fn stranger(&mut self, peer: u8, incarnation: u64) -> Vec<Output> {
         self.call(Some(Input::Stranger {
             network: LAN,
             peer: node(peer),
-            life: Incarnation(life),
+            incarnation: Incarnation(incarnation),
         }))
     }
 
@@ -63,14 +63,14 @@ impl Bench {
     }
 }
 
-fn ends(life: u64) -> Ends {
+fn ends(incarnation: u64) -> Ends {
     Ends {
-        connector: (node(1), Incarnation(life)),
+        connector: (node(1), Incarnation(incarnation)),
         acceptor: (node(2), Incarnation(1)),
     }
 }
 
-fn connect(life: u64, attempt: u64) -> Message {
+fn connect(incarnation: u64, attempt: u64) -> Message {
     Message::Connect {
         version: VERSION,
         release: Generation::V2022,
@@ -78,22 +78,22 @@ fn connect(life: u64, attempt: u64) -> Message {
         active: false,
         cluster: "CLU1".to_owned(),
         name: "n1".to_owned(),
-        ends: ends(life),
+        ends: ends(incarnation),
         attempt,
     }
 }
 
-fn secures(said: &[Output]) -> bool {
-    said.iter().any(|it| matches!(it, Output::Secure { .. }))
+fn secures(emitted: &[Output]) -> bool {
+    emitted.iter().any(|it| matches!(it, Output::Secure { .. }))
 }
 
 #[test]
-fn the_lower_node_connects_to_a_life_that_turns_up() {
-    let said = Bench::new(1).stranger(2, 1);
-    assert!(secures(&said));
+fn the_lower_node_connects_to_an_incarnation_that_turns_up() {
+    let emitted = Bench::new(1).stranger(2, 1);
+    assert!(secures(&emitted));
     let message = connect(1, 1);
     let (network, to) = (LAN, node(2));
-    assert!(said.contains(&Output::Send {
+    assert!(emitted.contains(&Output::Send {
         network,
         to,
         message
@@ -115,9 +115,9 @@ fn a_wish_is_repeated_once_a_second_and_not_with_every_heartbeat() {
 fn a_sound_connection_goes_to_security_and_once_secured_to_netft() {
     let mut bench = Bench::new(2);
     assert!(secures(&bench.hear(1, connect(1, 1))));
-    let (peer, life) = (node(1), Incarnation(1));
-    let said = bench.call(Some(Input::Secured { peer, life }));
-    assert!(said.contains(&Output::Admit { peer, life }));
+    let (peer, incarnation) = (node(1), Incarnation(1));
+    let emitted = bench.call(Some(Input::Secured { peer, incarnation }));
+    assert!(emitted.contains(&Output::Admit { peer, incarnation }));
     assert_eq!(bench.host.deadline(), None);
 }
 
@@ -127,8 +127,8 @@ fn a_copy_of_a_wish_that_comes_late_is_passed_over() {
     bench.hear(1, connect(1, 1));
     assert_eq!(bench.hear(1, connect(1, 1)), []);
     assert!(secures(&bench.hear(1, connect(1, 2))));
-    let (peer, life) = (node(1), Incarnation(5));
-    bench.call(Some(Input::Secured { peer, life }));
+    let (peer, incarnation) = (node(1), Incarnation(5));
+    bench.call(Some(Input::Secured { peer, incarnation }));
     assert_eq!(
         bench.hear(1, connect(4, 1)),
         [],
@@ -149,9 +149,9 @@ fn another_version_cluster_or_name_is_refused_with_the_reason() {
         {
             change(version, cluster, name);
         }
-        let said = Bench::new(2).hear(1, message);
-        assert!(!secures(&said));
-        said.iter().find_map(|it| match it {
+        let emitted = Bench::new(2).hear(1, message);
+        assert!(!secures(&emitted));
+        emitted.iter().find_map(|it| match it {
             Output::Send {
                 message: Message::Refused { reason, .. },
                 ..
@@ -212,17 +212,17 @@ fn a_node_that_is_refused_says_so_and_once_that_it_cannot_join() {
     });
     let ends = ends.expect("the lower one connects");
     let reason = ConnectionRefusal::NodeName;
-    let said = bench.hear(2, Message::Refused { ends, reason });
+    let emitted = bench.hear(2, Message::Refused { ends, reason });
     let refused = Notice::ConnectionRefused {
         peer: node(2),
         reason,
     };
     assert_eq!(refused.event_id(), Some(1571));
-    assert!(said.contains(&Output::Notice(refused)));
+    assert!(emitted.contains(&Output::Notice(refused)));
     let event = ServiceEvent::JoinFailed;
     assert_eq!(event.id(), 1070);
     let failed = Output::Notice(Notice::OfService { event });
-    assert!(said.contains(&failed));
+    assert!(emitted.contains(&failed));
     let again = bench.hear(2, Message::Refused { ends, reason });
     assert!(!again.contains(&failed));
 }
@@ -245,18 +245,18 @@ fn what_is_not_secured_in_time_is_dropped_and_told() {
     let mut bench = Bench::new(2);
     bench.hear(1, connect(1, 1));
     bench.now = bench.host.deadline().expect("a time-out");
-    let said = bench.call(None);
-    assert!(said.contains(&Output::Abandon { peer: node(1) }));
+    let emitted = bench.call(None);
+    assert!(emitted.contains(&Output::Abandon { peer: node(1) }));
     let late = Notice::HandshakeTimedOut { peer: node(1) };
     assert_eq!(late.event_id(), Some(1282));
-    assert!(said.contains(&Output::Notice(late)));
+    assert!(emitted.contains(&Output::Notice(late)));
     assert_eq!(bench.host.deadline(), None);
 }
 
 #[test]
 fn a_node_that_was_added_meanwhile_introduces_itself_and_is_connected_to() {
     let mut away = Bench::new(1);
-    let asked = |said: &[Output]| {
+    let asked = |emitted: &[Output]| {
         let question = |it: &Output| {
             matches!(
                 it,
@@ -266,7 +266,7 @@ fn a_node_that_was_added_meanwhile_introduces_itself_and_is_connected_to() {
                 }
             )
         };
-        said.iter().any(question)
+        emitted.iter().any(question)
     };
     assert!(asked(&away.stranger(4, 1)));
     let mut added = Bench::new(4);
@@ -274,9 +274,9 @@ fn a_node_that_was_added_meanwhile_introduces_itself_and_is_connected_to() {
     let known = configured(4);
     settings.nodes.insert(node(4), known.clone());
     added.facts.settings = Arc::new(settings);
-    let said = added.hear(1, Message::Unknown);
-    let [Output::Send { message, .. }] = &said[..] else {
-        panic!("{said:?}");
+    let emitted = added.hear(1, Message::Unknown);
+    let [Output::Send { message, .. }] = &emitted[..] else {
+        panic!("{emitted:?}");
     };
     let introduced = Output::Introduced {
         node: node(4),
@@ -304,16 +304,16 @@ fn a_member_takes_nobodys_word_for_who_is_in_the_cluster() {
 fn a_node_cleans_up_only_on_the_word_of_a_newer_database_of_its_own_cluster() {
     let cleans_up = |cluster: &str, sequence| {
         let mut bench = Bench::new(2);
-        Arc::make_mut(&mut bench.facts.settings).secret = Secret::from_words("CLU1");
+        Arc::make_mut(&mut bench.facts.settings).secret = Secret::from_passphrase("CLU1");
         bench.facts.tag.sequence = 5;
         let tag = base::PaxosTag {
             sequence,
             ..bench.facts.tag
         };
         let ends = ends(1);
-        let proof = Secret::from_words(cluster).sign(&(ends, tag));
-        let said = bench.hear(1, Message::NoMember { ends, tag, proof });
-        said.contains(&Output::Evicted)
+        let proof = Secret::from_passphrase(cluster).sign(&(ends, tag));
+        let emitted = bench.hear(1, Message::NoMember { ends, tag, proof });
+        emitted.contains(&Output::Evicted)
     };
     assert!(cleans_up("CLU1", 6));
     assert!(!cleans_up("CLU1", 4), "a member that has missed its return");

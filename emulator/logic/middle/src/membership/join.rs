@@ -91,12 +91,12 @@ impl Membership {
         }
     }
 
-    /// Members that were lost and are in the next view in the same life: communication with them
-    /// was broken and is back (event 1592).
+    /// Members that were lost and are in the next view in the same incarnation: communication with
+    /// them was broken and is back (event 1592).
     pub(super) fn tell_restored(&mut self, view: &View, out: &mut Outbox<Output>) {
-        for (peer, life) in std::mem::take(&mut self.lost) {
+        for (peer, reported) in std::mem::take(&mut self.lost) {
             let report = view.reports.get(&peer);
-            if report.is_some_and(|report| report.active && report.incarnation == life) {
+            if report.is_some_and(|report| report.active && report.incarnation == reported) {
                 out.push(Output::Notice(Notice::ConnectionRestored { peer }));
             }
         }
@@ -163,7 +163,10 @@ impl Membership {
             }
             Message::Quarantined => self.told_of_quarantine(out),
             Message::Ended => out.push(Output::Ended { node: from }),
-            Message::Left { life } => out.push(Output::Left { node: from, life }),
+            Message::Left { incarnation } => out.push(Output::Left {
+                node: from,
+                incarnation,
+            }),
         }
     }
 
@@ -182,8 +185,8 @@ impl Membership {
         }
     }
 
-    /// Whether two active sides have met, of which one descends from a later administrator's word:
-    /// that one stays, and nothing of the two is brought together.
+    /// Whether two active sides have met, of which one descends from a later ForceQuorum: that one
+    /// stays, and nothing of the two is brought together.
     fn met_another_side(
         &mut self,
         cx: &Context<'_>,
@@ -217,7 +220,8 @@ impl Membership {
         {
             return;
         }
-        let outsider = !cx.facts.members().contains(from) || self.is_new_life(cx, from, &gossip);
+        let outsider =
+            !cx.facts.members().contains(from) || self.is_new_incarnation(cx, from, &gossip);
         if self.is_settled(cx) && outsider {
             self.knocked(cx, from, epoch, &gossip, out);
             return;
@@ -230,14 +234,15 @@ impl Membership {
         }
     }
 
-    /// Whether `from` was taken out and this is still the life in which it was. A life that never
-    /// was a member does not end by being left out; after a while it may try once more. Nor does a
-    /// node that is no member keep those out for ever whom it once had to do without.
+    /// Whether `from` was taken out and this is still the incarnation in which it was. An
+    /// incarnation that never was a member does not end by being left out; after a while it may try
+    /// once more. Nor does a node that is no member keep those out for ever whom it once had to do
+    /// without.
     fn keeps_out(&mut self, cx: &Context<'_>, from: NodeId, gossip: &Gossip) -> bool {
-        let Some((life, at)) = self.removed.get(&from).copied() else {
+        let Some((reported, at)) = self.removed.get(&from).copied() else {
             return false;
         };
-        let another = life.is_some_and(|life| life != gossip.incarnation);
+        let another = reported.is_some_and(|reported| reported != gossip.incarnation);
         let again = !(gossip.active && self.active) && is_over(cx, at);
         if another || again {
             self.removed.remove(&from);
@@ -245,8 +250,13 @@ impl Membership {
         !another && !again
     }
 
-    /// Whether `from` is in the view with an earlier life.
-    pub(super) fn is_new_life(&self, cx: &Context<'_>, from: NodeId, gossip: &Gossip) -> bool {
+    /// Whether `from` is in the view with an earlier incarnation.
+    pub(super) fn is_new_incarnation(
+        &self,
+        cx: &Context<'_>,
+        from: NodeId,
+        gossip: &Gossip,
+    ) -> bool {
         let report = cx
             .facts
             .view
@@ -265,8 +275,8 @@ impl Membership {
         let view = cx.facts.view.clone();
         for node in nodes.iter() {
             let report = view.as_ref().and_then(|view| view.reports.get(&node));
-            let life = report.map(|report| report.incarnation);
-            self.removed.insert(node, (life, cx.now.mono));
+            let reported = report.map(|report| report.incarnation);
+            self.removed.insert(node, (reported, cx.now.mono));
         }
         self.open(cx, self.epoch + 1, out);
     }

@@ -14,7 +14,7 @@ pub enum Message {
     Gossip {
         /// The regroup's number; the highest wins.
         epoch: u64,
-        /// The sender's life.
+        /// The sender's incarnation.
         incarnation: Incarnation,
         /// Nodes that the sender has a route to, itself included.
         reachable: NodeSet,
@@ -22,8 +22,7 @@ pub enum Message {
         heard: NodeSet,
         /// The sender is an active member of a cluster.
         active: bool,
-        /// The administrator's word that the sender's replica descends from
-        /// (`PaxosTag::authority`).
+        /// The ForceQuorum start that the sender's replica descends from (`PaxosTag::authority`).
         authority: u64,
         /// The sender was told not to form a cluster and is in none.
         joins_only: bool,
@@ -48,8 +47,8 @@ pub enum Message {
     Quarantined,
     /// The sender was evicted or the cluster goes on without it: its service ends now.
     Ended,
-    /// This life of the sender was stopped in order, and its service ends now.
-    Left { life: Incarnation },
+    /// This incarnation of the sender was stopped gracefully, and its service ends now.
+    Left { incarnation: Incarnation },
 }
 
 /// What membership hears.
@@ -68,7 +67,7 @@ pub enum Input {
     Remove { nodes: NodeSet },
     /// From quorum: the view is one vote short and its decider has the witness arbitrated for.
     Arbitrating,
-    /// From quorum: the view has quorum; by an administrator's word if `forced` says so.
+    /// From quorum: the view has quorum; by ForceQuorum if `forced` says so.
     QuorumHeld { forced: Option<NodeSet> },
     /// From messaging: the multicasts of the old view are repaired, so this node may promise itself
     /// to the view that was named.
@@ -97,15 +96,17 @@ pub enum Output {
     Publish { view: Arc<View> },
     /// To the node: the surviving view excludes this active member, or has gone on without it.
     Excluded,
-    /// To the node: another side of the cluster is active by a later administrator's word than
-    /// this one.
+    /// To the node: another side of the cluster is active by a later ForceQuorum than this one.
     Superseded,
     /// To the node: it is no longer configured.
     Evicted,
     /// To rcm: the service of this node ends.
     Ended { node: NodeId },
-    /// To netft and rcm: the service of this node was stopped in order.
-    Left { node: NodeId, life: Incarnation },
+    /// To netft and rcm: the service of this node was stopped gracefully.
+    Left {
+        node: NodeId,
+        incarnation: Incarnation,
+    },
     /// To resilience: an administrator ends the quarantine of a node that wants to join.
     ClearQuarantine { node: NodeId },
     /// To the event log.
@@ -123,5 +124,5 @@ wire::codec!(enum Message {
     5 = Excluded { view, members, authority },
     6 = Quarantined,
     7 = Ended,
-    8 = Left { life },
+    8 = Left { incarnation },
 });

@@ -3,12 +3,11 @@
 //! Duty: bring all nodes that can all reach each other to one view, in stages. Opening gossips who
 //! reaches whom; closing lets one coordinator propose a view that every member promises itself to;
 //! members that do not answer are pruned by a new round. Promises name the state of each member's
-//! replica, so that whoever opens the view knows what its members bring. Serves MM-1 to
-//! MM-11. The join policy: a node outside a running cluster is taken in by the view's
-//! leader once it reaches every member; an active node that the surviving view leaves out is told
-//! and must rejoin. A node that was told not to form waits for a cluster to join; of two active
-//! sides the one that descends from the later administrator's word stays, the other one ends
-//! (reference section 4.3).
+//! replica, so that whoever opens the view knows what its members bring. Serves MM-1 to MM-11. The
+//! join policy: a node outside a running cluster is taken in by the view's leader once it reaches
+//! every member; an active node that the surviving view leaves out is told and must rejoin. A node
+//! that was told not to form waits for a cluster to join; of two active sides the one that descends
+//! from the later ForceQuorum stays, the other one ends (reference section 4.3).
 //!
 //! Publishes the view. Deliberately not done here: votes (quorum), bringing replicas together
 //! (gum), whom to quarantine (resilience).
@@ -91,14 +90,14 @@ pub struct Membership {
     uninstalled: NodeSet,
     /// Nodes outside the view that were heard of and not known to be joining.
     strangers: NodeSet,
-    /// Members that were lost since the last view, with the life that they had in it.
+    /// Members that were lost since the last view, with the incarnation that they had in it.
     lost: BTreeMap<NodeId, base::Incarnation>,
-    /// Nodes taken out because they did not answer, with the life in which they were and when; see
-    /// `keeps_out`.
+    /// Nodes taken out because they did not answer, with the incarnation in which they were and
+    /// when; see `keeps_out`.
     removed: BTreeMap<NodeId, (Option<base::Incarnation>, Timestamp)>,
-    /// Quarantined nodes that were turned away, with the life in which they were.
+    /// Quarantined nodes that were turned away, with the incarnation in which they were.
     turned_away: BTreeMap<NodeId, base::Incarnation>,
-    /// This node was turned away in this life.
+    /// This node was turned away in this incarnation.
     quarantined: bool,
     active: bool,
     /// The epoch of the last view that opened with this node; 0 before the first.
@@ -109,17 +108,17 @@ pub struct Membership {
     lost_at: Option<Timestamp>,
     /// When the opening stage ends at the latest.
     opening_ends: Timestamp,
-    /// When this life began to look for others.
+    /// When this incarnation began to look for others.
     started: Timestamp,
     /// Until when it waits for a sponsor before it forms a cluster.
     sponsors_due: Option<Timestamp>,
-    /// The administrator's word that the cluster this node is active in rests on.
+    /// The ForceQuorum start that the cluster this node is active in rests on.
     forced: Option<NodeSet>,
     timers: Timers<Timer, { Timer::COUNT }>,
 }
 
 impl Membership {
-    /// Whether this node has been in an open view in this life.
+    /// Whether this node has been in an open view in this incarnation.
     #[must_use]
     pub fn is_active(&self) -> bool {
         self.active
@@ -185,7 +184,7 @@ impl Membership {
     }
 }
 
-/// Tells of the members that a new view lacks and that went without a word.
+/// Tells of the members that a new view lacks and that went silently.
 fn tell_removed(cx: &Context<'_>, gone: NodeSet, out: &mut Outbox<Output>) {
     let defaults = cx.facts.settings.generation.defaults();
     for node in gone.iter().filter(|node| !has_left(cx, *node)) {
@@ -226,7 +225,7 @@ impl Manager for Membership {
             Input::Remove { nodes } if nodes.contains(cx.facts.me) => out.push(Output::Excluded),
             Input::Remove { nodes } => self.remove(cx, nodes, out),
             Input::Arbitrating => self.allow_arbitration(cx),
-            // Of a view that this node has left already, the word comes too late.
+            // Of a view that this node has left already, the message comes too late.
             Input::QuorumHeld { forced } if self.state == State::Stable => {
                 self.timers.clear(Timer::Undecided);
                 self.forced = forced;

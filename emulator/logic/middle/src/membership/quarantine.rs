@@ -45,7 +45,7 @@ impl Membership {
         let settings = &cx.facts.settings;
         let has_restarted = |node: &NodeId| {
             let gossip = self.gossip.get(node);
-            gossip.is_some_and(|it| !it.active && self.is_new_life(cx, *node, it))
+            gossip.is_some_and(|it| !it.active && self.is_new_incarnation(cx, *node, it))
         };
         let others = members.difference(members.iter().filter(has_restarted).collect());
         let quarantines = self.active && settings.resiliency.quarantine_threshold > 0;

@@ -145,9 +145,9 @@ impl Membership {
         }
     }
 
-    /// Whether this node may not take part in forming a cluster: by an administrator's word, or
-    /// because it was only added to one and hears nobody who has been in it. A node that it does
-    /// not know was evicted before, and has not heard of that.
+    /// Whether this node may not take part in forming a cluster: by ForceQuorum, or because it was
+    /// only added to one and hears nobody who has been in it. A node that it does not know was
+    /// evicted before, and has not heard of that.
     fn joins_only(&self, cx: &Context<'_>) -> bool {
         let is_newcomer = cx.facts.synchronised == Synchronised::default()
             && NodeSettings::is_newcomer(&cx.facts.hive, cx.facts.me);
@@ -175,8 +175,8 @@ impl Membership {
         let knew = self.has_heard_all(cx);
         let message = self.own_gossip(cx);
         self.assess(cx, out);
-        // The others wait for this very word, and the next tick is far away. Where the stage lasts
-        // its time anyhow, as while nodes start one after the other, a tick is soon enough.
+        // The others wait for this very message, and the next tick is far away. Where the stage
+        // lasts its time anyhow, as while nodes start one after the other, a tick is soon enough.
         let is_news = !knew && self.state == State::ExpectGossip && self.has_heard_all(cx);
         if is_news && self.may_end_early(cx) {
             let to = clique::component(cx.facts.me, &self.gossip).without(cx.facts.me);

@@ -7,7 +7,7 @@ use super::{Membership, Output, Timer};
 use crate::Context;
 
 impl Membership {
-    /// This life begins. One that an administrator has told to form waits for nobody.
+    /// This incarnation begins. One that an administrator has told to form waits for nobody.
     pub(super) fn ask_sponsors(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let settings = &cx.facts.settings;
         let nodes = self.configured.without(cx.facts.me);

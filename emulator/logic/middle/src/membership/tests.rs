@@ -144,11 +144,11 @@ impl Mesh {
             None => member.membership.expire(&mut cx, &mut out),
         }
         for output in out.drain() {
-            self.said(id, output);
+            self.route(id, output);
         }
     }
 
-    fn said(&mut self, id: NodeId, output: Output) {
+    fn route(&mut self, id: NodeId, output: Output) {
         let member = self.members.get_mut(&id).expect("a member");
         match output {
             Output::Send { to, message } => {
@@ -404,7 +404,7 @@ fn cuts_and_losses_never_give_one_view_two_member_sets_and_calm_ends_in_one_view
             mesh.isolate(inside);
             let pause = mesh.rng.between(50, 4_000);
             mesh.run(Duration::from_millis(pause));
-            // An excluded node starts a new life, as the service control manager sees to.
+            // An excluded node starts a new incarnation, as the service control manager sees to.
             for number in 1..=5 {
                 mesh.restart_if_excluded(node(number));
             }
@@ -428,17 +428,17 @@ fn cuts_and_losses_never_give_one_view_two_member_sets_and_calm_ends_in_one_view
 }
 
 impl Mesh {
-    /// Starts a new life of a node that was left out, or that is active without a majority.
+    /// Starts a new incarnation of a node that was left out, or that is active without a majority.
     fn restart_if_excluded(&mut self, id: NodeId) {
         let member = self.members.get_mut(&id).expect("a member");
         let stuck = member.membership.is_active() && !member.facts.ready;
         if !member.excluded && !stuck {
             return;
         }
-        let life = Incarnation(member.facts.incarnation.0 + 1);
+        let incarnation = Incarnation(member.facts.incarnation.0 + 1);
         let count = u8::try_from(member.facts.settings.nodes.len()).expect("few nodes");
         member.facts = Facts {
-            incarnation: life,
+            incarnation,
             ..facts(id, count)
         };
         member.membership = Membership::default();

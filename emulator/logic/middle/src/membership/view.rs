@@ -11,9 +11,9 @@ use base::{Incarnation, NodeId, NodeSet, PaxosTag, UpdateKey, ViewId};
 /// What a member told of itself when it agreed to a view.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberReport {
-    /// Which life of the node this is.
+    /// Which incarnation of the node this is.
     pub incarnation: Incarnation,
-    /// It was an active member of a quorate view in this life; its replica is the truth.
+    /// It was an active member of a quorate view in this incarnation; its replica is the truth.
     pub active: bool,
     /// Tag of its committed replica.
     pub tag: PaxosTag,
@@ -25,9 +25,9 @@ pub struct MemberReport {
     pub synchronised: Synchronised,
     /// It holds the reservation of the witness disk or the lock on the witness share.
     pub holds_witness: bool,
-    /// An administrator's word stands for the votes that this member lacks: it was started to form
-    /// a cluster by force, or it is active in one that has not got enough votes since. The nodes
-    /// that 2003 counts the majority among.
+    /// A ForceQuorum start stands for the votes that this member lacks: it was started to form a
+    /// cluster by force, or it is active in one that has not got enough votes since. The nodes that
+    /// 2003 counts the majority among.
     pub forced: Option<NodeSet>,
     /// How long nothing has come from each node that it cannot reach; since its own start, if it
     /// never heard that node. A node that was evicted is listed for as long as it may still run.
@@ -185,8 +185,8 @@ impl View {
     }
 
     /// The member whose replica the others are brought to: active before not, then one that is to
-    /// form the cluster by an administrator's word, newest standing, lowest number. `fresh`
-    /// replaces what one member reported.
+    /// form the cluster by ForceQuorum, newest standing, lowest number. `fresh` replaces what one
+    /// member reported.
     #[must_use]
     pub fn source(&self, fresh: Option<(NodeId, Standing)>) -> NodeId {
         let rank = |(node, report): &(&NodeId, &MemberReport)| {
@@ -219,16 +219,16 @@ impl View {
             .collect()
     }
 
-    /// The nodes whose administrator's word lets the view go on without enough votes, by its
-    /// members; none without such a word. A node that was told to form by force and has found a
-    /// cluster simply joins it.
+    /// The nodes whose ForceQuorum lets the view go on without enough votes, by its members; none
+    /// without ForceQuorum. A node that was told to form by force and has found a cluster simply
+    /// joins it.
     #[must_use]
     pub fn forced(&self) -> Option<NodeSet> {
         let forming = self.active().is_empty();
         let speaks = |report: &&MemberReport| report.active != forming;
-        let words = self.reports.values().filter(speaks);
-        let words = words.filter_map(|report| report.forced);
-        words.reduce(NodeSet::union)
+        let forced_reports = self.reports.values().filter(speaks);
+        let forced_reports = forced_reports.filter_map(|report| report.forced);
+        forced_reports.reduce(NodeSet::union)
     }
 
     /// The node that speaks for the view: the lowest active member, or the lowest member while

@@ -2,7 +2,7 @@
 //!
 //! Duty: tell the others what was received in the view that ends, learn what they received, and
 //! find out who has to send what to whom. Of several nodes that have a multicast the lowest sends
-//! it. Deliberately not done here: judging who goes along (membership).
+//! it. Deliberately not done here: assessing who goes along (membership).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ pub(super) struct Repair {
     pub(super) next: ViewId,
     /// Its members.
     pub(super) members: NodeSet,
-    /// The members that may still be in this node's view: without their word it does not end.
+    /// The members that may still be in this node's view: without their report it does not end.
     pub(super) awaited: NodeSet,
     /// What the others told.
     pub(super) reports: BTreeMap<NodeId, RepairReport>,
@@ -142,7 +142,7 @@ impl<P> Messaging<P> {
     }
 
     /// Another node tells where it stands. It may be ahead of the proposal that this node waits
-    /// for, so its word is kept.
+    /// for, so its report is kept.
     pub(super) fn reported(
         &mut self,
         cx: &Context<'_>,

@@ -2,7 +2,7 @@
 //! global updates (OM-1 to OM-6).
 //!
 //! Duty: apply the volatile part of each committed update and publish the tables, so that anybody
-//! can ask who owns what; the router asks before it hands messaging a word about an object.
+//! can ask who owns what; the router asks before it hands messaging a message about an object.
 //! Publishes the object table. Deliberately not done here: what is persistent (database).
 
 mod owner;

@@ -33,8 +33,12 @@ pub enum StateChange {
     },
     /// The node was paused or resumed.
     NodePaused { node: NodeId, paused: bool },
-    /// This life of the node is stopping in order: its vote goes to the others before it does.
-    NodeLeaving { node: NodeId, life: Incarnation },
+    /// This incarnation of the node is stopping gracefully: its vote goes to the others before it
+    /// does.
+    NodeLeaving {
+        node: NodeId,
+        incarnation: Incarnation,
+    },
     /// A move of the group waits until this node, or with none the best one, can take it.
     MoveQueued { group: GroupId, to: Option<NodeId> },
     /// The group's next owner, named in the same update, gets it by rules of its own: it goes back
@@ -122,7 +126,7 @@ pub struct ObjectTable {
     pub resources: ResourceRows,
     /// Nodes that take no new groups.
     pub paused: NodeSet,
-    /// Lives of members that are stopping in order.
+    /// Incarnations of members that are stopping gracefully.
     pub leaving: BTreeMap<NodeId, Incarnation>,
     /// Moves that wait for their target.
     pub queued: BTreeMap<GroupId, Option<NodeId>>,
@@ -211,8 +215,8 @@ impl ObjectTable {
                 self.requests.push(*request);
             }
             StateChange::NodeStanding { node, standing } => self.stand(*node, *standing),
-            StateChange::NodeLeaving { node, life } => {
-                self.leaving.insert(*node, *life);
+            StateChange::NodeLeaving { node, incarnation } => {
+                self.leaving.insert(*node, *incarnation);
             }
             StateChange::NodePaused { node, paused: true } => self.paused.insert(*node),
             StateChange::NodePaused {
@@ -266,7 +270,7 @@ wire::codec!(enum StateChange {
     2 = NodePaused { node, paused },
     3 = GroupFailovers { group, count },
     4 = Interface { node, network, row },
-    20 = NodeLeaving { node, life },
+    20 = NodeLeaving { node, incarnation },
     21 = Barrier,
     22 = MoveQueued { group, to },
     23 = MoveUnqueued { group },

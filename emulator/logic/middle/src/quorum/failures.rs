@@ -2,7 +2,7 @@
 //! section 9: events 1092, 1562, 1564, 1568, 1573, 1652 and 1653).
 //!
 //! When Windows gives up is unsourced. Here a node says so when it has waited for as long as an
-//! arbitration may take, once in each life, and goes on looking for a cluster.
+//! arbitration may take, once in each incarnation, and goes on looking for a cluster.
 
 use base::{NodeSet, Notice, Outbox, ServiceEvent, WitnessVerdict};
 
@@ -11,7 +11,7 @@ use crate::Context;
 use crate::settings::Witness;
 
 impl Quorum {
-    /// Says something of this service once in its life.
+    /// Says something of this service once in its incarnation.
     fn tell_once(&mut self, event: ServiceEvent, out: &mut Outbox<Output>) {
         if self.failures.insert(event) {
             out.push(Output::Notice(Notice::OfService { event }));

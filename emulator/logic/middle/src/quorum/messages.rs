@@ -48,7 +48,7 @@ pub enum Input {
     SettingsChanged,
     /// From database: an update was applied, and all facts show it.
     Applied,
-    /// From rcm: this node stops in order and runs nothing any more. Answered by `Left`, once its
+    /// From rcm: this node stops gracefully and runs nothing any more. Answered by `Left`, once its
     /// vote is with the others where votes are dynamic.
     Leave,
     /// From gum: the lock that was claimed is here. Answered by `Propose`.

@@ -102,9 +102,9 @@ pub struct Quorum {
     stale: bool,
     /// This node is stopping.
     leaving: bool,
-    /// What was said in this life of forming that failed.
+    /// What was said in this incarnation of forming that failed.
     failures: BTreeSet<ServiceEvent>,
-    /// The members of the last view, with their lives.
+    /// The members of the last view, with their incarnations.
     members: BTreeMap<NodeId, Incarnation>,
     /// Until when a member that was lost may challenge the quorum disk.
     contested_until: Timestamp,

@@ -328,22 +328,22 @@ fn a_decider_that_waits_for_the_witness_counts_again_when_the_votes_change() {
     facts.view = Some(view(5, nodes(&[1])).into());
     let mut quorum = Quorum::default();
     tell(&mut quorum, &facts, Input::SettingsChanged);
-    let said = tell(&mut quorum, &facts, Input::ViewInstalled);
+    let emitted = tell(&mut quorum, &facts, Input::ViewInstalled);
     let asks = |it: &Output| {
         let message = |message: &Message| matches!(message, Message::Arbitrate { .. });
         matches!(it, Output::Send { message: it, .. } if message(it))
     };
-    assert!(said.iter().any(asks));
+    assert!(emitted.iter().any(asks));
     let other = known.nodes.get_mut(&node(2)).expect("a node");
     other.dynamic_weight = 0;
     known.witness_dynamic_weight = 0;
     facts.settings = known.into();
-    let said = tell(&mut quorum, &facts, Input::SettingsChanged);
+    let emitted = tell(&mut quorum, &facts, Input::SettingsChanged);
     let holds = |it: &Output| {
         let message = |message: &Message| matches!(message, Message::Decision { held: true, .. });
         matches!(it, Output::Send { message: it, .. } if message(it))
     };
-    assert!(said.iter().any(holds), "{said:?}");
+    assert!(emitted.iter().any(holds), "{emitted:?}");
 }
 
 /// The other member has taken the change over sooner and has the new witness already.
@@ -370,8 +370,8 @@ fn who_holds_a_witness_is_known_although_the_change_to_it_comes_later() {
         tell(&mut quorum, &facts, Input::Message { from, message });
     }
     facts.settings = settings(2, QuorumModel::DiskOnly, Witness::Disk(DiskId(0))).into();
-    let said = tell(&mut quorum, &facts, Input::SettingsChanged);
-    let state = said.iter().rev().find_map(|it| match it {
+    let emitted = tell(&mut quorum, &facts, Input::SettingsChanged);
+    let state = emitted.iter().rev().find_map(|it| match it {
         Output::Publish { state, .. } => Some(*state),
         _ => None,
     });
@@ -403,8 +403,8 @@ fn who_holds_the_witness_is_still_known_when_a_view_is_counted_anew() {
     });
     let message = decision(true);
     tell(&mut quorum, &facts, Input::Message { from, message });
-    let said = tell(&mut quorum, &facts, Input::SettingsChanged);
-    let state = said.iter().rev().find_map(|it| match it {
+    let emitted = tell(&mut quorum, &facts, Input::SettingsChanged);
+    let state = emitted.iter().rev().find_map(|it| match it {
         Output::Publish { state, .. } => Some(*state),
         _ => None,
     });
@@ -439,9 +439,9 @@ fn a_holder_does_not_try_the_witness_again_when_more_than_its_vote_is_missing() 
         tell(&mut quorum, &facts, Input::Message { from, message });
         facts.settings = of(count_after).into();
         tell(&mut quorum, &facts, Input::SettingsChanged);
-        let said = witness(&mut quorum, &mut facts, Event::Failed);
-        let asks = said.iter().any(acquires);
-        assert_eq!(asks, tries, "{said:?}");
+        let emitted = witness(&mut quorum, &mut facts, Event::Failed);
+        let asks = emitted.iter().any(acquires);
+        assert_eq!(asks, tries, "{emitted:?}");
     }
 }
 
@@ -464,10 +464,10 @@ fn a_quorum_disk_that_is_lost_is_tried_by_the_others_before_all_services_end() {
     };
     let from = node(1);
     tell(&mut quorum, &facts, Input::Message { from, message });
-    let said = witness(&mut quorum, &mut facts, Event::Failed);
-    assert!(said.iter().any(acquires), "tries itself first");
+    let emitted = witness(&mut quorum, &mut facts, Event::Failed);
+    assert!(emitted.iter().any(acquires), "tries itself first");
     let unreachable = true;
-    let said = witness(&mut quorum, &mut facts, Event::NotAcquired { unreachable });
+    let emitted = witness(&mut quorum, &mut facts, Event::NotAcquired { unreachable });
     let asks = |it: &Output| {
         let asked =
             |it: &Message| matches!(it, Message::Arbitrate { arbiter, .. } if *arbiter == node(2));
@@ -477,8 +477,11 @@ fn a_quorum_disk_that_is_lost_is_tried_by_the_others_before_all_services_end() {
         let decided = |it: &Message| matches!(it, Message::Decision { held: false, .. });
         matches!(it, Output::Send { message, .. } if decided(message))
     };
-    assert!(said.iter().any(asks) && !said.iter().any(ends), "{said:?}");
+    assert!(
+        emitted.iter().any(asks) && !emitted.iter().any(ends),
+        "{emitted:?}"
+    );
     let (from, message) = (node(2), Message::WitnessLost);
-    let said = tell(&mut quorum, &facts, Input::Message { from, message });
-    assert!(said.iter().any(ends), "{said:?}");
+    let emitted = tell(&mut quorum, &facts, Input::Message { from, message });
+    assert!(emitted.iter().any(ends), "{emitted:?}");
 }

@@ -55,9 +55,12 @@ impl Quorum {
 
     /// An unannounced stop logs event 1135, and counts as unplanned from 2016 on.
     fn hand_over(&self, cx: &Context<'_>, rng: &mut Rng) -> Vec<Change> {
-        let (node, life) = (cx.facts.me, cx.facts.incarnation);
+        let (node, incarnation) = (cx.facts.me, cx.facts.incarnation);
         let mut changes = self.votes_for(cx, Self::staying(cx).without(node), rng);
-        changes.push(Change::State(StateChange::NodeLeaving { node, life }));
+        changes.push(Change::State(StateChange::NodeLeaving {
+            node,
+            incarnation,
+        }));
         changes
     }
 

@@ -6,8 +6,8 @@
 //! vote; an odd number silences the witness. A witness that failed or is offline counts as none.
 //! With one that works the total stays at three at least: the last node and the witness are two of
 //! them (section 13). 2012 only takes the votes of lost nodes. Which node loses its vote where
-//! LowerQuorumPriorityNodeID is unset is random in the product, but none of PreferredSite as long
-//! as there are others (2016 and later); here a node without a vote stays the one.
+//! LowerQuorumPriorityNodeID is unset is random in Windows Server, but none of PreferredSite as
+//! long as there are others (2016 and later); here a node without a vote stays the one.
 
 use base::{NodeId, NodeSet, QuorumModel, Rng};
 

@@ -48,7 +48,8 @@ base::timers! {
 /// The manager's state.
 #[derive(Clone, Debug, Default)]
 pub struct Resilience {
-    /// Lives of the members of the last view that was open here, less those that have left since.
+    /// Incarnations of the members of the last view that was open here, less those that have left
+    /// since.
     known: BTreeMap<NodeId, Incarnation>,
     /// When each node left without having been asked to, oldest first.
     departures: BTreeMap<NodeId, VecDeque<Timestamp>>,
@@ -77,7 +78,7 @@ impl Resilience {
         let leaving = &cx.facts.objects.leaving;
         let lost = left
             .iter()
-            .filter(|(node, life)| leaving.get(node) != Some(*life));
+            .filter(|(node, incarnation)| leaving.get(node) != Some(*incarnation));
         for (node, _) in lost {
             let node = *node;
             self.departed(cx, node);
@@ -107,8 +108,8 @@ impl Resilience {
 
     fn opened(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let view = cx.facts.view.as_ref();
-        let lives = view.iter().flat_map(|view| &view.reports);
-        self.known = lives
+        let incarnations = view.iter().flat_map(|view| &view.reports);
+        self.known = incarnations
             .map(|(node, report)| (*node, report.incarnation))
             .collect();
         // Who is back is not isolated any more.
@@ -136,8 +137,8 @@ impl Resilience {
             if was != is {
                 self.adopt(cx, node, was, is);
                 let told = cx.facts.active;
-                let words = notices(node, was, is).into_iter().filter(|_| told);
-                words.for_each(|notice| out.push(Output::Notice(notice)));
+                let changes = notices(node, was, is).into_iter().filter(|_| told);
+                changes.for_each(|notice| out.push(Output::Notice(notice)));
             }
         }
         self.publish(out);

@@ -61,13 +61,13 @@ impl Rig {
             }
             manager.check(cx);
         });
-        let said: Vec<Output> = out.drain().collect();
-        for output in &said {
+        let emitted: Vec<Output> = out.drain().collect();
+        for output in &emitted {
             if let Output::Publish { isolated } = output {
                 self.facts.isolated = isolated.clone();
             }
         }
-        said
+        emitted
     }
 
     /// These members form the next view, which opens; the leader's proposals are carried out.
@@ -80,13 +80,13 @@ impl Rig {
         }
         self.facts.view = Some(Arc::new(next));
         self.call(Some(Input::ViewInstalled));
-        let said = self.call(Some(Input::Opened));
-        self.carry_out(said)
+        let emitted = self.call(Some(Input::Opened));
+        self.carry_out(emitted)
     }
 
-    fn carry_out(&mut self, said: Vec<Output>) -> Vec<Notice> {
+    fn carry_out(&mut self, emitted: Vec<Output>) -> Vec<Notice> {
         let mut noticed = Vec::new();
-        for output in said {
+        for output in emitted {
             match output {
                 Output::Publish { .. } => {}
                 Output::Notice(notice) => noticed.push(notice),
@@ -98,10 +98,10 @@ impl Rig {
                         };
                         objects.apply(change);
                     }
-                    let said = self.call(Some(Input::ObjectsChanged));
-                    noticed.extend(self.carry_out(said));
-                    let said = self.call(Some(Input::Done));
-                    noticed.extend(self.carry_out(said));
+                    let emitted = self.call(Some(Input::ObjectsChanged));
+                    noticed.extend(self.carry_out(emitted));
+                    let emitted = self.call(Some(Input::Done));
+                    noticed.extend(self.carry_out(emitted));
                 }
             }
         }
@@ -114,8 +114,8 @@ impl Rig {
         let mut noticed = Vec::new();
         while let Some(at) = self.manager.deadline().filter(|at| *at <= until) {
             self.now = at;
-            let said = self.call(None);
-            noticed.extend(self.carry_out(said));
+            let emitted = self.call(None);
+            noticed.extend(self.carry_out(emitted));
         }
         self.now = until;
         noticed
@@ -184,10 +184,10 @@ fn who_says_that_it_leaves_is_not_counted() {
     let mut rig = Rig::of(3);
     for _ in 0..4 {
         let objects = Arc::make_mut(&mut rig.facts.objects);
-        let life = base::Incarnation(1);
+        let incarnation = base::Incarnation(1);
         objects.apply(&StateChange::NodeLeaving {
             node: node(3),
-            life,
+            incarnation,
         });
         rig.call(Some(Input::ObjectsChanged));
         assert_eq!(rig.departs(3, &[1, 2, 3]), []);
@@ -219,8 +219,8 @@ fn an_administrator_ends_a_quarantine() {
         rig.departs(3, &[1, 2, 3]);
     }
     assert_eq!(rig.standing(3), NodeStanding::Quarantined);
-    let said = rig.call(Some(Input::Clear { node: node(3) }));
-    rig.carry_out(said);
+    let emitted = rig.call(Some(Input::Clear { node: node(3) }));
+    rig.carry_out(emitted);
     assert_eq!(rig.standing(3), NodeStanding::Normal);
 }
 

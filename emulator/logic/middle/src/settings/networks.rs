@@ -28,8 +28,8 @@ impl NetworkRole {
         }
     }
 
-    /// What the product calls an automatic metric: networks of the cluster alone are preferred over
-    /// those that clients use (reference section 6.1). The numbers themselves are unsourced.
+    /// What Windows Server calls an automatic metric: networks of the cluster alone are preferred
+    /// over those that clients use (reference section 6.1). The numbers themselves are unsourced.
     #[must_use]
     pub fn automatic_metric(self, network: NetworkId) -> u32 {
         let base = match self {

@@ -16,14 +16,14 @@ pub struct Regroup {
     pub opening: Duration,
     /// ClusSvcRegroupStageTimeout: how long they wait for proposal, promises and view.
     pub stage: Duration,
-    /// A service that has decided to end is gone after this, and its resources with it. The
-    /// product documents no such time: a setting, never asserted.
+    /// A service that has decided to end is gone after this, and its resources with it. Windows
+    /// Server documents no such time: a setting, never asserted.
     pub halt: Duration,
-    /// A regroup that lost a member ends as soon as all have answered. The product takes ticks.
+    /// A regroup that lost a member ends as soon as all have answered. Windows Server takes ticks.
     pub early: bool,
 }
 
-/// In the database, beside the product's own values.
+/// In the database, beside Windows Server's own values.
 const HALT: &str = "ServiceHaltInMilliseconds";
 const EARLY: &str = "RegroupEndsEarly";
 
@@ -53,9 +53,9 @@ impl Regroup {
         in_proportion.min(self.opening.saturating_sub(self.tick * 2))
     }
 
-    /// How much longer than one opening stage an active node may be without quorum: a few ticks,
-    /// so that proposal, promise, installation and decision may each be lost once or late; one
-    /// second at the product's tick. The wait before unfenced groups start allows for it.
+    /// How much longer than one opening stage an active node may be without quorum: a few ticks, so
+    /// that proposal, promise, installation and decision may each be lost once or late; one second
+    /// at Windows Server's tick. The wait before unfenced groups start allows for it.
     #[must_use]
     pub fn undecided_slack(self) -> Duration {
         self.tick * 10 / 3
@@ -121,8 +121,8 @@ impl Regroup {
     }
 }
 
-/// The product's own values with their bounds (2008 and later; 2003 has what the generation's table
-/// says).
+/// Windows Server's own values with their bounds (2008 and later; 2003 has what the generation's
+/// table says).
 const PRODUCT: [(&str, u32, u32); 3] = [
     ("ClusSvcRegroupTickInMilliseconds", 50, 1_000),
     ("ClusSvcRegroupOpeningTimeout", 1, 20),

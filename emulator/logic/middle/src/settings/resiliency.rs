@@ -1,4 +1,4 @@
-//! How patient the cluster is with a node that it loses (2016 and later; reference section 6.3).
+//! How long the cluster waits for a node that it loses (2016 and later; reference section 6.3).
 
 use std::time::Duration;
 

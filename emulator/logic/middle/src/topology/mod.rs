@@ -1,13 +1,13 @@
 //! The topology manager: networks and interfaces of the cluster (TM-1 to TM-7;
 //! reference sections 1.3, 6.1 and 9).
 //!
-//! Duty: tell netft whom to watch over which network and how patiently; hear from it which routes
-//! work; let all nodes know what each sees of its own interfaces, by global updates and only where
-//! something is wrong, so that every node works out the same states; and pass on to resource
+//! Duty: tell netft whom to watch over which network and with which thresholds; hear from it which
+//! routes work; let all nodes know what each sees of its own interfaces, by global updates and only
+//! where something is wrong, so that every node works out the same states; and pass on to resource
 //! control when an interface fails here, which is what an IP Address resource's health rests on.
 //!
 //! Reads settings, view, object table and `ready`. Deliberately not done here: asking failed routes
-//! again (netft never stops), choosing among working routes (netft, by metric), judging
+//! again (netft never stops), choosing among working routes (netft, by metric), validating
 //! administrators' requests for roles and metrics (resource control takes them in).
 
 mod messages;
@@ -204,7 +204,7 @@ impl Topology {
 
     /// All have agreed on the state of an interface of this node, which may have a link and have
     /// failed. It says nothing if what they know of the link (`linked`) is out of date.
-    fn judged(
+    fn note_state(
         &mut self,
         network: NetworkId,
         (linked, state): (bool, InterfaceState),
@@ -333,7 +333,7 @@ impl Topology {
                 let state = segment.interface(node);
                 if node == cx.facts.me {
                     let row = cx.facts.objects.interface(node, network);
-                    self.judged(network, (row.linked, state), out);
+                    self.note_state(network, (row.linked, state), out);
                 }
                 let known = self.states.insert((node, network), state);
                 if known.unwrap_or(InterfaceState::Up) != state {

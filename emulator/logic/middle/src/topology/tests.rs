@@ -104,9 +104,9 @@ impl Bench {
     }
 
     /// Carries a proposal out.
-    fn commit(&mut self, said: &[Output]) -> Vec<Output> {
+    fn commit(&mut self, emitted: &[Output]) -> Vec<Output> {
         let mut objects = (*self.facts.objects).clone();
-        for output in said {
+        for output in emitted {
             let Output::Propose { changes } = output else {
                 continue;
             };
@@ -123,16 +123,18 @@ impl Bench {
     }
 }
 
-fn proposes(said: &[Output]) -> bool {
-    said.iter().any(|it| matches!(it, Output::Propose { .. }))
+fn proposes(emitted: &[Output]) -> bool {
+    emitted
+        .iter()
+        .any(|it| matches!(it, Output::Propose { .. }))
 }
 
 #[test]
 fn netft_hears_whom_to_watch_over_the_networks_that_the_cluster_uses() {
     let mut bench = Bench::new();
-    let said = bench.tell(Input::SettingsChanged);
-    let [Output::Configure { peers, networks }] = said.as_slice() else {
-        panic!("{said:?}");
+    let emitted = bench.tell(Input::SettingsChanged);
+    let [Output::Configure { peers, networks }] = emitted.as_slice() else {
+        panic!("{emitted:?}");
     };
     assert_eq!((peers.len(), networks.len()), (4, 1));
     assert_eq!((networks[0].metric, networks[0].nodes.len()), (5, 4));
@@ -151,12 +153,12 @@ fn where_nothing_is_wrong_nothing_is_proposed() {
 fn an_interface_without_a_link_fails_here_and_for_all_at_once() {
     let mut bench = Bench::new();
     let (network, up) = (LAN, false);
-    let said = bench.tell(Input::Interface { network, up });
+    let emitted = bench.tell(Input::Interface { network, up });
     let event = ServiceEvent::ConnectivityLost;
     let lost = Output::Notice(Notice::OfService { event });
-    assert_eq!(said[0], Output::Interface { network, up });
-    assert!(proposes(&said) && said.contains(&lost));
-    let told = bench.commit(&said);
+    assert_eq!(emitted[0], Output::Interface { network, up });
+    assert!(proposes(&emitted) && emitted.contains(&lost));
+    let told = bench.commit(&emitted);
     let failed = Notice::InterfaceState {
         node: node(1),
         network: LAN,
@@ -169,22 +171,22 @@ fn an_interface_without_a_link_fails_here_and_for_all_at_once() {
         "the network itself still works"
     );
     bench.tell(Input::Interface { network, up: true });
-    let said = bench.expire();
-    assert!(proposes(&said), "that it works again is told as well");
+    let emitted = bench.expire();
+    assert!(proposes(&emitted), "that it works again is told as well");
 }
 
 #[test]
 fn an_interface_with_its_link_back_works_here_at_once_and_for_all_once_its_routes_are_up() {
     let mut bench = Bench::new();
     let (network, up) = (LAN, false);
-    let said = bench.tell(Input::Interface { network, up });
-    bench.commit(&said);
+    let emitted = bench.tell(Input::Interface { network, up });
+    bench.commit(&emitted);
     for peer in 2..=4 {
         bench.route(peer, false);
     }
     bench.expire();
-    let said = bench.tell(Input::Interface { network, up: true });
-    assert_eq!(said, [Output::Interface { network, up: true }]);
+    let emitted = bench.tell(Input::Interface { network, up: true });
+    assert_eq!(emitted, [Output::Interface { network, up: true }]);
     // Another one reports first, and what all know of this one is still old.
     let row = InterfaceRow {
         linked: false,
@@ -205,8 +207,8 @@ fn an_interface_with_its_link_back_works_here_at_once_and_for_all_once_its_route
 fn two_nodes_that_do_not_reach_each_other_partition_their_network() {
     let mut bench = Bench::new();
     bench.route(2, false);
-    let said = bench.expire();
-    let told = bench.commit(&said);
+    let emitted = bench.expire();
+    let told = bench.commit(&emitted);
     let partitioned = Notice::NetworkState {
         network: LAN,
         state: NetworkState::Partitioned,
@@ -230,8 +232,8 @@ fn of_two_nodes_that_miss_each_other_only_one_without_outside_hosts_loses_its_in
     bench.tell(Input::Opened);
     let network = LAN;
     let agreed = |bench: &mut Bench| {
-        let said = bench.expire();
-        bench.commit(&said)
+        let emitted = bench.expire();
+        bench.commit(&emitted)
     };
     let is = |number, state| {
         let node = node(number);

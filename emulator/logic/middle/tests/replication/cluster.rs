@@ -38,7 +38,7 @@ pub(crate) struct Cluster {
     network: Vec<Flight>,
     now: Timestamp,
     views: u64,
-    lives: u64,
+    incarnations: u64,
     proposals: u16,
     /// Era of each view.
     eras: BTreeMap<ViewId, u64>,
@@ -58,7 +58,7 @@ impl Cluster {
             network: Vec::new(),
             now: Timestamp::ZERO,
             views: 0,
-            lives: 0,
+            incarnations: 0,
             proposals: 0,
             eras: BTreeMap::new(),
         };
@@ -75,8 +75,8 @@ impl Cluster {
 
     pub(crate) fn boot(&mut self, node: NodeId) {
         if let Some(disk) = self.down.remove(&node) {
-            self.lives += 1;
-            let mut member = Member::start(node, self.lives, disk);
+            self.incarnations += 1;
+            let mut member = Member::start(node, self.incarnations, disk);
             member.advance(self.now);
             self.members.insert(node, member);
         }
@@ -85,7 +85,7 @@ impl Cluster {
     /// Power fails at one node.
     pub(crate) fn crash(&mut self, node: NodeId) {
         if let Some(member) = self.members.remove(&node) {
-            // A promise dies with the life that gave it.
+            // A promise dies with the incarnation that gave it.
             self.regroup
                 .take_if(|regroup| regroup.members().contains(node));
             let kept = usize::try_from(self.rng.below(300)).unwrap_or(0);
@@ -197,7 +197,7 @@ impl Cluster {
         let len = u64::try_from(self.network.len()).unwrap_or(u64::MAX);
         let at = usize::try_from(self.rng.below(len)).unwrap_or(0);
         let mixed = self.plan.views_are_mixed;
-        // Where views are mixed up, words of ended views have to stay around for it to show.
+        // Where views are mixed up, messages of ended views have to stay around for it to show.
         let repeated = lossy && self.rng.chance(if mixed { 500_000 } else { 80_000 });
         let lost = lossy && self.rng.chance(100_000);
         let Flight { from, to, segment } = if repeated {

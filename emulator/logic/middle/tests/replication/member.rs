@@ -102,8 +102,8 @@ macro_rules! call {
 
 impl Member {
     /// Starts the node's service on `disk`.
-    pub(crate) fn start(me: NodeId, life: u64, disk: DiskModel) -> Self {
-        let facts = Facts::new(me, Incarnation(life), Generation::V2022);
+    pub(crate) fn start(me: NodeId, incarnation: u64, disk: DiskModel) -> Self {
+        let facts = Facts::new(me, Incarnation(incarnation), Generation::V2022);
         let mut member = Self {
             facts,
             active: false,
@@ -115,7 +115,7 @@ impl Member {
             witness_requests: VecDeque::new(),
             events: Vec::new(),
             bottom: bottom::Facts::default(),
-            rng: Rng::new(life, 1),
+            rng: Rng::new(incarnation, 1),
             now: Now::default(),
             messaging: Messaging::default(),
             gum: Gum::default(),
@@ -209,21 +209,27 @@ impl Member {
     fn route(&mut self) {
         while let Some(hop) = self.hops.pop_front() {
             match hop {
-                Hop::Messaging(output) => self.messaging_said(output),
-                Hop::Gum(output) => self.gum_said(output),
-                Hop::Database(output) => self.database_said(output),
+                Hop::Messaging(output) => self.messaging_output(output),
+                Hop::Gum(output) => self.gum_output(output),
+                Hop::Database(output) => self.database_output(output),
                 Hop::Object(object::Output::Publish { objects }) => self.facts.objects = objects,
                 Hop::Txlog(txlog::Output::Disk { io, request }) => {
                     self.disk_queue.push_back((io, request));
                 }
-                Hop::Txlog(said) => {
-                    call!(self, database, handle, Database, database::Input::Log(said));
+                Hop::Txlog(emitted) => {
+                    call!(
+                        self,
+                        database,
+                        handle,
+                        Database,
+                        database::Input::Log(emitted)
+                    );
                 }
             }
         }
     }
 
-    fn messaging_said(&mut self, output: messaging::Output<Message>) {
+    fn messaging_output(&mut self, output: messaging::Output<Message>) {
         match output {
             messaging::Output::Transmit { to, segment, .. } => self.wire.push((to, segment)),
             messaging::Output::Deliver { from, payload } => {
@@ -251,7 +257,7 @@ impl Member {
         }
     }
 
-    fn gum_said(&mut self, output: gum::Output) {
+    fn gum_output(&mut self, output: gum::Output) {
         use database::Input;
         let input = match output {
             gum::Output::Send { to, message } => {
@@ -290,7 +296,7 @@ impl Member {
         call!(self, database, handle, Database, input);
     }
 
-    fn database_said(&mut self, output: database::Output) {
+    fn database_output(&mut self, output: database::Output) {
         match output {
             database::Output::Log(input) => self.tell_log(input),
             database::Output::Publish {

@@ -29,7 +29,7 @@ struct Applied {
     by: NodeSet,
 }
 
-/// A word that was given.
+/// An acknowledgement.
 #[derive(Debug)]
 struct Acknowledged {
     era: u64,
@@ -43,7 +43,7 @@ pub(crate) struct Oracle {
     contents: BTreeMap<(u64, u64), Arc<Hive>>,
     /// What was applied in each place of each era: one total order.
     order: BTreeMap<(u64, u64), Applied>,
-    /// Where each node's replica was last, over all its lives.
+    /// Where each node's replica was last, over all its incarnations.
     places: BTreeMap<NodeId, (u64, u64)>,
     /// Multicasts delivered in a view by whoever went from it to the next one together.
     closed: BTreeMap<(ViewId, ViewId), BTreeMap<NodeId, u64>>,
@@ -161,7 +161,7 @@ impl Oracle {
         Ok(())
     }
 
-    /// Whether what a settled member holds keeps every word that was given.
+    /// Whether what a settled member holds keeps every acknowledged update.
     pub(crate) fn settled(
         &self,
         era: u64,

@@ -45,7 +45,7 @@ pub(crate) struct Regroup {
     view: Option<Arc<View>>,
     installed: NodeSet,
     decided: NodeSet,
-    /// The witness was reconciled by this member; its word to the others.
+    /// The witness was reconciled by this member; its message to the others.
     pub(crate) reconciled: Option<(NodeId, PaxosTag)>,
 }
 
@@ -69,7 +69,7 @@ impl Regroup {
         arbiter.filter(|_| self.quorum.needs_witness)
     }
 
-    /// Whether the word of `node`, in this view, is what the decision waits for.
+    /// Whether the message of `node`, in this view, is what the decision waits for.
     pub(crate) fn awaits(&self, node: NodeId, view: Option<ViewId>) -> bool {
         self.arbiter() == Some(node) && view == Some(self.id)
     }

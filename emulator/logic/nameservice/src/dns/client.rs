@@ -19,7 +19,7 @@ use super::tsig::{Key, Signer};
 use super::{Data, Name};
 use crate::GssContext;
 
-/// What the codes of answers are added to, to become error numbers of the product.
+/// What the codes of answers are added to, to become error numbers of Windows Server.
 const RCODES: u32 = 9000;
 
 /// A key that a host has agreed on with the server, to sign updates with (RFC 3645).

@@ -1,7 +1,7 @@
 //! The domain name server: one request in, its answers out, and what of it must be kept.
 //!
-//! Serves OS-3, ADDR-3, RFC 2136 and MS-ADTS 6.3.2. Authoritative only; scavenging
-//! of old records is off, as the product has it by default, and there is no switch for it.
+//! Serves OS-3, ADDR-3, RFC 2136 and MS-ADTS 6.3.2. Authoritative only; scavenging of old records
+//! is off, as Windows Server has it by default, and there is no switch for it.
 
 pub mod client;
 mod data;
@@ -106,7 +106,7 @@ pub enum Event {
     },
     /// A client has proven who it is.
     Established {
-        /// Who.
+        /// The client's principal name.
         principal: String,
     },
 }
@@ -216,7 +216,7 @@ impl Server {
         Some(zone.kept(name))
     }
 
-    /// Answers a request. `acceptor` makes the state in which a new client's tokens are judged.
+    /// Answers a request. `acceptor` makes the state in which a new client's tokens are verified.
     pub fn handle(
         &mut self,
         now: WallTime,

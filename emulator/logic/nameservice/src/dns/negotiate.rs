@@ -138,7 +138,7 @@ impl Server {
         };
         let mut events = Vec::new();
         let stands = match record.mode {
-            MODE_GSS => self.judge(now, request, &mut record, &mut events, acceptor),
+            MODE_GSS => self.accept(now, request, &mut record, &mut events, acceptor),
             MODE_DELETE => self.delete(request, &mut record),
             _ => {
                 record.error = KeyError::BadMode;
@@ -166,8 +166,8 @@ impl Server {
         }
     }
 
-    /// Judges a token; true when the context stands.
-    fn judge(
+    /// Verifies a token; true when the context stands.
+    fn accept(
         &mut self,
         now: WallTime,
         request: &Request,
@@ -184,8 +184,8 @@ impl Server {
             record.error = KeyError::BadKey;
             return false;
         }
-        let judge = self.keys.half_open.remove(name).unwrap_or_else(acceptor);
-        match judge.accept(now, &token) {
+        let accept = self.keys.half_open.remove(name).unwrap_or_else(acceptor);
+        match accept.accept(now, &token) {
             GssStep::Rejected => {
                 record.error = KeyError::BadKey;
                 false

@@ -94,7 +94,8 @@ const RETRY: Duration = Duration::from_secs(600);
 const REFRESH: Duration = Duration::from_secs(TTL_SECONDS as u64 / 2);
 
 impl Host {
-    /// A host without names. `first_id` sets its packets apart from those of its earlier lives.
+    /// A host without names. `first_id` sets its packets apart from those of its earlier
+    /// incarnations.
     #[must_use]
     pub fn new(node_type: NodeType, port: u16, timing: Timing, first_id: u16) -> Self {
         Self {

@@ -44,7 +44,7 @@ impl Timing {
         unicast: Duration::from_secs(5),
         broadcast: Duration::from_millis(250),
     };
-    /// As the product does (NameSrvQueryTimeout, BcastQueryTimeout).
+    /// As Windows Server does (NameSrvQueryTimeout, BcastQueryTimeout).
     pub const WINDOWS: Self = Self {
         unicast: Duration::from_millis(1500),
         broadcast: Duration::from_millis(750),

@@ -35,8 +35,13 @@ impl Node {
             host::Output::Abandon { peer } => {
                 bottom!(self, security, handle, security::Input::Abandon { peer });
             }
-            host::Output::Admit { peer, life } => {
-                bottom!(self, netft, handle, netft::Input::Admit { peer, life });
+            host::Output::Admit { peer, incarnation } => {
+                bottom!(
+                    self,
+                    netft,
+                    handle,
+                    netft::Input::Admit { peer, incarnation }
+                );
             }
             host::Output::Introduced { node, settings } => {
                 self.middle.introduced.insert(node, settings);

@@ -1,4 +1,4 @@
-//! How this node goes: without a word it is missed first, so it says why and that it does.
+//! How this node goes: unannounced it is missed first, so it says why and that it does.
 
 use std::sync::Arc;
 
@@ -31,11 +31,11 @@ impl Node {
         self.halt(reason);
     }
 
-    /// This node was stopped in order: nobody has to miss it first.
+    /// This node was stopped gracefully: nobody has to miss it first.
     pub(super) fn depart(&mut self) {
         let others = self.others_in_view();
-        let life = self.middle.incarnation;
-        let message = Arc::new(membership::Message::Left { life });
+        let incarnation = self.middle.incarnation;
+        let message = Arc::new(membership::Message::Left { incarnation });
         self.send_everywhere(others, &Frame::Membership(message));
         self.halt(HaltReason::Stopped);
     }

@@ -93,10 +93,15 @@ impl Node {
             membership::Output::Ended { node } => {
                 top!(self, rcm, handle, rcm::Input::Ended { node });
             }
-            membership::Output::Left { node, life } => {
+            membership::Output::Left { node, incarnation } => {
                 top!(self, rcm, handle, rcm::Input::Ended { node });
                 let peer = node;
-                bottom!(self, netft, handle, netft::Input::Left { peer, life });
+                bottom!(
+                    self,
+                    netft,
+                    handle,
+                    netft::Input::Left { peer, incarnation }
+                );
             }
             membership::Output::ClearQuarantine { node } => {
                 self.tell_resilience(resilience::Input::Clear { node });

@@ -73,12 +73,12 @@ impl Node {
             netft::Output::Stranger {
                 network,
                 peer,
-                life,
+                incarnation,
             } => {
                 let input = host::Input::Stranger {
                     network,
                     peer,
-                    life,
+                    incarnation,
                 };
                 middle!(self, host, handle, input);
             }
@@ -179,8 +179,13 @@ impl Node {
             security::Output::Send { to, message } => {
                 self.send_unrouted(to, Frame::Security(Arc::new(message)));
             }
-            security::Output::Secured { peer, life } => {
-                middle!(self, host, handle, host::Input::Secured { peer, life });
+            security::Output::Secured { peer, incarnation } => {
+                middle!(
+                    self,
+                    host,
+                    handle,
+                    host::Input::Secured { peer, incarnation }
+                );
             }
             security::Output::Refused { peer, refusal } => {
                 middle!(self, host, handle, host::Input::Unproven { peer, refusal });

@@ -290,7 +290,7 @@ impl Initiator {
         tag
     }
 
-    /// Asks for a sign of life.
+    /// Sends a ping.
     pub fn ping(&mut self) -> Tag {
         let tag = self.new_tag();
         let mut header = Header::new(Opcode::NopOut, FINAL, tag.0);

@@ -220,9 +220,9 @@ impl TargetSession {
         let ordered = !matches!(opcode, Opcode::DataOut | Opcode::Snack);
         if ordered && !header.is_immediate() {
             match self.in_order(header.get32(24)) {
-                Order::Next => self.command_number = self.command_number.wrapping_add(1),
-                Order::Outside => return Step::Handled,
-                Order::Gap => return self.violation(header),
+                Sequence::Next => self.command_number = self.command_number.wrapping_add(1),
+                Sequence::Outside => return Step::Handled,
+                Sequence::Gap => return self.violation(header),
             }
         }
         match opcode {
@@ -242,13 +242,17 @@ impl TargetSession {
 
     /// A command number outside the window is ignored (RFC 7143 4.2.2.1). One inside, but not
     /// the next, cannot be: there is one connection and it keeps its order.
-    fn in_order(&self, number: u32) -> Order {
+    fn in_order(&self, number: u32) -> Sequence {
         if number == self.command_number && self.room() > 0 {
-            return Order::Next;
+            return Sequence::Next;
         }
         let last = self.max_command_number();
         let inside = !precedes(number, self.command_number) && !precedes(last, number);
-        if inside { Order::Gap } else { Order::Outside }
+        if inside {
+            Sequence::Gap
+        } else {
+            Sequence::Outside
+        }
     }
 
     fn room(&self) -> u32 {
@@ -307,7 +311,7 @@ impl TargetSession {
         Step::Handled
     }
 
-    /// Asks the initiator for a sign of life. `false`: the last one was not answered.
+    /// Pings the initiator. `false`: the last one was not answered.
     pub fn ping(&mut self) -> bool {
         let alive = !self.pinged;
         self.pinged = true;
@@ -386,7 +390,7 @@ impl TargetSession {
     }
 }
 
-enum Order {
+enum Sequence {
     Next,
     Outside,
     Gap,

@@ -147,7 +147,7 @@ fn text_may_be_spread_over_several_login_pdus() {
 }
 
 /// What a login comes to that says these texts one after the other, with these flags.
-fn said(pdus: &[(u8, &str)]) -> (Option<LoginStatus>, bool) {
+fn sent(pdus: &[(u8, &str)]) -> (Option<LoginStatus>, bool) {
     let mut pair = Pair::new(policy(), identity());
     for (flags, text) in pdus {
         pair.hear(&login_pdu(*flags, text.as_bytes(), |_| {}));
@@ -162,25 +162,25 @@ const REFUSED: (Option<LoginStatus>, bool) = (Some(LoginStatus::InitiatorError),
 #[test]
 fn a_key_that_comes_twice_ends_the_login() {
     let twice = format!("{NAMES}HeaderDigest=None\0HeaderDigest=None\0");
-    assert_eq!(said(&[(0x87, &twice)]), REFUSED);
+    assert_eq!(sent(&[(0x87, &twice)]), REFUSED);
     let once = format!("{NAMES}HeaderDigest=None\0");
     assert_eq!(
-        said(&[(0x04, &once), (0x87, "HeaderDigest=None\0")]),
+        sent(&[(0x04, &once), (0x87, "HeaderDigest=None\0")]),
         REFUSED
     );
     assert_eq!(
-        said(&[(0x04, &once), (0x87, "DataDigest=None\0")]),
+        sent(&[(0x04, &once), (0x87, "DataDigest=None\0")]),
         (None, true)
     );
 }
 
 /// As libiscsi does that has credentials which the target does not ask for.
 #[test]
-fn names_may_be_said_again_in_the_next_stage_but_not_changed() {
+fn names_may_be_reported_again_in_the_next_stage_but_not_changed() {
     let first = format!("{NAMES}AuthMethod=CHAP,None\0");
-    assert_eq!(said(&[(0x81, &first), (0x87, NAMES)]), (None, true));
+    assert_eq!(sent(&[(0x81, &first), (0x87, NAMES)]), (None, true));
     let other = NAMES.replace("iqn.a", "iqn.b");
-    assert_eq!(said(&[(0x81, &first), (0x87, &other)]), REFUSED);
+    assert_eq!(sent(&[(0x81, &first), (0x87, &other)]), REFUSED);
 }
 
 /// RFC 7143 13.14.
@@ -188,7 +188,7 @@ fn names_may_be_said_again_in_the_next_stage_but_not_changed() {
 fn a_first_burst_longer_than_any_burst_ends_the_login() {
     let bursts = |first: u32, most: u32| {
         let text = format!("{NAMES}FirstBurstLength={first}\0MaxBurstLength={most}\0");
-        said(&[(0x87, &text)])
+        sent(&[(0x87, &text)])
     };
     assert_eq!(bursts(65_536, 65_536), (None, true));
     assert_eq!(bursts(65_537, 65_536), REFUSED);

@@ -63,8 +63,8 @@ impl Pair {
     pub(crate) fn settle(&mut self) -> Result<Vec<Event>, ConnectionError> {
         let mut events = Vec::new();
         loop {
-            let said = std::mem::take(&mut self.initiator.output);
-            let answered = self.hear(&said);
+            let sent = std::mem::take(&mut self.initiator.output);
+            let answered = self.hear(&sent);
             let done = self.initiator.receive(&answered)?;
             assert_eq!(done, answered.len(), "the target sent half a PDU");
             events.extend(self.initiator.events());

@@ -39,8 +39,8 @@ fn ask(pair: &mut Pair, flags: u8, transfer: u32, text: &str) -> (Header, String
     header.put32(20, transfer);
     let mut out = Vec::new();
     Framing::default().put(&mut out, header, text.as_bytes());
-    let said = pair.hear(&out);
-    match Framing::default().cut(&said, 1 << 20) {
+    let sent = pair.hear(&out);
+    match Framing::default().cut(&sent, 1 << 20) {
         Ok(Cut::Frame(frame)) => {
             let text = String::from_utf8_lossy(frame.data).into_owned();
             (frame.header, text)
@@ -66,8 +66,8 @@ fn a_request_in_parts_is_answered_when_it_is_whole() {
 #[test]
 fn a_negotiation_goes_on_until_the_initiator_has_nothing_to_add() {
     let mut pair = logged_in();
-    let said = "MaxRecvDataSegmentLength=512\0X-com.example.a=1\0InitiatorName=x\0";
-    let (first, text) = ask(&mut pair, 0, NO_TAG, said);
+    let sent = "MaxRecvDataSegmentLength=512\0X-com.example.a=1\0InitiatorName=x\0";
+    let (first, text) = ask(&mut pair, 0, NO_TAG, sent);
     assert_eq!(
         text,
         "X-com.example.a=NotUnderstood\0InitiatorName=Reject\0"

@@ -47,7 +47,7 @@ pub enum HangRecovery {
 /// How long a service may hang on a machine, and what is done then.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HangPolicy {
-    /// How long.
+    /// The longest hang before the action is taken.
     pub timeout: Duration,
     /// What is done.
     pub recovery: HangRecovery,

@@ -1,7 +1,7 @@
 //! Properties that are only kept: administrators read and set them by their documented names, every
 //! member has them, and nothing in the cluster goes by them.
 //!
-//! Names are those of the product's metadata, bounds and defaults those of its pages on each
+//! Names are those of Windows Server's metadata, bounds and defaults those of its pages on each
 //! property (reference section 0, sources RS, M and W; PSGC for what a cluster prints of itself).
 //! Where no page names a default, it is 0 or empty.
 

@@ -68,7 +68,7 @@ pub enum AdminCommand {
         failback: Option<DrainFailback>,
     },
     /// CLUSCTL_RESOURCE_SET_MAINTENANCE_MODE of a disk: what its health checks answer is ignored.
-    /// `at` names the node that has to own it, as the product's call can.
+    /// `at` names the node that has to own it, as Windows Server's call can.
     SetMaintenanceMode {
         resource: ResourceId,
         on: bool,
@@ -222,8 +222,8 @@ pub enum AdminCommand {
 }
 
 impl AdminCommand {
-    /// Whether what it changes depends on everything before it: it is judged by a node that has the
-    /// cluster's lock.
+    /// Whether what it changes depends on everything before it: it is validated by a node that has
+    /// the cluster's lock.
     #[must_use]
     pub fn needs_lock(&self) -> bool {
         match self {
@@ -363,8 +363,8 @@ pub enum AdminReply {
         objects: Vec<Described>,
         fault_domains: Vec<(u32, FaultDomain)>,
     },
-    /// Not carried out. `code` is the product's error number; `definite` tells whether it
-    /// certainly had no effect.
+    /// Not carried out. `code` is the Windows error number; `definite` tells whether it certainly
+    /// had no effect.
     Refused {
         code: u32,
         reason: String,

@@ -21,7 +21,7 @@ pub struct ClusterLogRow {
     pub level: ClusterLogLevel,
     /// Who; some rows do not say.
     pub component: Option<Component>,
-    /// What.
+    /// The message, without time and component.
     pub text: String,
 }
 

@@ -18,7 +18,7 @@ pub enum Level {
 }
 
 impl Level {
-    /// The word for people.
+    /// The label for people.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -35,13 +35,13 @@ impl Level {
 pub struct EventRecord {
     /// The node that noticed it.
     pub node: NodeId,
-    /// The life of that node.
+    /// The incarnation of that node.
     pub incarnation: Incarnation,
-    /// Its place among the events of that life.
+    /// Its place among the events of that incarnation.
     pub number: u64,
     /// The clock of that node; never compared with another's.
     pub at: WallTime,
-    /// The product's number of the event.
+    /// The Windows number of the event.
     pub id: u16,
     /// How serious it is.
     pub level: Level,

@@ -23,7 +23,7 @@ pub use level::level;
 pub use line::ClusterLogRow;
 pub use messages::{EventRecord, Input, Level, Message, Output};
 pub use speaker::{ClusterLogLevel, Component, speaker};
-pub use words::{Naming, notice_words};
+pub use words::{Naming, notice_text};
 
 use crate::Context;
 
@@ -50,7 +50,7 @@ impl EventLog {
             at: cx.now.wall,
             id,
             level: level(id),
-            text: notice_words(notice, &names::FromDatabase(cx.middle)),
+            text: notice_text(notice, &names::FromDatabase(cx.middle)),
         };
         let members = cx.middle.view.as_ref().map(|view| view.members);
         let others = members.unwrap_or_default().without(cx.me);

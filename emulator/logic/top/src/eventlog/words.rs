@@ -5,7 +5,7 @@
 
 use base::{
     DiskId, EntryResult, GroupId, NetworkId, NodeId, NodeSet, Notice, Placement, ResourceId,
-    StateChangeCause, VolumeFault, WitnessVerdict, code, name_event_words,
+    StateChangeCause, VolumeFault, WitnessVerdict, code, name_event_text,
 };
 
 /// What things are called that notices have numbers for.
@@ -30,7 +30,7 @@ pub trait Naming {
 
 /// What a node said.
 #[must_use]
-pub fn notice_words(notice: &Notice, names: &dyn Naming) -> String {
+pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
     let node = |id: &NodeId| names.node(*id);
     let network = |id: &NetworkId| names.network(*id);
     let disk = |id: &DiskId| names.disk(*id);
@@ -188,7 +188,7 @@ pub fn notice_words(notice: &Notice, names: &dyn Naming) -> String {
             format!("{disk} refuses persistent reservations, no node can own it")
         }
         Notice::DiskLost { disk: id } => format!("reservation of {} lost", disk(id)),
-        Notice::VolumeFailed { disk: id, fault } => volume_words(&disk(id), *fault),
+        Notice::VolumeFailed { disk: id, fault } => volume_text(&disk(id), *fault),
         Notice::DiskReleased { disk: id } => format!("reservation of {} released", disk(id)),
         Notice::SharedVolume { disk: id, state } => {
             format!("shared volume {} is {state}", disk(id))
@@ -204,7 +204,7 @@ pub fn notice_words(notice: &Notice, names: &dyn Naming) -> String {
             let (group, node) = (group(id), node(chosen));
             format!(
                 "{node} is chosen for group {group}: {}",
-                placement_words(placement, names)
+                placement_text(placement, names)
             )
         }
         Notice::GroupMoved {
@@ -233,7 +233,7 @@ pub fn notice_words(notice: &Notice, names: &dyn Naming) -> String {
             entry,
             result,
             ..
-        } => format!("{}: {entry} {}", resource(id), result_words(*result)),
+        } => format!("{}: {entry} {}", resource(id), result_text(*result)),
         Notice::LooksAliveFailed { resource: id } => {
             format!("LooksAlive of {} says no", resource(id))
         }
@@ -312,7 +312,7 @@ pub fn notice_words(notice: &Notice, names: &dyn Naming) -> String {
             resource: id,
             event,
             status,
-        } => name_event_words(&resource(id), *event, *status),
+        } => name_event_text(&resource(id), *event, *status),
         Notice::EntryPointTimedOut {
             resource: id,
             entry,
@@ -356,7 +356,7 @@ pub fn notice_words(notice: &Notice, names: &dyn Naming) -> String {
 }
 
 /// Why a node was chosen, and from what.
-fn placement_words(placement: &Placement, names: &dyn Naming) -> String {
+fn placement_text(placement: &Placement, names: &dyn Naming) -> String {
     let Placement {
         possible,
         preferred,
@@ -376,7 +376,7 @@ fn placement_words(placement: &Placement, names: &dyn Naming) -> String {
     text
 }
 
-fn result_words(result: EntryResult) -> String {
+fn result_text(result: EntryResult) -> String {
     match result {
         EntryResult::Success => "succeeded".to_owned(),
         EntryResult::Watched => "succeeded, it will signal its failure".to_owned(),
@@ -388,7 +388,7 @@ fn result_words(result: EntryResult) -> String {
     }
 }
 
-fn volume_words(disk: &str, fault: VolumeFault) -> String {
+fn volume_text(disk: &str, fault: VolumeFault) -> String {
     match fault {
         VolumeFault::Missing => format!("{disk} has no partition table"),
         VolumeFault::Unreadable => format!("the volume of {disk} cannot be read"),

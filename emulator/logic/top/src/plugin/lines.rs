@@ -48,7 +48,7 @@ pub enum FromPlugIn {
     Answer {
         call: u64,
         #[serde(default, skip_serializing_if = "Option::is_none")]
-        result: Option<ResultWord>,
+        result: Option<ResultKeyword>,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         error: Option<u32>,
         /// For control codes: the output as hexadecimal digits.
@@ -58,7 +58,7 @@ pub enum FromPlugIn {
     /// A pending Online or Offline still works (no `result`), or has ended.
     Status {
         #[serde(default, skip_serializing_if = "Option::is_none")]
-        result: Option<ResultWord>,
+        result: Option<ResultKeyword>,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         error: Option<u32>,
     },
@@ -71,7 +71,7 @@ pub enum FromPlugIn {
 /// How something went well.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum ResultWord {
+pub enum ResultKeyword {
     /// Done, or yes.
     Ok,
     /// Under way; `status` ends it.
@@ -111,9 +111,9 @@ impl std::error::Error for PlugInError {}
 
 /// A line for the program, without its end.
 #[must_use]
-pub fn render(words: &ToPlugIn) -> String {
+pub fn render(message: &ToPlugIn) -> String {
     // Texts and numbers always have a form in JSON.
-    serde_json::to_string(words).unwrap_or_default()
+    serde_json::to_string(message).unwrap_or_default()
 }
 
 /// Reads a line of the program.
@@ -126,14 +126,14 @@ pub fn parse(line: &str) -> Result<FromPlugIn, PlugInError> {
         let bytes = line.len();
         return Err(PlugInError::TooLong { bytes });
     }
-    let words = serde_json::from_str(line).map_err(|error| PlugInError::NotUnderstood {
+    let message = serde_json::from_str(line).map_err(|error| PlugInError::NotUnderstood {
         why: error.to_string(),
     })?;
-    match words {
+    match message {
         FromPlugIn::Hello { protocol, .. } if protocol != VERSION => {
             Err(PlugInError::Version { protocol })
         }
-        words => Ok(words),
+        message => Ok(message),
     }
 }
 
@@ -167,7 +167,7 @@ impl ToPlugIn {
         };
         Self::Call {
             call,
-            entry: word(entry).to_owned(),
+            entry: keyword(entry).to_owned(),
             resource,
             properties,
             code,
@@ -186,9 +186,9 @@ impl FromPlugIn {
         };
         match (result, error) {
             (_, Some(code)) => Some(EntryResult::Failure { code: *code }),
-            (Some(ResultWord::Ok), None) => Some(EntryResult::Success),
-            (Some(ResultWord::Pending), None) => Some(EntryResult::Pending),
-            (Some(ResultWord::Watched), None) => Some(EntryResult::Watched),
+            (Some(ResultKeyword::Ok), None) => Some(EntryResult::Success),
+            (Some(ResultKeyword::Pending), None) => Some(EntryResult::Pending),
+            (Some(ResultKeyword::Watched), None) => Some(EntryResult::Watched),
             (None, None) => None,
         }
     }
@@ -212,7 +212,7 @@ fn properties(spec: &ResourceSpec) -> Vec<(String, String)> {
 }
 
 /// The entry point in the words of the protocol.
-fn word(entry: &EntryPoint) -> &'static str {
+fn keyword(entry: &EntryPoint) -> &'static str {
     match entry {
         EntryPoint::Open(_) => "open",
         EntryPoint::Online(_) => "online",
@@ -255,7 +255,7 @@ mod tests {
 
     #[test]
     fn answers_are_read_as_results() {
-        let result = |line: &str| parse(line).map(|words| words.result());
+        let result = |line: &str| parse(line).map(|message| message.result());
         let cases = [
             (
                 "{\"say\":\"answer\",\"call\":1,\"result\":\"ok\"}",
@@ -307,8 +307,8 @@ mod tests {
     proptest! {
         #[test]
         fn no_line_of_a_program_can_do_harm(line in ".{0,200}") {
-            let words = parse(&line);
-            prop_assert!(words.is_err() || words.is_ok());
+            let message = parse(&line);
+            prop_assert!(message.is_err() || message.is_ok());
         }
     }
 }

@@ -11,7 +11,6 @@ use super::Rcm;
 use super::model::{Model, default_owners, is_model_key};
 use super::turn::Turn;
 use crate::rcm::groups::group::Group;
-use crate::rcm::requests::disks::disk_in;
 use crate::rcm::resources::resource::{Place, Resource};
 use crate::rcm::resources::state::Cause;
 
@@ -100,7 +99,7 @@ impl Rcm {
     fn disk_uses(&self, witness: Option<u32>) -> BTreeMap<ResourceId, [bool; 2]> {
         let used = |id: &ResourceId| {
             let parameters = &self.model.resources.get(id)?.parameters;
-            let is_witness = witness == Some(disk_in(parameters)?.0.into());
+            let is_witness = witness == Some(parameters.disk()?.0.into());
             Some((*id, [parameters.shared_disk().is_some(), is_witness]))
         };
         self.resources.keys().filter_map(used).collect()

@@ -30,8 +30,8 @@ pub(crate) enum Then {
     Nothing,
     /// Orphaned groups were placed.
     Placed,
-    /// An administrator's command is judged once the cluster's lock is here.
-    Judge {
+    /// An administrator's command is validated once the cluster's lock is here.
+    Validate {
         origin: Origin,
         command: AdminCommand,
     },
@@ -51,7 +51,7 @@ struct Item {
 
 impl Item {
     fn waits_for_lock(&self) -> bool {
-        matches!(self.then, Then::Judge { .. })
+        matches!(self.then, Then::Validate { .. })
     }
 }
 
@@ -172,19 +172,19 @@ impl Rcm {
     }
 
     /// The cluster's lock is here, and with it all that was agreed on before: the command that it
-    /// was wanted for is judged now. The lock is given back with an answer in any case.
+    /// was wanted for is validated now. The lock is given back with an answer in any case.
     pub(crate) fn locked(&mut self, turn: &mut Turn<'_, '_>, ticket: Ticket) {
         let known = self
             .report
             .outstanding
             .take_if(|(known, _)| *known == ticket);
         let item = known.and_then(|(_, mut items)| items.pop());
-        let Some(Then::Judge { origin, command }) = item.map(|item| item.then) else {
+        let Some(Then::Validate { origin, command }) = item.map(|item| item.then) else {
             let changes = Vec::new();
             return turn.say(Output::Propose { ticket, changes });
         };
         let mut items = Vec::new();
-        let changes = match (self.judge(turn, &command), origin) {
+        let changes = match (self.validate(turn, &command), origin) {
             _ if tasks::is_repeated(turn, origin, &command) => {
                 self.accept(turn, origin, &command);
                 Vec::new()
@@ -286,8 +286,8 @@ impl Rcm {
 
     fn carried_out(&mut self, turn: &mut Turn<'_, '_>, then: Then) {
         match then {
-            // One that is to be judged has become one that takes effect, or was refused.
-            Then::Nothing | Then::Judge { .. } => {}
+            // One that is to be validated has become one that takes effect, or was refused.
+            Then::Nothing | Then::Validate { .. } => {}
             Then::Placed => self.place_orphans(turn),
             Then::Act { origin, command } if command.is_read() => {
                 self.carry_out_here(turn, origin, command);
@@ -295,7 +295,7 @@ impl Rcm {
             // The node's vote was handed over first; now the node itself goes.
             Then::Act { origin, command } if is_half_evicted(turn, &command) => {
                 self.report
-                    .push(Vec::new(), Then::Judge { origin, command });
+                    .push(Vec::new(), Then::Validate { origin, command });
             }
             Then::Act { origin, command } => {
                 if command.changes_objects() {
@@ -324,7 +324,7 @@ impl Rcm {
     /// Nothing of these items happens, or nobody knows; commands are answered accordingly.
     fn end_items(&mut self, turn: &mut Turn<'_, '_>, items: Vec<Item>, definite: bool) {
         for item in items {
-            if let Then::Act { origin, command } | Then::Judge { origin, command } = item.then {
+            if let Then::Act { origin, command } | Then::Validate { origin, command } = item.then {
                 let has_begun = is_half_evicted(turn, &command);
                 self.answer_no_quorum(turn, origin, definite && !has_begun);
             }

@@ -1,4 +1,4 @@
-//! One call into the manager: what it sees and where its words go.
+//! One call into the manager: what it sees and where its outputs go.
 
 use base::{NodeId, Notice, Outbox, Timestamp};
 

@@ -1,10 +1,10 @@
 //! What LooksAlive and IsAlive of a resource check: what its descriptor says, but for addresses,
 //! names and shares, whose checks depend on the release and on their settings.
 //!
-//! Facts: reference section 2 (one row per type and era), clauses DISK-1 to SHARE-4.
-//! The flag of a failed interface and the disk's reservation are judged in `rcm`, not in hosts.
-//! NAME-2 to ADDR-5 give the checks of addresses to network names and the other way round; the
-//! vendor's KB 914458 counts, and `SwapNameAndAddressChecks` of a cluster of 2003 follows them.
+//! Facts: reference section 2 (one row per type and era), clauses DISK-1 to SHARE-4. The flag of a
+//! failed interface and the disk's reservation are assessed in `rcm`, not in hosts. NAME-2 to
+//! ADDR-5 give the checks of addresses to network names and the other way round; the vendor's KB
+//! 914458 counts, and `SwapNameAndAddressChecks` of a cluster of 2003 follows them.
 
 use base::{Feature, Generation};
 

@@ -25,7 +25,7 @@ impl CheckpointKind {
 /// One of them, by its name on the node.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct CheckpointKey {
-    /// Where.
+    /// Whether it is a registry key or a key container.
     pub kind: CheckpointKind,
     /// The registry key or the name of the container.
     pub name: String,
@@ -35,7 +35,7 @@ pub struct CheckpointKey {
 /// is the host's affair.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Checkpoint {
-    /// Which.
+    /// The registry key or key container that was saved.
     pub key: CheckpointKey,
     /// Its content.
     pub data: Option<Vec<u8>>,

@@ -91,6 +91,15 @@ impl ResourceParameters {
         matches!(self, Self::NetworkName { settings, .. } if settings.all_providers)
     }
 
+    /// The disk of a Physical Disk resource.
+    #[must_use]
+    pub fn disk(&self) -> Option<DiskId> {
+        match self {
+            Self::PhysicalDisk { disk, .. } => Some(*disk),
+            _ => None,
+        }
+    }
+
     /// The disk of a cluster shared volume.
     #[must_use]
     pub fn shared_disk(&self) -> Option<DiskId> {

@@ -7,8 +7,6 @@ mod checkpoint;
 mod kind;
 mod name;
 
-use base::DiskId;
-
 pub use base::restype::{Check, Hosted, ResourceKind, Runner};
 pub use check::{Checks, binds_netbios};
 pub use checkpoint::{Checkpoint, CheckpointKey, CheckpointKind};
@@ -32,7 +30,7 @@ pub fn at_online(
         ResourceParameters::FileShare { server, place, .. } => {
             fill(server, providers);
             place.addresses = providers.iter().filter_map(|p| address(p)).collect();
-            place.disk = providers.iter().find_map(|p| disk(p));
+            place.disk = providers.iter().find_map(|it| it.disk());
         }
         _ => {}
     }
@@ -44,13 +42,6 @@ pub(crate) fn address(provider: &ResourceParameters) -> Option<String> {
     match provider {
         ResourceParameters::IpAddress { address, .. }
         | ResourceParameters::Ipv6Address { address, .. } => Some(address.clone()),
-        _ => None,
-    }
-}
-
-fn disk(provider: &ResourceParameters) -> Option<DiskId> {
-    match provider {
-        ResourceParameters::PhysicalDisk { disk, .. } => Some(*disk),
         _ => None,
     }
 }
@@ -67,7 +58,7 @@ fn fill(name: &mut String, providers: &[&ResourceParameters]) {
 
 #[cfg(test)]
 mod tests {
-    use base::NetworkId;
+    use base::{DiskId, NetworkId};
 
     use super::*;
 

@@ -1,8 +1,8 @@
 //! What a Network Name resource keeps and reports: its settings, its computer object, and what
 //! became of it in the directory.
 //!
-//! Facts: reference sections 2.1 (private properties) and 9 (events). What ResourceData
-//! holds is this project's own form: the product keeps the password encrypted.
+//! Facts: reference sections 2.1 (private properties) and 9 (events). What ResourceData holds is
+//! this project's own form: Windows Server keeps the password encrypted.
 
 use base::WallTime;
 use wire::Codec;

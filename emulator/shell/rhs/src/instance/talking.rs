@@ -8,7 +8,7 @@ use base::{CallId, code};
 use top::plugin::FromPlugIn;
 use top::rcm::{EntryPoint, EntryResult, HostReport, VirtualServer};
 
-use super::{Instance, PATIENCE, Work, of_check};
+use super::{Instance, TIMEOUT, Work, of_check};
 use crate::plug_in::{Heard, PlugIn};
 
 impl Instance {
@@ -81,8 +81,8 @@ impl Instance {
 
     pub(super) fn heard(&mut self, heard: Heard) {
         match heard {
-            Ok(words @ FromPlugIn::Answer { call, .. }) => self.answered(call, &words),
-            Ok(words @ FromPlugIn::Status { .. }) => self.status(&words),
+            Ok(message @ FromPlugIn::Answer { call, .. }) => self.answered(call, &message),
+            Ok(message @ FromPlugIn::Status { .. }) => self.status(&message),
             Ok(FromPlugIn::Failed) => {
                 let resource = self.resource;
                 self.shared.report(&HostReport::Signalled { resource });
@@ -96,14 +96,14 @@ impl Instance {
         }
     }
 
-    fn answered(&mut self, call: u64, words: &FromPlugIn) {
+    fn answered(&mut self, call: u64, message: &FromPlugIn) {
         let known = self.plug_in.as_mut().and_then(|it| it.answered(call));
         let Some((call, entry)) = known else {
             return;
         };
-        let result = words.result().unwrap_or(EntryResult::Success);
+        let result = message.result().unwrap_or(EntryResult::Success);
         let result = self.settled(&entry, result);
-        match words.output() {
+        match message.output() {
             Some(output) if result == EntryResult::Success => {
                 let resource = self.resource;
                 self.shared.report(&HostReport::Controlled {
@@ -117,8 +117,8 @@ impl Instance {
     }
 
     /// A worker of the program goes on, or has ended.
-    fn status(&mut self, words: &FromPlugIn) {
-        let (resource, mut result) = (self.resource, words.result());
+    fn status(&mut self, message: &FromPlugIn) {
+        let (resource, mut result) = (self.resource, message.result());
         if let Some(ended) = result {
             // Offline that was pending has ended where it was online.
             let entry = if self.online {
@@ -175,7 +175,7 @@ impl Instance {
 
     /// Gives the program time to answer `close`: a signal would end it before it has read the call.
     pub(super) fn await_answers(&mut self, work: &Receiver<Work>) {
-        let until = Instant::now() + PATIENCE;
+        let until = Instant::now() + TIMEOUT;
         while self.plug_in.as_ref().is_some_and(PlugIn::is_busy) {
             match work.recv_timeout(until.saturating_duration_since(Instant::now())) {
                 Ok(Work::Heard(run, heard)) if run == self.runs => self.heard(heard),

@@ -35,7 +35,7 @@ pub(super) fn execute(launch: &Launch, parent: Pid) -> io::Result<()> {
         return Ok(());
     }
     let mut command = Command::new(&program);
-    command.args(launch.words.iter().skip(1)).env_remove(LAUNCH);
+    command.args(launch.argv.iter().skip(1)).env_remove(LAUNCH);
     command.envs(other.iter().flat_map(User::environment));
     command.env("PWD", &launch.directory);
     let error = command.envs(&launch.environment).exec();
@@ -47,7 +47,7 @@ pub(super) fn execute(launch: &Launch, parent: Pid) -> io::Result<()> {
 /// What to execute: a name that is on the `PATH`, or an absolute path.
 pub(super) fn find_program(launch: &Launch) -> io::Result<PathBuf> {
     fs::metadata(&launch.directory).map_err(no_directory(launch))?;
-    let name = launch.words.first().map_or("", String::as_str);
+    let name = launch.argv.first().map_or("", String::as_str);
     let has_path = name.contains('/');
     let folders: Vec<PathBuf> = if has_path {
         let beside_lab = variable(launch, base::LAB_DIRECTORY).map(PathBuf::from);

@@ -41,7 +41,8 @@ const NOT_STARTED: u8 = 127;
 pub struct Launch {
     /// The program and its arguments. A relative path to the program starts at `directory`, or else
     /// at the lab file.
-    pub words: Vec<String>,
+    #[serde(rename = "words")]
+    pub argv: Vec<String>,
     /// The working directory, as the machine sees it.
     pub directory: PathBuf,
     /// Added to the environment of the command.

@@ -14,7 +14,7 @@ use super::link::prefix;
 /// takes.
 const CREDITS_MAX: i64 = 256;
 /// How long a client may take nothing.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug)]
 pub(super) struct ToClient {
@@ -38,7 +38,7 @@ impl ToClient {
             stream.write_all(&prefix(frame)).await?;
             stream.write_all(frame).await
         };
-        timeout(PATIENCE, sent).await?
+        timeout(TIMEOUT, sent).await?
     }
 
     /// Takes the credits of a request; whether the client had them.

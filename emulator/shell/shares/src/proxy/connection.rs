@@ -29,13 +29,13 @@ const SESSIONS_MAX: usize = 64;
 /// Longest frame before anybody has logged on: a token and its header.
 const FIRST_FRAME_BYTES_MAX: usize = 128 << 10;
 /// How long a client may take to log on, and how often it may fail.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 const FAILURES_MAX: u32 = 10;
 
 /// Body of the answer to an ECHO.
 const ECHO: &[u8] = &[4, 0, 0, 0];
 
-/// The control that asks whether the first words arrived unchanged.
+/// The control that asks whether the negotiation arrived unchanged.
 const VALIDATE_NEGOTIATE_INFO: u64 = 0x0014_0204;
 
 pub(super) struct Connection {
@@ -96,7 +96,7 @@ impl Connection {
         let ended = Arc::clone(&self.ended);
         while self.sessions.is_empty() {
             let frame = read_frame(&mut self.reader, FIRST_FRAME_BYTES_MAX);
-            match timeout(PATIENCE, frame).await?? {
+            match timeout(TIMEOUT, frame).await?? {
                 Some(frame) => self.take(frame).await?,
                 None => return Ok(()),
             }
@@ -342,20 +342,20 @@ impl Connection {
         session.link.send(frame, waits).await
     }
 
-    /// The answer for a client that wants to be sure of the first words; none for other requests.
+    /// The answer for a client that wants to be sure of the negotiation; none for other requests.
     fn confirmation(&self, frame: &[u8]) -> io::Result<Option<Vec<u8>>> {
         let is_control = Header::Command.read(frame) == command::IOCTL;
         let control = Control::read(frame).filter(|_| is_control);
         let Some(control) = control.filter(|it| it.code == VALIDATE_NEGOTIATE_INFO) else {
             return Ok(None);
         };
-        let said = self
+        let response = self
             .negotiated
             .as_ref()
             .and_then(|it| it.confirm(control.input, &self.identity));
         // Somebody between the two has changed what they said.
-        let said = said.ok_or_else(broken)?;
-        Ok(Some(control.answer(&said)))
+        let response = response.ok_or_else(broken)?;
+        Ok(Some(control.answer(&response)))
     }
 }
 
@@ -392,10 +392,10 @@ impl SmbSession {
 fn depends_on_user(frame: &[u8]) -> bool {
     let places = chain(frame).unwrap_or_default();
     let commands = places.into_iter().filter_map(|place| frame.get(place));
-    let judged = [command::CREATE, command::QUERY_DIRECTORY, command::SET_INFO];
+    let access_checked = [command::CREATE, command::QUERY_DIRECTORY, command::SET_INFO];
     commands
         .map(|message| Header::Command.read(message))
-        .any(|it| judged.contains(&it))
+        .any(|it| access_checked.contains(&it))
 }
 
 fn setup_body(session_flags: u16, token: Vec<u8>) -> io::Result<Vec<u8>> {

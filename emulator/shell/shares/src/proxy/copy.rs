@@ -9,8 +9,8 @@ use super::control::Control;
 use super::link::Way;
 use super::message::{HEADER_BYTES, Header, command, number, request, status};
 
-/// Most chunks of one request, most bytes of a chunk, and most bytes of all: the product's limits
-/// (MS-SMB2 3.3.3).
+/// Most chunks of one request, most bytes of a chunk, and most bytes of all: Windows Server's
+/// limits (MS-SMB2 3.3.3).
 const CHUNKS_MAX: u32 = 256;
 const CHUNK_BYTES_MAX: u32 = 1 << 20;
 const BYTES_MAX: u32 = 16 << 20;
@@ -54,7 +54,7 @@ struct Chunk {
 
 /// What to copy.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Order {
+pub(super) struct CopyRequest {
     source: File,
     target: File,
     chunks: Vec<Chunk>,
@@ -85,7 +85,7 @@ impl Copied {
     }
 }
 
-impl Order {
+impl CopyRequest {
     /// Reads it; none if it is more than the server takes.
     pub(super) fn read(control: &Control<'_>, tree: u64) -> Option<Self> {
         let input = control.input;
@@ -220,7 +220,7 @@ async fn ask(way: &Way, command: u64, file: File, body: &[u8]) -> io::Result<Res
 mod tests {
     use super::*;
 
-    fn read_order(count: u32, chunks: &[(u64, u64, u32)]) -> Option<Order> {
+    fn read_copy_request(count: u32, chunks: &[(u64, u64, u32)]) -> Option<CopyRequest> {
         let mut input = resume_key(&[7; 16], 3)[..KEY_BYTES].to_vec();
         input.extend([count.to_le_bytes(), [0; 4]].concat());
         for (from, to, length) in chunks {
@@ -233,19 +233,19 @@ mod tests {
             input: &input,
             room: Copied::BYTES,
         };
-        Order::read(&control, 4)
+        CopyRequest::read(&control, 4)
     }
 
     #[test]
     fn an_order_is_read_unless_it_is_more_than_the_server_takes() {
-        let order = read_order(2, &[(1, 2, 3), (4, 5, 6)]).unwrap();
-        assert_eq!((order.source.tree, order.target.tree), (3, 4));
-        assert_eq!(order.chunks.len(), 2);
+        let copy_request = read_copy_request(2, &[(1, 2, 3), (4, 5, 6)]).unwrap();
+        assert_eq!((copy_request.source.tree, copy_request.target.tree), (3, 4));
+        assert_eq!(copy_request.chunks.len(), 2);
         let most = vec![(0, 0, CHUNK_BYTES_MAX); 17];
-        assert!(read_order(16, &most[..16]).is_some());
-        assert!(read_order(17, &most).is_none());
-        assert!(read_order(1, &[(0, 0, 0)]).is_none());
-        assert!(read_order(2, &[(0, 0, 1)]).is_none());
-        assert!(read_order(257, &vec![(0, 0, 1); 257]).is_none());
+        assert!(read_copy_request(16, &most[..16]).is_some());
+        assert!(read_copy_request(17, &most).is_none());
+        assert!(read_copy_request(1, &[(0, 0, 0)]).is_none());
+        assert!(read_copy_request(2, &[(0, 0, 1)]).is_none());
+        assert!(read_copy_request(257, &vec![(0, 0, 1); 257]).is_none());
     }
 }

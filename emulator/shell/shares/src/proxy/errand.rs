@@ -11,7 +11,7 @@ use tokio::sync::Notify;
 use tokio::time::sleep;
 
 use super::control::Control;
-use super::copy::{Copied, Order, RESUME_KEY_BYTES, resume_key};
+use super::copy::{Copied, CopyRequest, RESUME_KEY_BYTES, resume_key};
 use super::link::{Destination, Waiting, Way};
 use super::message::{
     ERROR, FLAG_ASYNC, FLAG_RESPONSE, HEADER_BYTES, Header, command, number, put, reply, status,
@@ -190,8 +190,8 @@ impl Errand {
         let Some(control) = control else {
             return self.answer(status::INVALID_PARAMETER, ERROR).await;
         };
-        let (status, copied) = match Order::read(&control, Header::TreeId.read(&request)) {
-            Some(order) => order.carry_out(&self.way).await?,
+        let (status, copied) = match CopyRequest::read(&control, Header::TreeId.read(&request)) {
+            Some(copy_request) => copy_request.carry_out(&self.way).await?,
             None => (status::INVALID_PARAMETER, Copied::LIMITS),
         };
         // Only what went wrong on the way is told with how far it came.

@@ -1,4 +1,4 @@
-//! What the library behind the proxy lacks, or takes more literally than the product does.
+//! What the library behind the proxy lacks, or takes more literally than Windows Server does.
 
 use super::message::{HEADER_BYTES, Header, command, number, put, status};
 use super::negotiate::Dialect;

@@ -1,4 +1,4 @@
-//! The first words of the proxy with the server behind it: a dialect, and the proxy's own log-on.
+//! The handshake of the proxy with the server behind it: a dialect, and the proxy's own log-on.
 
 use std::io;
 
@@ -22,25 +22,25 @@ pub(super) async fn log_on(
     user: &str,
     hash: &[u8],
 ) -> io::Result<(u64, u64)> {
-    let mut said = Said {
+    let mut handshake = Handshake {
         reader,
         writer,
         next_id: 0,
         session: 0,
     };
-    said.log_on(user, hash).await?;
-    Ok((said.next_id, said.session))
+    handshake.log_on(user, hash).await?;
+    Ok((handshake.next_id, handshake.session))
 }
 
-/// The first words with the server, one answer for each.
-struct Said<'a> {
+/// The handshake with the server, one answer for each.
+struct Handshake<'a> {
     reader: &'a mut OwnedReadHalf,
     writer: &'a mut OwnedWriteHalf,
     next_id: u64,
     session: u64,
 }
 
-impl Said<'_> {
+impl Handshake<'_> {
     async fn log_on(&mut self, user: &str, hash: &[u8]) -> io::Result<()> {
         let no = |_| io::Error::other("the SMB backend sent an unexpected reply to the proxy");
         let hello = NegotiateRequest {
@@ -95,11 +95,13 @@ impl Said<'_> {
         let answer = read_frame(self.reader, FRAME_BYTES_MAX).await?;
         let answer = answer.ok_or(io::ErrorKind::UnexpectedEof)?;
         self.session = Header::SessionId.read(&answer);
-        let said = Header::Status.read(&answer);
+        let handshake = Header::Status.read(&answer);
         let fine = [status::SUCCESS, status::MORE_PROCESSING_REQUIRED].map(u64::from);
-        match fine.contains(&said) {
+        match fine.contains(&handshake) {
             true => Ok(answer),
-            false => Err(io::Error::other(format!("the server answers {said:#x}"))),
+            false => Err(io::Error::other(format!(
+                "the server answers {handshake:#x}"
+            ))),
         }
     }
 }
@@ -126,16 +128,16 @@ mod tests {
         let answer = read_frame(&mut reader, FRAME_BYTES_MAX).await.unwrap();
         let answer = answer.expect("an answer");
         assert_eq!(answer[HEADER_BYTES + 4..HEADER_BYTES + 6], [0x02, 0x02]);
-        let mut said = Said {
+        let mut handshake = Handshake {
             reader: &mut reader,
             writer: &mut writer,
             next_id: 1,
             session: 0,
         };
         // It may ask whether somebody is there before it says who it is (MS-SMB2 3.3.5.17).
-        said.ask(command::ECHO, &[4, 0, 0, 0]).await.unwrap();
+        handshake.ask(command::ECHO, &[4, 0, 0, 0]).await.unwrap();
         let hash = directory::crypto::nt_hash("");
-        said.prove("guest", &hash).await.unwrap();
-        assert_ne!(said.session, 0);
+        handshake.prove("guest", &hash).await.unwrap();
+        assert_ne!(handshake.session, 0);
     }
 }

@@ -50,7 +50,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 
 /// What a server knows of its clients, asked anew for each of them.
 pub trait Admission: Send + Sync + 'static {
-    /// Who judges the clients of this virtual server.
+    /// Who verifies the clients of this virtual server.
     fn authority(&self, server: &str) -> Box<dyn Authority + Send>;
 }
 

@@ -189,13 +189,13 @@ impl Negotiated {
         let heard: Vec<u8> = heard.concat().into_iter().chain(dialects).collect();
         (asked == heard).then(|| {
             let dialect = self.protection.dialect as u16;
-            let said = [
+            let fields = [
                 &self.capabilities().to_le_bytes()[..],
                 &server.guid,
                 &SIGNING_ENABLED.to_le_bytes(),
                 &dialect.to_le_bytes(),
             ];
-            said.concat()
+            fields.concat()
         })
     }
 }

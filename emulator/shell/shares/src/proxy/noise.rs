@@ -16,7 +16,7 @@ const REQUESTS: usize = 60;
 /// Length of the answers that are asked for.
 const LONG: u32 = 4_096;
 /// To requests that make no sense there may be no answer.
-const LITTLE_PATIENCE: Duration = Duration::from_millis(50);
+const SHORT_TIMEOUT: Duration = Duration::from_millis(50);
 
 /// Bodies of MS-SMB2 2.2.9 to 2.2.39, each with its command, for an open file or folder.
 fn sound(file: &[u8], name: &[u8]) -> Vec<(u64, Vec<u8>)> {
@@ -146,7 +146,7 @@ async fn whatever_clients_say_nothing_panics_and_the_next_one_is_served() {
         for _ in 0..REQUESTS {
             let (command, mut body) = rng.pick(&sound(&file, &own)).unwrap().clone();
             spoil(&mut body, &mut rng);
-            talker.say(command, &body, LITTLE_PATIENCE).await;
+            talker.say(command, &body, SHORT_TIMEOUT).await;
             if command == command::CLOSE {
                 file = talker.open(name).await.unwrap_or(file);
             }

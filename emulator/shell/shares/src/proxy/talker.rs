@@ -17,7 +17,7 @@ use crate::admission::{Everybody, GUEST};
 use crate::server::{Contents, ShareSpec, Shares};
 
 /// Long enough for an answer to what makes sense.
-pub(super) const PATIENCE: Duration = Duration::from_secs(20);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The virtual server `FS1` with the share `data`, in a folder that goes with the value.
 pub(super) async fn server() -> (Shares, TempDir, SocketAddr) {
@@ -71,8 +71,8 @@ impl Talker {
         stream.set_nodelay(true).unwrap();
         let (mut reader, mut writer) = stream.into_split();
         let hash = directory::crypto::nt_hash("");
-        let said = log_on(&mut reader, &mut writer, GUEST, &hash).await;
-        let (next_id, session) = said.unwrap();
+        let response = log_on(&mut reader, &mut writer, GUEST, &hash).await;
+        let (next_id, session) = response.unwrap();
         let mut talker = Self {
             reader,
             writer,
@@ -83,11 +83,7 @@ impl Talker {
         let path = utf16(r"\\FS1\data");
         let head = [9, 0, 0, 0, 72, 0, u8::try_from(path.len()).unwrap(), 0];
         let answer = talker
-            .say(
-                command::TREE_CONNECT,
-                &[&head, &path[..]].concat(),
-                PATIENCE,
-            )
+            .say(command::TREE_CONNECT, &[&head, &path[..]].concat(), TIMEOUT)
             .await;
         talker.tree = Header::TreeId.read(&answer.expect("an answer"));
         talker
@@ -121,7 +117,7 @@ impl Talker {
     /// The next frame that the server sends.
     pub(super) async fn hear(&mut self) -> Option<Vec<u8>> {
         let frame = read_frame(&mut self.reader, FRAME_BYTES_MAX);
-        timeout(PATIENCE, frame).await.ok()?.ok()?
+        timeout(TIMEOUT, frame).await.ok()?.ok()?
     }
 
     /// Gives up a request that waits, as its interim answer names it.
@@ -139,7 +135,7 @@ impl Talker {
             true => open_folder(name),
             false => open_file(name),
         };
-        let answer = self.say(command::CREATE, &body, PATIENCE).await;
+        let answer = self.say(command::CREATE, &body, TIMEOUT).await;
         let answer = answer.ok_or("the connection has ended")?;
         match Header::Status.read(&answer) {
             0 => Ok(answer[128..144].to_vec()),

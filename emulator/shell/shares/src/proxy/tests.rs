@@ -1,7 +1,7 @@
 //! What clients hear of files, locks and copies.
 
 use super::message::{HEADER_BYTES, Header, command, number, status};
-use super::talker::{PATIENCE, Talker, server, utf16};
+use super::talker::{TIMEOUT, Talker, server, utf16};
 
 const COPY_CHUNK: u32 = 0x0014_40f2;
 const RESUME_KEY: u32 = 0x0014_0078;
@@ -31,7 +31,7 @@ async fn a_new_file_is_to_be_archived_and_is_the_same_in_capitals() {
     let mut client = Talker::log_on(at).await;
     let file = client.open(&utf16("One.txt")).await.unwrap();
     let body = [&[41, 0, 1, 4, 40, 0, 0, 0][..], &[0; 16], &file, &[0]].concat();
-    let answer = client.say(command::QUERY_INFO, &body, PATIENCE).await;
+    let answer = client.say(command::QUERY_INFO, &body, TIMEOUT).await;
     let attributes = number(&answer.expect("an answer"), HEADER_BYTES + 8 + 32, 4);
     assert_eq!(attributes, 0x20, "ARCHIVE alone");
     client.open(&utf16("ONE.TXT")).await.unwrap();
@@ -45,22 +45,21 @@ async fn a_lock_waits_until_the_range_is_free_or_its_client_gives_up() {
     let first = one.open(&utf16("file")).await.unwrap();
     let second = two.open(&utf16("file")).await.unwrap();
     let exclusive = lock(&first, EXCLUSIVE);
-    let taken = one.say(command::LOCK, &exclusive, PATIENCE).await;
+    let taken = one.say(command::LOCK, &exclusive, TIMEOUT).await;
     assert_eq!(status_of(taken.as_ref()), 0);
     let hasty = lock(&second, EXCLUSIVE | FAIL_IMMEDIATELY);
-    let refused = two.say(command::LOCK, &hasty, PATIENCE).await;
+    let refused = two.say(command::LOCK, &hasty, TIMEOUT).await;
     let not_granted = u64::from(status::LOCK_NOT_GRANTED);
     assert_eq!(status_of(refused.as_ref()), not_granted);
-    let patient = lock(&second, EXCLUSIVE);
-    let waits = two.say(command::LOCK, &patient, PATIENCE).await;
+    let waiting = lock(&second, EXCLUSIVE);
+    let waits = two.say(command::LOCK, &waiting, TIMEOUT).await;
     assert_eq!(status_of(waits.as_ref()), u64::from(status::PENDING));
     two.cancel(&waits.unwrap()).await;
     let ended = two.hear().await;
     assert_eq!(status_of(ended.as_ref()), u64::from(status::CANCELLED));
-    let waits = two.say(command::LOCK, &patient, PATIENCE).await;
+    let waits = two.say(command::LOCK, &waiting, TIMEOUT).await;
     assert_eq!(status_of(waits.as_ref()), u64::from(status::PENDING));
-    one.say(command::LOCK, &lock(&first, UNLOCK), PATIENCE)
-        .await;
+    one.say(command::LOCK, &lock(&first, UNLOCK), TIMEOUT).await;
     assert_eq!(status_of(two.hear().await.as_ref()), 0);
 }
 
@@ -73,15 +72,15 @@ async fn a_file_is_copied_without_a_way_through_the_client() {
     let source = client.open(&utf16("source")).await.unwrap();
     let target = client.open(&utf16("target")).await.unwrap();
     let asked = control(RESUME_KEY, &source, &[]);
-    let answer = client.say(command::IOCTL, &asked, PATIENCE).await.unwrap();
+    let answer = client.say(command::IOCTL, &asked, TIMEOUT).await.unwrap();
     let key = answer[HEADER_BYTES + 48..][..24].to_vec();
     let length = u32::try_from(data.len()).unwrap();
-    let order = |key: &[u8], length: u32| {
+    let copy_request = |key: &[u8], length: u32| {
         let head = [key, &[1, 0, 0, 0, 0, 0, 0, 0], &[0; 16]].concat();
         [&head[..], &length.to_le_bytes(), &[0; 4]].concat()
     };
-    let asked = control(COPY_CHUNK, &target, &order(&key, length));
-    let answer = client.say(command::IOCTL, &asked, PATIENCE).await.unwrap();
+    let asked = control(COPY_CHUNK, &target, &copy_request(&key, length));
+    let answer = client.say(command::IOCTL, &asked, TIMEOUT).await.unwrap();
     assert_eq!(Header::Status.read(&answer), 0);
     let copied = [1, 0, length].map(u32::to_le_bytes);
     assert_eq!(answer[HEADER_BYTES + 48..], *copied.as_flattened());
@@ -91,8 +90,8 @@ async fn a_file_is_copied_without_a_way_through_the_client() {
         (&key, 0, status::INVALID_PARAMETER),
         (&key, length + 1, status::INVALID_VIEW_SIZE),
     ] {
-        let asked = control(COPY_CHUNK, &target, &order(key, length));
-        let answer = client.say(command::IOCTL, &asked, PATIENCE).await;
+        let asked = control(COPY_CHUNK, &target, &copy_request(key, length));
+        let answer = client.say(command::IOCTL, &asked, TIMEOUT).await;
         assert_eq!(status_of(answer.as_ref()), u64::from(expected));
     }
 }

@@ -96,7 +96,7 @@ pub(super) enum Action {
         kind: Kind,
         /// The object, the property and its value; the cluster needs no NAME
         #[arg(num_args = 2..=3, required = true, value_name = "ARG")]
-        words: Vec<String>,
+        argv: Vec<String>,
     },
     /// Turn maintenance mode of a disk on or off
     Maintenance {

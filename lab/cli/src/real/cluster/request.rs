@@ -92,7 +92,7 @@ fn operation(action: Action) -> Result<Operation, &'static str> {
             name,
             property,
         } => show(target(kind, name), property),
-        Action::Set { kind, words } => set(kind, words)?,
+        Action::Set { kind, argv } => set(kind, argv)?,
         Action::Maintenance { resource, to } => Operation::SetMaintenance {
             resource,
             on: to == Switch::On,

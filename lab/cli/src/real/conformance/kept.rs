@@ -12,7 +12,7 @@ use crate::output;
 use crate::results::{Journal, Work, replace};
 use crate::shard::Shard;
 
-/// All runs of a shard, those of its earlier lives included.
+/// All runs of a shard, those of its earlier incarnations included.
 pub(super) struct KeptRuns(Arc<Mutex<(Journal, Vec<Kept>)>>);
 
 impl KeptRuns {

@@ -35,8 +35,8 @@ fn is(word: &str, option: &str, shortest: usize) -> bool {
     word.starts_with('-') && name.len() >= shortest && option.starts_with(&name)
 }
 
-fn own(words: &[&str]) -> Vec<String> {
-    words.iter().map(|it| (*it).to_owned()).collect()
+fn own(argv: &[&str]) -> Vec<String> {
+    argv.iter().map(|it| (*it).to_owned()).collect()
 }
 
 /// A command that runs the Base64 text of `-EncodedCommand`.
@@ -105,8 +105,8 @@ mod tests {
     use super::*;
 
     fn started(line: &str) -> (String, Option<String>) {
-        let words: Vec<String> = line.split_whitespace().map(str::to_owned).collect();
-        let started = with("/m/first.ps1", &words);
+        let argv: Vec<String> = line.split_whitespace().map(str::to_owned).collect();
+        let started = with("/m/first.ps1", &argv);
         (started.arguments.join(" "), started.script)
     }
 

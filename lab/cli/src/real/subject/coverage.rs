@@ -44,7 +44,7 @@ impl Coverage {
         (self.applicable == 0).then(|| Finding {
             needs: "a case that applies".to_owned(),
             missing: Some(format!("none of {} does", self.total)),
-            mend: "`looksalive inspect --subject FILE` says why; most cases need more in `may`",
+            remedy: "`looksalive inspect --subject FILE` says why; most cases need more in `may`",
         })
     }
 

@@ -28,7 +28,7 @@ pub(super) fn finished(root: Node) -> Node {
     root
 }
 
-/// What both say, where the upper one has the last word. The depth is bounded by the parser.
+/// What both say, where the upper one has final. The depth is bounded by the parser.
 pub(super) fn over(lower: Node, upper: Node) -> Node {
     let span = upper.span;
     let value = match (lower.value, upper.value) {

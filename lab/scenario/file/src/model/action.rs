@@ -24,7 +24,7 @@ pub enum Action {
     CreateResource {
         /// Its group.
         group: String,
-        /// What it is.
+        /// The new resource's settings.
         resource: Box<Resource>,
     },
     /// Undoes every fault still in force.

@@ -21,9 +21,9 @@ pub struct Expectation {
     pub position: Position,
     /// The expectation in one line, as the file words it; for reports.
     pub text: String,
-    /// When.
+    /// When it must hold.
     pub timing: Timing,
-    /// What.
+    /// The statement to check.
     pub claim: Claim,
 }
 
@@ -71,7 +71,7 @@ pub enum Claim {
         /// These nodes; absent: every live member.
         nodes: Option<Selector>,
         /// The way.
-        is: VolumeWord,
+        is: VolumeKeyword,
     },
     /// Replicas of an availability group; everything that is given must be true of each.
     Replica {
@@ -131,7 +131,7 @@ pub enum Claim {
         nodes: Selector,
         /// The state.
         is: NodeClaim,
-        /// As these nodes see it; absent: by their own word.
+        /// As these nodes see it; absent: by their own report.
         at: Option<Selector>,
     },
     /// The vote that every node picked has now (`DynamicWeight`).
@@ -186,7 +186,7 @@ pub enum Claim {
     },
     /// An event was logged since the latest fault began, or since the start.
     Event {
-        /// Its number in the product's event log.
+        /// Its number in Windows Server's event log.
         id: u32,
         /// On these nodes; absent: anywhere.
         node: Option<Selector>,
@@ -296,7 +296,7 @@ pub enum WitnessState {
 
 /// How a node reaches a cluster shared volume.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum VolumeWord {
+pub enum VolumeKeyword {
     /// Not online.
     Offline,
     /// By itself.

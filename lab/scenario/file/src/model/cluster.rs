@@ -22,7 +22,7 @@ pub struct Cluster {
     pub access_point: AccessPoint,
     /// Addresses of the cluster name; more than one when any of them will do.
     pub addresses: Vec<Ipv4Addr>,
-    /// The product version whose documented defaults and behaviours hold.
+    /// The release of Windows Server whose documented defaults and behaviours hold.
     pub generation: Generation,
     /// Names of the member nodes, in order of joining: node ids count up from one in this order.
     pub members: Vec<String>,
@@ -36,7 +36,7 @@ pub struct Cluster {
     pub regroup: Regroup,
     /// When the reservation of a disk is looked at and challenged.
     pub disk_arbitration: DiskArbitration,
-    /// How patient it is with nodes that it loses.
+    /// How long it waits for nodes that it loses.
     pub resiliency: Resiliency,
     /// How traffic between the nodes is protected; absent: signed.
     pub protection: Option<Protection>,
@@ -110,7 +110,7 @@ impl Heartbeat {
     }
 }
 
-/// How patient the cluster is with nodes that it loses; absent: the generation's default.
+/// How long the cluster waits for nodes that it loses; absent: the generation's default.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Resiliency {
     /// `ResiliencyLevel`: 1 or 2.

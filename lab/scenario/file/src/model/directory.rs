@@ -38,11 +38,12 @@ pub struct Directory {
     pub updates: Updates,
     /// How NetBIOS names are made known, where the generation has them.
     pub netbios: NetbiosMode,
-    /// HostRecordTTL of network names that say nothing themselves; absent: the product's default.
+    /// HostRecordTTL of network names that say nothing themselves; absent: Windows Server's
+    /// default.
     pub ttl: Option<Duration>,
     /// What members set their clocks by, and how often; absent: by nothing.
     pub time: Option<TimeSource>,
-    /// How far the clock of who logs on may be off; absent: the product's default.
+    /// How far the clock of who logs on may be off; absent: Windows Server's default.
     pub clock_skew_max: Option<Duration>,
     /// Computer objects that are there before the cluster.
     pub prestaged: Vec<Prestaged>,
@@ -155,7 +156,7 @@ pub enum DirectoryFault {
     Account {
         /// The network name.
         name: String,
-        /// What.
+        /// What happens to the object.
         fault: AccountFault,
     },
     /// The NetBIOS name server answers nothing.

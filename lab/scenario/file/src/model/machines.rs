@@ -62,7 +62,7 @@ pub struct Subnet {
 }
 
 impl Subnet {
-    /// The mask of the range as an address, as the product's `SubnetMask` has it.
+    /// The mask of the range as an address, as Windows Server's `SubnetMask` has it.
     #[must_use]
     pub fn mask(&self) -> Ipv4Addr {
         let host_bits = 32_u32.saturating_sub(u32::from(self.prefix_bits));
@@ -114,7 +114,7 @@ pub enum NodeKind {
 }
 
 impl NodeKind {
-    /// The word of lab files.
+    /// The keyword of lab files.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -166,7 +166,7 @@ pub struct Node {
     pub position: Position,
     /// Where it stands.
     pub site: Option<String>,
-    /// What it is.
+    /// Its role in the lab.
     pub kind: NodeKind,
     /// The release that it runs.
     pub version: Generation,

@@ -26,7 +26,7 @@ mod workload;
 pub use action::{Action, Ending, ObjectKind, Operation, PropertyValue, StartOption};
 pub use claim::{
     Bounds, Claim, ClusterState, EXEC_TIMEOUT, Expectation, GroupClaim, NodeChange, NodeClaim,
-    Timing, VolumeWord, WitnessState,
+    Timing, VolumeKeyword, WitnessState,
 };
 pub use cluster::{
     AccessPoint, Cluster, ColdStart, DiskArbitration, Failback, FailoverPolicy, Group, Heartbeat,
@@ -146,7 +146,7 @@ pub enum Level {
 }
 
 impl Level {
-    /// The word of lab files.
+    /// The keyword of lab files.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {

@@ -81,7 +81,7 @@ impl SqlComponent {
         }
     }
 
-    /// The word of the lab file.
+    /// The keyword of the lab file.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {

@@ -55,7 +55,7 @@ pub enum RandomFault {
 }
 
 impl RandomFault {
-    /// The word of lab files.
+    /// The keyword of lab files.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {

@@ -43,7 +43,7 @@ pub enum StepKind {
         /// The steps, one after the other.
         steps: Vec<Step>,
     },
-    /// Judge; the expectations of one step are judged side by side.
+    /// Check; the expectations of one step are checked side by side.
     Expect(Vec<Expectation>),
     /// Break something; returns at once.
     Fault(Fault),
@@ -62,7 +62,7 @@ pub enum StepKind {
     Repeat {
         /// How often, at least once.
         times: u32,
-        /// What.
+        /// The steps of one round.
         steps: Vec<Step>,
     },
 }
@@ -106,10 +106,10 @@ pub enum Answer {
     Nodes(Selector),
     /// Yes, if this holds when the steps are over, otherwise no.
     Holds(Claim),
-    /// Any orders, given in place of the steps, after which this holds.
-    Deed(Box<Expectation>),
+    /// Any commands, given in place of the steps, after which this holds.
+    Task(Box<Expectation>),
     /// These words.
-    Words(String),
+    Text(String),
 }
 
 /// Something that goes wrong.
@@ -117,7 +117,7 @@ pub enum Answer {
 pub struct Fault {
     /// Where the file has it.
     pub position: Position,
-    /// What.
+    /// The target and what happens to it.
     pub kind: FaultKind,
     /// Heals by itself after so long; absent: stays until `do: heal` or the end.
     pub heal_after: Option<Duration>,
@@ -132,7 +132,7 @@ pub enum FaultKind {
         group: String,
         /// Its name.
         resource: String,
-        /// What.
+        /// What happens to it.
         fault: super::ProductFault,
     },
     /// Drives of a pool of Storage Spaces Direct fail.
@@ -146,67 +146,67 @@ pub enum FaultKind {
     },
     /// Nodes.
     Node {
-        /// Which.
+        /// The nodes that are hit.
         nodes: Selector,
-        /// What.
+        /// What happens to them.
         fault: NodeFault,
     },
     /// A whole network segment goes down or comes up.
     Network {
-        /// Which.
+        /// The networks that are hit.
         networks: Selector,
         /// Down or up.
         to: UpDown,
     },
     /// All traffic on a segment is impaired.
     ImpairNetwork {
-        /// Which.
+        /// The networks that are hit.
         networks: Selector,
-        /// How.
+        /// The delay, loss and other damage.
         impairment: Impairment,
     },
     /// Adapters go down or come up.
     Nic {
-        /// Which.
+        /// The adapters that are hit.
         nics: NicSelector,
         /// Down or up.
         to: UpDown,
     },
     /// All traffic of adapters is impaired.
     ImpairNic {
-        /// Which.
+        /// The adapters that are hit.
         nics: NicSelector,
-        /// How.
+        /// The delay, loss and other damage.
         impairment: Impairment,
     },
     /// The ways between two sets of nodes go down or come up.
     Link {
-        /// Which.
+        /// The links that are hit.
         ways: Ways,
         /// Down or up.
         to: UpDown,
     },
     /// The ways between two sets of nodes are impaired.
     ImpairLink {
-        /// Which.
+        /// The links that are hit.
         ways: Ways,
-        /// How.
+        /// The delay, loss and other damage.
         impairment: Impairment,
     },
     /// Sets of nodes cannot reach each other.
     Partition(Partition),
     /// A logical unit.
     Lun {
-        /// Which.
+        /// The LUN that is hit.
         lun: LunRef,
-        /// What.
+        /// What happens to it.
         fault: LunFault,
     },
     /// A whole array.
     Array {
         /// Its name.
         array: String,
-        /// What.
+        /// What happens to the array.
         fault: ArrayFault,
     },
     /// Nodes lose their way to an array.
@@ -217,7 +217,7 @@ pub enum FaultKind {
         group: String,
         /// Its name.
         resource: String,
-        /// What.
+        /// What happens to the resource.
         fault: ResourceFault,
     },
     /// A service of the directory.

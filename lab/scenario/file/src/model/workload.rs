@@ -100,7 +100,7 @@ pub enum WorkloadKind {
 }
 
 impl WorkloadKind {
-    /// The word of the lab file.
+    /// The keyword of the lab file.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -127,7 +127,7 @@ pub enum Verify {
 }
 
 impl Verify {
-    /// The word of the lab file.
+    /// The keyword of the lab file.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {

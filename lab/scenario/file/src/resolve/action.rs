@@ -14,7 +14,7 @@ use crate::model::{Action, Ending};
 use crate::rule::Rule;
 use crate::syntax::forms::forms;
 use crate::syntax::{
-    AnyScalar, At, Decoder, LunName, ModelWord, Name, ObjectName, Objects, ResourceName,
+    AnyScalar, At, Decoder, LunName, ModelKeyword, Name, ObjectName, Objects, ResourceName,
     ResourceSpec, SelectorSpec, StepSpec, Text, WitnessSpec,
 };
 
@@ -272,8 +272,8 @@ forms! {
             /// The new witness.
             required witness: WitnessSpec,
             /// `disk-only` if the witness disk is to count alone; otherwise the witness decides.
-            optional model: At<ModelWord>,
-        } => Some(operations::quorum(&witness, model.as_ref(), rest.word_span(), cx, decoder));
+            optional model: At<ModelKeyword>,
+        } => Some(operations::quorum(&witness, model.as_ref(), rest.keyword_span(), cx, decoder));
         /// Adds a disk to Available Storage. Windows: Add-ClusterDisk.
         "add-disk" {
             /// The disk, as `array/lun`.
@@ -294,7 +294,7 @@ forms! {
         "create-fault-domain" {
             /// What it is called.
             required fault_domain: At<Text>,
-            /// What it is.
+            /// The kind of fault domain.
             required of_type as "type": At<FaultDomainKind>,
             /// The fault domain that it is in.
             optional parent: At<Text>,
@@ -366,7 +366,7 @@ forms! {
             if owners.next().is_some() {
                 let message = "a property has one owner: a group, a resource, a type, nodes, \
                                networks or the cluster";
-                decoder.sink.error(Rule::BadStep, rest.word_span(), message);
+                decoder.sink.error(Rule::BadStep, rest.keyword_span(), message);
             }
             Some(action)
         };
@@ -432,7 +432,7 @@ fn is(at: Option<&At<bool>>) -> bool {
     at.is_some_and(|at| at.value)
 }
 
-/// On or off, in any of YAML's words and the product's numbers.
+/// On or off, in any of YAML's words and the Windows numbers.
 fn truth(at: &At<AnyScalar>, decoder: &mut Decoder<'_>) -> Option<bool> {
     let truth = match at.value.0.to_ascii_lowercase().as_str() {
         "true" | "on" | "yes" | "1" => Some(true),

@@ -17,11 +17,11 @@ pub(super) fn question(
     let options = ask.options.iter().flatten();
     let options: Vec<String> = options.map(|it| it.value.0.trim().to_owned()).collect();
     let tries = ask.r#try.as_deref().unwrap_or_default();
-    let answer = match ask.task.as_ref().or(ask.deed.as_ref()) {
+    let answer = match ask.task.as_ref().or(ask.old_task.as_ref()) {
         Some(task) if task.value => goal(ask, selecting, decoder)?,
         _ => answer(ask.answer.as_ref()?, selecting, decoder)?,
     };
-    if let Answer::Words(words) = &answer
+    if let Answer::Text(words) = &answer
         && !options.is_empty()
         && !options.contains(words)
     {
@@ -43,7 +43,7 @@ fn goal(ask: &AskSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -> 
     if let AnswerSpec::Holds(spec) = ask.answer.as_ref()? {
         let goal = expectation::resolve(spec, selecting, decoder)?;
         if goal.timing.within.is_some() && !goal.timing.always {
-            return Some(Answer::Deed(Box::new(goal)));
+            return Some(Answer::Task(Box::new(goal)));
         }
     }
     let message = "the answer of a task is an expectation with `within` and without `always`";
@@ -82,7 +82,7 @@ fn answer(
             });
             Some(match spec {
                 Some(spec) => nodes(&spec, selecting, decoder),
-                None => Answer::Words(text.trim().to_owned()),
+                None => Answer::Text(text.trim().to_owned()),
             })
         }
     }

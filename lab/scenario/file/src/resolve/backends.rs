@@ -18,7 +18,7 @@ pub(super) fn of_step(spec: &StepSpec, decoder: &mut Decoder<'_>) -> Backends {
         }
         return Backends::All;
     }
-    Backends::Only(list.items.iter().map(|word| word.value).collect())
+    Backends::Only(list.items.iter().map(|keyword| keyword.value).collect())
 }
 
 /// Refuses steps that no backend would play, because the steps around them are for others.

@@ -36,7 +36,7 @@ pub(super) fn find(lab: &mut Lab, decoder: &mut Decoder<'_>) {
     }
 }
 
-/// What can be judged once the cluster is known.
+/// What can be checked once the cluster is known.
 pub(super) fn finish(file: &LabFile, lab: &mut Lab, decoder: &mut Decoder<'_>) {
     let known = lab.directory.as_ref().map(|it| it.controllers.clone());
     let known = Names::of("domain controller", known.into_iter().flatten());

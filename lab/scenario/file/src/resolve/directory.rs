@@ -8,7 +8,9 @@ use super::{Scope, name_list};
 use crate::diagnostic::Diagnostic;
 use crate::model::{Directory, TimeSource, Updates};
 use crate::rule::Rule;
-use crate::syntax::{At, Decoder, DirectorySpec, DnsSpec, LabFile, Name, OneOrMany, UpdatesWord};
+use crate::syntax::{
+    At, Decoder, DirectorySpec, DnsSpec, LabFile, Name, OneOrMany, UpdatesKeyword,
+};
 
 /// The domain of labs that name none.
 const DOMAIN: &str = "cluster.example";
@@ -58,8 +60,10 @@ pub(crate) fn resolve(
         forest_level: forest_level(spec, decoder),
         rc4: rc4.is_none_or(|it| it.value),
         ldap_signing: signing.is_some_and(|it| it.value),
-        updates: updates.map_or(Updates::Any, |word| who(word, spec.ad.is_some(), decoder)),
-        netbios: mode.map(|word| word.value).unwrap_or_default(),
+        updates: updates.map_or(Updates::Any, |keyword| {
+            who(keyword, spec.ad.is_some(), decoder)
+        }),
+        netbios: mode.map(|keyword| keyword.value).unwrap_or_default(),
         ttl: ttl(dns, decoder),
         time: time.and_then(|time| {
             let machine = time.source.as_ref()?.value.0.clone();
@@ -115,15 +119,15 @@ fn ttl(dns: Option<&DnsSpec>, decoder: &mut Decoder<'_>) -> Option<Duration> {
 }
 
 /// Who signs has an account, for which there has to be a domain.
-fn who(word: &At<UpdatesWord>, has_accounts: bool, decoder: &mut Decoder<'_>) -> Updates {
-    match word.value {
-        UpdatesWord::Any => Updates::Any,
-        UpdatesWord::None => Updates::None,
-        UpdatesWord::Secure => {
+fn who(keyword: &At<UpdatesKeyword>, has_accounts: bool, decoder: &mut Decoder<'_>) -> Updates {
+    match keyword.value {
+        UpdatesKeyword::Any => Updates::Any,
+        UpdatesKeyword::None => Updates::None,
+        UpdatesKeyword::Secure => {
             if !has_accounts {
                 let message = "secure updates are signed by computers of a domain";
                 decoder.sink.report(
-                    Diagnostic::error(Rule::BadValue, word.span, message)
+                    Diagnostic::error(Rule::BadValue, keyword.span, message)
                         .hint("describe the domain with `ad: { domain: corp.example }`"),
                 );
             }

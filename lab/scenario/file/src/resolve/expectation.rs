@@ -15,14 +15,14 @@ use crate::diagnostic::Diagnostic;
 use crate::model::{
     Bounds, Claim, ClusterState, Expectation, GroupClaim, GuestState, NodeChange, NodeClaim,
     PoolState, ReplicaRole, ReplicaState, ResourceKind, Selector, Timing, VirtualDiskState,
-    VolumeWord, Witness, WitnessState,
+    VolumeKeyword, Witness, WitnessState,
 };
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::forms::forms;
 use crate::syntax::{
-    At, BoundsSpec, Decoder, ExpectationSpec, GroupsSpec, LunName, Name, Natural, NicWord, NoneOr,
-    OneOrMany, PauseSpec, ResourceName, SelectorSpec, Text, Truth, VotesSpec,
+    At, BoundsSpec, Decoder, ExpectationSpec, GroupsSpec, LunName, Name, Natural, NicKeyword,
+    NoneOr, OneOrMany, PauseSpec, ResourceName, SelectorSpec, Text, Truth, VotesSpec,
 };
 
 const BACKWARDS: &str = "`at-least` is more than `at-most`";
@@ -37,10 +37,10 @@ pub(crate) fn resolve(
     if spec.broken && spec.claim.entries.is_empty() {
         return None;
     }
-    if let (None, Some(word @ ("changed" | "unchanged"))) =
+    if let (None, Some(keyword @ ("changed" | "unchanged"))) =
         (spec.claim.get("group"), spec.claim.text("node"))
     {
-        let message = format!("`node: {word}` needs the `group` whose owner is meant");
+        let message = format!("`node: {keyword}` needs the `group` whose owner is meant");
         decoder.sink.error(Rule::BadExpectation, spec.span, message);
         return None;
     }
@@ -88,7 +88,7 @@ forms! {
             optional is: At<Truth>,
         } => {
             let at = asked.map(|nodes| cx.check(&nodes, Domain::Nodes, decoder));
-            let is = match is.map(|word| word.value) {
+            let is = match is.map(|keyword| keyword.value) {
                 None | Some(Truth::True) => cluster.value,
                 Some(Truth::False) => cluster.value.opposite(),
             };
@@ -116,7 +116,7 @@ forms! {
             let site = site.filter(|it| cx.scope.sites.check(&it.value.0, it.span, decoder));
             Some(Claim::Group(GroupClaim {
                 groups: cx.check(&group, Domain::Groups, decoder),
-                is: is.map(|word| word.value),
+                is: is.map(|keyword| keyword.value),
                 node: node.map(|node| change(&node, cx, decoder)),
                 site: site.map(|site| site.value.0),
                 owners: owners.and_then(|owners| bounds(&owners, decoder)),
@@ -136,7 +136,7 @@ forms! {
                 says_nothing("is, status-contains", rest.span, decoder);
             }
             let (group, resource) = self::resource(&resource, cx, decoder)?;
-            let (is, status) = (is.map(|word| word.value), status_contains.map(|it| it.value.0));
+            let (is, status) = (is.map(|keyword| keyword.value), status_contains.map(|it| it.value.0));
             Some(Claim::Resource { group, resource, is, status_contains: status })
         };
         /// Nodes.
@@ -145,7 +145,7 @@ forms! {
             required node: SelectorSpec,
             /// Their state.
             required is: At<NodeClaim>,
-            /// As these nodes see it; left out: by their own word, and what the cluster does.
+            /// As these nodes see it; left out: by their own report, and what the cluster does.
             optional asked as "where": SelectorSpec,
         } => {
             if let NodeClaim::Standing(standing) = is.value {
@@ -184,7 +184,7 @@ forms! {
         /// Adapters, as the cluster has them.
         "" {
             /// The adapters, as `node/network`.
-            required nic: At<NicWord>,
+            required nic: At<NicKeyword>,
             /// Their state.
             required is: At<InterfaceState>,
         } => {
@@ -196,7 +196,7 @@ forms! {
             /// Its disk, as `group/resource`.
             required volume: At<ResourceName>,
             /// How nodes reach it.
-            required is: At<VolumeWord>,
+            required is: At<VolumeKeyword>,
             /// Which nodes; left out: all live members.
             optional node: SelectorSpec,
         } => {
@@ -353,7 +353,7 @@ forms! {
         "" {
             /// An id of the Windows event log, seen since the latest fault began.
             required event: At<Natural>,
-            /// Where.
+            /// The nodes whose log is searched.
             optional node: SelectorSpec,
         } => Some(Claim::Event {
             id: event.value.0,
@@ -363,7 +363,7 @@ forms! {
         "" {
             /// A text in the cluster log, seen since the latest fault began.
             required log: At<Text>,
-            /// Where.
+            /// The nodes whose log is searched.
             optional node: SelectorSpec,
         } => Some(Claim::Log {
             text: log.value.0,
@@ -405,8 +405,8 @@ fn says_nothing(keys: &str, span: Span, decoder: &mut Decoder<'_>) {
 
 fn change(node: &SelectorSpec, cx: &Selecting<'_>, decoder: &mut Decoder<'_>) -> NodeChange {
     match &node.selector {
-        Selector::Name(word) if word == "changed" => NodeChange::Changed,
-        Selector::Name(word) if word == "unchanged" => NodeChange::Unchanged,
+        Selector::Name(keyword) if keyword == "changed" => NodeChange::Changed,
+        Selector::Name(keyword) if keyword == "unchanged" => NodeChange::Unchanged,
         _ => NodeChange::Is(cx.check(node, Domain::Nodes, decoder)),
     }
 }

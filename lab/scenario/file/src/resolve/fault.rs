@@ -14,7 +14,7 @@ use crate::model::{
 };
 use crate::rule::Rule;
 use crate::syntax::{
-    At, Decoder, DirectoryWord, FaultSpec, PathSpec, ResourceName, Text, WitnessFrom,
+    At, Decoder, DirectoryKeyword, FaultSpec, PathSpec, ResourceName, Text, WitnessFrom,
 };
 pub(crate) use words::{
     ArrayFaults, DatabaseFaults, DnsFaults, DomainFaults, LunFaults, NetbiosFaults, NodeFaults,
@@ -172,9 +172,9 @@ fn kind(spec: &FaultSpec, cx: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Opti
     }
     if let Some(service) = &spec.directory {
         let fault = match service.value {
-            DirectoryWord::Dns => DnsFaults::read(happens, cx, decoder).map(DirectoryFault::Dns),
-            DirectoryWord::Ad => DomainFaults::read(happens, cx, decoder),
-            DirectoryWord::Netbios => NetbiosFaults::read(happens, cx, decoder),
+            DirectoryKeyword::Dns => DnsFaults::read(happens, cx, decoder).map(DirectoryFault::Dns),
+            DirectoryKeyword::Ad => DomainFaults::read(happens, cx, decoder),
+            DirectoryKeyword::Netbios => NetbiosFaults::read(happens, cx, decoder),
         };
         return fault.map(FaultKind::Directory);
     }

@@ -13,7 +13,7 @@ use crate::model::{ColdStart, Failback, FailoverPolicy, Group, Lab, Owners, Prio
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{
-    AfterSpec, At, ClusterSpec, Decoder, Entry, FailbackSpec, FailbackWord, GroupSpec, Name,
+    AfterSpec, At, ClusterSpec, Decoder, Entry, FailbackKeyword, FailbackSpec, GroupSpec, Name,
     OneOrMany, ResourceSpec,
 };
 
@@ -152,13 +152,13 @@ fn group(
             .anti_affinity
             .iter()
             .flat_map(|list| &list.items)
-            .map(|word| word.value.0.clone())
+            .map(|keyword| keyword.value.0.clone())
             .collect(),
         after: spec.after.iter().flatten().filter_map(after).collect(),
         cold_start: spec
             .cold_start
             .as_ref()
-            .map_or(ColdStart::Always, |word| word.value),
+            .map_or(ColdStart::Always, |keyword| keyword.value),
         locked: spec.locked.as_ref().is_some_and(|locked| locked.value),
         failover: FailoverPolicy {
             limit: failover
@@ -279,7 +279,7 @@ fn failback(spec: &GroupSpec, owners: &Owners, decoder: &mut Decoder<'_>) -> Fai
     let Some(mode) = &given.mode else {
         return Failback::Never;
     };
-    if mode.value != FailbackWord::Never && owners.preferred.is_empty() {
+    if mode.value != FailbackKeyword::Never && owners.preferred.is_empty() {
         decoder.sink.report(
             Diagnostic::warning(
                 Rule::FailbackWithoutPreferred,
@@ -294,21 +294,21 @@ fn failback(spec: &GroupSpec, owners: &Owners, decoder: &mut Decoder<'_>) -> Fai
 
 fn failback_mode(
     given: &FailbackSpec,
-    mode: &At<FailbackWord>,
+    mode: &At<FailbackKeyword>,
     decoder: &mut Decoder<'_>,
 ) -> Failback {
     match (mode.value, &given.from, &given.to) {
-        (FailbackWord::Window, Some(from), Some(to)) => Failback::Window {
+        (FailbackKeyword::Window, Some(from), Some(to)) => Failback::Window {
             from_hour: from.value.0,
             to_hour: to.value.0,
         },
         _ if given.broken => Failback::Never,
-        (FailbackWord::Window, ..) => {
+        (FailbackKeyword::Window, ..) => {
             let message = "a window needs `from` and `to`";
             decoder.sink.error(Rule::MissingKey, mode.span, message);
             Failback::Never
         }
-        (FailbackWord::Immediate, None, None) => Failback::Immediate,
+        (FailbackKeyword::Immediate, None, None) => Failback::Immediate,
         (_, None, None) => Failback::Never,
         _ => {
             let message = "`from` and `to` go with `mode: window` only";

@@ -42,9 +42,9 @@ pub(super) fn check(file: &LabFile, decoder: &mut Decoder<'_>) {
 
 /// When a machine is healthy: each of the two from the first layer that says it.
 pub(super) fn health(layers: &[&NodeSpec]) -> Health {
-    let said = || layers.iter().filter_map(|layer| layer.health.as_ref());
-    let probe = said().find_map(|it| it.probe.as_ref());
-    let timeout = said().find_map(|it| it.timeout.as_ref());
+    let specified = || layers.iter().filter_map(|layer| layer.health.as_ref());
+    let probe = specified().find_map(|it| it.probe.as_ref());
+    let timeout = specified().find_map(|it| it.timeout.as_ref());
     Health {
         probe: probe.map(|it| it.value).unwrap_or_default(),
         timeout: timeout.map(|it| it.value),

@@ -234,7 +234,7 @@ impl Scope {
 
 fn skipped(file: &LabFile) -> Skipped {
     let given = file.skipped.as_ref();
-    given.map_or(version::defaults(file).skipped, |word| word.value)
+    given.map_or(version::defaults(file).skipped, |keyword| keyword.value)
 }
 
 fn about(file: &LabFile) -> About {
@@ -260,7 +260,7 @@ fn about(file: &LabFile) -> About {
 fn backend(file: &LabFile, decoder: &mut Decoder<'_>) -> Backend {
     let empty = BackendSpec::default();
     let spec = file.backend.as_ref().unwrap_or(&empty);
-    let default = spec.default.as_ref().map(|word| word.value);
+    let default = spec.default.as_ref().map(|keyword| keyword.value);
     if let Some(clock) = &spec.clock {
         let wants_virtual = clock.value == Clock::Virtual;
         let fits = match default.unwrap_or(BackendKind::Sim) {
@@ -280,7 +280,7 @@ fn backend(file: &LabFile, decoder: &mut Decoder<'_>) -> Backend {
     }
     Backend {
         default,
-        clock: spec.clock.as_ref().map(|word| word.value),
+        clock: spec.clock.as_ref().map(|keyword| keyword.value),
         seed: spec.seed.as_ref().map(|seed| {
             seed.value
                 .0
@@ -290,11 +290,13 @@ fn backend(file: &LabFile, decoder: &mut Decoder<'_>) -> Backend {
             .local
             .as_ref()
             .and_then(|local| local.expose.as_ref())
-            .map(|word| word.value),
+            .map(|keyword| keyword.value),
         working_directory: spec
             .working_directory
             .as_ref()
-            .map_or(version::defaults(file).working_directory, |word| word.value),
+            .map_or(version::defaults(file).working_directory, |keyword| {
+                keyword.value
+            }),
     }
 }
 
@@ -326,14 +328,14 @@ fn report(file: &LabFile) -> Report {
         .map(|list| list.items.as_slice())
         .unwrap_or_default();
     let keep = file.report.as_ref().and_then(|it| it.keep.as_ref());
-    let word = |word: Option<&At<Keep>>| word.map(|it| it.value).unwrap_or_default();
+    let keyword = |keyword: Option<&At<Keep>>| keyword.map(|it| it.value).unwrap_or_default();
     let capture = keep.and_then(|it| it.pcap.as_ref()).map(|it| it.value);
     Report {
         keep_capture: capture.unwrap_or(version::defaults(file).capture),
         asks_for_capture: capture.is_some_and(|it| it != Keep::Never),
         formats: items.iter().map(|format| format.value).collect(),
-        keep_logs: word(keep.and_then(|it| it.logs.as_ref())),
-        keep_trace: word(keep.and_then(|it| it.trace.as_ref())),
+        keep_logs: keyword(keep.and_then(|it| it.logs.as_ref())),
+        keep_trace: keyword(keep.and_then(|it| it.trace.as_ref())),
         keep_database: keep.and_then(|it| it.db.as_ref()).map(|it| it.value),
     }
 }
@@ -345,13 +347,15 @@ pub(crate) fn name_list<N: AsRef<str>>(
     decoder: &mut Decoder<'_>,
 ) -> Vec<(String, Span)> {
     let mut names: Vec<(String, Span)> = Vec::new();
-    for word in list {
-        for name in crate::template::expand_word(word.value.as_ref()).unwrap_or_default() {
+    for keyword in list {
+        for name in crate::template::expand_word(keyword.value.as_ref()).unwrap_or_default() {
             if names.iter().any(|(seen, _)| *seen == name) {
                 let message = format!("`{name}` stands twice in this list");
-                decoder.sink.error(Rule::DuplicateName, word.span, message);
-            } else if known.check(&name, word.span, decoder) {
-                names.push((name, word.span));
+                decoder
+                    .sink
+                    .error(Rule::DuplicateName, keyword.span, message);
+            } else if known.check(&name, keyword.span, decoder) {
+                names.push((name, keyword.span));
             }
         }
     }

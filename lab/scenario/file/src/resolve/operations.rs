@@ -13,7 +13,7 @@ use crate::model::{Action, Lab, Selector, Witness};
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{
-    AnyScalar, At, Decoder, LunName, ModelWord, ObjectName, ResourceName, SelectorSpec, Text,
+    AnyScalar, At, Decoder, LunName, ModelKeyword, ObjectName, ResourceName, SelectorSpec, Text,
     WitnessSpec,
 };
 
@@ -190,7 +190,7 @@ pub(super) fn delete_fault_domain(name: At<Text>) -> Action {
 
 pub(super) fn quorum(
     witness: &WitnessSpec,
-    model: Option<&At<ModelWord>>,
+    model: Option<&At<ModelKeyword>>,
     span: Span,
     cx: &Selecting<'_>,
     decoder: &mut Decoder<'_>,

@@ -9,12 +9,12 @@ use base::Feature;
 use crate::diagnostic::Diagnostic;
 use crate::model::{AccessPoint, Lab, NetbiosMode, Resource, ResourceKind};
 use crate::rule::Rule;
-use crate::syntax::{Decoder, Entry, OneOrMany, PublishWord, ResourceSpec};
+use crate::syntax::{Decoder, Entry, OneOrMany, PublishKeyword, ResourceSpec};
 
 const NETBIOS: &str = "EnableNetBIOS";
 const KERBEROS: &str = "RequireKerberos";
 
-type Words = OneOrMany<crate::syntax::At<PublishWord>>;
+type Keywords = OneOrMany<crate::syntax::At<PublishKeyword>>;
 
 /// Gives the resources of a group the properties that the names among them ask for.
 pub(super) fn apply(
@@ -24,15 +24,15 @@ pub(super) fn apply(
     decoder: &mut Decoder<'_>,
 ) {
     for entry in entries {
-        let Some(words) = &entry.value.publish else {
+        let Some(keywords) = &entry.value.publish else {
             continue;
         };
-        check(words, lab, decoder);
+        check(keywords, lab, decoder);
         if !lab.cluster.generation.has(Feature::ClusterNameObject) {
             let found = resources.iter_mut().find(|it| it.name == entry.name);
-            let wanted = has(words, PublishWord::Kerberos);
+            let wanted = has(keywords, PublishKeyword::Kerberos);
             found.into_iter().for_each(|name| {
-                set(name, KERBEROS, wanted, words, decoder);
+                set(name, KERBEROS, wanted, keywords, decoder);
             });
         }
         let depends = entry.value.depends.as_ref();
@@ -41,14 +41,14 @@ pub(super) fn apply(
             matches!(it.kind, ResourceKind::IpAddress { .. }) && providers.contains(&it.name)
         };
         for address in resources.iter_mut().filter(is_address) {
-            let wanted = has(words, PublishWord::Netbios);
-            set(address, NETBIOS, wanted, words, decoder);
+            let wanted = has(keywords, PublishKeyword::Netbios);
+            set(address, NETBIOS, wanted, keywords, decoder);
         }
     }
 }
 
-fn has(words: &Words, word: PublishWord) -> bool {
-    words.items.iter().any(|it| it.value == word)
+fn has(keywords: &Keywords, keyword: PublishKeyword) -> bool {
+    keywords.items.iter().any(|it| it.value == keyword)
 }
 
 /// One that says the same already may stay.
@@ -56,7 +56,7 @@ fn set(
     resource: &mut Resource,
     property: &str,
     wanted: bool,
-    words: &Words,
+    keywords: &Keywords,
     decoder: &mut Decoder<'_>,
 ) {
     let value = u32::from(wanted).to_string();
@@ -64,7 +64,7 @@ fn set(
     match given.find(|(name, _)| name.eq_ignore_ascii_case(property)) {
         Some((_, other)) if *other != value => {
             let message = format!("{property} of `{}` is {other} already", resource.name);
-            decoder.sink.error(Rule::BadValue, words.span, message);
+            decoder.sink.error(Rule::BadValue, keywords.span, message);
         }
         Some(_) => {}
         None => resource.properties.push((property.to_owned(), value)),
@@ -72,7 +72,7 @@ fn set(
 }
 
 /// Reports what no name can be, and what the lab has nothing for.
-fn check(words: &Words, lab: &Lab, decoder: &mut Decoder<'_>) {
+fn check(keywords: &Keywords, lab: &Lab, decoder: &mut Decoder<'_>) {
     let mut refuse = |span, message: &str, hint: &str| {
         let report = Diagnostic::error(Rule::BadValue, span, message);
         decoder.sink.report(report.hint(hint));
@@ -80,28 +80,30 @@ fn check(words: &Words, lab: &Lab, decoder: &mut Decoder<'_>) {
     let directory = lab.directory.as_ref();
     let has_domain =
         directory.is_some_and(|it| it.has_accounts) && lab.cluster.access_point != AccessPoint::Dns;
-    if !has(words, PublishWord::Dns) {
+    if !has(keywords, PublishKeyword::Dns) {
         let message = "every network name is registered in DNS";
-        refuse(words.span, message, "add `dns` to the list");
+        refuse(keywords.span, message, "add `dns` to the list");
     }
     if has_domain
         && lab.cluster.generation.has(Feature::ClusterNameObject)
-        && !has(words, PublishWord::Kerberos)
+        && !has(keywords, PublishKeyword::Kerberos)
     {
         let message = "from 2008 on every network name of a domain has a computer object";
-        refuse(words.span, message, "add `kerberos` to the list");
+        refuse(keywords.span, message, "add `kerberos` to the list");
     }
-    for word in &words.items {
-        match word.value {
-            PublishWord::Kerberos if !has_domain => refuse(
-                word.span,
+    for keyword in &keywords.items {
+        match keyword.value {
+            PublishKeyword::Kerberos if !has_domain => refuse(
+                keyword.span,
                 "network names have no computer objects here",
                 "that takes `directory: { ad: { domain: corp.example } }`, and no `access-point: \
                  dns`",
             ),
-            PublishWord::Netbios if directory.is_none_or(|it| it.netbios == NetbiosMode::None) => {
+            PublishKeyword::Netbios
+                if directory.is_none_or(|it| it.netbios == NetbiosMode::None) =>
+            {
                 refuse(
-                    word.span,
+                    keyword.span,
                     "the lab has no NetBIOS",
                     "say how names are made known: `directory: { netbios: { mode: p-node } }`",
                 );

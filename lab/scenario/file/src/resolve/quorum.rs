@@ -7,7 +7,7 @@ use super::cluster::since;
 use crate::diagnostic::Diagnostic;
 use crate::model::{Lab, Quorum, Witness};
 use crate::rule::Rule;
-use crate::syntax::{ClusterSpec, Decoder, ModelWord, QuorumSpec, WitnessSpec};
+use crate::syntax::{ClusterSpec, Decoder, ModelKeyword, QuorumSpec, WitnessSpec};
 
 /// Resolves the model, given or derived from the witness, and the votes.
 pub(crate) fn resolve(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'_>) {
@@ -98,7 +98,7 @@ fn check_word(given: &QuorumSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> bool 
         };
         let message = format!("a cluster of {generation} has no such quorum model");
         Some((message, format!("its models are {words}")))
-    } else if model.value == ModelWord::Local && lab.cluster.members.len() != 1 {
+    } else if model.value == ModelKeyword::Local && lab.cluster.members.len() != 1 {
         let message = format!(
             "a local quorum has one node, not {}",
             lab.cluster.members.len()

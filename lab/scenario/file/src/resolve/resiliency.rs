@@ -7,7 +7,7 @@ use base::Generation;
 use super::cluster::since;
 use crate::model::{Lab, Resiliency};
 use crate::rule::Rule;
-use crate::syntax::{At, ClusterSpec, Decoder, ResiliencyWord};
+use crate::syntax::{At, ClusterSpec, Decoder, ResiliencyKeyword};
 
 /// The longest that a node may keep its virtual machines.
 const PERIOD_MAX: Duration = Duration::from_secs(24 * 3_600);
@@ -22,9 +22,9 @@ pub(super) fn resolve(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) 
     };
     since(Generation::V2016, "`resiliency`", given.span, lab, decoder);
     let quarantine = given.quarantine.as_ref();
-    let level = |word: &At<ResiliencyWord>| match word.value {
-        ResiliencyWord::SpecialHeartbeat => 1,
-        ResiliencyWord::Always => 2,
+    let level = |keyword: &At<ResiliencyKeyword>| match keyword.value {
+        ResiliencyKeyword::SpecialHeartbeat => 1,
+        ResiliencyKeyword::Always => 2,
     };
     let after = quarantine.and_then(|it| it.after.as_ref());
     if let Some(within) = quarantine.and_then(|it| it.within.as_ref())
@@ -42,7 +42,7 @@ pub(super) fn resolve(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) 
     }
 }
 
-/// The product keeps whole seconds.
+/// Windows Server keeps whole seconds.
 fn seconds(
     given: Option<&At<Duration>>,
     most: Duration,

@@ -15,7 +15,7 @@ use crate::model::{Checkpoints, Lab, Owners, PollPolicy, Resource, ResourcePolic
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{
-    At, Decoder, Entry, GroupSpec, MonitorWord, OneOrMany, PolicySpec, PollSpec, ResourceSpec,
+    At, Decoder, Entry, GroupSpec, MonitorKeyword, OneOrMany, PolicySpec, PollSpec, ResourceSpec,
     ResourceType, Text,
 };
 
@@ -225,7 +225,7 @@ fn policy(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Resource
         return ResourcePolicy::default();
     };
     let restart = given.restart.as_ref().map(|one| RestartPolicy {
-        on_failure: one.on_failure.as_ref().map(|word| word.value),
+        on_failure: one.on_failure.as_ref().map(|keyword| keyword.value),
         limit: one.limit.as_ref().map(|limit| limit.value.0),
         within: one.within.as_ref().map(|within| within.value),
         delay: one.delay.as_ref().map(|delay| delay.value),
@@ -241,7 +241,7 @@ fn policy(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Resource
         separate_monitor: given
             .monitor
             .as_ref()
-            .map(|one| one.value == MonitorWord::Separate),
+            .map(|one| one.value == MonitorKeyword::Separate),
     };
     check_retry(given, &policy, lab, decoder);
     policy

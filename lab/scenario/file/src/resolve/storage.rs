@@ -10,7 +10,7 @@ use crate::model::{
     ReservationSupport,
 };
 use crate::rule::Rule;
-use crate::syntax::{ArraySpec, Decoder, EndpointSpec, EndpointWord, Entry, LabFile};
+use crate::syntax::{ArraySpec, Decoder, EndpointKeyword, EndpointSpec, Entry, LabFile};
 
 pub(crate) fn arrays(
     file: &LabFile,
@@ -140,14 +140,14 @@ fn endpoint(
 ) -> Option<Endpoint> {
     let host = endpoint_host(entry, lab, scope, decoder)?;
     let path = entry.value.path.as_ref();
-    let word = entry.value.kind.as_ref().map(|kind| kind.value);
-    let kind = match (word, path) {
-        (Some(EndpointWord::CloudBlob), Some(path)) => {
+    let keyword = entry.value.kind.as_ref().map(|kind| kind.value);
+    let kind = match (keyword, path) {
+        (Some(EndpointKeyword::CloudBlob), Some(path)) => {
             let message = "a blob has no `path`: the cluster names it";
             decoder.sink.error(Rule::BadValue, path.span, message);
             EndpointKind::CloudBlob
         }
-        (Some(EndpointWord::CloudBlob), None) => EndpointKind::CloudBlob,
+        (Some(EndpointKeyword::CloudBlob), None) => EndpointKind::CloudBlob,
         (_, path) => EndpointKind::SmbShare {
             path: path.map_or(entry.name.clone(), |path| path.value.0.clone()),
         },

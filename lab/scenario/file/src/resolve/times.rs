@@ -1,4 +1,5 @@
-//! Times of a regroup and of disk arbitration, within the bounds of the product's own properties.
+//! Times of a regroup and of disk arbitration, within the bounds of Windows Server's own
+//! properties.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -79,7 +80,7 @@ fn within(
     Some(given.value)
 }
 
-/// The product keeps these times in seconds.
+/// Windows Server keeps these times in seconds.
 fn whole_seconds(what: &str, given: &Option<At<Duration>>, decoder: &mut Decoder<'_>) {
     if let Some(odd) = given.as_ref().filter(|it| it.value.subsec_nanos() != 0) {
         let message = format!("{what} is a whole number of seconds");

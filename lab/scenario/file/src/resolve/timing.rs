@@ -1,4 +1,4 @@
-//! Rules about when expectations are judged: enough time for what they wait for, and something in
+//! Rules about when expectations are checked: enough time for what they wait for, and something in
 //! the scenario that can affect them.
 
 use std::collections::BTreeMap;
@@ -13,7 +13,7 @@ use crate::model::{
     NodeFault, ResourceKind, Selector, Step, StepKind, Witness,
 };
 use crate::rule::Rule;
-use crate::span_words;
+use crate::span_text;
 use crate::syntax::Decoder;
 
 /// Applies the rules.
@@ -136,8 +136,8 @@ impl Walk<'_, '_> {
             let message = format!(
                 "this cannot come true: a lost node is noticed after {} at the earliest, \
                  here are {}",
-                span_words(self.detection),
-                span_words(time)
+                span_text(self.detection),
+                span_text(time)
             );
             self.decoder.sink.report(
                 Diagnostic::error(Rule::ImpossibleWithin, span, message).hint(

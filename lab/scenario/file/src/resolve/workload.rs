@@ -10,7 +10,7 @@ use super::{Scope, commands};
 use crate::diagnostic::Diagnostic;
 use crate::model::{Lab, ResourceKind, Workload, WorkloadKind};
 use crate::rule::Rule;
-use crate::syntax::{At, Decoder, LabFile, Name, TargetWord, WorkloadSpec};
+use crate::syntax::{At, Decoder, LabFile, Name, TargetKeyword, WorkloadSpec};
 
 /// Time between two looks when the file names none.
 const EVERY: Duration = Duration::from_millis(100);
@@ -67,7 +67,7 @@ fn workload(
             .verify
             .iter()
             .flat_map(|list| &list.items)
-            .map(|word| word.value)
+            .map(|keyword| keyword.value)
             .collect(),
     })
 }
@@ -141,19 +141,19 @@ fn target(
 
 /// The group and the name of a resource that is named in one of two ways.
 fn named(
-    target: &At<TargetWord>,
+    target: &At<TargetKeyword>,
     selecting: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
 ) -> Option<(String, String)> {
     let (server, share) = match &target.value {
-        TargetWord::Resource(name) => {
+        TargetKeyword::Resource(name) => {
             let name = At {
                 value: name.clone(),
                 span: target.span,
             };
             return resource(&name, selecting, decoder);
         }
-        TargetWord::Share(server, share) => (server, share),
+        TargetKeyword::Share(server, share) => (server, share),
     };
     let mut groups = selecting.lab.cluster.groups.iter();
     let found = groups.find_map(|group| {
@@ -210,12 +210,12 @@ fn mix(spec: &WorkloadSpec, kind: WorkloadKind, decoder: &mut Decoder<'_>) -> (u
 }
 
 fn check_verify(spec: &WorkloadSpec, kind: WorkloadKind, decoder: &mut Decoder<'_>) {
-    for word in spec.verify.iter().flat_map(|list| &list.items) {
-        let kinds = word.value.kinds();
+    for keyword in spec.verify.iter().flat_map(|list| &list.items) {
+        let kinds = keyword.value.kinds();
         if !kinds.contains(&kind) {
             let kinds: Vec<&str> = kinds.iter().map(|it| it.label()).collect();
-            let (word, own) = (word.value.label(), kinds.join(", "));
-            let message = format!("`{word}` is about the answers to {own}");
+            let (keyword, own) = (keyword.value.label(), kinds.join(", "));
+            let message = format!("`{keyword}` is about the answers to {own}");
             let span = spec.verify.as_ref().map_or(spec.span, |it| it.span);
             decoder.sink.error(Rule::NoEffect, span, message);
         }

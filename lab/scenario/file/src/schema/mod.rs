@@ -17,7 +17,7 @@ pub fn json_schema() -> String {
 }
 
 /// What is required of a lab may stand in other files when it includes some, and files that are
-/// included have only a part of a lab: those are judged without it. So are labs that register
+/// included have only a part of a lab: those are checked without it. So are labs that register
 /// resource types, because a schema cannot look their names up.
 fn with_parts(mut whole: Json) -> Json {
     let definitions = take(&mut whole, "$defs");

@@ -24,7 +24,7 @@ record! {
         /// The step shows one solution.
         optional task: At<bool>,
         /// Another name of `task`.
-        optional deed: At<bool>,
+        optional old_task as "deed": At<bool>,
         /// What to choose from; left out: any answer can be typed.
         optional options: Vec<At<AnyScalar>>,
         /// Something to think of, shown when it is asked for.

@@ -9,10 +9,10 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::json;
 
 use super::decode::{Decode, Decoder, to_schema};
-use super::macros::{record, words};
+use super::macros::{keywords, record};
 use super::number::{Hour, Natural};
 use super::plain::{LunName, Name, ObjectName, Text};
-use super::words::ModelWord;
+use super::words::ModelKeyword;
 use super::{At, Objects, OneOrMany, ResourceSpec, ResourceTypes, TypeName};
 use crate::model::{AccessPoint, ColdStart, Priority, Protection};
 use crate::yaml::{Node, Value};
@@ -43,7 +43,7 @@ record! {
         optional regroup: RegroupSpec,
         /// When the reservations of disks are looked at and challenged.
         optional disk_arbitration: DiskArbitrationSpec,
-        /// How patient it is with nodes that it loses (2016 and later).
+        /// How long it waits for nodes that it loses (2016 and later).
         optional resiliency: ResiliencySpec,
         /// How traffic is protected.
         optional security: SecuritySpec,
@@ -94,7 +94,7 @@ pub(crate) enum WitnessSpec {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct NoWitness;
 
-words! {
+keywords! {
     /// No witness.
     NoWitness {
         "none" => Self, "No witness.";
@@ -128,7 +128,7 @@ record! {
     /// How quorum is counted.
     QuorumSpec {
         /// The model; left out: derived from the witness.
-        optional model: At<ModelWord>,
+        optional model: At<ModelKeyword>,
         /// Votes follow the membership; default true from 2012. Windows: DynamicQuorum.
         optional dynamic: At<bool>,
         /// The witness vote follows the node votes; default true from 2012 R2. Windows:
@@ -159,14 +159,14 @@ record! {
 
 /// Whether a node that is lost keeps its virtual machines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ResiliencyWord {
+pub(crate) enum ResiliencyKeyword {
     SpecialHeartbeat,
     Always,
 }
 
-words! {
+keywords! {
     /// Whether a node that is lost keeps its virtual machines. Windows: ResiliencyLevel.
-    ResiliencyWord {
+    ResiliencyKeyword {
         "special-heartbeat" => Self::SpecialHeartbeat,
             "ResiliencyLevel 1: if it said beforehand that its network is in trouble, which no \
              node of this emulator does.";
@@ -176,10 +176,10 @@ words! {
 }
 
 record! {
-    /// How patient the cluster is with nodes that it loses (2016 and later).
+    /// How long the cluster waits for nodes that it loses (2016 and later).
     ResiliencySpec {
         /// special-heartbeat or always.
-        optional level: At<ResiliencyWord>,
+        optional level: At<ResiliencyKeyword>,
         /// How long a lost node keeps its virtual machines, 1s to 24h; default 4m. Windows:
         /// ResiliencyDefaultPeriod.
         optional period: At<Duration>,
@@ -212,7 +212,7 @@ record! {
     later { "smb" }
 }
 
-words! {
+keywords! {
     /// How traffic between the nodes is protected. Windows: SecurityLevel.
     Protection {
         "clear" => Self::Clear, "SecurityLevel 0: not at all.";
@@ -310,7 +310,7 @@ record! {
     later {}
 }
 
-words! {
+keywords! {
     /// Whether a group starts when the cluster forms. Windows: ColdStartSetting.
     ColdStart {
         "always" => Self::Always, "ColdStartSetting 0, the default.";
@@ -348,15 +348,15 @@ record! {
 
 /// Whether a group goes back.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum FailbackWord {
+pub(crate) enum FailbackKeyword {
     Never,
     Immediate,
     Window,
 }
 
-words! {
+keywords! {
     /// Whether a group goes back to its preferred owner. Windows: AutoFailbackType.
-    FailbackWord {
+    FailbackKeyword {
         "never" => Self::Never, "AutoFailbackType 0, the default: it stays where it is.";
         "immediate" => Self::Immediate,
             "AutoFailbackType 1 without a window: as soon as the preferred owner is up.";
@@ -370,7 +370,7 @@ record! {
     /// Whether a group goes back to its preferred owner, and when.
     FailbackSpec {
         /// never, immediate or window.
-        required mode: At<FailbackWord>,
+        required mode: At<FailbackKeyword>,
         /// First hour of the window, 0 to 23. Windows: FailbackWindowStart.
         optional from: At<Hour>,
         /// Last hour of the window, 0 to 23; may be lower than `from`. Windows:

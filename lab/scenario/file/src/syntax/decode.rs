@@ -76,21 +76,21 @@ impl Problem {
         }
     }
 
-    pub(crate) fn not_supported(word: &str) -> Self {
+    pub(crate) fn not_supported(keyword: &str) -> Self {
         Self::new(
             Rule::NotSupported,
-            format!("`{word}` is not supported yet by any backend of this version"),
+            format!("`{keyword}` is not supported yet by any backend of this version"),
         )
     }
 
-    pub(crate) fn unknown_word(word: &str, allowed: &[(&str, &str)]) -> Self {
-        let words: Vec<&str> = allowed.iter().map(|(word, _)| *word).collect();
+    pub(crate) fn unknown_keyword(keyword: &str, allowed: &[(&str, &str)]) -> Self {
+        let words: Vec<&str> = allowed.iter().map(|(keyword, _)| *keyword).collect();
         let problem = Self::new(
             Rule::UnknownWord,
-            format!("`{word}` is not a known keyword here"),
+            format!("`{keyword}` is not a known keyword here"),
         );
         let allowed = words.join(", ");
-        match nearest(word, words.iter().copied()) {
+        match nearest(keyword, words.iter().copied()) {
             Some(near) => problem.hint(format!("did you mean `{near}`? allowed: {allowed}")),
             None => problem.hint(format!("allowed: {allowed}")),
         }

@@ -8,10 +8,10 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::json;
 
 use super::decode::{Decode, Decoder, to_schema};
-use super::macros::{record, words};
+use super::macros::{keywords, record};
 use super::number::Natural;
 use super::plain::{Name, Text};
-use super::words::UpdatesWord;
+use super::words::UpdatesKeyword;
 use super::{At, Named, OneOrMany};
 use crate::model::NetbiosMode;
 use crate::yaml::Node;
@@ -83,7 +83,7 @@ record! {
     /// The name server.
     DnsSpec {
         /// Who may register names.
-        optional updates: At<UpdatesWord>,
+        optional updates: At<UpdatesKeyword>,
         /// Its zones: the domain's, which is the only one.
         optional zones: OneOrMany<At<Text>>,
         /// How long others may remember the addresses of network names that say nothing themselves;
@@ -101,7 +101,7 @@ pub(crate) enum Scavenging {
     Disabled,
 }
 
-words! {
+keywords! {
     /// Whether records that nobody renews are removed.
     Scavenging {
         "disabled" => Self::Disabled, "They stay, as always here.";

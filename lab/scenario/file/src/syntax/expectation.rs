@@ -9,9 +9,9 @@ use serde_json::json;
 
 use super::At;
 use super::decode::{Decode, Decoder, to_schema};
-use super::macros::{record, words};
+use super::macros::{keywords, record};
 use super::number::Natural;
-use crate::model::{ClusterState, NodeClaim, VolumeWord, WitnessState};
+use crate::model::{ClusterState, NodeClaim, VolumeKeyword, WitnessState};
 use crate::resolve::Claims;
 use crate::yaml::{Node, Value};
 
@@ -40,7 +40,7 @@ record! {
     later {}
 }
 
-words! {
+keywords! {
     /// How the cluster is.
     ClusterState {
         "quorate" => Self::Quorate, "It has quorum.";
@@ -58,7 +58,7 @@ pub(crate) enum Truth {
     False,
 }
 
-words! {
+keywords! {
     /// Whether the cluster is so.
     Truth {
         "true" => Self::True, "Cluster: as it is without `is`.";
@@ -67,7 +67,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// The state of a group.
     GroupState {
         "online" => Self::Online, "All its resources are.";
@@ -79,7 +79,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// The state of a resource.
     ResourceState {
         "online" => Self::Online, "It runs.";
@@ -91,7 +91,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// How a node is.
     NodeClaim {
         "up" => Self::State(NodeState::Up), "An active member.";
@@ -106,7 +106,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// The state of the witness.
     WitnessState {
         "online" => Self::Online, "It can vote.";
@@ -116,9 +116,9 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// How a node reaches a cluster shared volume.
-    VolumeWord {
+    VolumeKeyword {
         "direct" => Self::Direct, "The node reads and writes the disk by itself.";
         "file-system-redirected" => Self::FileSystemRedirected,
             "Everything goes through the coordinator, as an administrator wants it.";
@@ -133,7 +133,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// The state of a network, as the cluster has it.
     NetworkState {
         "up" => Self::Up, "It works.";
@@ -145,7 +145,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// The state of an adapter, as the cluster has it.
     InterfaceState {
         "up" => Self::Up, "It works.";

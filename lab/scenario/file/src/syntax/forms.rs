@@ -52,8 +52,8 @@ impl Rest {
     }
 
     /// Where the word of `do` stands, or else the mapping.
-    pub(crate) fn word_span(&self) -> Span {
-        self.get("do").map_or(self.span, |word| word.span)
+    pub(crate) fn keyword_span(&self) -> Span {
+        self.get("do").map_or(self.span, |keyword| keyword.span)
     }
 }
 
@@ -61,7 +61,7 @@ impl Rest {
 #[derive(Debug)]
 pub(crate) struct Form {
     /// The word; empty for what needs none.
-    pub(crate) word: &'static str,
+    pub(crate) keyword: &'static str,
     pub(crate) about: &'static str,
     pub(crate) keys: &'static [KeySpec],
 }
@@ -98,9 +98,9 @@ impl Form {
 
     /// What it is known by: its word, or the key that needs none.
     fn name(&self) -> String {
-        match (self.word, self.keys) {
+        match (self.keyword, self.keys) {
             ("", [first, ..]) => format!("`{}`", first.key()),
-            (word, _) => format!("`do: {word}`"),
+            (keyword, _) => format!("`do: {keyword}`"),
         }
     }
 
@@ -135,19 +135,24 @@ pub(crate) fn choose(
     rest: &Rest,
     decoder: &mut Decoder<'_>,
 ) -> Option<usize> {
-    let word = match rest.get("do") {
-        Some(node) => word(forms, subject, node, decoder)?,
+    let keyword = match rest.get("do") {
+        Some(node) => keyword(forms, subject, node, decoder)?,
         None => "",
     };
-    let same = || forms.iter().enumerate().filter(|(_, it)| it.word == word);
+    let same = || {
+        forms
+            .iter()
+            .enumerate()
+            .filter(|(_, it)| it.keyword == keyword)
+    };
     let fitting = same().min_by_key(|(_, it)| it.misfits(rest));
-    let fitting = fitting.filter(|(_, it)| !word.is_empty() || it.is_about(rest));
+    let fitting = fitting.filter(|(_, it)| !keyword.is_empty() || it.is_about(rest));
     let mut report = |span: Span, message: String, hint: &str| {
         let problem = Diagnostic::error(rule, span, message);
         decoder.sink.report(problem.hint(hint));
     };
     let Some((place, form)) = fitting else {
-        let keys = forms.iter().filter(|form| form.word.is_empty());
+        let keys = forms.iter().filter(|form| form.keyword.is_empty());
         let mut keys: Vec<String> = keys.map(Form::name).collect();
         keys.dedup();
         let words = words(forms).join(", ");
@@ -169,29 +174,29 @@ pub(crate) fn choose(
     let missing = form.missing(rest);
     if !missing.is_empty() {
         let message = format!("{} needs `{}`", form.name(), missing.join("` and `"));
-        report(rest.word_span(), message, &hint);
+        report(rest.keyword_span(), message, &hint);
     }
     missing.is_empty().then_some(place)
 }
 
 /// The word of `do`, if one of the forms has it.
-fn word(
+fn keyword(
     forms: &[Form],
     subject: &str,
     node: &Node,
     decoder: &mut Decoder<'_>,
 ) -> Option<&'static str> {
-    let word = At::<Word>::decode(node, decoder)?.value.0;
+    let keyword = At::<Keyword>::decode(node, decoder)?.value.0;
     let words = words(forms);
-    if let Some(known) = words.iter().find(|known| **known == word) {
+    if let Some(known) = words.iter().find(|known| **known == keyword) {
         return Some(known);
     }
     let allowed = words.join(", ");
-    let hint = match nearest(&word, words.iter().copied()) {
+    let hint = match nearest(&keyword, words.iter().copied()) {
         Some(near) => format!("did you mean `{near}`? allowed: {allowed}"),
         None => format!("allowed: {allowed}"),
     };
-    let message = format!("`{word}` cannot {subject}");
+    let message = format!("`{keyword}` cannot {subject}");
     let problem = Diagnostic::error(Rule::UnknownWord, node.span, message);
     decoder.sink.report(problem.hint(hint));
     None
@@ -199,17 +204,17 @@ fn word(
 
 /// The words of forms, each once.
 fn words(forms: &[Form]) -> Vec<&'static str> {
-    let mut words: Vec<&str> = forms.iter().map(|form| form.word).collect();
-    words.retain(|word| !word.is_empty());
+    let mut words: Vec<&str> = forms.iter().map(|form| form.keyword).collect();
+    words.retain(|keyword| !keyword.is_empty());
     words.dedup();
     words
 }
 
 /// What stands after `do`, whatever it means.
 #[derive(Debug, Clone)]
-struct Word(String);
+struct Keyword(String);
 
-impl Plain for Word {
+impl Plain for Keyword {
     fn what() -> String {
         "a word".to_owned()
     }
@@ -240,9 +245,9 @@ pub(crate) trait Forms {
 
 /// Adds the keys of forms to those of a mapping, each once.
 pub(crate) fn add_keys(keys: &mut Vec<String>, forms: &[Form]) {
-    let word = forms.iter().find(|form| !form.word.is_empty());
+    let keyword = forms.iter().find(|form| !form.keyword.is_empty());
     let own = forms.iter().flat_map(|form| form.keys).map(KeySpec::key);
-    for key in word.map(|_| "do".to_owned()).into_iter().chain(own) {
+    for key in keyword.map(|_| "do".to_owned()).into_iter().chain(own) {
         if !keys.contains(&key) {
             keys.push(key);
         }
@@ -257,12 +262,15 @@ pub(crate) fn add_properties(properties: &mut Map<String, Json>, described: &Des
     let mut words: Vec<(&str, String)> = Vec::new();
     let mut keys: Vec<Meanings<'_>> = Vec::new();
     for (form, schemas) in described {
-        match words.iter_mut().find(|(word, _)| *word == form.word) {
+        match words
+            .iter_mut()
+            .find(|(keyword, _)| *keyword == form.keyword)
+        {
             Some((_, about)) if !about.contains(form.about.trim()) => {
                 *about = format!("{about} {}", form.about.trim());
             }
             Some(_) => {}
-            None => words.push((form.word, form.about.trim().to_owned())),
+            None => words.push((form.keyword, form.about.trim().to_owned())),
         }
         for (spec, schema) in form.keys.iter().zip(schemas) {
             let place = keys.iter().position(|(key, ..)| *key == spec.key());
@@ -275,20 +283,20 @@ pub(crate) fn add_properties(properties: &mut Map<String, Json>, described: &Des
                 types.push(schema.clone());
             }
             match notes.iter_mut().find(|(doc, _)| *doc == spec.doc) {
-                Some((_, words)) if words.contains(&form.word) => {}
-                Some((_, words)) => words.push(form.word),
-                None => notes.push((spec.doc, vec![form.word])),
+                Some((_, words)) if words.contains(&form.keyword) => {}
+                Some((_, words)) => words.push(form.keyword),
+                None => notes.push((spec.doc, vec![form.keyword])),
             }
         }
     }
-    let options = words.into_iter().filter(|(word, _)| !word.is_empty());
-    let options = options.map(|(word, about)| json!({ "const": word, "description": about }));
+    let options = words.into_iter().filter(|(keyword, _)| !keyword.is_empty());
+    let options = options.map(|(keyword, about)| json!({ "const": keyword, "description": about }));
     let options: Vec<Json> = options.collect();
     if !options.is_empty() {
         let about = "What happens or is done.";
         let template = json!({ "type": "string", "pattern": super::decode::TEMPLATE });
-        let word = json!({ "description": about, "anyOf": [{ "oneOf": options }, template] });
-        properties.insert("do".to_owned(), word);
+        let keyword = json!({ "description": about, "anyOf": [{ "oneOf": options }, template] });
+        properties.insert("do".to_owned(), keyword);
     }
     for (key, types, notes) in keys {
         let notes = notes
@@ -312,7 +320,7 @@ macro_rules! forms {
         {
             $(
                 $(#[doc = $doc:literal])+
-                $word:literal {
+                $keyword:literal {
                     $(
                         $(#[doc = $key_doc:literal])+
                         $need:ident $field:ident $(as $key:literal)? : $type:ty,
@@ -328,7 +336,7 @@ macro_rules! forms {
         impl $name {
             const FORMS: &'static [crate::syntax::forms::Form] = &[
                 $(crate::syntax::forms::Form {
-                    word: $word,
+                    keyword: $keyword,
                     about: concat!($($doc,)+),
                     keys: &[
                         $(crate::syntax::decode::KeySpec {

@@ -7,7 +7,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::json;
 
 use super::decode::{Decode, Decoder, to_schema};
-use super::macros::{record, words};
+use super::macros::{keywords, record};
 use super::number::{Natural, Seed, VariableType};
 use super::plain::{AnyScalar, Name, Text};
 use super::quantity::ByteSize;
@@ -84,7 +84,7 @@ record! {
     later { "clusters" }
 }
 
-words! {
+keywords! {
     /// What it does to the verdict when the backend cannot check an expectation.
     Skipped {
         "pass" => Self::Pass, "The run can still pass.";
@@ -176,7 +176,7 @@ record! {
     later {}
 }
 
-words! {
+keywords! {
     /// Where programs start.
     WorkingDirectory {
         "node" => Self::Node,
@@ -190,20 +190,20 @@ record! {
     /// What backend `docker` makes containers of.
     DockerSpec {
         /// The image of all machines.
-        optional image: At<ImageWord>,
+        optional image: At<ImageKeyword>,
     }
     later {}
 }
 
 /// The image of all machines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ImageWord {
+pub(crate) enum ImageKeyword {
     Own,
 }
 
-words! {
+keywords! {
     /// The image of all machines.
-    ImageWord {
+    ImageKeyword {
         "self" => Self::Own, "Made from the program that runs the lab, always; nothing is pulled.";
     }
     later {}

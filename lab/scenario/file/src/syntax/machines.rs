@@ -6,7 +6,7 @@ use std::time::Duration;
 use base::Generation;
 
 use super::drift::Drift;
-use super::macros::{record, words};
+use super::macros::{keywords, record};
 use super::number::Natural;
 use super::plain::{AnyScalar, Name, RackName};
 use super::quantity::ByteSize;
@@ -140,7 +140,7 @@ record! {
         required node: At<Name>,
         /// `healthy`, which is what is meant without it: a member runs its cluster service, any
         /// other machine has power.
-        optional is: At<HealthWord>,
+        optional is: At<HealthKeyword>,
     }
     later {}
 }
@@ -156,7 +156,7 @@ record! {
     later {}
 }
 
-words! {
+keywords! {
     /// What makes a member healthy.
     HealthProbe {
         "service" => Self::Service, "Its cluster service runs, the default.";
@@ -167,13 +167,13 @@ words! {
 
 /// How a machine is that another one needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum HealthWord {
+pub(crate) enum HealthKeyword {
     Healthy,
 }
 
-words! {
+keywords! {
     /// How a machine is that another one needs.
-    HealthWord {
+    HealthKeyword {
         "healthy" => Self::Healthy, "It runs, and so does its cluster service if it is a member.";
     }
     later {}

@@ -98,11 +98,11 @@ macro_rules! record {
 
 /// Declares the words of an enumeration: how they are read and their JSON Schema. `later` words are
 /// known but refused by this version.
-macro_rules! words {
+macro_rules! keywords {
     (
         $(#[doc = $about:literal])+
         $type:ty {
-            $( $word:literal => $value:expr, $doc:literal; )+
+            $( $keyword:literal => $value:expr, $doc:literal; )+
         }
         later { $($later:literal),* $(,)? }
         $(instead_of_structure $instead:literal)?
@@ -115,7 +115,7 @@ macro_rules! words {
             )?
 
             fn what() -> String {
-                let words: Vec<&str> = Self::words().iter().map(|(word, _)| *word).collect();
+                let words: Vec<&str> = Self::words().iter().map(|(keyword, _)| *keyword).collect();
                 format!("one of {}", words.join(", "))
             }
 
@@ -126,7 +126,7 @@ macro_rules! words {
             fn schema() -> serde_json::Value {
                 let words = Self::words();
                 let about = concat!($($about,)+);
-                crate::syntax::schemas::words_schema(about, words, &[$($later),*])
+                crate::syntax::schemas::keywords_schema(about, words, &[$($later),*])
             }
 
             fn read(
@@ -134,14 +134,14 @@ macro_rules! words {
             ) -> Result<Self, crate::syntax::decode::Problem> {
                 use crate::syntax::decode::Problem;
                 match scalar.text {
-                    $($word => Ok($value),)+
+                    $($keyword => Ok($value),)+
                     $($later => Err(Problem::not_supported(scalar.text)),)*
-                    _ => Err(Problem::unknown_word(scalar.text, Self::words())),
+                    _ => Err(Problem::unknown_keyword(scalar.text, Self::words())),
                 }
             }
 
             fn words() -> &'static [(&'static str, &'static str)] {
-                &[$(($word, $doc),)+]
+                &[$(($keyword, $doc),)+]
             }
         }
     };
@@ -170,4 +170,4 @@ macro_rules! text_form {
     };
 }
 
-pub(crate) use {record, text_form, words};
+pub(crate) use {keywords, record, text_form};

@@ -35,8 +35,8 @@ mod workload;
 
 pub(crate) use ask::{AnswerSpec, AskSpec};
 pub(crate) use cluster::{
-    AfterSpec, ClusterSpec, DiskArbitrationSpec, FailbackSpec, FailbackWord, GroupSpec,
-    HeartbeatPathSpec, QuorumSpec, RegroupSpec, ResiliencyWord, WitnessSpec,
+    AfterSpec, ClusterSpec, DiskArbitrationSpec, FailbackKeyword, FailbackSpec, GroupSpec,
+    HeartbeatPathSpec, QuorumSpec, RegroupSpec, ResiliencyKeyword, WitnessSpec,
 };
 pub(crate) use decode::{
     At, Decode, Decoder, Entry, Named, Objects, OneOrMany, Plain, Problem, Scalar,
@@ -53,20 +53,21 @@ pub(crate) use pairs::Pairs;
 pub(crate) use plain::{AnyScalar, LunName, Name, ObjectName, ResourceName, Text};
 pub(crate) use products::{CommitMode, FailoverMode, ReplicaSpec};
 pub(crate) use quantity::ByteSize;
-pub use quantity::span_words;
+pub use quantity::span_text;
 pub(crate) use random::{BetweenSpec, HealSpec, PickSpec, RandomSpec};
 pub(crate) use resource::{PolicySpec, PollSpec, ResourceSpec};
 pub(crate) use resource_type::{ResourceType, ResourceTypeSpec, ResourceTypes, TypeName};
 pub(crate) use scenario::{
-    FaultSpec, ImpairmentSpec, NicWord, PartitionSpec, PathSpec, RepeatSpec, StepSpec, WitnessFrom,
+    FaultSpec, ImpairmentSpec, NicKeyword, PartitionSpec, PathSpec, RepeatSpec, StepSpec,
+    WitnessFrom,
 };
 pub(crate) use selector::{
     GroupsSpec, SelectorSpec, is_word as is_selector, parse as selector_word,
 };
 pub(crate) use services::{BuiltInService, ServicesSpec};
-pub(crate) use storage::{ArrayKind, ArraySpec, EndpointSpec, EndpointWord, ExternalChapSpec};
+pub(crate) use storage::{ArrayKind, ArraySpec, EndpointKeyword, EndpointSpec, ExternalChapSpec};
 pub(crate) use subject::SubjectFile;
 pub(crate) use words::{
-    DirectoryWord, InvariantSet, ModelWord, MonitorWord, PublishWord, UpdatesWord,
+    DirectoryKeyword, InvariantSet, ModelKeyword, MonitorKeyword, PublishKeyword, UpdatesKeyword,
 };
-pub(crate) use workload::{TargetWord, WorkloadSpec};
+pub(crate) use workload::{TargetKeyword, WorkloadSpec};

@@ -192,15 +192,15 @@ impl Plain for bool {
 
 impl Plain for Generation {
     fn what() -> String {
-        format!("one of {}", generation_words().join(", "))
+        format!("one of {}", generation_keywords().join(", "))
     }
     fn schema_id() -> Cow<'static, str> {
         "Generation".into()
     }
     fn schema() -> Json {
-        let mut words: Vec<Json> = generation_words().into_iter().map(Json::from).collect();
+        let mut words: Vec<Json> = generation_keywords().into_iter().map(Json::from).collect();
         words.extend(
-            generation_words()
+            generation_keywords()
                 .iter()
                 .filter_map(|word| word.parse().ok())
                 .map(|number: u32| Json::from(number)),
@@ -211,14 +211,14 @@ impl Plain for Generation {
         let year = whole(scalar.text).filter(|_| !scalar.quoted);
         let year = year.map(|it| it.to_string());
         year.as_deref().unwrap_or(scalar.text).parse().map_err(|_| {
-            let words = generation_words();
+            let words = generation_keywords();
             let table: Vec<(&str, &str)> = words.iter().map(|word| (*word, "")).collect();
-            Problem::unknown_word(scalar.text, &table)
+            Problem::unknown_keyword(scalar.text, &table)
         })
     }
 }
 
-fn generation_words() -> Vec<&'static str> {
+fn generation_keywords() -> Vec<&'static str> {
     Generation::ALL
         .iter()
         .map(|generation| generation.label())

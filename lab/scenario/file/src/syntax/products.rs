@@ -4,7 +4,7 @@
 use admin::MigrationType;
 
 use super::At;
-use super::macros::{record, words};
+use super::macros::{keywords, record};
 use crate::model::{
     GuestState, PoolFaultDomain, PoolState, ReplicaRole, ReplicaState, SqlComponent,
     VirtualDiskState,
@@ -36,7 +36,7 @@ pub(crate) enum FailoverMode {
     Manual,
 }
 
-words! {
+keywords! {
     /// Whether a primary waits for a replica.
     CommitMode {
         "synchronous" => Self::Synchronous, "A synchronous primary waits for it.";
@@ -45,7 +45,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// Whether a replica takes over by itself.
     FailoverMode {
         "automatic" => Self::Automatic, "It takes over from an automatic primary if synchronized.";
@@ -54,7 +54,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// The role of a replica.
     ReplicaRole {
         "primary" => Self::Primary, "It accepts writes.";
@@ -64,7 +64,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// How far a replica follows the primary.
     ReplicaState {
         "synchronized" => Self::Synchronized, "It has every commit, and may take over.";
@@ -75,7 +75,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// A component of SQL Server's health report.
     SqlComponent {
         "system" => Self::System, "Counts from FailureConditionLevel 3.";
@@ -87,7 +87,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// The state of a virtual machine.
     GuestState {
         "running" => Self::Running, "It runs, or is in the middle of a live migration.";
@@ -98,7 +98,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// How a virtual machine moves. Windows: -MigrationType.
     MigrationType {
         "live" => Self::Live, "It keeps running (2008 R2 and later).";
@@ -109,7 +109,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// What the copies of a pool are spread over.
     PoolFaultDomain {
         "node" => Self::Node, "Nodes.";
@@ -118,7 +118,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// The state of a pool.
     PoolState {
         "healthy" => Self::Healthy, "It has all its drives.";
@@ -128,7 +128,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// The state of a virtual disk.
     VirtualDiskState {
         "healthy" => Self::Healthy, "All copies are current.";

@@ -239,7 +239,7 @@ text_form!(
 
 /// A span of time as the file writes it.
 #[must_use]
-pub fn span_words(span: Duration) -> String {
+pub fn span_text(span: Duration) -> String {
     let millis = span.as_millis();
     match millis {
         _ if !millis.is_multiple_of(1_000) => format!("{millis}ms"),

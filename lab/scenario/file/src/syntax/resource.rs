@@ -8,7 +8,7 @@ use super::number::Natural;
 use super::plain::{AnyScalar, Dependency, LunName, Name, ObjectName, ResourceName, Text};
 use super::quantity::{ByteSize, Retry};
 use super::software::UserName;
-use super::words::{MonitorWord, PublishWord};
+use super::words::{MonitorKeyword, PublishKeyword};
 use super::{At, OneOrMany, Pairs, ReplicaSpec, ResourceType, TypeName};
 use crate::model::OnFailure;
 use crate::source::Span;
@@ -42,7 +42,7 @@ record! {
         /// For network-name: where it is made known; default dns, with a domain kerberos, and
         /// netbios as the generation has it. Windows: EnableNetBIOS of its addresses,
         /// RequireKerberos.
-        optional publish: OneOrMany<At<PublishWord>>,
+        optional publish: OneOrMany<At<PublishKeyword>>,
         /// For file-share: its name; default the name of the resource. Windows: ShareName.
         optional share: At<Text>,
         /// For file-share (2012 and later): writes are acknowledged once they are on the disk, so
@@ -189,7 +189,7 @@ record! {
         /// Longest call of an entry point; default 5m. Windows: DeadlockTimeout.
         optional deadlock: At<Duration>,
         /// Whose monitor process it runs in; default shared. Windows: SeparateMonitor.
-        optional monitor: At<MonitorWord>,
+        optional monitor: At<MonitorKeyword>,
         /// What a resource program keeps outside its disks and takes along.
         optional checkpoints: CheckpointsSpec,
     }

@@ -10,7 +10,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Value as Json, json};
 
 use super::macros::record;
-use super::schemas::words_schema;
+use super::schemas::keywords_schema;
 use super::{At, Decode, Decoder, Pairs, Plain, PollSpec, Problem, Scalar, Text};
 use crate::diagnostic::Diagnostic;
 use crate::source::Span;
@@ -138,7 +138,7 @@ impl Plain for ResourceType {
     }
 
     fn schema() -> Json {
-        let mut schema = words_schema("The type of a resource.", &keywords(), &LATER);
+        let mut schema = keywords_schema("The type of a resource.", &keywords(), &LATER);
         let names = built_in().map(Kind::label);
         let names: Vec<&str> = names.chain(["Cluster Shared Volume", "Plug In"]).collect();
         if let Some(options) = schema["oneOf"].as_array_mut() {
@@ -165,7 +165,7 @@ impl Decode for TypeName {
         }
         let own = registered.map(|it| (it.as_str(), ""));
         let allowed: Vec<_> = keywords().into_iter().chain(own).collect();
-        let problem = Problem::unknown_word(&name, &allowed);
+        let problem = Problem::unknown_keyword(&name, &allowed);
         let error = Diagnostic::error(problem.rule, span, problem.message);
         decoder.sink.report(error.maybe_hint(problem.hint));
         None

@@ -9,12 +9,12 @@ use serde_json::json;
 use super::ask::AskSpec;
 use super::decode::{Decode, Decoder, to_schema};
 use super::expectation::ExpectationSpec;
-use super::macros::{record, words};
+use super::macros::{keywords, record};
 use super::number::{ErrorNumber, Natural};
 use super::plain::{LunName, Name, ResourceName, Text};
 use super::quantity::{BitRate, Fraction};
 use super::random::RandomSpec;
-use super::words::DirectoryWord;
+use super::words::DirectoryKeyword;
 use super::{At, OneOrMany, SelectorSpec, selector_word};
 use crate::model::{BackendKind, PartitionShape};
 use crate::resolve::{
@@ -91,7 +91,7 @@ record! {
         /// Whole networks.
         optional network: SelectorSpec,
         /// Adapters as `node/network`.
-        optional nic: At<NicWord>,
+        optional nic: At<NicKeyword>,
         /// The ways between two sets of nodes, a list of two.
         optional link: Vec<SelectorSpec>,
         /// For `link`: only on these networks.
@@ -114,7 +114,7 @@ record! {
         /// The witness by its name, or the nodes from which it cannot be reached.
         optional witness: WitnessFrom,
         /// A service of the directory.
-        optional directory: At<DirectoryWord>,
+        optional directory: At<DirectoryKeyword>,
         /// Heals by itself after so long; left out: stays until `do: heal` or the end.
         optional r#for as "for": At<Duration>,
     }
@@ -167,9 +167,9 @@ impl JsonSchema for WitnessFrom {
 
 /// Adapters as `node/network`, both sides selectors.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct NicWord(pub(crate) crate::model::NicSelector);
+pub(crate) struct NicKeyword(pub(crate) crate::model::NicSelector);
 
-impl super::decode::Plain for NicWord {
+impl super::decode::Plain for NicKeyword {
     fn what() -> String {
         "adapters as `node/network`".to_owned()
     }
@@ -207,7 +207,7 @@ record! {
     later {}
 }
 
-words! {
+keywords! {
     /// How the members of a cluster are kept apart.
     PartitionShape {
         "one" => Self::One, "One member reaches no other.";

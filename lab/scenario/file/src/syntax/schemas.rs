@@ -48,15 +48,15 @@ pub(crate) fn record_schema(
 }
 
 /// The schema of an enumeration.
-pub(crate) fn words_schema(about: &str, words: &[(&str, &str)], later: &[&str]) -> Json {
+pub(crate) fn keywords_schema(about: &str, words: &[(&str, &str)], later: &[&str]) -> Json {
     let mut options: Vec<Json> = words
         .iter()
-        .map(|(word, meaning)| {
+        .map(|(keyword, meaning)| {
             // What YAML reads as a truth value is one.
-            let word = word
+            let keyword = keyword
                 .parse()
-                .map_or_else(|_| json!(word), |truth: bool| json!(truth));
-            json!({ "const": word, "description": meaning })
+                .map_or_else(|_| json!(keyword), |truth: bool| json!(truth));
+            json!({ "const": keyword, "description": meaning })
         })
         .collect();
     if !later.is_empty() {

@@ -27,7 +27,7 @@ pub(crate) type GroupsSpec = SelectorSpec<true>;
 impl<const OBJECTS: bool> Decode for SelectorSpec<OBJECTS> {
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
         let Value::List(items) = &node.value else {
-            let At { value, span } = At::<Word<OBJECTS>>::decode(node, decoder)?;
+            let At { value, span } = At::<Single<OBJECTS>>::decode(node, decoder)?;
             return Some(Self {
                 selector: value.0,
                 span,
@@ -41,7 +41,7 @@ impl<const OBJECTS: bool> Decode for SelectorSpec<OBJECTS> {
         }
         let words = items
             .iter()
-            .filter_map(|item| At::<Word<OBJECTS>>::decode(item, decoder));
+            .filter_map(|item| At::<Single<OBJECTS>>::decode(item, decoder));
         let parts = words.map(|word| word.value.0).collect();
         Some(Self {
             selector: Selector::List(parts),
@@ -55,7 +55,7 @@ impl<const OBJECTS: bool> JsonSchema for SelectorSpec<OBJECTS> {
         if OBJECTS { "Groups" } else { "Selector" }.into()
     }
     fn json_schema(generator: &mut SchemaGenerator) -> Schema {
-        let word = generator.subschema_for::<At<Word<OBJECTS>>>();
+        let word = generator.subschema_for::<At<Single<OBJECTS>>>();
         let list = json!({ "type": "array", "items": word, "minItems": 1 });
         to_schema(json!({ "anyOf": [word, list] }))
     }
@@ -74,9 +74,9 @@ const PATTERN_OF_GROUPS: &str = r#"^[^/{}"]+$"#;
 
 /// A single selector.
 #[derive(Debug, Clone)]
-pub(crate) struct Word<const OBJECTS: bool>(Selector);
+pub(crate) struct Single<const OBJECTS: bool>(Selector);
 
-impl<const OBJECTS: bool> Plain for Word<OBJECTS> {
+impl<const OBJECTS: bool> Plain for Single<OBJECTS> {
     fn what() -> String {
         WHAT.to_owned()
     }

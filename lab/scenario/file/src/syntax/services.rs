@@ -7,7 +7,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::json;
 
 use super::decode::{Decode, Decoder, to_schema};
-use super::macros::words;
+use super::macros::keywords;
 use super::plain::Text;
 use super::{At, OneOrMany, Pairs};
 use crate::yaml::{Node, Value};
@@ -25,7 +25,7 @@ pub(crate) enum BuiltInService {
 }
 
 impl BuiltInService {
-    /// The word of lab files.
+    /// The keyword of lab files.
     pub(crate) fn label(self) -> &'static str {
         match self {
             Self::Cluster => "clussvc",
@@ -39,7 +39,7 @@ impl BuiltInService {
     }
 }
 
-words! {
+keywords! {
     /// A service that comes with a kind of machine.
     BuiltInService {
         "clussvc" => Self::Cluster, "The cluster service, on members.";

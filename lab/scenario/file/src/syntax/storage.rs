@@ -8,7 +8,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::json;
 
 use super::decode::{Decode, Decoder, to_schema};
-use super::macros::{record, words};
+use super::macros::{keywords, record};
 use super::number::Natural;
 use super::plain::{Name, Text};
 use super::quantity::ByteSize;
@@ -25,7 +25,7 @@ pub(crate) enum ArrayKind {
     SpacesDirect,
 }
 
-words! {
+keywords! {
     /// How an array is reached.
     ArrayKind {
         "iscsi" => Self::Iscsi, "iSCSI.";
@@ -94,7 +94,7 @@ record! {
     later {}
 }
 
-words! {
+keywords! {
     /// What a lab may destroy on an external logical unit.
     Overwrite {
         "data" => Self::Data, "Whatever is stored on it.";
@@ -115,7 +115,7 @@ record! {
     later {}
 }
 
-words! {
+keywords! {
     /// When an array loses what only its cache has.
     CacheLoss {
         "power-off" => Self::PowerOff, "When it loses its power.";
@@ -143,7 +143,7 @@ record! {
         /// Its LUN at an `external` target.
         optional number: At<Natural>,
         /// Its sector sizes; default 512e.
-        optional block: BlockWord,
+        optional block: BlockKeyword,
         /// What it is formatted with.
         optional format: At<LunFormat>,
         /// For spaces-direct: 2, 3 or 4 copies of its data; default 3, and 2 with two nodes or
@@ -155,21 +155,21 @@ record! {
 
 /// A block size, which YAML may take for a number.
 #[derive(Debug, Clone)]
-pub(crate) struct BlockWord(pub(crate) At<BlockSize>);
+pub(crate) struct BlockKeyword(pub(crate) At<BlockSize>);
 
-impl Decode for BlockWord {
+impl Decode for BlockKeyword {
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
         At::decode(node, decoder).map(Self)
     }
 }
 
-impl JsonSchema for BlockWord {
+impl JsonSchema for BlockKeyword {
     fn schema_name() -> Cow<'static, str> {
         "BlockWord".into()
     }
     fn json_schema(generator: &mut SchemaGenerator) -> Schema {
-        let word = generator.subschema_for::<At<BlockSize>>();
-        to_schema(json!({ "anyOf": [word, { "const": 512 }] }))
+        let keyword = generator.subschema_for::<At<BlockSize>>();
+        to_schema(json!({ "anyOf": [keyword, { "const": 512 }] }))
     }
 }
 
@@ -198,7 +198,7 @@ impl Decode for LunSpec {
         Some(Self {
             size: map.size,
             number: map.number,
-            block: map.block.map(|word| word.0),
+            block: map.block.map(|keyword| keyword.0),
             format: map.format,
             copies: map.copies,
         })
@@ -218,14 +218,14 @@ impl JsonSchema for LunSpec {
 
 /// What an endpoint offers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum EndpointWord {
+pub(crate) enum EndpointKeyword {
     SmbShare,
     CloudBlob,
 }
 
-words! {
+keywords! {
     /// What an endpoint offers.
-    EndpointWord {
+    EndpointKeyword {
         "smb-share" => Self::SmbShare, "A file share.";
         "cloud-blob" => Self::CloudBlob, "A blob in a storage account of a cloud.";
     }
@@ -237,7 +237,7 @@ record! {
     /// member, or at an address of a network.
     EndpointSpec {
         /// What it offers.
-        required kind: At<EndpointWord>,
+        required kind: At<EndpointKeyword>,
         /// The machine that it lives on; it shares that machine's fate.
         optional node: At<Name>,
         /// The network that it is reached on, for a machine that the lab does not model.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::macros::{record, text_form, words};
+use super::macros::{keywords, record, text_form};
 use super::number::Natural;
 use super::plain::Text;
 use super::{At, Pairs, Problem};
@@ -45,7 +45,7 @@ record! {
     later {}
 }
 
-words! {
+keywords! {
     /// What may be done to a real cluster.
     May {
         "read" => Self::Read, "Read states, properties and events.";
@@ -60,7 +60,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// What a real cluster runs.
     ClusterKind {
         "windows" => Self::Windows, "A failover cluster of Windows Server 2012 or later.";

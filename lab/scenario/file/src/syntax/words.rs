@@ -1,16 +1,16 @@
-//! The words of enumerations, with the property of the product that each one stands for.
+//! The words of enumerations, with the property of Windows Server that each one stands for.
 
 use admin::FaultDomainKind;
 use base::QuorumModel;
 
-use super::macros::words;
+use super::macros::keywords;
 use super::number::VariableType;
 use crate::model::{
     AccessPoint, BackendKind, BlockSize, Clock, Expose, Invariant, Keep, Level, LunFormat,
     NetbiosMode, NetworkRole, NodeKind, OnFailure, Priority, ReportFormat, ReservationSupport,
 };
 
-words! {
+keywords! {
     /// What the cluster may use the network for. Windows: Role.
     NetworkRole {
         "none" => Self::None, "Role 0: not used by the cluster (storage traffic, for example).";
@@ -21,7 +21,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// The level of a fault domain. Windows: FaultDomainType.
     FaultDomainKind {
         "site" => Self::Site, "A site; nodes of different sites use the cross-site heartbeats.";
@@ -33,7 +33,7 @@ words! {
 
 /// How quorum is counted, in the words of 2003 and of the generations since.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ModelWord {
+pub(crate) enum ModelKeyword {
     NodeMajority,
     NodeAndDiskMajority,
     NodeAndFileShareMajority,
@@ -43,7 +43,7 @@ pub(crate) enum ModelWord {
     MajorityNodeSet,
 }
 
-impl ModelWord {
+impl ModelKeyword {
     /// Whether the word belongs to 2003.
     pub(crate) fn is_2003(self) -> bool {
         matches!(self, Self::Local | Self::SharedDisk | Self::MajorityNodeSet)
@@ -60,9 +60,9 @@ impl ModelWord {
     }
 }
 
-words! {
+keywords! {
     /// How quorum is counted.
-    ModelWord {
+    ModelKeyword {
         "node-majority" => Self::NodeMajority, "Node Majority: more than half of the nodes.";
         "node-and-disk-majority" => Self::NodeAndDiskMajority,
             "Node and Disk Majority: more than half of the nodes and the witness disk together.";
@@ -78,7 +78,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// Priority of a group (2012 and later). Windows: Priority.
     Priority {
         "high" => Self::High, "Priority 3000.";
@@ -89,7 +89,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// What happens when a resource fails. Windows: RestartAction.
     OnFailure {
         "do-nothing" => Self::DoNothing, "RestartAction 0: stays failed.";
@@ -100,7 +100,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// How much a reader should know already.
     Level {
         "beginner" => Self::Beginner, "No clustering experience needed.";
@@ -110,7 +110,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// A way to run a lab.
     BackendKind {
         "sim" => Self::Sim, "One process, virtual time, deterministic.";
@@ -120,7 +120,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// How machines of backend `local` get adapters of their own.
     Expose {
         "tun" => Self::Tun, "A network namespace with TAP and TUN devices for each; needs root.";
@@ -128,7 +128,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// Which clock a lab runs on.
     Clock {
         "virtual" => Self::Virtual, "Jumps from event to event; `sim` only.";
@@ -137,7 +137,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// Logical and physical sector size of a disk.
     BlockSize {
         "512" => Self::B512, "512 bytes logical and physical.";
@@ -147,7 +147,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// Which reservations an array offers.
     ReservationSupport {
         "scsi3" => Self::Scsi3, "SCSI-3 persistent reservations.";
@@ -156,7 +156,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// A format of the report.
     ReportFormat {
         "junit" => Self::Junit, "JUnit XML; always written.";
@@ -168,7 +168,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// When something is written.
     Keep {
         "always" => Self::Always, "After every run, the default.";
@@ -178,7 +178,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// A rule that must hold all the time.
     Invariant {
         "single-owner" => Self::SingleOwner, "At most one node owns a group.";
@@ -198,7 +198,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// What a machine is.
     NodeKind {
         "member" => Self::Member, "Runs the cluster service.";
@@ -208,7 +208,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// Where the cluster and its network names are known. Windows: AdministrativeAccessPoint.
     AccessPoint {
         "ad-and-dns" => Self::AdAndDns,
@@ -230,7 +230,7 @@ pub(crate) enum InvariantSet {
     None,
 }
 
-words! {
+keywords! {
     /// Which rules a lab starts from.
     InvariantSet {
         "standard" => Self::Standard, "All rules, the default.";
@@ -241,14 +241,14 @@ words! {
 
 /// Whose monitor process a resource runs in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum MonitorWord {
+pub(crate) enum MonitorKeyword {
     Shared,
     Separate,
 }
 
-words! {
+keywords! {
     /// Whose monitor process a resource runs in. Windows: SeparateMonitor.
-    MonitorWord {
+    MonitorKeyword {
         "shared" => Self::Shared, "The node's own, the default.";
         "separate" => Self::Separate, "One of its own.";
     }
@@ -257,15 +257,15 @@ words! {
 
 /// Where a network name is made known.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum PublishWord {
+pub(crate) enum PublishKeyword {
     Dns,
     Netbios,
     Kerberos,
 }
 
-words! {
+keywords! {
     /// Where a network name is made known.
-    PublishWord {
+    PublishKeyword {
         "dns" => Self::Dns, "In DNS, as every name.";
         "netbios" => Self::Netbios, "With NetBIOS. Windows: EnableNetBIOS 1 of its addresses.";
         "kerberos" => Self::Kerberos, "With a computer object in the domain.";
@@ -273,7 +273,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// What a disk is formatted with. A FAT volume stands in for ntfs and csvfs.
     LunFormat {
         "ntfs" => Self::Ntfs, "A disk of one group, the default.";
@@ -283,7 +283,7 @@ words! {
     later { "refs" }
 }
 
-words! {
+keywords! {
     /// What a variable may hold.
     VariableType {
         "text" => Self::Text, "Any text, the default.";
@@ -296,15 +296,15 @@ words! {
 
 /// Who may register names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum UpdatesWord {
+pub(crate) enum UpdatesKeyword {
     Any,
     Secure,
     None,
 }
 
-words! {
+keywords! {
     /// Who may register names.
-    UpdatesWord {
+    UpdatesKeyword {
         "any" => Self::Any, "Anybody, the default.";
         "secure" => Self::Secure, "Computers of the domain, who sign; a record stays its owner's.";
         "none" => Self::None, "Nobody: the zone takes no dynamic updates.";
@@ -314,15 +314,15 @@ words! {
 
 /// A service of the directory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum DirectoryWord {
+pub(crate) enum DirectoryKeyword {
     Dns,
     Ad,
     Netbios,
 }
 
-words! {
+keywords! {
     /// A service of the directory.
-    DirectoryWord {
+    DirectoryKeyword {
         "dns" => Self::Dns, "The name server.";
         "ad" => Self::Ad, "The domain with its accounts.";
         "netbios" => Self::Netbios, "The NetBIOS name server.";
@@ -330,7 +330,7 @@ words! {
     later { "time" }
 }
 
-words! {
+keywords! {
     /// How NetBIOS names are made known, in generations that have them.
     NetbiosMode {
         "none" => Self::None, "Not at all.";

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::decode::Problem;
-use super::macros::{record, text_form, words};
+use super::macros::{keywords, record, text_form};
 use super::number::Natural;
 use super::plain::{Name, ResourceName, Text};
 use super::{At, OneOrMany};
@@ -22,7 +22,7 @@ record! {
         /// For ping and connect: the address resource that it looks at, as `group/resource`. For
         /// smb-io: the share, as `group/resource` or `//NAME/share`. For connect-by-name: the
         /// network name, as `group/resource`. For sql-writes: the availability group.
-        optional target: At<TargetWord>,
+        optional target: At<TargetKeyword>,
         /// Time between two probes, calls or writes; default 100 ms. For ping and connect an answer
         /// may take as long.
         optional every: At<Duration>,
@@ -56,7 +56,7 @@ record! {
     later {}
 }
 
-words! {
+keywords! {
     /// What a client does.
     WorkloadKind {
         "ping" => Self::Ping, "Looks at an address with an echo request of ICMP.";
@@ -75,7 +75,7 @@ words! {
     later {}
 }
 
-words! {
+keywords! {
     /// What has to be true of the answers to a client.
     Verify {
         "no-lost-ack" => Self::NoLostAck,
@@ -91,14 +91,14 @@ words! {
 
 /// What a client uses.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum TargetWord {
+pub(crate) enum TargetKeyword {
     Resource(ResourceName),
     /// By the name of its server and its own.
     Share(String, String),
 }
 
 text_form!(
-    TargetWord,
+    TargetKeyword,
     "WorkloadTarget",
     "a resource as `group/resource`, or a share as `//NAME/share`",
     r"^(//[A-Za-z0-9-]{1,15}/[^/\\]+|[A-Za-z][A-Za-z0-9_-]*/[A-Za-z][A-Za-z0-9_-]*)$",

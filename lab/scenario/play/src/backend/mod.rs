@@ -46,9 +46,9 @@ pub struct Unable {
 pub struct Asked {
     /// When it was made.
     pub at: Timestamp,
-    /// Where.
+    /// The node that got the request.
     pub node: NodeId,
-    /// What.
+    /// The command that was sent.
     pub command: AdminCommand,
     /// The answer, if one has come.
     pub reply: Option<AdminReply>,
@@ -195,12 +195,12 @@ impl dyn Backend {
         let unable = || self.unable("run a command on a node's machine");
         self.applications().map(drop).ok_or_else(unable)
     }
+}
 
-    /// Logs why a command has failed, where nobody waits for its result.
-    pub fn log_failure(&mut self, result: Result<(), Unable>) {
-        if let Err(why) = result {
-            self.record(WorldEvent::Step(why.to_string()));
-        }
+/// Logs why a command has failed, where nobody waits for its result.
+pub fn log_failure(lab: &mut dyn Backend, result: Result<(), Unable>) {
+    if let Err(why) = result {
+        lab.record(WorldEvent::Step(why.to_string()));
     }
 }
 

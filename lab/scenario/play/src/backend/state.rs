@@ -7,7 +7,7 @@ use base::{DiskId, Generation, NodeId, NodeSet, Notice, RequestId, Timestamp};
 use middle::settings::functional_level;
 use node::NodeSnapshot;
 use plan::Plan;
-use surroundings::Life;
+use surroundings::RunState;
 use surroundings::net::Networks;
 use surroundings::outside::Outside;
 use surroundings::script::Scripts;
@@ -127,13 +127,14 @@ impl LabState {
     /// The nodes whose cluster service runs on a machine that is not frozen.
     #[must_use]
     pub fn live(&self) -> NodeSet {
-        self.those(|machine| machine.life() == Life::Running)
+        self.those(|machine| machine.run_state() == RunState::Running)
     }
 
     /// What runs on a node's machine.
     #[must_use]
-    pub fn life(&self, node: NodeId) -> Life {
-        self.machine(node).map_or(Life::Off, MachineState::life)
+    pub fn run_state(&self, node: NodeId) -> RunState {
+        self.machine(node)
+            .map_or(RunState::Off, MachineState::run_state)
     }
 
     /// The release that is installed on a node's machine.

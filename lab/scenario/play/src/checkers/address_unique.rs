@@ -5,7 +5,7 @@ use surroundings::outside::Thing;
 use super::grace::Exclusive;
 use super::{Change, Checker, Exempt, Scene};
 
-/// See the module.
+/// Checks the invariant `address-unique`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct AddressUnique {
     exclusive: Exclusive,
@@ -38,16 +38,16 @@ impl Checker for AddressUnique {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::Stage;
+    use super::super::testing::Harness;
     use super::*;
 
     #[test]
     fn one_address_on_two_nodes_is_found() {
-        let mut stage = Stage::new(AddressUnique::default());
-        stage.takes_address(1, 5, "10.0.0.9");
-        stage.takes_address(2, 6, "10.0.0.10");
-        assert_eq!(stage.verdict(), Ok(()));
-        stage.takes_address(2, 7, "10.0.0.9");
-        assert!(stage.verdict().is_err());
+        let mut harness = Harness::new(AddressUnique::default());
+        harness.takes_address(1, 5, "10.0.0.9");
+        harness.takes_address(2, 6, "10.0.0.10");
+        assert_eq!(harness.verdict(), Ok(()));
+        harness.takes_address(2, 7, "10.0.0.9");
+        assert!(harness.verdict().is_err());
     }
 }

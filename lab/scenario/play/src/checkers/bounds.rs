@@ -8,7 +8,7 @@ const WAITING_BASE: usize = 20_000;
 /// Datagrams under way from each node to each other one.
 const WAITING_PER_PAIR: usize = 200;
 
-/// See the module.
+/// Checks the invariant `bounds`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Bounds;
 
@@ -33,17 +33,17 @@ impl Checker for Bounds {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Stage, active};
+    use super::super::testing::{Harness, active};
     use super::*;
 
     #[test]
     fn a_queue_that_runs_full_is_found() {
-        let mut stage = Stage::new(Bounds);
-        stage.queued = 10_000;
-        stage.shows(active(1, 1, &[1]));
-        assert_eq!(stage.verdict(), Ok(()));
-        stage.queued = 1_000_000;
-        stage.shows(active(1, 2, &[1]));
-        assert!(stage.verdict().is_err());
+        let mut harness = Harness::new(Bounds);
+        harness.queued = 10_000;
+        harness.shows(active(1, 1, &[1]));
+        assert_eq!(harness.verdict(), Ok(()));
+        harness.queued = 1_000_000;
+        harness.shows(active(1, 2, &[1]));
+        assert!(harness.verdict().is_err());
     }
 }

@@ -16,7 +16,7 @@ struct Seen {
     needed: BTreeMap<NodeId, u64>,
 }
 
-/// See the module.
+/// Checks the invariant `causal-order`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CausalOrder {
     nodes: BTreeMap<NodeId, Seen>,
@@ -79,7 +79,7 @@ impl Checker for CausalOrder {
 mod tests {
     use base::Incarnation;
 
-    use super::super::testing::{Stage, node};
+    use super::super::testing::{Harness, node};
     use super::*;
 
     fn delivered(from: u8, sequence: u64, after: &[(u8, u64)]) -> Notice {
@@ -100,20 +100,20 @@ mod tests {
 
     #[test]
     fn an_effect_before_its_cause_is_found() {
-        let mut stage = Stage::new(CausalOrder::default());
-        stage.says(1, delivered(1, 5, &[]));
-        stage.says(1, delivered(2, 3, &[(1, 5)]));
-        stage.says(3, delivered(2, 3, &[(1, 5)]));
-        assert_eq!(stage.verdict(), Ok(()));
-        stage.says(3, delivered(1, 5, &[]));
-        assert!(stage.verdict().is_err());
+        let mut harness = Harness::new(CausalOrder::default());
+        harness.says(1, delivered(1, 5, &[]));
+        harness.says(1, delivered(2, 3, &[(1, 5)]));
+        harness.says(3, delivered(2, 3, &[(1, 5)]));
+        assert_eq!(harness.verdict(), Ok(()));
+        harness.says(3, delivered(1, 5, &[]));
+        assert!(harness.verdict().is_err());
     }
 
     #[test]
     fn one_sender_out_of_order_is_found() {
-        let mut stage = Stage::new(CausalOrder::default());
-        stage.says(1, delivered(1, 5, &[]));
-        stage.says(1, delivered(1, 4, &[]));
-        assert!(stage.verdict().is_err());
+        let mut harness = Harness::new(CausalOrder::default());
+        harness.says(1, delivered(1, 5, &[]));
+        harness.says(1, delivered(1, 4, &[]));
+        assert!(harness.verdict().is_err());
     }
 }

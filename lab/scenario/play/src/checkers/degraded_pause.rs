@@ -7,7 +7,7 @@ use top::api::SPACE_DEGRADED;
 
 use super::{Change, Checker, Scene};
 
-/// See the module.
+/// Checks the invariant `degraded-pause`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct DegradedPause;
 

@@ -11,7 +11,7 @@ use super::{Change, Checker, Scene};
 
 type States = SharedMap<ResourceId, ResourceState>;
 
-/// See the module.
+/// Checks the invariant `dependency-order`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct DependencyOrder;
 
@@ -66,7 +66,7 @@ fn check(plan: &Plan, old: &States, new: &NodeSnapshot) -> Result<(), String> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Stage, active, resource};
+    use super::super::testing::{Harness, active, resource};
     use super::*;
     use ResourceState::{Failed, Offline, OfflinePending, Online, OnlinePending};
 
@@ -74,16 +74,16 @@ mod tests {
 
     /// Address and name, before and after.
     fn goes(from: Pair, to: Pair) -> bool {
-        let mut stage = Stage::new(DependencyOrder);
+        let mut harness = Harness::new(DependencyOrder);
         let snapshot = |(address, name): Pair| {
             let mut snapshot = active(1, 1, &[1]);
             snapshot.running.insert(resource("ip"), address);
             snapshot.running.insert(resource("name"), name);
             snapshot
         };
-        stage.has(snapshot(from));
-        stage.shows(snapshot(to));
-        stage.verdict().is_ok()
+        harness.has(snapshot(from));
+        harness.shows(snapshot(to));
+        harness.verdict().is_ok()
     }
 
     #[test]

@@ -2,9 +2,9 @@
 //! the cluster again has at least the newest tag that any active node has had.
 //!
 //! A node that was frozen may enter a view that is long gone, on the strength of what was sent to
-//! it then. It forms nothing where most members are in a later view or a later life: no update can
-//! be committed there, whatever DatabaseReadWriteMode says. Nor does it where the witness has gone
-//! from it to another node while it slept.
+//! it then. It forms nothing where most members are in a later view or a later incarnation: no
+//! update can be committed there, whatever DatabaseReadWriteMode says. Nor does it where the
+//! witness has gone from it to another node while it slept.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -17,13 +17,13 @@ use super::{Change, Checker, Scene, is_active};
 /// Views remembered; whoever wakes up in an older one than that has slept through many.
 const REMEMBERED_MAX: usize = 256;
 
-/// See the module.
+/// Checks the invariant `durability`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Durability {
     newest: PaxosTag,
     /// Views that some node has shown, newest first.
     views: VecDeque<Known>,
-    /// When the present life of each node began.
+    /// When the present incarnation of each node began.
     started: BTreeMap<NodeId, Timestamp>,
     /// When each node last slept while the witness went from it to another one.
     bereft: BTreeMap<NodeId, Timestamp>,
@@ -80,7 +80,7 @@ impl Durability {
     }
 
     /// Whether half of the members or more have gone on without the view, by a later one or by a
-    /// later life.
+    /// later incarnation.
     fn is_gone(&self, scene: &Scene<'_>, view: ViewId, since: Timestamp, of: NodeSet) -> bool {
         let later = |node: NodeId| {
             let shown = scene.snapshots.get(node.index()).and_then(Option::as_ref);
@@ -104,7 +104,7 @@ impl Checker for Durability {
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
         match *change {
-            Change::NodeSnapshot(snapshot) => return self.judge(scene, snapshot),
+            Change::NodeSnapshot(snapshot) => return self.check(scene, snapshot),
             Change::Started { node, .. } => {
                 self.started.insert(node, scene.now);
             }
@@ -123,7 +123,7 @@ impl Checker for Durability {
 }
 
 impl Durability {
-    fn judge(&mut self, scene: &Scene<'_>, snapshot: &NodeSnapshot) -> Result<(), String> {
+    fn check(&mut self, scene: &Scene<'_>, snapshot: &NodeSnapshot) -> Result<(), String> {
         let forms = self.forms(scene, snapshot);
         if !is_active(snapshot) {
             return Ok(());
@@ -153,65 +153,65 @@ impl Durability {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Stage, active, tag};
+    use super::super::testing::{Harness, active, tag};
     use super::*;
 
     #[test]
     fn a_cluster_formed_again_without_a_committed_update_is_found() {
-        let mut stage = Stage::new(Durability::default());
+        let mut harness = Harness::new(Durability::default());
         let mut first = active(1, 5, &[1, 2]);
         first.tag = tag(1, 9);
-        stage.shows(first);
-        stage.ends(1);
+        harness.shows(first);
+        harness.ends(1);
         let mut second = active(2, 6, &[2]);
         second.tag = tag(1, 9);
-        stage.shows(second.clone());
-        assert_eq!(stage.verdict(), Ok(()));
-        stage.ends(2);
+        harness.shows(second.clone());
+        assert_eq!(harness.verdict(), Ok(()));
+        harness.ends(2);
         let mut third = active(2, 7, &[2]);
         third.tag = tag(1, 8);
-        stage.shows(third);
-        assert!(stage.verdict().is_err());
+        harness.shows(third);
+        assert!(harness.verdict().is_err());
     }
 
     #[test]
     fn a_late_entry_into_a_view_that_is_gone_forms_nothing() {
-        let mut stage = Stage::new(Durability::default());
+        let mut harness = Harness::new(Durability::default());
         let mut first = active(1, 5, &[1, 2]);
         first.tag = tag(1, 8);
-        stage.shows(first.clone());
+        harness.shows(first.clone());
         first.tag = tag(1, 9);
-        stage.shows(first);
-        stage.ends(1);
+        harness.shows(first);
+        harness.ends(1);
         let mut late = active(2, 5, &[1, 2]);
         late.tag = tag(1, 8);
-        stage.shows(late);
-        assert_eq!(stage.verdict(), Ok(()));
+        harness.shows(late);
+        assert_eq!(harness.verdict(), Ok(()));
     }
 
     /// Three nodes are at 1:1:9, two of which end; the third wakes up at 1:1:8 in its old view.
-    fn wakes_up(before: impl Fn(&mut Stage<Durability>)) -> bool {
-        let mut stage = Stage::new(Durability::default());
-        let shows = |stage: &mut Stage<Durability>, by, epoch, sequence, members| {
+    fn wakes_up(before: impl Fn(&mut Harness<Durability>)) -> bool {
+        let mut harness = Harness::new(Durability::default());
+        let shows = |harness: &mut Harness<Durability>, by, epoch, sequence, members| {
             let mut snapshot = active(by, epoch, members);
             snapshot.tag = tag(1, sequence);
             snapshot.ready = sequence > 0;
-            stage.shows(snapshot);
+            harness.shows(snapshot);
         };
         // The view of all three is installed by the node that is frozen then.
-        shows(&mut stage, 3, 5, 0, &[1, 2, 3]);
-        stage.passes(10);
-        before(&mut stage);
-        shows(&mut stage, 1, 6, 9, &[1, 2]);
-        shows(&mut stage, 1, 6, 0, &[1, 2]);
-        shows(&mut stage, 3, 5, 8, &[1, 2, 3]);
-        stage.verdict().is_err()
+        shows(&mut harness, 3, 5, 0, &[1, 2, 3]);
+        harness.passes(10);
+        before(&mut harness);
+        shows(&mut harness, 1, 6, 9, &[1, 2]);
+        shows(&mut harness, 1, 6, 0, &[1, 2]);
+        shows(&mut harness, 3, 5, 8, &[1, 2, 3]);
+        harness.verdict().is_err()
     }
 
     #[test]
     fn whoever_opens_a_view_that_most_have_left_forms_nothing() {
-        assert!(!wakes_up(|stage| {
-            stage.starts(2, 2);
+        assert!(!wakes_up(|harness| {
+            harness.starts(2, 2);
         }));
     }
 

@@ -1,4 +1,4 @@
-//! The views that one life of a node installs have growing epochs (MM-1).
+//! The views that one incarnation of a node installs have growing epochs (MM-1).
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,7 @@ use base::{NodeId, Notice};
 
 use super::{Change, Checker, Scene};
 
-/// See the module.
+/// Checks the invariant `epochs`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Epochs {
     last: BTreeMap<NodeId, u64>,
@@ -45,18 +45,18 @@ impl Checker for Epochs {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Stage, installed};
+    use super::super::testing::{Harness, installed};
     use super::*;
 
     #[test]
-    fn an_epoch_that_goes_back_within_a_life_is_found() {
-        let mut stage = Stage::new(Epochs::default());
-        stage.says(1, installed(3, &[1]));
-        stage.says(2, installed(1, &[2]));
-        stage.starts(1, 2);
-        stage.says(1, installed(2, &[1]));
-        assert_eq!(stage.verdict(), Ok(()));
-        stage.says(1, installed(2, &[1, 2]));
-        assert!(stage.verdict().is_err());
+    fn an_epoch_that_goes_back_within_an_incarnation_is_found() {
+        let mut harness = Harness::new(Epochs::default());
+        harness.says(1, installed(3, &[1]));
+        harness.says(2, installed(1, &[2]));
+        harness.starts(1, 2);
+        harness.says(1, installed(2, &[1]));
+        assert_eq!(harness.verdict(), Ok(()));
+        harness.says(1, installed(2, &[1, 2]));
+        assert!(harness.verdict().is_err());
     }
 }

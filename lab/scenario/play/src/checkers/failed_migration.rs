@@ -7,7 +7,7 @@ use base::{NodeId, Notice, ProductEvent, ResourceId, ResourceState, StateChangeC
 
 use super::{Change, Checker, Scene};
 
-/// See the module.
+/// Checks the invariant `failed-migration`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct FailedMigration {
     /// Live migrations that have started, and of which no failure was reported, each with the

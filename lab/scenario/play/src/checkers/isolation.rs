@@ -1,7 +1,7 @@
 //! A resource host that ends takes only its own resources with it (RCM-12): what was online and
 //! fails at the same instant on that node was opened in that host, or depends on what was. Several
 //! hosts may end at one instant, or be seen to when a frozen machine goes on: then one of them. So
-//! an instant is judged when it is over.
+//! an instant is checked when it is over.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use base::{HostId, NodeId, Notice, ResourceId, ResourceState, Timestamp};
 
 use super::{Change, Checker, Scene};
 
-/// See the module.
+/// Checks the invariant `isolation`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Isolation {
     opened: BTreeMap<(NodeId, HostId), BTreeSet<ResourceId>>,
@@ -74,7 +74,7 @@ impl Checker for Isolation {
 }
 
 impl Isolation {
-    /// Judges what is over once time has gone on.
+    /// Checks what is over once time has gone on.
     fn instant_over(&mut self, scene: &Scene<'_>) -> Result<(), String> {
         if self.at == scene.now {
             return Ok(());
@@ -84,7 +84,7 @@ impl Isolation {
         let failed = std::mem::take(&mut self.failed);
         let mut verdicts = failed
             .iter()
-            .map(|(node, it)| self.judge(scene, *node, *it));
+            .map(|(node, it)| self.check(scene, *node, *it));
         let verdict = verdicts.find(Result::is_err).unwrap_or(Ok(()));
         for gone in self.ended.drain(..) {
             self.opened.remove(&gone);
@@ -95,7 +95,7 @@ impl Isolation {
         verdict
     }
 
-    fn judge(&self, scene: &Scene<'_>, node: NodeId, failed: ResourceId) -> Result<(), String> {
+    fn check(&self, scene: &Scene<'_>, node: NodeId, failed: ResourceId) -> Result<(), String> {
         let here = self.ended.iter().filter(|(on, _)| *on == node);
         let opened: Vec<_> = here.filter_map(|it| self.opened.get(it)).collect();
         let mine = |resource: &ResourceId| opened.iter().any(|it| it.contains(resource));
@@ -115,7 +115,7 @@ impl Isolation {
 #[cfg(test)]
 mod tests {
     use super::super::Ended;
-    use super::super::testing::{Stage, node};
+    use super::super::testing::{Harness, node};
     use super::*;
 
     fn fails(number: u16) -> Notice {
@@ -128,9 +128,9 @@ mod tests {
     }
 
     /// Hosts of node 1 get these resources.
-    fn opens(stage: &mut Stage<Isolation>, resources: &[(u16, u16)]) {
+    fn opens(harness: &mut Harness<Isolation>, resources: &[(u16, u16)]) {
         for (host, number) in resources {
-            stage.sees(&Change::Opened {
+            harness.sees(&Change::Opened {
                 node: node(1),
                 host: HostId(*host),
                 resource: ResourceId(*number),
@@ -140,83 +140,83 @@ mod tests {
 
     #[test]
     fn a_host_that_takes_a_stranger_with_it_is_found() {
-        let mut stage = Stage::new(Isolation::default());
-        opens(&mut stage, &[(1, 0), (2, 9)]);
-        stage.says(1, Notice::HostExited { host: HostId(1) });
-        stage.says(1, fails(0));
-        assert_eq!(stage.verdict(), Ok(()));
-        stage.says(1, fails(9));
-        stage.passes(1);
-        stage.says(1, fails(0));
-        assert!(stage.verdict().is_err());
+        let mut harness = Harness::new(Isolation::default());
+        opens(&mut harness, &[(1, 0), (2, 9)]);
+        harness.says(1, Notice::HostExited { host: HostId(1) });
+        harness.says(1, fails(0));
+        assert_eq!(harness.verdict(), Ok(()));
+        harness.says(1, fails(9));
+        harness.passes(1);
+        harness.says(1, fails(0));
+        assert!(harness.verdict().is_err());
     }
 
     #[test]
     fn hosts_that_end_at_one_instant_take_what_each_of_them_ran_with_them() {
-        let mut stage = Stage::new(Isolation::default());
-        opens(&mut stage, &[(1, 0), (2, 5), (3, 9)]);
-        stage.says(1, Notice::HostExited { host: HostId(2) });
-        stage.says(1, Notice::HostExited { host: HostId(1) });
-        stage.says(1, fails(5));
-        stage.says(1, fails(0));
-        assert_eq!(stage.verdict(), Ok(()));
-        stage.says(1, fails(9));
-        stage.passes(1);
-        stage.says(1, fails(0));
-        assert!(stage.verdict().is_err());
+        let mut harness = Harness::new(Isolation::default());
+        opens(&mut harness, &[(1, 0), (2, 5), (3, 9)]);
+        harness.says(1, Notice::HostExited { host: HostId(2) });
+        harness.says(1, Notice::HostExited { host: HostId(1) });
+        harness.says(1, fails(5));
+        harness.says(1, fails(0));
+        assert_eq!(harness.verdict(), Ok(()));
+        harness.says(1, fails(9));
+        harness.passes(1);
+        harness.says(1, fails(0));
+        assert!(harness.verdict().is_err());
     }
 
     #[test]
     fn a_host_whose_end_is_told_after_the_failure_is_not_forgotten() {
-        let mut stage = Stage::new(Isolation::default());
-        opens(&mut stage, &[(1, 0), (2, 9)]);
-        stage.says(1, Notice::HostExited { host: HostId(1) });
-        stage.says(1, fails(9));
-        stage.says(1, Notice::HostExited { host: HostId(2) });
-        stage.passes(1);
-        stage.says(1, fails(9));
-        assert_eq!(stage.verdict(), Ok(()));
+        let mut harness = Harness::new(Isolation::default());
+        opens(&mut harness, &[(1, 0), (2, 9)]);
+        harness.says(1, Notice::HostExited { host: HostId(1) });
+        harness.says(1, fails(9));
+        harness.says(1, Notice::HostExited { host: HostId(2) });
+        harness.passes(1);
+        harness.says(1, fails(9));
+        assert_eq!(harness.verdict(), Ok(()));
     }
 
     #[test]
-    fn a_service_that_ends_at_the_same_instant_is_judged_by_what_its_hosts_ran() {
+    fn a_service_that_ends_at_the_same_instant_is_checked_by_what_its_hosts_ran() {
         for (stranger, verdict) in [(0, true), (9, false)] {
-            let mut stage = Stage::new(Isolation::default());
-            opens(&mut stage, &[(1, 0), (2, 9)]);
-            stage.says(1, Notice::HostExited { host: HostId(1) });
-            stage.says(1, fails(stranger));
+            let mut harness = Harness::new(Isolation::default());
+            opens(&mut harness, &[(1, 0), (2, 9)]);
+            harness.says(1, Notice::HostExited { host: HostId(1) });
+            harness.says(1, fails(stranger));
             let node = node(1);
             let why = Ended::Killed;
-            stage.sees(&Change::Ended { node, why });
-            stage.passes(1);
-            stage.sees(&Change::Time);
-            assert_eq!(stage.verdict().is_ok(), verdict);
+            harness.sees(&Change::Ended { node, why });
+            harness.passes(1);
+            harness.sees(&Change::Time);
+            assert_eq!(harness.verdict().is_ok(), verdict);
         }
     }
 
     #[test]
     fn what_says_itself_that_it_is_not_alive_fails_for_that() {
-        let mut stage = Stage::new(Isolation::default());
-        opens(&mut stage, &[(1, 0), (2, 9)]);
-        stage.says(1, Notice::HostExited { host: HostId(1) });
+        let mut harness = Harness::new(Isolation::default());
+        opens(&mut harness, &[(1, 0), (2, 9)]);
+        harness.says(1, Notice::HostExited { host: HostId(1) });
         let resource = ResourceId(9);
-        stage.says(1, Notice::IsAliveFailed { resource });
-        stage.says(1, fails(9));
-        stage.passes(1);
-        stage.says(1, fails(0));
-        assert_eq!(stage.verdict(), Ok(()));
+        harness.says(1, Notice::IsAliveFailed { resource });
+        harness.says(1, fails(9));
+        harness.passes(1);
+        harness.says(1, fails(0));
+        assert_eq!(harness.verdict(), Ok(()));
     }
 
     #[test]
     fn the_end_of_a_host_does_not_excuse_what_fails_later() {
-        let mut stage = Stage::new(Isolation::default());
-        opens(&mut stage, &[(1, 0), (2, 9)]);
-        stage.says(1, Notice::HostExited { host: HostId(1) });
-        stage.passes(1);
-        stage.says(1, Notice::HostExited { host: HostId(2) });
-        stage.says(1, fails(0));
-        stage.passes(1);
-        stage.says(1, fails(9));
-        assert!(stage.verdict().is_err());
+        let mut harness = Harness::new(Isolation::default());
+        opens(&mut harness, &[(1, 0), (2, 9)]);
+        harness.says(1, Notice::HostExited { host: HostId(1) });
+        harness.passes(1);
+        harness.says(1, Notice::HostExited { host: HostId(2) });
+        harness.says(1, fails(0));
+        harness.passes(1);
+        harness.says(1, fails(9));
+        assert!(harness.verdict().is_err());
     }
 }

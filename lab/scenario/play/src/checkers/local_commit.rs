@@ -10,7 +10,7 @@ use super::{Change, Checker, Scene};
 /// So soon after its disk's refusal a node must have ended its service.
 const STOP_MAX: Duration = Duration::from_secs(1);
 
-/// See the module.
+/// Checks the invariant `local-commit`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LocalCommit {
     failed: BTreeMap<NodeId, Timestamp>,
@@ -57,28 +57,28 @@ impl Checker for LocalCommit {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Stage, active, node, tag};
+    use super::super::testing::{Harness, active, node, tag};
     use super::*;
 
     #[test]
     fn going_on_after_the_own_disk_refused_is_found() {
-        let mut stage = Stage::new(LocalCommit::default());
-        stage.sees(&Change::LocalDiskFailed { node: node(1) });
-        stage.ends(1);
-        stage.passes(5);
-        stage.shows(active(2, 1, &[2]));
-        assert_eq!(stage.verdict(), Ok(()));
-        stage.sees(&Change::LocalDiskFailed { node: node(2) });
-        stage.passes(5);
-        stage.shows(active(2, 2, &[2]));
-        assert!(stage.verdict().is_err());
+        let mut harness = Harness::new(LocalCommit::default());
+        harness.sees(&Change::LocalDiskFailed { node: node(1) });
+        harness.ends(1);
+        harness.passes(5);
+        harness.shows(active(2, 1, &[2]));
+        assert_eq!(harness.verdict(), Ok(()));
+        harness.sees(&Change::LocalDiskFailed { node: node(2) });
+        harness.passes(5);
+        harness.shows(active(2, 2, &[2]));
+        assert!(harness.verdict().is_err());
     }
 
     #[test]
     fn committing_after_the_own_disk_refused_is_found_at_once() {
-        let mut stage = Stage::new(LocalCommit::default());
-        stage.sees(&Change::LocalDiskFailed { node: node(1) });
-        stage.says(1, Notice::UpdateCommitted { tag: tag(1, 1) });
-        assert!(stage.verdict().is_err());
+        let mut harness = Harness::new(LocalCommit::default());
+        harness.sees(&Change::LocalDiskFailed { node: node(1) });
+        harness.says(1, Notice::UpdateCommitted { tag: tag(1, 1) });
+        assert!(harness.verdict().is_err());
     }
 }

@@ -25,7 +25,7 @@ mod reply_truth;
 mod reservation;
 mod shared_volume;
 mod single_owner;
-mod stale_life;
+mod stale_incarnation;
 mod states;
 mod update_order;
 mod view_agreement;
@@ -57,7 +57,7 @@ use crate::backend::Asked;
 use overlaps::Overlaps;
 pub use overlaps::{Exempt, Overlap, Reason};
 
-/// Why a life of a cluster service ended.
+/// Why an incarnation of a cluster service ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ended {
     /// By its own decision.
@@ -77,33 +77,33 @@ pub enum Change<'a> {
     NodeSnapshot(&'a NodeSnapshot),
     /// A node said something.
     Notice {
-        /// Who.
+        /// The node that logged it.
         node: NodeId,
-        /// What.
+        /// The notice.
         notice: &'a Notice,
     },
-    /// A life began.
+    /// An incarnation began.
     Started {
-        /// Whose.
+        /// The node whose service started.
         node: NodeId,
-        /// Which.
+        /// The new incarnation.
         incarnation: Incarnation,
     },
-    /// A life ended.
+    /// An incarnation ended.
     Ended {
-        /// Whose.
+        /// The node whose service ended.
         node: NodeId,
-        /// How.
+        /// How it ended.
         why: Ended,
     },
     /// A machine froze.
     Frozen {
-        /// Which.
+        /// The node on that machine.
         node: NodeId,
     },
     /// A machine goes on.
     Thawed {
-        /// Which.
+        /// The node on that machine.
         node: NodeId,
     },
     /// A resource really runs somewhere, or no longer.
@@ -112,46 +112,46 @@ pub enum Change<'a> {
     Products,
     /// A resource was opened in a host.
     Opened {
-        /// Where.
+        /// The node of the host.
         node: NodeId,
         /// In which host.
         host: HostId,
-        /// Which.
+        /// The resource that was opened.
         resource: ResourceId,
     },
     /// The target has another holder for a disk.
     Holder {
         /// Which disk.
         disk: DiskId,
-        /// Who.
+        /// The new holder; none if the disk is free.
         holder: Option<NodeId>,
     },
     /// A node wrote to the file system of a cluster shared volume, and the disk took it.
     FileSystemWritten {
         /// Which disk.
         disk: DiskId,
-        /// Who.
+        /// The node that wrote.
         node: NodeId,
         /// Who holds the reservation of the disk.
         holder: Option<NodeId>,
     },
     /// The witness share has another holder.
     ShareHolder {
-        /// Who.
+        /// The new holder; none if the share is free.
         holder: Option<NodeId>,
     },
     /// A node's own disk refused an operation, and the node knows.
     LocalDiskFailed {
-        /// Whose.
+        /// The node whose disk failed.
         node: NodeId,
     },
     /// An administrator got an answer.
     Replied {
-        /// From where.
+        /// The node that answered.
         node: NodeId,
-        /// To what.
+        /// The request that is answered.
         request: RequestId,
-        /// Which.
+        /// The answer.
         reply: &'a AdminReply,
     },
     /// The scenario is over and the backend has taken the lab down.
@@ -248,13 +248,13 @@ dyn_clone::clone_trait_object!(Checker);
 /// A rule that did not hold.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// When.
+    /// The time of the lab at which it was broken.
     pub at: Timestamp,
     /// Which checker found it.
     pub checker: &'static str,
     /// What the checker stands for.
     pub clause: &'static str,
-    /// In words.
+    /// The description for people.
     pub what: String,
 }
 
@@ -277,7 +277,7 @@ impl Checkers {
             checkers: vec![
                 Box::<view_agreement::ViewAgreement>::default(),
                 Box::<one_primary::OnePrimary>::default(),
-                Box::<stale_life::StaleLife>::default(),
+                Box::<stale_incarnation::StaleIncarnation>::default(),
                 Box::<update_order::UpdateOrder>::default(),
                 Box::<durability::Durability>::default(),
                 Box::<replica_tags::ReplicaTags>::default(),
@@ -310,7 +310,7 @@ impl Checkers {
         }
     }
 
-    /// Names and clauses of the checkers that judge.
+    /// Names and clauses of the checkers that check.
     pub fn rules(&self) -> impl Iterator<Item = (&'static str, &'static str)> + '_ {
         let all = self.checkers.iter().chain(&self.ordered);
         all.map(|it| (it.name(), it.clause()))
@@ -322,7 +322,7 @@ impl Checkers {
         &self.violations
     }
 
-    /// Lets only those judge that `keep` says yes to.
+    /// Lets only those check that `keep` says yes to.
     pub fn keep(&mut self, keep: impl Fn(&str) -> bool) {
         for checkers in [&mut self.checkers, &mut self.ordered] {
             let dropped = checkers.extract_if(.., |it| !keep(it.name()));

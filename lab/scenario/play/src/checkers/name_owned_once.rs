@@ -5,7 +5,7 @@ use surroundings::outside::Thing;
 use super::grace::Exclusive;
 use super::{Change, Checker, Exempt, Scene};
 
-/// See the module.
+/// Checks the invariant `name-owned-once`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct NameOwnedOnce {
     exclusive: Exclusive,
@@ -37,16 +37,16 @@ impl Checker for NameOwnedOnce {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::Stage;
+    use super::super::testing::Harness;
     use super::*;
 
     #[test]
     fn one_name_on_two_nodes_is_found() {
-        let mut stage = Stage::new(NameOwnedOnce::default());
-        stage.takes_name(1, 5, "FS1");
-        stage.takes_name(2, 6, "FS2");
-        assert_eq!(stage.verdict(), Ok(()));
-        stage.takes_name(2, 7, "FS1");
-        assert!(stage.verdict().is_err());
+        let mut harness = Harness::new(NameOwnedOnce::default());
+        harness.takes_name(1, 5, "FS1");
+        harness.takes_name(2, 6, "FS2");
+        assert_eq!(harness.verdict(), Ok(()));
+        harness.takes_name(2, 7, "FS1");
+        assert!(harness.verdict().is_err());
     }
 }

@@ -5,7 +5,7 @@ use base::{NodeId, ResourceId, ResourceState};
 
 use super::{Change, Checker, Scene};
 
-/// See the module.
+/// Checks the invariant `no-leaks`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct NoLeaks;
 
@@ -47,7 +47,7 @@ fn abandoned(scene: &Scene<'_>, node: NodeId, resource: ResourceId) -> Option<St
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Stage, active};
+    use super::super::testing::{Harness, active};
     use super::*;
 
     #[test]
@@ -56,21 +56,21 @@ mod tests {
             (ResourceState::Online, true),
             (ResourceState::Offline, false),
         ] {
-            let mut stage = Stage::new(NoLeaks);
+            let mut harness = Harness::new(NoLeaks);
             let mut snapshot = active(1, 1, &[1]);
             snapshot.running.insert(ResourceId(0), state);
-            stage.shows(snapshot);
-            stage.runs(1, 0, true);
-            stage.sees(&Change::LabEnded { leftovers: &[] });
-            assert_eq!(stage.verdict().is_ok(), is_fine);
+            harness.shows(snapshot);
+            harness.runs(1, 0, true);
+            harness.sees(&Change::LabEnded { leftovers: &[] });
+            assert_eq!(harness.verdict().is_ok(), is_fine);
         }
     }
 
     #[test]
     fn what_the_backend_could_not_remove_is_named() {
-        let mut stage = Stage::new(NoLeaks);
+        let mut harness = Harness::new(NoLeaks);
         let leftovers = &["process 7".to_owned()];
-        stage.sees(&Change::LabEnded { leftovers });
-        assert_eq!(stage.verdict().unwrap_err(), "left behind: process 7");
+        harness.sees(&Change::LabEnded { leftovers });
+        assert_eq!(harness.verdict().unwrap_err(), "left behind: process 7");
     }
 }

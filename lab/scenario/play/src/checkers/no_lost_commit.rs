@@ -3,7 +3,7 @@
 
 use super::{Change, Checker, Scene};
 
-/// See the module.
+/// Checks the invariant `no-lost-commit`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct NoLostCommit;
 

@@ -167,7 +167,7 @@ fn members(snapshot: &NodeSnapshot) -> NodeSet {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Stage, active, tag};
+    use super::super::testing::{Harness, active, tag};
     use super::*;
 
     fn at_sequence(node: u8, sequence: u64) -> NodeSnapshot {
@@ -180,54 +180,54 @@ mod tests {
 
     #[test]
     fn views_with_a_common_member_may_overlap_for_long() {
-        let mut stage = Stage::new(OnePrimary::default());
-        stage.shows(active(1, 5, &[1, 2, 3]));
-        stage.shows(active(2, 6, &[2, 3]));
-        stage.passes(600);
-        stage.shows(active(1, 7, &[1]));
-        assert_eq!(stage.verdict(), Ok(()));
+        let mut harness = Harness::new(OnePrimary::default());
+        harness.shows(active(1, 5, &[1, 2, 3]));
+        harness.shows(active(2, 6, &[2, 3]));
+        harness.passes(600);
+        harness.shows(active(1, 7, &[1]));
+        assert_eq!(harness.verdict(), Ok(()));
     }
 
     #[test]
     fn a_view_that_outlives_its_detection_time_is_found_even_when_it_ends() {
         for (seconds, is_found) in [(1, false), (60, true)] {
-            let mut stage = Stage::new(OnePrimary::default());
-            stage.shows(active(1, 5, &[1]));
-            stage.shows(active(2, 6, &[2]));
-            stage.passes(seconds);
-            stage.shows(active(1, 7, &[1, 2]));
-            assert_eq!(stage.verdict().is_err(), is_found, "after {seconds} s");
+            let mut harness = Harness::new(OnePrimary::default());
+            harness.shows(active(1, 5, &[1]));
+            harness.shows(active(2, 6, &[2]));
+            harness.passes(seconds);
+            harness.shows(active(1, 7, &[1, 2]));
+            assert_eq!(harness.verdict().is_err(), is_found, "after {seconds} s");
         }
     }
 
     #[test]
     fn two_views_that_both_commit_are_found_at_once_even_after_a_pause() {
-        let mut stage = Stage::new(OnePrimary::default());
-        stage.shows(at_sequence(1, 7));
-        stage.freezes(1);
-        stage.shows(at_sequence(2, 8));
-        stage.shows(at_sequence(2, 12));
-        stage.thaws(1);
-        stage.shows(at_sequence(1, 8));
-        assert_eq!(stage.verdict(), Ok(()), "both had that update");
-        stage.shows(at_sequence(1, 9));
-        assert!(stage.verdict().is_err());
+        let mut harness = Harness::new(OnePrimary::default());
+        harness.shows(at_sequence(1, 7));
+        harness.freezes(1);
+        harness.shows(at_sequence(2, 8));
+        harness.shows(at_sequence(2, 12));
+        harness.thaws(1);
+        harness.shows(at_sequence(1, 8));
+        assert_eq!(harness.verdict(), Ok(()), "both had that update");
+        harness.shows(at_sequence(1, 9));
+        assert!(harness.verdict().is_err());
     }
 
     #[test]
     fn a_frozen_node_is_excused_until_it_has_had_time_to_stop() {
         for (seconds, is_exempt) in [(1, true), (14, false)] {
-            let mut stage = Stage::new(OnePrimary::default());
-            stage.shows(active(1, 5, &[1]));
-            stage.freezes(1);
-            stage.shows(active(2, 6, &[2]));
-            stage.passes(600);
-            stage.thaws(1);
-            stage.shows(active(2, 7, &[2, 3]));
-            assert_eq!(stage.exempt(), [Reason::Resuming]);
-            stage.passes(seconds);
-            stage.shows(active(1, 7, &[1, 2]));
-            assert_eq!(stage.verdict().is_ok(), is_exempt, "after {seconds} s");
+            let mut harness = Harness::new(OnePrimary::default());
+            harness.shows(active(1, 5, &[1]));
+            harness.freezes(1);
+            harness.shows(active(2, 6, &[2]));
+            harness.passes(600);
+            harness.thaws(1);
+            harness.shows(active(2, 7, &[2, 3]));
+            assert_eq!(harness.exempt(), [Reason::Resuming]);
+            harness.passes(seconds);
+            harness.shows(active(1, 7, &[1, 2]));
+            assert_eq!(harness.verdict().is_ok(), is_exempt, "after {seconds} s");
         }
     }
 }

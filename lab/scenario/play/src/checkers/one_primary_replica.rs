@@ -6,7 +6,7 @@
 use super::grace::Exclusive;
 use super::{Change, Checker, Exempt, Scene};
 
-/// See the module.
+/// Checks the invariant `one-primary-replica`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct OnePrimaryReplica {
     exclusive: Exclusive,

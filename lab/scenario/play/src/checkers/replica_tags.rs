@@ -14,7 +14,7 @@ use super::{Change, Checker, Scene, is_active};
 /// Contents remembered; older ones are no longer compared.
 const REMEMBERED_MAX: usize = 64;
 
-/// See the module.
+/// Checks the invariant `replica-tags`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ReplicaTags {
     contents: BTreeMap<PaxosTag, Arc<Hive>>,
@@ -48,10 +48,10 @@ impl Checker for ReplicaTags {
         }
         let (node, tag) = (snapshot.node, snapshot.tag);
         let last = self.last.insert(node, (tag, Arc::clone(&snapshot.hive)));
-        let (before, judged) = last.unwrap_or_default();
+        let (before, checked) = last.unwrap_or_default();
         let changes_side = self.joined.contains(node) && tag.authority() != before.authority();
         self.joined.remove(node);
-        if tag == before && Arc::ptr_eq(&judged, &snapshot.hive) {
+        if tag == before && Arc::ptr_eq(&checked, &snapshot.hive) {
             return Ok(());
         }
         if tag < before && !changes_side {
@@ -79,48 +79,48 @@ impl Checker for ReplicaTags {
 mod tests {
     use middle::database::Value;
 
-    use super::super::testing::{Stage, active, tag};
+    use super::super::testing::{Harness, active, tag};
     use super::*;
 
     #[test]
     fn two_contents_under_one_tag_are_found() {
-        let mut stage = Stage::new(ReplicaTags::default());
+        let mut harness = Harness::new(ReplicaTags::default());
         let mut one = active(1, 5, &[1, 2]);
         one.tag = tag(1, 3);
         let mut other = active(2, 5, &[1, 2]);
         other.tag = one.tag;
-        stage.shows(one);
-        stage.shows(other.clone());
-        assert_eq!(stage.verdict(), Ok(()));
+        harness.shows(one);
+        harness.shows(other.clone());
+        assert_eq!(harness.verdict(), Ok(()));
         let mut hive = Hive::default();
         hive.set("", "ClusterName", Value::Text("another".into()));
         other.hive = Arc::new(hive);
-        stage.shows(other);
-        assert!(stage.verdict().is_err());
+        harness.shows(other);
+        assert!(harness.verdict().is_err());
     }
 
     #[test]
     fn a_tag_that_goes_back_is_found() {
-        let mut stage = Stage::new(ReplicaTags::default());
+        let mut harness = Harness::new(ReplicaTags::default());
         let mut snapshot = active(1, 5, &[1]);
         snapshot.tag = tag(2, 3);
-        stage.shows(snapshot.clone());
+        harness.shows(snapshot.clone());
         snapshot.tag = tag(2, 2);
-        stage.shows(snapshot);
-        assert!(stage.verdict().is_err());
+        harness.shows(snapshot);
+        assert!(harness.verdict().is_err());
     }
 
     #[test]
     fn a_forced_replica_is_given_up_only_by_joining_the_other_side() {
         for formed in [false, true] {
-            let mut stage = Stage::new(ReplicaTags::default());
+            let mut harness = Harness::new(ReplicaTags::default());
             for epoch in [1 << 62 | 1 << 20, 3] {
-                stage.says(1, Notice::Joined { formed });
+                harness.says(1, Notice::Joined { formed });
                 let mut snapshot = active(1, 1, &[1]);
                 snapshot.tag = tag(epoch, 5);
-                stage.shows(snapshot);
+                harness.shows(snapshot);
             }
-            assert_eq!(stage.verdict().is_err(), formed);
+            assert_eq!(harness.verdict().is_err(), formed);
         }
     }
 }

@@ -20,7 +20,7 @@ struct Promise {
     made: Timestamp,
 }
 
-/// See the module.
+/// Checks the invariant `reply-truth`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ReplyTruth {
     promises: Vec<Promise>,
@@ -48,7 +48,7 @@ impl Checker for ReplyTruth {
             .into_iter()
             .partition(|it| it.made + EFFECT_MAX <= scene.now);
         self.promises = waiting;
-        due.iter().try_for_each(|promise| judge(scene, promise))
+        due.iter().try_for_each(|promise| check(scene, promise))
     }
 }
 
@@ -94,7 +94,7 @@ impl ReplyTruth {
     }
 }
 
-fn judge(scene: &Scene<'_>, promise: &Promise) -> Result<(), String> {
+fn check(scene: &Scene<'_>, promise: &Promise) -> Result<(), String> {
     let other = |(request, asked): (&RequestId, &crate::backend::Asked)| {
         *request != promise.request
             && asked.at + EFFECT_MAX >= promise.made
@@ -133,42 +133,42 @@ fn shown(scene: &Scene<'_>, node: NodeId) -> Option<bool> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Stage, active, node};
+    use super::super::testing::{Harness, active, node};
     use super::*;
 
-    fn pause(stage: &mut Stage<ReplyTruth>, reply: AdminReply) {
+    fn pause(harness: &mut Harness<ReplyTruth>, reply: AdminReply) {
         let command = AdminCommand::PauseNode {
             node: node(1),
             drain: false,
         };
-        stage.asks(1, command, reply);
+        harness.asks(1, command, reply);
     }
 
     #[test]
     fn an_acknowledged_pause_without_effect_is_found() {
-        let mut stage = Stage::new(ReplyTruth::default());
-        stage.shows(active(1, 1, &[1]));
-        pause(&mut stage, AdminReply::Done);
-        stage.passes(11);
+        let mut harness = Harness::new(ReplyTruth::default());
+        harness.shows(active(1, 1, &[1]));
+        pause(&mut harness, AdminReply::Done);
+        harness.passes(11);
         let mut paused = active(1, 1, &[1]);
         paused.state = NodeState::Paused;
-        stage.shows(paused.clone());
-        assert!(stage.verdict().is_err());
+        harness.shows(paused.clone());
+        assert!(harness.verdict().is_err());
 
-        let mut stage = Stage::new(ReplyTruth::default());
-        stage.shows(paused.clone());
-        pause(&mut stage, AdminReply::Done);
-        stage.passes(11);
-        stage.shows(paused);
-        assert_eq!(stage.verdict(), Ok(()));
+        let mut harness = Harness::new(ReplyTruth::default());
+        harness.shows(paused.clone());
+        pause(&mut harness, AdminReply::Done);
+        harness.passes(11);
+        harness.shows(paused);
+        assert_eq!(harness.verdict(), Ok(()));
     }
 
     #[test]
     fn a_definite_refusal_with_effect_is_found() {
-        let mut stage = Stage::new(ReplyTruth::default());
-        stage.shows(active(1, 1, &[1]));
+        let mut harness = Harness::new(ReplyTruth::default());
+        harness.shows(active(1, 1, &[1]));
         pause(
-            &mut stage,
+            &mut harness,
             AdminReply::Refused {
                 code: 5_910,
                 reason: String::new(),
@@ -177,9 +177,9 @@ mod tests {
         );
         let mut paused = active(1, 1, &[1]);
         paused.state = NodeState::Paused;
-        stage.shows(paused);
-        stage.passes(11);
-        stage.shows(active(2, 1, &[2]));
-        assert!(stage.verdict().is_err());
+        harness.shows(paused);
+        harness.passes(11);
+        harness.shows(active(2, 1, &[2]));
+        assert!(harness.verdict().is_err());
     }
 }

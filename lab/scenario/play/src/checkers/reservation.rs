@@ -11,7 +11,7 @@ use surroundings::storage::ANSWER_DEADLINE;
 
 use super::{Change, Checker, Exempt, Reason, Scene};
 
-/// See the module.
+/// Checks the invariant `reservation`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reservation {
     exempt: Vec<Exempt>,
@@ -93,7 +93,7 @@ fn notice_bound(plan: &Plan) -> Duration {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Stage, active, node};
+    use super::super::testing::{Harness, active, node};
     use super::*;
 
     fn holds(by: u8, epoch: u64) -> node::NodeSnapshot {
@@ -104,20 +104,20 @@ mod tests {
 
     #[test]
     fn a_node_that_never_learns_of_a_preemption_is_found() {
-        let mut stage = Stage::new(Reservation::default());
+        let mut harness = Harness::new(Reservation::default());
         let held_by = |number| Change::Holder {
             disk: DiskId(0),
             holder: Some(node(number)),
         };
-        stage.sees(&held_by(1));
-        stage.shows(holds(1, 1));
-        stage.passes(60);
-        stage.sees(&held_by(2));
-        stage.passes(5);
-        stage.shows(holds(1, 2));
-        assert_eq!(stage.verdict(), Ok(()));
-        stage.passes(60);
-        stage.shows(holds(2, 3));
-        assert!(stage.verdict().is_err());
+        harness.sees(&held_by(1));
+        harness.shows(holds(1, 1));
+        harness.passes(60);
+        harness.sees(&held_by(2));
+        harness.passes(5);
+        harness.shows(holds(1, 2));
+        assert_eq!(harness.verdict(), Ok(()));
+        harness.passes(60);
+        harness.shows(holds(2, 3));
+        assert!(harness.verdict().is_err());
     }
 }

@@ -6,7 +6,7 @@ use base::{DiskId, NodeId};
 
 use super::{Change, Checker, Scene, is_active};
 
-/// See the module.
+/// Checks the invariant `shared-volume`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SharedVolume;
 
@@ -60,7 +60,7 @@ mod tests {
     use base::VolumeState;
     use bottom::csvfs::VolumeFact;
 
-    use super::super::testing::{Stage, active, node};
+    use super::super::testing::{Harness, active, node};
     use super::*;
 
     fn coordinates(by: u8) -> node::NodeSnapshot {
@@ -75,24 +75,24 @@ mod tests {
 
     #[test]
     fn two_coordinators_of_one_view_are_found() {
-        let mut stage = Stage::new(SharedVolume);
-        stage.shows(coordinates(1));
-        assert_eq!(stage.verdict(), Ok(()));
-        stage.shows(coordinates(2));
-        assert!(stage.verdict().is_err());
+        let mut harness = Harness::new(SharedVolume);
+        harness.shows(coordinates(1));
+        assert_eq!(harness.verdict(), Ok(()));
+        harness.shows(coordinates(2));
+        assert!(harness.verdict().is_err());
     }
 
     #[test]
     fn a_file_system_written_by_another_node_than_the_holder_is_found() {
-        let mut stage = Stage::new(SharedVolume);
+        let mut harness = Harness::new(SharedVolume);
         let written = |by| Change::FileSystemWritten {
             disk: DiskId(0),
             node: node(by),
             holder: Some(node(1)),
         };
-        stage.sees(&written(1));
-        assert_eq!(stage.verdict(), Ok(()));
-        stage.sees(&written(2));
-        assert!(stage.verdict().is_err());
+        harness.sees(&written(1));
+        assert_eq!(harness.verdict(), Ok(()));
+        harness.sees(&written(2));
+        assert!(harness.verdict().is_err());
     }
 }

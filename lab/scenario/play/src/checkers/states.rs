@@ -9,7 +9,7 @@ use node::NodeSnapshot;
 
 use super::{Change, Checker, Scene};
 
-/// See the module.
+/// Checks the invariant `states`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct States {
     last: BTreeMap<(NodeId, ResourceId), ResourceState>,
@@ -92,7 +92,7 @@ fn allowed(from: ResourceState, to: ResourceState) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::Stage;
+    use super::super::testing::Harness;
     use super::*;
 
     fn goes(from: ResourceState, to: ResourceState) -> Notice {
@@ -106,19 +106,19 @@ mod tests {
 
     #[test]
     fn an_edge_that_is_not_documented_is_found() {
-        let mut stage = Stage::new(States::default());
-        stage.says(1, goes(Offline, OnlinePending));
-        stage.says(1, goes(OnlinePending, Online));
-        assert_eq!(stage.verdict(), Ok(()));
-        stage.says(1, goes(Online, Offline));
-        assert!(stage.verdict().is_err());
+        let mut harness = Harness::new(States::default());
+        harness.says(1, goes(Offline, OnlinePending));
+        harness.says(1, goes(OnlinePending, Online));
+        assert_eq!(harness.verdict(), Ok(()));
+        harness.says(1, goes(Online, Offline));
+        assert!(harness.verdict().is_err());
     }
 
     #[test]
     fn a_state_that_nothing_led_to_is_found() {
-        let mut stage = Stage::new(States::default());
-        stage.says(1, goes(Offline, OnlinePending));
-        stage.says(1, goes(Online, Failed));
-        assert!(stage.verdict().is_err());
+        let mut harness = Harness::new(States::default());
+        harness.says(1, goes(Offline, OnlinePending));
+        harness.says(1, goes(Online, Failed));
+        assert!(harness.verdict().is_err());
     }
 }

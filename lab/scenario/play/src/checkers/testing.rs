@@ -1,4 +1,4 @@
-//! A stage for made-up histories: shows a checker what a broken world would show it.
+//! A harness for made-up histories: shows a checker what a broken world would show it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -112,7 +112,7 @@ pub(super) fn active(by: u8, epoch: u64, members: &[u8]) -> NodeSnapshot {
     }
 }
 
-/// The resource of this name in the first group of the stage's plan.
+/// The resource of this name in the first group of the harness's plan.
 pub(super) fn resource(name: &str) -> ResourceId {
     plan().names.resource("fs1", name).unwrap()
 }
@@ -124,7 +124,7 @@ fn plan() -> Plan {
 
 /// Shows one checker a history.
 #[derive(Debug)]
-pub(super) struct Stage<C> {
+pub(super) struct Harness<C> {
     checker: C,
     verdict: Result<(), String>,
     plan: Plan,
@@ -137,7 +137,7 @@ pub(super) struct Stage<C> {
     pub(super) queued: usize,
 }
 
-impl<C: Checker> Stage<C> {
+impl<C: Checker> Harness<C> {
     pub(super) fn new(checker: C) -> Self {
         let segment = Segment {
             attached: NodeSet::EMPTY.into(),

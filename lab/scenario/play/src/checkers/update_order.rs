@@ -21,7 +21,7 @@ struct State {
     owners: SharedMap<GroupId, GroupRow>,
 }
 
-/// See the module.
+/// Checks the invariant `update-order`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct UpdateOrder {
     /// By view and number of the last update.
@@ -78,12 +78,12 @@ impl Checker for UpdateOrder {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Stage, active, node};
+    use super::super::testing::{Harness, active, node};
     use super::*;
 
     #[test]
     fn two_nodes_with_different_owners_after_the_same_update_are_found() {
-        let mut stage = Stage::new(UpdateOrder::default());
+        let mut harness = Harness::new(UpdateOrder::default());
         let owned = |by: u8, owner: u8| {
             let mut snapshot = active(by, 5, &[1, 2]);
             snapshot.applied = 7;
@@ -94,10 +94,10 @@ mod tests {
                 .insert(GroupId(1), GroupRow { owner, cause });
             snapshot
         };
-        stage.shows(owned(1, 1));
-        stage.shows(owned(2, 1));
-        assert_eq!(stage.verdict(), Ok(()));
-        stage.shows(owned(2, 2));
-        assert!(stage.verdict().is_err());
+        harness.shows(owned(1, 1));
+        harness.shows(owned(2, 1));
+        assert_eq!(harness.verdict(), Ok(()));
+        harness.shows(owned(2, 2));
+        assert!(harness.verdict().is_err());
     }
 }

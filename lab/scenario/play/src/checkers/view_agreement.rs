@@ -6,7 +6,7 @@ use base::{NodeSet, Notice, ViewId};
 
 use super::{Change, Checker, Scene};
 
-/// See the module.
+/// Checks the invariant `view-agreement`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ViewAgreement {
     views: BTreeMap<ViewId, NodeSet>,
@@ -45,18 +45,18 @@ impl Checker for ViewAgreement {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Stage, installed, node};
+    use super::super::testing::{Harness, installed, node};
     use super::*;
 
     #[test]
     fn one_view_id_for_two_member_sets_is_found() {
-        let mut stage = Stage::new(ViewAgreement::default());
-        stage.says(1, installed(3, &[1, 2]));
-        stage.says(2, installed(3, &[1, 2]));
-        stage.says(2, installed(4, &[2]));
-        assert_eq!(stage.verdict(), Ok(()));
-        stage.says(3, installed(3, &[1, 3]));
-        assert!(stage.verdict().is_err());
+        let mut harness = Harness::new(ViewAgreement::default());
+        harness.says(1, installed(3, &[1, 2]));
+        harness.says(2, installed(3, &[1, 2]));
+        harness.says(2, installed(4, &[2]));
+        assert_eq!(harness.verdict(), Ok(()));
+        harness.says(3, installed(3, &[1, 3]));
+        assert!(harness.verdict().is_err());
         assert_eq!(node(1).number(), 1);
     }
 }

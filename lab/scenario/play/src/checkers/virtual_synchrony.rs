@@ -6,7 +6,7 @@ use base::{NodeId, Notice, ViewId};
 
 use super::{Change, Checker, Scene};
 
-/// See the module.
+/// Checks the invariant `virtual-synchrony`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct VirtualSynchrony {
     /// By the view that ended and the one that followed: who said first what was delivered.
@@ -54,7 +54,7 @@ impl Checker for VirtualSynchrony {
 mod tests {
     use base::Incarnation;
 
-    use super::super::testing::{Stage, node};
+    use super::super::testing::{Harness, node};
     use super::*;
 
     fn closed(next: u64, of_first: u64) -> Notice {
@@ -72,12 +72,12 @@ mod tests {
 
     #[test]
     fn a_multicast_that_one_survivor_lacks_is_found() {
-        let mut stage = Stage::new(VirtualSynchrony::default());
-        stage.says(1, closed(4, 7));
-        stage.says(2, closed(4, 7));
-        stage.says(3, closed(5, 6));
-        assert_eq!(stage.verdict(), Ok(()), "node 3 went another way");
-        stage.says(3, closed(4, 6));
-        assert!(stage.verdict().is_err());
+        let mut harness = Harness::new(VirtualSynchrony::default());
+        harness.says(1, closed(4, 7));
+        harness.says(2, closed(4, 7));
+        harness.says(3, closed(5, 6));
+        assert_eq!(harness.verdict(), Ok(()), "node 3 went another way");
+        harness.says(3, closed(4, 6));
+        assert!(harness.verdict().is_err());
     }
 }

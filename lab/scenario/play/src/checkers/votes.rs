@@ -130,7 +130,7 @@ fn voters(hive: &Hive) -> (NodeSet, u32) {
 mod tests {
     use middle::database::Value;
 
-    use super::super::testing::{Stage, active, counted};
+    use super::super::testing::{Harness, active, counted};
     use super::*;
 
     #[test]
@@ -144,9 +144,9 @@ mod tests {
             (counted(2, 2, 3, false), false),
         ];
         for (notice, adds_up) in counts {
-            let mut stage = Stage::new(Votes::default());
-            stage.says(1, notice.clone());
-            assert_eq!(stage.verdict().is_ok(), adds_up, "{notice:?}");
+            let mut harness = Harness::new(Votes::default());
+            harness.says(1, notice.clone());
+            assert_eq!(harness.verdict().is_ok(), adds_up, "{notice:?}");
         }
     }
 
@@ -174,19 +174,19 @@ mod tests {
             (counting(&[1], 2, 3), false),
         ];
         for (snapshot, is_right) in counts {
-            let mut stage = Stage::new(Votes::default());
-            stage.shows(snapshot);
-            assert_eq!(stage.verdict().is_ok(), is_right);
+            let mut harness = Harness::new(Votes::default());
+            harness.shows(snapshot);
+            assert_eq!(harness.verdict().is_ok(), is_right);
         }
     }
 
     #[test]
     fn a_minority_is_active_only_on_forced_quorum() {
         for is_forced in [false, true] {
-            let mut stage = Stage::new(Votes::default());
+            let mut harness = Harness::new(Votes::default());
             if is_forced {
                 let (have, needed, total) = (1, 2, 3);
-                stage.says(
+                harness.says(
                     1,
                     Notice::QuorumForced {
                         have,
@@ -195,8 +195,8 @@ mod tests {
                     },
                 );
             }
-            stage.shows(counting(&[1], 1, 3));
-            assert_eq!(stage.verdict().is_ok(), is_forced);
+            harness.shows(counting(&[1], 1, 3));
+            assert_eq!(harness.verdict().is_ok(), is_forced);
         }
     }
 }

@@ -6,7 +6,7 @@ use base::Notice;
 
 use super::{Change, Checker, Scene};
 
-/// See the module.
+/// Checks the invariant `witness-rule`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct WitnessRule;
 
@@ -39,13 +39,13 @@ impl Checker for WitnessRule {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::Stage;
+    use super::super::testing::Harness;
     use super::*;
 
     fn tries(have: u32) -> Result<(), String> {
-        let mut stage = Stage::new(WitnessRule);
-        stage.says(1, Notice::WitnessNeeded { have, needed: 3 });
-        stage.verdict().map_err(Clone::clone)
+        let mut harness = Harness::new(WitnessRule);
+        harness.says(1, Notice::WitnessNeeded { have, needed: 3 });
+        harness.verdict().map_err(Clone::clone)
     }
 
     #[test]

@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 
 use base::{Feature, NodeId, WallTime};
 use plan::Plan;
-use top::eventlog::{ClusterLogLevel, ClusterLogRow, Level, level, notice_words};
+use top::eventlog::{ClusterLogLevel, ClusterLogRow, Level, level, notice_text};
 
 use crate::log::{Entry, What};
 
@@ -139,7 +139,7 @@ fn events(plan: &Plan, node: NodeId, entries: &[Entry], start: WallTime) -> Vec<
             at: WallTime(start.0 + entry.at.as_millis()),
             level,
             component: None,
-            text: notice_words(notice, &plan.names),
+            text: notice_text(notice, &plan.names),
         };
         Some(format!("[System] {}", row.line(plan.generation)))
     };

@@ -16,7 +16,7 @@ use admin::{MachineState, Properties, Snapshot, Value};
 use base::{Feature, NodeId};
 use file::model::Lab;
 use middle::database::Value as Stored;
-use surroundings::Life;
+use surroundings::RunState;
 use top::api::fault_domains::FaultDomain;
 use top::api::{AVAILABLE_STORAGE, Described, Object};
 
@@ -109,11 +109,11 @@ fn typed(values: &[(String, Stored)]) -> Properties {
 
 /// The state of a machine in the administration API.
 #[must_use]
-pub fn machine_state(life: Life) -> MachineState {
-    match life {
-        Life::Off => MachineState::Off,
-        Life::Stopped => MachineState::Stopped,
-        Life::Running => MachineState::Running,
-        Life::Frozen => MachineState::Frozen,
+pub fn machine_state(run_state: RunState) -> MachineState {
+    match run_state {
+        RunState::Off => MachineState::Off,
+        RunState::Stopped => MachineState::Stopped,
+        RunState::Running => MachineState::Running,
+        RunState::Frozen => MachineState::Frozen,
     }
 }

@@ -82,7 +82,7 @@ pub(super) fn node(world: &dyn Backend, described: &Described) -> Option<NodeInf
         id: node.number().into(),
         instance: id(&world.plan, "node", &node.to_string()),
         state: admin::NodeState::from_label(state),
-        machine: machine_state(world.life(node)),
+        machine: machine_state(world.run_state(node)),
         properties: typed(&described.common),
         private: typed(&described.private),
     })

@@ -6,7 +6,7 @@ use std::time::Duration;
 use base::{Incarnation, NodeId, NodeState, StartMode, Timestamp, code};
 use middle::settings::Settings;
 use plan::Names;
-use surroundings::Life;
+use surroundings::RunState;
 
 use super::Outcome;
 use crate::backend::Backend;
@@ -124,15 +124,15 @@ impl ServiceWait {
     }
 
     fn joined(&mut self, world: &dyn Backend) -> Option<Outcome> {
-        let (now, life) = (world.now(), world.life(self.node));
-        if life == Life::Running && self.is_member(world) {
+        let (now, run_state) = (world.now(), world.run_state(self.node));
+        if run_state == RunState::Running && self.is_member(world) {
             return Some(Outcome::Succeeded);
         }
         // Nodes are started one by one, and the first of them cannot have quorum.
         let nodes = world.plan.all();
         let lacks_nodes = nodes.contains(self.node) && !nodes.is_subset(world.live());
         let may_wait = self.awaited == Awaited::Start && lacks_nodes;
-        if life == Life::Running && may_wait && authority(world).is_none() {
+        if run_state == RunState::Running && may_wait && authority(world).is_none() {
             let has_tried = now >= *self.alone_since.get_or_insert(now) + FORM_MAX;
             return has_tried.then_some(Outcome::Succeeded);
         }

@@ -1,17 +1,17 @@
-//! Actions in the words of the lab file.
+//! Actions in the lab file's syntax.
 
 use admin::{MigrationType, Operation, StartOption, Value, Witness};
 use file::model::{Action, Ending};
 
-/// An action in the words of the file, without `do:`, and the error that it has to end with.
-pub(super) fn action_words(action: &Action, ending: Ending) -> String {
+/// An action in the lab file's syntax, without `do:`, and the error that it has to end with.
+pub(super) fn action_text(action: &Action, ending: Ending) -> String {
     let error = |key, code: Option<u32>| match code {
         Some(code) => format!(", {key}: {code}"),
         None => flag(key, true),
     };
     let words = match action {
         Action::Operation(operation) | Action::Selected { operation, .. } => {
-            operation_words(operation)
+            operation_text(operation)
         }
         Action::CreateGroup(group) => format!("create, group: {}", group.name),
         Action::CreateResource { group, resource } => {
@@ -62,13 +62,13 @@ pub fn is_disruptive(action: &Action) -> bool {
     )
 }
 
-fn operation_words(operation: &Operation) -> String {
-    let words = group_words(operation).or_else(|| resource_words(operation));
-    let words = words.or_else(|| node_words(operation));
-    words.unwrap_or_else(|| cluster_words(operation))
+fn operation_text(operation: &Operation) -> String {
+    let words = group_text(operation).or_else(|| resource_text(operation));
+    let words = words.or_else(|| node_text(operation));
+    words.unwrap_or_else(|| cluster_text(operation))
 }
 
-fn group_words(operation: &Operation) -> Option<String> {
+fn group_text(operation: &Operation) -> Option<String> {
     let target = |to: &Option<String>| {
         to.as_ref()
             .map_or(String::new(), |it| format!(", to: {it}"))
@@ -122,7 +122,7 @@ fn group_words(operation: &Operation) -> Option<String> {
     })
 }
 
-fn resource_words(operation: &Operation) -> Option<String> {
+fn resource_text(operation: &Operation) -> Option<String> {
     let (word, resource, rest) = match operation {
         Operation::OnlineResource { resource } => ("online", resource, String::new()),
         Operation::OfflineResource { resource } => ("offline", resource, String::new()),
@@ -158,7 +158,7 @@ fn resource_words(operation: &Operation) -> Option<String> {
     Some(format!("{word}, resource: {resource}{rest}"))
 }
 
-fn node_words(operation: &Operation) -> Option<String> {
+fn node_text(operation: &Operation) -> Option<String> {
     let (word, nodes, rest) = match operation {
         Operation::PauseNode { node } => ("pause", node.clone(), String::new()),
         Operation::DrainNode { node, .. } => ("drain", node.clone(), String::new()),
@@ -180,7 +180,7 @@ fn node_words(operation: &Operation) -> Option<String> {
             ("write-volume", node.clone(), rest)
         }
         Operation::StartNodes { nodes, option, .. } => {
-            let rest = start_words(option.unwrap_or(StartOption::Plain));
+            let rest = start_text(option.unwrap_or(StartOption::Plain));
             ("start", nodes.join(", "), rest.to_owned())
         }
         Operation::StopNodes { nodes } => ("stop", nodes.join(", "), String::new()),
@@ -194,7 +194,7 @@ fn node_words(operation: &Operation) -> Option<String> {
     Some(format!("{word}, node: {nodes}{rest}"))
 }
 
-fn cluster_words(operation: &Operation) -> String {
+fn cluster_text(operation: &Operation) -> String {
     let key = |key, value: &Option<String>| {
         value
             .as_ref()
@@ -207,7 +207,7 @@ fn cluster_words(operation: &Operation) -> String {
             ..
         } => format!("set, property: {name}, value: {value}"),
         Operation::UpdateFunctionalLevel => "update-functional-level".to_owned(),
-        Operation::SetQuorum { witness, disk_only } => quorum_words(witness, *disk_only),
+        Operation::SetQuorum { witness, disk_only } => quorum_text(witness, *disk_only),
         Operation::AddDisk { disk } => format!("add-disk, lun: {disk}"),
         Operation::CreateFaultDomain { domain } => {
             let (name, parent) = (&domain.name, key("parent", &domain.parent));
@@ -231,7 +231,7 @@ fn cluster_words(operation: &Operation) -> String {
     }
 }
 
-fn start_words(option: StartOption) -> &'static str {
+fn start_text(option: StartOption) -> &'static str {
     match option {
         StartOption::Plain => "",
         StartOption::ForceQuorum => ", force-quorum: true",
@@ -244,7 +244,7 @@ fn start_words(option: StartOption) -> &'static str {
     }
 }
 
-fn quorum_words(witness: &Witness, disk_only: bool) -> String {
+fn quorum_text(witness: &Witness, disk_only: bool) -> String {
     let witness = match witness {
         Witness::None => "none".to_owned(),
         Witness::Disk { disk } => format!("{{ disk: {disk} }}"),

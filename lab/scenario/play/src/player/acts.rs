@@ -12,7 +12,7 @@ use crate::report::Verdict;
 pub struct Act {
     /// When. Steps of the scenario that would begin at this time or later are left out.
     pub at: Timestamp,
-    /// What.
+    /// The fault or action.
     pub step: Step,
 }
 

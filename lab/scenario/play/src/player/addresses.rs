@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use file::model::Selector;
 
-use super::claim::{Found, Judge, text};
+use super::claim::{Evaluator, Found, text};
 
-impl Judge<'_> {
+impl Evaluator<'_> {
     pub(super) fn dns(&self, name: &str, wanted: &BTreeSet<String>) -> Found {
         let (label, world) = (self.session.lab().dns_label(name), self.session.world());
         let found = world.outside.resolve(label).into_iter();
@@ -28,9 +28,9 @@ impl Judge<'_> {
         at: &Selector,
         holder: Option<&Selector>,
     ) -> Found {
-        let wanted = holder.map(|it| self.session.judged_nodes(it)).transpose();
+        let wanted = holder.map(|it| self.session.expected_nodes(it)).transpose();
         let wanted = wanted.map_err(|why| why.to_string())?;
-        let stations = self.session.judged_stations(at).map_err(text)?;
+        let stations = self.session.expected_stations(at).map_err(text)?;
         let world = self.session.world();
         stations.iter().try_for_each(|station| {
             match (world.outside.neighbour(station, address), &wanted) {

@@ -7,7 +7,7 @@ use base::{Generation, GroupId, GroupState, NodeId, NodeSet, NodeState, Resource
 use file::model::{
     Bounds, Claim, ClusterState, GroupClaim, LunRef, NodeChange, Selector, WitnessState,
 };
-use surroundings::Life;
+use surroundings::RunState;
 
 use super::{failover, status};
 use crate::observation::NodeSeen;
@@ -16,79 +16,79 @@ use crate::words;
 
 pub(super) type Found = Result<(), String>;
 
-/// Judges a claim. One about several groups begins with `blocker`, and leaves the group there that
+/// Checks a claim. One about several groups begins with `blocker`, and leaves the group there that
 /// it fails on: while thousands come online one by one, each look then ends at once.
-pub(super) fn judge(claim: &Claim, session: &mut Session, blocker: &mut GroupId) -> Found {
-    let mut judge = Judge { session };
+pub(super) fn evaluate(claim: &Claim, session: &mut Session, blocker: &mut GroupId) -> Found {
+    let mut evaluate = Evaluator { session };
     match claim {
-        Claim::Cluster { is, at } => judge.cluster(*is, at.as_ref()),
-        Claim::Group(claim) => judge.groups(claim, blocker),
+        Claim::Cluster { is, at } => evaluate.cluster(*is, at.as_ref()),
+        Claim::Group(claim) => evaluate.groups(claim, blocker),
         Claim::Resource {
             group,
             resource,
             is,
             status_contains,
-        } => judge.resource(group, resource, *is, status_contains.as_deref()),
+        } => evaluate.resource(group, resource, *is, status_contains.as_deref()),
         Claim::Volume {
             group,
             resource,
             nodes,
             is,
-        } => judge.volume(group, resource, nodes.as_ref(), *is),
+        } => evaluate.volume(group, resource, nodes.as_ref(), *is),
         Claim::Replica {
             group,
             resource,
             nodes,
             role,
             is,
-        } => judge.replicas((group, resource), nodes, *role, *is),
+        } => evaluate.replicas((group, resource), nodes, *role, *is),
         Claim::Guest {
             group,
             resource,
             is,
             boots,
-        } => judge.guest((group, resource), *is, *boots),
-        Claim::Pool { array, is } => judge.pool(array, *is),
-        Claim::VirtualDisk { lun, is } => judge.virtual_disk(lun, *is),
-        Claim::Network { networks, is } => judge.networks(networks, *is),
-        Claim::Nic { nics, is } => judge.nics(nics, *is),
+        } => evaluate.guest((group, resource), *is, *boots),
+        Claim::Pool { array, is } => evaluate.pool(array, *is),
+        Claim::VirtualDisk { lun, is } => evaluate.virtual_disk(lun, *is),
+        Claim::Network { networks, is } => evaluate.networks(networks, *is),
+        Claim::Nic { nics, is } => evaluate.nics(nics, *is),
         Claim::Node {
             nodes,
             is,
             at: None,
-        } => judge.nodes(nodes, *is),
+        } => evaluate.nodes(nodes, *is),
         Claim::Node {
             nodes,
             is,
             at: Some(at),
-        } => judge.nodes_seen(nodes, *is, at),
-        Claim::Vote { nodes, has_vote } => judge.vote(nodes, *has_vote),
-        Claim::Witness(is) => judge.witness(*is),
-        Claim::Votes { total, have, need } => judge.votes(*total, *have, *need),
-        Claim::LunHolder { lun, holder } => judge.holder(lun, holder.as_ref()),
+        } => evaluate.nodes_seen(nodes, *is, at),
+        Claim::Vote { nodes, has_vote } => evaluate.vote(nodes, *has_vote),
+        Claim::Witness(is) => evaluate.witness(*is),
+        Claim::Votes { total, have, need } => evaluate.votes(*total, *have, *need),
+        Claim::LunHolder { lun, holder } => evaluate.holder(lun, holder.as_ref()),
         Claim::Dns { name, resolves } => {
             let wanted = resolves.iter().map(ToString::to_string).collect();
-            judge.dns(name, &wanted)
+            evaluate.dns(name, &wanted)
         }
         Claim::Neighbour {
             address,
             at,
             holder,
-        } => judge.neighbour(&address.to_string(), at, holder.as_ref()),
-        Claim::Event { id, node } => judge.event(*id, node.as_ref()),
+        } => evaluate.neighbour(&address.to_string(), at, holder.as_ref()),
+        Claim::Event { id, node } => evaluate.event(*id, node.as_ref()),
         // The player knows its clients.
         Claim::Workload { name, .. } => Err(format!("nobody has looked for {name}")),
-        Claim::Log { text, node } => judge.log(text, node.as_ref()),
+        Claim::Log { text, node } => evaluate.log(text, node.as_ref()),
         // The player runs commands in the background.
         Claim::Exec { .. } => Err("its command was not run".to_owned()),
     }
 }
 
-pub(super) struct Judge<'a> {
+pub(super) struct Evaluator<'a> {
     pub(super) session: &'a mut Session,
 }
 
-impl Judge<'_> {
+impl Evaluator<'_> {
     fn cluster(&mut self, is: ClusterState, at: Option<&Selector>) -> Found {
         let asked = self.asked(at)?;
         let observer = self.session.observer();
@@ -117,7 +117,7 @@ impl Judge<'_> {
         let active = |node: &NodeId| {
             self.node(*node).is_some_and(|seen| {
                 let member = matches!(seen.state, NodeState::Up | NodeState::Paused);
-                seen.life == Life::Running && member && !seen.quorate
+                seen.run_state == RunState::Running && member && !seen.quorate
             })
         };
         asked.iter().filter(active).collect()
@@ -206,7 +206,7 @@ impl Judge<'_> {
     fn hung_owners(&self, group: GroupId) -> NodeSet {
         let world = self.session.world();
         let is_hung = |node: &NodeId| {
-            world.life(*node) == Life::Frozen && world.inspect((*node).into()).is_hung
+            world.run_state(*node) == RunState::Frozen && world.inspect((*node).into()).is_hung
         };
         let runs = |node: &NodeId| {
             let mut resources = world.plan.model.of_group(group);
@@ -241,7 +241,7 @@ impl Judge<'_> {
             NodeChange::Unchanged => before == Some(owner),
             NodeChange::Is(nodes) => self
                 .session
-                .judged_nodes(nodes)
+                .expected_nodes(nodes)
                 .map_err(text)?
                 .contains(&owner),
         };
@@ -308,7 +308,7 @@ impl Judge<'_> {
             (Some(_), None) => false,
             (Some(nodes), Some(held)) => self
                 .session
-                .judged_nodes(nodes)
+                .expected_nodes(nodes)
                 .map_err(text)?
                 .contains(&held),
         };
@@ -339,7 +339,7 @@ impl Judge<'_> {
         let names = &self.session.world().plan.names;
         let mut notices = self.session.world().log.notices(since);
         let logged = notices.any(|(_, by, notice)| {
-            asked.contains(by) && contains(&words::notice_words(notice, names), wanted)
+            asked.contains(by) && contains(&words::notice_text(notice, names), wanted)
         });
         if logged {
             return Ok(());
@@ -354,7 +354,7 @@ impl Judge<'_> {
             None => Ok(self.session.world().plan.all()),
             Some(nodes) => Ok(self
                 .session
-                .judged_nodes(nodes)
+                .expected_nodes(nodes)
                 .map_err(text)?
                 .into_iter()
                 .collect()),

@@ -189,7 +189,7 @@ impl Probe {
             None => schedule.within,
         };
         let timeout = self.timeout.unwrap_or(allowed.max(EXEC_TIMEOUT));
-        let machines = session.judged_command_machines(&self.nodes);
+        let machines = session.expected_command_machines(&self.nodes);
         let machines = machines.map_err(|why| why.to_string());
         let command = (self.line.as_str(), self.exit);
         let run = Run::start(session.world_mut(), machines, command, timeout);

@@ -9,7 +9,6 @@ use base::{
     DiskId, GroupId, GroupState, NodeId, Notice, ResourceState, StateChangeCause, Timestamp,
 };
 use plan::Plan;
-use top::rcm::ResourceParameters;
 use top::rcm::model::ResourceSettings;
 
 use crate::log::{Entry, What};
@@ -82,7 +81,7 @@ struct Index(BTreeMap<Topic, Vec<usize>>);
 
 impl Index {
     fn of(entries: &[Entry], plan: &Plan) -> Self {
-        let disk = |it: &ResourceSettings| Some((disk_of(it)?, it.group));
+        let disk = |it: &ResourceSettings| Some((it.parameters.disk()?, it.group));
         let disks: BTreeMap<DiskId, GroupId> =
             plan.model.resources.values().filter_map(disk).collect();
         let mut places: BTreeMap<Topic, Vec<usize>> = BTreeMap::new();
@@ -126,13 +125,6 @@ fn topic(entry: &Entry, plan: &Plan, disks: &BTreeMap<DiskId, GroupId>) -> Optio
         Notice::DiskLost { disk } | Notice::DiskHeld { disk } => Topic::Group(*disks.get(disk)?),
         _ => return None,
     })
-}
-
-fn disk_of(settings: &ResourceSettings) -> Option<DiskId> {
-    match settings.parameters {
-        ResourceParameters::PhysicalDisk { disk, .. } => Some(disk),
-        _ => None,
-    }
 }
 
 struct Move<'a> {
@@ -265,7 +257,7 @@ impl Move<'_> {
 
     fn disks(&self) -> impl Iterator<Item = DiskId> + '_ {
         let of_group = self.plan.model.of_group(self.group);
-        of_group.filter_map(|(_, settings)| disk_of(settings))
+        of_group.filter_map(|(_, settings)| settings.parameters.disk())
     }
 }
 

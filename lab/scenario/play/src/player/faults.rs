@@ -4,7 +4,7 @@ use file::model::{Fault, RandomFaults, Step};
 
 use super::Player;
 use super::task::verdict_of;
-use crate::report::{StepWord, Verdict};
+use crate::report::{StepType, Verdict};
 use crate::session::{Drawing, Unfit};
 
 impl Player<'_> {
@@ -22,7 +22,7 @@ impl Player<'_> {
             return;
         };
         let name = step.name.as_ref();
-        let row = self.begin(step.position, name, StepWord::Fault, &drawn.text);
+        let row = self.begin(step.position, name, StepType::Fault, &drawn.text);
         // A draw does not ask whether there is something to break, so finding nothing is no error.
         match self.session.inject(&drawn.fault) {
             Ok(injection) if injection.misses().is_some() => {
@@ -44,7 +44,7 @@ impl Player<'_> {
     pub(super) fn end_drawing(&mut self, step: &Step, drawing: &Drawing) -> bool {
         let is_over = drawing.is_over(self.now());
         if is_over && !drawing.has_hit {
-            let row = self.begin(step.position, step.name.as_ref(), StepWord::Fault, "random");
+            let row = self.begin(step.position, step.name.as_ref(), StepType::Fault, "random");
             let why = "no drawn fault hit anything; raise `for`, or lower `every` or `keep`";
             self.decide(row, Verdict::Inconclusive, Some(why.to_owned()));
         }

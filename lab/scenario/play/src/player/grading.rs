@@ -31,22 +31,24 @@ pub(super) struct Member<'a> {
     pub(super) site: Option<&'a str>,
 }
 
-/// Judges the answer to a question whose answer the lab file gives in words.
+/// Grades the answer to a question whose answer the lab file gives in words.
 pub(super) fn words(given: &str, answer: &str, question: &str, options: &[String]) -> Option<bool> {
-    let (said, right) = (terms(given), terms(answer));
-    if given.trim().eq_ignore_ascii_case(answer.trim()) || (said == right && !said.is_empty()) {
+    let (given_answer, right) = (terms(given), terms(answer));
+    if given.trim().eq_ignore_ascii_case(answer.trim())
+        || (given_answer == right && !given_answer.is_empty())
+    {
         return Some(true);
     }
     if is_refusal(given) {
         return Some(false);
     }
     match right.as_slice() {
-        [number] if is_number(number) => Some(quantity(&said, question)? == number),
-        _ => Some(option(&said, options)? == answer),
+        [number] if is_number(number) => Some(quantity(&given_answer, question)? == number),
+        _ => Some(option(&given_answer, options)? == answer),
     }
 }
 
-/// Judges the answer to a yes-or-no question.
+/// Grades the answer to a yes-or-no question.
 pub(super) fn truth(given: &str, holds: bool) -> Option<bool> {
     if is_refusal(given) {
         return Some(false);
@@ -57,13 +59,15 @@ pub(super) fn truth(given: &str, holds: bool) -> Option<bool> {
         _ => None,
     };
     let clause = split(given.split([',', '.', ':', ';', '!']).next()?);
-    let said = value(clause.first()?)?;
+    let given_answer = value(clause.first()?)?;
     let stands_alone = clause.get(1).is_none_or(|it| is_in(SUBJECTS, it));
-    let says_both = split(given).iter().any(|it| value(it) == Some(!said));
-    (stands_alone && !says_both).then_some(said == holds)
+    let says_both = split(given)
+        .iter()
+        .any(|it| value(it) == Some(!given_answer));
+    (stands_alone && !says_both).then_some(given_answer == holds)
 }
 
-/// Judges the answer to a question for nodes: their names or sites, or the selector itself.
+/// Grades the answer to a question for nodes: their names or sites, or the selector itself.
 pub(super) fn nodes(
     given: &str,
     selector: &Selector,
@@ -76,21 +80,21 @@ pub(super) fn nodes(
     if is_refusal(given) {
         return Some(false);
     }
-    let said = split(given);
+    let given_answer = split(given);
     if matches!(
-        said.join(" ").as_str(),
+        given_answer.join(" ").as_str(),
         "none" | "nobody" | "nowhere" | "no node"
     ) {
         return Some(right.is_empty());
     }
     let right: BTreeSet<&str> = right.iter().map(String::as_str).collect();
-    Some(named(&said, members)? == right)
+    Some(named(&given_answer, members)? == right)
 }
 
 /// The members that words name, if all other words are fillers.
-fn named<'a>(said: &[String], members: &[Member<'a>]) -> Option<BTreeSet<&'a str>> {
+fn named<'a>(given_answer: &[String], members: &[Member<'a>]) -> Option<BTreeSet<&'a str>> {
     let mut found = BTreeSet::new();
-    for word in said {
+    for word in given_answer {
         let is = |name: &str| name.eq_ignore_ascii_case(word);
         let meant = members
             .iter()
@@ -105,29 +109,31 @@ fn named<'a>(said: &[String], members: &[Member<'a>]) -> Option<BTreeSet<&'a str
 }
 
 /// The only number that was said, if the other words are the question's own, such as its unit.
-fn quantity<'a>(said: &'a [String], question: &str) -> Option<&'a String> {
+fn quantity<'a>(given_answer: &'a [String], question: &str) -> Option<&'a String> {
     let asked = terms(question);
     let is_asked = |word: &String| {
         let singular = word.trim_end_matches('s');
         !is_in(MODIFIERS, word) && asked.iter().any(|it| it.trim_end_matches('s') == singular)
     };
-    let (numbers, others): (Vec<_>, Vec<_>) = said.iter().partition(|it| is_number(it));
+    let (numbers, others): (Vec<_>, Vec<_>) = given_answer.iter().partition(|it| is_number(it));
     (numbers.len() == 1 && others.into_iter().all(is_asked)).then(|| numbers[0])
 }
 
 /// The only option that has all that was said, if that is at least half of it.
-fn option<'a>(said: &[String], options: &'a [String]) -> Option<&'a String> {
+fn option<'a>(given_answer: &[String], options: &'a [String]) -> Option<&'a String> {
     let fits = |option: &&String| {
         let own = terms(option);
         let drops_modifier = own
             .iter()
-            .any(|it| is_in(MODIFIERS, it) && !said.contains(it));
-        said.iter().all(|it| own.contains(it)) && said.len() * 2 >= own.len() && !drops_modifier
+            .any(|it| is_in(MODIFIERS, it) && !given_answer.contains(it));
+        given_answer.iter().all(|it| own.contains(it))
+            && given_answer.len() * 2 >= own.len()
+            && !drops_modifier
     };
     let mut found = options.iter().filter(fits);
     found
         .next()
-        .filter(|_| found.next().is_none() && !said.is_empty())
+        .filter(|_| found.next().is_none() && !given_answer.is_empty())
 }
 
 /// The words that carry meaning, with numbers as digits and apart from their unit.
@@ -174,10 +180,10 @@ fn is_in(list: &str, word: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn assert_all(judge: impl Fn(&str) -> Option<bool>, [right, wrong, open]: [&[&str]; 3]) {
+    fn assert_all(grade: impl Fn(&str) -> Option<bool>, [right, wrong, open]: [&[&str]; 3]) {
         for (answers, expected) in [(right, Some(true)), (wrong, Some(false)), (open, None)] {
             for given in answers {
-                assert_eq!(judge(given), expected, "{given}");
+                assert_eq!(grade(given), expected, "{given}");
             }
         }
     }

@@ -1,12 +1,12 @@
-//! Questions to who learns from a lab: put before a step is played, judged by what came of it.
+//! Questions to who learns from a lab: put before a step is played, graded by what came of it.
 
 use base::NodeId;
 use file::Position;
 use file::model::{Answer, Ending, Question, Selector, Step, StepKind};
 use serde::Serialize;
-use surroundings::Life;
+use surroundings::RunState;
 
-use super::action::action_words;
+use super::action::action_text;
 use super::{Player, grading};
 use crate::observation::NodeSeen;
 use crate::session::{Session, Unfit};
@@ -16,7 +16,7 @@ pub trait Pupil {
     /// A step with a question is about to be played. Nothing: no answer.
     fn ask(&mut self, asking: &Asking<'_>) -> Option<String>;
 
-    /// As [`Self::ask`], where the question at a place of the file asks for a deed. It is tried in
+    /// As [`Self::ask`], where the question at a place of the file asks for a task. It is tried in
     /// a run of its own, so that the lesson goes on whatever it does to the cluster.
     fn attempt(&mut self, _asking: &Asking<'_>, _question: Position) -> Option<Attempt> {
         None
@@ -26,11 +26,11 @@ pub trait Pupil {
     fn hear(&mut self, answered: &Answered, explain: Option<&str>);
 }
 
-/// What somebody did who was asked for a deed.
+/// What somebody did who was asked for a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Attempt {
-    /// The orders, as they were given.
-    pub orders: String,
+    /// The commands, as they were given.
+    pub commands: String,
     /// What was asked for came of them.
     pub is_done: bool,
 }
@@ -52,7 +52,7 @@ impl Pupil for Nobody {
 pub struct Asking<'q> {
     /// The name of the step.
     pub step: Option<&'q str>,
-    /// Faults and actions of the step in the words of the file; what it expects is not among them.
+    /// Faults and actions of the step in the lab file's syntax; what it expects is not among them.
     pub ahead: Vec<String>,
     /// The question.
     pub text: &'q str,
@@ -75,12 +75,12 @@ pub struct Answered {
     /// Whether that is right; absent where nothing was said.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub right: Option<bool>,
-    /// What was said was not understood, so a person has to judge it; `right` is false then.
+    /// What was said was not understood, so a person has to grade it; `right` is false then.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub undecided: bool,
 }
 
-/// What steps are about to do, in the words of the file.
+/// What steps are about to do, in the lab file's syntax.
 #[must_use]
 pub fn ahead(steps: &[Step]) -> Vec<String> {
     let of_step = |step: &Step| match &step.kind {
@@ -90,14 +90,14 @@ pub fn ahead(steps: &[Step]) -> Vec<String> {
         }
         // That it will fail may be the answer.
         StepKind::Do(action, Ending::Fails(_)) => {
-            vec![format!("do: {}", action_words(action, Ending::Accepted))]
+            vec![format!("do: {}", action_text(action, Ending::Accepted))]
         }
-        StepKind::Do(action, ending) => vec![format!("do: {}", action_words(action, *ending))],
-        StepKind::Run(time) => vec![format!("run: {}", file::span_words(*time))],
+        StepKind::Do(action, ending) => vec![format!("do: {}", action_text(action, *ending))],
+        StepKind::Run(time) => vec![format!("run: {}", file::span_text(*time))],
         StepKind::Random(random) => {
             vec![format!(
                 "random faults for {}",
-                file::span_words(random.lasts)
+                file::span_text(random.lasts)
             )]
         }
         StepKind::Serial(steps)
@@ -110,11 +110,11 @@ pub fn ahead(steps: &[Step]) -> Vec<String> {
     steps.iter().flat_map(of_step).collect()
 }
 
-/// The orders of a step, as somebody would give them who is asked for its deed.
-fn orders(step: &Step) -> String {
-    let mut orders = ahead(std::slice::from_ref(step));
-    orders.retain(|it| it.starts_with("do: "));
-    orders.join("; ")
+/// The commands of a step, as somebody would give them who is asked for its task.
+fn commands(step: &Step) -> String {
+    let mut commands = ahead(std::slice::from_ref(step));
+    commands.retain(|it| it.starts_with("do: "));
+    commands.join("; ")
 }
 
 /// A line for each node, with its groups, and one for the votes.
@@ -131,13 +131,13 @@ pub fn picture(session: &Session) -> Vec<String> {
         groups.join(", ")
     };
     let line = |(node, it): (&NodeId, &NodeSeen)| {
-        let life = match it.life {
-            Life::Off => "off",
-            Life::Stopped => "service stopped",
-            Life::Frozen => "frozen",
-            Life::Running => it.state.label(),
+        let run_state = match it.run_state {
+            RunState::Off => "off",
+            RunState::Stopped => "service stopped",
+            RunState::Frozen => "frozen",
+            RunState::Running => it.state.label(),
         };
-        let line = format!("{} {life}: {}", names.of_node(*node), owned(node));
+        let line = format!("{} {run_state}: {}", names.of_node(*node), owned(node));
         line.trim_end().to_owned()
     };
     let votes = seen
@@ -151,7 +151,7 @@ pub fn picture(session: &Session) -> Vec<String> {
 }
 
 impl Player<'_> {
-    /// Puts the question of a step: what was said, and whether that did the deed, if it is one.
+    /// Puts the question of a step: what was said, and whether that did the task, if it is one.
     pub(super) fn put(&mut self, step: &Step, question: &Question) -> (Option<String>, bool) {
         self.show_world();
         let mut asking = Asking {
@@ -162,15 +162,15 @@ impl Player<'_> {
             hint: question.hint.as_deref(),
             picture: picture(self.session),
         };
-        if let Answer::Deed(_) = question.answer {
+        if let Answer::Task(_) = question.answer {
             let attempt = self.pupil.attempt(&asking, question.position);
-            return attempt.map_or((None, false), |it| (Some(it.orders), it.is_done));
+            return attempt.map_or((None, false), |it| (Some(it.commands), it.is_done));
         }
         asking.ahead = ahead(std::slice::from_ref(step));
         (self.pupil.ask(&asking), false)
     }
 
-    /// Judges what was said to a question by what is true now.
+    /// Grades what was said to a question by what is true now.
     ///
     /// `holds` is the result of a question that asks whether something holds.
     ///
@@ -183,23 +183,23 @@ impl Player<'_> {
         (given, is_done): (Option<String>, bool),
         holds: bool,
     ) -> Result<Answered, Unfit> {
-        let said = given.as_deref();
+        let given_answer = given.as_deref();
         let (answer, right) = match &question.answer {
-            Answer::Words(words) => {
-                let judge = |it| grading::words(it, words, &question.text, &question.options);
-                (words.clone(), said.and_then(judge))
+            Answer::Text(words) => {
+                let grade = |it| grading::words(it, words, &question.text, &question.options);
+                (words.clone(), given_answer.and_then(grade))
             }
-            Answer::Deed(_) => (orders(step), Some(is_done)),
+            Answer::Task(_) => (commands(step), Some(is_done)),
             Answer::Holds(_) => {
-                let right = said.and_then(|it| grading::truth(it, holds));
+                let right = given_answer.and_then(|it| grading::truth(it, holds));
                 ((if holds { "yes" } else { "no" }).to_owned(), right)
             }
-            Answer::Nodes(selector) => self.answered_nodes(selector, said)?,
+            Answer::Nodes(selector) => self.answered_nodes(selector, given_answer)?,
         };
         Ok(Answered {
             answer,
-            right: said.map(|_| right == Some(true)),
-            undecided: said.is_some() && right.is_none(),
+            right: given_answer.map(|_| right == Some(true)),
+            undecided: given_answer.is_some() && right.is_none(),
             given,
         })
     }
@@ -208,9 +208,9 @@ impl Player<'_> {
     fn answered_nodes(
         &mut self,
         selector: &Selector,
-        said: Option<&str>,
+        given_answer: Option<&str>,
     ) -> Result<(String, Option<bool>), Unfit> {
-        let nodes = match self.session.judged_nodes(selector) {
+        let nodes = match self.session.expected_nodes(selector) {
             Err(Unfit::PicksNothing(_)) => Vec::new(),
             nodes => nodes?,
         };
@@ -225,7 +225,7 @@ impl Player<'_> {
             members.any(|name| name == it.name)
         };
         let members: Vec<_> = members.filter(is_member).collect();
-        let right = said.and_then(|it| grading::nodes(it, selector, &names, &members));
+        let right = given_answer.and_then(|it| grading::nodes(it, selector, &names, &members));
         let answer = Some(names.join(", ")).filter(|it| !it.is_empty());
         Ok((answer.unwrap_or_else(|| "none".to_owned()), right))
     }

@@ -1,4 +1,4 @@
-//! Plays the scenario of a lab file and judges its expectations.
+//! Plays the scenario of a lab file and checks its expectations.
 //!
 //! Steps run in order. Faults return at once, actions when they have ended or are accepted;
 //! expectations wait as their words say; what must always hold is checked at every change until the
@@ -34,7 +34,7 @@ use file::position::Position;
 
 use crate::backend::{Backend, Stop, Unable};
 use crate::operation::Underway;
-use crate::report::{RunReport, Step, StepWord, Verdict};
+use crate::report::{RunReport, Step, StepType, Verdict};
 use crate::session::Session;
 use crate::workload::Record;
 
@@ -264,22 +264,22 @@ impl<'p> Player<'p> {
         &mut self,
         position: Position,
         name: Option<&String>,
-        step: StepWord,
+        step: StepType,
         text: &str,
     ) -> usize {
         let row = self.row(position, name, step, text);
         (self.progress)(&row);
-        let said = format!("{}: {text}", step.label());
-        self.session.world_mut().note_step(&said);
+        let note = format!("{}: {text}", step.label());
+        self.session.world_mut().note_step(&note);
         let place = self.rows.len();
         self.rows.push(row);
-        if step == StepWord::Fault {
+        if step == StepType::Fault {
             self.note_disruption(place);
         }
         place
     }
 
-    fn row(&self, position: Position, name: Option<&String>, step: StepWord, text: &str) -> Step {
+    fn row(&self, position: Position, name: Option<&String>, step: StepType, text: &str) -> Step {
         let now = self.now().into();
         let file = self.session.lab().included_at(position);
         Step {
@@ -335,7 +335,7 @@ impl<'p> Player<'p> {
     }
 
     /// Whether the backend has what a claim is about.
-    fn can_judge(&self, claim: &Claim) -> Result<(), Unable> {
+    fn can_evaluate(&self, claim: &Claim) -> Result<(), Unable> {
         let workloads = &self.session.lab().workloads;
         let runs_commands = match claim {
             Claim::Exec { .. } => true,

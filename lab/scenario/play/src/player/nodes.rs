@@ -4,11 +4,11 @@ use base::{NodeSet, NodeStanding, NodeState};
 use file::model::{NodeClaim, Selector};
 use middle::settings::Settings;
 use middle::settings::votes::Configuration;
-use surroundings::Life;
+use surroundings::RunState;
 
-use super::claim::{Found, Judge, text};
+use super::claim::{Evaluator, Found, text};
 
-impl Judge<'_> {
+impl Evaluator<'_> {
     pub(super) fn nodes(&mut self, nodes: &Selector, is: NodeClaim) -> Found {
         match is {
             NodeClaim::State(state) => self.node_states(nodes, state),
@@ -18,16 +18,16 @@ impl Judge<'_> {
 
     /// What other nodes think of nodes, by their views.
     pub(super) fn nodes_seen(&mut self, nodes: &Selector, is: NodeClaim, at: &Selector) -> Found {
-        let judged = self.session.judged_nodes(nodes).map_err(text)?;
-        for by in self.session.judged_nodes(at).map_err(text)? {
+        let selected = self.session.expected_nodes(nodes).map_err(text)?;
+        for by in self.session.expected_nodes(at).map_err(text)? {
             let names = &self.session.world().plan.names;
-            if self.session.world().life(by) == Life::Frozen {
+            if self.session.world().run_state(by) == RunState::Frozen {
                 return Err(format!("{} is frozen", names.of_node(by)));
             }
             let Some(snapshot) = self.session.world().snapshot(by) else {
                 return Err(format!("{} runs no cluster service", names.of_node(by)));
             };
-            for node in &judged {
+            for node in &selected {
                 let view = snapshot
                     .view
                     .is_some_and(|(_, members)| members.contains(*node));
@@ -53,7 +53,7 @@ impl Judge<'_> {
     }
 
     fn standings(&mut self, nodes: &Selector, is: NodeStanding) -> Found {
-        for node in self.session.judged_nodes(nodes).map_err(text)? {
+        for node in self.session.expected_nodes(nodes).map_err(text)? {
             let seen = self.node(node);
             let standing = seen.map_or(NodeStanding::Normal, |seen| seen.standing);
             if standing != is {
@@ -66,20 +66,20 @@ impl Judge<'_> {
     }
 
     fn node_states(&mut self, nodes: &Selector, is: NodeState) -> Found {
-        for node in self.session.judged_nodes(nodes).map_err(text)? {
+        for node in self.session.expected_nodes(nodes).map_err(text)? {
             let name = self.session.world().plan.names.of_node(node);
             let Some(mut seen) = self.node(node) else {
                 return Err(format!("there is no node {name}"));
             };
             seen.state = self.session.observer().disputed(node).unwrap_or(seen.state);
-            let runs = seen.life == Life::Running;
+            let runs = seen.run_state == RunState::Running;
             let fits = seen.state == is && (runs || is == NodeState::Down);
             if !fits {
-                let how = match seen.life {
-                    Life::Running => seen.state.label().to_lowercase(),
-                    Life::Off => "off".to_owned(),
-                    Life::Stopped => "without its cluster service".to_owned(),
-                    Life::Frozen => "frozen".to_owned(),
+                let how = match seen.run_state {
+                    RunState::Running => seen.state.label().to_lowercase(),
+                    RunState::Off => "off".to_owned(),
+                    RunState::Stopped => "without its cluster service".to_owned(),
+                    RunState::Frozen => "frozen".to_owned(),
                 };
                 let counted = if runs || seen.state == NodeState::Down {
                     ""
@@ -94,7 +94,7 @@ impl Judge<'_> {
 
     /// By the cluster database of the newest active view.
     pub(super) fn vote(&mut self, nodes: &Selector, has_vote: bool) -> Found {
-        let nodes = self.session.judged_nodes(nodes).map_err(text)?;
+        let nodes = self.session.expected_nodes(nodes).map_err(text)?;
         let settings = Settings::read(&self.member()?.hive);
         nodes.into_iter().try_for_each(|node| {
             let name = self.session.world().plan.names.of_node(node);

@@ -1,22 +1,22 @@
 //! Claims about shared volumes, networks and adapters, as the live members have them.
 
 use base::{DiskId, InterfaceState, NetworkId, NetworkState, NodeId, NodeSet, VolumeState};
-use file::model::{NicSelector, Selector, VolumeWord};
+use file::model::{NicSelector, Selector, VolumeKeyword};
 use middle::settings::NetworkRole;
 use node::NodeSnapshot;
-use surroundings::Life;
+use surroundings::RunState;
 use surroundings::net::Station;
 
-use super::claim::{Found, Judge, text};
+use super::claim::{Evaluator, Found, text};
 use crate::observation::authority;
 
-impl Judge<'_> {
+impl Evaluator<'_> {
     pub(super) fn volume(
         &mut self,
         group: &str,
         resource: &str,
         nodes: Option<&Selector>,
-        is: VolumeWord,
+        is: VolumeKeyword,
     ) -> Found {
         let asked = match nodes {
             Some(nodes) => self.asked(Some(nodes))?,
@@ -32,7 +32,7 @@ impl Judge<'_> {
             return Err("no node runs that could reach the volume".to_owned());
         }
         for node in asked.iter() {
-            if self.session.world().life(node) == Life::Frozen {
+            if self.session.world().run_state(node) == RunState::Frozen {
                 return Err(format!("{} is frozen", plan.names.of_node(node)));
             }
             let snapshot = self.session.world().snapshot(node);
@@ -135,15 +135,15 @@ impl Judge<'_> {
     }
 }
 
-fn fits(state: VolumeState, word: VolumeWord) -> bool {
+fn fits(state: VolumeState, word: VolumeKeyword) -> bool {
     match word {
-        VolumeWord::Offline => state == VolumeState::Offline,
-        VolumeWord::Direct => state == VolumeState::Direct,
-        VolumeWord::FileSystemRedirected => state == VolumeState::FileSystemRedirected,
-        VolumeWord::BlockRedirected => state == VolumeState::BlockRedirected,
-        VolumeWord::Paused => matches!(state, VolumeState::Paused { .. }),
-        VolumeWord::Maintenance => state == VolumeState::Maintenance,
-        VolumeWord::Inaccessible => state == VolumeState::Inaccessible,
-        VolumeWord::DiskFailed => state == VolumeState::DiskFailed,
+        VolumeKeyword::Offline => state == VolumeState::Offline,
+        VolumeKeyword::Direct => state == VolumeState::Direct,
+        VolumeKeyword::FileSystemRedirected => state == VolumeState::FileSystemRedirected,
+        VolumeKeyword::BlockRedirected => state == VolumeState::BlockRedirected,
+        VolumeKeyword::Paused => matches!(state, VolumeState::Paused { .. }),
+        VolumeKeyword::Maintenance => state == VolumeState::Maintenance,
+        VolumeKeyword::Inaccessible => state == VolumeState::Inaccessible,
+        VolumeKeyword::DiskFailed => state == VolumeState::DiskFailed,
     }
 }

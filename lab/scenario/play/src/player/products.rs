@@ -4,11 +4,11 @@ use base::{GroupId, NodeId, NodeSet};
 use file::model::{
     Bounds, GuestState, LunRef, PoolState, ReplicaRole, ReplicaState, Selector, VirtualDiskState,
 };
-use surroundings::Life;
+use surroundings::RunState;
 
-use super::claim::{Found, Judge, text, within};
+use super::claim::{Evaluator, Found, text, within};
 
-impl Judge<'_> {
+impl Evaluator<'_> {
     /// The owners of a group with an availability group are its primaries: a replica that stays
     /// RESOLVING serves nobody.
     pub(super) fn serving(&self, group: GroupId) -> Option<NodeSet> {
@@ -16,7 +16,8 @@ impl Judge<'_> {
         let mut resources = world.plan.model.of_group(group);
         let model =
             resources.find_map(|(id, _)| world.outside.products().availability_group(id))?;
-        let awake = |it: &NodeId| matches!(world.life(*it), Life::Running | Life::Stopped);
+        let awake =
+            |it: &NodeId| matches!(world.run_state(*it), RunState::Running | RunState::Stopped);
         Some(model.primaries().iter().filter(awake).collect())
     }
 
@@ -28,7 +29,7 @@ impl Judge<'_> {
         is: Option<ReplicaState>,
     ) -> Found {
         let id = self.session.resource(group, resource).map_err(text)?;
-        let nodes = self.session.judged_nodes(nodes).map_err(text)?;
+        let nodes = self.session.expected_nodes(nodes).map_err(text)?;
         let (world, plan) = (self.session.world(), &self.session.world().plan);
         let model = world.outside.products().availability_group(id);
         nodes.into_iter().try_for_each(|node| {

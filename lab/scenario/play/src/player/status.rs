@@ -8,7 +8,7 @@ use std::cell::Cell;
 
 use base::{DiskId, GroupId, NetworkId, NodeId, Notice, ResourceId, ResourceState};
 use plan::{Names, Plan};
-use top::eventlog::{Naming, notice_words};
+use top::eventlog::{Naming, notice_text};
 use top::rcm::ResourceParameters;
 
 use crate::log::{Entry, What};
@@ -62,7 +62,7 @@ impl<'a> About<'a> {
     }
 
     fn message(&self, notice: &Notice) -> Option<String> {
-        let text = notice_words(notice, self);
+        let text = notice_text(notice, self);
         self.is_named.take().then_some(text)
     }
 

@@ -8,7 +8,7 @@ use crate::backend::Backend;
 use crate::checkers::{Overlap, Violation};
 use crate::report::writes::StepRef;
 use crate::report::{
-    Broken, Exempted, Failover, FailureKind, RunLog, RunReport, Step, StepWord, Unchecked, VERSION,
+    Broken, Exempted, Failover, FailureKind, RunLog, RunReport, Step, StepType, Unchecked, VERSION,
     Verdict, WorkloadSeen,
 };
 use crate::workload::{Disruption, Record};
@@ -110,7 +110,7 @@ impl Player<'_> {
     }
 
     fn expectations(&self, verdict: Verdict) -> usize {
-        let counts = |it: &&Step| it.step == StepWord::Expect && it.verdict == verdict;
+        let counts = |it: &&Step| it.step == StepType::Expect && it.verdict == verdict;
         self.rows.iter().filter(counts).count()
     }
 
@@ -131,7 +131,7 @@ impl Player<'_> {
                     false => format!("{key} {}", row.text),
                 },
             };
-            let (at, is_fault) = (*at, row.step == StepWord::Fault);
+            let (at, is_fault) = (*at, row.step == StepType::Fault);
             Some(Disruption { at, is_fault, step })
         };
         self.disruptions.iter().filter_map(disruption).collect()
@@ -243,7 +243,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_excepted_invariant_is_not_judged() {
+    fn an_excepted_invariant_is_not_checked() {
         assert!(is_wanted("single-owner", &Invariant::STANDARD));
         assert!(!is_wanted("single-owner", &[Invariant::DbConverges]));
         assert!(is_wanted("states", &[]));

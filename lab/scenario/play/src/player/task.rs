@@ -8,13 +8,13 @@ use file::model::{
 };
 
 use super::Player;
-use super::action::{action_words, is_disruptive};
+use super::action::{action_text, is_disruptive};
 use super::answers::Answers;
 use super::claim::Found;
 use super::exec::Run;
 use super::shutdown::Shutdown;
 use super::watch::Watch;
-use crate::report::{StepWord, Verdict};
+use crate::report::{StepType, Verdict};
 use crate::session::{Drawing, Unfit};
 use crate::workload::Record;
 
@@ -32,7 +32,7 @@ pub(super) enum Task<'s> {
     Answers(Answers<'s>),
     /// A graceful fault takes effect.
     Shutdown(Shutdown),
-    /// Expectations are judged side by side.
+    /// Expectations are checked side by side.
     Watches(Vec<Check>),
     /// The command of `do: exec` runs.
     Command { run: Run, row: usize },
@@ -47,7 +47,7 @@ pub(super) enum Task<'s> {
         check: Box<Check>,
         steps: &'s [Step],
     },
-    /// A question was put; the steps judge its answer.
+    /// A question was put; the steps check its answer.
     Asked(Asked<'s>),
     /// Over.
     Done,
@@ -162,7 +162,7 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
             }
         }
         StepKind::When { condition, steps } => {
-            let check = Check::begin(condition, name, StepWord::When, player);
+            let check = Check::begin(condition, name, StepType::When, player);
             check.map_or(Task::Done, |check| Task::Guarded {
                 check: Box::new(check),
                 steps,
@@ -175,15 +175,15 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
             drawing: Box::new(player.session.begin_drawing(random)),
         },
         StepKind::Run(span) => {
-            let text = file::span_words(*span);
-            let row = player.begin(step.position, name, StepWord::Run, &text);
+            let text = file::span_text(*span);
+            let row = player.begin(step.position, name, StepType::Run, &text);
             let at = player.now() + *span;
             Task::Until { at, row }
         }
         StepKind::Fault(fault) => {
             player.show_world();
             let text = step.text.strip_prefix("fault:").unwrap_or(&step.text);
-            let row = player.begin(fault.position, name, StepWord::Fault, text.trim_start());
+            let row = player.begin(fault.position, name, StepType::Fault, text.trim_start());
             player.inject(row, fault);
             Shutdown::of_fault(row, player).map_or(Task::Done, Task::Shutdown)
         }
@@ -194,8 +194,8 @@ pub(super) fn begin<'s>(step: &'s Step, player: &mut Player<'_>) -> Task<'s> {
 
 fn act<'s>(step: &Step, action: &'s Action, ending: Ending, player: &mut Player<'_>) -> Task<'s> {
     player.show_world();
-    let (name, text) = (step.name.as_ref(), action_words(action, ending));
-    let row = player.begin(step.position, name, StepWord::Do, &text);
+    let (name, text) = (step.name.as_ref(), action_text(action, ending));
+    let row = player.begin(step.position, name, StepType::Do, &text);
     if is_disruptive(action) {
         player.note_disruption(row);
     }
@@ -212,23 +212,27 @@ fn act<'s>(step: &Step, action: &'s Action, ending: Ending, player: &mut Player<
 
 /// Reports a step that is for other backends, and all steps inside it, as skipped.
 fn skip(step: &Step, player: &mut Player<'_>) {
-    let own = |word: StepWord| {
-        let text = step.text.strip_prefix(&format!("{}:", word.label()));
-        vec![(step.position, word, text.unwrap_or(&step.text).trim_start())]
+    let own = |step_type: StepType| {
+        let text = step.text.strip_prefix(&format!("{}:", step_type.label()));
+        vec![(
+            step.position,
+            step_type,
+            text.unwrap_or(&step.text).trim_start(),
+        )]
     };
     let rows = match &step.kind {
         StepKind::Expect(all) => {
             let all = all.iter();
-            all.map(|it| (it.position, StepWord::Expect, it.text.as_str()))
+            all.map(|it| (it.position, StepType::Expect, it.text.as_str()))
                 .collect()
         }
-        StepKind::Fault(_) | StepKind::Random(_) => own(StepWord::Fault),
-        StepKind::Do(..) => own(StepWord::Do),
-        StepKind::Run(_) => own(StepWord::Run),
+        StepKind::Fault(_) | StepKind::Random(_) => own(StepType::Fault),
+        StepKind::Do(..) => own(StepType::Do),
+        StepKind::Run(_) => own(StepType::Run),
         _ => return step.kind.inner().iter().for_each(|it| skip(it, player)),
     };
-    for (position, word, text) in rows {
-        let mut row = player.row(position, step.name.as_ref(), word, text);
+    for (position, step_type, text) in rows {
+        let mut row = player.row(position, step.name.as_ref(), step_type, text);
         (row.verdict, row.for_other_backends) = (Verdict::NotApplicable, true);
         row.detail = Some("the step is for other backends".to_owned());
         player.rows.push(row);
@@ -243,7 +247,7 @@ fn watches(
 ) -> Vec<Check> {
     let mut waiting = Vec::new();
     for expectation in expectations {
-        let check = Check::begin(expectation, name, StepWord::Expect, player);
+        let check = Check::begin(expectation, name, StepType::Expect, player);
         match expectation.timing.always {
             true => player.always.extend(check),
             false => waiting.extend(check),
@@ -257,9 +261,9 @@ pub(super) struct Asked<'s> {
     step: &'s Step,
     question: &'s Question,
     row: usize,
-    /// What was said, and whether that did the deed, if it is one.
+    /// What was said, and whether that did the task, if it is one.
     given: (Option<String>, bool),
-    /// What the answer is judged by.
+    /// What the answer is checked by.
     inner: Box<Task<'s>>,
     /// Checks an answer that is an expectation, once the steps are over.
     answer: Option<Box<Watch>>,
@@ -273,7 +277,7 @@ impl<'s> Asked<'s> {
         player: &mut Player<'_>,
     ) -> Self {
         let name = step.name.as_ref();
-        let row = player.begin(question.position, name, StepWord::Ask, &question.text);
+        let row = player.begin(question.position, name, StepType::Ask, &question.text);
         let given = player.put(step, question);
         let inner = Box::new(Task::serial(steps));
         Self {
@@ -289,7 +293,7 @@ impl<'s> Asked<'s> {
     /// Whether the answer is an expectation that holds; `None` while its command runs.
     fn holds(&mut self, player: &mut Player<'_>) -> Option<bool> {
         let claim = match &self.question.answer {
-            Answer::Holds(claim) if player.can_judge(claim).is_ok() => claim,
+            Answer::Holds(claim) if player.can_evaluate(claim).is_ok() => claim,
             _ => return Some(false),
         };
         let watch = self.answer.get_or_insert_with(|| {
@@ -357,12 +361,12 @@ impl Check {
     fn begin(
         expectation: &Expectation,
         name: Option<&String>,
-        word: StepWord,
+        step_type: StepType,
         player: &mut Player<'_>,
     ) -> Option<Self> {
-        let row = player.begin(expectation.position, name, word, &expectation.text);
-        let is_condition = word == StepWord::When;
-        if let Err(why) = player.can_judge(&expectation.claim) {
+        let row = player.begin(expectation.position, name, step_type, &expectation.text);
+        let is_condition = step_type == StepType::When;
+        if let Err(why) = player.can_evaluate(&expectation.claim) {
             let verdict = match is_condition {
                 true => Verdict::Inconclusive,
                 false => Verdict::NotApplicable,

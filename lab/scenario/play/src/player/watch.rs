@@ -28,7 +28,7 @@ impl Facts<'_> {
             pause_max,
         } = claim
         else {
-            return claim::judge(claim, self.session, blocker);
+            return claim::evaluate(claim, self.session, blocker);
         };
         match self.clients.iter().find(|it| it.name() == name) {
             Some(client) => check_pause(client, *pause_min, *pause_max),

@@ -90,7 +90,7 @@ pub struct FailoverRef {
 /// A step that was played.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct StepRef {
-    /// When.
+    /// The time of the lab at which it began.
     pub at: Millis,
     /// Where it stands, such as `line 30`.
     pub place: String,

@@ -2,7 +2,7 @@
 
 use admin::{Kind, Operation};
 use file::model::{Action, Selector};
-use surroundings::Life;
+use surroundings::RunState;
 use top::restype::{CheckpointKey, CheckpointKind};
 
 use super::{Session, Unfit};
@@ -87,7 +87,7 @@ impl Session {
 
     fn write_key(&mut self, nodes: &Selector, key: &str, value: &str) -> Result<(), Unfit> {
         for node in self.nodes(nodes)? {
-            if self.world.life(node) == Life::Off {
+            if self.world.run_state(node) == RunState::Off {
                 return Err(Unfit::NoPower(self.world.plan.names.of_node(node)));
             }
             let (kind, name) = (CheckpointKind::Registry, key.to_owned());

@@ -4,7 +4,7 @@ use admin::StartOption;
 use base::{Generation, NodeId, NodeSet, NodeState, StartMode};
 use file::model;
 use middle::settings::{NodeSettings, Witness};
-use surroundings::Life;
+use surroundings::RunState;
 use top::api::AdminCommand;
 
 use super::{Session, Unfit};
@@ -26,7 +26,7 @@ impl Session {
         let release = release.parse::<Generation>();
         let release = release.map_err(|why| Unfit::Unplanned(why.to_string()))?;
         for node in self.select(nodes)? {
-            if self.world.life(node) == Life::Off {
+            if self.world.run_state(node) == RunState::Off {
                 return Err(Unfit::NoPower(self.world.plan.names.of_node(node)));
             }
             waits.push(ServiceWait::start(&self.world, node));
@@ -43,7 +43,7 @@ impl Session {
     ) -> Result<Underway, Unfit> {
         let name = |node| self.world.plan.names.of_node(node);
         for node in nodes {
-            if self.world.life(*node) == Life::Off {
+            if self.world.run_state(*node) == RunState::Off {
                 return Err(Unfit::NoPower(name(*node)));
             }
             let snapshot = self.world.snapshot(*node);

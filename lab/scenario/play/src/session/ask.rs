@@ -1,6 +1,6 @@
 //! What administrators are told: properties, and the answers to what they do.
 //!
-//! Answers are plain text here, so that whoever judges them needs no word of the managers'.
+//! Answers are plain text here, so that whoever checks them needs no word of the managers'.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,10 +17,10 @@ use crate::requests;
 use crate::shell::{Command, End};
 
 /// How long an administrator waits for an answer.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// How long an administrator waits for a cluster that takes calls.
-const MEMBER_PATIENCE: Duration = Duration::from_secs(60);
+const MEMBER_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// What has properties, by the lab file's names.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,7 +33,7 @@ pub enum Of {
     Group(String),
     /// A resource, by group and name.
     Resource(String, String),
-    /// A resource type, by the product's name for it.
+    /// A resource type, by Windows Server's name for it.
     Type(String),
     /// A network.
     Network(String),
@@ -48,7 +48,7 @@ pub enum Told {
     Done,
     /// A value: a number in decimal, a text as it is, several texts with commas between.
     Value(String),
-    /// It is not done, with the product's error number and the reason in words.
+    /// It is not done, with the Windows error number and the reason in words.
     Refused(u32, String),
     /// Nothing, for as long as anybody would wait.
     Silence,
@@ -109,7 +109,7 @@ impl Session {
     }
 
     fn await_member(&mut self) {
-        self.run_until(MEMBER_PATIENCE, |session| {
+        self.run_until(MEMBER_TIMEOUT, |session| {
             session.observer().quorate().first().is_some()
         });
     }
@@ -233,7 +233,7 @@ impl Session {
     }
 
     fn told(&mut self, request: RequestId) -> Told {
-        self.run_until(PATIENCE, |session| session.answer(request).is_some());
+        self.run_until(TIMEOUT, |session| session.answer(request).is_some());
         match self.answer(request) {
             None => Told::Silence,
             Some(AdminReply::Value { value }) => Told::Value(text(value)),

@@ -32,9 +32,9 @@ impl Session {
     }
 
     /// The document, once the member that was asked for everything has answered; what the others
-    /// have not said yet, it knows well enough. With `patiently` all answers are waited for.
+    /// have not said yet, it knows well enough. With `waits_for_all` all answers are waited for.
     #[must_use]
-    pub fn learned(&self, inquiry: &Inquiry, patiently: bool) -> Option<Snapshot> {
+    pub fn learned(&self, inquiry: &Inquiry, waits_for_all: bool) -> Option<Snapshot> {
         let answers = inquiry.0.iter().map(|(node, request)| {
             let told = match self.answer(*request) {
                 Some(AdminReply::Description { objects, .. }) => Some(objects.as_slice()),
@@ -44,7 +44,7 @@ impl Session {
         });
         let answers: Vec<(NodeId, Option<&[Described]>)> = answers.collect();
         let ((by, all), others) = answers.split_first()?;
-        if patiently && others.iter().any(|(_, told)| told.is_none()) {
+        if waits_for_all && others.iter().any(|(_, told)| told.is_none()) {
             return None;
         }
         let first = self.answer(inquiry.0.first()?.1)?;

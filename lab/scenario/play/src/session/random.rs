@@ -66,7 +66,7 @@ pub struct Drawn {
     pub what: RandomFault,
     /// The fault.
     pub fault: Fault,
-    /// The fault in the lab file's words.
+    /// The fault in the lab file's syntax.
     pub text: String,
 }
 
@@ -319,7 +319,7 @@ impl Session {
             let to = UpDown::Down;
             return (FaultKind::Link { ways, to }, format!("{text}, do: down"));
         }
-        let text = format!("{text}, impair: {{ delay: {} }}", file::span_words(CLOG));
+        let text = format!("{text}, impair: {{ delay: {} }}", file::span_text(CLOG));
         let impairment = Impairment {
             delay: CLOG,
             ..Impairment::default()
@@ -374,7 +374,7 @@ impl Session {
 
 /// A fault in force for so long.
 fn drawn(what: RandomFault, kind: FaultKind, text: &str, lasts: Duration) -> Drawn {
-    let lasting = file::span_words(lasts);
+    let lasting = file::span_text(lasts);
     Drawn {
         what,
         fault: Fault {

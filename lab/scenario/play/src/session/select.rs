@@ -3,7 +3,7 @@
 use base::{GroupId, NetworkId, NodeId, NodeSet};
 use file::model::Selector;
 use file::model::core::AVAILABLE_STORAGE;
-use surroundings::Life;
+use surroundings::RunState;
 use surroundings::net::{Station, Stations};
 
 use super::{Session, Unfit};
@@ -23,8 +23,8 @@ pub(super) enum Drawn {
     Anew,
     /// The same among the members that are neither off nor frozen: faults.
     Victims,
-    /// What was drawn last by the same words: expectations, which would otherwise judge other
-    /// nodes than those that something was done to, and others each time they look.
+    /// What was drawn last by the same words: expectations, which would otherwise check other nodes
+    /// than those that something was done to, and others each time they look.
     Before,
 }
 
@@ -43,7 +43,7 @@ impl Session {
     ///
     /// # Errors
     /// It picks none, or none were drawn.
-    pub fn judged_nodes(&mut self, selector: &Selector) -> Result<Vec<NodeId>, Unfit> {
+    pub fn expected_nodes(&mut self, selector: &Selector) -> Result<Vec<NodeId>, Unfit> {
         let picked = self.pick(selector, Drawn::Before)?;
         self.members(picked, selector)
     }
@@ -64,7 +64,7 @@ impl Session {
     }
 
     /// All machines that a selector means in an expectation, those that are no members included.
-    pub(crate) fn judged_stations(&mut self, selector: &Selector) -> Result<Stations, Unfit> {
+    pub(crate) fn expected_stations(&mut self, selector: &Selector) -> Result<Stations, Unfit> {
         self.stations(selector, Drawn::Before)
     }
 
@@ -88,7 +88,7 @@ impl Session {
     }
 
     /// The same for an expectation, which draws nothing.
-    pub(crate) fn judged_command_machines(
+    pub(crate) fn expected_command_machines(
         &mut self,
         selector: &Selector,
     ) -> Result<Vec<Station>, Unfit> {
@@ -266,7 +266,12 @@ impl Session {
 
     /// The members that are neither off nor frozen.
     pub(super) fn unharmed(&self) -> NodeSet {
-        let runs = |it: &NodeId| matches!(self.world.life(*it), Life::Running | Life::Stopped);
+        let runs = |it: &NodeId| {
+            matches!(
+                self.world.run_state(*it),
+                RunState::Running | RunState::Stopped
+            )
+        };
         self.world.plan.all().iter().filter(runs).collect()
     }
 

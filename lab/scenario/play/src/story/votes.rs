@@ -3,9 +3,9 @@
 use base::{NodeId, Notice, WitnessVerdict};
 use plan::Plan;
 
-use super::{Said, because, plainly};
+use super::{Wording, because, plainly};
 
-pub(super) fn sentence(node: NodeId, notice: &Notice, plan: &Plan) -> Option<Said> {
+pub(super) fn sentence(node: NodeId, notice: &Notice, plan: &Plan) -> Option<Wording> {
     let me = plan.names.of_node(node);
     match notice {
         Notice::QuorumCounted {

@@ -11,7 +11,7 @@ use top::api::{AVAILABLE_STORAGE, AdminCommand, DrainFailback, Object};
 
 /// What an administrator asks for.
 #[must_use]
-pub fn command_words(command: &AdminCommand, names: &Names) -> String {
+pub fn command_text(command: &AdminCommand, names: &Names) -> String {
     let node = |id: &NodeId| names.of_node(*id);
     let group = |id: &GroupId| names.of_group(*id);
     let resource = |id: &ResourceId| names.of_resource(*id);
@@ -67,7 +67,7 @@ pub fn command_words(command: &AdminCommand, names: &Names) -> String {
                 resource(id)
             ),
         },
-        AdminCommand::ChangeFaultDomains { change } => fault_domain_words(change),
+        AdminCommand::ChangeFaultDomains { change } => fault_domain_text(change),
         AdminCommand::DrainTo { node: id, to } => {
             format!("pause {} and drain it to {}", node(id), node(to))
         }
@@ -102,17 +102,17 @@ pub fn command_words(command: &AdminCommand, names: &Names) -> String {
         AdminCommand::ListObjects => "list all objects".to_owned(),
         AdminCommand::Describe { .. } => "describe all objects".to_owned(),
         AdminCommand::GetProperty { object, name } => {
-            format!("read {name} of {}", object_words(object, names))
+            format!("read {name} of {}", object_text(object, names))
         }
         AdminCommand::ListProperties { object } => {
-            format!("read all properties of {}", object_words(object, names))
+            format!("read all properties of {}", object_text(object, names))
         }
         AdminCommand::SetProperty {
             object,
             name,
             value,
         } => {
-            let (object, value) = (object_words(object, names), value_words(value));
+            let (object, value) = (object_text(object, names), value_text(value));
             format!("set {name} of {object} to {value}")
         }
         AdminCommand::SetPrivate {
@@ -121,9 +121,9 @@ pub fn command_words(command: &AdminCommand, names: &Names) -> String {
             value,
             ..
         } => {
-            let object = object_words(object, names);
+            let object = object_text(object, names);
             match value {
-                Some(value) => format!("set {name} of {object} to {}", value_words(value)),
+                Some(value) => format!("set {name} of {object} to {}", value_text(value)),
                 None => format!("forget {name} of {object}"),
             }
         }
@@ -132,7 +132,7 @@ pub fn command_words(command: &AdminCommand, names: &Names) -> String {
         AdminCommand::UpdateFunctionalLevel => "update the functional level".to_owned(),
         AdminCommand::SetQuorum {
             witness, disk_only, ..
-        } => quorum_words(*witness, *disk_only, names),
+        } => quorum_text(*witness, *disk_only, names),
         AdminCommand::CreateGroup { settings, .. } => format!("create group {}", settings.name),
         AdminCommand::CreateResource { settings } => {
             let group = group(&settings.group);
@@ -213,7 +213,7 @@ pub fn command_words(command: &AdminCommand, names: &Names) -> String {
     }
 }
 
-fn fault_domain_words(change: &FaultDomainChange) -> String {
+fn fault_domain_text(change: &FaultDomainChange) -> String {
     match change {
         FaultDomainChange::Create(it) => format!("create {} {}", it.kind.label(), it.name),
         FaultDomainChange::Set { name, parent, .. } => match parent.as_deref() {
@@ -226,7 +226,7 @@ fn fault_domain_words(change: &FaultDomainChange) -> String {
     }
 }
 
-fn quorum_words(witness: Witness, disk_only: bool, names: &Names) -> String {
+fn quorum_text(witness: Witness, disk_only: bool, names: &Names) -> String {
     let witness = match witness {
         Witness::None => "no witness".to_owned(),
         Witness::Disk(disk) => names.of_disk(disk),
@@ -241,7 +241,7 @@ fn quorum_words(witness: Witness, disk_only: bool, names: &Names) -> String {
     format!("let the witness be {witness}{alone}")
 }
 
-fn object_words(object: &Object, names: &Names) -> String {
+fn object_text(object: &Object, names: &Names) -> String {
     match object {
         Object::Cluster => "the cluster".to_owned(),
         Object::Group { group } => format!("group {}", names.of_group(*group)),
@@ -255,7 +255,7 @@ fn object_words(object: &Object, names: &Names) -> String {
     }
 }
 
-fn value_words(value: &Value) -> String {
+fn value_text(value: &Value) -> String {
     match value {
         Value::Dword(number) => number.to_string(),
         Value::Qword(number) => number.to_string(),

@@ -11,13 +11,13 @@ use top::restype::Check;
 
 /// A fault as a person would tell it.
 #[must_use]
-pub fn fault_words(fault: &Fault, names: &Names) -> String {
+pub fn fault_text(fault: &Fault, names: &Names) -> String {
     match fault {
         Fault::Machine(node, fault) => {
-            format!("{} {}", names.of_node(*node), machine_words(*fault))
+            format!("{} {}", names.of_node(*node), machine_text(*fault))
         }
-        Fault::Network(rule) => rule_words(rule, names),
-        Fault::Storage(rule) => storage_words(rule, names),
+        Fault::Network(rule) => rule_text(rule, names),
+        Fault::Storage(rule) => storage_text(rule, names),
         Fault::Preempt(by, disk) => {
             let (by, disk) = (names.of_node(*by), names.of_disk(*disk));
             format!("{by} takes the reservation of {disk} away")
@@ -51,7 +51,7 @@ pub fn fault_words(fault: &Fault, names: &Names) -> String {
         }
         Fault::Resource(resource, behaviour) => {
             let resource = names.of_resource(*resource);
-            format!("{resource} {}", behaviour_words(*behaviour))
+            format!("{resource} {}", behaviour_text(*behaviour))
         }
         Fault::BreakOnce(resource) => format!("{} fails", names.of_resource(*resource)),
         Fault::HangOnce(resource) => format!("{} hangs", names.of_resource(*resource)),
@@ -60,17 +60,17 @@ pub fn fault_words(fault: &Fault, names: &Names) -> String {
         }
         Fault::Lost(resource, check) => {
             let resource = names.of_resource(*resource);
-            format!("{resource} loses {}", lost_words(*check))
+            format!("{resource} loses {}", lost_text(*check))
         }
-        Fault::Directory(fault) => directory_words(*fault, names),
-        Fault::Product(fault) => product_words(*fault, names),
+        Fault::Directory(fault) => directory_text(*fault, names),
+        Fault::Product(fault) => product_text(*fault, names),
         Fault::WitnessUnreachable(from) => {
             format!("witness unreachable from {}", names.of_nodes(*from))
         }
     }
 }
 
-fn product_words(fault: ProductFault, names: &Names) -> String {
+fn product_text(fault: ProductFault, names: &Names) -> String {
     match fault {
         ProductFault::Sql(resource, node, fault) => {
             let what = match fault {
@@ -92,7 +92,7 @@ fn product_words(fault: ProductFault, names: &Names) -> String {
     }
 }
 
-fn machine_words(fault: MachineFault) -> &'static str {
+fn machine_text(fault: MachineFault) -> &'static str {
     match fault {
         MachineFault::PowerOff => "power-off",
         MachineFault::Crash => "crash",
@@ -116,7 +116,7 @@ fn machine_words(fault: MachineFault) -> &'static str {
     }
 }
 
-fn lost_words(check: Check) -> &'static str {
+fn lost_text(check: Check) -> &'static str {
     match check {
         Check::AddressEntry => "its address in the TCP/IP stack",
         Check::NetbtDevice => "its NetBT device",
@@ -133,7 +133,7 @@ fn lost_words(check: Check) -> &'static str {
     }
 }
 
-fn directory_words(fault: DirectoryFault, names: &Names) -> String {
+fn directory_text(fault: DirectoryFault, names: &Names) -> String {
     use nameservice::dns::Fault;
     let account = |resource, what: &str| {
         format!(
@@ -171,7 +171,7 @@ fn directory_words(fault: DirectoryFault, names: &Names) -> String {
     }
 }
 
-fn storage_words(rule: &storage::Rule, names: &Names) -> String {
+fn storage_text(rule: &storage::Rule, names: &Names) -> String {
     use storage::Rule;
     match rule {
         Rule::PathDown {
@@ -208,7 +208,7 @@ fn storage_words(rule: &storage::Rule, names: &Names) -> String {
     }
 }
 
-fn behaviour_words(behaviour: Behaviour) -> String {
+fn behaviour_text(behaviour: Behaviour) -> String {
     let answer = |yes| if yes { "yes" } else { "no" };
     match behaviour {
         Behaviour::Slow(by) => format!("is slow by {} ms", by.as_millis()),
@@ -228,7 +228,7 @@ fn behaviour_words(behaviour: Behaviour) -> String {
     }
 }
 
-fn rule_words(rule: &Rule, names: &Names) -> String {
+fn rule_text(rule: &Rule, names: &Names) -> String {
     match rule {
         Rule::NetworkDown(network) => format!("network {} is down", names.of_network(*network)),
         Rule::NicDown(station, network) => {
@@ -238,7 +238,7 @@ fn rule_words(rule: &Rule, names: &Names) -> String {
         Rule::Off(station) => format!("{} has no power", station_name(*station, names)),
         Rule::Paused(station) => format!("{} is paused", station_name(*station, names)),
         Rule::Cut { from, to, network } => {
-            let (from, to) = (stations_words(*from, names), stations_words(*to, names));
+            let (from, to) = (stations_text(*from, names), stations_text(*to, names));
             format!(
                 "{} carries nothing from {from} to {to}",
                 names.of_network(*network)
@@ -250,14 +250,14 @@ fn rule_words(rule: &Rule, names: &Names) -> String {
             network,
             impairment,
         } => {
-            let (from, to) = (stations_words(*from, names), stations_words(*to, names));
+            let (from, to) = (stations_text(*from, names), stations_text(*to, names));
             let network = names.of_network(*network);
             format!("{network} is impaired from {from} to {to}: {impairment}")
         }
     }
 }
 
-pub(crate) fn stations_words(stations: Stations, names: &Names) -> String {
+pub(crate) fn stations_text(stations: Stations, names: &Names) -> String {
     if stations == Stations::ALL {
         return "all".to_owned();
     }

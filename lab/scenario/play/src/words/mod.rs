@@ -8,10 +8,10 @@ use plan::Names;
 use crate::log::{Entry, What, WorldEvent};
 use crate::report::Event;
 
-pub use command::command_words;
-pub use fault::fault_words;
-pub(crate) use fault::stations_words;
-pub use top::eventlog::notice_words;
+pub use command::command_text;
+pub use fault::fault_text;
+pub(crate) use fault::stations_text;
+pub use top::eventlog::notice_text;
 
 /// An entry of the log as a line of the timeline.
 #[must_use]
@@ -21,20 +21,20 @@ pub fn event(entry: &Entry, names: &Names) -> Event {
             at: entry.at.into(),
             node: Some(names.of_node(*node)),
             id: notice.event_id(),
-            text: notice_words(notice, names),
+            text: notice_text(notice, names),
         },
         What::World(event) => Event {
             at: entry.at.into(),
             node: None,
             id: None,
-            text: world_words(event, names),
+            text: world_text(event, names),
         },
     }
 }
 
 /// What the world did.
 #[must_use]
-pub fn world_words(event: &WorldEvent, names: &Names) -> String {
+pub fn world_text(event: &WorldEvent, names: &Names) -> String {
     match event {
         WorldEvent::PowerOff(node) => format!("{} loses power", names.of_node(*node)),
         WorldEvent::PowerOn(node) => format!("{} has power and boots", names.of_node(*node)),
@@ -58,13 +58,13 @@ pub fn world_words(event: &WorldEvent, names: &Names) -> String {
         }
         WorldEvent::Frozen(node) => format!("{} freezes", names.of_node(*node)),
         WorldEvent::Thawed(node) => format!("{} goes on", names.of_node(*node)),
-        WorldEvent::Fault(id, fault) => format!("fault {}: {}", id.0, fault_words(fault, names)),
+        WorldEvent::Fault(id, fault) => format!("fault {}: {}", id.0, fault_text(fault, names)),
         WorldEvent::Healed(id) => format!("fault {} heals", id.0),
         WorldEvent::Asked(node, command) => {
             let at = names.of_node(*node);
             format!(
                 "an administrator at {at} asks: {}",
-                command_words(command, names)
+                command_text(command, names)
             )
         }
         WorldEvent::Step(text) => text.clone(),

@@ -49,16 +49,16 @@ impl Connector {
     }
 
     /// Tries the address whose turn it is.
-    pub(super) fn work(&mut self, stage: &dyn Backend) -> Vec<Look> {
-        let now = stage.now();
+    pub(super) fn work(&mut self, backend: &dyn Backend) -> Vec<Look> {
+        let now = backend.now();
         if now < self.next {
             return Vec::new();
         }
         if self.untried.is_empty() {
-            self.untried = self.resolver.addresses(stage).to_vec().into();
+            self.untried = self.resolver.addresses(backend).to_vec().into();
         }
         let address = self.untried.pop_front();
-        let answers = address.map(|it| server_at(stage, self.station, &it).is_some());
+        let answers = address.map(|it| server_at(backend, self.station, &it).is_some());
         if answers == Some(false) {
             self.next = now + CONNECT_TIMEOUT;
         } else {

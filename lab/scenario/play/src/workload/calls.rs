@@ -9,7 +9,7 @@ use base::{NodeId, RequestId, Rng, Timestamp};
 use file::model::{Verify, Workload};
 use middle::database::Value;
 use plan::Plan;
-use surroundings::Life;
+use surroundings::RunState;
 use surroundings::net::Station;
 use top::api::{AdminCommand, AdminReply, Object};
 use top::restype::{ResourceKind, Runner};
@@ -20,7 +20,7 @@ use crate::backend::Backend;
 use crate::requests;
 
 /// How long the tool waits for an answer.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// The values that it writes count up from here: above all that a lab could have set.
 const FIRST_VALUE: u32 = 1_000_000_000;
 const PROPERTY: &str = "IsAlivePollInterval";
@@ -94,13 +94,15 @@ impl Caller {
     }
 
     /// Takes answers, and makes the call that is due.
-    pub(super) fn work(&mut self, stage: &mut dyn Backend) -> Vec<Look> {
-        let now = stage.now();
+    pub(super) fn work(&mut self, backend: &mut dyn Backend) -> Vec<Look> {
+        let now = backend.now();
         let mut looks = Vec::new();
         for pending in std::mem::take(&mut self.pending) {
-            let reply = stage.asked(pending.request).and_then(|it| it.reply.clone());
+            let reply = backend
+                .asked(pending.request)
+                .and_then(|it| it.reply.clone());
             match reply {
-                None if now < pending.began + PATIENCE => self.pending.push(pending),
+                None if now < pending.began + TIMEOUT => self.pending.push(pending),
                 reply => looks.push((now, self.answered(pending, reply.as_ref(), now))),
             }
         }
@@ -117,8 +119,8 @@ impl Caller {
         looks.extend(late.map(|call| (call.began, false)));
         if now >= self.next {
             self.next = now + self.every;
-            match self.node(stage) {
-                Some(node) => self.call(stage, node, now),
+            match self.node(backend) {
+                Some(node) => self.call(backend, node, now),
                 None => looks.push((now, false)),
             }
         }
@@ -126,19 +128,19 @@ impl Caller {
     }
 
     /// The node that the tool talks to: its own, or any that it reaches.
-    fn node(&mut self, stage: &dyn Backend) -> Option<NodeId> {
-        let members = &stage.plan.members;
+    fn node(&mut self, backend: &dyn Backend) -> Option<NodeId> {
+        let members = &backend.plan.members;
         if let Some(own) = members.get(usize::from(self.station.0)) {
-            return Some(own.id).filter(|it| stage.life(*it) == Life::Running);
+            return Some(own.id).filter(|it| backend.run_state(*it) == RunState::Running);
         }
-        let networks = &stage.networks;
-        let reached = stage.live().iter();
+        let networks = &backend.networks;
+        let reached = backend.live().iter();
         let reached = reached.filter(|it| networks.exchange(self.station, (*it).into()));
         let reached: Vec<NodeId> = reached.collect();
         self.rng.pick(&reached).copied()
     }
 
-    fn call(&mut self, stage: &mut dyn Backend, node: NodeId, began: Timestamp) {
+    fn call(&mut self, backend: &mut dyn Backend, node: NodeId, began: Timestamp) {
         let (reads, writes) = self.mix;
         let all = u64::from(reads) + u64::from(writes);
         let is_write = self.rng.below(all.max(1)) >= u64::from(reads);
@@ -155,7 +157,7 @@ impl Caller {
         } else {
             (AdminCommand::GetProperty { object, name }, None)
         };
-        let request = requests::call(stage, node, command);
+        let request = requests::call(backend, node, command);
         self.pending.push(Pending {
             request,
             began,

@@ -20,9 +20,9 @@ const FILE_TIME_LAG: Duration = Duration::from_millis(20);
 pub(super) fn explained(
     failovers: &Failovers,
     steps: &[Disruption],
-    stage: &dyn Backend,
+    backend: &dyn Backend,
 ) -> Vec<Explained> {
-    let (log, plan) = (stage.log.entries(), &stage.plan);
+    let (log, plan) = (backend.log.entries(), &backend.plan);
     let explain = |it| Explained {
         cause: cause::of(it, (log, plan), steps).map(|cause| cause.step.clone()),
         failover: it.named(plan),
@@ -35,14 +35,14 @@ pub(super) fn explained(
 pub(super) fn doubt(
     client: &CommandClient,
     failovers: &Failovers,
-    stage: &dyn Backend,
+    backend: &dyn Backend,
 ) -> Option<String> {
     let has_write = |time| client.acknowledged_within(time).next().is_some();
-    if let Some((why, time)) = failovers.unverified(&stage.plan, has_write) {
+    if let Some((why, time)) = failovers.unverified(&backend.plan, has_write) {
         return Some(why + &client.error_within(time));
     }
     let mut roles = failovers.roles();
-    roles.find_map(|role| unused_disk(client, failovers, role, stage))
+    roles.find_map(|role| unused_disk(client, failovers, role, backend))
 }
 
 /// Data beside the disk survives a power-off whether it was synced or not, and so proves nothing.
@@ -52,9 +52,9 @@ fn unused_disk(
     client: &CommandClient,
     failovers: &Failovers,
     role: GroupId,
-    stage: &dyn Backend,
+    backend: &dyn Backend,
 ) -> Option<String> {
-    let (plan, applications) = (&stage.plan, stage.applications()?);
+    let (plan, applications) = (&backend.plan, backend.applications()?);
     let (disks, name) = (roles::mounted_disks(plan, role), plan.names.of_group(role));
     let mut changes = Vec::new();
     for (disk, path) in &disks {

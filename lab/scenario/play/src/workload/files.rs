@@ -55,8 +55,8 @@ impl Writer {
     }
 
     /// Makes the request that is due.
-    pub(super) fn work(&mut self, stage: &mut dyn Backend) -> Vec<Look> {
-        let now = stage.now();
+    pub(super) fn work(&mut self, backend: &mut dyn Backend) -> Vec<Look> {
+        let now = backend.now();
         if now < self.next {
             return Vec::new();
         }
@@ -64,9 +64,9 @@ impl Writer {
         let io = self.request();
         // A write would hide that the number before it in this place was lost.
         if let FileIo::Write { slot, .. } = io {
-            self.read_back(stage, slot..slot + 1);
+            self.read_back(backend, slot..slot + 1);
         }
-        let Some(took) = self.send(stage, io) else {
+        let Some(took) = self.send(backend, io) else {
             return vec![(now, false)];
         };
         self.answered += 1;
@@ -76,24 +76,24 @@ impl Writer {
     }
 
     /// The run ends: everything that was acknowledged is read once more.
-    pub(super) fn finish(&mut self, stage: &mut dyn Backend) -> Look {
-        (stage.now(), self.read_back(stage, 0..SLOTS))
+    pub(super) fn finish(&mut self, backend: &mut dyn Backend) -> Look {
+        (backend.now(), self.read_back(backend, 0..SLOTS))
     }
 
     /// Checks what was written to these places; whether all of it could be read.
-    fn read_back(&mut self, stage: &mut dyn Backend, mut slots: Range<usize>) -> bool {
+    fn read_back(&mut self, backend: &mut dyn Backend, mut slots: Range<usize>) -> bool {
         slots.all(|slot| {
-            self.acknowledged[slot] == 0 || self.send(stage, FileIo::Read { slot }).is_some()
+            self.acknowledged[slot] == 0 || self.send(backend, FileIo::Read { slot }).is_some()
         })
     }
 
     /// Makes a request and checks its answer; how long that took, if there is one.
-    fn send(&mut self, stage: &mut dyn Backend, io: FileIo) -> Option<Duration> {
-        let (now, share, at) = (stage.now(), self.share.share, self.server(stage)?);
-        if stage.is_broken(at, share) {
+    fn send(&mut self, backend: &mut dyn Backend, io: FileIo) -> Option<Duration> {
+        let (now, share, at) = (backend.now(), self.share.share, self.server(backend)?);
+        if backend.is_broken(at, share) {
             return None;
         }
-        let answer = stage.file_io(share, at, io).ok()??;
+        let answer = backend.file_io(share, at, io).ok()??;
         match io {
             FileIo::Write { slot, value } => self.acknowledged[slot] = value,
             FileIo::Read { slot } if answer.value < self.acknowledged[slot] => {
@@ -132,8 +132,8 @@ impl Writer {
     }
 
     /// The node that answers at an address of the server's name.
-    fn server(&mut self, stage: &dyn Backend) -> Option<NodeId> {
-        let mut addresses = self.resolver.addresses(stage).iter();
-        addresses.find_map(|address| server_at(stage, self.station, address))
+    fn server(&mut self, backend: &dyn Backend) -> Option<NodeId> {
+        let mut addresses = self.resolver.addresses(backend).iter();
+        addresses.find_map(|address| server_at(backend, self.station, address))
     }
 }

@@ -119,7 +119,7 @@ mod tests {
         }
     }
 
-    fn judged(writes: &[(u32, u64, u64)], reads: &[(u32, u64, u64)]) -> Option<String> {
+    fn violation(writes: &[(u32, u64, u64)], reads: &[(u32, u64, u64)]) -> Option<String> {
         let mut history = History::default();
         for (value, began, ended) in writes {
             history.wrote(*value, call(*began, *ended));
@@ -134,18 +134,21 @@ mod tests {
 
     #[test]
     fn histories_that_one_order_explains_pass() {
-        assert_eq!(judged(&[], &[(60, 1, 2), (60, 5, 6)]), None);
-        assert_eq!(judged(&[(1, 10, 20)], &[(60, 1, 5), (1, 30, 40)]), None);
+        assert_eq!(violation(&[], &[(60, 1, 2), (60, 5, 6)]), None);
+        assert_eq!(violation(&[(1, 10, 20)], &[(60, 1, 5), (1, 30, 40)]), None);
         // While a write is under way both values may be read, by calls side by side.
-        assert_eq!(judged(&[(1, 10, 50)], &[(1, 11, 30), (60, 12, 29)]), None);
-        // A write without an answer may come late, or never.
         assert_eq!(
-            judged(&[(1, 10, NEVER)], &[(60, 20, 30), (1, 900, 901)]),
+            violation(&[(1, 10, 50)], &[(1, 11, 30), (60, 12, 29)]),
             None
         );
-        assert_eq!(judged(&[(1, 10, NEVER)], &[(60, 20, 30)]), None);
+        // A write without an answer may come late, or never.
+        assert_eq!(
+            violation(&[(1, 10, NEVER)], &[(60, 20, 30), (1, 900, 901)]),
+            None
+        );
+        assert_eq!(violation(&[(1, 10, NEVER)], &[(60, 20, 30)]), None);
         // Two writes side by side in either order.
-        assert_eq!(judged(&[(1, 10, 50), (2, 11, 49)], &[(1, 60, 61)]), None);
+        assert_eq!(violation(&[(1, 10, 50), (2, 11, 49)], &[(1, 60, 61)]), None);
     }
 
     #[test]
@@ -166,7 +169,7 @@ mod tests {
             (&[(1, 10, 20)], &[(1, 1, 2)], "before it was written"),
             (&[], &[(60, 1, 2), (61, 3, 4)], "never written"),
         ] {
-            let told = judged(writes, reads).unwrap_or_default();
+            let told = violation(writes, reads).unwrap_or_default();
             assert!(told.contains(why), "{writes:?} {reads:?}: {told}");
         }
     }

@@ -31,16 +31,16 @@ impl Resolver {
     }
 
     /// The addresses as the machine has them now; none while it gets no answer.
-    pub(super) fn addresses(&mut self, stage: &dyn Backend) -> &[String] {
-        if self.addresses.is_empty() || self.until <= stage.now() {
-            let outside = &stage.outside;
-            let reach = outside.names().reached(self.station, &stage.networks);
+    pub(super) fn addresses(&mut self, backend: &dyn Backend) -> &[String] {
+        if self.addresses.is_empty() || self.until <= backend.now() {
+            let outside = &backend.outside;
+            let reach = outside.names().reached(self.station, &backend.networks);
             self.addresses = match reach.directory {
                 true => outside.resolve(&self.name),
                 false => Vec::new(),
             };
             // An administrator may have set another HostRecordTTL.
-            let mut resources = stage.plan.model.resources.values();
+            let mut resources = backend.plan.model.resources.values();
             let ttl = resources.find_map(|resource| match &resource.parameters {
                 ResourceParameters::NetworkName { name, settings, .. }
                     if name.eq_ignore_ascii_case(&self.name) =>
@@ -49,7 +49,7 @@ impl Resolver {
                 }
                 _ => None,
             });
-            self.until = stage.now() + ttl.unwrap_or(self.ttl);
+            self.until = backend.now() + ttl.unwrap_or(self.ttl);
         }
         &self.addresses
     }

@@ -35,28 +35,30 @@ impl SqlClient {
         }
     }
 
-    pub(super) fn work(&mut self, stage: &dyn Backend) -> Vec<Look> {
-        let now = stage.now();
+    pub(super) fn work(&mut self, backend: &dyn Backend) -> Vec<Look> {
+        let now = backend.now();
         if now < self.next {
             return Vec::new();
         }
         self.next = now + self.every;
-        let model = stage.outside.products().availability_group(self.group);
-        let commit = self.server(stage).and_then(|node| model?.commit(node, now));
+        let model = backend.outside.products().availability_group(self.group);
+        let commit = self
+            .server(backend)
+            .and_then(|node| model?.commit(node, now));
         self.commits.extend(commit);
         vec![(now, commit.is_some())]
     }
 
     /// The primary that the client reaches: at an address of the listener, if there is one.
-    fn server(&self, stage: &dyn Backend) -> Option<NodeId> {
-        let model = stage.outside.products().availability_group(self.group)?;
-        let addresses = listener(&stage.plan, self.group);
-        let works = |node: &NodeId| !stage.is_broken(*node, self.group);
+    fn server(&self, backend: &dyn Backend) -> Option<NodeId> {
+        let model = backend.outside.products().availability_group(self.group)?;
+        let addresses = listener(&backend.plan, self.group);
+        let works = |node: &NodeId| !backend.is_broken(*node, self.group);
         model.primaries().iter().filter(works).find(|node| {
             let answers =
-                |address: &ResourceId| answering(stage, self.station, *address) == Some(*node);
+                |address: &ResourceId| answering(backend, self.station, *address) == Some(*node);
             match addresses.is_empty() {
-                true => stage.networks.exchange(self.station, (*node).into()),
+                true => backend.networks.exchange(self.station, (*node).into()),
                 false => addresses.iter().any(answers),
             }
         })
@@ -68,9 +70,9 @@ impl SqlClient {
     }
 
     /// Reads all writes back.
-    pub(super) fn assess(&self, suspects: Suspects<'_>, stage: &dyn Backend) -> Writes {
-        let model = stage.outside.products().availability_group(self.group);
-        let read = model.zip(self.server(stage));
+    pub(super) fn assess(&self, suspects: Suspects<'_>, backend: &dyn Backend) -> Writes {
+        let model = backend.outside.products().availability_group(self.group);
+        let read = model.zip(self.server(backend));
         let lost = read.map(|(model, node)| self.lost(|it| model.has(node, it), suspects));
         let why = match (self.commits.is_empty(), &lost) {
             (true, _) => Some("no write was acknowledged"),

@@ -1,9 +1,9 @@
 //! The computer objects of a cluster's names: who asks the directory for what, and when.
 //!
-//! The life cycle itself is `directory::computer`. Facts: reference section 8.
-//! From 2008 on the cluster's own object (CNO) makes and mends those of the other names; before,
-//! the cluster service's account did, and only for names with RequireKerberos. Setup makes the CNO
-//! with the rights of whoever creates the cluster.
+//! The lifecycle itself is `directory::computer`. Facts: reference section 8. From 2008 on the
+//! cluster's own object (CNO) makes and repairs those of the other names; before, the cluster
+//! service's account did, and only for names with RequireKerberos. Setup makes the CNO with the
+//! rights of whoever creates the cluster.
 
 use base::{Feature, Generation, WallTime};
 use directory::Entropy;
@@ -40,7 +40,7 @@ pub(super) struct Accounts {
     pub(super) prestaged: Vec<Prestaged>,
 }
 
-/// What a life cycle has led to.
+/// What a lifecycle has led to.
 #[derive(Debug)]
 pub(super) struct Lived {
     /// What is kept of the object now.
@@ -49,7 +49,7 @@ pub(super) struct Lived {
     pub(super) failed: Option<Event>,
 }
 
-/// Who asks, or why nobody can, and the first step of a life cycle.
+/// Who asks, or why nobody can, and the first step of a lifecycle.
 type Begun = (Result<Caller, Event>, Next);
 
 impl Accounts {
@@ -117,7 +117,7 @@ impl Accounts {
         lived.unwrap_or_else(|| Lived::unchanged(account))
     }
 
-    /// Runs a life cycle of a name's object, if `begin` starts one.
+    /// Runs a lifecycle of a name's object, if `begin` starts one.
     fn live(
         &mut self,
         services: &mut dyn Services,
@@ -224,7 +224,7 @@ impl Accounts {
             false => format!("{}$", self.cluster),
         };
         match store.by_account(&asks) {
-            // What is wrong with the CNO's own object its own life cycle finds.
+            // What is wrong with the CNO's own object its own lifecycle finds.
             _ if computer.settings.role == Role::ClusterName => Ok(computer
                 .kept
                 .guid
@@ -303,12 +303,12 @@ pub(super) struct At {
     pub(super) clocks: Clocks,
     /// No domain controller answers.
     pub(super) is_silent: bool,
-    /// Another system answers to the name, which keeps the cluster from mending a password.
+    /// Another system answers to the name, which keeps the cluster from repairing a password.
     pub(super) in_use: bool,
 }
 
 impl At {
-    /// Sends the requests of a life cycle until it has come to its end; why it has failed.
+    /// Sends the requests of a lifecycle until it has come to its end; why it has failed.
     fn play(
         &self,
         services: &mut dyn Services,
@@ -369,7 +369,7 @@ fn add_service_account(store: &mut Store, now: WallTime, entropy: &mut dyn Entro
     let _named_when_it_is_missed = store.create(&new, &mut Call::new(Caller::System, now, entropy));
 }
 
-/// An event of the life cycle as the cluster reports it.
+/// An event of the lifecycle as the cluster reports it.
 pub(super) fn event(event: Event) -> NameEvent {
     NameEvent {
         number: u16::try_from(event.number).unwrap_or(u16::MAX),

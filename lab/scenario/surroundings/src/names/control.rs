@@ -1,7 +1,7 @@
 //! Control codes of network names that touch the directory: what an administrator's Repair, and the
 //! cluster's own tools, ask for.
 //!
-//! Facts: MS-CMRP 3.1.4.3.1 (codes), reference section 8. Answers are bytes as the product's API
+//! Facts: MS-CMRP 3.1.4.3.1 (codes), reference section 8. Answers are bytes as Windows Server's API
 //! gives them. Deliberately not done here: codes that only ask for what the cluster database has.
 
 use base::{Feature, code};

@@ -74,7 +74,7 @@ impl Names {
         }
     }
 
-    /// What was made under this number is over. What the cluster or an administrator has mended
+    /// What was made under this number is over. What the cluster or an administrator has repaired
     /// since stays as it is.
     pub fn heal(&mut self, id: FaultId, clocks: Clocks) {
         let faults = std::mem::take(&mut self.faults);

@@ -24,7 +24,7 @@ pub enum Task {
     Online,
     /// It registers again, as it does once a day.
     Again,
-    /// It goes offline in order.
+    /// It goes offline gracefully.
     Offline,
     /// It carries out this control code with this input.
     Control(u32, Vec<u8>),

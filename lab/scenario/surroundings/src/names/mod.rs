@@ -60,7 +60,7 @@ pub const REGISTRATION_INTERVAL: Duration = Duration::from_secs(24 * 3600);
 const RETRY_INTERVAL: Duration = Duration::from_secs(15 * 60);
 
 /// How long an answer of the name server is waited for; unsourced.
-const DNS_PATIENCE: Duration = Duration::from_secs(15);
+const DNS_TIMEOUT: Duration = Duration::from_secs(15);
 /// The NetBIOS name is another system's.
 const NETBIOS_TAKEN: u16 = 1214;
 /// The name server of NetBIOS was not told.
@@ -106,7 +106,7 @@ pub struct Asker {
 /// What coming online has led to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Outcome {
-    /// Why the name does not come online; the product's number.
+    /// Why the name does not come online; the Windows number.
     pub refused: Option<u32>,
     /// What its host reports.
     pub report: NameReport,
@@ -307,7 +307,7 @@ impl Names {
         outcome
     }
 
-    /// A name goes offline in order: its NetBIOS names are released, its records and its computer
+    /// A name goes offline gracefully: its NetBIOS names are released, its records and its computer
     /// object stay.
     pub(super) fn offline(&mut self, asker: &Asker, parameters: &ResourceParameters) {
         if let (ResourceParameters::NetworkName { name, .. }, Some(netbios)) =
@@ -321,7 +321,7 @@ impl Names {
         }
     }
 
-    /// The node of a name is gone without a word.
+    /// The node of a name is gone silently.
     pub(super) fn forget(&mut self, resource: ResourceId) {
         if let Some(netbios) = &mut self.netbios {
             netbios.forget(Owner::Resource(resource));
@@ -422,7 +422,7 @@ impl Names {
         let domain = self.domain.clone();
         let mut registration = self.registration(asker);
         let made = registration.publish(name, &domain, addresses, settings, again);
-        outcome.delay = self.dns_latency().min(DNS_PATIENCE);
+        outcome.delay = self.dns_latency().min(DNS_TIMEOUT);
         if made.status == 0 {
             let renamed = before.filter(|it| !it.eq_ignore_ascii_case(name));
             let left = renamed.and_then(|it| self.registration(asker).clean_up(&it, &domain));
@@ -444,7 +444,7 @@ impl Names {
     fn registration(&mut self, asker: &Asker) -> Registration<'_> {
         self.next_id = self.next_id.wrapping_add(3);
         Registration {
-            is_cut: !asker.reaches.directory || self.dns_latency() > DNS_PATIENCE,
+            is_cut: !asker.reaches.directory || self.dns_latency() > DNS_TIMEOUT,
             now: asker.clocks.directory,
             id: self.next_id,
             signer: self.accounts.as_ref().and_then(Accounts::signer),

@@ -49,7 +49,7 @@ pub(super) enum Registered {
 pub(super) struct Netbios {
     node_type: fn(Ipv4Addr) -> NodeType,
     hosts: BTreeMap<Owner, (Host, Ipv4Addr)>,
-    lives: u16,
+    generation: u16,
 }
 
 /// Packets that go to and fro.
@@ -75,7 +75,7 @@ impl Netbios {
         Self {
             node_type,
             hosts: BTreeMap::new(),
-            lives: 0,
+            generation: 0,
         }
     }
 
@@ -89,9 +89,9 @@ impl Netbios {
         address: Ipv4Addr,
     ) -> Registered {
         let wins = services.wins();
-        self.lives = self.lives.wrapping_add(0x100);
+        self.generation = self.generation.wrapping_add(0x100);
         let node_type = (self.node_type)(*wins.ip());
-        let mut host = Host::new(node_type, wins.port(), Timing::WINDOWS, self.lives);
+        let mut host = Host::new(node_type, wins.port(), Timing::WINDOWS, self.generation);
         let mut exchange = Exchange {
             services,
             at,
@@ -108,7 +108,7 @@ impl Netbios {
         self.hosts.insert(owner, (host, address));
         self.settle(&mut exchange);
         self.wait(&mut exchange);
-        judge(&exchange.outcomes)
+        registration_result(&exchange.outcomes)
     }
 
     /// Gives the names of a virtual server back.
@@ -140,10 +140,10 @@ impl Netbios {
     pub(super) fn adopt(&mut self, owner: Owner, mut copy: Self) {
         self.hosts.remove(&owner);
         self.hosts.extend(copy.hosts.remove_entry(&owner));
-        self.lives = copy.lives;
+        self.generation = copy.generation;
     }
 
-    /// A host is gone without a word.
+    /// A host is gone silently.
     pub(super) fn forget(&mut self, owner: Owner) {
         self.hosts.remove(&owner);
     }
@@ -249,7 +249,7 @@ impl Netbios {
     }
 }
 
-fn judge(outcomes: &[Outcome]) -> Registered {
+fn registration_result(outcomes: &[Outcome]) -> Registered {
     let has = |wanted: fn(&Outcome) -> bool| outcomes.iter().any(wanted);
     if has(|it| matches!(it, Outcome::Taken(_))) {
         Registered::Taken

@@ -2,7 +2,7 @@
 //!
 //! Facts: RFC 2136, reference sections 8 and 9. An update goes unsigned first; where that is
 //! refused it is signed as the cluster's own name, which records then belong to. Which of 1195 and
-//! 1196, 1260 and 1261 the product writes depends on how the status is put into words, so one of
+//! 1196, 1260 and 1261 Windows Server writes depends on how the status is put into words, so one of
 //! each pair is used.
 
 use std::net::IpAddr;

@@ -196,7 +196,7 @@ impl Services for InMemory {
     }
 }
 
-/// Judges the token of a client that wants to sign updates.
+/// Verifies the token of a client that wants to sign updates.
 #[derive(Clone, Debug)]
 struct Tokens(Arc<Mutex<Accounts>>);
 

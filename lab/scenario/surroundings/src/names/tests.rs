@@ -231,19 +231,19 @@ fn a_deleted_object_is_made_anew_from_2012_on() {
 }
 
 #[test]
-fn a_password_out_of_step_is_mended_unless_the_rights_for_it_are_gone() {
+fn a_password_out_of_step_is_repaired_unless_the_rights_for_it_are_gone() {
     let mut lab = Lab::both_online(Generation::V2019);
     lab.account(AccountFault::PasswordOutOfStep);
-    let mended = lab.online(FS1);
-    assert_eq!(mended.refused, None);
-    assert!(mended.report.account.is_some());
+    let repaired = lab.online(FS1);
+    assert_eq!(repaired.refused, None);
+    assert!(repaired.report.account.is_some());
     lab.account(AccountFault::WithoutRights);
     lab.account(AccountFault::PasswordOutOfStep);
     assert_eq!(events(&lab.online(FS1)), [1207]);
 }
 
 #[test]
-fn an_administrators_repair_mends_what_the_cluster_cannot() {
+fn an_administrators_repair_repairs_what_the_cluster_cannot() {
     for what in [
         AccountFault::PasswordOutOfStep,
         AccountFault::Disabled,

@@ -21,7 +21,7 @@ pub(super) enum Line {
 /// What is sent, as far as the time that it takes depends on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Load {
-    /// When.
+    /// The time of sending.
     pub at: Timestamp,
     /// Its length in bytes; nothing where it travels as a value, and then it takes no time.
     pub bytes: usize,

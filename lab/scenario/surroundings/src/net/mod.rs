@@ -115,7 +115,7 @@ pub enum Rule {
         from: Stations,
         /// Receivers.
         to: Stations,
-        /// Where.
+        /// The network that is cut.
         network: NetworkId,
     },
     /// What gets from here to there suffers.
@@ -124,9 +124,9 @@ pub enum Rule {
         from: Stations,
         /// Receivers.
         to: Stations,
-        /// Where.
+        /// The network that is impaired.
         network: NetworkId,
-        /// How.
+        /// The delay, loss and other damage.
         impairment: Impairment,
     },
 }
@@ -171,7 +171,7 @@ pub struct Router {
 pub struct Arrival {
     /// The receivers' end.
     pub network: NetworkId,
-    /// Who.
+    /// The receivers.
     pub to: NodeSet,
     /// When, and how well.
     pub way: Way,

@@ -15,7 +15,7 @@ use super::inputs::Turn;
 use super::log::{Commit, Log};
 use super::primary::{Primary, Session};
 
-/// See the module.
+/// The state of one availability group.
 #[derive(Clone, Debug, Default)]
 pub struct AvailabilityGroup {
     replicas: BTreeMap<NodeId, Replica>,

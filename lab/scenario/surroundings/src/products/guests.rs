@@ -46,7 +46,7 @@ pub struct Guest {
     refusals: BTreeMap<NodeId, u32>,
     handover: Option<Handover>,
     /// Offline was announced.
-    stops_in_order: bool,
+    stops_gracefully: bool,
     /// Since when it lacks its volume, or is paused for that.
     waits_since: Option<Timestamp>,
     /// Bytes that it needs.
@@ -89,15 +89,15 @@ impl Guest {
     }
 
     pub(super) fn prepare_offline(&mut self) {
-        self.stops_in_order = true;
+        self.stops_gracefully = true;
     }
 
     pub(super) fn set_running(&mut self, node: NodeId, runs: bool) {
-        let in_order = std::mem::take(&mut self.stops_in_order);
+        let gracefully = std::mem::take(&mut self.stops_gracefully);
         self.waits_since = None;
         match runs {
             true => self.start(node),
-            false => self.stop(node, in_order),
+            false => self.stop(node, gracefully),
         }
     }
 
@@ -112,8 +112,8 @@ impl Guest {
         (self.phase, self.handover) = (Phase::Running(node), None);
     }
 
-    fn stop(&mut self, node: NodeId, in_order: bool) {
-        let keeps_memory = in_order && self.phase == Phase::Running(node);
+    fn stop(&mut self, node: NodeId, gracefully: bool) {
+        let keeps_memory = gracefully && self.phase == Phase::Running(node);
         self.phase = match self.handover.map(|it| (it.kind, it.to)) {
             Some((Migration::Live, to)) if keeps_memory => Phase::Migrated(to),
             None if keeps_memory => Phase::Saved,
@@ -163,8 +163,8 @@ impl Guest {
             .inputs
             .member(node)
             .map_or(Duration::ZERO, |_| IO_TIMEOUT);
-        let patience = if is_paused { of.pause_timeout } else { queued };
-        if !turn.has_reached(*self.waits_since.get_or_insert(turn.now) + patience) {
+        let timeout = if is_paused { of.pause_timeout } else { queued };
+        if !turn.has_reached(*self.waits_since.get_or_insert(turn.now) + timeout) {
             return;
         }
         let release =

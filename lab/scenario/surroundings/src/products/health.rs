@@ -38,10 +38,10 @@ impl Health {
         let has_error = !is_silent && has_error(at, of, turn);
         self.silent_after = is_silent.then(|| self.silent_after.unwrap_or(last_report));
         self.healthy_until = has_error.then(|| self.healthy_until.unwrap_or(last_report));
-        let lost = self.silent_after.zip(patience(of));
+        let lost = self.silent_after.zip(timeout(of));
         let troubles = [
             is_down.then_some((turn.now, ProductEvent::ServiceDown)),
-            lost.map(|(last, patience)| (last + patience, ProductEvent::DiagnosticsLost)),
+            lost.map(|(last, timeout)| (last + timeout, ProductEvent::DiagnosticsLost)),
             self.healthy_until
                 .map(|last| (last + interval, ProductEvent::ComponentFailed)),
         ];
@@ -55,7 +55,7 @@ impl Health {
 }
 
 /// How long reports may be missing; `None`: for ever.
-fn patience(of: &SqlServer) -> Option<Duration> {
+fn timeout(of: &SqlServer) -> Option<Duration> {
     match of.failure_condition_level {
         2.. => Some(of.health_check_timeout),
         _ if of.replicas.is_empty() => None,

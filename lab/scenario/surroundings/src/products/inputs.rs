@@ -15,7 +15,7 @@ use crate::outside::Outside;
 /// A lab at one moment.
 #[derive(Clone, Copy)]
 pub struct Inputs<'a> {
-    /// When.
+    /// The time of the lab.
     pub now: Timestamp,
     /// The backend's count of changes.
     pub changes: u64,

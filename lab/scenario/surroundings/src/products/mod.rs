@@ -151,7 +151,7 @@ impl Products {
         self.seen = None;
     }
 
-    /// A resource is about to go offline in order, which saves a guest.
+    /// A resource is about to go offline gracefully, which saves a guest.
     pub fn prepare_offline(&mut self, resource: ResourceId) {
         self.guests
             .get_mut(&resource)

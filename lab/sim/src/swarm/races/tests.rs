@@ -1,25 +1,25 @@
 //! Races that once broke an invariant, each with the one fault that did it.
 
-use base::{DiskId, Generation, NodeId, NodeSet};
+use base::{DiskId, Generation, NodeId, NodeSet, QuorumModel};
 use middle::settings::Witness;
 use surroundings::MachineFault;
 use top::rcm::model::CORE_GROUP;
 
 use super::draw::{TRIGGER_AT, partition, plan};
 use super::*;
-use crate::shape::{Shape, WitnessShape};
+use crate::shape::Shape;
 use crate::swarm::{AdminAction, Operation, operations};
 
 /// `trigger` in a cluster of this outline, and `fault` for `seconds` at every step after it.
 fn race(
-    (nodes, witness, generation): (u8, WitnessShape, Generation),
+    (nodes, model, generation): (u8, QuorumModel, Generation),
     trigger: Act,
     fault: impl Fn(&plan::Plan) -> Vec<Fault>,
     seconds: u64,
 ) -> Race {
     let shape = Shape {
         nodes,
-        witness,
+        model,
         generation,
         fenced_groups: 0,
         unfenced_groups: 1,
@@ -73,7 +73,7 @@ fn to_disk_only() -> Act {
 
 #[test]
 fn the_owner_of_a_quorum_disk_does_not_go_on_alone_with_a_change_to_a_majority() {
-    let cluster = (3, WitnessShape::DiskOnly, Generation::V2022);
+    let cluster = (3, QuorumModel::DiskOnly, Generation::V2022);
     assert_safe(&race(
         cluster,
         to_share(0),
@@ -84,7 +84,7 @@ fn the_owner_of_a_quorum_disk_does_not_go_on_alone_with_a_change_to_a_majority()
 
 #[test]
 fn a_majority_does_not_go_on_beside_the_owner_of_a_new_quorum_disk() {
-    let cluster = (3, WitnessShape::Disk, Generation::V2022);
+    let cluster = (3, QuorumModel::NodeAndDiskMajority, Generation::V2022);
     assert_safe(&race(
         cluster,
         to_disk_only(),
@@ -95,7 +95,7 @@ fn a_majority_does_not_go_on_beside_the_owner_of_a_new_quorum_disk() {
 
 #[test]
 fn two_halves_do_not_go_on_with_the_old_witness_and_the_new_one() {
-    let cluster = (4, WitnessShape::Share, Generation::V2012);
+    let cluster = (4, QuorumModel::NodeAndFileShareMajority, Generation::V2012);
     assert_safe(&race(
         cluster,
         to_share(1),
@@ -106,14 +106,14 @@ fn two_halves_do_not_go_on_with_the_old_witness_and_the_new_one() {
 
 #[test]
 fn a_node_notices_its_pause_although_it_first_applies_new_settings() {
-    let cluster = (3, WitnessShape::Disk, Generation::V2012R2);
+    let cluster = (3, QuorumModel::NodeAndDiskMajority, Generation::V2012R2);
     let pause = |_: &_| on(NodeSet(0b11), MachineFault::Freeze);
     assert_safe(&race(cluster, to_disk_only(), pause, 100));
 }
 
 #[test]
 fn a_reachable_node_is_told_that_it_was_removed_although_another_view_follows_at_once() {
-    let cluster = (3, WitnessShape::Disk, Generation::V2012R2);
+    let cluster = (3, QuorumModel::NodeAndDiskMajority, Generation::V2012R2);
     let pause = |_: &_| on(NodeSet(0b110), MachineFault::Freeze);
     let mut race = race(cluster, power_off_first(100), pause, 300);
     let later = TRIGGER_AT + Duration::from_secs(100);
@@ -125,7 +125,11 @@ fn a_reachable_node_is_told_that_it_was_removed_although_another_view_follows_at
 
 #[test]
 fn a_node_that_is_paused_while_its_view_opens_gives_that_view_up() {
-    let cluster = (2, WitnessShape::Share, Generation::V2012R2);
+    let cluster = (
+        2,
+        QuorumModel::NodeAndFileShareMajority,
+        Generation::V2012R2,
+    );
     let pause = |_: &_| on(NodeSet(0b10), MachineFault::Freeze);
     assert_safe(&race(cluster, power_off_first(30), pause, 200));
 }

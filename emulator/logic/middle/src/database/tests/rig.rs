@@ -72,7 +72,7 @@ pub(super) struct Rig {
     pub witness_queue: VecDeque<Request>,
     pub facts: Facts,
     now: Timestamp,
-    pub said: Vec<Output>,
+    pub emitted: Vec<Output>,
 }
 
 impl Rig {
@@ -100,7 +100,7 @@ impl Rig {
                 ..blank_facts(node(1))
             },
             now: Timestamp::ZERO,
-            said: Vec::new(),
+            emitted: Vec::new(),
         };
         rig.tell(Input::Start);
         rig.run();
@@ -132,19 +132,19 @@ impl Rig {
             match output {
                 Output::Log(input) => self.tell_log(input),
                 Output::WitnessRequest { request, .. } => self.witness_queue.push_back(request),
-                said => self.hear(said),
+                emitted => self.hear(emitted),
             }
         }
     }
 
-    fn hear(&mut self, said: Output) {
+    fn hear(&mut self, emitted: Output) {
         if let Output::Publish {
             hive,
             tag,
             applied,
             prepared,
             synchronised,
-        } = said
+        } = emitted
         {
             assert!(tag >= self.facts.tag, "a tag went back");
             self.facts.hive = hive;
@@ -154,7 +154,7 @@ impl Rig {
             self.facts.synchronised = synchronised;
             return;
         }
-        self.said.push(said);
+        self.emitted.push(emitted);
     }
 
     fn tell_log(&mut self, input: txlog::Input) {
@@ -170,7 +170,7 @@ impl Rig {
         for output in out.drain() {
             match output {
                 txlog::Output::Disk { io, request } => self.disk_queue.push_back((io, request)),
-                said => self.tell(Input::Log(said)),
+                emitted => self.tell(Input::Log(emitted)),
             }
         }
     }
@@ -227,8 +227,8 @@ impl Rig {
         self.run_all();
     }
 
-    pub(super) fn said(&self, what: &Output) -> bool {
-        self.said.contains(what)
+    pub(super) fn emitted(&self, what: &Output) -> bool {
+        self.emitted.contains(what)
     }
 
     pub(super) fn value(&self) -> Option<u32> {

@@ -23,13 +23,16 @@ fn agreement_waits_until_the_share_has_the_tag_that_it_leads_to() {
         update: Some(update.key),
     };
     rig.prepare(&update);
-    assert!(!rig.said(&Output::Remember { log }), "not in the log yet");
+    assert!(
+        !rig.emitted(&Output::Remember { log }),
+        "not in the log yet"
+    );
     rig.run_all();
-    assert!(rig.said(&Output::Remember { log }));
+    assert!(rig.emitted(&Output::Remember { log }));
     assert_eq!(rig.facts.promise(), log);
-    assert!(!rig.said(&Output::Prepared { number: 1 }));
+    assert!(!rig.emitted(&Output::Prepared { number: 1 }));
     remembers(&mut rig, log);
-    assert!(rig.said(&Output::Prepared { number: 1 }));
+    assert!(rig.emitted(&Output::Prepared { number: 1 }));
 }
 
 #[test]
@@ -37,7 +40,7 @@ fn an_update_that_moves_no_tag_waits_for_no_share() {
     let mut rig = Rig::seeded();
     remembers(&mut rig, committed(FIRST));
     rig.prepare(&moved(1));
-    assert!(rig.said(&Output::Prepared { number: 1 }));
+    assert!(rig.emitted(&Output::Prepared { number: 1 }));
 }
 
 #[test]
@@ -49,8 +52,11 @@ fn a_node_that_lost_the_share_and_quorum_with_it_agrees_to_nothing() {
     rig.facts.quorum = QuorumState::Arbitrating;
     rig.tell(Input::ShareRemembers { log: None });
     rig.expire();
-    assert!(!rig.said(&Output::Prepared { number: 1 }));
+    assert!(!rig.emitted(&Output::Prepared { number: 1 }));
     rig.facts.quorum = QuorumState::Held;
     rig.expire();
-    assert!(rig.said(&Output::Prepared { number: 1 }), "quorum is back");
+    assert!(
+        rig.emitted(&Output::Prepared { number: 1 }),
+        "quorum is back"
+    );
 }

@@ -14,7 +14,7 @@ use crate::test_context::node;
 #[test]
 fn a_blank_disk_opens_an_empty_hive() {
     let rig = Rig::boot(DiskModel::default());
-    assert_eq!(rig.said, [Output::Opened]);
+    assert_eq!(rig.emitted, [Output::Opened]);
     assert_eq!(*rig.facts.hive, Hive::default());
 }
 
@@ -28,9 +28,12 @@ fn agreement_is_not_answered_before_it_is_on_the_disk() {
     let mut rig = Rig::seeded();
     rig.prepare(&set(1, 7));
     rig.step();
-    assert!(!rig.said(&Output::Prepared { number: 1 }), "appended only");
+    assert!(
+        !rig.emitted(&Output::Prepared { number: 1 }),
+        "appended only"
+    );
     rig.step();
-    assert!(rig.said(&Output::Prepared { number: 1 }), "and synced");
+    assert!(rig.emitted(&Output::Prepared { number: 1 }), "and synced");
     assert_eq!(rig.value(), None, "agreed to, not applied");
 }
 
@@ -44,7 +47,7 @@ fn a_committed_update_is_applied_once_its_record_is_on_the_disk() {
     rig.run();
     assert_eq!(rig.value(), Some(7));
     assert_eq!(rig.facts.tag, tag_after(1));
-    assert!(rig.said(&Output::Applied { update: set(1, 7) }));
+    assert!(rig.emitted(&Output::Applied { update: set(1, 7) }));
 }
 
 #[test]
@@ -55,7 +58,7 @@ fn a_later_agreement_commits_the_update_before_it() {
     rig.prepare(&set(2, 8));
     rig.run();
     assert_eq!(rig.value(), Some(7));
-    assert!(rig.said(&Output::Prepared { number: 2 }));
+    assert!(rig.emitted(&Output::Prepared { number: 2 }));
 }
 
 #[test]
@@ -64,14 +67,14 @@ fn an_update_out_of_its_place_gets_no_answer() {
     rig.prepare(&set(2, 7));
     rig.run();
     assert_eq!(rig.facts.prepared, None);
-    assert_eq!(rig.said, [Output::Opened]);
+    assert_eq!(rig.emitted, [Output::Opened]);
 }
 
 #[test]
 fn a_volatile_update_is_numbered_but_neither_logged_nor_tagged() {
     let mut rig = Rig::seeded();
     rig.prepare(&moved(1));
-    assert!(rig.said(&Output::Prepared { number: 1 }), "at once");
+    assert!(rig.emitted(&Output::Prepared { number: 1 }), "at once");
     rig.tell(Input::Commit { number: 1 });
     assert_eq!((rig.facts.tag, rig.facts.applied), (FIRST, 1));
     assert!(!rig.step(), "nothing for the disk");
@@ -116,7 +119,7 @@ fn a_rotten_checkpoint_makes_the_node_unable_to_start() {
     let mut disk = Rig::seeded().disk;
     disk.files.get_mut(&FileName::Hive).unwrap()[30] ^= 1;
     let rig = Rig::boot(disk);
-    assert_eq!(rig.said, [Output::LocalFailed { readable: false }]);
+    assert_eq!(rig.emitted, [Output::LocalFailed { readable: false }]);
 }
 
 #[test]
@@ -125,7 +128,7 @@ fn a_disk_that_refuses_to_write_ends_the_service() {
     rig.disk.refuses = true;
     rig.prepare(&set(1, 7));
     rig.run();
-    assert!(rig.said(&Output::LocalFailed { readable: true }));
+    assert!(rig.emitted(&Output::LocalFailed { readable: true }));
     rig.tell(Input::Commit { number: 1 });
     assert_eq!(rig.value(), None);
 }
@@ -136,7 +139,7 @@ fn an_epoch_begins_once_it_is_on_the_disk() {
     rig.tell(Input::BeginEpoch { forced: None });
     assert_eq!(rig.facts.tag, FIRST);
     rig.run();
-    assert!(rig.said(&Output::Installed));
+    assert!(rig.emitted(&Output::Installed));
     let update = update(1, 2, set(1, 7).changes.to_vec());
     rig.carry_out(&update);
     assert_eq!(rig.facts.tag.to_string(), "2:2:2");
@@ -152,9 +155,9 @@ fn a_snapshot_replaces_the_replica_durably() {
     rig.tell(Input::Install {
         snapshot: snapshot_of(&source),
     });
-    assert!(!rig.said(&Output::Installed));
+    assert!(!rig.emitted(&Output::Installed));
     rig.run();
-    assert!(rig.said(&Output::Installed));
+    assert!(rig.emitted(&Output::Installed));
     let rig = rig.crash(0, 0);
     assert_eq!(rig.value(), Some(7));
     assert_eq!(rig.facts.prepared, Some(set(2, 8)));
@@ -165,7 +168,7 @@ fn a_snapshot_that_is_there_already_costs_no_disk_work() {
     let mut rig = Rig::seeded();
     let snapshot = snapshot_of(&Rig::seeded());
     rig.tell(Input::Install { snapshot });
-    assert!(rig.said(&Output::Installed));
+    assert!(rig.emitted(&Output::Installed));
     assert!(!rig.step());
 }
 
@@ -175,10 +178,10 @@ fn the_view_of_a_snapshot_that_is_there_already_is_remembered_by_one_record() {
     let mut snapshot = snapshot_of(&Rig::seeded());
     snapshot.synchronised = brought_to(5, &[1, 3]);
     rig.tell(Input::Install { snapshot });
-    assert!(!rig.said(&Output::Installed));
+    assert!(!rig.emitted(&Output::Installed));
     rig.step();
     rig.step();
-    assert!(rig.said(&Output::Installed));
+    assert!(rig.emitted(&Output::Installed));
     assert_eq!(rig.crash(0, 0).facts.synchronised, brought_to(5, &[1, 3]));
 }
 
@@ -203,7 +206,10 @@ fn only_the_newest_of_two_installations_is_answered() {
         rig.tell(Input::Install { snapshot });
     }
     rig.run();
-    let answers = rig.said.iter().filter(|said| **said == Output::Installed);
+    let answers = rig
+        .emitted
+        .iter()
+        .filter(|emitted| **emitted == Output::Installed);
     assert_eq!(answers.count(), 1);
 }
 
@@ -214,7 +220,7 @@ fn an_answer_of_an_old_view_is_not_given_for_the_same_number_in_a_new_one() {
     let snapshot = snapshot_of(&Rig::seeded());
     rig.tell(Input::Install { snapshot });
     rig.run();
-    assert!(!rig.said(&Output::Prepared { number: 1 }));
+    assert!(!rig.emitted(&Output::Prepared { number: 1 }));
 }
 
 #[test]
@@ -235,7 +241,7 @@ fn what_is_applied_already_is_not_taken_back_by_a_snapshot_that_only_agreed_to_i
     rig.tell(Input::Install { snapshot });
     rig.run();
     assert_eq!((rig.value(), rig.facts.applied), (Some(7), 1));
-    let replaced = rig.said.iter().find_map(|said| match said {
+    let replaced = rig.emitted.iter().find_map(|emitted| match emitted {
         Output::Replaced { objects } => Some(objects),
         _ => None,
     });
@@ -296,10 +302,10 @@ fn play(rig: &mut Rig, steps: &[Step]) {
             }
         };
         rig.prepare(&update);
-        if rig.said(&Output::Prepared { number: number + 1 }) || !rig.step() || !rig.step() {
+        if rig.emitted(&Output::Prepared { number: number + 1 }) || !rig.step() || !rig.step() {
             rig.run();
         }
-        if rig.said(&Output::Prepared { number: number + 1 }) {
+        if rig.emitted(&Output::Prepared { number: number + 1 }) {
             number += 1;
             rig.tell(Input::Commit { number });
             rig.run();
@@ -314,7 +320,7 @@ fn crashed(disk: DiskModel, steps: &[Step], kept: usize, rot: u8) -> bool {
     play(&mut rig, steps);
     let answered = rig.facts.prepared.clone().filter(|update| {
         update.is_persistent()
-            && rig.said(&Output::Prepared {
+            && rig.emitted(&Output::Prepared {
                 number: update.key.number,
             })
     });
@@ -353,6 +359,6 @@ fn a_resource_state_passes_through_untouched() {
     let update = update(1, 1, vec![Change::State(change)]);
     let mut rig = Rig::seeded();
     rig.carry_out(&update);
-    assert!(rig.said(&Output::Applied { update }));
+    assert!(rig.emitted(&Output::Applied { update }));
     assert_eq!(rig.facts.hive.value("Key", "Value"), None::<&Value>);
 }

@@ -35,9 +35,12 @@ fn a_blank_witness_gets_a_copy() {
     let mut rig = Rig::seeded();
     rig.hold_witness(WitnessDisk::default());
     rig.step_witness();
-    assert!(!rig.said(&replica(tag_after(0), false)), "not looked yet");
+    assert!(
+        !rig.emitted(&replica(tag_after(0), false)),
+        "not looked yet"
+    );
     rig.run_all();
-    assert!(rig.said(&replica(tag_after(0), false)));
+    assert!(rig.emitted(&replica(tag_after(0), false)));
     assert!(!rig.witness.pages.is_empty());
 }
 
@@ -46,7 +49,7 @@ fn a_newer_copy_replaces_the_local_replica_durably() {
     let mut rig = Rig::seeded();
     rig.hold_witness(written(3));
     rig.run_all();
-    assert!(rig.said(&replica(tag_after(3), true)));
+    assert!(rig.emitted(&replica(tag_after(3), true)));
     assert_eq!(rig.crash(0, 0).value(), Some(3));
 }
 
@@ -59,7 +62,7 @@ fn a_newer_copy_without_this_node_is_left_to_those_that_may_have_added_it_again(
     let newer = written(3);
     rig.hold_witness(newer.clone());
     rig.run_all();
-    assert!(rig.said(&Output::WitnessBeyond));
+    assert!(rig.emitted(&Output::WitnessBeyond));
     assert_eq!((rig.value(), rig.witness.pages), (None, newer.pages));
 }
 
@@ -81,7 +84,7 @@ fn an_older_copy_is_overwritten() {
     rig.carry_out(&set(1, 9));
     rig.hold_witness(written(0));
     rig.run_all();
-    assert!(rig.said(&replica(tag_after(1), false)));
+    assert!(rig.emitted(&replica(tag_after(1), false)));
     let mut other = Rig::seeded();
     other.hold_witness(rig.witness);
     other.run_all();
@@ -93,7 +96,7 @@ fn an_equal_copy_is_left_alone() {
     let mut rig = Rig::seeded();
     rig.hold_witness(written(0));
     rig.run_all();
-    assert!(rig.said(&replica(tag_after(0), false)));
+    assert!(rig.emitted(&replica(tag_after(0), false)));
     let before = written(0);
     assert_eq!(rig.witness.pages, before.pages);
 }
@@ -105,10 +108,13 @@ fn agreement_waits_for_the_witness_copy() {
     rig.run_all();
     rig.prepare(&set(1, 7));
     rig.run();
-    assert!(!rig.said(&Output::Prepared { number: 1 }), "the log has it");
+    assert!(
+        !rig.emitted(&Output::Prepared { number: 1 }),
+        "the log has it"
+    );
     rig.run_all();
     assert!(
-        rig.said(&Output::Prepared { number: 1 }),
+        rig.emitted(&Output::Prepared { number: 1 }),
         "and so has the copy"
     );
 }
@@ -135,10 +141,10 @@ fn an_active_member_commits_what_the_copy_has_committed() {
     rig.hold_witness(written(1));
     rig.run_all();
     assert!(
-        rig.said(&Output::Applied { update: set(1, 1) }),
+        rig.emitted(&Output::Applied { update: set(1, 1) }),
         "volatile parts included"
     );
-    assert!(rig.said(&replica(tag_after(1), true)));
+    assert!(rig.emitted(&replica(tag_after(1), true)));
 }
 
 #[test]
@@ -169,7 +175,7 @@ fn a_member_of_a_synchronised_view_overwrites_an_agreement_that_the_view_dropped
     rig.hold_witness(holder.witness);
     rig.run_all();
     assert_eq!(rig.facts.prepared, None);
-    assert!(rig.said(&replica(tag_after(0), false)));
+    assert!(rig.emitted(&replica(tag_after(0), false)));
 }
 
 #[test]
@@ -184,7 +190,10 @@ fn an_active_member_that_was_left_behind_leaves_the_copy_alone_and_rejoins() {
     activate(&mut rig.facts);
     rig.hold_witness(holder.witness.clone());
     rig.run_all();
-    assert!(rig.said(&Output::LeftBehind), "although its tag is as new");
+    assert!(
+        rig.emitted(&Output::LeftBehind),
+        "although its tag is as new"
+    );
     assert_eq!(rig.witness.pages, holder.witness.pages);
 }
 
@@ -212,9 +221,9 @@ fn a_snapshot_is_there_once_the_witness_tells_of_its_view() {
     snapshot.synchronised = brought_to(7, &[1]);
     rig.tell(Input::Install { snapshot });
     rig.run();
-    assert!(!rig.said(&Output::Installed));
+    assert!(!rig.emitted(&Output::Installed));
     rig.run_all();
-    assert!(rig.said(&Output::Installed));
+    assert!(rig.emitted(&Output::Installed));
 }
 
 #[test]
@@ -246,9 +255,9 @@ fn a_refused_write_fails_the_witness_and_not_the_node() {
     rig.witness.refuses = true;
     rig.prepare(&set(1, 7));
     rig.run_all();
-    assert!(rig.said(&Output::WitnessFailed));
+    assert!(rig.emitted(&Output::WitnessFailed));
     assert!(
-        !rig.said(&Output::Prepared { number: 1 }),
+        !rig.emitted(&Output::Prepared { number: 1 }),
         "quorum has to look first"
     );
     rig.expire();
@@ -269,10 +278,13 @@ fn a_node_that_lost_the_witness_and_quorum_with_it_agrees_to_nothing() {
     rig.run_all();
     rig.expire();
     rig.expire();
-    assert!(!rig.said(&Output::Prepared { number: 1 }));
+    assert!(!rig.emitted(&Output::Prepared { number: 1 }));
     rig.facts.quorum = QuorumState::Held;
     rig.expire();
-    assert!(rig.said(&Output::Prepared { number: 1 }), "quorum is back");
+    assert!(
+        rig.emitted(&Output::Prepared { number: 1 }),
+        "quorum is back"
+    );
     assert_eq!(rig.database.deadline(), None);
 }
 
@@ -282,12 +294,12 @@ fn a_volatile_update_needs_no_copy_but_quorum() {
     rig.hold_witness(WitnessDisk::default());
     rig.run_all();
     rig.prepare(&moved(1));
-    assert!(rig.said(&Output::Prepared { number: 1 }));
+    assert!(rig.emitted(&Output::Prepared { number: 1 }));
     rig.tell(Input::WitnessReleased);
     rig.facts.quorum = QuorumState::Arbitrating;
     rig.prepare(&moved(2));
     rig.expire();
-    assert!(!rig.said(&Output::Prepared { number: 2 }));
+    assert!(!rig.emitted(&Output::Prepared { number: 2 }));
 }
 
 #[test]
@@ -299,7 +311,7 @@ fn a_refused_read_fails_the_witness() {
         ..written(3)
     });
     rig.run_all();
-    assert!(rig.said(&Output::WitnessFailed));
+    assert!(rig.emitted(&Output::WitnessFailed));
     assert_eq!(rig.facts.tag, tag_after(0));
 }
 
@@ -315,7 +327,7 @@ fn a_report_of_before_a_release_is_not_taken_for_a_new_one() {
     let disk = base::DiskId(0);
     rig.tell(Input::WitnessReport { disk, report });
     rig.run_all();
-    assert!(rig.said(&replica(tag_after(3), true)));
+    assert!(rig.emitted(&replica(tag_after(3), true)));
 }
 
 #[test]
@@ -341,7 +353,7 @@ fn a_start_without_quorum_logging_leaves_the_copy_alone() {
     let copy = written(3);
     rig.hold_witness(copy.clone());
     rig.run_all();
-    assert!(rig.said(&replica(tag_after(0), false)));
+    assert!(rig.emitted(&replica(tag_after(0), false)));
     rig.carry_out(&set(1, 9));
     rig.run_all();
     assert_eq!(rig.witness.pages, copy.pages);
@@ -353,7 +365,7 @@ fn a_start_that_resets_the_log_writes_over_a_newer_copy() {
     rig.facts.start = StartMode::ResetQuorumLog;
     rig.hold_witness(written(3));
     rig.run_all();
-    assert!(rig.said(&replica(tag_after(0), false)));
+    assert!(rig.emitted(&replica(tag_after(0), false)));
     let mut other = Rig::seeded();
     other.carry_out(&set(1, 9));
     other.hold_witness(rig.witness);

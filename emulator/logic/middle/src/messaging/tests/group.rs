@@ -75,7 +75,7 @@ impl Group {
             self.step(true);
         }
         self.end_view()?;
-        self.judge()
+        self.check()
     }
 
     fn live(&self) -> NodeSet {
@@ -182,7 +182,7 @@ impl Group {
         }
     }
 
-    fn judge(&self) -> Result<(), String> {
+    fn check(&self) -> Result<(), String> {
         let live = self.live();
         let closed = |who: NodeId| self.members[&who].closed.clone();
         let first = live.first().and_then(closed);
@@ -198,7 +198,7 @@ impl Group {
                 "{other:?} delivered other multicasts than the others"
             ));
         }
-        live.iter().try_for_each(|who| self.judge_order(who))
+        live.iter().try_for_each(|who| self.check_order(who))
     }
 
     /// Multicasts that a member delivered, in its order.
@@ -208,7 +208,7 @@ impl Group {
         payloads.filter(|payload| self.sent.contains_key(payload))
     }
 
-    fn judge_order(&self, who: NodeId) -> Result<(), String> {
+    fn check_order(&self, who: NodeId) -> Result<(), String> {
         let mut delivered = BTreeSet::new();
         for payload in self.multicasts_at(who) {
             let sent = &self.sent[&payload];

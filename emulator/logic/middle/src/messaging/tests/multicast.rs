@@ -138,12 +138,12 @@ proptest! {
 
 proptest! {
     #[test]
-    fn whatever_a_member_says_the_manager_keeps_its_bounds(words: Vec<(u8, Vec<u8>)>) {
+    fn whatever_a_member_says_the_manager_keeps_its_bounds(messages: Vec<(u8, Vec<u8>)>) {
         use wire::Sample;
         let mut a = Member::new(1, 1);
         let own = a.facts.view.as_ref().map(|view| view.id).expect("a view");
         let next = super::view(2, nodes(&[1, 2, 3])).id;
-        for (from, entropy) in words {
+        for (from, entropy) in messages {
             let mut segment = Segment::<u32>::from_entropy(&entropy);
             match &mut segment {
                 Segment::Data { view, .. }

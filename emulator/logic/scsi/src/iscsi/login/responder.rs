@@ -44,7 +44,7 @@ pub struct LoggedIn {
 /// How far a login has come.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum LoginProgress {
-    /// The initiator has the word.
+    /// It is the initiator's turn.
     Continues,
     /// It is done.
     Done(LoggedIn),

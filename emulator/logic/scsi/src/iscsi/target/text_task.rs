@@ -112,7 +112,7 @@ impl TargetSession {
 
     /// After login only how much one takes, and what one is called, may be declared anew.
     fn answer(&self, agreed: &mut Parameters, pairs: &[(&str, &str)]) -> Vec<u8> {
-        let mut said = Vec::new();
+        let mut sent = Vec::new();
         for (key, value) in pairs {
             let mut changed = *agreed;
             let answer = match self.parameters.respond(&mut changed, key, value) {
@@ -124,9 +124,9 @@ impl TargetSession {
                 Ok(Answer::NotUnderstood) if !belongs_elsewhere(key) => "NotUnderstood",
                 _ => "Reject",
             };
-            text::push(&mut said, key, answer);
+            text::push(&mut sent, key, answer);
         }
-        said
+        sent
     }
 
     /// Answers the text request that has come, in as many PDUs as the initiator's buffer asks for.

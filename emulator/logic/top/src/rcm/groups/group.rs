@@ -46,7 +46,7 @@ base::timers! {
 pub(crate) struct Leaving {
     /// Where it goes; `None`: nowhere, it only goes offline because the service stops.
     pub to: Option<NodeId>,
-    /// Why.
+    /// Why it leaves, as the event log reports it.
     pub cause: StateChangeCause,
     /// By which rules.
     pub rules: MoveRules,

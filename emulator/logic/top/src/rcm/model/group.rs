@@ -1,6 +1,7 @@
 //! Settings of a group, under `Groups\<id>` (reference section 3; value names section 7).
 //!
-//! `Contains`, `PreferredOwners` and `StartAfter` are our names: the product's layout is unsourced.
+//! `Contains`, `PreferredOwners` and `StartAfter` are our names: Windows Server's layout is
+//! unsourced.
 
 use std::time::Duration;
 
@@ -116,12 +117,12 @@ pub struct GroupSettings {
     pub priority: Priority,
     /// FailoverThreshold; `None` (0xFFFFFFFF) means the number of nodes less one.
     pub failover_threshold: Option<u32>,
-    /// FailoverPeriod. Stored in hours as in the product, or in milliseconds (REG_QWORD) where a
+    /// FailoverPeriod. Stored in hours as in Windows Server, or in milliseconds (REG_QWORD) where a
     /// lab shortens it below whole hours.
     pub failover_period: Duration,
     /// AutoFailbackType and its window.
     pub failback: Failback,
-    /// PersistentState: brought online when the cluster starts. (The product's own default is
+    /// PersistentState: brought online when the cluster starts. (Windows Server's own default is
     /// false; an administrator's Online sets it.)
     pub persistent_state: bool,
     /// ColdStartSetting.

@@ -13,7 +13,7 @@ use crate::restype::{Hosted, ResourceKind, ResourceParameters, Runner, SharePlac
 
 /// MaxUsers without a limit.
 const UNLIMITED: u32 = u32::MAX;
-/// Whether a disk carries a cluster shared volume; where the product keeps that is unsourced.
+/// Whether a disk carries a cluster shared volume; where Windows Server keeps that is unsourced.
 const SHARED: &str = "IsClusterSharedVolume";
 
 /// Reads the properties below a resource's key; what is missing has its default.

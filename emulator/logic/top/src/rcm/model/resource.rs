@@ -1,7 +1,7 @@
 //! Settings of a resource, under `Resources\<id>` (reference section 1.1; value names section 7).
 //!
 //! `DependencyExpression`, `PossibleOwners`, `Group`, `RegistryCheckpoints` and `CryptoCheckpoints`
-//! are our names: the product's layout below the key is unsourced.
+//! are our names: Windows Server's layout below the key is unsourced.
 
 use std::time::Duration;
 

@@ -42,7 +42,7 @@ impl fmt::Display for DependencyError {
 impl std::error::Error for DependencyError {}
 
 impl Dependencies {
-    /// Reads the product's grammar, `[1] and ([2] or [3])`; empty text is no dependency.
+    /// Reads Windows Server's grammar, `[1] and ([2] or [3])`; empty text is no dependency.
     ///
     /// # Errors
     /// [`DependencyError::Syntax`] names what was expected.

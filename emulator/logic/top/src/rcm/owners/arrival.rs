@@ -36,7 +36,7 @@ impl Arrival {
 }
 
 impl Rcm {
-    pub(crate) fn judge_ruled_move(
+    pub(crate) fn validate_ruled_move(
         &mut self,
         turn: &mut Turn<'_, '_>,
         group: GroupId,
@@ -51,7 +51,7 @@ impl Rcm {
         if !rules.ignores_lock {
             self.refuse_locked(group)?;
         }
-        self.judge_target(turn, group, to)
+        self.validate_target(turn, group, to)
     }
 
     /// A group has just begun to leave: the rules of its move.

@@ -133,7 +133,7 @@ impl Rcm {
         let groups: Vec<GroupId> = self.groups.keys().copied().collect();
         for group in groups {
             match target {
-                Some(_) if self.judge_target(turn, group, target).is_err() => {
+                Some(_) if self.validate_target(turn, group, target).is_err() => {
                     self.drain_failed(turn, group);
                 }
                 Some(to) if to == turn.me() => {}

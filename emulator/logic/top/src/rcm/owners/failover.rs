@@ -18,7 +18,7 @@ use crate::rcm::turn::Turn;
 const RESTART_DELAY_MIN: Duration = Duration::from_millis(1);
 
 impl Rcm {
-    /// Judges a failure that has just happened.
+    /// Assesss a failure that has just happened.
     pub(crate) fn apply_policy(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
         let now = turn.now();
         let Some(record) = self.resources.get_mut(&id) else {
@@ -45,7 +45,7 @@ impl Rcm {
         else {
             return;
         };
-        match policy::judge(settings, &mut record.failures, now) {
+        match policy::on_failure(settings, &mut record.failures, now) {
             Verdict::Stay => Self::tell_incomplete(turn, group),
             Verdict::Restart { attempt, delay } => {
                 record.set(Timer::Restart, now + delay.max(RESTART_DELAY_MIN));

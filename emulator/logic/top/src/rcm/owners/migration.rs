@@ -37,7 +37,7 @@ pub(crate) struct Migrating {
 }
 
 impl Rcm {
-    pub(crate) fn judge_migration(
+    pub(crate) fn validate_migration(
         &mut self,
         turn: &mut Turn<'_, '_>,
         group: GroupId,
@@ -61,7 +61,7 @@ impl Rcm {
             return Err(Refusal(code::INVALID_STATE, reason));
         }
         self.stays_put(group)?;
-        self.judge_move(turn, group, to)
+        self.validate_move(turn, group, to)
     }
 
     /// An administrator's migration; the answer follows.
@@ -169,7 +169,7 @@ impl Rcm {
         let runs = self
             .running_machine(id)
             .is_some_and(|(id, _)| id == it.machine);
-        if it.is_asked || !runs || self.judge_control(it.machine, &[]).is_err() {
+        if it.is_asked || !runs || self.validate_control(it.machine, &[]).is_err() {
             return self.end_migration(turn, id, Err(code::RESOURCE_FAILED));
         }
         if !self.open || !self.can_host(turn, id, it.to) {

@@ -37,7 +37,7 @@ impl Reason {
 /// What is known of a group and the cluster at the moment of the choice.
 #[derive(Clone, Debug)]
 pub(crate) struct Question<'a> {
-    /// Why.
+    /// Why an owner is needed.
     pub reason: Reason,
     /// Preferred owners, best first.
     pub preferred: &'a [NodeId],

@@ -37,7 +37,7 @@ pub(crate) struct Lacking {
     pub resource: ResourceId,
     /// The group that makes room; without one it waits until there is some.
     pub from: Option<GroupId>,
-    /// Since when.
+    /// When the group first lacked them.
     pub since: Timestamp,
     /// All members know that there was no room here.
     pub told: bool,

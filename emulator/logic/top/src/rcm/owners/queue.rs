@@ -20,8 +20,8 @@ use crate::rcm::requests::commands::Refusal;
 use crate::rcm::turn::Turn;
 
 impl Rcm {
-    /// A move that may wait is refused only for what time does not mend.
-    pub(crate) fn judge_queued_move(
+    /// A move that may wait is refused only for what time does not repair.
+    pub(crate) fn validate_queued_move(
         &mut self,
         turn: &mut Turn<'_, '_>,
         group: GroupId,
@@ -36,7 +36,7 @@ impl Rcm {
         let configured = to.is_none_or(|to| settings.nodes.contains_key(&to));
         let all = settings.nodes.keys().copied().collect();
         let possible = self.model.possible_owners(group, all);
-        let refused = match self.judge_move(turn, group, to) {
+        let refused = match self.validate_move(turn, group, to) {
             Ok(changes) => return Ok(changes),
             Err(refused) => refused,
         };

@@ -1,7 +1,7 @@
 //! Control codes of the cluster as a whole, which any member answers from what it knows.
 //!
 //! Facts: reference sections 4.3 (CHECK_VOTER_DOWN, CHECK_VOTER_EVICT) and 6.2 (the lock's owner
-//! can be asked for). Numbers and layouts are those of the product's documentation: a voter is
+//! can be asked for). Numbers and layouts are those of Windows Server's documentation: a voter is
 //! named by the id of its node or, for the witness, of its resource, as UTF-16 with a final zero.
 
 use base::{Feature, NodeId, ResourceState};

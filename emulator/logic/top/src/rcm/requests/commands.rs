@@ -1,7 +1,8 @@
-//! Administrators' commands: sent to the node that can carry them out, judged there, answered once.
+//! Administrators' commands: sent to the node that can carry them out, validated there, answered
+//! once.
 //!
 //! A command that changes the cluster database takes effect when the change is committed, so that a
-//! definite refusal means no effect and an answer means effect. Numbers are the product's (see
+//! definite refusal means no effect and an answer means effect. Numbers are Windows Server's (see
 //! `api::code`).
 
 use base::{GroupId, NodeId, NodeSet, NodeStanding, RequestId, ResourceId};
@@ -225,7 +226,7 @@ impl Rcm {
         Ok(node)
     }
 
-    /// Judges a command and begins what it asks for.
+    /// Validates a command and begins what it asks for.
     pub(crate) fn carry_out(
         &mut self,
         turn: &mut Turn<'_, '_>,
@@ -235,11 +236,11 @@ impl Rcm {
         let Some(command) = self.hold_addition(turn, origin, command) else {
             return;
         };
-        let judged = match command.needs_lock() {
+        let validated = match command.needs_lock() {
             true => Ok(Vec::new()),
-            false => self.judge(turn, &command),
+            false => self.validate(turn, &command),
         };
-        match judged {
+        match validated {
             Err(refusal) => self.refuse(turn, origin, refusal),
             Ok(changes) if changes.is_empty() && !command.needs_lock() => {
                 self.carry_out_here(turn, origin, command);
@@ -250,14 +251,14 @@ impl Rcm {
             }
             Ok(_) if command.needs_lock() => {
                 self.report
-                    .push(Vec::new(), Then::Judge { origin, command });
+                    .push(Vec::new(), Then::Validate { origin, command });
             }
             Ok(changes) => self.report.push(changes, Then::Act { origin, command }),
         }
     }
 
     /// What a command changes, if this node is the one that it is for.
-    pub(crate) fn judge(
+    pub(crate) fn validate(
         &mut self,
         turn: &mut Turn<'_, '_>,
         command: &AdminCommand,

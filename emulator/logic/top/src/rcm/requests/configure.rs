@@ -20,7 +20,7 @@ use crate::restype::ResourceParameters;
 
 impl Rcm {
     /// A node is configured; it joins when its service starts.
-    pub(crate) fn judge_add(
+    pub(crate) fn validate_add(
         &self,
         turn: &Turn<'_, '_>,
         node: NodeId,
@@ -47,7 +47,7 @@ impl Rcm {
 
     /// Another witness, or another weight of the one there is. What the view must not lose by it
     /// is its quorum: the new witness votes once it is online.
-    pub(crate) fn judge_quorum(
+    pub(crate) fn validate_quorum(
         &self,
         turn: &Turn<'_, '_>,
         (witness, endpoint): (Witness, u8),
@@ -86,7 +86,7 @@ impl Rcm {
         let after = Settings::read(&draft.hive);
         let held = same && turn.middle().holds_witness();
         let tally = Configuration::of(&after).tally(members(turn), held);
-        // An administrator's word holds whatever the votes are.
+        // A ForceQuorum start holds whatever the votes are.
         if !tally.has_quorum() && !facts.settings.fix_quorum {
             let reason = if after.generation.has(Feature::MscsStartOptions) {
                 "start the cluster service without its quorum disk first (`/fixquorum`)".to_owned()

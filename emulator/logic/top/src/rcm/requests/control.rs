@@ -2,8 +2,8 @@
 //!
 //! Facts: reference sections 1.3 (characteristics, classes), 1.4 (ERROR_INVALID_FUNCTION asks for
 //! default handling) and 1.5 (a control code that does not return is a deadlock as well). Numbers
-//! are those of the product's metadata (source RS). Numbers in answers are little-endian DWORDs and
-//! texts UTF-16 with a final zero, as in the product; property lists are not built.
+//! are those of Windows Server's metadata (source RS). Numbers in answers are little-endian DWORDs
+//! and texts UTF-16 with a final zero, as in Windows Server; property lists are not built.
 
 use base::migration::PREPARE_MOVE;
 use base::{CallId, NodeId, ResourceId};
@@ -52,8 +52,8 @@ impl Control {
 }
 
 impl Rcm {
-    /// Judges a control code before it is taken on.
-    pub(crate) fn judge_control(&self, id: ResourceId, input: &[u8]) -> Result<(), Refusal> {
+    /// Validates a control code before it is taken on.
+    pub(crate) fn validate_control(&self, id: ResourceId, input: &[u8]) -> Result<(), Refusal> {
         if input.len() > CONTROL_BYTES_MAX {
             let reason = format!("a control code takes at most {CONTROL_BYTES_MAX} bytes");
             return Err(Refusal(code::INVALID_PARAMETER, reason));

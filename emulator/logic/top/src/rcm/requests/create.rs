@@ -1,8 +1,8 @@
 //! Making groups and resources while the cluster runs.
 //!
-//! Facts: MS-CMRP (results of ApiCreateGroup and ApiCreateResource);
-//! reference sections 1.1 and 3 (PersistentState: false until somebody brings it online) and 3.2
-//! (dependencies). Judged with the cluster's lock in hand, so numbers and names are taken once.
+//! Facts: MS-CMRP (results of ApiCreateGroup and ApiCreateResource); reference sections 1.1 and 3
+//! (PersistentState: false until somebody brings it online) and 3.2 (dependencies). Validated with
+//! the cluster's lock in hand, so numbers and names are taken once.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,6 @@ use base::{GroupId, NodeId, NodeSet, ResourceId};
 use middle::database::{Change, Hive, Value};
 
 use super::commands::Refusal;
-use super::disks::disk_in;
 use super::draft::Draft;
 use crate::api::{AVAILABLE_STORAGE, Object, code};
 use crate::rcm::Rcm;
@@ -25,7 +24,7 @@ const LAST_NUMBER: &str = "LastNumber";
 
 impl Rcm {
     /// A group that is offline, at this node if it may be there.
-    pub(crate) fn judge_new_group(
+    pub(crate) fn validate_new_group(
         &self,
         turn: &Turn<'_, '_>,
         settings: &GroupSettings,
@@ -61,7 +60,7 @@ impl Rcm {
     }
 
     /// A resource that is offline, in a group of this node.
-    pub(crate) fn judge_new_resource(
+    pub(crate) fn validate_new_resource(
         &self,
         turn: &Turn<'_, '_>,
         settings: &ResourceSettings,
@@ -116,7 +115,9 @@ impl Rcm {
             let reason = "a witness is made by a change of the quorum model".to_owned();
             return Err(Refusal(code::INVALID_REQUEST, reason));
         }
-        disk_in(parameters).map_or(Ok(()), |disk| self.claim_disk(turn, draft, disk))
+        parameters
+            .disk()
+            .map_or(Ok(()), |disk| self.claim_disk(turn, draft, disk))
     }
 
     /// The changes that lead to this cluster database, if its groups and resources make sense.

@@ -1,8 +1,8 @@
 //! Deleting groups and resources while the cluster runs, and putting resources into another group.
 //!
-//! Facts: MS-CMRP (results of ApiDeleteGroup, ApiDeleteResource, ApiChangeResourceGroup);
-//! reference section 3 (what the core group is for). Judged at the owner, who
-//! knows what runs, with the cluster's lock in hand.
+//! Facts: MS-CMRP (results of ApiDeleteGroup, ApiDeleteResource, ApiChangeResourceGroup); reference
+//! section 3 (what the core group is for). Validated at the owner, who knows what runs, with the
+//! cluster's lock in hand.
 
 use std::collections::BTreeSet;
 
@@ -19,7 +19,7 @@ use crate::restype::ResourceKind;
 
 impl Rcm {
     /// The group goes with all that names it; its disks stay in the cluster.
-    pub(crate) fn judge_deleted_group(
+    pub(crate) fn validate_deleted_group(
         &self,
         turn: &Turn<'_, '_>,
         group: GroupId,
@@ -46,7 +46,7 @@ impl Rcm {
     }
 
     /// The resource goes; nothing may lean on it.
-    pub(crate) fn judge_deleted_resource(
+    pub(crate) fn validate_deleted_resource(
         &self,
         turn: &Turn<'_, '_>,
         resource: ResourceId,
@@ -72,7 +72,7 @@ impl Rcm {
     }
 
     /// The resource goes into another group, with all that it leans on and that leans on it.
-    pub(crate) fn judge_other_group(
+    pub(crate) fn validate_other_group(
         &self,
         turn: &Turn<'_, '_>,
         resource: ResourceId,

@@ -3,7 +3,8 @@
 //! Facts: reference section 3.2 (SetClusterResourceDependencyExpression): an item is one name or id
 //! in brackets or a list in parentheses, setting an expression replaces all dependencies, an empty
 //! one clears them; all are of the same group. The database has ids, so names are looked up on the
-//! way in and out. What the model forbids (circles, missing providers) is judged with the change.
+//! way in and out. What the model forbids (circles, missing providers) is validated with the
+//! change.
 
 use base::{ResourceId, ResourceState};
 use middle::database::{Change, Value};
@@ -14,8 +15,8 @@ use crate::rcm::model::ResourceSettings;
 use crate::rcm::turn::Turn;
 use crate::rcm::{Dependencies, Rcm};
 
-/// The property under which the expression is set and read; our name, as the product has calls of
-/// its own for it.
+/// The property under which the expression is set and read; our name, as Windows Server has calls
+/// of its own for it.
 pub(crate) const EXPRESSION: &str = "DependencyExpression";
 
 impl Rcm {
@@ -44,7 +45,7 @@ impl Rcm {
     }
 
     /// One dependency more, or one less. A provider that stands among alternatives leaves them.
-    pub(crate) fn judge_dependency(
+    pub(crate) fn validate_dependency(
         &self,
         turn: &Turn<'_, '_>,
         resource: ResourceId,

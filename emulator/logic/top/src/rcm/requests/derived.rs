@@ -1,7 +1,7 @@
 //! Properties that nobody sets: worked out from what there is when somebody asks.
 //!
 //! Facts: reference sections 1.1 (StatusInformation of a resource), 3 (GroupType) and 4.1
-//! (QuorumType, QuorumTypeValue). Numbers are those of the product's metadata (source RS).
+//! (QuorumType, QuorumTypeValue). Numbers are those of Windows Server's metadata (source RS).
 
 use base::{Feature, GroupId, QuorumModel, ResourceId};
 use middle::database::Value;

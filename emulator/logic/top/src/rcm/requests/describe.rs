@@ -13,7 +13,7 @@ use crate::rcm::model::CORE_GROUP;
 use crate::rcm::turn::Turn;
 use crate::restype::ResourceParameters;
 
-/// The disk's own number, which the product has among the private properties.
+/// The disk's own number, which Windows Server has among the private properties.
 const SIGNATURES: [&str; 2] = ["DiskSignature", "Signature"];
 
 impl Rcm {

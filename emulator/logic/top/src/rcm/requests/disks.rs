@@ -68,7 +68,7 @@ impl Rcm {
         resource: ResourceId,
     ) -> Result<Vec<Change>, Refusal> {
         if let Some(group) = self.available_storage_id() {
-            return self.judge_other_group(turn, resource, group);
+            return self.validate_other_group(turn, resource, group);
         }
         let mut draft = Draft::new(turn);
         let group = self.available_storage(turn, &mut draft, turn.me())?;
@@ -230,7 +230,7 @@ impl Rcm {
     }
 
     fn disk_of(&self, id: ResourceId) -> Option<DiskId> {
-        disk_in(&self.model.resources.get(&id)?.parameters)
+        self.model.resources.get(&id)?.parameters.disk()
     }
 
     /// A disk without dependents or providers, in a group that is not moving.
@@ -247,13 +247,5 @@ impl Rcm {
             return Err(Refusal(code::DEPENDENT_RESOURCE_EXISTS, reason));
         }
         Ok(settings)
-    }
-}
-
-/// The disk of a Physical Disk resource.
-pub(crate) fn disk_in(parameters: &ResourceParameters) -> Option<DiskId> {
-    match parameters {
-        ResourceParameters::PhysicalDisk { disk, .. } => Some(*disk),
-        _ => None,
     }
 }

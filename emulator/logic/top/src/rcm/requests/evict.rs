@@ -33,7 +33,7 @@ impl Rcm {
                 let origin = Origin::Internal;
                 let command = AdminCommand::EvictNode { node };
                 self.report
-                    .push(Vec::new(), Then::Judge { origin, command });
+                    .push(Vec::new(), Then::Validate { origin, command });
             } else if heir.is_none() && members(turn).first() == Some(me) {
                 // Quorum gives the vote back, as it does to any node that joins.
                 let (key, name) = (NodeSettings::key(node), EVICTING.to_owned());
@@ -61,7 +61,7 @@ impl Rcm {
 
     /// Everything that names the node goes: its key, its place among owners, its pause. Its vote is
     /// with the members that stay, and is so before where the node could go on without them.
-    pub(crate) fn judge_evict(
+    pub(crate) fn validate_evict(
         &self,
         turn: &Turn<'_, '_>,
         node: NodeId,
@@ -154,9 +154,9 @@ fn votes_before_eviction(
     witness_serves: bool,
 ) -> Option<Vec<Change>> {
     let facts = turn.middle();
-    let life = facts.view.as_ref()?.reports.get(&node)?.incarnation;
+    let incarnation = facts.view.as_ref()?.reports.get(&node)?.incarnation;
     let alone = facts.configuration().tally(NodeSet::one(node), true);
-    let known = facts.objects.leaving.get(&node) == Some(&life);
+    let known = facts.objects.leaving.get(&node) == Some(&incarnation);
     if known || facts.settings.fix_quorum || !alone.has_quorum() {
         return None;
     }
@@ -172,7 +172,10 @@ fn votes_before_eviction(
     }
     let mut changes: Vec<Change> = facts.hive.changes_to(&hive).map(Change::Hive).collect();
     changes.extend(weights);
-    changes.push(Change::State(StateChange::NodeLeaving { node, life }));
+    changes.push(Change::State(StateChange::NodeLeaving {
+        node,
+        incarnation,
+    }));
     Some(changes)
 }
 

@@ -1,4 +1,4 @@
-//! What administrators and programs ask for: judged, agreed on, carried out, answered.
+//! What administrators and programs ask for: validated, agreed on, carried out, answered.
 
 pub(super) mod act;
 pub(super) mod additions;
@@ -16,7 +16,6 @@ pub(super) mod disks;
 pub(super) mod draft;
 pub(super) mod evict;
 pub(super) mod fault_domains;
-pub(super) mod judge;
 pub(super) mod outcomes;
 pub(super) mod possible;
 pub(super) mod private;
@@ -24,6 +23,7 @@ pub(super) mod properties;
 pub(super) mod replicas;
 pub(super) mod tasks;
 pub(super) mod types;
+pub(super) mod validate;
 pub(super) mod versions;
 
 use base::Feature;

@@ -16,7 +16,7 @@ use crate::rcm::turn::Turn;
 
 impl Rcm {
     /// One possible owner more, or one less. Without a list of its own every node may own it.
-    pub(crate) fn judge_possible_owner(
+    pub(crate) fn validate_possible_owner(
         &self,
         turn: &Turn<'_, '_>,
         resource: ResourceId,

@@ -40,7 +40,7 @@ impl Rcm {
     }
 
     /// A private property is set, forgotten or made.
-    pub(crate) fn judge_private(
+    pub(crate) fn validate_private(
         &self,
         turn: &Turn<'_, '_>,
         object: &Object,
@@ -53,7 +53,7 @@ impl Rcm {
         let documented = documented.find(|it| it.name.eq_ignore_ascii_case(name));
         match (documented, value) {
             (Some(property), Some(value)) => {
-                self.judge_known(turn, object, (property, private_key(object)), value)
+                self.validate_known(turn, object, (property, private_key(object)), value)
             }
             (Some(property), None) if !property.writable => {
                 let reason = format!("{} can only be read", property.name);
@@ -67,13 +67,13 @@ impl Rcm {
                 let (key, name) = (private_key(object), property.name.to_owned());
                 Ok(vec![Change::Hive(HiveChange::Unset { key, name })])
             }
-            (None, value) => judge_named(turn, object, (name, value), create),
+            (None, value) => validate_named(turn, object, (name, value), create),
         }
     }
 }
 
 /// A private property that is in no table: administrators make and delete it.
-fn judge_named(
+fn validate_named(
     turn: &Turn<'_, '_>,
     object: &Object,
     (name, value): (&str, Option<&Value>),

@@ -1,4 +1,4 @@
-//! Properties of objects: read, judged, set; and the list of all objects.
+//! Properties of objects: read, validated, set; and the list of all objects.
 //!
 //! Clauses: OM-1 to OM-6, TM-3 (network and interface requests), SEC-4 (the level can be
 //! changed). Facts: reference sections 1.3, 3, 4.2, 6.1 and 7.
@@ -172,7 +172,7 @@ impl Rcm {
         }
     }
 
-    pub(crate) fn judge_property(
+    pub(crate) fn validate_property(
         &self,
         turn: &Turn<'_, '_>,
         object: &Object,
@@ -180,7 +180,7 @@ impl Rcm {
         value: &Value,
     ) -> Result<Vec<Change>, Refusal> {
         let known = self.known_property(turn, object, name)?;
-        self.judge_known(turn, object, known, value)
+        self.validate_known(turn, object, known, value)
     }
 
     /// Why the cluster database would make no sense with a change, if so.
@@ -201,7 +201,7 @@ impl Rcm {
     }
 
     /// A value for a property that is known, with the key that it stands under.
-    pub(crate) fn judge_known(
+    pub(crate) fn validate_known(
         &self,
         turn: &Turn<'_, '_>,
         object: &Object,
@@ -407,7 +407,7 @@ fn of_interface(turn: &Turn<'_, '_>, node: NodeId, network: NetworkId, name: &st
 
 /// What else changes with a property of a network: a metric that somebody sets is no automatic one
 /// any more, and an automatic one follows the role. The cluster's last network cannot be taken from
-/// it (event 1569 is what the product has for that).
+/// it (event 1569 is what Windows Server has for that).
 fn entailed(
     turn: &Turn<'_, '_>,
     network: NetworkId,

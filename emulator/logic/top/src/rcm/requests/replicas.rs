@@ -18,7 +18,7 @@ use crate::rcm::turn::Turn;
 
 impl Rcm {
     /// The replica on this node is to become the primary.
-    pub(super) fn judge_replica_failover(
+    pub(super) fn validate_replica_failover(
         &self,
         turn: &Turn<'_, '_>,
         resource: ResourceId,
@@ -79,7 +79,7 @@ impl Rcm {
     }
 
     /// A replica is no longer suspended.
-    pub(super) fn judge_resumed_replica(
+    pub(super) fn validate_resumed_replica(
         &self,
         turn: &Turn<'_, '_>,
         resource: ResourceId,
@@ -91,7 +91,7 @@ impl Rcm {
     }
 
     /// Only the owner may write the record: a primary that was replaced must not go on alone.
-    pub(super) fn judge_replica_report(
+    pub(super) fn validate_replica_report(
         &self,
         turn: &Turn<'_, '_>,
         resource: ResourceId,

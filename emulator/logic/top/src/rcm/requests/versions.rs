@@ -5,7 +5,7 @@
 //! and Update-ClusterFunctionalLevel; reference section 9 (events 1548 and 1594). A cluster behaves
 //! like the release that its functional level names; only an administrator raises it, once every
 //! node runs the next one. Which node logs the events is unsourced. Who may join is the host
-//! manager's to judge.
+//! manager's to validate.
 
 use base::{Generation, NodeId, Notice, ServiceEvent};
 use middle::database::{Change, HiveChange, Update, Value};
@@ -24,7 +24,7 @@ const OF_CLUSTER: [&str; 2] = ["ClusterFunctionalLevel", "ClusterUpgradeVersion"
 
 impl Rcm {
     /// This node is a member: the cluster learns which release it runs, if that is news. Where
-    /// others run another one, it says so once in its life.
+    /// others run another one, it says so once in its incarnation.
     pub(crate) fn tell_version(&mut self, turn: &mut Turn<'_, '_>) {
         let (me, facts) = (turn.me(), turn.middle());
         let nodes = &facts.settings.nodes;
@@ -44,7 +44,7 @@ impl Rcm {
     }
 
     /// The functional level rises to the release that all nodes run, be they up or down.
-    pub(crate) fn judge_level(&self, turn: &Turn<'_, '_>) -> Result<Vec<Change>, Refusal> {
+    pub(crate) fn validate_level(&self, turn: &Turn<'_, '_>) -> Result<Vec<Change>, Refusal> {
         let settings = &turn.middle().settings;
         let level = settings.generation;
         let behind = settings.nodes.values().filter(|it| it.version <= level);

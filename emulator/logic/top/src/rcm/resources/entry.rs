@@ -1,7 +1,7 @@
 //! Calling entry points: one at a time per resource, Terminate excepted, whoever runs it.
 //!
-//! Facts: reference sections 1.1 (PendingTimeout bounds the gap between status reports and ends
-//! in Terminate), 1.2, 1.4 and 13 (a call that does not return is judged by DeadlockTimeout alone;
+//! Facts: reference sections 1.1 (PendingTimeout bounds the gap between status reports and ends in
+//! Terminate), 1.2, 1.4 and 13 (a call that does not return is assessed by DeadlockTimeout alone;
 //! PendingTimeout counts from its answer "pending"). A Physical Disk is brought online by
 //! arbitration and taken offline by giving its reservation back; a File Share Witness likewise by
 //! its lock.
@@ -318,7 +318,7 @@ impl Rcm {
         resource.call = None;
         resource.clear(Timer::Call);
         tell_return(turn, id, place, done.entry, result);
-        self.await_word(turn.now(), id);
+        self.await_status(turn.now(), id);
         match done.entry {
             EntryName::Open => self.opened_instance(turn, id, result),
             EntryName::Online | EntryName::Offline => self.progressed(turn, id, result),

@@ -34,7 +34,7 @@ pub(crate) enum HostState {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Host {
     pub state: HostState,
-    /// Instances that were made in this life of the process.
+    /// Instances that were made in this incarnation of the process.
     pub opened: BTreeSet<ResourceId>,
     /// Scripts of which it runs nothing any more, because a call of theirs has not returned.
     pub refused: BTreeSet<ResourceId>,
@@ -175,7 +175,7 @@ impl Rcm {
             Place::Host(host) => {
                 resource.isolated |= isolates;
                 self.kill_host(turn, host);
-                self.await_word(turn.now(), id);
+                self.await_status(turn.now(), id);
             }
             // There is no process to kill: the driver's answer is not waited for any longer.
             Place::Disk(_) | Place::Share if resource.terminating.is_some() => {

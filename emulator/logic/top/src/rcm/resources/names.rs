@@ -1,9 +1,9 @@
 //! What becomes of network names in the directory: into the event log, and into the cluster
 //! database, where the next owner finds the computer object and its password.
 //!
-//! Facts: reference sections 2.1 and 9. Deliberately not done here: deciding whether a
-//! failure keeps a name offline, which its host has done when it answers Online. A report that
-//! cannot be agreed on is lost; the next time the name comes online mends what follows from that.
+//! Facts: reference sections 2.1 and 9. Deliberately not done here: deciding whether a failure
+//! keeps a name offline, which its host has done when it answers Online. A report that cannot be
+//! agreed on is lost; the next time the name comes online repairs what follows from that.
 
 use base::{HostId, Notice, ResourceId};
 use middle::settings::NetworkRole;

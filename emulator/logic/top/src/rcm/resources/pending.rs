@@ -58,7 +58,7 @@ impl Rcm {
         let Some(resource) = self.resources.get_mut(&id) else {
             return;
         };
-        // What was begun and then overtaken by Terminate ends without a word.
+        // What was begun and then overtaken by Terminate ends silently.
         let overtaken = resource.terminate || resource.terminating.is_some();
         if resource.phase == Phase::Begin || overtaken {
             return;
@@ -123,7 +123,7 @@ impl Rcm {
     }
 
     /// Whatever is pending may be silent for so long from here on.
-    pub(crate) fn await_word(&mut self, now: Timestamp, id: ResourceId) {
+    pub(crate) fn await_status(&mut self, now: Timestamp, id: ResourceId) {
         let timeout = self.pending_timeout(id);
         if let Some(resource) = self.resources.get_mut(&id)
             && resource.state.is_pending()

@@ -69,8 +69,12 @@ pub(crate) enum Verdict {
     FailOver,
 }
 
-/// Counts a failure and judges it: the (threshold + 1)-th failure inside the window escalates.
-pub(crate) fn judge(settings: &ResourceSettings, window: &mut Window, now: Timestamp) -> Verdict {
+/// Counts a failure and assesss it: the (threshold + 1)-th failure inside the window escalates.
+pub(crate) fn on_failure(
+    settings: &ResourceSettings,
+    window: &mut Window,
+    now: Timestamp,
+) -> Verdict {
     if settings.restart_action == RestartAction::DontRestart {
         return Verdict::Stay;
     }
@@ -108,37 +112,40 @@ mod tests {
     #[test]
     fn the_failure_after_the_threshold_escalates() {
         let (settings, mut window) = (settings(Generation::V2022), Window::default());
-        let first = judge(&settings, &mut window, at(0));
+        let first = on_failure(&settings, &mut window, at(0));
         let delay = Duration::from_millis(500);
         assert_eq!(first, Verdict::Restart { attempt: 1, delay });
-        assert_eq!(judge(&settings, &mut window, at(1)), Verdict::FailOver);
+        assert_eq!(on_failure(&settings, &mut window, at(1)), Verdict::FailOver);
     }
 
     #[test]
     fn the_2003_ladder_has_three_restarts_without_delay() {
         let (settings, mut window) = (settings(Generation::V2003), Window::default());
         for attempt in 1..=3 {
-            let verdict = judge(&settings, &mut window, at(attempt.into()));
+            let verdict = on_failure(&settings, &mut window, at(attempt.into()));
             let delay = Duration::ZERO;
             assert_eq!(verdict, Verdict::Restart { attempt, delay });
         }
-        assert_eq!(judge(&settings, &mut window, at(4)), Verdict::FailOver);
+        assert_eq!(on_failure(&settings, &mut window, at(4)), Verdict::FailOver);
     }
 
     #[test]
     fn with_threshold_zero_the_first_failure_fails_over() {
         let mut settings = settings(Generation::V2022);
         settings.restart_threshold = 0;
-        let verdict = judge(&settings, &mut Window::default(), at(0));
+        let verdict = on_failure(&settings, &mut Window::default(), at(0));
         assert_eq!(verdict, Verdict::FailOver);
     }
 
     #[test]
     fn the_counter_restarts_after_the_window() {
         let (settings, mut window) = (settings(Generation::V2022), Window::default());
-        assert!(is_restart(judge(&settings, &mut window, at(0)), 1));
-        assert!(is_restart(judge(&settings, &mut window, at(901)), 1));
-        assert_eq!(judge(&settings, &mut window, at(1_801)), Verdict::FailOver);
+        assert!(is_restart(on_failure(&settings, &mut window, at(0)), 1));
+        assert!(is_restart(on_failure(&settings, &mut window, at(901)), 1));
+        assert_eq!(
+            on_failure(&settings, &mut window, at(1_801)),
+            Verdict::FailOver
+        );
     }
 
     #[test]
@@ -147,8 +154,8 @@ mod tests {
         settings.restart_threshold = 0;
         settings.restart_action = RestartAction::RestartNoNotify;
         let mut window = Window::default();
-        assert_eq!(judge(&settings, &mut window, at(0)), Verdict::GiveUp);
+        assert_eq!(on_failure(&settings, &mut window, at(0)), Verdict::GiveUp);
         settings.restart_action = RestartAction::DontRestart;
-        assert_eq!(judge(&settings, &mut window, at(0)), Verdict::Stay);
+        assert_eq!(on_failure(&settings, &mut window, at(0)), Verdict::Stay);
     }
 }

@@ -16,7 +16,6 @@ use crate::rcm::model::{Model, ResourceSettings};
 use crate::rcm::owners::owner::members;
 use crate::rcm::report::Then;
 use crate::rcm::requests::commands::{Origin, Refusal, answer};
-use crate::rcm::requests::disks::disk_in;
 use crate::rcm::turn::Turn;
 use crate::rcm::{Output, Rcm};
 
@@ -81,7 +80,7 @@ impl Rcm {
 
     /// Tells the partition manager which disks belong to the cluster, if that has changed.
     pub(crate) fn tell_disks(&mut self, turn: &mut Turn<'_, '_>) {
-        let disk = |settings: &ResourceSettings| disk_in(&settings.parameters);
+        let disk = |settings: &ResourceSettings| settings.parameters.disk();
         let disks: BTreeSet<DiskId> = self.model.resources.values().filter_map(disk).collect();
         if disks != self.volumes.known {
             self.volumes.known.clone_from(&disks);
@@ -94,8 +93,8 @@ impl Rcm {
         let settings = self.model.resources.get(&id);
         let group = settings.map(|settings| settings.group);
         let row = group.and_then(|group| turn.middle().objects.groups.get(&group));
-        let lives = |owner: &NodeId| members.contains(*owner) && !self.self_fence.is_active();
-        let owner = row.map(|row| row.owner).filter(lives);
+        let is_up = |owner: &NodeId| members.contains(*owner) && !self.self_fence.is_active();
+        let owner = row.map(|row| row.owner).filter(is_up);
         let state = if owner == Some(turn.me()) {
             self.state_of(id)
         } else {
@@ -144,8 +143,8 @@ impl Rcm {
         }
     }
 
-    /// Judges a program's read or write before it is taken on.
-    pub(crate) fn judge_volume_io(&self, id: ResourceId, io: &PageIo) -> Result<(), Refusal> {
+    /// Validates a program's read or write before it is taken on.
+    pub(crate) fn validate_volume_io(&self, id: ResourceId, io: &PageIo) -> Result<(), Refusal> {
         let name = self.model.resource_name(id);
         self.group_of(id)?;
         let refuse = |code, reason: String| Err(Refusal(code, reason));

@@ -1,4 +1,4 @@
-//! Judges every state change that a node tells: allowed edges, dependency order, one owner.
+//! Assesss every state change that a node tells: allowed edges, dependency order, one owner.
 
 use std::collections::BTreeMap;
 

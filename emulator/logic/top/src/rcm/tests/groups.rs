@@ -284,7 +284,7 @@ fn only_possible_owners_that_are_not_paused_get_orphans() {
 }
 
 #[test]
-fn an_orphan_that_nobody_may_own_is_said_so_and_placed_when_somebody_may() {
+fn an_orphan_that_nobody_may_own_is_reported_so_and_placed_when_somebody_may() {
     let mut build = build();
     let group = build.group();
     let app = build.app(group, "");

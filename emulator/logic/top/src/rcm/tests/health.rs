@@ -182,7 +182,7 @@ fn silence_for_the_pending_timeout_fails_and_terminates_the_resource() {
 }
 
 #[test]
-fn an_online_that_never_returns_is_judged_by_the_deadlock_timeout() {
+fn an_online_that_never_returns_is_checked_by_the_deadlock_timeout() {
     for (generation, after) in [(Generation::V2022, 300), (Generation::V2003, 180)] {
         let mut build = Build::new(generation);
         let group = build.group();

@@ -1,4 +1,4 @@
-//! Administrators' commands: routing, refusals with the product's numbers, and lasting effect.
+//! Administrators' commands: routing, refusals with the Windows numbers, and lasting effect.
 
 use base::{Generation, GroupId, GroupState, NodeId, ResourceId, ResourceState};
 use middle::gum::Failure;

@@ -267,7 +267,7 @@ fn a_queued_move_that_can_be_done_now_is_done_now() {
 }
 
 #[test]
-fn what_time_does_not_mend_is_refused_although_it_could_wait() {
+fn what_time_does_not_repair_is_refused_although_it_could_wait() {
     let mut build = Build::new(Generation::V2022);
     let group = build.group();
     let app = build.app(group, "");

@@ -100,12 +100,12 @@ fn moving_the_core_group_hands_the_witness_over() {
 #[test]
 fn quorum_hears_at_every_member_when_the_witness_fails_and_when_it_is_back() {
     let (mut world, witness) = without_hold(2);
-    let said = |serves| vec![(node(1), serves), (node(2), serves)];
-    assert_eq!(world.witness_serves, said(false));
+    let emitted = |serves| vec![(node(1), serves), (node(2), serves)];
+    assert_eq!(world.witness_serves, emitted(false));
     world.witness_serves.clear();
     world.run(seconds(1_000));
     assert_eq!(world.state(witness), ResourceState::Online);
-    assert_eq!(world.witness_serves, said(true));
+    assert_eq!(world.witness_serves, emitted(true));
 }
 
 #[test]

@@ -10,13 +10,13 @@ use serde::Serialize;
 use serde_json::json;
 
 use crate::exit::Exit;
-use crate::format::{Format, Judged};
+use crate::format::{Format, VerdictFormat};
 use crate::github::{self, Finding, Level};
 use crate::output;
 
 /// The output of one run.
 pub(super) struct Printer {
-    format: Judged,
+    format: VerdictFormat,
     folder: Option<PathBuf>,
     transcript: Transcript,
     /// The text and the annotations so far.
@@ -26,14 +26,17 @@ pub(super) struct Printer {
 
 impl Printer {
     /// Creates the report's folder, so that a wrong path shows before the LUN is touched.
-    pub(super) fn new(format: Option<Judged>, folder: Option<&Path>) -> anyhow::Result<Self> {
+    pub(super) fn new(
+        format: Option<VerdictFormat>,
+        folder: Option<&Path>,
+    ) -> anyhow::Result<Self> {
         let start = |folder: &Path| {
             let file = create_log(folder);
             file.with_context(|| format!("cannot write the report to {}", folder.display()))
         };
         let log = folder.map(start).transpose()?;
         Ok(Self {
-            format: Judged::or_usual(format),
+            format: VerdictFormat::or_usual(format),
             folder: folder.map(Path::to_owned),
             transcript: log.map(Transcript::to).unwrap_or_default(),
             text: String::new(),
@@ -83,9 +86,9 @@ impl Printer {
     fn finish(&self, document: &impl Serialize, verdict: &str) -> anyhow::Result<()> {
         let json = serde_json::to_string_pretty(document)? + "\n";
         match self.format {
-            Judged::Text => {}
-            Judged::Json => output::print(&json)?,
-            Judged::Github => {
+            VerdictFormat::Text => {}
+            VerdictFormat::Json => output::print(&json)?,
+            VerdictFormat::Github => {
                 let title = format!("conformance of the storage: {verdict}");
                 github::tell(&self.annotations, &title, &self.text)?;
             }
@@ -139,12 +142,12 @@ fn of_cause(cause: &Cause) -> Option<Finding> {
 
 /// The output of `--dry-run`.
 pub(super) fn plan(
-    format: Option<Judged>,
+    format: Option<VerdictFormat>,
     subjects: &[String],
     steps: &[Planned],
 ) -> anyhow::Result<Exit> {
     let line = |step: &Planned| format!("{}\n    {}\n", step.name, step.sends);
-    output::print(&match Judged::or_usual(format).printed() {
+    output::print(&match VerdictFormat::or_usual(format).printed() {
         Format::Json => {
             output::json(json!({ "version": 1, "subjects": subjects, "steps": steps }))?
         }

@@ -258,7 +258,7 @@ forms! {
         } => Some(DirectoryFault::Skew(offset.value));
         /// Domain: who has no right to create computer objects may have only so many.
         "quota" {
-            /// How many.
+            /// The number of objects that are allowed.
             required count: At<Natural>,
         } => Some(DirectoryFault::Quota(count.value.0));
         /// Domain: a computer object is disabled.

@@ -176,7 +176,7 @@ fn probe(draft: Draft, is_made: bool, world: &dyn Backend) -> super::Probe {
 fn listed(stations: Stations, world: &dyn Backend) -> String {
     match stations.iter().count() {
         count if count > NAMES_MAX => format!("{count} machines"),
-        _ => crate::words::stations_words(stations, &world.plan.names),
+        _ => crate::words::stations_text(stations, &world.plan.names),
     }
 }
 

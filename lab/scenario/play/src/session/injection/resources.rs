@@ -134,7 +134,7 @@ pub(super) fn of_product(fault: ProductFault, world: &dyn Backend) -> Named {
 
 fn modelled(exists: bool, fault: &Fault, lack: &str, world: &dyn Backend) -> super::Probe {
     super::Probe::Known(match exists {
-        true => Finding::Hit(crate::words::fault_words(fault, &world.plan.names)),
+        true => Finding::Hit(crate::words::fault_text(fault, &world.plan.names)),
         false => Finding::missed(lack),
     })
 }

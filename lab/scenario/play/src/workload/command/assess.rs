@@ -117,7 +117,7 @@ impl CommandClient {
             return Some(format!("no write was acknowledged{last_write}"));
         }
         self.commands.read.as_ref()?;
-        let settle = file::span_words(self.commands.settle);
+        let settle = file::span_text(self.commands.settle);
         let stored = match &self.stored {
             Ok(stored) => stored,
             Err(why) => {

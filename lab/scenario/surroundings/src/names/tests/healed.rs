@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn healing_undoes_what_happened_to_an_account_and_nothing_that_was_mended_since() {
+fn healing_undoes_what_happened_to_an_account_and_nothing_that_was_repaired_since() {
     for what in [
         AccountFault::Disabled,
         AccountFault::Deleted,

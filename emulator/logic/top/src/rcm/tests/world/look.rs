@@ -16,7 +16,7 @@ impl World {
     pub(crate) fn state(&self, id: ResourceId) -> ResourceState {
         let group = self.model.resources[&id].group;
         let owner = self.objects.groups.get(&group).map(|row| row.owner);
-        let live = owner.and_then(|owner| self.lives.get(&owner));
+        let live = owner.and_then(|owner| self.running_nodes.get(&owner));
         live.and_then(|live| live.running.get(&id).copied())
             .unwrap_or_default()
     }
@@ -27,19 +27,22 @@ impl World {
     }
 
     pub(crate) fn running_on(&self, number: u8) -> &base::SharedMap<ResourceId, ResourceState> {
-        &self.lives[&node(number)].running
+        &self.running_nodes[&node(number)].running
     }
 
     pub(crate) fn has_stopped(&self, number: u8) -> bool {
-        self.lives[&node(number)].stopped
+        self.running_nodes[&node(number)].stopped
     }
 
     pub(crate) fn live_nodes(&self) -> Vec<u8> {
-        self.lives.keys().map(|node| node.number()).collect()
+        self.running_nodes
+            .keys()
+            .map(|node| node.number())
+            .collect()
     }
 
     pub(crate) fn is_settled(&self) -> bool {
-        self.lives
+        self.running_nodes
             .values()
             .flat_map(|live| live.running.values())
             .all(|state| !state.is_pending())

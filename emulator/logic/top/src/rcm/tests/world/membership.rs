@@ -14,9 +14,9 @@ impl World {
     /// Power off.
     pub(crate) fn kill(&mut self, number: u8) {
         let me = node(number);
-        self.lives.remove(&me);
+        self.running_nodes.remove(&me);
         self.checker.forget(me);
-        for live in self.lives.values_mut() {
+        for live in self.running_nodes.values_mut() {
             live.facts.last_seen[me.index()] = self.now;
         }
     }
@@ -27,13 +27,17 @@ impl World {
         // Without the lost node no update is agreed to any more.
         self.close();
         self.run(seconds(15));
-        let rest: Vec<u8> = self.lives.keys().map(|node| node.number()).collect();
+        let rest: Vec<u8> = self
+            .running_nodes
+            .keys()
+            .map(|node| node.number())
+            .collect();
         self.install(&rest, false);
     }
 
     pub(crate) fn close(&mut self) {
         self.open = false;
-        for me in self.lives.keys().copied().collect::<Vec<_>>() {
+        for me in self.running_nodes.keys().copied().collect::<Vec<_>>() {
             self.tell(me, Input::Closed);
         }
     }
@@ -72,7 +76,7 @@ impl World {
                 .collect(),
         }));
         self.open = true;
-        for live in self.lives.values_mut() {
+        for live in self.running_nodes.values_mut() {
             live.facts.view_at = self.now;
         }
         for me in members.iter() {
@@ -81,7 +85,7 @@ impl World {
     }
 
     fn silent(&self, member: NodeId, members: NodeSet) -> BTreeMap<NodeId, Duration> {
-        let seen = &self.lives[&member].facts.last_seen;
+        let seen = &self.running_nodes[&member].facts.last_seen;
         let outside = self.settings.nodes.keys().copied();
         let outside = outside.filter(|node| !members.contains(*node));
         let since = |node: NodeId| (node, self.now.since(seen[node.index()]));

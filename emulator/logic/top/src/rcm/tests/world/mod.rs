@@ -46,7 +46,7 @@ struct Live {
     rng: Rng,
     facts: middle::Facts,
     bottom: bottom::Facts,
-    /// Life of each host process.
+    /// Incarnation of each host process.
     hosts: BTreeMap<HostId, u64>,
     running: base::SharedMap<ResourceId, ResourceState>,
     stopped: bool,
@@ -87,10 +87,10 @@ pub(crate) struct World {
     updates: u64,
     queue: BTreeMap<(Timestamp, u64), Event>,
     sequence: u64,
-    lives: BTreeMap<NodeId, Live>,
+    running_nodes: BTreeMap<NodeId, Live>,
     holders: BTreeMap<DiskId, NodeId>,
     checker: Checker,
-    host_lives: u64,
+    host_incarnations: u64,
 }
 
 /// The network that all nodes are on.
@@ -169,10 +169,10 @@ impl World {
             updates: 0,
             queue: BTreeMap::new(),
             sequence: 0,
-            lives: BTreeMap::new(),
+            running_nodes: BTreeMap::new(),
             holders: BTreeMap::new(),
             checker: Checker::default(),
-            host_lives: 0,
+            host_incarnations: 0,
         };
         (1..=count).for_each(|number| world.boot(number));
         world
@@ -220,7 +220,7 @@ impl World {
             running: base::SharedMap::default(),
             stopped: false,
         };
-        self.lives.insert(me, live);
+        self.running_nodes.insert(me, live);
     }
 
     fn at(&mut self, after: Duration, event: Event) {
@@ -234,7 +234,7 @@ impl World {
         loop {
             let queued = self.queue.keys().next().map(|(at, _)| *at);
             let due = self
-                .lives
+                .running_nodes
                 .iter()
                 .filter_map(|(me, live)| Some((live.rcm.deadline()?, *me)))
                 .min();
@@ -257,9 +257,12 @@ impl World {
     fn happen(&mut self, event: Event) {
         match event {
             Event::Input(me, input) => self.tell(me, input),
-            Event::Host(me, host, life, report) => {
-                let alive = self.lives.get(&me).and_then(|live| live.hosts.get(&host));
-                if alive == Some(&life) || report == HostReport::Exited {
+            Event::Host(me, host, incarnation, report) => {
+                let alive = self
+                    .running_nodes
+                    .get(&me)
+                    .and_then(|live| live.hosts.get(&host));
+                if alive == Some(&incarnation) || report == HostReport::Exited {
                     self.tell(me, Input::Host { host, report });
                 }
             }
@@ -269,13 +272,13 @@ impl World {
     }
 
     pub(crate) fn tell(&mut self, me: NodeId, input: Input) {
-        if self.lives.contains_key(&me) {
+        if self.running_nodes.contains_key(&me) {
             self.call(me, Some(input));
         }
     }
 
     fn refresh_facts(&mut self, me: NodeId) {
-        let live = self.lives.get_mut(&me).expect("a live node");
+        let live = self.running_nodes.get_mut(&me).expect("a live node");
         live.facts.ready = self.open;
         live.facts.hive = Arc::clone(&self.hive);
         live.facts.objects = Arc::new(self.objects.clone());
@@ -285,7 +288,7 @@ impl World {
 
     fn call(&mut self, me: NodeId, input: Option<Input>) {
         self.refresh_facts(me);
-        let live = self.lives.get_mut(&me).expect("a live node");
+        let live = self.running_nodes.get_mut(&me).expect("a live node");
         let mut out = Outbox::default();
         let mut cx = crate::Context {
             now: Now {
@@ -353,11 +356,16 @@ impl World {
             }
             Output::Reply { request, reply } => self.replies.push((me, request, reply)),
             Output::Publish { running } => {
-                let live = self.lives.get_mut(&me).expect("a live node");
+                let live = self.running_nodes.get_mut(&me).expect("a live node");
                 live.running = running;
             }
             Output::WitnessServes { serves } => self.witness_serves.push((me, serves)),
-            Output::Stopped => self.lives.get_mut(&me).expect("a live node").stopped = true,
+            Output::Stopped => {
+                self.running_nodes
+                    .get_mut(&me)
+                    .expect("a live node")
+                    .stopped = true
+            }
             Output::Notice(notice) => self.notice(me, notice),
         }
     }
@@ -401,7 +409,7 @@ impl World {
         }
         if in_hive {
             let model = Model::read(&self.hive).expect("groups and resources make sense");
-            // Of what is gone the last words are still to come.
+            // Of what is gone the last messages are still to come.
             self.model.groups = model.groups;
             for (id, settings) in &model.resources {
                 self.model.resources.insert(*id, settings.clone());
@@ -453,7 +461,7 @@ impl World {
     }
 
     pub(crate) fn trace_polls(&mut self) {
-        self.lives
+        self.running_nodes
             .values_mut()
             .for_each(|live| live.rcm.set_trace_polls(true));
     }

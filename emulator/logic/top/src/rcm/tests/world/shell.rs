@@ -12,13 +12,16 @@ use crate::rcm::{EntryPoint, EntryResult, HostCommand, HostReport, Input};
 
 impl World {
     pub(super) fn host(&mut self, me: NodeId, host: HostId, command: HostCommand) {
-        let live = self.lives.get_mut(&me).expect("a live node");
+        let live = self.running_nodes.get_mut(&me).expect("a live node");
         match command {
             HostCommand::Start => {
-                self.host_lives += 1;
-                let life = self.host_lives;
-                live.hosts.insert(host, life);
-                self.at(millis(20), Event::Host(me, host, life, HostReport::Started));
+                self.host_incarnations += 1;
+                let incarnation = self.host_incarnations;
+                live.hosts.insert(host, incarnation);
+                self.at(
+                    millis(20),
+                    Event::Host(me, host, incarnation, HostReport::Started),
+                );
             }
             HostCommand::Kill => {
                 live.hosts.remove(&host);
@@ -31,7 +34,7 @@ impl World {
                 resource,
                 entry,
             } => {
-                let life = live.hosts.get(&host).copied().unwrap_or_default();
+                let incarnation = live.hosts.get(&host).copied().unwrap_or_default();
                 let label = entry.name().label();
                 self.calls.push((self.now, me, host, resource, label));
                 let report = |result| HostReport::Returned {
@@ -52,7 +55,7 @@ impl World {
                             result: Some(EntryResult::Success),
                         },
                     };
-                    self.at(after, Event::Host(me, host, life, report));
+                    self.at(after, Event::Host(me, host, incarnation, report));
                 }
             }
         }
@@ -103,7 +106,7 @@ impl World {
 
     fn is_crowded(&self, me: NodeId, id: ResourceId) -> bool {
         self.crowded.is_some_and(|(crowded, at, because_of)| {
-            let running = self.lives.get(&me).map(|live| &live.running);
+            let running = self.running_nodes.get(&me).map(|live| &live.running);
             let other = running.and_then(|running| running.get(&because_of));
             crowded == id && at == me && other == Some(&ResourceState::Online)
         })
@@ -112,7 +115,7 @@ impl World {
     /// The host process of a node dies by itself.
     pub(crate) fn crash_host(&mut self, number: u8, host: u16) {
         let me = node(number);
-        let live = self.lives.get_mut(&me).expect("a live node");
+        let live = self.running_nodes.get_mut(&me).expect("a live node");
         live.hosts.remove(&HostId(host));
         let report = HostReport::Exited;
         let host = HostId(host);
@@ -126,7 +129,7 @@ impl World {
             .get(&disk)
             .copied()
             .filter(|holder| *holder != me);
-        let alive = holder.is_some_and(|holder| self.lives.contains_key(&holder));
+        let alive = holder.is_some_and(|holder| self.running_nodes.contains_key(&holder));
         let unreachable = false;
         let (after, report) = match request {
             clusdisk::Request::Arbitrate { .. } if alive || self.arbitration_fails => (
@@ -175,7 +178,7 @@ impl World {
     }
 
     pub(crate) fn disk_fact(&mut self, me: NodeId, disk: DiskId, healthy: bool) {
-        if let Some(live) = self.lives.get_mut(&me) {
+        if let Some(live) = self.running_nodes.get_mut(&me) {
             let held = self.holders.get(&disk) == Some(&me);
             let fact = clusdisk::DiskFact { held, healthy };
             live.bottom.disks.insert(disk, fact);

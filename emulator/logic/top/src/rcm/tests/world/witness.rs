@@ -18,11 +18,11 @@ impl World {
     }
 
     pub(crate) fn tell_witness(&mut self, me: NodeId, input: Input) {
-        if !self.lives.contains_key(&me) {
+        if !self.running_nodes.contains_key(&me) {
             return;
         }
         self.refresh_facts(me);
-        let live = self.lives.get_mut(&me).expect("a live node");
+        let live = self.running_nodes.get_mut(&me).expect("a live node");
         let mut out = Outbox::default();
         let mut cx = middle::Context {
             now: Now::default(),
@@ -36,7 +36,11 @@ impl World {
         for output in out.drain() {
             match output {
                 Output::Publish(status) => {
-                    self.lives.get_mut(&me).expect("a live node").facts.witness = status;
+                    self.running_nodes
+                        .get_mut(&me)
+                        .expect("a live node")
+                        .facts
+                        .witness = status;
                 }
                 Output::Event(event) => self.tell(me, rcm::Input::Witness(event)),
                 Output::Disk { disk, request } => self.disk(me, disk, request),

@@ -14,18 +14,19 @@ const HELLO_MAX: usize = 1_024;
 pub(crate) struct Hello {
     /// Whose it is.
     pub(crate) machine: String,
-    /// Absent: this connection takes orders. Otherwise it is what that life of the part says.
+    /// Absent: this connection takes commands. Otherwise it is what that incarnation of the part
+    /// says.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) life: Option<u64>,
+    pub(crate) incarnation: Option<u64>,
 }
 
 /// What a machine is told; it answers each with an empty line once it is done.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "do", rename_all = "kebab-case")]
-pub(crate) enum Order {
-    /// Start a life of the part.
+pub(crate) enum AgentCommand {
+    /// Start an incarnation of the part.
     Start {
-        life: u64,
+        incarnation: u64,
         /// Of our own program.
         arguments: Vec<String>,
         environment: Vec<(String, String)>,
@@ -60,8 +61,8 @@ pub(crate) fn hello(stream: &mut UnixStream) -> io::Result<Hello> {
 }
 
 /// Says something in a line.
-pub(crate) fn say(mut stream: &UnixStream, word: &impl Serialize) -> io::Result<()> {
-    let mut line = serde_json::to_vec(word)?;
+pub(crate) fn say(mut stream: &UnixStream, message: &impl Serialize) -> io::Result<()> {
+    let mut line = serde_json::to_vec(message)?;
     line.push(b'\n');
     stream.write_all(&line)
 }
@@ -73,14 +74,14 @@ mod tests {
     #[test]
     fn what_follows_the_first_line_is_left_for_others() {
         let (mut near, far) = UnixStream::pair().unwrap();
-        let word = Hello {
+        let message = Hello {
             machine: "n1".to_owned(),
-            life: Some(3),
+            incarnation: Some(3),
         };
-        say(&far, &word).unwrap();
+        say(&far, &message).unwrap();
         (&far).write_all(b"rest").unwrap();
         drop(far);
-        assert_eq!(hello(&mut near).unwrap(), word);
+        assert_eq!(hello(&mut near).unwrap(), message);
         let mut rest = String::new();
         near.read_to_string(&mut rest).unwrap();
         assert_eq!(rest, "rest");

@@ -1,6 +1,6 @@
-//! Faults of the cluster that the swarm found and that were mended. `fixtures/mended-plans.txt` has
-//! what was left of each plan once it was reduced, as `looksalive replay` prints it, below a line
-//! that says what must hold.
+//! Faults of the cluster that the swarm found and that were repaired.
+//! `fixtures/regression-plans.txt` has what was left of each plan once it was reduced, as
+//! `looksalive replay` prints it, below a line that says what must hold.
 //!
 //! Acts are looked up by their words, so a seed that comes to draw others fails here and does not
 //! quietly play something else.
@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use sim::swarm::{SwarmPlan, plan, run_caught};
 
-const PLANS: &str = include_str!("../../../fixtures/mended-plans.txt");
+const PLANS: &str = include_str!("../../../fixtures/regression-plans.txt");
 /// Virtual time for which the seeds were attacked.
 const LENGTH: Duration = Duration::from_secs(3_600);
 

@@ -31,7 +31,7 @@ const EVERYONE_ENTERS: u32 = 0o001;
 
 /// The contents of a share. Clones are the same ones.
 #[derive(Clone)]
-pub(crate) struct Judged {
+pub(crate) struct AccessChecked {
     contents: Arc<dyn ShareBackend>,
     rights: Arc<Rights>,
 }
@@ -75,7 +75,7 @@ impl Rights {
     }
 }
 
-impl Judged {
+impl AccessChecked {
     /// The contents of a folder.
     pub(crate) async fn folder(root: &Path, flags: u32, asker: Asker) -> io::Result<Self> {
         let contents = LocalFsBackend::new(root)?;
@@ -147,7 +147,7 @@ fn open_to_everyone(place: &Path) -> io::Result<()> {
 }
 
 #[async_trait]
-impl ShareBackend for Judged {
+impl ShareBackend for AccessChecked {
     async fn open(
         &self,
         path: &SmbPath,

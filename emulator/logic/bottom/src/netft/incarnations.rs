@@ -1,36 +1,38 @@
-//! Lives of the peers: which one may have routes, which one answers, and which one has ended.
+//! Incarnations of the peers: which one may have routes, which one answers, and which one has
+//! ended.
 
 use base::{Incarnation, NodeId, NodeSet, Outbox};
 
 use super::{Netft, Output};
 use crate::Context;
 
-/// Lives of one peer.
+/// Incarnations of one peer.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Lives {
+pub(super) struct Incarnations {
     /// Which one was admitted.
     pub(super) admitted: Option<Incarnation>,
     /// Which one answers.
     pub(super) answers: Option<Incarnation>,
-    /// Which one has ended in order; what is still under way of it counts for nothing.
+    /// Which one has ended gracefully; what is still under way of it counts for nothing.
     pub(super) left: Option<Incarnation>,
-    /// How often this node has lost the peer, other than on the peer's word.
+    /// How often this node has lost the peer, other than on the peer's report.
     pub(super) partings: u32,
     /// How often the peer had lost this node, when it was found.
     pub(super) peer_partings: u32,
 }
 
 impl Netft {
-    /// A life of a peer may have routes from here on. It is asked at once, on every network.
+    /// An incarnation of a peer may have routes from here on. It is asked at once, on every
+    /// network.
     pub(super) fn admit(
         &mut self,
         cx: &Context<'_>,
         peer: NodeId,
-        life: Incarnation,
+        incarnation: Incarnation,
         out: &mut Outbox<Output>,
     ) {
-        if let Some(lives) = self.lives.get_mut(peer.index()) {
-            lives.admitted = Some(life);
+        if let Some(incarnations) = self.incarnations.get_mut(peer.index()) {
+            incarnations.admitted = Some(incarnation);
         }
         let linked = self
             .links
@@ -46,18 +48,23 @@ impl Netft {
         }
     }
 
-    /// A life of a peer has ended in order: no heartbeat of it is missed.
-    pub(super) fn left(&mut self, peer: NodeId, life: Incarnation, out: &mut Outbox<Output>) {
-        let Some(lives) = self.lives.get_mut(peer.index()) else {
+    /// An incarnation of a peer has ended gracefully: no heartbeat of it is missed.
+    pub(super) fn left(
+        &mut self,
+        peer: NodeId,
+        incarnation: Incarnation,
+        out: &mut Outbox<Output>,
+    ) {
+        let Some(incarnations) = self.incarnations.get_mut(peer.index()) else {
             return;
         };
-        if lives.admitted != Some(life) {
+        if incarnations.admitted != Some(incarnation) {
             return;
         }
-        *lives = Lives {
-            left: Some(life),
-            partings: lives.partings,
-            ..Lives::default()
+        *incarnations = Incarnations {
+            left: Some(incarnation),
+            partings: incarnations.partings,
+            ..Incarnations::default()
         };
         let last_seen = self.last_seen(peer);
         for link in &mut self.links {
@@ -74,15 +81,15 @@ impl Netft {
         }
     }
 
-    /// Another life of `peer` speaks: everything known of the one before is void.
-    pub(super) fn forget_life(
+    /// Another incarnation of `peer` speaks: everything known of the one before is void.
+    pub(super) fn forget_incarnation(
         &mut self,
         peer: NodeId,
-        life: Incarnation,
+        incarnation: Incarnation,
         out: &mut Outbox<Output>,
     ) {
-        let answers = &mut self.lives[peer.index()].answers;
-        if answers.is_some_and(|known| known > life) {
+        let answers = &mut self.incarnations[peer.index()].answers;
+        if answers.is_some_and(|known| known > incarnation) {
             return;
         }
         *answers = None;

@@ -1,18 +1,18 @@
-//! Deeds that a lab asks for: the lab is played up to its question, and somebody's orders stand in
-//! place of all that follows. After each order the goal is waited for, as long as it says.
+//! Tasks that a lab asks for: the lab is played up to its question, and somebody's commands stand
+//! in place of all that follows. After each order the goal is waited for, as long as it says.
 
 use file::Position;
 use file::model::{Action, Answer, Backends, Ending, Expectation, Lab, Step, StepKind};
-use play::report::{RunReport, StepWord, Verdict};
+use play::report::{RunReport, StepType, Verdict};
 use serde::Serialize;
 use sim::Options;
 
 use crate::{ask, cmdlets};
 
-/// Most orders of one deed.
-const ORDERS_MAX: usize = 20;
+/// Most commands of one task.
+const COMMANDS_MAX: usize = 20;
 
-/// What came of somebody's orders.
+/// What came of somebody's commands.
 #[derive(Debug, Serialize)]
 pub struct Outcome {
     /// What was asked for holds after the last of them.
@@ -24,12 +24,12 @@ pub struct Outcome {
 }
 
 impl Outcome {
-    /// That of a run of the lab that [`with_orders`] has made.
+    /// That of a run of the lab that [`with_commands`] has made.
     pub(crate) fn of(report: &RunReport, session: &sim::Session) -> Self {
         let own = report.steps.iter().rev().filter(|row| row.line == 0);
         let mut last: Vec<_> = own.take(2).collect();
         last.reverse();
-        let goal = last.last().filter(|row| row.step == StepWord::Expect);
+        let goal = last.last().filter(|row| row.step == StepType::Expect);
         Self {
             is_done: goal.is_some_and(|row| row.verdict == Verdict::Passed),
             why_not: last.iter().filter_map(|row| row.detail.clone()).collect(),
@@ -38,24 +38,29 @@ impl Outcome {
     }
 }
 
-/// Tries orders, with `;` between them, on the deed that is asked for at a place of the file.
+/// Tries commands, with `;` between them, on the task that is asked for at a place of the file.
 ///
 /// # Errors
-/// What is wrong with the orders, ready to print.
-pub fn attempt(lab: &Lab, seed: u64, question: Position, orders: &str) -> Result<Outcome, String> {
-    let lab = with_orders(lab, question, orders)?;
+/// What is wrong with the commands, ready to print.
+pub fn attempt(
+    lab: &Lab,
+    seed: u64,
+    question: Position,
+    commands: &str,
+) -> Result<Outcome, String> {
+    let lab = with_commands(lab, question, commands)?;
     let mut session = sim::open(lab, Options::new(seed)).map_err(|why| why.to_string())?;
     let report = play::play_watched(&mut session, seed, &mut |_| {}, &mut |_| true);
     Ok(Outcome::of(&report, &session))
 }
 
-/// The lab whose scenario ends with these orders in place of a question's step.
-pub(crate) fn with_orders(lab: &Lab, question: Position, orders: &str) -> Result<Lab, String> {
+/// The lab whose scenario ends with these commands in place of a question's step.
+pub(crate) fn with_commands(lab: &Lab, question: Position, commands: &str) -> Result<Lab, String> {
     let found = ask::find(&lab.scenario, &|it| it == question);
-    let Some((Answer::Deed(goal), shown)) = found.map(|(_, it, steps)| (&it.answer, steps)) else {
+    let Some((Answer::Task(goal), shown)) = found.map(|(_, it, steps)| (&it.answer, steps)) else {
         return Err("this lab has no task there".to_owned());
     };
-    let actions = actions(lab, orders)?;
+    let actions = actions(lab, commands)?;
     if actions.contains(&Action::Heal) && !play::ahead(shown).iter().any(|it| it == "do: heal") {
         return Err("faults cannot be healed in this task: run a cluster command".to_owned());
     }
@@ -74,20 +79,20 @@ pub(crate) fn with_orders(lab: &Lab, question: Position, orders: &str) -> Result
     Ok(lab)
 }
 
-fn actions(lab: &Lab, orders: &str) -> Result<Vec<Action>, String> {
-    let orders = orders
+fn actions(lab: &Lab, commands: &str) -> Result<Vec<Action>, String> {
+    let commands = commands
         .split([';', '\n'])
         .map(str::trim)
         .filter(|it| !it.is_empty());
-    if !(1..=ORDERS_MAX).contains(&orders.clone().count()) {
-        return Err(format!("a task takes 1 to {ORDERS_MAX} commands"));
+    if !(1..=COMMANDS_MAX).contains(&commands.clone().count()) {
+        return Err(format!("a task takes 1 to {COMMANDS_MAX} commands"));
     }
     let context = file::words::Context::of(&lab.text)?;
-    let read = |order: &str| {
-        let step = cmdlets::step(lab, order).transpose()?;
-        context.action(&[], &braced(step.as_deref().unwrap_or(order)))
+    let read = |command: &str| {
+        let step = cmdlets::step(lab, command).transpose()?;
+        context.action(&[], &braced(step.as_deref().unwrap_or(command)))
     };
-    orders.map(read).collect()
+    commands.map(read).collect()
 }
 
 /// A mapping of a lab file, for who has left its braces out.

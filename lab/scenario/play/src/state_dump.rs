@@ -6,20 +6,20 @@ use std::fmt;
 use base::{GroupState, NodeId, QuorumState, Timestamp};
 use node::NodeSnapshot;
 use plan::Names;
-use surroundings::Life;
+use surroundings::RunState;
 
 use crate::backend::Backend;
 use crate::observation::{Observation, ResourceSeen};
 
-/// The world at one moment, as lines of `subject: value` with the names of the lab.
+/// An [`Observation`] as lines of `subject: value` with the names of the lab.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Snapshot {
-    /// When.
+pub struct StateDump {
+    /// The time of the lab.
     pub at: Timestamp,
     rows: BTreeMap<String, String>,
 }
 
-impl Snapshot {
+impl StateDump {
     /// Takes one.
     #[must_use]
     pub fn of(world: &dyn Backend) -> Self {
@@ -28,13 +28,13 @@ impl Snapshot {
         let mut rows = BTreeMap::new();
         for (node, of_node) in &seen.nodes {
             let name = names.of_node(*node);
-            let life = match of_node.life {
-                Life::Running => of_node.state.label(),
-                Life::Off => "Off",
-                Life::Stopped => "cluster service stopped",
-                Life::Frozen => "frozen",
+            let run_state = match of_node.run_state {
+                RunState::Running => of_node.state.label(),
+                RunState::Off => "Off",
+                RunState::Stopped => "cluster service stopped",
+                RunState::Frozen => "frozen",
             };
-            rows.insert(name.clone(), life.to_owned());
+            rows.insert(name.clone(), run_state.to_owned());
             if let Some(snapshot) = world.snapshot(*node) {
                 node_rows(snapshot, &name, names, &mut rows);
             }
@@ -49,7 +49,7 @@ impl Snapshot {
         for (resource, of_resource) in &seen.resources {
             rows.insert(
                 names.of_resource(*resource),
-                resource_words(of_resource, names),
+                resource_text(of_resource, names),
             );
         }
         for (disk, holder) in &seen.holders {
@@ -85,7 +85,7 @@ impl Snapshot {
     }
 }
 
-impl fmt::Display for Snapshot {
+impl fmt::Display for StateDump {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (subject, value) in &self.rows {
             writeln!(f, "{subject}: {value}")?;
@@ -139,7 +139,7 @@ fn node_rows(
     }
 }
 
-fn resource_words(seen: &ResourceSeen, names: &Names) -> String {
+fn resource_text(seen: &ResourceSeen, names: &Names) -> String {
     if seen.on.is_empty() && seen.running_on.is_empty() {
         return "Offline".to_owned();
     }

@@ -11,7 +11,7 @@ use play::observation::{authority, running_on};
 use play::session::{Session, Unfit};
 use play::{Backend, CORE_GROUP, NodeSnapshot, is_elsewhere};
 use surroundings::tap::{FrameSeen, Tap};
-use surroundings::{Check, Life};
+use surroundings::{Check, RunState};
 
 use super::{Database, Health, Of, Refusal, Subject, Told, invariants};
 use crate::observation::{
@@ -22,8 +22,8 @@ use crate::observation::{
 /// How a subject builds the world of a lab and of its text.
 type Build<W> = Box<dyn FnMut(file::model::Lab, &str) -> Result<Session<W>, Refusal>>;
 
-/// One lab on one stage.
-pub struct Staged<W: Backend> {
+/// A lab on any backend, as a subject.
+pub struct BackendSubject<W: Backend> {
     build: Build<W>,
     session: Option<Session<W>>,
     seen: Observation,
@@ -37,13 +37,13 @@ pub struct Staged<W: Backend> {
     pub(super) shape: Option<crate::Shape>,
 }
 
-impl<W: Backend> std::fmt::Debug for Staged<W> {
+impl<W: Backend> std::fmt::Debug for BackendSubject<W> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Staged").finish_non_exhaustive()
+        f.debug_struct("BackendSubject").finish_non_exhaustive()
     }
 }
 
-impl<W: Backend> Staged<W> {
+impl<W: Backend> BackendSubject<W> {
     /// A subject with nothing formed yet.
     pub fn new(
         build: impl FnMut(file::model::Lab, &str) -> Result<Session<W>, Refusal> + 'static,
@@ -74,7 +74,7 @@ impl<W: Backend> Staged<W> {
         Ok((session, id))
     }
 
-    /// An action in the words of the lab file, about the lab as it is now.
+    /// An action in the lab file's syntax, about the lab as it is now.
     fn action(&mut self, action: &str) -> Result<Action, Refusal> {
         self.session()?
             .parse_action(action)
@@ -82,7 +82,7 @@ impl<W: Backend> Staged<W> {
     }
 }
 
-impl<W: Backend> Subject for Staged<W> {
+impl<W: Backend> Subject for BackendSubject<W> {
     fn form(&mut self, lab: &str) -> Result<(), Refusal> {
         let checked = file::check("case.lab.yaml", lab.as_bytes());
         let rendered = || Refusal::Broken(file::render::render(&checked, false));
@@ -340,13 +340,16 @@ fn names_of(world: &dyn Backend, nodes: NodeSet) -> BTreeSet<String> {
 }
 
 fn node_seen(world: &dyn Backend, id: NodeId, before: Option<&NodeSeen>) -> NodeSeen {
-    let service = match world.life(id) {
-        Life::Off | Life::Stopped => Service::Stopped,
-        Life::Running => Service::Running,
-        Life::Frozen => Service::Frozen,
+    let service = match world.run_state(id) {
+        RunState::Off | RunState::Stopped => Service::Stopped,
+        RunState::Running => Service::Running,
+        RunState::Frozen => Service::Frozen,
     };
     let snapshot = world.snapshot(id).filter(|_| service != Service::Stopped);
     let model = world.plan.settings.model;
+    // Live labs cannot tell, and would read their process tables for nothing.
+    let machine = world.info.is_simulated.then(|| world.inspect(id.into()));
+    let cluster_state = machine.and_then(|it| it.cluster_state);
     NodeSeen {
         id,
         service,
@@ -375,7 +378,7 @@ fn node_seen(world: &dyn Backend, id: NodeId, before: Option<&NodeSeen>) -> Node
             })
         }),
         tag: snapshot.map(|snapshot| snapshot.tag),
-        cluster_state: world.inspect(id.into()).cluster_state.map(|it| it.number()),
+        cluster_state: cluster_state.map(|it| it.number()),
         log: snapshot.map_or_else(Vec::new, |snapshot| {
             let seen = |it: &play::EventRecord| (world.plan.names.of_node(it.node), it.id);
             snapshot.events.iter().map(seen).collect()

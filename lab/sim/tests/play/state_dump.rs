@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use play::snapshot::Snapshot;
+use play::state_dump::StateDump;
 use sim::Options;
 
 const LAB: &str = "
@@ -24,14 +24,14 @@ cluster:
 fn two_moments_differ_by_what_happened_between_them() {
     let lab = file::check("two.lab.yaml", LAB.as_bytes()).lab.unwrap();
     let mut session = sim::open(lab, Options::new(1)).unwrap();
-    let before = Snapshot::of(session.world());
+    let before = StateDump::of(session.world());
     assert_eq!(before.changes_since(&before), Vec::<String>::new());
     assert_eq!(before.about("n1"), ["n1: cluster service stopped"]);
     let bound = Duration::from_secs(60);
     session.run_until(bound, |it| {
         it.observe().holders.values().any(Option::is_some)
     });
-    let after = Snapshot::of(session.world());
+    let after = StateDump::of(session.world());
     let changes = after.changes_since(&before);
     let has = |line: &str| changes.iter().any(|it| it == line);
     assert!(has("n1: cluster service stopped -> Up"), "{changes:?}");

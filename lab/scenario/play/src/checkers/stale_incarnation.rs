@@ -9,9 +9,9 @@ use node::NodeSnapshot;
 use super::grace::{Grace, stop_bound};
 use super::{Change, Checker, Scene, is_active};
 
-/// See the module.
+/// Checks the invariant `stale-incarnation`.
 #[derive(Clone, Debug, Default)]
-pub(super) struct StaleLife {
+pub(super) struct StaleIncarnation {
     grace: Grace,
     /// The active view of each node, and since when it has it.
     views: BTreeMap<NodeId, (ViewId, Timestamp)>,
@@ -19,7 +19,7 @@ pub(super) struct StaleLife {
     outside_since: BTreeMap<NodeId, Timestamp>,
 }
 
-impl Checker for StaleLife {
+impl Checker for StaleIncarnation {
     fn name(&self) -> &'static str {
         "stale-life"
     }
@@ -44,9 +44,9 @@ impl Checker for StaleLife {
         if are_in_all_views(scene, change) && self.outside_since.is_empty() {
             return Ok(());
         }
-        let judged =
+        let is_subject =
             |it: &&NodeSnapshot| is_active(it) && self.grace.paused(scene, it.node).is_none();
-        let shown: Vec<&NodeSnapshot> = scene.shown(change).filter(judged).collect();
+        let shown: Vec<&NodeSnapshot> = scene.shown(change).filter(is_subject).collect();
         for snapshot in &shown {
             if !self.is_excluded(scene, snapshot, &shown) || !scene.running.contains(snapshot.node)
             {
@@ -77,7 +77,7 @@ fn are_in_all_views(scene: &Scene<'_>, change: &Change<'_>) -> bool {
     active.is_subset(common)
 }
 
-impl StaleLife {
+impl StaleIncarnation {
     fn remember(&mut self, scene: &Scene<'_>, snapshot: &NodeSnapshot) {
         let view = snapshot.view.filter(|_| is_active(snapshot));
         let Some((view, _)) = view else {
@@ -113,32 +113,32 @@ impl StaleLife {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Stage, active};
+    use super::super::testing::{Harness, active};
     use super::*;
 
     #[test]
     fn a_node_that_stays_active_outside_the_surviving_view_is_found() {
-        let mut stage = Stage::new(StaleLife::default());
-        stage.shows(active(1, 5, &[1, 2, 3]));
-        stage.passes(1);
-        stage.shows(active(2, 6, &[2, 3]));
-        stage.passes(20);
-        stage.shows(active(3, 6, &[2, 3]));
-        assert_eq!(stage.verdict(), Ok(()));
-        stage.passes(600);
-        stage.shows(active(2, 7, &[2, 3]));
-        assert!(stage.verdict().is_err());
+        let mut harness = Harness::new(StaleIncarnation::default());
+        harness.shows(active(1, 5, &[1, 2, 3]));
+        harness.passes(1);
+        harness.shows(active(2, 6, &[2, 3]));
+        harness.passes(20);
+        harness.shows(active(3, 6, &[2, 3]));
+        assert_eq!(harness.verdict(), Ok(()));
+        harness.passes(600);
+        harness.shows(active(2, 7, &[2, 3]));
+        assert!(harness.verdict().is_err());
     }
 
     #[test]
     fn a_node_that_stops_in_time_is_fine() {
-        let mut stage = Stage::new(StaleLife::default());
-        stage.shows(active(1, 5, &[1, 2, 3]));
-        stage.passes(1);
-        stage.shows(active(2, 6, &[2, 3]));
-        stage.ends(1);
-        stage.passes(600);
-        stage.shows(active(2, 7, &[2, 3]));
-        assert_eq!(stage.verdict(), Ok(()));
+        let mut harness = Harness::new(StaleIncarnation::default());
+        harness.shows(active(1, 5, &[1, 2, 3]));
+        harness.passes(1);
+        harness.shows(active(2, 6, &[2, 3]));
+        harness.ends(1);
+        harness.passes(600);
+        harness.shows(active(2, 7, &[2, 3]));
+        assert_eq!(harness.verdict(), Ok(()));
     }
 }

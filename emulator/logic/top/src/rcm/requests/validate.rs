@@ -1,5 +1,5 @@
-//! Judging an administrator's command at the node that carries it out: refused, or the changes that
-//! the cluster has to agree on first.
+//! Validating an administrator's command at the node that carries it out: refused, or the changes
+//! that the cluster has to agree on first.
 //!
 //! Facts: reference sections 1.1 (maintenance mode), 1.3, 3, 7 and 9 (error numbers).
 
@@ -32,35 +32,35 @@ impl Rcm {
             AdminCommand::ResumeNode { failback, .. } => self.resume_changes(turn, *failback),
             AdminCommand::MoveGroup { group, to } => {
                 self.stays_put(*group)?;
-                self.judge_move(turn, *group, *to)
+                self.validate_move(turn, *group, *to)
             }
             AdminCommand::QueueMove { group, to } => {
                 self.stays_put(*group)?;
-                self.judge_queued_move(turn, *group, *to)
+                self.validate_queued_move(turn, *group, *to)
             }
             AdminCommand::MoveGroupBy { group, to, rules } => {
                 self.stays_put(*group)?;
-                self.judge_ruled_move(turn, *group, *to, *rules)
+                self.validate_ruled_move(turn, *group, *to, *rules)
             }
             AdminCommand::MigrateMachine {
                 group,
                 to,
                 migration,
-            } => self.judge_migration(turn, *group, *to, *migration),
+            } => self.validate_migration(turn, *group, *to, *migration),
             AdminCommand::FailOverReplica {
                 resource,
                 allow_data_loss,
                 ..
-            } => self.judge_replica_failover(turn, *resource, *allow_data_loss),
+            } => self.validate_replica_failover(turn, *resource, *allow_data_loss),
             AdminCommand::ResumeReplica { resource, node } => {
-                self.judge_resumed_replica(turn, *resource, *node)
+                self.validate_resumed_replica(turn, *resource, *node)
             }
             AdminCommand::ReportReplicas { resource, report } => {
-                self.judge_replica_report(turn, *resource, report)
+                self.validate_replica_report(turn, *resource, report)
             }
             AdminCommand::ReportSpaces { degraded } => Ok(vec![space_degraded(*degraded)]),
-            AdminCommand::OnlineGroup { group } => self.judge_group(turn, *group, true),
-            AdminCommand::OfflineGroup { group } => self.judge_group(turn, *group, false),
+            AdminCommand::OnlineGroup { group } => self.validate_group(turn, *group, true),
+            AdminCommand::OfflineGroup { group } => self.validate_group(turn, *group, false),
             AdminCommand::OnlineResource { resource } => {
                 self.stays_put(self.group_of(*resource)?)?;
                 let mut wanted = self.with_providers(*resource);
@@ -71,19 +71,19 @@ impl Rcm {
                 self.stays_put(self.group_of(*resource)?)?;
                 Ok(persist::offline(&turn.middle().hive, *resource))
             }
-            AdminCommand::FailResource { resource } => self.judge_failing(*resource),
+            AdminCommand::FailResource { resource } => self.validate_failing(*resource),
             AdminCommand::SetMaintenanceMode { resource, on, at } => {
-                self.judge_maintenance(turn, *resource, *at)?;
+                self.validate_maintenance(turn, *resource, *at)?;
                 Ok(self.maintenance_changes(turn, *resource, *on))
             }
             AdminCommand::VolumeIo { resource, io, .. } => {
-                self.judge_volume_io(*resource, io).map(|()| Vec::new())
+                self.validate_volume_io(*resource, io).map(|()| Vec::new())
             }
             AdminCommand::ControlResource {
                 resource, input, ..
-            } => self.judge_control(*resource, input).map(|()| Vec::new()),
+            } => self.validate_control(*resource, input).map(|()| Vec::new()),
             AdminCommand::ControlType { label, input, .. } => match self.of_type(turn, label) {
-                Some(resource) => self.judge_control(resource, input).map(|()| Vec::new()),
+                Some(resource) => self.validate_control(resource, input).map(|()| Vec::new()),
                 None => Ok(Vec::new()),
             },
             AdminCommand::ListObjects
@@ -102,22 +102,22 @@ impl Rcm {
                 object,
                 name,
                 value,
-            } => self.judge_property(turn, object, name, value),
-            AdminCommand::EvictNode { node } => self.judge_evict(turn, *node),
-            AdminCommand::AddNode { node, settings } => self.judge_add(turn, *node, settings),
+            } => self.validate_property(turn, object, name, value),
+            AdminCommand::EvictNode { node } => self.validate_evict(turn, *node),
+            AdminCommand::AddNode { node, settings } => self.validate_add(turn, *node, settings),
             AdminCommand::UpdateFunctionalLevel => {
-                let judged = self.judge_level(turn);
-                if judged.is_err() {
+                let validated = self.validate_level(turn);
+                if validated.is_err() {
                     let event = ServiceEvent::FunctionalLevelKept;
                     turn.notice(Notice::OfService { event });
                 }
-                judged
+                validated
             }
             AdminCommand::SetQuorum {
                 witness,
                 endpoint,
                 disk_only,
-            } => self.judge_quorum(turn, (*witness, *endpoint), *disk_only),
+            } => self.validate_quorum(turn, (*witness, *endpoint), *disk_only),
             AdminCommand::AddDisk { disk } => self.add_disk(turn, *disk),
             AdminCommand::MoveToAvailableStorage { resource } => {
                 self.move_to_available_storage(turn, *resource)
@@ -131,29 +131,29 @@ impl Rcm {
             AdminCommand::CreateGroup {
                 settings,
                 resources,
-            } => self.judge_new_group(turn, settings, resources),
+            } => self.validate_new_group(turn, settings, resources),
             AdminCommand::DeleteGroup {
                 group,
                 with_resources,
-            } => self.judge_deleted_group(turn, *group, *with_resources),
-            AdminCommand::CreateResource { settings } => self.judge_new_resource(turn, settings),
+            } => self.validate_deleted_group(turn, *group, *with_resources),
+            AdminCommand::CreateResource { settings } => self.validate_new_resource(turn, settings),
             AdminCommand::DeleteResource { resource } => {
-                self.judge_deleted_resource(turn, *resource)
+                self.validate_deleted_resource(turn, *resource)
             }
             AdminCommand::ChangeResourceGroup { resource, group } => {
-                self.judge_other_group(turn, *resource, *group)
+                self.validate_other_group(turn, *resource, *group)
             }
             AdminCommand::AddDependency { resource, provider } => {
-                self.judge_dependency(turn, *resource, *provider, true)
+                self.validate_dependency(turn, *resource, *provider, true)
             }
             AdminCommand::RemoveDependency { resource, provider } => {
-                self.judge_dependency(turn, *resource, *provider, false)
+                self.validate_dependency(turn, *resource, *provider, false)
             }
             AdminCommand::AddPossibleOwner { resource, node } => {
-                self.judge_possible_owner(turn, *resource, *node, true)
+                self.validate_possible_owner(turn, *resource, *node, true)
             }
             AdminCommand::RemovePossibleOwner { resource, node } => {
-                self.judge_possible_owner(turn, *resource, *node, false)
+                self.validate_possible_owner(turn, *resource, *node, false)
             }
             AdminCommand::CreateResourceType {
                 name,
@@ -166,11 +166,11 @@ impl Rcm {
                 name,
                 value,
                 create,
-            } => self.judge_private(turn, object, (name, value.as_ref()), *create),
+            } => self.validate_private(turn, object, (name, value.as_ref()), *create),
         }
     }
 
-    fn judge_group(
+    fn validate_group(
         &self,
         turn: &Turn<'_, '_>,
         group: GroupId,
@@ -197,14 +197,14 @@ impl Rcm {
         }
     }
 
-    pub(crate) fn judge_move(
+    pub(crate) fn validate_move(
         &mut self,
         turn: &mut Turn<'_, '_>,
         group: GroupId,
         to: Option<NodeId>,
     ) -> Result<Vec<Change>, Refusal> {
         self.refuse_locked(group)?;
-        self.judge_target(turn, group, to)
+        self.validate_target(turn, group, to)
     }
 
     pub(crate) fn refuse_locked(&self, group: GroupId) -> Result<(), Refusal> {
@@ -215,7 +215,7 @@ impl Rcm {
     }
 
     /// Whether a group can go to this node now, or to any.
-    pub(crate) fn judge_target(
+    pub(crate) fn validate_target(
         &mut self,
         turn: &mut Turn<'_, '_>,
         group: GroupId,
@@ -251,7 +251,7 @@ impl Rcm {
         Ok(())
     }
 
-    fn judge_failing(&self, resource: ResourceId) -> Result<Vec<Change>, Refusal> {
+    fn validate_failing(&self, resource: ResourceId) -> Result<Vec<Change>, Refusal> {
         let name = self.model.resource_name(resource);
         match self.state_of(resource) {
             ResourceState::Online | ResourceState::OnlinePending => Ok(vec![]),
@@ -268,7 +268,7 @@ impl Rcm {
 
     /// Maintenance mode is for disks that are online, and never for the witness (reference section
     /// 1.1).
-    fn judge_maintenance(
+    fn validate_maintenance(
         &self,
         turn: &Turn<'_, '_>,
         resource: ResourceId,

@@ -68,7 +68,7 @@ impl Purpose {
 
 /// What is sent to the disk.
 #[derive(Clone, Debug)]
-pub(super) enum Order {
+pub(super) enum DiskRequest {
     Command(Command),
     /// A logical unit reset.
     Reset,

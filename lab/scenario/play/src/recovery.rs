@@ -1,0 +1,155 @@
+//! What an administrator does once all faults are over, so that the cluster is whole again.
+//!
+//! `heal` ends faults. What the cluster has made of them meanwhile is its own affair, and some of
+//! it lasts: a machine without power, a node in quarantine, a resource that was given up.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use base::{
+    DiskId, GroupId, NodeId, NodeStanding, ResourceId, ResourceState, StartMode, Timestamp,
+};
+use surroundings::{Fault, RunState};
+use top::api::AdminCommand;
+use top::rcm::model::Model;
+
+use crate::backend::FaultCommand;
+use crate::log::{What, WorldEvent};
+use crate::observation::{NodeSeen, Observation};
+use crate::{Backend, Session, faults, machines};
+
+/// How long after the end of all faults the recovery goes on.
+const TIMEOUT: Duration = Duration::from_secs(300);
+/// How often it polls the cluster.
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
+
+/// Ends the faults of one node's machine, and does nothing else.
+pub fn heal_machine(world: &mut dyn Backend, node: NodeId) {
+    let active = world.log.active_faults().into_iter();
+    let of_machine = active.filter_map(|(id, entry)| match entry.what {
+        What::World(WorldEvent::Fault(_, Fault::Machine(of, _))) if of == node => Some(id),
+        _ => None,
+    });
+    for id in of_machine.collect::<Vec<_>>() {
+        faults::heal(world, id);
+    }
+}
+
+/// Restarts a node that is kept out by quarantine, so that it is let in; whether it was one.
+pub fn clear_quarantine(world: &mut dyn Backend, node: NodeId, seen: &NodeSeen) -> bool {
+    let is_kept_out = seen.standing == NodeStanding::Quarantined && !seen.quorate;
+    if is_kept_out {
+        machines::start_with(world, node, StartMode::ClearQuarantine);
+    }
+    is_kept_out
+}
+
+/// A recovery under way. It respects what administrators have stopped or taken offline.
+#[derive(Debug)]
+pub struct Recovery {
+    interval: Duration,
+    until: Timestamp,
+    next: Timestamp,
+    /// Disks that had failed at the last poll.
+    failed: BTreeSet<DiskId>,
+}
+
+impl Recovery {
+    /// Begins now, by powering on all machines. The lab's clock runs `speed` times as fast as the
+    /// wall clock.
+    pub fn begin(world: &mut dyn Backend, speed: u32) -> Self {
+        for node in world.plan.all().iter() {
+            machines::power_on(world, node);
+        }
+        let (now, interval) = (world.now(), POLL_INTERVAL * speed);
+        Self {
+            interval,
+            until: now + TIMEOUT * speed,
+            next: now + interval,
+            failed: BTreeSet::new(),
+        }
+    }
+
+    /// When the next poll is due.
+    #[must_use]
+    pub fn next(&self) -> Timestamp {
+        self.next
+    }
+
+    /// Polls, if that is due, and does what is needed; whether there may be more to do.
+    /// `is_starting` says that a process of the lab has not reported yet.
+    pub fn poll(&mut self, session: &mut Session, is_starting: bool) -> bool {
+        let now = session.world().now();
+        if now < self.next {
+            return true;
+        }
+        self.next = now + self.interval;
+        let seen = session.observe();
+        let mut was_quarantined = false;
+        for (node, it) in &seen.nodes {
+            was_quarantined |= it.run_state == RunState::Running
+                && clear_quarantine(session.world_mut(), *node, it);
+        }
+        let given_up = given_up(&seen, &session.world().plan.model);
+        for &resource in &given_up {
+            // Nobody to ask now: the next poll tries again.
+            let _later = session.request(AdminCommand::OnlineResource { resource });
+        }
+        self.restart_arrays(session.world_mut(), &given_up);
+        let is_whole = !was_quarantined && given_up.is_empty() && is_settled(&seen);
+        (!is_whole || is_starting) && now < self.until
+    }
+
+    /// An array that had no room for its reservations refuses them until it is started again, so
+    /// disks that fail time and again have that done.
+    fn restart_arrays(&mut self, world: &mut dyn Backend, given_up: &[ResourceId]) {
+        let failed = given_up
+            .iter()
+            .filter_map(|it| faults::disk_of(&world.plan, *it));
+        let failed: BTreeSet<DiskId> = failed.collect();
+        let again = |it: &&plan::Disk| failed.contains(&it.id) && self.failed.contains(&it.id);
+        let arrays = world.plan.disks.iter().filter(again).map(|it| it.array);
+        let arrays: BTreeSet<usize> = arrays.collect();
+        // Whoever has just been started again is given some time.
+        self.failed = if arrays.is_empty() {
+            failed
+        } else {
+            BTreeSet::new()
+        };
+        for array in arrays {
+            faults::apply(world, FaultCommand::CycleArray(array));
+        }
+    }
+}
+
+/// Whether all nodes but the stopped ones are members, and no resource may yet fail to start.
+fn is_settled(seen: &Observation) -> bool {
+    let mut nodes = seen.nodes.values();
+    let mut states = seen.resources.values().flat_map(|it| it.on.values());
+    nodes.all(|it| it.quorate || it.run_state == RunState::Stopped)
+        && states.all(|it| *it != ResourceState::OnlinePending)
+}
+
+/// Resources that have failed, or are offline because of one that has, though an administrator
+/// wants them online.
+fn given_up(seen: &Observation, model: &Model) -> Vec<ResourceId> {
+    if seen.quorate().is_empty() {
+        return Vec::new();
+    }
+    let state = |resource: &ResourceId| seen.resources.get(resource).and_then(|it| it.state());
+    let has_failed = |group: GroupId| {
+        let mut of_group = model.of_group(group);
+        of_group.any(|(resource, _)| state(&resource) == Some(ResourceState::Failed))
+    };
+    let wanted = model.resources.iter().filter(|(resource, settings)| {
+        let group = model.groups.get(&settings.group);
+        group.is_some_and(|it| it.persistent_state)
+            && settings.persistent_state != Some(false)
+            && has_failed(settings.group)
+            && matches!(
+                state(resource),
+                Some(ResourceState::Failed | ResourceState::Offline)
+            )
+    });
+    wanted.map(|(resource, _)| *resource).collect()
+}
