@@ -2,7 +2,9 @@
 
 use std::sync::OnceLock;
 
-use tracing_subscriber::EnvFilter;
+use tracing::Level;
+use tracing_subscriber::filter::Targets;
+use tracing_subscriber::prelude::*;
 
 /// Passes the filter on to the processes of a lab. `RUST_LOG` would also reach users' programs.
 const INHERITED: &str = "LOOKSALIVE_LOG";
@@ -21,11 +23,24 @@ pub(crate) fn start(verbosity: u8) {
         _ => "trace".to_owned(),
     };
     let filter = FILTER.get_or_init(|| filter);
-    let filter = EnvFilter::builder().parse_lossy(format!("warn,{filter}"));
-    let subscriber = tracing_subscriber::fmt().with_env_filter(filter);
     // A closed standard error must not end the program.
-    let subscriber = subscriber.log_internal_errors(false);
-    subscriber.with_writer(std::io::stderr).init();
+    let layer = tracing_subscriber::fmt::layer().log_internal_errors(false);
+    let subscriber = tracing_subscriber::registry().with(targets(filter));
+    subscriber.with(layer.with_writer(std::io::stderr)).init();
+}
+
+/// Reads directives such as `info,runtime=debug`. Invalid ones are ignored, because `RUST_LOG` may
+/// be meant for another program.
+fn targets(filter: &str) -> Targets {
+    let directives = filter.split(',').map(str::trim).filter(|it| !it.is_empty());
+    let parsed = directives.filter_map(|it| it.parse::<Targets>().ok());
+    parsed.fold(
+        Targets::new().with_default(Level::WARN),
+        |all, one| match one.default_level() {
+            Some(level) => all.with_default(level),
+            None => all.with_targets(one),
+        },
+    )
 }
 
 /// The environment that makes another process of this program log as this one does.
@@ -36,4 +51,19 @@ pub(crate) fn environment() -> Vec<(&'static str, String)> {
         .map(|it| (INHERITED, it.clone()))
         .into_iter()
         .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn directives_add_to_warnings_and_invalid_ones_are_ignored() {
+        let filter = targets("runtime=debug,,lab=loud");
+        assert!(filter.would_enable("runtime::driver", &Level::DEBUG));
+        assert!(
+            filter.would_enable("lab", &Level::WARN) && !filter.would_enable("lab", &Level::INFO)
+        );
+        assert!(targets("info").would_enable("lab", &Level::INFO));
+    }
 }
