@@ -7,7 +7,7 @@ use base::{
     Feature, HaltReason, NodeId, NodeSet, Notice, Outbox, QuorumModel, Timestamp, WitnessVerdict,
 };
 
-use super::{Message, Output, Quorum, State, Tally, Timer};
+use super::{Configuration, Message, Output, Quorum, State, Tally, Timer};
 use crate::Context;
 use crate::witness::{Claim, Event, Input as WitnessInput};
 
@@ -84,6 +84,13 @@ impl Quorum {
     /// Whether the view has quorum by the vote of the witness, and nobody is known to hold that.
     pub(super) fn is_vacant(&self, cx: &Context<'_>) -> bool {
         self.state == State::Held && self.holders.is_empty() && self.needs_witness(cx)
+    }
+
+    /// Whether the open view is vacant, or an eviction has taken a vote that even the witness cannot
+    /// make up for. The regroup that follows an eviction ends such a view.
+    pub(super) fn is_in_doubt(&self, cx: &Context<'_>) -> bool {
+        let is_lost = || !Configuration::of(&cx.facts.settings).may_survive(cx.facts.members());
+        self.is_vacant(cx) || self.state == State::Held && self.needs_witness(cx) && is_lost()
     }
 
     /// Whether the witness may be tried for its vote. A quorum disk that counts alone always is,
@@ -193,7 +200,7 @@ impl Quorum {
                 {
                     self.await_holder(cx);
                 }
-                self.doubted = self.is_vacant(cx);
+                self.doubted = self.is_in_doubt(cx);
                 self.publish(cx, out);
             }
         }
@@ -243,9 +250,14 @@ impl Quorum {
         self.state == State::ExpectWitness && !retries && !self.tried.is_empty()
     }
 
-    /// Asks the next member to try: the services end only if none gets the witness in time.
+    /// Asks the next member to try: the services end only if none gets the witness in time. One
+    /// that has announced that it holds the witness comes first, because all others would lose.
     pub(super) fn pass_on(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
-        let next = cx.facts.members().difference(self.tried).first();
+        let untried = cx.facts.members().difference(self.tried);
+        let next = untried
+            .intersection(self.holders)
+            .first()
+            .or(untried.first());
         let Some((arbiter, tally)) = next.zip(one_short(cx)) else {
             return self.give_up(cx, out);
         };

@@ -31,7 +31,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use base::{
     Feature, HaltReason, Incarnation, Manager, NodeId, NodeSet, Notice, Outbox, PaxosTag,
-    QuorumModel, QuorumState, ServiceEvent, Timers, Timestamp,
+    QuorumState, ServiceEvent, Timers, Timestamp,
 };
 
 pub use crate::settings::votes::{Configuration, Tally, Vote};
@@ -82,7 +82,7 @@ pub struct Quorum {
     arbitration: Option<Arbitration>,
     /// After this node has lost the witness of its open view: the members that have tried for it.
     tried: NodeSet,
-    /// The open view needs the witness, and no member is known to hold it.
+    /// The open view lacks votes, at least until a member is known to hold the witness.
     doubted: bool,
     /// The witness resource has failed or is kept offline.
     witness_is_out: bool,
@@ -95,8 +95,8 @@ pub struct Quorum {
     tally: Option<Tally>,
     /// The count with which no cluster was formed, as last told.
     unformed: Option<Tally>,
-    /// The witness and the model of the settings as last seen, to notice a change of either.
-    last_seen: Option<(WitnessId, QuorumModel)>,
+    /// The witness of the settings as last seen, to notice a change.
+    last_witness: Option<WitnessId>,
     /// Votes have changed since the weights were last looked at: two nodes that stop at the same
     /// time each hand their votes over as if the other one stayed.
     stale: bool,
@@ -168,8 +168,8 @@ impl Quorum {
     /// it.
     fn reassess(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         self.unforce(cx, out);
-        let is_vacant = self.is_vacant(cx);
-        if std::mem::replace(&mut self.doubted, is_vacant) || self.state == State::Held {
+        let is_in_doubt = self.is_in_doubt(cx);
+        if std::mem::replace(&mut self.doubted, is_in_doubt) || self.state == State::Held {
             self.publish(cx, out);
         }
     }
@@ -179,17 +179,20 @@ impl Quorum {
         if self.state == State::ExpectWitness && !self.needs_witness(cx) {
             self.give_up(cx, out);
         }
-        let now = (cx.facts.settings.witness_id(), cx.facts.settings.model);
-        let (witness, model) = self.last_seen.replace(now).unwrap_or(now);
-        if witness != now.0 {
+        let witness = cx.facts.settings.witness_id();
+        if self
+            .last_witness
+            .replace(witness)
+            .is_some_and(|last| last != witness)
+        {
             // What others have announced stands: they may have the new witness already.
             self.announce_holding(cx, out);
             self.fresh = None;
-        } else if model != now.1
+        } else if !self.doubted
             && self.is_vacant(cx)
             && cx.facts.members().first() == Some(cx.facts.me)
         {
-            // It was released before the view needed it, so nobody waits for its next holder.
+            // It was free before the view needed it, so nobody waits for its next holder.
             self.await_holder(cx);
         }
         self.reassess(cx, out);
