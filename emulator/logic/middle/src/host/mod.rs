@@ -28,10 +28,10 @@ pub use messages::{Input, Message, Output};
 use crate::Context;
 
 /// Version of the frames that this emulator speaks. Both ends must have the same.
-pub const VERSION: u32 = 9;
+pub const VERSION: u32 = 10;
 /// The port that connections are opened to, TCP, and heartbeats are sent to, UDP.
 pub const PORT: u16 = 3343;
-/// A wish that nobody answered is repeated with the next heartbeat after so long.
+/// A request that nobody answered is repeated with the next heartbeat after so long.
 const RETRY_AFTER: Duration = Duration::from_millis(900);
 
 /// What is known of a peer's connection.
@@ -73,7 +73,7 @@ pub struct Host {
     due: Option<Timestamp>,
     /// It was said in this incarnation that another node refuses this one.
     told: bool,
-    /// Refusals that were said: wishes are repeated every second, and one notice is enough.
+    /// Refusals that were logged: requests are repeated every second, and one notice is enough.
     refusals: BTreeMap<NodeId, (Incarnation, ConnectionRefusal)>,
 }
 

@@ -143,9 +143,12 @@ impl Membership {
                 view,
                 members,
                 authority,
+                formed,
             } if self.active => {
-                // Views that this node has tried since without quorum say nothing.
-                let is_newer = self.opened < view.epoch;
+                // Views count from 1 again in each cluster that forms. Those that this node has
+                // tried since it opened one say nothing.
+                let (own, theirs) = formed_in(cx).zip(formed).unwrap_or_default();
+                let is_newer = (own, self.opened) < (theirs, view.epoch);
                 // A cluster that formed from the witness's copy shares the forced start of the one
                 // that wrote it, but not its epochs. The one that still lacks votes gives way.
                 let yields = cx.facts.settings.fix_quorum
@@ -346,7 +349,7 @@ impl Membership {
         if to.is_empty() {
             return;
         }
-        // An undecided view says nothing; the wish stays.
+        // Only an open view sends `Excluded`; the timer runs on meanwhile.
         self.arm(cx, Timer::Exclude, EXCLUDE_INTERVAL);
         if self.is_settled(cx) {
             out.push(Output::Send {
@@ -355,6 +358,7 @@ impl Membership {
                     view: view.id,
                     members: view.members,
                     authority: cx.facts.tag.authority(),
+                    formed: formed_in(cx),
                 },
             });
         }
@@ -386,6 +390,11 @@ impl Membership {
             self.rearm_join(cx);
         }
     }
+}
+
+/// The epoch in which this node's cluster formed. Forced sides take theirs without agreement.
+fn formed_in(cx: &Context<'_>) -> Option<u64> {
+    (!cx.facts.settings.fix_quorum).then_some(cx.facts.tag.next_epoch)
 }
 
 /// Whether a node that was taken out then may be tried once more.

@@ -42,6 +42,8 @@ pub enum Message {
         view: ViewId,
         members: NodeSet,
         authority: u64,
+        /// The epoch in which the sender's cluster formed; none while its quorum is forced.
+        formed: Option<u64>,
     },
     /// To a node that may not join: it is quarantined.
     Quarantined,
@@ -121,7 +123,7 @@ wire::codec!(enum Message {
     2 = Promise { view, report },
     3 = Install { view },
     4 = Installed { view },
-    5 = Excluded { view, members, authority },
+    5 = Excluded { view, members, authority, formed },
     6 = Quarantined,
     7 = Ended,
     8 = Left { incarnation },
