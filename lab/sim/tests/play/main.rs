@@ -2,6 +2,7 @@
 
 mod administrators;
 mod eviction;
+mod leases;
 mod majority;
 mod operations;
 mod quarantine;

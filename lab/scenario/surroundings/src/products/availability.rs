@@ -1,8 +1,8 @@
 //! An availability group: which replica may become primary, and which writes each one has.
 //!
 //! Facts: reference section 16. A replica decides by its own node and by what the replicas that it
-//! reaches tell it. The exception is the lease of a hung primary ([`super::Inputs::is_removed`]).
-//! What else the lab knows, such as the acknowledged writes, serves only the checkers.
+//! reaches tell it. What else the lab knows, such as the acknowledged writes, serves only the
+//! checkers.
 
 use std::collections::BTreeMap;
 
@@ -197,11 +197,10 @@ impl AvailabilityGroup {
         if let Some(mut primary) = self.primaries.remove(&node) {
             // Nobody tells SQL Server that the cluster service was killed.
             let goes_on = primary.has_host || turn.inputs.killed.contains(node);
-            primary.is_removed &= turn.inputs.hung.contains(node);
-            primary.is_removed |= turn.inputs.is_removed(node);
+            primary.note_hang(node, turn);
             if !goes_on || !is_up(id, node, turn) {
                 replica.has_lost_lease = primary.has_host;
-            } else if primary.keeps_lease(replica.works && !primary.is_removed, of, turn) {
+            } else if primary.keeps_lease(replica.works, of, turn) {
                 self.primaries.insert(node, primary);
             } else {
                 replica.has_lost_lease = primary.has_host;

@@ -43,7 +43,7 @@ pub struct Inputs<'a> {
 
 impl std::fmt::Debug for Inputs<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Sight at {:?}", self.now)
+        write!(f, "Inputs at {:?}", self.now)
     }
 }
 
@@ -51,15 +51,6 @@ impl<'a> Inputs<'a> {
     /// What a node shows while it is a member of a cluster, a regroup included.
     pub(super) fn member(&self, node: NodeId) -> Option<&'a NodeSnapshot> {
         (self.snapshot)(node).filter(|it| it.state != NodeState::Joining)
-    }
-
-    /// Whether a node has lost quorum without knowing it, because its cluster service hangs.
-    pub(super) fn is_removed(&self, node: NodeId) -> bool {
-        let mut views = self
-            .active
-            .iter()
-            .filter_map(|it| (self.snapshot)(it)?.view);
-        self.hung.contains(node) && views.any(|(_, members)| !members.contains(node))
     }
 
     pub(super) fn are_connected(&self, one: NodeId, other: NodeId) -> bool {
