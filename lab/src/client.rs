@@ -16,7 +16,7 @@ pub struct Found {
     pub folder: LabFolder,
     /// Its name, if its file can be read.
     pub name: String,
-    /// Whether its keeper lives.
+    /// Whether its daemon lives.
     pub is_running: bool,
     /// Whether it answers commands; labs of a `run` do not.
     pub answers: bool,

@@ -90,7 +90,7 @@ impl LabFolder {
         self.path.join(crate::chap::EXTERNAL_FOLDER)
     }
 
-    /// The file that the lab's keeper has locked while it lives.
+    /// The file that the lab's daemon has locked while it lives.
     #[must_use]
     pub fn lock(&self) -> PathBuf {
         self.path.join("lock")

@@ -1,7 +1,7 @@
 //! Backend `local`: machines are processes of this computer, without privileges.
 //!
 //! A process of a lab is killed when the thread that keeps the lab ends, so no lab outlives its
-//! keeper, not even a frozen one.
+//! daemon, not even a frozen one.
 
 use std::fs::{self, File};
 use std::io::Read;

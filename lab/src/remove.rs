@@ -32,7 +32,7 @@ pub fn remove(folder: &LabFolder) -> Result<(), LabError> {
 
 fn remove_folder(folder: &LabFolder) {
     for _again in 0..REMOVALS_MAX {
-        // The keeper may still write down what it sees of the end.
+        // The daemon may still write down what it sees of the end.
         match fs::remove_dir_all(folder.path()) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => break,
             Ok(()) | Err(_) => std::thread::sleep(Duration::from_millis(2)),
@@ -115,14 +115,14 @@ pub fn collect(root: &Path) -> Collected {
     }
 }
 
-/// Whether somebody keeps the lab. A keeper that was killed holds its lock until the system has
+/// Whether somebody keeps the lab. A daemon that was killed holds its lock until the system has
 /// taken away all that it had, which takes a while on a busy machine.
 fn is_still_kept(folder: &LabFolder) -> bool {
     let until = Instant::now() + ENDING_MAX;
     while is_kept(folder) {
-        let keeper = fs::read_to_string(folder.lock()).unwrap_or_default();
-        let is_running = match keeper.parse() {
-            Ok(keeper) => !family::is_ending(keeper),
+        let daemon = fs::read_to_string(folder.lock()).unwrap_or_default();
+        let is_running = match daemon.parse() {
+            Ok(daemon) => !family::is_ending(daemon),
             // Earlier versions do not say who keeps a lab.
             Err(_) => !family::members(family::LAB, folder.uid().as_str()).is_empty(),
         };
@@ -134,7 +134,7 @@ fn is_still_kept(folder: &LabFolder) -> bool {
     false
 }
 
-/// How long a keeper that was killed may take to end.
+/// How long a daemon that was killed may take to end.
 const ENDING_MAX: Duration = Duration::from_secs(30);
 
 /// Whether a lab is below another root. A process that is just becoming another program has neither

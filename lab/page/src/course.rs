@@ -29,7 +29,7 @@ pub const LESSONS: [&str; 12] = lessons![
     "12-patching-hyper-v",
 ];
 
-/// Lesson, line and text of each question as cb1af707 asked it, in the order of the questions.
+/// Lesson, line and text of each question in format 1 of links and hand-ins, in the order of the questions.
 /// Hand-ins of that release have the text, and its links the line. So a lesson may be reworded, but
 /// it keeps the numbers of its questions.
 const RELEASED: &str = include_str!("released-questions.tsv");
@@ -39,11 +39,11 @@ const RELEASED: &str = include_str!("released-questions.tsv");
 pub struct Question {
     line: u32,
     text: String,
-    /// Its line and text in cb1af707, if that release had it.
+    /// Its line and text in format 1, if it existed then.
     released: Option<(u32, &'static str)>,
 }
 
-/// The line and text that a question had in cb1af707; `number` counts from one.
+/// The line and text that a question had in format 1; `number` counts from one.
 #[must_use]
 pub fn released_question(lesson: &str, number: usize) -> Option<(u32, &'static str)> {
     let rows = RELEASED.lines().filter_map(|it| it.split_once('\t'));

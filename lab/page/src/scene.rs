@@ -137,7 +137,7 @@ impl Changes {
     }
 }
 
-/// A node as it is seen, with the replica, quorum, witness and peers of its picture.
+/// A node as it is seen, with the replica, quorum, witness and peers of its snapshot.
 type Source = (NodeSeen, Option<(PaxosTag, QuorumState, bool, NodeSet)>);
 
 /// What was seen last.
@@ -219,28 +219,28 @@ impl Scenery {
     }
 
     fn is_new(&mut self, world: &dyn Backend, node: NodeId, seen: &NodeSeen) -> bool {
-        let picture = world.snapshot(node);
+        let snapshot = world.snapshot(node);
         let source = (
             seen.clone(),
-            picture.map(|it| (it.tag, it.quorum, it.witness_held, it.reachable)),
+            snapshot.map(|it| (it.tag, it.quorum, it.witness_held, it.reachable)),
         );
         self.sources.insert(node, source.clone()) != Some(source)
     }
 
     fn node(&mut self, world: &dyn Backend, node: NodeId, seen: &NodeSeen) -> NodeScene {
         let names = &world.plan.names;
-        let picture = world.snapshot(node);
-        let voters = picture.map(|picture| {
-            let known = self.voters.entry(picture.tag);
+        let snapshot = world.snapshot(node);
+        let voters = snapshot.map(|snapshot| {
+            let known = self.voters.entry(snapshot.tag);
             let known = known.or_insert_with(|| {
-                let settings = Settings::read(&picture.hive);
+                let settings = Settings::read(&snapshot.hive);
                 (voters(&settings, names), settings.fix_quorum)
             });
             known.clone()
         });
         let (voters, forced) = voters.unwrap_or_default();
         let forced = self.logged.is_forced(node).unwrap_or(forced);
-        let is_lost = |peer: &NodeId| picture.is_some_and(|it| !it.reachable.contains(*peer));
+        let is_lost = |peer: &NodeId| snapshot.is_some_and(|it| !it.reachable.contains(*peer));
         let lost = seen.view.iter().filter(is_lost);
         NodeScene {
             lost: lost.map(|it| names.of_node(it)).collect(),
@@ -257,7 +257,7 @@ impl Scenery {
                 NodeStanding::Normal => seen.state.label(),
                 standing => standing.label(),
             },
-            quorum: match picture.map(|it| it.quorum) {
+            quorum: match snapshot.map(|it| it.quorum) {
                 Some(QuorumState::Held) => "held",
                 Some(QuorumState::Arbitrating) => "asking",
                 Some(QuorumState::Absent) if self.logged.asks_witness(node) => "asking",
@@ -271,7 +271,7 @@ impl Scenery {
             }),
             voters,
             forced,
-            witness: picture.is_some_and(|it| it.witness_held),
+            witness: snapshot.is_some_and(|it| it.witness_held),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! What runs first in a machine's container: it starts and ends the part as the lab says.
 //!
 //! A machine loses its power when this process ends, and it ends when the lab does. So nothing of a
-//! lab runs longer than its keeper, and what a killed one leaves are containers that have ended.
+//! lab runs longer than its daemon, and what a killed one leaves are containers that have ended.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Write};

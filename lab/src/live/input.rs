@@ -56,7 +56,7 @@ pub(crate) enum Input {
     Holder(DiskId, Option<NodeId>),
     /// The target of an array has logged another reservation holder.
     Reserved { place: usize, logged: Reserved },
-    /// Somebody has a command for the lab's keeper.
+    /// Somebody has a command for the lab's daemon.
     Call(crate::daemon::Call),
     /// A machine has lost or got power without the lab's doing.
     Power(MachineId, bool),

@@ -61,7 +61,7 @@ pub(crate) struct Up {
 
 impl Up {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        // Whoever has started the keeper has said what is wrong with the file.
+        // Whoever has started the daemon has said what is wrong with the file.
         let lab = match self.keep {
             true => built_in::read(&self.file, &self.variables)?.lab,
             false => check::load_for(&self.file, &self.variables, self.backend, Backend::Local),
@@ -82,18 +82,18 @@ impl Up {
         }
         let began = Instant::now();
         let interrupts = Interrupts::listen()?;
-        let mut keeper = self.start_keeper(machines)?;
-        interrupts.pass_on_to(&keeper);
-        let first_line = wait(&mut keeper);
+        let mut daemon = self.start_daemon(machines)?;
+        interrupts.pass_on_to(&daemon);
+        let first_line = wait(&mut daemon);
         if interrupts.heard() {
             // It takes everything down before it ends.
-            let _ended = keeper.wait();
+            let _ended = daemon.wait();
             return Ok(Exit::Interrupted);
         }
         match first_line {
             Some(Response::Refused { refusal }) => {
                 // The message says that the lab was taken down, which the daemon is still doing.
-                let _ended = keeper.wait();
+                let _ended = daemon.wait();
                 bail!("{refusal}")
             }
             Some(Response::Status { status }) => {
@@ -108,7 +108,7 @@ impl Up {
         }
     }
 
-    fn start_keeper(&self, machines: lab::Backend) -> anyhow::Result<Child> {
+    fn start_daemon(&self, machines: lab::Backend) -> anyhow::Result<Child> {
         let program = std::env::current_exe().context("cannot find the looksalive executable")?;
         let mut command = Command::new(program);
         command.arg("up").arg(&self.file).arg("--keep");
@@ -193,15 +193,15 @@ fn speak_into(log: &std::path::Path) -> anyhow::Result<()> {
 }
 
 /// What the daemon reports once it has quorum, or has given up.
-fn wait(keeper: &mut Child) -> Option<Response> {
+fn wait(daemon: &mut Child) -> Option<Response> {
     let mut line = String::new();
-    BufReader::new(keeper.stdout.take()?)
+    BufReader::new(daemon.stdout.take()?)
         .read_line(&mut line)
         .ok()?;
     serde_json::from_str(&line).ok()
 }
 
-/// An interrupt of this process is one of the keeper, whenever it comes.
+/// An interrupt of this process is one of the daemon, whenever it comes.
 #[derive(Clone, Default)]
 struct Interrupts(Arc<Mutex<(bool, Option<Pid>)>>);
 
@@ -220,9 +220,9 @@ impl Interrupts {
         Ok(interrupts)
     }
 
-    fn pass_on_to(&self, keeper: &Child) {
+    fn pass_on_to(&self, daemon: &Child) {
         let mut state = self.lock();
-        state.1 = i32::try_from(keeper.id()).ok().and_then(Pid::from_raw);
+        state.1 = i32::try_from(daemon.id()).ok().and_then(Pid::from_raw);
         if let (true, Some(pid)) = *state {
             let _ended = kill_process(pid, Signal::TERM);
         }

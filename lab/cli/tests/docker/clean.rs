@@ -84,7 +84,7 @@ pub(crate) fn an_interrupt_in_the_middle_of_up_leaves_nothing() {
 pub(crate) fn containers_of_a_killed_keeper_end_and_gc_removes_them() {
     let bench = Bench::new("docker");
     let uid = bench.up();
-    // The keeper is the only process of the lab's program on this computer whose words say so.
+    // The daemon is the only process of the lab's program on this computer whose words say so.
     let keepers = || {
         let processes = fs::read_dir("/proc").unwrap().filter_map(Result::ok);
         let keeps = |entry: &fs::DirEntry| {
@@ -99,10 +99,10 @@ pub(crate) fn containers_of_a_killed_keeper_end_and_gc_removes_them() {
         let pid = found.filter_map(|it| it.file_name().to_str()?.parse().ok());
         pid.filter_map(Pid::from_raw).collect::<Vec<Pid>>()
     };
-    let [keeper] = keepers()[..] else {
+    let [daemon] = keepers()[..] else {
         panic!("one process keeps the lab");
     };
-    kill_process(keeper, Signal::KILL).unwrap();
+    kill_process(daemon, Signal::KILL).unwrap();
     wait("its processes have ended", || {
         family::members(family::LAB, &uid).is_empty().then_some(())
     });

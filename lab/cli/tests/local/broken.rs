@@ -51,16 +51,16 @@ fn a_lab_that_was_out_of_descriptors_takes_commands_again() {
     bench.up();
     bench.online("app");
     let folder = folder(&bench);
-    let keeper = fs::read_to_string(folder.join("lock")).unwrap();
-    let open = fs::read_dir(format!("/proc/{keeper}/fd")).unwrap();
+    let daemon = fs::read_to_string(folder.join("lock")).unwrap();
+    let open = fs::read_dir(format!("/proc/{daemon}/fd")).unwrap();
     let names = open.map(|it| it.unwrap().file_name().into_string().unwrap());
     let highest = names.map(|it| it.parse::<u64>().unwrap()).max().unwrap();
     let limit = Rlimit {
         current: Some(highest + 16),
         maximum: Some(highest + 16),
     };
-    let keeper = Pid::from_raw(keeper.parse().unwrap());
-    prlimit(keeper, Resource::Nofile, limit).unwrap();
+    let daemon = Pid::from_raw(daemon.parse().unwrap());
+    prlimit(daemon, Resource::Nofile, limit).unwrap();
     let socket = folder.join("lab.sock");
     let follow = |_| {
         let mut stream = UnixStream::connect(&socket).unwrap();

@@ -72,8 +72,8 @@ fn a_lab_that_is_killed_ends_with_all_its_processes_even_frozen_ones_and_gc_remo
             .status
             .success()
     );
-    let keeper = keeper_of(&bench);
-    kill_process(keeper, Signal::KILL).unwrap();
+    let daemon = daemon_of(&bench);
+    kill_process(daemon, Signal::KILL).unwrap();
     wait("its processes have ended", || {
         family::members(family::LAB, &uid).is_empty().then_some(())
     });
@@ -129,7 +129,7 @@ fn an_interrupt_in_the_middle_of_up_leaves_nothing() {
 }
 
 /// The process that keeps the lab: the parent of its nodes.
-fn keeper_of(bench: &Bench) -> Pid {
+fn daemon_of(bench: &Bench) -> Pid {
     let shown = bench.json(&["inspect"]);
     let node = shown["nodes"][0]["process"].as_i64().unwrap();
     let status = std::fs::read_to_string(format!("/proc/{node}/status")).unwrap();

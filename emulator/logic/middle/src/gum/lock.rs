@@ -35,7 +35,7 @@ impl Gum {
     /// The lock is here.
     pub(super) fn locked(&mut self, cx: &Context<'_>, token: Token, out: &mut Outbox<Output>) {
         self.token = Some(token);
-        self.wishing = false;
+        self.requesting = false;
         out.push(Output::Publish {
             ready: true,
             lock_owner: Some(cx.facts.me),
@@ -49,7 +49,7 @@ impl Gum {
             return;
         }
         if self.token.is_none() {
-            if !self.proposals.is_empty() && !self.wishing {
+            if !self.proposals.is_empty() && !self.requesting {
                 self.lock_request(cx, out);
             }
         } else if !self.hand_on(cx, out) && !self.proposals.is_empty() {
@@ -58,7 +58,7 @@ impl Gum {
     }
 
     fn lock_request(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
-        self.wishing = true;
+        self.requesting = true;
         let lock_request = self.lock_requests.entry(cx.facts.me).or_default();
         *lock_request += 1;
         let message = Message::LockWanted {

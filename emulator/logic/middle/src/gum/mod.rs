@@ -86,7 +86,7 @@ pub struct Gum {
     /// How many lock requests for the lock each member has made in this view.
     lock_requests: BTreeMap<NodeId, u64>,
     /// This node has wished and not been served.
-    wishing: bool,
+    requesting: bool,
     /// What this node wants to send; without changes where they are yet to be worked out.
     proposals: VecDeque<(Ticket, Option<Vec<Change>>)>,
     /// The changes of this proposal are being worked out; the lock is here.

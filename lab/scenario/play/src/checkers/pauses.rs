@@ -14,7 +14,7 @@ use node::NodeSnapshot;
 
 use super::{Change, Reason, Scene};
 
-/// See the module. It describes the time since the last change that it was shown.
+/// The nodes that are exempt. It describes the time since the last change that it was shown.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Pauses {
     frozen: NodeSet,

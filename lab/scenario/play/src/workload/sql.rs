@@ -13,7 +13,7 @@ use super::{Look, address_of, answering};
 use crate::backend::Backend;
 use crate::report::writes::{LostWrites, Writes};
 
-/// See the module. Each write is acknowledged at once, or not stored at all.
+/// A client of an availability group. Each write is acknowledged at once, or not stored at all.
 #[derive(Clone, Debug)]
 pub(super) struct SqlClient {
     station: Station,
