@@ -62,7 +62,7 @@ pub struct Contents<'f> {
     pub open: Option<String>,
     /// Questions are asked before their step is shown.
     pub teach: bool,
-    /// The program that serves the page plays what is wished.
+    /// The program that serves the page plays what is requested.
     pub api: bool,
     /// It shows a lab that is up, which the program that serves it talks to.
     pub live: bool,

@@ -120,7 +120,7 @@ events! {
         NotAllReached = 1652, "no cluster could be joined, some nodes are not reached";
         /// No other node is reached.
         NobodyReached = 1653, "no cluster could be joined, no other node is reached";
-        /// An administrator's wish to raise the functional level was refused.
+        /// An administrator's request to raise the functional level was refused.
         FunctionalLevelKept = 1664, "the functional level of the cluster could not be raised";
         /// The network driver's watchdog: the service has hung for ClusSvcHangTimeout.
         ServiceHung = 4869, "the watchdog finds that the cluster service does not respond";

@@ -126,7 +126,7 @@ impl Suite {
         argv
     }
 
-    /// Whether those words would show a CHAP secret.
+    /// Whether those arguments would show a CHAP secret.
     pub(crate) fn has_secret(&self) -> bool {
         let has = |it: &String| it.starts_with("iscsi://") && it.contains('%');
         self.subjects.iter().any(has)
@@ -353,10 +353,10 @@ fn show(choice: &Choice, format: Format) -> anyhow::Result<Exit> {
         }
         Format::Text => {
             let line = |case: &conformance::Listed| {
-                let (clauses, argv) = (case.clauses.join(" "), case.generations.join(" "));
+                let (clauses, releases) = (case.clauses.join(" "), case.generations.join(" "));
                 let about = match case.generations.is_empty() {
                     true => "for disk arrays".to_owned(),
-                    false => format!("{clauses} | {argv}"),
+                    false => format!("{clauses} | {releases}"),
                 };
                 format!("{}\n    {}\n    {about}\n", case.id, case.title)
             };

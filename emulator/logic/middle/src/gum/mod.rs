@@ -85,7 +85,7 @@ pub struct Gum {
     token: Option<Token>,
     /// How many lock requests for the lock each member has made in this view.
     lock_requests: BTreeMap<NodeId, u64>,
-    /// This node has wished and not been served.
+    /// This node has asked and not been served.
     requesting: bool,
     /// What this node wants to send; without changes where they are yet to be worked out.
     proposals: VecDeque<(Ticket, Option<Vec<Change>>)>,

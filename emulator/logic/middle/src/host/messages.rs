@@ -24,7 +24,7 @@ pub enum Message {
         name: String,
         /// Both ends, as far as it knows.
         ends: Ends,
-        /// Counts its wishes towards the same end: a copy that comes late is told by it.
+        /// Counts its requests towards the same end: a copy that comes late is told by it.
         attempt: u64,
     },
     /// It may not, and why.

@@ -205,8 +205,8 @@ fn releases_meet_from_the_functional_level_to_the_one_after_it() {
 #[test]
 fn a_node_that_is_refused_says_so_and_once_that_it_cannot_join() {
     let mut bench = Bench::new(1);
-    let request = bench.stranger(2, 1);
-    let ends = request.iter().find_map(|it| match it {
+    let outputs = bench.stranger(2, 1);
+    let ends = outputs.iter().find_map(|it| match it {
         Output::Secure { ends } => Some(*ends),
         _ => None,
     });

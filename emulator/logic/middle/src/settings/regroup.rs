@@ -87,7 +87,7 @@ impl Regroup {
         };
         let millis = |what| number(what).map(Duration::from_millis);
         let seconds = |what| number(what).map(Duration::from_secs);
-        let [tick, opening, stage] = PRODUCT;
+        let [tick, opening, stage] = WINDOWS_VALUES;
         self.tick = millis(tick).unwrap_or(self.tick);
         self.opening = seconds(opening).unwrap_or(self.opening);
         self.stage = seconds(stage).unwrap_or(self.stage);
@@ -99,7 +99,7 @@ impl Regroup {
     pub(super) fn write(self, hive: &mut Hive, defaults: &Defaults) {
         let usual = Self::of(defaults);
         let number = |count: u128| Value::Dword(u32::try_from(count).unwrap_or(u32::MAX));
-        let [(tick, ..), (opening, ..), (stage, ..)] = PRODUCT;
+        let [(tick, ..), (opening, ..), (stage, ..)] = WINDOWS_VALUES;
         let values = [
             (tick, self.tick != usual.tick, self.tick.as_millis()),
             (
@@ -123,7 +123,7 @@ impl Regroup {
 
 /// Windows Server's own values with their bounds (2008 and later; 2003 has what the generation's
 /// table says).
-const PRODUCT: [(&str, u32, u32); 3] = [
+const WINDOWS_VALUES: [(&str, u32, u32); 3] = [
     ("ClusSvcRegroupTickInMilliseconds", 50, 1_000),
     ("ClusSvcRegroupOpeningTimeout", 1, 20),
     ("ClusSvcRegroupStageTimeout", 2, 30),
@@ -142,7 +142,7 @@ mod tests {
         let mut hive = Hive::default();
         usual.write(&mut hive, &defaults);
         assert!(
-            PRODUCT
+            WINDOWS_VALUES
                 .iter()
                 .all(|(name, ..)| hive.dword("", name).is_none())
         );
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn the_slack_follows_the_tick_and_is_a_second_at_the_products() {
+    fn the_slack_follows_the_tick_and_is_a_second_at_the_default_one() {
         let usual = Regroup::of(&Generation::default().defaults());
         assert_eq!(usual.undecided_slack(), Duration::from_secs(1));
         assert_eq!(usual.undecided_max(), Duration::from_secs(6));
