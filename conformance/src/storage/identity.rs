@@ -65,6 +65,8 @@ pub(super) struct Identity {
     pub serial: String,
     /// Its names from VPD page 83h that Windows accepts, sorted.
     pub names: Vec<String>,
+    /// Its other designators from that page, as type and bytes in hexadecimal, sorted.
+    pub other_names: Vec<String>,
 }
 
 const RULE: &str = "every node must see the disk";
@@ -80,6 +82,13 @@ impl Identity {
         let designators = Designator::parse(&page(0x83)?.unwrap_or_default());
         let mut names: Vec<String> = designators.iter().filter_map(|it| it.lun_name()).collect();
         names.sort();
+        let others = designators
+            .iter()
+            .filter(|it| it.association == 0 && it.lun_name().is_none());
+        let mut other_names: Vec<String> = others
+            .map(|it| format!("type {} {}", it.kind, hex::encode(&it.bytes)))
+            .collect();
+        other_names.sort();
         let serial = serial.filter(|it| !it.is_empty());
         let serial = serial.or_else(|| names.first().cloned());
         let field = |range| text(inquiry.get(range).unwrap_or_default());
@@ -87,7 +96,29 @@ impl Identity {
             product: format!("{} {}", field(8..16), field(16..32)),
             serial: serial.unwrap_or_else(|| "none".to_owned()),
             names,
+            other_names,
         })
+    }
+
+    /// Its parts as text, each with the command that reads it. Microsoft's validation rejects a
+    /// disk of which any differs between nodes (KB 2914974).
+    pub(super) fn parts(&self) -> [(Command, String); 4] {
+        let list = |names: &[String], none: &str| match names {
+            [] => none.to_owned(),
+            names => names.join(", "),
+        };
+        [
+            (
+                Command::vpd(0x83),
+                list(&self.names, "no NAA, EUI-64 or SCSI name"),
+            ),
+            (Command::vpd(0x80), format!("serial number {}", self.serial)),
+            (
+                Command::vpd(0x83),
+                list(&self.other_names, "no further designator"),
+            ),
+            (Command::inquiry(), format!("product {}", self.product)),
+        ]
     }
 
     /// Whether a multipath driver could take the two for one disk.

@@ -242,6 +242,33 @@ fn the_identity_is_missing_or_shared_or_differs() {
     fails_first(VPD, &one, hosts);
 }
 
+#[test]
+fn one_host_or_path_sees_another_serial_number_or_product() {
+    fn altered(paths: &[Nexus], cdb: &[u8], data: &[u8], inquiry: [u8; 3], at: usize) -> Reply {
+        let mut reply = pass(paths, cdb, data)?;
+        if cdb.starts_with(&inquiry) {
+            reply.data[at] = b'~';
+        }
+        Ok(reply)
+    }
+    let array = Array::new("one");
+    for (inquiry, at) in [([0x12, 1, 0x80], 4), ([0x12, 0, 0], 16)] {
+        let other = array
+            .host(2)
+            .with(move |paths, cdb, data| altered(paths, cdb, data, inquiry, at));
+        fails_first(VPD, &array, vec![array.host(1), other]);
+        // The host as a whole answers as the first one does.
+        let paths = array
+            .host(2)
+            .with_two_paths()
+            .with(move |paths, cdb, data| match paths {
+                [_] => altered(paths, cdb, data, inquiry, at),
+                _ => pass(paths, cdb, data),
+            });
+        fails_first(VPD, &array, vec![array.host(1), paths]);
+    }
+}
+
 /// Runs with a time limit, and with a delay for each command, both in milliseconds.
 fn slow(limit: u64, delay: fn(&[Nexus], &[u8], &[u8]) -> u64) -> Vec<&'static str> {
     let (array, (mut options, _folder)) = (Array::new("one"), options());

@@ -31,32 +31,25 @@ pub(super) fn list(disk: &mut Disk<'_>) -> Outcome {
     Ok(remark)
 }
 
-/// The disk has a name that Windows accepts, and it is the same through every port.
+/// The disk has a name that Windows accepts, and its whole identity is the same through every port.
 pub(super) fn identity(disk: &mut Disk<'_>) -> Outcome {
-    let first = disk.lun.identity.clone();
-    let page = Command::vpd(0x83);
+    let first = disk.lun.identity.parts();
     disk.lun.each_port(|host| {
-        let seen = Identity::read(host)?;
-        if seen.names == first.names {
+        let mut parts = first.iter().zip(Identity::read(host)?.parts());
+        let Some(((command, expected), (_, actual))) = parts.find(|(one, two)| one.1 != two.1)
+        else {
             return Ok(());
-        }
+        };
         let rule = "a disk must have the same identity on every node and path";
-        let (expected, actual) = (names_text(&first), names_text(&seen));
-        Err(host.wrong(rule, &page, expected, actual).fatal())
+        Err(host.wrong(rule, command, expected.clone(), actual).fatal())
     })?;
-    if first.names.is_empty() {
+    if disk.lun.identity.names.is_empty() {
         let rule = "a disk must have a unique identifier";
         let expected = "an NAA, EUI-64 or SCSI name designator for the LUN";
-        return Err(disk.lun.hosts[0].wrong(rule, &page, expected, names_text(&first)));
+        let [(page, actual), ..] = first;
+        return Err(disk.lun.hosts[0].wrong(rule, &page, expected, actual));
     }
     Ok(Remark::None)
-}
-
-fn names_text(identity: &Identity) -> String {
-    match identity.names.as_slice() {
-        [] => "no NAA, EUI-64 or SCSI name".to_owned(),
-        names => names.join(", "),
-    }
 }
 
 /// Identities and disks correspond one to one: a write shows on all paths of its own LUN, and on no
