@@ -177,14 +177,30 @@ fn lists_of_keys_are_cut() {
         }
         Ok(reply)
     }
-    planted(SPACES, |paths, cdb, data| cut(paths, cdb, data, 72));
-    // Only the length field is wrong, which two block devices show too.
     let array = Array::new("one");
+    let short = |host: Host| host.with(|paths, cdb, data| cut(paths, cdb, data, 72));
+    // Only the length field is wrong, which two block devices show too.
     let device = |mut host: Host| {
         host.sessions = None;
         host.with(|paths, cdb, data| cut(paths, cdb, data, usize::MAX))
     };
-    fails_first(SPACES, &array, each(array.hosts(2), device));
+    for hosts in [each(array.hosts(2), short), each(array.hosts(2), device)] {
+        let report = validate(hosts, &options().0);
+        let wrong = report.tests.iter().filter(|it| !it.failures.is_empty());
+        assert!(
+            wrong
+                .map(|it| (it.name, it.status))
+                .eq([(SPACES, Status::Warning)]),
+            "{report}"
+        );
+        assert_eq!(report.verdict.exit_code(), 0);
+        assert!(
+            report
+                .to_string()
+                .ends_with("fit for failover clusters, not for Storage Spaces")
+        );
+    }
+    assert!(!validate(array.hosts(2), &options().0).unfit_for_storage_spaces);
 }
 
 #[test]

@@ -50,6 +50,8 @@ const LIST: &str = "List Disks To Be Validated";
 const VPD: &str = "Validate SCSI device Vital Product Data (VPD)";
 const LATENCY: &str = "Validate Disk Access Latency";
 const RESERVATION: &str = "Validate SCSI-3 Persistent Reservation";
+/// Only Storage Spaces need what it tests, so Microsoft's validation only warns.
+const SPACES: &str = "Validate Storage Spaces Persistent Reservation";
 
 /// One test, under its name in Microsoft's validation.
 struct Test {
@@ -90,7 +92,7 @@ const TESTS: [Test; 10] = [
         writes: Some(|disks| in_parallel(disks, reservation::ownership)),
     },
     Test {
-        name: "Validate Storage Spaces Persistent Reservation",
+        name: SPACES,
         sends: "REGISTER with right and wrong keys; up to 12 keys, READ KEYS with small buffers",
         reads: None,
         writes: Some(|disks| in_parallel(disks, reservation::pool)),
@@ -256,10 +258,11 @@ fn record(name: &str, lun: &mut Lun, problem: Problem, report: &mut Validation) 
         Problem::NoReply(ref failure) if was_swallowed(lun, failure) => failure.clone(),
         Problem::NoReply(_) | Problem::Interrupted => return report.stop(problem.summary()),
     };
-    let name = if failure.rule == IN_TIME {
-        LATENCY
-    } else {
-        name
+    // A LUN that hangs, or keeps keys that nothing removes, is of no use to a cluster either.
+    let name = match name {
+        _ if failure.rule == IN_TIME => LATENCY,
+        SPACES => RESERVATION,
+        name => name,
     };
     report.fail(name, lun, *failure);
     report.stop("the remaining tests cannot run after this failure");

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::Serialize;
 
-use super::Remark;
+use super::{Remark, SPACES};
 use crate::storage::host::Failure;
 use crate::storage::lun::Lun;
 use crate::storage::safety::{Protection, Usage};
@@ -16,7 +16,7 @@ const DISCLAIMER: &str =
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Fitness {
-    /// Every test that applies ran, none failed, and the LUNs were restored.
+    /// Every test that applies ran, none that clusters need failed, and the LUNs were restored.
     Fit,
     /// A test failed.
     NotFit,
@@ -58,7 +58,7 @@ pub enum Status {
     NotTested,
     /// Every reply was right.
     Passed,
-    /// Every reply was right, but something deserves a look.
+    /// Something deserves a look, or a reply was wrong that only Storage Spaces depend on.
     Warning,
     /// A reply was wrong.
     Failed,
@@ -119,6 +119,8 @@ pub struct Validation {
     pub disclaimer: &'static str,
     /// The verdict.
     pub verdict: Fitness,
+    /// Whether a test failed that only Storage Spaces need; that does not change the verdict.
+    pub unfit_for_storage_spaces: bool,
     /// Why the run ended early.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
@@ -143,6 +145,7 @@ impl Validation {
             profile: "windows",
             disclaimer: DISCLAIMER,
             verdict: Fitness::Undetermined,
+            unfit_for_storage_spaces: false,
             reason: None,
             luns: Vec::new(),
             tests: names.map(test).collect(),
@@ -175,9 +178,15 @@ impl Validation {
     }
 
     pub(super) fn fail(&mut self, name: &str, lun: &Lun, failure: Failure) {
+        self.unfit_for_storage_spaces |= name == SPACES;
         if let Some(test) = self.tests.iter_mut().find(|test| test.name == name) {
             let lun = lun.name().to_owned();
-            (test.status, test.note) = (Status::Failed, None);
+            let status = if name == SPACES {
+                Status::Warning
+            } else {
+                Status::Failed
+            };
+            (test.status, test.note) = (status, None);
             if test.failures.iter().all(|it| it.lun != lun) {
                 test.failures.push(LunFailure { lun, failure });
             }
@@ -233,7 +242,12 @@ impl Validation {
         writeln!(f, "{INDENT}sent      {command} (from {host})")?;
         let (expected, actual) = (&failure.expected, &failure.actual);
         // Many failures must still fit on a screen.
-        match self.count(Status::Failed) {
+        match self
+            .tests
+            .iter()
+            .filter(|it| !it.failures.is_empty())
+            .count()
+        {
             ..=2 => writeln!(
                 f,
                 "{INDENT}expected  {expected}\n{INDENT}actual    {actual}"
@@ -287,6 +301,10 @@ impl fmt::Display for Validation {
             writeln!(f, "Stopped: {reason}")?;
         }
         writeln!(f, "{}", self.disclaimer)?;
-        write!(f, "Windows failover clustering: {}", self.verdict)
+        write!(f, "Windows failover clustering: {}", self.verdict)?;
+        if self.verdict == Fitness::Fit && self.unfit_for_storage_spaces {
+            write!(f, " for failover clusters, not for Storage Spaces")?;
+        }
+        Ok(())
     }
 }

@@ -5,7 +5,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use conformance::Verdict;
-use conformance::storage::{Cause, Findings, LunFailure, Planned, Transcript, Validation};
+use conformance::storage::{
+    Cause, Findings, LunFailure, Planned, Status, TestResult, Transcript, Validation,
+};
 use serde::Serialize;
 use serde_json::json;
 
@@ -69,7 +71,7 @@ impl Printer {
 
     fn validation(&mut self, validation: &Validation) -> anyhow::Result<()> {
         for test in &validation.tests {
-            let failures = test.failures.iter().map(|it| of_failure(test.name, it));
+            let failures = test.failures.iter().map(|it| of_failure(test, it));
             self.annotations.extend(failures);
         }
         self.say(&format!("{validation}\n"))
@@ -114,11 +116,15 @@ fn create_log(folder: &Path) -> std::io::Result<File> {
     File::create(folder.join("commands.log"))
 }
 
-fn of_failure(test: &str, LunFailure { lun, failure }: &LunFailure) -> Finding {
+fn of_failure(test: &TestResult, LunFailure { lun, failure }: &LunFailure) -> Finding {
     Finding {
-        level: Level::Error,
+        level: if test.status == Status::Failed {
+            Level::Error
+        } else {
+            Level::Warning
+        },
         place: None,
-        title: test.to_owned(),
+        title: test.name.to_owned(),
         message: format!(
             "{lun}: {}. {}: expected {}, got {}",
             failure.rule, failure.command, failure.expected, failure.actual
