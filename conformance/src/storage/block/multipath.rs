@@ -37,12 +37,17 @@ impl Multipath {
         })
     }
 
-    fn reserve_out(&mut self, command: &ReserveOut) -> Result<Answer, String> {
-        let Some(mut argv) = arguments(command) else {
+    fn reserve_out(&mut self, cdb: &[u8], list: &[u8]) -> Result<Answer, String> {
+        let Some(mut argv) = arguments(&ReserveOut::parse(cdb, list)) else {
             return Ok(request::check_condition(INVALID_FIELD));
         };
         argv.push(self.map.device.path.clone());
-        answer(&self.map.shell.run(&argv, &[])?)
+        let output = self.map.shell.run(&argv, &[])?;
+        // It refuses a key that is not this host's without asking the LUN, which is what is tested.
+        if output.code == 1 && output.messages.contains("configured reservation key") {
+            return self.map.send(cdb, list, 0);
+        }
+        answer(&output)
     }
 }
 
@@ -53,7 +58,7 @@ impl Port for Multipath {
 
     fn send(&mut self, cdb: &[u8], data_out: &[u8], data_in_max: usize) -> Result<Answer, String> {
         match cdb.first() {
-            Some(&RESERVE_OUT) => self.reserve_out(&ReserveOut::parse(cdb, data_out)),
+            Some(&RESERVE_OUT) => self.reserve_out(cdb, data_out),
             _ => self.map.send(cdb, data_out, data_in_max),
         }
     }
@@ -124,10 +129,6 @@ pub(super) fn answer(output: &Output) -> Result<Answer, String> {
     let sense = match output.code {
         0 => return Ok(request::good(Vec::new())),
         11 => return Ok(request::conflict()),
-        // It refuses a key that is not this host's by itself, as the LUN would.
-        1 if output.messages.contains("configured reservation key") => {
-            return Ok(request::conflict());
-        }
         2 => (2, 0),
         3 => (3, 0),
         4 => (4, 0),
