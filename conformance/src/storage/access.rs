@@ -50,7 +50,7 @@ fn cell(bench: &mut Bench<'_>, kind: u8, role: Role, writes: bool) -> Result<(),
         let read = bench.actor(role).read_block()?;
         bench.expect("the read", &read, wanted)?;
         let same = wanted != Want::Good || read.data == before.data;
-        return bench.check("both read the same", same);
+        return bench.check("two initiators read different data", same);
     }
     let other = bench.mark();
     let write = bench.actor(role).write_block(&other)?;
@@ -61,5 +61,8 @@ fn cell(bench: &mut Bench<'_>, kind: u8, role: Role, writes: bool) -> Result<(),
     } else {
         &before.data
     };
-    bench.check("the block is as the answer says", after.data == *now)
+    bench.check(
+        "the block's contents contradict the status of the WRITE",
+        after.data == *now,
+    )
 }

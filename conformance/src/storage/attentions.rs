@@ -64,7 +64,7 @@ fn first(bench: &mut Bench<'_>) -> Result<(), Stop> {
     release(bench)?;
     let answer = bench.actor(Role::Registrant).reserve_in(READ_KEYS, 8)?;
     let told = answer.sense == Some((UNIT_ATTENTION, RESERVATIONS_RELEASED));
-    bench.check("READ KEYS reports the unit attention", told)?;
+    bench.check("READ KEYS does not report the unit attention", told)?;
     let answer = bench.actor(Role::Registrant).reserve_in(READ_KEYS, 8)?;
     bench.expect("READ KEYS after it", &answer, Want::Good)
 }

@@ -189,7 +189,7 @@ impl<'a> Bench<'a> {
         if answer.status == GOOD {
             return Ok(());
         }
-        let words = answer::words(&answer);
+        let words = answer::explained(&answer);
         Err(Stop::Inconclusive(format!("could not {what}: {words}")))
     }
 
@@ -225,8 +225,8 @@ impl<'a> Bench<'a> {
             _ => Err(Stop::Failed(format!(
                 "READ KEYS and READ RESERVATION are answered with {} and {}, or with data that \
                  cannot be read",
-                answer::words(&keys),
-                answer::words(&held)
+                answer::explained(&keys),
+                answer::explained(&held)
             ))),
         }
     }
@@ -256,19 +256,19 @@ impl<'a> Bench<'a> {
         }
     }
 
-    /// Asserts that something is so.
-    pub(super) fn check(&mut self, what: &str, holds: bool) -> Result<(), Stop> {
+    /// Asserts that something is so; `failure` says what is wrong otherwise.
+    pub(super) fn check(&mut self, failure: &str, holds: bool) -> Result<(), Stop> {
         self.assertions += 1;
         if holds {
             Ok(())
         } else {
-            Err(Stop::Failed(what.to_owned()))
+            Err(Stop::Failed(failure.to_owned()))
         }
     }
 
     /// Asserts what an answer is.
     pub(super) fn expect(&mut self, what: &str, answer: &Answer, want: Want) -> Result<(), Stop> {
-        let words = answer::words(answer);
+        let words = answer::explained(answer);
         self.check(
             &format!("{what}: {words} instead of {want}"),
             want.takes(answer),

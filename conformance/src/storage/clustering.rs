@@ -61,13 +61,10 @@ fn identity(bench: &mut Bench<'_>) -> Result<(), Stop> {
     all.push(names);
     let named = all.iter().all(|names| !names.is_empty());
     bench.check(
-        "the unit has a designator of type NAA, EUI-64 or SCSI name",
+        "the unit has no designator of type NAA, EUI-64 or SCSI name",
         named,
     )?;
-    bench.check(
-        "the designators are the same to two initiators",
-        all[0] == all[1],
-    )
+    bench.check("two initiators see different designators", all[0] == all[1])
 }
 
 /// CprepDiskPRRegister and PRReserve.
@@ -76,7 +73,10 @@ fn take(bench: &mut Bench<'_>, role: Role) -> Result<(), Stop> {
     bench.out(role, &Out::new(REGISTER_AND_IGNORE, 0, key), Want::Good)?;
     bench.out(role, &Out::new(RESERVE, key, 0).of_type(5), Want::Good)?;
     let held = bench.state()?.held;
-    bench.check("the reservation is read back", held == Some((key, 5)))
+    bench.check(
+        "READ RESERVATION does not show the new reservation",
+        held == Some((key, 5)),
+    )
 }
 
 /// PRPreempt of the holder's key.
@@ -90,7 +90,10 @@ fn challenge(bench: &mut Bench<'_>, role: Role, holder: Role) -> Result<(), Stop
         Want::Good,
     )?;
     let held = bench.state()?.held;
-    bench.check("the challenger holds it", held == Some((key, 5)))?;
+    bench.check(
+        "the challenger does not hold the reservation after PREEMPT",
+        held == Some((key, 5)),
+    )?;
     bench.hears(holder, &[REGISTRATIONS_PREEMPTED])
 }
 

@@ -224,7 +224,7 @@ fn without_sense(bench: &mut Bench<'_>, role: Role, answer: &Answer) -> Result<(
     }
     let is_bare = answer.sense.is_none() && answer.data.is_empty();
     bench.check(
-        &format!("the {}'s conflict has neither sense nor data", role.word()),
+        &format!("the {}'s conflict comes with sense or data", role.word()),
         is_bare,
     )
 }

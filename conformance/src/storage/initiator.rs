@@ -8,7 +8,7 @@ use libiscsi::{Answer, Error, Function, InitiatorSession, Library, Login};
 use super::Array;
 use super::address::DEFAULT_NAMES;
 use super::answer::{UNIT_ATTENTION, attention};
-use super::command::Command;
+use super::command::{Command, KEYS_BYTES, describe};
 use super::identity::Designator;
 use super::safety::Scratch;
 use super::transcript::Transcript;
@@ -36,8 +36,8 @@ pub(super) const APTPL: u8 = 1;
 pub(super) const ALL_TG_PT: u8 = 4;
 pub(super) const SPEC_I_PT: u8 = 8;
 
-/// What is read at most: room for a hundred and more long descriptors.
-pub(super) const ALL: u16 = u16::MAX;
+/// The usual allocation length. Some targets do not answer the largest one, which one case tries.
+pub(super) const ALL: u16 = KEYS_BYTES;
 
 /// A PERSISTENT RESERVE OUT command with a basic parameter list.
 #[derive(Debug, Clone, Default)]
@@ -183,8 +183,15 @@ impl Initiator {
         self.transcript
             .exchange(&self.name, command, answer.as_ref(), sent);
         answer.map_err(|error| {
-            let code = cdb.first().copied().unwrap_or_default();
-            Stop::Failed(format!("the command {code:02X}h got {error}"))
+            let operation = match cdb.first() {
+                Some(0x5e) => " (PERSISTENT RESERVE IN)",
+                Some(0x5f) => " (PERSISTENT RESERVE OUT)",
+                _ => "",
+            };
+            Stop::Failed(format!(
+                "{}{operation} got {error}",
+                describe(cdb, data_out)
+            ))
         })
     }
 

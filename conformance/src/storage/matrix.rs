@@ -54,7 +54,7 @@ fn run(bench: &mut Bench<'_>, action: Action, role: Role, kind: Option<u8>) -> R
     let wanted = outcome(action, role, kind);
     let answer = action.perform(bench, role, kind)?;
     if action.is_optional() && Want::Illegal(INVALID_FIELD_IN_CDB).takes(&answer) {
-        let words = answer::words(&answer);
+        let words = answer::explained(&answer);
         let why = format!("the unit does not know this service action: {words}");
         return Err(Stop::NotApplicable(why));
     }

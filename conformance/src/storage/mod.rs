@@ -206,10 +206,13 @@ struct Array {
     may_clear_foreign_keys: bool,
 }
 
-/// Runs one case and checks it.
-fn run_case(case: &Case, array: &Array) -> Row {
+/// After so many cases in a row whose preparation has failed, the others are not tried.
+const UNPREPARED_MAX: usize = 3;
+
+/// Runs one case and checks it. `unprepared` has why the last cases in a row could not be prepared.
+fn run_case(case: &Case, array: &Array, unprepared: &mut Vec<String>) -> Row {
     let start = Instant::now();
-    let (verdict, why) = match attempt(case, array) {
+    let (verdict, why) = match attempt(case, array, unprepared) {
         Ok(()) => (Verdict::Passed, None),
         Err(Stop::Failed(why)) if case.basis == Basis::Hearsay => {
             let why = format!("{why} (no standard text was read for this: check it against yours)");
@@ -237,7 +240,7 @@ fn run_case(case: &Case, array: &Array) -> Row {
     }
 }
 
-fn attempt(case: &Case, array: &Array) -> Result<(), Stop> {
+fn attempt(case: &Case, array: &Array, unprepared: &mut Vec<String>) -> Result<(), Stop> {
     let library = array.library.as_ref();
     let library = library.map_err(|why| Stop::NotApplicable(why.clone()))?;
     if let (Harm::Destructive | Harm::TargetReset, Err(why)) = (case.harm, &array.scratch) {
@@ -247,10 +250,20 @@ fn attempt(case: &Case, array: &Array) -> Result<(), Stop> {
         let why = "it resets the target, which disturbs other LUNs: allow that with --reset-target";
         return Err(Stop::NotApplicable(why.to_owned()));
     }
-    let mut bench = Bench::open(library, array)?;
-    if case.harm != Harm::None {
-        bench.clean()?;
+    if let Some(why) = unprepared.get(UNPREPARED_MAX - 1) {
+        let why = format!(
+            "not run, because {UNPREPARED_MAX} cases in a row could not be prepared: {why}"
+        );
+        return Err(Stop::Inconclusive(why));
     }
+    let mut bench = prepare(case, library, array).map_err(|stop| match stop {
+        Stop::Failed(why) | Stop::Inconclusive(why) => {
+            unprepared.push(why.clone());
+            Stop::Inconclusive(format!("the case could not be prepared: {why}"))
+        }
+        Stop::NotApplicable(_) => stop,
+    })?;
+    unprepared.clear();
     let outcome = (case.run)(&mut bench);
     if case.id.contains("spc-2") {
         legacy::release_all(&mut bench);
@@ -260,4 +273,13 @@ fn attempt(case: &Case, array: &Array) -> Result<(), Stop> {
         return Err(Stop::Inconclusive("the case asserted nothing".into()));
     }
     Ok(())
+}
+
+/// Logs in, and removes the keys of earlier cases.
+fn prepare<'a>(case: &Case, library: &'a Library, array: &'a Array) -> Result<Bench<'a>, Stop> {
+    let mut bench = Bench::open(library, array)?;
+    if case.harm != Harm::None {
+        bench.clean()?;
+    }
+    Ok(bench)
 }

@@ -151,7 +151,10 @@ fn take_over(bench: &mut Bench<'_>, old: u8, new: u8) -> Result<(), Stop> {
     let out = Out::new(PREEMPT, Role::Registrant.key(), key).of_type(new);
     let answer = bench.actor(Role::Registrant).reserve_out(&out)?;
     bench.expect("the preempt", &answer, Want::Good)?;
-    bench.check("it is GOOD", answer.status == GOOD)
+    bench.check(
+        "the command is not answered with GOOD",
+        answer.status == GOOD,
+    )
 }
 
 fn same_type(bench: &mut Bench<'_>, kind: u8) -> Result<(), Stop> {

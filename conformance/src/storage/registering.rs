@@ -321,7 +321,7 @@ fn for_others(bench: &mut Bench<'_>) -> Result<(), Stop> {
     let keys = bench.state()?.keys;
     // The outsider's name also stands for its other sessions, such as those of the profile.
     let shared = keys.len() >= 3 && keys.iter().all(|one| *one == key);
-    bench.check("three or more nexuses have the key", shared)?;
+    bench.check("fewer than three nexuses have the key", shared)?;
     let same_key = Out::new(REGISTER, key, key);
     bench.out(Role::Outsider, &same_key, Want::Good)?;
     let unnamed = bench.observer().reserve_out(&same_key)?;

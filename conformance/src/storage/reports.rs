@@ -89,7 +89,7 @@ fn read(one: &mut Initiator, action: u8, allocation: u16) -> Result<Vec<u8>, Sto
         return Err(Stop::NotApplicable(why));
     }
     if !Want::Good.takes(&answer) {
-        let words = super::answer::words(&answer);
+        let words = super::answer::explained(&answer);
         return Err(Stop::Failed(format!(
             "service action {action} is answered with {words}"
         )));
@@ -114,13 +114,16 @@ fn reserved_actions(bench: &mut Bench<'_>) -> Result<(), Stop> {
 
 fn truncated(bench: &mut Bench<'_>) -> Result<(), Stop> {
     bench.arrange(None)?;
-    let whole = read(bench.observer(), READ_KEYS, ALL)?;
-    bench.check("two keys take 24 bytes", whole.len() == 24)?;
+    let whole = read(bench.observer(), READ_KEYS, u16::MAX)?;
+    bench.check(
+        "READ KEYS with two keys is not 24 bytes long",
+        whole.len() == 24,
+    )?;
     for allocation in [0_u16, 1, 4, 7, 8, 9, 12, 16, 17, 23, 24, 25] {
         let data = read(bench.observer(), READ_KEYS, allocation)?;
         let length = usize::from(allocation).min(whole.len());
         bench.check(
-            &format!("with room for {allocation} bytes it is the first {length}"),
+            &format!("READ KEYS with room for {allocation} bytes is not the first {length}"),
             data == whole[..length],
         )?;
     }
@@ -129,11 +132,20 @@ fn truncated(bench: &mut Bench<'_>) -> Result<(), Stop> {
 
 fn no_keys(bench: &mut Bench<'_>) -> Result<(), Stop> {
     let data = read(bench.observer(), READ_KEYS, ALL)?;
-    bench.check("it is eight bytes", data.len() == 8)?;
-    bench.check("the length is zero", number(&data, 4) == 0)?;
+    bench.check(
+        "READ KEYS without keys is not eight bytes long",
+        data.len() == 8,
+    )?;
+    bench.check(
+        "READ KEYS without keys reports a length other than zero",
+        number(&data, 4) == 0,
+    )?;
     let data = read(bench.observer(), READ_RESERVATION, ALL)?;
     let is_empty = data.len() == 8 && number(&data, 4) == 0;
-    bench.check("READ RESERVATION is eight bytes with length zero", is_empty)
+    bench.check(
+        "READ RESERVATION of a free LUN is not eight bytes with length zero",
+        is_empty,
+    )
 }
 
 fn key_twice(bench: &mut Bench<'_>) -> Result<(), Stop> {
@@ -147,39 +159,54 @@ fn key_twice(bench: &mut Bench<'_>) -> Result<(), Stop> {
 fn reservation_told(bench: &mut Bench<'_>, kind: u8) -> Result<(), Stop> {
     bench.arrange(Some(kind))?;
     let data = read(bench.observer(), READ_RESERVATION, ALL)?;
-    bench.check("it is 24 bytes", data.len() == 24 && number(&data, 4) == 16)?;
+    bench.check(
+        "READ RESERVATION of a reserved LUN is not 24 bytes long",
+        data.len() == 24 && number(&data, 4) == 16,
+    )?;
     let key = if is_all(kind) { 0 } else { Role::Holder.key() };
     bench.check(
-        "the key is right",
+        "READ RESERVATION reports a wrong key",
         data.get(8..16) == Some(&key.to_be_bytes()),
     )?;
-    bench.check("scope and type are right", data.get(21) == Some(&kind))?;
+    bench.check(
+        "READ RESERVATION reports a wrong scope or type",
+        data.get(21) == Some(&kind),
+    )?;
     for allocation in [0_u16, 8, 12, 21, 23] {
         let cut = read(bench.observer(), READ_RESERVATION, allocation)?;
         let first = &data[..usize::from(allocation)];
-        bench.check(&format!("it is cut at {allocation} bytes"), cut == first)?;
+        bench.check(
+            &format!("READ RESERVATION is not cut at an allocation length of {allocation}"),
+            cut == first,
+        )?;
     }
     Ok(())
 }
 
 fn capabilities(bench: &mut Bench<'_>) -> Result<(), Stop> {
     let data = read(bench.observer(), REPORT_CAPABILITIES, ALL)?;
-    bench.check("it is eight bytes", data.len() == 8)?;
-    bench.check("its length says eight", data.get(..2) == Some(&[0, 8]))?;
+    bench.check(
+        "REPORT CAPABILITIES is not eight bytes long",
+        data.len() == 8,
+    )?;
+    bench.check(
+        "REPORT CAPABILITIES reports a length other than eight",
+        data.get(..2) == Some(&[0, 8]),
+    )?;
     let byte = |at: usize| data.get(at).copied().unwrap_or_default();
-    bench.check("reserved bits of bytes 2 and 3 are zero", {
+    bench.check("REPORT CAPABILITIES sets reserved bits of bytes 2 and 3", {
         byte(2) & 0x62 == 0 && byte(3) & 0x0e == 0
     })?;
-    bench.check("reserved bits of the type mask are zero", {
+    bench.check("REPORT CAPABILITIES sets reserved bits of the type mask", {
         byte(4) & 0x15 == 0 && byte(5) & 0xfe == 0 && byte(6) == 0 && byte(7) == 0
     })?;
-    bench.check("the type mask is valid (TMV) when it names types", {
+    bench.check("REPORT CAPABILITIES names types without setting TMV", {
         byte(3) & 0x80 != 0 || (byte(4), byte(5)) == (0, 0)
     })?;
     let allowed = byte(3) >> 4 & 7;
-    bench.check("ALLOW COMMANDS is not a reserved value", allowed <= 5)?;
+    bench.check("ALLOW COMMANDS has a reserved value", allowed <= 5)?;
     let active_without_capable = byte(3) & 1 != 0 && byte(2) & 1 == 0;
-    bench.check("PTPL_A needs PTPL_C", !active_without_capable)
+    bench.check("PTPL_A is set without PTPL_C", !active_without_capable)
 }
 
 fn persistence(bench: &mut Bench<'_>) -> Result<(), Stop> {
@@ -195,7 +222,7 @@ fn persistence(bench: &mut Bench<'_>) -> Result<(), Stop> {
         bench.out(Role::Holder, &out.flagged(flag * APTPL), Want::Good)?;
         let data = read(bench.observer(), REPORT_CAPABILITIES, ALL)?;
         let active = data.get(3).map(|byte| byte & 1);
-        bench.check(&format!("PTPL_A is {flag}"), active == Some(flag))?;
+        bench.check(&format!("PTPL_A is not {flag}"), active == Some(flag))?;
     }
     bench.out(Role::Holder, &Out::new(REGISTER, key, key), Want::Good)
 }
@@ -247,25 +274,34 @@ fn full_status(bench: &mut Bench<'_>) -> Result<(), Stop> {
         let data = read(bench.observer(), READ_FULL_STATUS, ALL)?;
         let list = descriptors(&data);
         let list = list.ok_or_else(|| Stop::Failed("the descriptors cannot be read".into()))?;
-        bench.check("there are two descriptors", list.len() == 2)?;
+        bench.check(
+            "READ FULL STATUS does not list two descriptors for two keys",
+            list.len() == 2,
+        )?;
         for role in [Role::Holder, Role::Registrant] {
             let one = list.iter().find(|one| one.key == role.key());
             let one = one.ok_or_else(|| Stop::Failed(format!("no {}", role.word())))?;
             let holds = role == Role::Holder || is_all(kind);
             let (who, id) = (role.word(), bench.actor(role).transport_id());
             bench.check(
-                &format!("R_HOLDER of the {who} is right"),
+                &format!("READ FULL STATUS has a wrong R_HOLDER for the {who}"),
                 one.holds == holds,
             )?;
             let is_typed = !holds || one.scope_and_type == kind;
-            bench.check(&format!("scope and type of the {who} are right"), is_typed)?;
+            bench.check(
+                &format!("READ FULL STATUS has a wrong scope or type for the {who}"),
+                is_typed,
+            )?;
             let same = one.transport_id.eq_ignore_ascii_case(&id);
             bench.check(
-                &format!("the TransportID of the {who} is name and ISID"),
+                &format!("the TransportID of the {who} is not its name and ISID"),
                 same,
             )?;
             if let Ok(port) = bench.actor(role).relative_port() {
-                bench.check(&format!("the port of the {who} is right"), one.port == port)?;
+                bench.check(
+                    &format!("READ FULL STATUS has a wrong port for the {who}"),
+                    one.port == port,
+                )?;
             }
         }
     }
@@ -288,14 +324,14 @@ fn seventy(bench: &mut Bench<'_>) -> Result<(), Stop> {
     let whole = read(bench.observer(), READ_FULL_STATUS, ALL)?;
     let list = descriptors(&whole).unwrap_or_default();
     bench.check(
-        "every registrant has its descriptor",
+        "READ FULL STATUS lacks the descriptor of a registrant",
         list.len() == usize::from(MANY),
     )?;
     for allocation in [9_u16, 31, 100, 4096, 4100] {
         let cut = read(bench.observer(), READ_FULL_STATUS, allocation)?;
         let first = whole.get(..usize::from(allocation));
         bench.check(
-            &format!("it is cut at {allocation} bytes"),
+            &format!("READ FULL STATUS is not cut at an allocation length of {allocation}"),
             Some(&cut[..]) == first,
         )?;
     }

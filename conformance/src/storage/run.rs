@@ -114,6 +114,7 @@ const PROGRESS: Duration = Duration::from_secs(20);
 
 fn run_all(cases: &[Case], array: &Array, announce: Announce<'_>) -> Vec<Row> {
     let (mut rows, mut printed_at) = (Vec::new(), Instant::now());
+    let mut unprepared = Vec::new();
     for case in cases {
         if array.options.interrupt.load(Ordering::SeqCst) {
             break;
@@ -123,7 +124,7 @@ fn run_all(cases: &[Case], array: &Array, announce: Announce<'_>) -> Vec<Row> {
             printed_at = Instant::now();
         }
         array.options.transcript.heading(&case.id);
-        rows.push(run_case(case, array));
+        rows.push(run_case(case, array, &mut unprepared));
     }
     rows
 }
