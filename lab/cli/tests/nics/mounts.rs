@@ -158,11 +158,11 @@ fn kill_all_but_the_daemon(bench: &Bench) -> u32 {
     let daemon = number("nodes/n1/pid");
     let mut ours = family::members(family::LAB, &uid);
     ours.retain(|it| family::value(*it, family::LAB).is_some());
-    let daemon = number("lock").into();
-    crate::bench::kill(&daemon, Signal::STOP);
+    let lab_daemon = number("lock").into();
+    crate::bench::kill(&lab_daemon, Signal::STOP);
     family::signal(&ours, Signal::STOP);
     family::signal(ours.iter().rev(), Signal::KILL);
-    crate::bench::kill(&daemon, Signal::KILL);
+    crate::bench::kill(&lab_daemon, Signal::KILL);
     // Until its supervisor has really ended, the daemon can be found as that one's child.
     wait("the daemon is an orphan", || {
         let mut members = family::members(family::LAB, &uid).into_iter();
