@@ -10,6 +10,7 @@ mod balancing;
 mod checkpoint;
 mod checks;
 mod codes;
+mod cold_start;
 mod contents;
 mod control;
 mod database;
@@ -144,6 +145,7 @@ pub fn all() -> Vec<Case> {
         disk::cases(),
         names::cases(),
         domain::cases(),
+        cold_start::cases(),
         server_2003::cases(),
         observed::cases(),
         start_options::cases(),

@@ -39,6 +39,8 @@ features! {
     MscsStartOptions: ..=V2003,
     /// Resource properties of MSCS act: SkipChkdsk, RequireKerberos, swapped health checks.
     MscsResources: ..=V2003,
+    /// The cluster service of a domain member does not start unless a domain controller answers.
+    NeedsControllerToStart: ..=V2008R2,
     /// A heartbeat is missed when it is due, not when the next one is.
     HeartbeatDueAtOnce: ..=V2003,
     /// Calls into resources are watched for deadlocks by default.

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use base::{Generation, HaltReason, NodeId, NodeSet, Notice, ServiceEvent, StartMode};
+use base::{Feature, Generation, HaltReason, NodeId, NodeSet, Notice, ServiceEvent, StartMode};
 use middle::database::Hive;
 use surroundings::RunState;
 use top::api::{HangPolicy, HangRecovery};
@@ -26,12 +26,12 @@ const START_AGAIN: Duration = Duration::from_secs(1);
 pub enum Due {
     /// The service control manager, or whoever gave the command, starts the cluster service.
     Start {
-        /// Which order it was.
+        /// The number of the request; a later one cancels it.
         start_request: u32,
     },
     /// A machine that was asked to shut down has had enough time.
     ForceOff {
-        /// Which order it was.
+        /// The number of the request; a later one cancels it.
         start_request: u32,
     },
     /// A cluster service that hangs has hung for as long as it may.
@@ -350,16 +350,28 @@ fn start_now(lab: &mut dyn Backend, node: NodeId, due: Due) {
     let Some(machine) = machine_if(lab, node, |machine| machine.powered) else {
         return;
     };
-    let restart = machine.service_restart;
+    let restart = machine.service_restart.max(START_AGAIN);
+    let needs_controller = machine.version.has(Feature::NeedsControllerToStart);
     if machine.runs {
         machine.start_after_stop = machine.stopping;
     } else if machine.frozen {
         control(lab, node, MachineCommand::Defer(due));
+    } else if needs_controller
+        && lab
+            .outside
+            .names()
+            .lacks_controller(node.into(), &lab.networks)
+    {
+        let name = lab.plan.names.of_node(node);
+        let text =
+            format!("the cluster service of {name} does not start: no domain controller answers");
+        lab.record(WorldEvent::Step(text));
+        start_after(lab, node, restart);
     } else if lab.control(node, MachineCommand::StartService).is_ok() {
         start_waiting(lab);
     } else {
         // The disk may have room again by then.
-        start_after(lab, node, restart.max(START_AGAIN));
+        start_after(lab, node, restart);
     }
 }
 

@@ -244,6 +244,12 @@ impl Names {
         self.controllers.is_any_running(networks)
     }
 
+    /// Whether the lab has a domain, and none of its controllers answers this machine.
+    #[must_use]
+    pub fn lacks_controller(&self, from: Station, networks: &Networks) -> bool {
+        self.accounts.is_some() && (self.is_silent() || !self.reached(from, networks).directory)
+    }
+
     /// What of the directory a machine gets packets to and back from.
     #[must_use]
     pub fn reached(&self, from: Station, networks: &Networks) -> Reach {
