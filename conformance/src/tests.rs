@@ -86,7 +86,7 @@ struct Scripted {
 
 impl Subject for Scripted {
     fn form(&mut self, lab: &str) -> Result<(), Refusal> {
-        assert!(lab.starts_with("lab: 1\n"));
+        assert!(lab.starts_with("lab: 3\n"));
         self.seen = healthy();
         Ok(())
     }

@@ -15,7 +15,7 @@ cluster:
       owners: { preferred: [n1, n2, n3] }
       resources:
         ip:   { type: ip-address, address: 10.30.2.101 }
-        prog: { type: generic-application, command: sleep 1000000, depends: ip }
+        prog: { type: generic-application, command: sleep 1000000, depends: ip, policy: { restart: { within: 15m } } }
 scenario:
   - name: form
     expect: [{ cluster: quorate, within: 60s }, { group: web, is: online, node: n1, within: 60s }]
@@ -42,7 +42,7 @@ scenario:
     ask:
       text: It crashes again, within 15 minutes. Which node owns web now?
       answer: owner-of(web)
-      hint: A resource gets one restart within 15 minutes on one node.
+      hint: This resource gets one restart within 15 minutes on one node.
       try:
         - { name: its address fails instead, fault: { resource: web/ip, do: fail } }
     explain: >-

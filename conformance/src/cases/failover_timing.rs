@@ -25,17 +25,15 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
-/// SameSubnetDelay and SameSubnetThreshold as documented (reference 6.1); kept apart from Windows
-/// Server's own table, which they are to check.
+/// SameSubnetDelay and SameSubnetThreshold as documented (reference 6.1); kept apart from the
+/// emulator's own table, which they are to check.
 fn documented(generation: Generation) -> (Duration, u32) {
-    (
-        secs(1),
-        if generation >= Generation::V2016 {
-            10
-        } else {
-            5
-        },
-    )
+    let threshold = match generation {
+        it if it >= Generation::V2019 => 20,
+        Generation::V2016 => 10,
+        _ => 5,
+    };
+    (secs(1), threshold)
 }
 
 /// Switches the last node off and asserts how long the others take to miss it.

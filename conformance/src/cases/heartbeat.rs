@@ -50,7 +50,7 @@ fn other_subnets_are_given_longer_from_2016_on() -> Case {
     Case {
         id: "heartbeat/other-subnets-are-given-longer-from-2016-on".into(),
         title: "A silent node is missed after 5 seconds up to 2012 R2; from 2016 on after 10 in \
-                its own subnet and 20 from another one"
+                its own subnet (20 from 2019) and 20 from another one"
             .into(),
         clauses: &["MM-5", "BOT-3"],
         source: &[("6.1", Mark::Stated), ("10", Mark::Stated)],
@@ -58,10 +58,10 @@ fn other_subnets_are_given_longer_from_2016_on() -> Case {
         run: Box::new(|trial| {
             trial.form(&Lab::of(5).two_sites())?;
             let took = silence(trial, "n5")?;
-            let (near, far) = if trial.generation() >= Generation::V2016 {
-                (10, 20)
-            } else {
-                (5, 5)
+            let (near, far) = match trial.generation() {
+                it if it >= Generation::V2019 => (20, 20),
+                Generation::V2016 => (10, 20),
+                _ => (5, 5),
             };
             missed(trial, &took, "n4", near)?;
             for node in ["n1", "n2", "n3"] {

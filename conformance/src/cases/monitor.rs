@@ -1,10 +1,11 @@
 //! Resource hosts as processes: apart from the service, started by it, and started again.
 
 use super::{ALL, EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, SINCE_2008R2, SINCE_2016, enters, secs};
-use crate::case::{Case, Mark};
+use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
 use crate::observation::{Observation, Service};
 use crate::subject::Told;
+use crate::trial::Trial;
 use base::{EntryName, Generation, Notice, ResourceState};
 use std::time::Duration;
 
@@ -78,7 +79,7 @@ fn the_end_of_the_service_ends_its_hosts() -> Case {
 
 const PENDING: &str = "pending: 30s, restart: { on-failure: do-nothing }";
 
-fn slow_online(trial: &mut crate::Trial<'_>, by: Duration) -> Result<usize, crate::Stop> {
+fn slow_online(trial: &mut Trial<'_>, by: Duration) -> Result<usize, Stop> {
     trial.form(&Lab::of(2).program(PENDING))?;
     trial.act("{ do: offline, group: app }")?;
     trial.needs(secs(60), "the program is offline", |seen| {
@@ -205,22 +206,38 @@ fn nobody_watches_calls_in_2003() -> Case {
     }
 }
 
+fn hang_timeout_name(trial: &Trial<'_>) -> &'static str {
+    match trial.generation() {
+        it if it <= Generation::V2008R2 => "ClusSvcHeartbeatTimeout",
+        _ => "ClusSvcHangTimeout",
+    }
+}
+
+/// The cluster's own value, in seconds.
+fn hang_timeout(trial: &mut Trial<'_>) -> Result<u64, Stop> {
+    trial
+        .number(&crate::Of::Cluster, hang_timeout_name(trial))
+        .map(u64::from)
+}
+
 fn a_service_that_hangs_is_ended_after_its_timeout() -> Case {
     Case {
         id: "monitor/a-service-that-hangs-is-ended-after-its-timeout".into(),
-        title: "A cluster service that hangs is ended after ClusSvcHangTimeout, which is 60 \
-                seconds; with HangRecoveryAction 0 never"
+        title: "A cluster service that hangs is ended after ClusSvcHangTimeout; with \
+                HangRecoveryAction 0 never"
             .into(),
         clauses: &["BOT-3"],
         source: &[("1.5", Mark::Stated)],
         generations: ALL,
         run: Box::new(|trial| {
-            let timeout = match trial.generation() {
-                it if it <= Generation::V2008R2 => "ClusSvcHeartbeatTimeout",
-                _ => "ClusSvcHangTimeout",
-            };
-            for (set, seconds) in [("", 60), (timeout, 20), ("HangRecoveryAction", 0)] {
+            let timeout = hang_timeout_name(trial);
+            for (set, value) in [
+                ("", None),
+                (timeout, Some(20)),
+                ("HangRecoveryAction", Some(0)),
+            ] {
                 trial.form(&Lab::of(3))?;
+                let seconds = value.unwrap_or(hang_timeout(trial)?);
                 if !set.is_empty() {
                     let told = trial
                         .answer(format!("{{ do: set, property: {set}, value: {seconds} }}"))?;
@@ -267,8 +284,9 @@ fn a_service_that_hangs_takes_its_machine_along_up_to_2016() -> Case {
                     trial.run(secs(5));
                 }
                 let owner = trial.owner("vm")?;
+                let timeout = hang_timeout(trial)?;
                 trial.fault(format!("{{ node: {owner}, do: hang }}"))?;
-                trial.run(secs(61));
+                trial.run(secs(timeout + 1));
                 let machine = trial.seen().resource("vm/machine");
                 let goes = machine.is_some_and(|it| it.running_on.contains(&owner));
                 trial.equal("whether the virtual machine goes on", goes, goes_on)?;
@@ -291,9 +309,9 @@ fn a_hung_service_stays_a_member() -> Case {
             trial.form(&Lab::of(3))?;
             trial.act("{ do: set, property: HangRecoveryAction, value: 1 }")?;
             trial.run(secs(5));
-            let mark = trial.mark();
+            let (timeout, mark) = (hang_timeout(trial)?, trial.mark());
             trial.fault("{ node: n3, do: hang }")?;
-            trial.stays(secs(65), "n3 is in the view of n1", |seen| {
+            trial.stays(secs(timeout + 5), "n3 is in the view of n1", |seen| {
                 seen.nodes
                     .get("n1")
                     .is_some_and(|it| it.view.contains("n3"))

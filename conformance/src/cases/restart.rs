@@ -7,6 +7,7 @@ use super::{
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
 use crate::observation::Observation;
+use crate::subject::Of;
 use crate::trial::Trial;
 use base::{Generation, GroupState, Notice, ResourceState};
 use std::time::Duration;
@@ -30,12 +31,13 @@ pub(super) fn cases() -> Vec<Case> {
 fn threshold_restarts_then_failover() -> Case {
     Case {
         id: "restart/threshold-then-failover".into(),
-        title: "RestartThreshold failures are mended in place; the next one moves the group".into(),
+        title: "RestartThreshold failures are restarted in place; the next one moves the group"
+            .into(),
         clauses: &["RCM-2", "RCM-8", "SVC-4", "TOP-2"],
         source: &[("1.1", Mark::Stated), ("1.2", Mark::Stated)],
         generations: SINCE_2008,
         run: Box::new(|trial| {
-            trial.form(&Lab::at_least(2).program("restart: { limit: 3, within: 15m }"))?;
+            trial.form(&Lab::at_least(2).program("restart: { limit: 3, within: 10m }"))?;
             for _ in 0..3 {
                 restarts_in_place(trial, PROGRAM, "app")?;
             }
@@ -82,6 +84,20 @@ fn given_up(owner: String) -> impl FnMut(&Observation) -> bool {
     }
 }
 
+/// Asserts that for a while, well before RetryPeriodOnFailure has passed.
+fn stays_failed(trial: &mut Trial<'_>, owner: String) -> Result<(), Stop> {
+    let retry = trial.number(
+        &Of::Resource("app".into(), "prog".into()),
+        "RetryPeriodOnFailure",
+    )?;
+    let time = Duration::from_millis(retry.into()).min(secs(600)) / 5;
+    trial.stays(
+        time,
+        "the program stays failed where it is",
+        given_up(owner),
+    )
+}
+
 fn restart_without_failover() -> Case {
     Case {
         id: "restart/restart-without-failover".into(),
@@ -96,11 +112,7 @@ fn restart_without_failover() -> Case {
             let owner = trial.owner("app")?;
             break_once(trial, PROGRAM)?;
             trial.run(secs(5));
-            trial.stays(
-                secs(600),
-                "the program stays failed where it is",
-                given_up(owner),
-            )
+            stays_failed(trial, owner)
         }),
     }
 }
@@ -117,11 +129,7 @@ fn no_restart() -> Case {
             let owner = trial.owner("app")?;
             let mark = break_once(trial, PROGRAM)?;
             trial.run(secs(5));
-            trial.stays(
-                secs(600),
-                "the program stays failed where it is",
-                given_up(owner),
-            )?;
+            stays_failed(trial, owner)?;
             if !shows_notices(trial) {
                 return Ok(());
             }

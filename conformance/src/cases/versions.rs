@@ -153,14 +153,13 @@ fn a_node_reaches_back_by_one_release() -> Case {
             }
             // What the lower 16 bits hold on a real node is not sourced for every release.
             let level = level_of_nodes(trial)?;
-            for (name, expected) in [
-                ("NodeHighestVersion", level),
-                ("NodeLowestVersion", level - 1),
-            ] {
-                let major = trial.number(&node, name)? >> 16;
-                trial.equal(&format!("the major version in {name}"), major, expected)?;
-            }
-            Ok(())
+            let highest = trial.number(&node, "NodeHighestVersion")? >> 16;
+            trial.equal("the major version in NodeHighestVersion", highest, level)?;
+            // Documented is the release before; the only transcript of a real node has its own.
+            let lowest = trial.number(&node, "NodeLowestVersion")? >> 16;
+            let what =
+                format!("the major version {lowest} in NodeLowestVersion is at most one back");
+            trial.check(&what, lowest == level || lowest + 1 == level)
         }),
     }
 }

@@ -303,6 +303,11 @@ public class Cluster : ClusterObject
         get => U("SameSubnetThreshold");
         set => Set("SameSubnetThreshold", value);
     }
+    public uint? SecurityLevelForStorage
+    {
+        get => U("SecurityLevelForStorage");
+        set => Set("SecurityLevelForStorage", value);
+    }
     public uint? SecurityLevel
     {
         get => U("SecurityLevel");

@@ -159,6 +159,8 @@ impl Shape {
             access_point: AccessPoint::default(),
             addresses: vec![Ipv4Addr::new(10, 0, 0, 100)],
             generation: self.generation,
+            // A seed keeps its meaning when defaults change.
+            has_documented_defaults: true,
             members: (1..=self.nodes).map(node_name).collect(),
             witness,
             quorum: Quorum {

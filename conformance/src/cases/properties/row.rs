@@ -28,6 +28,8 @@ pub(super) struct Row {
     pub(super) nowhere_else: bool,
     /// What it is when nobody has set it.
     pub(super) unset: fn(Generation) -> &'static str,
+    /// What a real cluster of 2022 has instead. Earlier releases may have it from 2016 on.
+    pub(super) captured: Option<&'static str>,
     /// Values that are taken, and then are there.
     pub(super) taken: &'static [&'static str],
     /// Values that are refused with 87, ERROR_INVALID_PARAMETER. On a property that can only be
@@ -58,6 +60,7 @@ pub(super) const fn row(
         there,
         nowhere_else: true,
         unset,
+        captured: None,
         taken,
         refused,
         safe: None,
@@ -87,6 +90,11 @@ impl Row {
 
     pub(super) const fn takes(mut self, values: &'static [&'static str]) -> Self {
         self.taken = values;
+        self
+    }
+
+    pub(super) const fn captured(mut self, value: &'static str) -> Self {
+        self.captured = Some(value);
         self
     }
 

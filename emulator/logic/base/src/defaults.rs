@@ -49,14 +49,24 @@ pub struct Defaults {
     /// HangRecoveryAction: what is done with a cluster service that hangs. 3, a bug check, up to
     /// 2016; then 6, the process is killed after a dump.
     pub hang_recovery_action: u32,
+    /// ClusSvcHangTimeout: 60 s, and 135 s from 2022.
+    pub hang_timeout: Duration,
+    /// ClusterLogSize in MiB: 300, and 1,536 from 2022.
+    pub cluster_log_size: u32,
+    /// BlockCacheSize in MiB: 0, and 1,024 from 2022.
+    pub block_cache_size: u32,
+    /// RouteHistoryLength: 10, and 40 from 2022.
+    pub route_history_length: u32,
+    /// AutoAssignNodeSite: on from 2022.
+    pub auto_assign_node_site: bool,
     /// RestartThreshold: restarts on one node within the period (live default: 1 from 2008, 3 in
     /// 2003; section 13).
     pub restart_threshold: u32,
-    /// RestartPeriod: 15 min.
+    /// RestartPeriod: 15 min, and 10 min from 2022.
     pub restart_period: Duration,
     /// RestartDelay: 500 ms (2012 and later).
     pub restart_delay: Duration,
-    /// RetryPeriodOnFailure: 1 h.
+    /// RetryPeriodOnFailure: 1 h, and 10 min from 2022.
     pub retry_period_on_failure: Duration,
     /// FailoverThreshold; `None` means the number of nodes less one (0xFFFFFFFF). The 10 of 2003
     /// is unsourced.
@@ -85,7 +95,7 @@ pub struct Defaults {
     pub regroup_tick: Duration,
     /// ClusSvcRegroupOpeningTimeout: 5 s.
     pub regroup_opening_timeout: Duration,
-    /// ClusSvcRegroupStageTimeout: 5 s.
+    /// ClusSvcRegroupStageTimeout: 5 s, and 15 s from 2022.
     pub regroup_stage_timeout: Duration,
     /// ClusSvcRegroupPruningTimeout: 5 s.
     pub regroup_pruning_timeout: Duration,
@@ -118,6 +128,24 @@ pub struct Defaults {
 }
 
 impl Defaults {
+    /// These without the values that were captured on 2022: what Microsoft's pages say, which were
+    /// last updated for older releases. Lab files before version 3 have them.
+    #[must_use]
+    pub fn as_documented(self) -> Self {
+        let documented = Self::OLDEST;
+        Self {
+            hang_timeout: documented.hang_timeout,
+            cluster_log_size: documented.cluster_log_size,
+            block_cache_size: documented.block_cache_size,
+            route_history_length: documented.route_history_length,
+            auto_assign_node_site: documented.auto_assign_node_site,
+            restart_period: documented.restart_period,
+            retry_period_on_failure: documented.retry_period_on_failure,
+            regroup_stage_timeout: documented.regroup_stage_timeout,
+            ..self
+        }
+    }
+
     /// Those of the oldest release, to which the release table applies its changes.
     pub(crate) const OLDEST: Self = Self {
         same_subnet_delay: Duration::from_millis(1_200),
@@ -134,6 +162,11 @@ impl Defaults {
         pending_timeout: Duration::from_secs(180),
         deadlock_timeout: Duration::from_secs(300),
         hang_recovery_action: 3,
+        hang_timeout: Duration::from_secs(60),
+        cluster_log_size: 300,
+        block_cache_size: 0,
+        route_history_length: 10,
+        auto_assign_node_site: false,
         restart_threshold: 3,
         restart_period: Duration::from_secs(900),
         restart_delay: Duration::ZERO,

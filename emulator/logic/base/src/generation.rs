@@ -82,8 +82,17 @@ releases! {
         defaults.same_subnet_threshold = 20;
         defaults.hang_recovery_action = 6;
     }
+    // Captured on a real cluster (docs/sources.md). That says nothing about 2016 and 2019.
     V2022 "2022" {
         major = 11; build = 20_348; upgrade = Some(4);
+        defaults.hang_timeout = Duration::from_secs(135);
+        defaults.cluster_log_size = 1_536;
+        defaults.block_cache_size = 1_024;
+        defaults.route_history_length = 40;
+        defaults.auto_assign_node_site = true;
+        defaults.restart_period = Duration::from_secs(600);
+        defaults.retry_period_on_failure = Duration::from_secs(600);
+        defaults.regroup_stage_timeout = Duration::from_secs(15);
     }
     // Its ClusterUpgradeVersion and timers have no source, and are those of 2022.
     V2025 "2025" {

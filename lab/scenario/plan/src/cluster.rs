@@ -62,7 +62,7 @@ pub(crate) fn settings(lab: &Lab, names: &Names) -> Result<Settings, PlanError> 
 
 /// The generation's table with the lab's own values in it.
 pub(crate) fn defaults(lab: &Lab, settings: &Settings) -> Defaults {
-    let mut defaults = lab.cluster.generation.defaults();
+    let mut defaults = lab.cluster.defaults();
     defaults.same_subnet_delay = settings.same_subnet.delay;
     defaults.same_subnet_threshold = settings.same_subnet.threshold;
     defaults.cross_subnet_delay = settings.cross_subnet.delay;
@@ -228,7 +228,9 @@ fn set_times(settings: &mut Settings, cluster: &model::Cluster) {
     let (times, given) = (&mut settings.regroup, cluster.regroup);
     times.tick = given.tick.unwrap_or(times.tick);
     times.opening = given.opening.unwrap_or(times.opening);
-    times.stage = given.stage.unwrap_or(times.stage);
+    times.stage = given
+        .stage
+        .unwrap_or(cluster.defaults().regroup_stage_timeout);
     times.halt = given.halt.unwrap_or(times.halt);
     times.early |= given.early;
     if let Some(every) = cluster.disk_arbitration.every {

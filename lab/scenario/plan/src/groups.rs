@@ -451,7 +451,10 @@ fn apply_policy(settings: &mut ResourceSettings, policy: &model::ResourcePolicy)
     settings.restart_threshold = restart.limit.unwrap_or(settings.restart_threshold);
     settings.restart_period = restart.within.unwrap_or(settings.restart_period);
     settings.restart_delay = restart.delay.unwrap_or(settings.restart_delay);
-    settings.retry_period = restart.retry_after.unwrap_or(settings.retry_period);
+    let usual_retry = settings
+        .retry_period
+        .map(|it| it.max(settings.restart_period));
+    settings.retry_period = restart.retry_after.unwrap_or(usual_retry);
     settings.looks_alive_interval = policy.poll.looks_alive;
     settings.is_alive_interval = policy.poll.is_alive;
     settings.pending_timeout = policy.pending.unwrap_or(settings.pending_timeout);

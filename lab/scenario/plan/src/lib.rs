@@ -184,6 +184,9 @@ impl Plan {
         let grouped = groups::plan(lab, &names, &settings, &defaults)?;
         let mut hive = Hive::default();
         settings.write(&mut hive);
+        if lab.cluster.has_documented_defaults {
+            top::api::property::keep_documented_defaults(&mut hive, lab.cluster.generation);
+        }
         grouped.model.write(&mut hive);
         fault_domains::write(lab, &mut hive);
         for (id, value) in &grouped.netbios {

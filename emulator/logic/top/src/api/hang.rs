@@ -18,8 +18,6 @@ pub(super) const TIMEOUT: &str = "ClusSvcHangTimeout";
 pub(super) const TIMEOUT_BEFORE_2012: &str = "ClusSvcHeartbeatTimeout";
 /// What happens then.
 pub(super) const ACTION: &str = "HangRecoveryAction";
-/// Seconds, in every generation.
-pub(super) const TIMEOUT_SECONDS: u32 = 60;
 
 /// HangRecoveryAction up to the last action that a generation knows.
 pub(super) const fn recovery(max: u32) -> Property {
@@ -63,11 +61,14 @@ impl HangPolicy {
             older if older.has(Feature::HeartbeatTimeoutProperty) => TIMEOUT_BEFORE_2012,
             _ => TIMEOUT,
         };
-        let seconds = hive.dword("", name).unwrap_or(TIMEOUT_SECONDS);
+        let defaults = generation.defaults();
+        let timeout = hive
+            .dword("", name)
+            .map(|seconds| Duration::from_secs(seconds.into()));
         let action = hive.dword("", ACTION);
         Self {
-            timeout: Duration::from_secs(seconds.into()),
-            recovery: match action.unwrap_or(generation.defaults().hang_recovery_action) {
+            timeout: timeout.unwrap_or(defaults.hang_timeout),
+            recovery: match action.unwrap_or(defaults.hang_recovery_action) {
                 1 => HangRecovery::Log,
                 2 | 6 => HangRecovery::KillService,
                 3 | 4 => HangRecovery::StopMachine,

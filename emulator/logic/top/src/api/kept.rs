@@ -5,7 +5,7 @@
 //! property (reference section 0, sources RS, M and W; PSGC for what a cluster prints of itself).
 //! Where no page names a default, it is 0 or empty.
 
-use base::Generation::{V2008, V2008R2, V2012, V2012R2, V2016, V2022};
+use base::Generation::{V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022};
 
 use super::Object;
 use super::property::{Form, NONE, Property, Unset};
@@ -25,7 +25,11 @@ const CLUSTER: &[Property] = &[
         .since(V2008)
         .read_only(),
     Property::dword("ClusterLogLevel", 0, 5, 3).since(V2008),
-    Property::dword("ClusterLogSize", 8, 1_024, 300).since(V2008),
+    Property::table("ClusterLogSize", 8, 1_024, |d| d.cluster_log_size)
+        .since(V2008)
+        .until(V2019),
+    // The captured default exceeds the documented bound, and no other bound is known.
+    Property::table("ClusterLogSize", 8, NONE, |d| d.cluster_log_size).since(V2022),
     Property::dword("LogResourceControls", 0, 1, 0).since(V2008),
     Property::dword("QuorumArbitrationTimeMax", 0, NONE, 20).since(V2008),
     Property::dword("RequestReplyTimeout", 0, NONE, 60).since(V2008),
@@ -50,7 +54,7 @@ const CLUSTER: &[Property] = &[
     Property::dword("SharedVolumeBlockCacheSizeInMB", 0, NONE, 0)
         .since(V2008R2)
         .until(V2012),
-    Property::dword("BlockCacheSize", 0, NONE, 0).since(V2012R2),
+    Property::table("BlockCacheSize", 0, NONE, |d| d.block_cache_size).since(V2012R2),
     Property::texts("SharedVolumeCompatibleFilters").since(V2012),
     Property::texts("SharedVolumeIncompatibleFilters").since(V2012),
     Property::dword("SharedVolumeVssWriterOperationTimeout", 0, NONE, 0).since(V2012),
@@ -59,11 +63,14 @@ const CLUSTER: &[Property] = &[
         .until(V2012R2),
     Property::dword("UseClientAccessNetworksForSharedVolumes", 0, 2, 0).since(V2016),
     Property::dword("UseNetftForSharedVolumes", 0, 1, 1).since(V2012),
-    Property::dword("RouteHistoryLength", 0, 40, 10).since(V2012),
+    Property::table("RouteHistoryLength", 0, 40, |d| d.route_history_length).since(V2012),
     Property::text("RecentEventsResetTime").since(V2012),
     Property::dword("NetftIPSecEnabled", 0, 1, 1).since(V2012R2),
     Property::dword("CsvBalancer", 0, 1, 1).since(V2012R2),
-    Property::dword("AutoAssignNodeSite", 0, 1, 0).since(V2016),
+    Property::table("AutoAssignNodeSite", 0, 1, |d| {
+        d.auto_assign_node_site.into()
+    })
+    .since(V2016),
     Property::dword("AutoBalancerLevel", 1, 3, 1).since(V2016),
     Property::dword("AutoBalancerMode", 0, 2, 2).since(V2016),
     Property::dword("PlacementOptions", 0, 3, 0).since(V2016),
@@ -72,6 +79,7 @@ const CLUSTER: &[Property] = &[
     Property::dword("GracePeriodTimeout", 0, NONE, 0).since(V2016),
     // Example 7 of Get-Cluster, which names no default.
     Property::dword("MaximumParallelMigrations", 0, NONE, 1).since(V2022),
+    Property::dword("SecurityLevelForStorage", 0, 2, 0).since(V2022),
     // There is no Storage Spaces Direct here.
     Property::dword("S2DEnabled", 0, 1, 0)
         .since(V2016)

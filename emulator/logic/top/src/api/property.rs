@@ -48,6 +48,21 @@ impl Stored for Property {
     }
 }
 
+/// Gives the cluster's properties the values of [`base::Defaults::as_documented`], unless they are
+/// set. They then also keep these through an upgrade to 2022.
+pub fn keep_documented_defaults(hive: &mut Hive, generation: Generation) {
+    let captured = Generation::NEWEST.defaults();
+    let documented = captured.clone().as_documented();
+    for property in Object::Cluster.properties(generation) {
+        if let Unset::Of(of) = property.unset
+            && of(&documented) != of(&captured)
+            && hive.value("", property.name).is_none()
+        {
+            hive.set("", property.name, Value::Dword(of(&documented)));
+        }
+    }
+}
+
 fn millis(span: std::time::Duration) -> u32 {
     u32::try_from(span.as_millis()).unwrap_or(u32::MAX - 1)
 }
@@ -136,9 +151,11 @@ const CLUSTER: &[Property] = &[
     Property::shown("QuorumTypeValue").since(Generation::V2012),
     Property::dword("ShutdownTimeoutInMinutes", 0, NONE, 20).since(Generation::V2008R2),
     Property::dword("AddEvictDelay", 0, NONE, 60).since(Generation::V2008R2),
-    Property::dword(hang::TIMEOUT_BEFORE_2012, 6, NONE, hang::TIMEOUT_SECONDS)
-        .until(Generation::V2008R2),
-    Property::dword(hang::TIMEOUT, 6, NONE, hang::TIMEOUT_SECONDS).since(Generation::V2012),
+    Property::table(hang::TIMEOUT_BEFORE_2012, 6, NONE, |d| {
+        seconds(d.hang_timeout)
+    })
+    .until(Generation::V2008R2),
+    Property::table(hang::TIMEOUT, 6, NONE, |d| seconds(d.hang_timeout)).since(Generation::V2012),
     hang::recovery(3).until(Generation::V2008R2),
     hang::recovery(5)
         .since(Generation::V2012)

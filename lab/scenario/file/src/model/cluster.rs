@@ -24,6 +24,8 @@ pub struct Cluster {
     pub addresses: Vec<Ipv4Addr>,
     /// The release of Windows Server whose documented defaults and behaviours hold.
     pub generation: Generation,
+    /// From 2022 on it has the defaults of Microsoft's pages, not those of real clusters.
+    pub has_documented_defaults: bool,
     /// Names of the member nodes, in order of joining: node ids count up from one in this order.
     pub members: Vec<String>,
     /// The witness.
@@ -48,6 +50,19 @@ pub struct Cluster {
     pub resource_types: Vec<RegisteredType>,
     /// The groups, in file order.
     pub groups: Vec<Group>,
+}
+
+impl Cluster {
+    /// The defaults of its release, by the version of its lab file.
+    #[must_use]
+    pub fn defaults(&self) -> base::Defaults {
+        let defaults = self.generation.defaults();
+        if self.has_documented_defaults {
+            defaults.as_documented()
+        } else {
+            defaults
+        }
+    }
 }
 
 /// Where the cluster and its network names are known (`AdministrativeAccessPoint`).

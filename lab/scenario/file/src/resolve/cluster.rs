@@ -41,6 +41,7 @@ pub(crate) fn empty() -> Cluster {
         disk_arbitration: DiskArbitration::default(),
         resiliency: Resiliency::default(),
         protection: None,
+        has_documented_defaults: false,
         service_restart: None,
         enforced_anti_affinity: false,
         resource_types: Vec::new(),
@@ -58,6 +59,7 @@ pub(crate) fn resolve(file: &LabFile, lab: &mut Lab, scope: &mut Scope, decoder:
     lab.cluster.heartbeat = heartbeat(spec, lab, decoder);
     let threshold = version::defaults(file).same_subnet_threshold(lab.cluster.generation);
     lab.cluster.heartbeat.default_missed = threshold;
+    lab.cluster.has_documented_defaults = version::defaults(file).has_documented_defaults;
     times::resolve(spec, lab, decoder);
     lab.cluster.resiliency = resiliency::resolve(spec, lab, decoder);
     lab.cluster.protection = protection(spec, lab, decoder);

@@ -268,12 +268,12 @@ fn check_minimum(given: Option<&At<Duration>>, min: Duration, decoder: &mut Deco
 
 /// RetryPeriodOnFailure is not shorter than RestartPeriod (reference section 1.1).
 fn check_retry(given: &PolicySpec, policy: &ResourcePolicy, lab: &Lab, decoder: &mut Decoder<'_>) {
-    let defaults = lab.cluster.generation.defaults();
-    let window = policy.restart.within.unwrap_or(defaults.restart_period);
-    let retry = policy
+    let window = policy
         .restart
-        .retry_after
-        .unwrap_or(Some(defaults.retry_period_on_failure));
+        .within
+        .unwrap_or(lab.cluster.defaults().restart_period);
+    // Where it is left out, it grows with the window.
+    let retry = policy.restart.retry_after.flatten();
     let span = given.restart.as_ref().map_or(given.span, |restart| {
         restart
             .retry_after
@@ -287,7 +287,10 @@ fn check_retry(given: &PolicySpec, policy: &ResourcePolicy, lab: &Lab, decoder: 
                 span,
                 "`retry-after` is shorter than the window of restarts",
             )
-            .hint("RetryPeriodOnFailure is at least RestartPeriod (`within`, default 15m)"),
+            .hint(format!(
+                "RetryPeriodOnFailure is at least RestartPeriod (`within`, default {})",
+                crate::span_text(lab.cluster.defaults().restart_period)
+            )),
         );
     }
 }

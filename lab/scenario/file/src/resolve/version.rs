@@ -27,6 +27,7 @@ pub(super) struct Defaults {
     pub(super) waits_for_steps: bool,
     pub(super) stops_at_failure: bool,
     pub(super) needs_measurements: bool,
+    pub(super) has_documented_defaults: bool,
     /// Later generations get the `SameSubnetThreshold` of this one.
     threshold_until: Option<Generation>,
 }
@@ -39,6 +40,7 @@ const VERSION_1: Defaults = Defaults {
     waits_for_steps: false,
     stops_at_failure: false,
     needs_measurements: false,
+    has_documented_defaults: true,
     threshold_until: Some(Generation::V2016),
 };
 
@@ -55,6 +57,7 @@ const VERSION_3: Defaults = Defaults {
     waits_for_steps: true,
     stops_at_failure: true,
     needs_measurements: true,
+    has_documented_defaults: false,
     ..VERSION_2
 };
 
