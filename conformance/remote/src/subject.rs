@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use conformance::{Health, Observation, Of, Refusal, Shape, Subject, Told};
+use conformance::{Health, Observation, Of, Refusal, Shape, Subject, Told, WitnessState};
 
 use crate::cluster::{Cluster, Looks};
 use crate::factory::{Shared, lock};
@@ -15,7 +15,7 @@ use crate::observer::Observer;
 use crate::operation::{RemoteOperation, batches};
 use crate::recorder::Recordings;
 use crate::script::{FORMS_NONE, Script};
-use crate::survey::{self, Survey};
+use crate::survey::{self, Survey, WITNESS_REMEDY};
 use crate::verify::Faults;
 use crate::{broken, transcript, unfit};
 
@@ -23,6 +23,8 @@ use crate::{broken, transcript, unfit};
 const REST: Duration = Duration::from_millis(100);
 /// How long a command waits for a member that takes it.
 const MEMBER_MAX: Duration = Duration::from_secs(60);
+/// How long the witness may take to come online, before a fault and after its rollback.
+const WITNESS_MAX: Duration = Duration::from_secs(60);
 /// A poll that takes longer is blocked in the cluster service.
 const BLOCKED: Duration = Duration::from_secs(3);
 /// A bound of this length is no documented time, and does not run while a node boots.
@@ -41,7 +43,7 @@ pub(crate) struct Real {
     script: Script,
     observer: Observer,
     began: Instant,
-    /// The last fault or order.
+    /// The last fault or command.
     done: Span,
     /// The last look.
     looked: Span,
@@ -55,6 +57,8 @@ pub(crate) struct Real {
     looks: Looks,
     recordings: Recordings,
     faults: Faults,
+    /// The case has taken nodes or links away, when the witness was online.
+    has_disturbed: bool,
     /// Why a failure would not be the cluster's.
     caveat: Option<String>,
     /// Why what the case has seen proves nothing.
@@ -76,6 +80,7 @@ impl Real {
             looks: Looks::new(),
             recordings: Recordings::default(),
             faults: Faults::default(),
+            has_disturbed: false,
             caveat: None,
             doubt: None,
         }
@@ -89,6 +94,14 @@ impl Real {
     fn carry_out(&mut self, operations: &[RemoteOperation]) -> Result<Told, Refusal> {
         if operations.iter().any(|it| it.place().is_none()) {
             self.await_member();
+        }
+        if operations.iter().any(RemoteOperation::disturbs) {
+            self.await_witness(WITNESS_MAX).map_err(|why| {
+                broken(format!(
+                    "the fault was not injected: {why}; {WITNESS_REMEDY}"
+                ))
+            })?;
+            self.has_disturbed = true;
         }
         let mut began = None;
         for batch in batches(operations) {
@@ -168,6 +181,14 @@ impl Real {
         }
     }
 
+    /// Waits until the witness is online, if the cluster runs and has one.
+    fn await_witness(&mut self, bound: Duration) -> Result<(), String> {
+        if self.wait(bound, &mut |seen| witness_problem(seen).is_none()) {
+            return Ok(());
+        }
+        witness_problem(&self.observer.seen).map_or(Ok(()), Err)
+    }
+
     fn look(&mut self) {
         self.end_due_faults();
         let (began, read) = (self.now(), self.observer.records.clone());
@@ -231,6 +252,12 @@ impl Real {
     }
 }
 
+/// Why a running cluster cannot count on its witness.
+pub(crate) fn witness_problem(seen: &Observation) -> Option<String> {
+    let state = seen.witness.as_ref().filter(|_| seen.quorate())?.state;
+    (state != WitnessState::Online).then(|| format!("the witness is {state:?}"))
+}
+
 /// The last states with the processes of now, if a program runs on two nodes.
 fn split_brain(cluster: &mut Cluster, last: &Looks) -> Option<Looks> {
     let programs = cluster.programs()?;
@@ -269,12 +296,21 @@ impl Subject for Real {
     }
 
     fn finish(&mut self) -> Result<(), Refusal> {
-        let guarded = &mut *lock(&self.shared);
-        let stood = self.faults.before_rollback(&mut guarded.cluster);
-        guarded.take_back().map_err(broken)?;
-        let booted = self.faults.after_rollback(&mut guarded.cluster);
+        let rolled_back = {
+            let guarded = &mut *lock(&self.shared);
+            let stood = self.faults.before_rollback(&mut guarded.cluster);
+            guarded.take_back().map_err(broken)?;
+            stood.and(self.faults.after_rollback(&mut guarded.cluster))
+        };
         let doubt = self.doubt.take().map_or(Ok(()), Err);
-        doubt.and(stood).and(booted).map_err(broken)
+        doubt.and(rolled_back).map_err(broken)?;
+        if !self.has_disturbed {
+            return Ok(());
+        }
+        // Nothing of the case is in force any more, so nothing of it is watched.
+        *self = Self::new(Arc::clone(&self.shared), Arc::clone(&self.script.survey));
+        self.await_witness(WITNESS_MAX)
+            .map_err(|why| broken(format!("after the rollback {why}")))
     }
 
     fn caveat(&self) -> Option<String> {

@@ -16,6 +16,10 @@ use crate::{diagnosis, transcript};
 /// How long [`diagnose`] waits for all nodes together.
 const DIAGNOSIS_MAX: Duration = Duration::from_secs(25);
 
+/// What to do about a witness that is not online.
+pub(crate) const WITNESS_REMEDY: &str =
+    "repair it and bring it online; without its vote the loss of a node may stop the cluster";
+
 /// One thing that testing a cluster needs.
 #[derive(Debug, Clone)]
 pub struct Finding {
@@ -251,7 +255,9 @@ impl Survey {
         let taken = listed("it has", groups().chain(resources).filter(like_ours));
         let remedy = "remove or rename what no ledger of this machine knows";
         let mut findings = vec![Finding::new("names with la- for itself", taken, remedy)];
-        if !self.allows(May::DisturbRoles) {
+        // Groups of our own disturb no other role.
+        let is_harmless = |it: &May| matches!(it, May::Read | May::OwnGroups);
+        if !self.allows(May::DisturbRoles) && !self.file.may.iter().all(is_harmless) {
             let roles = groups().filter(|it| !like_ours(it));
             let roles = listed("it has", roles.chain(&self.setup.storage));
             let remedy = "add `disturb-roles` to `may` if they may move and go offline";
@@ -280,11 +286,24 @@ impl Survey {
         Some(Finding::new(needs, missing.clone(), remedy))
     }
 
-    fn for_faults(&self) -> impl Iterator<Item = Finding> {
-        let faults = [May::Partition, May::Reboot].into_iter();
-        faults
-            .filter(|it| self.allows(*it))
-            .filter_map(|it| self.for_fault(it))
+    pub(crate) fn for_faults(&self) -> impl Iterator<Item = Finding> {
+        let faults = [
+            May::StopService,
+            May::KillService,
+            May::Partition,
+            May::Reboot,
+        ];
+        let mut faults = faults.into_iter().filter(|it| self.allows(*it)).peekable();
+        let witness = self
+            .look
+            .witness
+            .as_ref()
+            .filter(|_| faults.peek().is_some());
+        let witness = witness.map(|it| {
+            let missing = (it.state != "Online").then(|| format!("{} is {}", it.name, it.state));
+            Finding::new("a witness that is online", missing, WITNESS_REMEDY)
+        });
+        faults.filter_map(|it| self.for_fault(it)).chain(witness)
     }
 }
 

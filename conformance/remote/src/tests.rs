@@ -171,8 +171,28 @@ fn roles_of_others_need_a_word_and_names_like_ours_are_never_taken() {
     let beside = [May::OwnGroups, May::DisturbRoles];
     assert!(complaints(&ALL, "SQL").contains("it has SQL; add `disturb-roles`"));
     assert_eq!(complaints(&[], "SQL"), "");
+    assert_eq!(complaints(&[May::OwnGroups], "SQL"), "");
     assert_eq!(complaints(&beside, "SQL"), "");
     assert!(complaints(&beside, "LA-app").contains("it has LA-app"));
+}
+
+#[test]
+fn a_failed_witness_is_named_where_faults_are_allowed() {
+    let complaints = |may: &[May], state: &str| {
+        let mut survey = two_nodes(may);
+        survey.look.witness = Some(Held {
+            name: "Witness".into(),
+            by: "SRV1".into(),
+            state: state.into(),
+        });
+        survey
+            .for_faults()
+            .filter_map(|it| it.complaint())
+            .collect::<String>()
+    };
+    assert!(complaints(&[May::StopService], "Failed").contains("Witness is Failed"));
+    assert_eq!(complaints(&ALL, "Online"), "");
+    assert_eq!(complaints(&[May::OwnGroups], "Failed"), "");
 }
 
 #[test]
