@@ -57,7 +57,7 @@ const OBJECTS = {
 
 function run() {
   const context = vm.createContext({
-    Resource: { Name: resource, LogInformation: console.error },
+    Resource: { Name: () => resource, LogInformation: console.error },
     ActiveXObject: function (name) {
       if (!OBJECTS[name]) throw new Error(`cannot create ${name}`);
       return OBJECTS[name];

@@ -71,10 +71,13 @@ function Assert-Stopped { Wait-Ended (Get-ServiceProcess) }
 # The task scheduler runs a command as SYSTEM after so many seconds, or as soon as the node is back.
 function Register-Task([string]$Name, [int]$Seconds, [string]$Command) {
     $line = "-NoProfile -NonInteractive -Command `"$Command`""
+    $trigger = New-ScheduledTaskTrigger -Once -At (Get-Date).AddSeconds($Seconds)
+    # StartWhenAvailable is documented only for triggers that end, or repeat for ever.
+    $trigger.EndBoundary = (Get-Date).AddYears(1).ToString('s')
     $task = @{
         TaskName = $Name; User = 'S-1-5-18'; RunLevel = 'Highest'; Force = $true
         Action = New-ScheduledTaskAction -Execute powershell.exe -Argument $line
-        Trigger = New-ScheduledTaskTrigger -Once -At (Get-Date).AddSeconds($Seconds)
+        Trigger = $trigger
         Settings = New-ScheduledTaskSettingsSet -StartWhenAvailable -AllowStartIfOnBatteries
     }
     $null = Register-ScheduledTask @task

@@ -14,8 +14,8 @@ var HANG_MAX_MS = 600000;
 
 function path(suffix) {
   var folder = shell.ExpandEnvironmentStrings("%SystemRoot%") + "\\Cluster\\la-recorder\\";
-  // @ts-expect-error: the cluster provides it.
-  return folder + Resource.Name + suffix;
+  // @ts-expect-error: the cluster provides it. Name is documented as a method.
+  return folder + Resource.Name() + suffix;
 }
 
 function has(flag) {

@@ -95,7 +95,9 @@ function New-Object([string]$TypeName, [object[]]$ArgumentList) {
 # The task scheduler
 
 function New-ScheduledTaskAction($Execute, $Argument) { "$Argument" }
-function New-ScheduledTaskTrigger([switch]$Once, [DateTime]$At) { $At }
+function New-ScheduledTaskTrigger([switch]$Once, [DateTime]$At) {
+    [pscustomobject]@{ At = $At; EndBoundary = '' }
+}
 function New-ScheduledTaskSettingsSet([switch]$StartWhenAvailable, [switch]$AllowStartIfOnBatteries) {
     [bool]$StartWhenAvailable
 }
@@ -103,9 +105,11 @@ function New-ScheduledTaskSettingsSet([switch]$StartWhenAvailable, [switch]$Allo
 function Register-ScheduledTask {
     [CmdletBinding()]
     param($TaskName, $User, $RunLevel, [switch]$Force, $Action, $Trigger, $Settings)
-    if ($User -ne 'S-1-5-18' -or -not $Settings) { throw 'This task might never run.' }
+    if ($User -ne 'S-1-5-18' -or -not $Settings -or -not $Trigger.EndBoundary) {
+        throw 'This task might never run.'
+    }
     if ($Action -notmatch '^[-\w ]+-Command "([^"]+)"$') { throw "Not a command: $Action" }
-    Set-Content "$Tasks-$TaskName" ([DateTimeOffset]$Trigger).ToUnixTimeSeconds(), $Matches[1]
+    Set-Content "$Tasks-$TaskName" ([DateTimeOffset]$Trigger.At).ToUnixTimeSeconds(), $Matches[1]
 }
 
 function Get-ScheduledTask([string]$TaskName) {
