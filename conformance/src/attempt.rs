@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use base::{Generation, Timestamp};
 
 use crate::case::{Case, Stop, Verdict};
+use crate::measurement::Measurement;
 use crate::report::Row;
 use crate::subject::{Factory, Refusal, Simulator, Violation};
 use crate::timed::Timed;
@@ -31,6 +32,7 @@ pub fn run_case(case: &Case, generation: Generation, factory: &dyn Factory) -> R
     let row = Row {
         voided,
         notes: first.notes.clone(),
+        measurement: first.measurement.clone(),
         times: with_predictions(&first.times, || factory.predicts(case, generation)),
         unchecked: first.unchecked.clone(),
         ..Row::new(
@@ -85,6 +87,7 @@ struct Attempt {
     ended: Result<(), Stop>,
     times: Vec<Timed>,
     notes: Vec<String>,
+    measurement: Option<Measurement>,
     violates_invariant: bool,
     /// As [`Row::unchecked`].
     unchecked: Option<Vec<String>>,
@@ -96,6 +99,7 @@ impl Attempt {
             ended: Err(stop),
             times: Vec::new(),
             notes: Vec::new(),
+            measurement: None,
             violates_invariant: false,
             unchecked: None,
         }
@@ -163,7 +167,7 @@ fn guarded(case: &Case, generation: Generation, factory: &dyn Factory) -> Attemp
         let text = text.or_else(|| panic.downcast_ref::<&str>().copied());
         Err(Stop::Failed(format!(
             "panicked: {}",
-            text.unwrap_or("without a word")
+            text.unwrap_or("without a message")
         )))
     });
     attempt.unwrap_or_else(Attempt::stopped)
@@ -179,6 +183,7 @@ fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result
     let ended = (case.run)(&mut trial);
     let asserted = trial.assertions() > 0;
     let (times, notes, intended) = (trial.times, trial.notes, trial.intended);
+    let measurement = trial.headline.into_measurement();
     let failed = matches!(ended, Err(Stop::Failed(_)));
     let caveat = subject.caveat().filter(|_| failed).map(Refusal::Broken);
     let finished = subject.finish().and(caveat.map_or(Ok(()), Err));
@@ -192,6 +197,7 @@ fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result
         ended: with_violations(ended, &violations),
         times,
         notes,
+        measurement,
     })
 }
 

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::case::{Case, Verdict};
 use crate::cases;
+use crate::measurement::Measurement;
 use crate::report::{Report, Row};
 use crate::timed::Timed;
 
@@ -47,6 +48,9 @@ pub struct Kept {
     /// As [`Row::times`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub times: Vec<Timed>,
+    /// As [`Row::measurement`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub measurement: Option<Measurement>,
 }
 
 impl From<&Row> for Kept {
@@ -62,6 +66,7 @@ impl From<&Row> for Kept {
             unchecked: row.unchecked.clone(),
             notes: row.notes.clone(),
             times: row.times.clone(),
+            measurement: row.measurement.clone(),
         }
     }
 }
@@ -90,6 +95,7 @@ impl Kept {
             unchecked: self.unchecked.clone(),
             notes: self.notes.clone(),
             times: self.times.clone(),
+            measurement: self.measurement.clone(),
             ..Row::new(case, generation, verdict, why, Duration::ZERO)
         }
     }

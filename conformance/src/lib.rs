@@ -12,10 +12,12 @@ mod case;
 mod cases;
 mod kept;
 mod lab;
+mod measurement;
 mod observation;
 mod reference;
 mod register;
 mod report;
+mod selection;
 mod shape;
 pub mod storage;
 mod subject;
@@ -33,19 +35,21 @@ pub use case::{Case, Mark, Source, Stop, Verdict};
 pub use cases::all as all_cases;
 pub use kept::{Kept, UnknownRun};
 pub use lab::{Lab, Witness};
+pub use measurement::Measurement;
 pub use observation::{
     Call, Event, Frame, GroupSeen, NodeSeen, Observation, Protection, ResourceSeen, Service, Sign,
     Votes, WitnessSeen, WitnessState,
 };
 pub use reference::{Answer, Fact, Reference};
 pub use register::{Clause, Register, Scope, Status};
-pub use report::{Html, Report, Row};
+pub use report::{Html, Report, Row, Summary};
+pub use selection::Selection;
 pub use shape::{Corosync, Shape, Stack};
 pub use subject::{
     BackendSubject, Check, Database, Factory, Health, Of, Refusal, Shaped, Simulator, Subject,
     Told, Violation,
 };
-pub use suite::{Heard, Listed, Selection, list, run_silently, run_with_progress};
+pub use suite::{Heard, Listed, list, run_silently, run_with_progress};
 pub use table::{Line, Outcome, Table};
 pub use timed::{Bound, Timed};
 pub use trial::{Stopwatch, Trial};

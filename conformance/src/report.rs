@@ -1,10 +1,13 @@
 //! What a run of the suite found, as a table for people and as JSON for machines.
 
 mod html;
+mod summary;
 
 pub use html::Html;
+pub use summary::Summary;
 
 use crate::case::{Case, Mark, Verdict};
+use crate::measurement::Measurement;
 use crate::subject::invariants;
 use crate::timed::Timed;
 use base::Generation;
@@ -51,6 +54,9 @@ pub struct Row {
     /// What was measured.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub times: Vec<Timed>,
+    /// The comparison that says most about it: the one that failed, or else its main time or state.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub measurement: Option<Measurement>,
     /// Wall time; left out of JSON, which is equal for equal runs.
     #[serde(skip)]
     pub took: Duration,
@@ -78,6 +84,7 @@ impl Row {
             unchecked: None,
             notes: Vec::new(),
             times: Vec::new(),
+            measurement: None,
             took,
         }
     }

@@ -1,64 +1,18 @@
-//! Choosing cases and running them.
+//! Listing and running a selection of cases.
 
 use crate::attempt::run_case;
 use crate::case::{Case, Source, Verdict};
-use crate::cases;
 use crate::report::{Report, Row};
+use crate::selection::Selection;
 use crate::subject::Factory;
 use base::Generation;
 use libtest_mimic::{Arguments, Completion};
 use serde::Serialize;
-use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 
-/// Which runs are wanted.
-#[derive(Debug, Clone, Default)]
-pub struct Selection {
-    /// Part of the id of a case, or a clause id; absent: everything.
-    pub filter: Option<String>,
-    /// Only this generation.
-    pub generation: Option<Generation>,
-    /// Of the runs that are left, the i-th of every n, counted from one.
-    pub shard: Option<(u64, u64)>,
-    /// Runs that are not needed any more.
-    pub done: BTreeSet<(String, Generation)>,
-}
-
 /// Hears of every run as it ends.
 pub type Heard = Arc<dyn Fn(&Row) + Send + Sync>;
-
-impl Selection {
-    fn takes(&self, case: &Case, generation: Generation) -> bool {
-        let named = |filter: &String| {
-            let has = |id: &String| id.contains(filter.as_str());
-            has(&case.id)
-                || cases::former_ids(&case.id).iter().any(has)
-                || case.clauses.contains(&filter.as_str())
-        };
-        self.filter.as_ref().is_none_or(named)
-            && self.generation.is_none_or(|wanted| wanted == generation)
-    }
-
-    /// The runs, in the order of the suite: each case once per generation.
-    fn runs(&self) -> Vec<(Arc<Case>, Generation)> {
-        let cases = cases::all().into_iter().map(Arc::new);
-        let runs = cases.flat_map(|case| {
-            case.generations
-                .iter()
-                .map(move |generation| (Arc::clone(&case), *generation))
-        });
-        let runs = runs.filter(|(case, generation)| self.takes(case, *generation));
-        let own = |place: u64| match self.shard {
-            Some((i, n)) => place % n.max(1) == i % n.max(1),
-            None => true,
-        };
-        let runs = (1..).zip(runs).filter(|(place, _)| own(*place));
-        let runs = runs.map(|(_, run)| run);
-        runs.filter(|(case, generation)| !self.done.contains(&(case.id.clone(), *generation)))
-            .collect()
-    }
-}
 
 /// A case as lists show it.
 #[derive(Debug, Clone, Serialize)]
@@ -79,11 +33,10 @@ pub struct Listed {
 #[must_use]
 pub fn list(selection: &Selection) -> Vec<Listed> {
     let listed = |case: Case| {
-        let wanted = case
-            .generations
-            .iter()
-            .filter(|each| selection.takes(&case, **each));
-        let generations: Vec<_> = wanted.map(|generation| generation.label()).collect();
+        let generations: Vec<_> = selection
+            .generations(&case)
+            .map(Generation::label)
+            .collect();
         let Case {
             id,
             title,
@@ -99,7 +52,7 @@ pub fn list(selection: &Selection) -> Vec<Listed> {
             generations,
         })
     };
-    cases::all().into_iter().filter_map(listed).collect()
+    selection.cases().into_iter().filter_map(listed).collect()
 }
 
 /// Runs the selection silently, so many cases at a time, for reports that machines read.

@@ -218,6 +218,7 @@ mod tests {
             unchecked: None,
             notes: Vec::new(),
             times: Vec::new(),
+            measurement: None,
             took: Duration::ZERO,
         }
     }

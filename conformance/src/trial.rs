@@ -3,10 +3,12 @@
 mod directory;
 mod forming;
 mod invariants;
+mod measuring;
 mod timing;
 mod view;
 
 use crate::case::Stop;
+use crate::measurement::{Headline, Weight};
 use crate::observation::{Event, Frame, Observation, Service, Sign};
 use crate::shape::Shape;
 use crate::subject::{Check, Database, Health, Of, Subject, Told, Violation};
@@ -36,6 +38,7 @@ pub struct Trial<'a> {
     pub(crate) notes: Vec<String>,
     /// How long the subject took for what was asserted to come.
     pub(crate) times: Vec<Timed>,
+    pub(crate) headline: Headline,
     /// Violations that the case has asserted.
     pub(crate) intended: Vec<Violation>,
 }
@@ -61,6 +64,7 @@ impl<'a> Trial<'a> {
             rehearsing: false,
             view: View::default(),
             times: Vec::new(),
+            headline: Headline::default(),
             intended: Vec::new(),
         }
     }
@@ -329,39 +333,6 @@ impl<'a> Trial<'a> {
         )))
     }
 
-    /// Asserts that two values are equal.
-    ///
-    /// # Errors
-    /// Failed when they are not.
-    pub fn equal<T: PartialEq + Worded>(
-        &mut self,
-        what: &str,
-        is: T,
-        expected: T,
-    ) -> Result<(), Stop> {
-        let (wanted, found) = (expected.words(), is.words());
-        let text = format!("{what} is {wanted}, and it is {found}");
-        self.check(&text, is == expected)
-    }
-
-    /// Asserts that a time lies between two bounds, both included.
-    ///
-    /// # Errors
-    /// Failed when it does not.
-    pub fn between(
-        &mut self,
-        what: &str,
-        time: Duration,
-        bounds: (Duration, Duration),
-    ) -> Result<(), Stop> {
-        let (least, most, took) = (bounds.0.words(), bounds.1.words(), time.words());
-        let text = format!("{what} takes {least} to {most}, and it took {took}");
-        // Both ends of what is measured may be seen late.
-        let late = self.subject.lateness();
-        let fits = bounds.0.saturating_sub(late) <= time && time <= bounds.1 + late;
-        self.check(&text, fits)
-    }
-
     /// A wait, lengthened for a cluster that is tuned to miss nodes late.
     fn lengthened(&self, bound: Duration) -> Duration {
         bound + self.shape.as_ref().map(Shape::slack).unwrap_or_default()
@@ -377,13 +348,21 @@ impl<'a> Trial<'a> {
         what: &str,
         mut until: impl FnMut(&Observation) -> bool,
     ) -> Result<(), Stop> {
-        let bound = self.lengthened(bound);
+        let (bound, began) = (self.lengthened(bound), self.subject.elapsed());
         let held = self
             .subject
             .wait(bound, &mut |seen| until(self.view.of(seen)));
         let took = self.subject.stopwatch().filter(|_| held);
         self.times.extend(took.map(|it| Timed::between(what, it)));
-        self.check(&format!("{what} within {}", bound.words()), held)
+        let waited = took.map_or_else(|| self.subject.elapsed().saturating_sub(began), |it| it.1);
+        let expected = format!("within {}", bound.words());
+        let measured = format!(
+            "{} {}",
+            if held { "after" } else { "not after" },
+            waited.words()
+        );
+        self.offer((Weight::State, held), what, expected.clone(), measured);
+        self.check(&format!("{what} {expected}"), held)
     }
 
     /// Asserts that something stays true for all of this time.
@@ -399,7 +378,14 @@ impl<'a> Trial<'a> {
         let broken = self
             .subject
             .wait(time, &mut |seen| !holds(self.view.of(seen)));
-        self.check(&format!("{what} for {}", time.words()), !broken)
+        let expected = format!("for {}", time.words());
+        let measured = if broken {
+            "ended sooner".to_owned()
+        } else {
+            expected.clone()
+        };
+        self.offer((Weight::State, !broken), what, expected.clone(), measured);
+        self.check(&format!("{what} {expected}"), !broken)
     }
 
     /// Waits for something that the case needs but does not assert.

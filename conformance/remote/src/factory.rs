@@ -1,14 +1,16 @@
 //! A real cluster for a run of the suite: taken, tested case by case, and left as it was found.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use base::Generation;
-use conformance::{Case, Factory, Refusal, Shaped, Subject, Timed, simulated_times};
+use conformance::{Case, Factory, Refusal, Selection, Shaped, Subject, Timed, simulated_times};
 use file::RealCluster;
 
 use crate::cluster::Cluster;
 use crate::journal::Journal;
+use crate::rehearsal::Forecast;
 use crate::subject::{QUARANTINED, Real};
 use crate::survey::{self, Survey};
 use crate::undo::Guarded;
@@ -26,6 +28,8 @@ pub struct Remote {
     shared: Shared,
     survey: Arc<Survey>,
     timeout: Duration,
+    /// The rehearsals so far, by case and release.
+    rehearsed: Mutex<BTreeMap<(String, Generation), Result<Forecast, Refusal>>>,
 }
 
 impl Remote {
@@ -50,7 +54,27 @@ impl Remote {
             shared,
             survey,
             timeout,
+            rehearsed: Mutex::default(),
         })
+    }
+
+    /// What the cases of a selection that apply would do to the cluster, without their commands.
+    #[must_use]
+    pub fn forecast(&self, selection: &Selection) -> Forecast {
+        let mut whole = Forecast::default();
+        for (case, generation) in selection.runs() {
+            whole.add(&self.rehearse(&case, generation).unwrap_or_default());
+        }
+        whole
+    }
+
+    fn rehearse(&self, case: &Case, generation: Generation) -> Result<Forecast, Refusal> {
+        let rehearse = || self.survey.rehearse(case, generation, self.timeout);
+        let mut rehearsed = lock(&self.rehearsed);
+        rehearsed
+            .entry((case.id.clone(), generation))
+            .or_insert_with(rehearse)
+            .clone()
     }
 }
 
@@ -60,7 +84,7 @@ impl Factory for Remote {
     }
 
     fn admits(&self, case: &Case, generation: Generation) -> Result<(), Refusal> {
-        self.survey.rehearse(case, generation, self.timeout)?;
+        self.rehearse(case, generation)?;
         transcript::write("", "case", &case.id);
         Ok(())
     }

@@ -35,6 +35,7 @@ mod windows;
 mod tests;
 
 pub use factory::{Remote, take_all_back, take_back};
+pub use rehearsal::Forecast;
 pub use survey::{Finding, Survey, diagnose, examine};
 pub use transcript::keep_transcript;
 

@@ -1,6 +1,7 @@
 //! A case played in the simulator with no more than a real cluster offers, before that cluster is
 //! touched: a case is never begun that could not be ended, or that would pass by being blind.
 
+use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,7 +12,7 @@ use conformance::{
 };
 use file::ClusterKind;
 
-use crate::operation::RemoteOperation;
+use crate::operation::{RemoteOperation, Turn};
 use crate::script::{FORMS_NONE, Script};
 use crate::survey::Survey;
 use crate::undo::in_order;
@@ -19,8 +20,45 @@ use crate::{dialect, unfit};
 
 const INSIDE: &str = "it needs to see what happens inside the cluster service";
 
+/// What a command takes on a real cluster; an estimate.
+const COMMAND: Duration = Duration::from_secs(1);
+
+/// What one case or a whole run would do to a cluster.
+#[derive(Debug, Clone, Default)]
+pub struct Forecast {
+    /// The commands, those of the rollback included.
+    pub commands: Vec<String>,
+    /// The expected time on the wall clock, without the boots of nodes.
+    pub duration: Duration,
+    /// How often a node is powered off or rebooted.
+    pub power_offs: usize,
+    /// How often nodes are cut off from each other.
+    pub partitions: usize,
+}
+
+impl Forecast {
+    /// Adds that of another case, without its commands.
+    pub fn add(&mut self, other: &Self) {
+        self.duration += other.duration;
+        self.power_offs += other.power_offs;
+        self.partitions += other.partitions;
+    }
+}
+
+impl fmt::Display for Forecast {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (minutes, power_offs) = (self.duration.as_secs().div_ceil(60), self.power_offs);
+        let boots = if power_offs > 0 { " and the boots" } else { "" };
+        write!(
+            f,
+            "expected duration: {minutes} min{boots}; power-offs: {power_offs}; partitions: {}",
+            self.partitions
+        )
+    }
+}
+
 impl Survey {
-    /// The commands that a case would send, those that take it back included.
+    /// What a case would do to the cluster.
     ///
     /// # Errors
     /// Why the case does not apply.
@@ -29,7 +67,7 @@ impl Survey {
         case: &Case,
         generation: Generation,
         timeout: Duration,
-    ) -> Result<Vec<String>, Refusal> {
+    ) -> Result<Forecast, Refusal> {
         if generation != self.generation {
             let own = self.generation;
             return Err(unfit(format!(
@@ -51,7 +89,12 @@ impl Survey {
         }
         in_time(rehearsal.elapsed(), timeout.saturating_mul(self.file.speed))?;
         rehearsal.finish()?;
-        Ok(rehearsal.commands)
+        let commands = u32::try_from(rehearsal.forecast.commands.len()).unwrap_or(u32::MAX);
+        let duration = rehearsal.elapsed() / self.file.speed.max(1) + COMMAND * commands;
+        Ok(Forecast {
+            duration,
+            ..rehearsal.forecast
+        })
     }
 
     /// Why a case failed its rehearsal: for what was hidden from it, or for the cluster's shape.
@@ -67,7 +110,7 @@ struct Rehearsal {
     simulator: Box<dyn Subject>,
     script: Script,
     veil: Veil,
-    commands: Vec<String>,
+    forecast: Forecast,
     owed: Vec<RemoteOperation>,
     /// Faults, commands and questions so far.
     steps: u32,
@@ -83,7 +126,7 @@ impl Rehearsal {
                 has_logs,
                 ..Veil::default()
             },
-            commands: Vec::new(),
+            forecast: Forecast::default(),
             owed: Vec::new(),
             steps: 0,
         })
@@ -106,10 +149,17 @@ impl Rehearsal {
 
     fn note(&mut self, operations: &[RemoteOperation]) -> Result<(), Refusal> {
         let survey = &self.script.survey;
+        let is_cut = |it: &RemoteOperation| matches!(it, RemoteOperation::Cut { .. });
+        self.forecast.partitions += usize::from(operations.iter().any(is_cut));
         for operation in operations {
+            let is_off = matches!(
+                operation,
+                RemoteOperation::Node(_, Turn::PowerOff | Turn::Reboot)
+            );
+            self.forecast.power_offs += usize::from(is_off);
             let place = operation.place().map_or("a member", |it| &it.alias);
             let place = if operation.is_hook() { "here" } else { place };
-            self.commands.push(format!(
+            self.forecast.commands.push(format!(
                 "{place}: {}",
                 dialect::command(operation, &survey.file)?
             ));

@@ -98,7 +98,7 @@ fn without_may_no_case_sends_anything_but_reads() {
     });
     for command in cases
         .flat_map(|it| survey.rehearse(&it, V2022, HOUR))
-        .flatten()
+        .flat_map(|it| it.commands)
     {
         assert!(command.starts_with("a member: Read-Property"), "{command}");
     }

@@ -2,6 +2,7 @@
 
 use std::fmt::{self, Display, Formatter};
 
+use super::summary::{Line, Topic};
 use super::{COLUMNS, Report, Row};
 use crate::case::Verdict;
 use crate::timed::{Bound, Timed};
@@ -33,6 +34,7 @@ impl Display for Html<'_> {
         self.cases(f, "Failed or inconclusive", |it| {
             it.verdict > Verdict::Passed
         })?;
+        self.topics(f)?;
         self.times(f)?;
         self.cases(f, "Notes", |it| !it.notes.is_empty())?;
         self.components(f)?;
@@ -57,6 +59,44 @@ impl Html<'_> {
             lines.try_for_each(|it| write!(f, "<dd>{}", Text(it)))?;
         }
         write!(f, "</dl></details>")
+    }
+
+    fn topics(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        for Topic {
+            name,
+            counts,
+            lines,
+        } in self.0.topics()
+        {
+            write!(f, "<h2>{name}</h2><p>{counts}</p>")?;
+            if lines.is_empty() {
+                continue;
+            }
+            write!(
+                f,
+                "<table class=topic><tr><th>case<th>what<th>expected<th>measured<th>source"
+            )?;
+            for Line {
+                row,
+                measurement,
+                source,
+            } in lines
+            {
+                write!(f, "<tr><td>{}", Name(row))?;
+                let cells = [
+                    &measurement.what,
+                    &measurement.expected,
+                    &measurement.measured,
+                ];
+                cells
+                    .iter()
+                    .try_for_each(|it| write!(f, "<td>{}", Text(it)))?;
+                let link = source.map(|(section, link)| format!("<a href='{link}'>{section}</a>"));
+                write!(f, "<td>{}", link.unwrap_or_default())?;
+            }
+            write!(f, "</table>")?;
+        }
+        Ok(())
     }
 
     fn components(&self, f: &mut Formatter<'_>) -> fmt::Result {

@@ -236,6 +236,7 @@ fn run_case(case: &Case, array: &Array, unprepared: &mut Vec<String>) -> Row {
         unchecked: None,
         notes: Vec::new(),
         times: Vec::new(),
+        measurement: None,
         took: start.elapsed(),
     }
 }

@@ -6,6 +6,7 @@ use base::Notice;
 
 use super::Trial;
 use crate::case::Stop;
+use crate::measurement::Weight;
 use crate::observation::Observation;
 use crate::timed::{Bound, Timed};
 use crate::words::Worded;
@@ -59,7 +60,9 @@ impl Trial<'_> {
         let (earliest, latest) = bound.range();
         let expected = format!("{what} after {} to {}", earliest.words(), latest.words());
         let expected = format!("{expected} ({})", bound.from);
+        let range = format!("{} to {}", earliest.words(), latest.words());
         let Some((least, most)) = self.time(watch, latest + OVERTIME, until) else {
+            self.offer((Weight::Time, false), what, range, "never".to_owned());
             return self.check(&format!("{expected}, and it did not happen"), false);
         };
         self.times.push(Timed {
@@ -69,6 +72,12 @@ impl Trial<'_> {
         });
         let found = format!("it took {} to {}", least.words(), most.words());
         let overlaps = earliest <= most && least <= latest;
+        self.offer(
+            (Weight::Time, overlaps),
+            what,
+            range,
+            ((least + most) / 2).words(),
+        );
         self.check(&format!("{expected}, and {found}"), overlaps)?;
         if (earliest <= least && most <= latest) || self.rehearsing {
             return Ok(());

@@ -38,7 +38,7 @@ fn tuned(mut survey: Survey, delay: u32, threshold: u32) -> Survey {
 fn applying(survey: &Survey, prefix: &str) -> BTreeSet<String> {
     let generation = survey.generation;
     let applies = |case: &Case| match survey.rehearse(case, generation, TIMEOUT) {
-        Ok(commands) => {
+        Ok(crate::Forecast { commands, .. }) => {
             let harmful = [
                 "DynamicQuorum",
                 "Hang",
@@ -60,6 +60,58 @@ fn applying(survey: &Survey, prefix: &str) -> BTreeSet<String> {
     let cases =
         cases.filter(|it| it.id.starts_with(prefix) && it.generations.contains(&generation));
     cases.filter(applies).map(|it| it.id).collect()
+}
+
+#[test]
+fn the_safe_profile_takes_a_quarter_of_an_hour_and_covers_its_subjects() {
+    let cases = conformance::Selection {
+        is_safe: true,
+        ..Default::default()
+    }
+    .cases();
+    for nodes in [1, 2] {
+        let mut survey = cluster(nodes, "none", 1, V2022);
+        survey.file.may = vec![May::OwnGroups];
+        let (mut whole, mut ids) = (crate::Forecast::default(), Vec::new());
+        for case in &cases {
+            if let Ok(forecast) = survey.rehearse(case, V2022, TIMEOUT) {
+                whole.add(&forecast);
+                ids.push(case.id.as_str());
+            }
+        }
+        assert!(
+            whole.duration <= TIMEOUT && whole.power_offs + whole.partitions == 0,
+            "{whole}"
+        );
+        let subjects = [
+            "looks-alive/",
+            "is-alive/",
+            "restart/",
+            "properties/",
+            "groups/",
+        ];
+        for subject in &subjects[..usize::from(nodes) + 3] {
+            assert!(
+                ids.iter().any(|id| id.starts_with(subject)),
+                "{subject} on {nodes}: {ids:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_forecast_counts_power_offs_and_partitions() {
+    let survey = cluster(3, "none", 1, V2022);
+    let of = |id: &str| {
+        let case = all_cases().into_iter().find(|it| it.id == id).unwrap();
+        let forecast = survey.rehearse(&case, V2022, TIMEOUT).unwrap();
+        (forecast.power_offs, forecast.partitions)
+    };
+    assert_eq!(
+        of("failover-timing/a-silent-node-is-removed-in-time"),
+        (1, 0)
+    );
+    assert_eq!(of("failover-timing/a-split-is-decided-in-time"), (0, 1));
 }
 
 fn assert_enough(nodes: u8, witnesses: [&str; 3]) {

@@ -39,9 +39,7 @@ fn is_polled(trial: &mut Trial<'_>, entry: EntryName, every: Duration) -> Result
         .get(gaps.len().saturating_sub(1) / 2)
         .copied()
         .unwrap_or_default();
-    let (wanted, found) = (every.words(), median.words());
-    let what = format!("{name} is called every {wanted}, and it is called every {found}");
-    trial.check(&what, median.abs_diff(every) <= every / 5)?;
+    trial.interval(name, median, every)?;
     let longest = gaps.last().copied().unwrap_or_default();
     trial.between(
         &format!("the longest pause of {name}"),

@@ -1,31 +1,32 @@
 //! `looksalive conformance`: lists the cases of the suite, or runs them on a subject.
 
 mod kept;
+mod printing;
 mod storage;
 
-use std::io::{IsTerminal, stdout};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use base::Generation;
-use clap::{Args, Subcommand};
+use clap::{Args, Subcommand, ValueEnum};
 use conformance::{
-    Factory, Heard, REFERENCE, Reference, Report, Row, Selection, Simulator, Table, Verdict, list,
-    run_silently, run_with_progress,
+    Factory, Heard, REFERENCE, Reference, Report, Selection, Simulator, Table, list, run_silently,
+    run_with_progress,
 };
-use libtest_mimic::{Arguments, ColorSetting};
+use file::{May, RealCluster};
+use libtest_mimic::Arguments;
 use remote::Remote;
 use serde_json::json;
 
 use crate::exit::Exit;
 use crate::format::{Format, VerdictFormat};
-use crate::github::{self, Finding, Level};
 use crate::import::real_cluster;
 use crate::real::{local, subject};
 use crate::shard::{self, Shard};
 use crate::{output, units};
 use kept::KeptRuns;
+use printing::{Style, annotate, counting, print, progress};
 
 /// Version of the JSON that `list` prints.
 const FORMAT_VERSION: u32 = 1;
@@ -74,7 +75,7 @@ pub(crate) struct Run {
     report: Option<PathBuf>,
     /// Output format
     #[arg(long, value_enum)]
-    format: Option<VerdictFormat>,
+    format: Option<Style>,
     #[command(flatten)]
     storage: storage::Flags,
 }
@@ -114,6 +115,9 @@ impl Suite {
         if let Some(generation) = self.choice.generation {
             flag("--generation", generation.to_string());
         }
+        if self.choice.is_safe() {
+            flag("--profile", "safe".to_owned());
+        }
         for subject in &self.subjects {
             flag("--subject", subject.clone());
         }
@@ -141,6 +145,17 @@ impl Suite {
         self.timeout.map_or(usual, Duration::from_secs)
     }
 
+    /// Connects to a real cluster, and says what the run will do to it.
+    fn open(&self, cluster: RealCluster) -> anyhow::Result<Remote> {
+        let cluster = self.choice.restrict(cluster);
+        let remote = Remote::open(&cluster, self.timeout(true), output::error)?;
+        let mut selection = self.choice.selection();
+        selection.generation = selection.generation.or(remote.shared());
+        output::error("rehearsing the cases in the simulator");
+        output::error(&remote.forecast(&selection).to_string());
+        Ok(remote)
+    }
+
     /// The clusters that are to be tested; no list where a file has mistakes.
     fn clusters(&self) -> anyhow::Result<Option<Vec<Arc<dyn Factory>>>> {
         let mut factories: Vec<Arc<dyn Factory>> = Vec::new();
@@ -151,7 +166,7 @@ impl Suite {
                 "local" => Arc::new(labs(lab::Backend::Local)?),
                 "docker" => Arc::new(labs(lab::Backend::Docker)?),
                 path => match real_cluster(path.as_ref())? {
-                    Some(it) => Arc::new(Remote::open(&it, self.timeout(true), output::error)?),
+                    Some(it) => Arc::new(self.open(it)?),
                     None => return Ok(None),
                 },
             });
@@ -162,17 +177,45 @@ impl Suite {
 
 #[derive(Debug, Args)]
 struct Choice {
-    /// Part of a case's id, or the id of a clause
+    /// Part of a case's id, or the id of a clause; else any text of an id or title, in any case
     filter: Option<String>,
+    /// Only the cases of a profile
+    #[arg(long, value_enum)]
+    profile: Option<Profile>,
     /// Only this release of Windows Server
     #[arg(long, value_name = "GENERATION")]
     generation: Option<Generation>,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Profile {
+    /// For the first run on a cluster: health checks, restarts, moves and properties of groups of
+    /// its own, in at most 15 minutes
+    Safe,
+    /// For a disk array: only what Windows needs. Fit (exit code 0), not fit (1) or not judged (2).
+    /// Registers keys and writes one block, and restores both
+    Windows,
+}
+
 impl Choice {
+    fn is_safe(&self) -> bool {
+        self.profile == Some(Profile::Safe)
+    }
+
+    /// The cluster with no more permissions than the profile needs.
+    fn restrict(&self, mut cluster: RealCluster) -> RealCluster {
+        if self.is_safe() {
+            cluster
+                .may
+                .retain(|it| matches!(it, May::Read | May::OwnGroups));
+        }
+        cluster
+    }
+
     fn selection(&self) -> Selection {
         Selection {
             filter: self.filter.clone(),
+            is_safe: self.is_safe(),
             generation: self.generation,
             ..Selection::default()
         }
@@ -189,7 +232,10 @@ impl Conformance {
             } => show_reference(&choice),
             Verb::List { choice, format, .. } => show(&choice, format),
             Verb::Run(run) if run.is_on_storage() => run.on_storage(),
-            Verb::Run(run) if run.storage.need_storage() => {
+            Verb::Run(run)
+                if run.storage.need_storage()
+                    || run.suite.choice.profile == Some(Profile::Windows) =>
+            {
                 output::error("these flags are for a disk array: name its LUN with --subject");
                 Ok(Exit::Usage)
             }
@@ -213,6 +259,14 @@ impl Conformance {
 }
 
 impl Run {
+    fn style(&self) -> Style {
+        Style::or_usual(self.format)
+    }
+
+    fn format(&self) -> Option<VerdictFormat> {
+        self.format.map(Style::format)
+    }
+
     fn is_on_storage(&self) -> bool {
         self.suite.subjects.iter().any(|it| storage::is_storage(it))
     }
@@ -254,12 +308,14 @@ impl Run {
     }
 
     fn rehearse(&self) -> anyhow::Result<Exit> {
-        let (suite, format) = (&self.suite, VerdictFormat::or_usual(self.format).printed());
+        let (suite, format) = (&self.suite, self.style().format().printed());
         match suite.subjects.as_slice() {
             _ if list(&suite.choice.selection()).is_empty() => nothing(&suite.choice),
             [path] if subject::is_file(path) => {
                 let run = (suite.choice.selection(), suite.timeout(true));
-                subject::with(path.as_ref(), |it| subject::show(it, Some(run), format))
+                subject::with(path.as_ref(), |it| {
+                    subject::show(&suite.choice.restrict(it.clone()), Some(run), format)
+                })
             }
             _ => {
                 output::error("--dry-run is for one real cluster: name its file with --subject");
@@ -271,7 +327,7 @@ impl Run {
     fn on_one(&self, selection: Selection, factory: &Arc<dyn Factory>) -> anyhow::Result<Exit> {
         let Some(folder) = &self.report else {
             let nobody: Heard = Arc::new(|_| {});
-            return print(self.format, &self.play(&selection, factory, &nobody));
+            return print(self.style(), &self.play(&selection, factory, &nobody));
         };
         let kept = KeptRuns::open(folder, self.suite.argv(), selection.shard)?;
         let selection = Selection {
@@ -284,15 +340,19 @@ impl Run {
         if selection.shard.is_none() {
             kept::write_page(folder, &report)?;
         }
-        print(self.format, &report)
+        print(self.style(), &report)
     }
 
     fn play(&self, selection: &Selection, factory: &Arc<dyn Factory>, heard: &Heard) -> Report {
         let jobs = factory.shared().map(|_| 1).or(self.suite.jobs);
         let jobs = jobs.map_or_else(|| factory.jobs(), usize::from);
-        match VerdictFormat::or_usual(self.format).printed() {
-            Format::Json => run_silently(selection, factory.as_ref(), jobs, heard),
-            Format::Text => {
+        match self.style() {
+            Style::Json => run_silently(selection, factory.as_ref(), jobs, heard),
+            Style::Summary => {
+                let heard = counting(heard, selection.runs().len());
+                run_silently(selection, factory.as_ref(), jobs, &heard)
+            }
+            Style::Libtest | Style::Text | Style::Github => {
                 let arguments = Arguments {
                     test_threads: Some(jobs),
                     ..progress()
@@ -313,9 +373,9 @@ impl Run {
         let reports: Vec<Report> = reports.collect();
         reports
             .iter()
-            .try_for_each(|it| annotate(self.format, it))?;
+            .try_for_each(|it| annotate(self.style(), it))?;
         let table = Table::of(reports);
-        match VerdictFormat::or_usual(self.format).printed() {
+        match self.style().format().printed() {
             Format::Json => output::print(&format!("{}\n", table.json()?))?,
             Format::Text => output::print(&format!("{table}\n"))?,
         }
@@ -339,7 +399,7 @@ fn show_reference(choice: &Choice) -> anyhow::Result<Exit> {
 
 fn show(choice: &Choice, format: Format) -> anyhow::Result<Exit> {
     let mut cases = list(&choice.selection());
-    if choice.generation.is_none() {
+    if choice.generation.is_none() && !choice.is_safe() {
         // What disk arrays must do has no generation.
         cases.extend(conformance::storage::list(choice.filter.as_deref()));
     }
@@ -365,60 +425,6 @@ fn show(choice: &Choice, format: Format) -> anyhow::Result<Exit> {
         }
     }
     Ok(Exit::Good)
-}
-
-/// How libtest's progress lines look.
-fn progress() -> Arguments {
-    let plain = !stdout().is_terminal() || std::env::var_os("NO_COLOR").is_some();
-    let color = if plain {
-        ColorSetting::Never
-    } else {
-        ColorSetting::Auto
-    };
-    Arguments {
-        color: Some(color),
-        ..Arguments::default()
-    }
-}
-
-fn print(format: Option<VerdictFormat>, report: &Report) -> anyhow::Result<Exit> {
-    match VerdictFormat::or_usual(format).printed() {
-        Format::Json => output::print(&format!("{}\n", report.json()?))?,
-        Format::Text => output::print(&format!("{report}\n"))?,
-    }
-    annotate(format, report)?;
-    Ok(exit(report.exit_code()))
-}
-
-/// Shows in GitHub Actions which cases did not pass.
-fn annotate(format: Option<VerdictFormat>, report: &Report) -> anyhow::Result<()> {
-    if VerdictFormat::or_usual(format) != VerdictFormat::Github {
-        return Ok(());
-    }
-    let finding = |row: &Row| {
-        let level = match row.verdict {
-            Verdict::Failed => Level::Error,
-            Verdict::Inconclusive => Level::Warning,
-            Verdict::Passed | Verdict::NotApplicable => return None,
-        };
-        let generation = row.generation.as_deref().unwrap_or_default();
-        let mark = if row.flaky { " (flaky)" } else { "" };
-        Some(Finding {
-            level,
-            place: None,
-            title: format!("{} {generation}", row.case).trim_end().to_owned() + mark,
-            message: row.why.clone().unwrap_or_else(|| row.title.clone()),
-        })
-    };
-    let mut findings: Vec<Finding> = report.cases.iter().filter_map(finding).collect();
-    findings.extend(report.unchecked_line().map(|message| Finding {
-        level: Level::Warning,
-        place: None,
-        title: "invariants not checked".to_owned(),
-        message,
-    }));
-    let title = format!("conformance of {}: {}", report.subject, report.verdict);
-    github::tell(&findings, &title, &report.to_string())
 }
 
 fn nothing(choice: &Choice) -> anyhow::Result<Exit> {

@@ -7,9 +7,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context;
-use conformance::{Selection, all_cases, list};
+use conformance::Selection;
 use file::RealCluster;
-use remote::{Finding, Survey};
+use remote::{Finding, Forecast, Survey};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -51,6 +51,8 @@ struct Planned {
     /// Why it does not apply.
     why: Option<String>,
     commands: Vec<String>,
+    #[serde(skip)]
+    forecast: Forecast,
 }
 
 /// Shows the cluster and what would be tested of it; in a dry run with every command.
@@ -69,7 +71,17 @@ pub(super) fn show(
     let is_dry_run = dry_run.is_some();
     let (selection, timeout) = dry_run.unwrap_or((Selection::default(), TIMEOUT));
     let (mut document, cases) = (survey.document(), plan(&survey, selection, timeout));
-    let text = head(&document) + &applicable(&cases, is_dry_run) + &left_out(&cases);
+    let mut whole = Forecast::default();
+    cases.iter().for_each(|it| whole.add(&it.forecast));
+    document["forecast"] = json!({
+        "seconds": whole.duration.as_secs(),
+        "power_offs": whole.power_offs,
+        "partitions": whole.partitions,
+    });
+    let text = format!("{whole}\n\n")
+        + &head(&document)
+        + &applicable(&cases, is_dry_run)
+        + &left_out(&cases);
     (document["cases"], document["missing"]) = (json!(cases), json!(complaints));
     print(format, document, &text)?;
     Ok(if is_dry_run && !complaints.is_empty() {
@@ -132,18 +144,16 @@ fn print(format: Format, mut document: Value, text: &str) -> std::io::Result<()>
 }
 
 fn plan(survey: &Survey, mut selection: Selection, timeout: Duration) -> Vec<Planned> {
-    let generation = *selection.generation.get_or_insert(survey.generation());
-    let wanted = list(&selection);
-    let cases = all_cases()
-        .into_iter()
-        .filter(|case| wanted.iter().any(|it| it.id == case.id));
-    let planned = cases.map(|case| {
-        let commands = survey.rehearse(&case, generation, timeout);
-        let why = commands.as_ref().err().map(ToString::to_string);
+    selection.generation.get_or_insert(survey.generation());
+    let planned = selection.runs().into_iter().map(|(case, generation)| {
+        let rehearsed = survey.rehearse(&case, generation, timeout);
+        let why = rehearsed.as_ref().err().map(ToString::to_string);
+        let mut forecast = rehearsed.unwrap_or_default();
         Planned {
-            case: case.id,
+            case: case.id.clone(),
             why,
-            commands: commands.unwrap_or_default(),
+            commands: std::mem::take(&mut forecast.commands),
+            forecast,
         }
     });
     planned.collect()

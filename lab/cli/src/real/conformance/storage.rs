@@ -61,13 +61,15 @@ impl Run {
         if storage::list(filter).is_empty() {
             return nothing(&self.suite.choice);
         }
-        let mut options = self.storage.options(folder());
-        let cases = self.storage.profile.is_none().then_some(filter);
+        let mut options = self
+            .storage
+            .options(folder(), self.suite.choice.profile.is_some());
+        let cases = self.suite.choice.profile.is_none().then_some(filter);
         if self.dry_run {
             let plan = storage::plan(storage::is_full(filter), cases, &options);
-            return printing::plan(self.format, &subjects.names(), &plan);
+            return printing::plan(self.format(), &subjects.names(), &plan);
         }
-        let mut printer = Printer::new(self.format, self.report.as_deref())?;
+        let mut printer = Printer::new(self.format(), self.report.as_deref())?;
         options.transcript = printer.transcript();
         let interrupt = Arc::clone(&options.interrupt);
         ctrlc::set_handler(move || {
@@ -84,10 +86,13 @@ impl Run {
     /// The subjects, if the command line makes sense for them.
     fn storage_subjects(&self) -> Result<Subjects, String> {
         let subjects = parse(&self.suite.subjects, &self.storage)?;
-        let (names, has_profile) = (subjects.names(), self.storage.profile.is_some());
+        let (names, has_profile) = (subjects.names(), self.suite.choice.profile.is_some());
         let twice = (1..names.len()).find(|at| names[..*at].contains(&names[*at]));
         let mistake = match (&subjects, twice) {
             (_, Some(at)) => &format!("{} is given twice", names[at]),
+            _ if self.suite.choice.is_safe() => {
+                "the profile `safe` is for clusters; that of a disk array is `windows`"
+            }
             _ if self.shard.is_some() => {
                 "a disk array is tested whole: cases of two shards would disturb it"
             }

@@ -70,6 +70,7 @@ mod tests {
             case: "quorum/never-two-owners".to_owned(),
             why: why.map(str::to_owned),
             commands: Vec::new(),
+            forecast: remote::Forecast::default(),
         };
         let cases = [planned(Some("it needs a witness")), planned(None)];
         let none = Coverage::of(&cases[..1]).finding();

@@ -3,17 +3,13 @@
 use std::path::PathBuf;
 use std::{env, fs};
 
-use clap::{Args, ValueEnum};
+use clap::Args;
 use conformance::storage::{Accounts, Options, Secret};
 
 /// How a disk array is tested.
 #[derive(Debug, Default, PartialEq, Args)]
 #[command(next_help_heading = "Disk arrays")]
 pub(crate) struct Flags {
-    /// Test only what this kind of cluster needs: fit (exit code 0), not fit (1) or not judged (2).
-    /// Registers keys and writes one block, and restores both
-    #[arg(long, value_enum)]
-    pub(super) profile: Option<Profile>,
     /// Also run the SPC cases that register keys and write one block; both are restored
     #[arg(long)]
     destructive: bool,
@@ -42,12 +38,6 @@ pub(crate) struct Flags {
     secret_variables: Vec<String>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(super) enum Profile {
-    /// Failover clusters of Windows Server
-    Windows,
-}
-
 /// libiscsi silently cuts longer secrets.
 const SECRET_BYTES_MAX: usize = 255;
 
@@ -62,9 +52,9 @@ impl Flags {
         *self != accepted
     }
 
-    pub(super) fn options(&self, folder: PathBuf) -> Options {
+    pub(super) fn options(&self, folder: PathBuf, has_profile: bool) -> Options {
         Options {
-            may_write: self.destructive || self.profile.is_some(),
+            may_write: self.destructive || has_profile,
             may_reset_target: self.reset_target,
             serials: self.serials.clone(),
             folder,

@@ -1,0 +1,45 @@
+//! The one comparison that stands for a run in a summary.
+
+use serde::{Deserialize, Serialize};
+
+/// What a case expected, and what it found.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Measurement {
+    /// What was compared.
+    pub what: String,
+    /// The expected value or range, with its unit.
+    pub expected: String,
+    /// The value that the subject showed, with its unit.
+    pub measured: String,
+}
+
+/// How much a comparison says about its case.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Weight {
+    /// A state or value. Cases end with the one that they are about, so the last counts.
+    State,
+    /// An interval or a delay. Later ones are details of the first, so the first counts.
+    Time,
+    /// It did not hold.
+    Failure,
+}
+
+/// The comparison that says most so far.
+#[derive(Debug, Default)]
+pub(crate) struct Headline(Option<(Weight, Measurement)>);
+
+impl Headline {
+    pub(crate) fn offer(&mut self, weight: Weight, measurement: Measurement) {
+        if self
+            .0
+            .as_ref()
+            .is_none_or(|(known, _)| *known < weight || *known == Weight::State)
+        {
+            self.0 = Some((weight, measurement));
+        }
+    }
+
+    pub(crate) fn into_measurement(self) -> Option<Measurement> {
+        self.0.map(|(_, measurement)| measurement)
+    }
+}

@@ -1,0 +1,284 @@
+//! A report on one page: what did not pass, then health checks, quorum and failover timing, each
+//! row with its expected and its measured value.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::fmt;
+
+use super::{Report, Row};
+use crate::case::Verdict;
+use crate::measurement::Measurement;
+
+/// The most rows of a topic, and the most runs that are shown of those that did not pass.
+const ROWS_MAX: usize = 6;
+
+/// The topics, each with the components of its cases; rows are taken from these in turn.
+const TOPICS: [(&str, &[&str]); 3] = [
+    ("Health checks", &["looks-alive", "is-alive", "checks"]),
+    (
+        "Quorum",
+        &[
+            "quorum",
+            "dynamic-quorum",
+            "witness",
+            "quorum-arithmetic",
+            "forced",
+        ],
+    ),
+    ("Failover timing", &["failover-timing", "heartbeat"]),
+];
+
+const API: &str = "https://learn.microsoft.com/en-us/previous-versions/windows/desktop/mscs/";
+const DOCS: &str = "https://learn.microsoft.com/en-us/";
+
+/// The main document of a section of the reference (docs/sources.md).
+fn link(section: &str) -> Option<String> {
+    let (site, page) = match section {
+        "1.1" => (API, "resources-looksalivepollinterval"),
+        "1.2" => (API, "resource-failure"),
+        "1.4" => (API, "resource-dll-entry-point-functions"),
+        "2" => (API, "scripting-entry-points"),
+        "4.1" => (
+            DOCS,
+            "windows-server/failover-clustering/manage-cluster-quorum",
+        ),
+        "4.2" => (
+            DOCS,
+            "windows-server/storage/storage-spaces/understand-quorum",
+        ),
+        "4.3" => (API, "clusters-fixquorum"),
+        "6.1" | "10" => (API, "clusters-samesubnetthreshold"),
+        _ => return None,
+    };
+    Some(format!("{site}{page}"))
+}
+
+/// A run that stands for its topic.
+pub(super) struct Line<'a> {
+    pub row: &'a Row,
+    pub measurement: &'a Measurement,
+    /// The section of the reference that it rests on, and the link to its main document.
+    pub source: Option<(&'static str, String)>,
+}
+
+/// One of the three topics.
+pub(super) struct Topic<'a> {
+    pub name: &'static str,
+    /// How its runs have ended, as text.
+    pub counts: String,
+    /// The worst first.
+    pub lines: Vec<Line<'a>>,
+}
+
+impl Report {
+    pub(super) fn topics(&self) -> impl Iterator<Item = Topic<'_>> {
+        TOPICS.into_iter().map(|(name, components)| {
+            let rows = self
+                .cases
+                .iter()
+                .filter(|row| components.contains(&row.component()));
+            let rows: Vec<&Row> = rows.collect();
+            Topic {
+                name,
+                counts: counts(&rows),
+                lines: lines(&rows),
+            }
+        })
+    }
+}
+
+fn counts(rows: &[&Row]) -> String {
+    let count = |verdict: Verdict| {
+        let count = rows.iter().filter(|row| row.verdict == verdict).count();
+        (count > 0).then(|| format!("{count} {verdict}"))
+    };
+    let verdicts = [
+        Verdict::Failed,
+        Verdict::Inconclusive,
+        Verdict::Passed,
+        Verdict::NotApplicable,
+    ];
+    let counts: Vec<String> = verdicts.into_iter().filter_map(count).collect();
+    if counts.is_empty() {
+        "not run".to_owned()
+    } else {
+        counts.join(", ")
+    }
+}
+
+/// Of each case its worst run, or else that of the newest release.
+fn lines<'a>(rows: &[&'a Row]) -> Vec<Line<'a>> {
+    let mut cases: BTreeMap<&str, &Row> = BTreeMap::new();
+    for row in rows
+        .iter()
+        .filter(|row| row.verdict != Verdict::NotApplicable)
+    {
+        let known = cases.entry(&row.case).or_insert(row);
+        if (row.verdict, &row.generation) > (known.verdict, &known.generation) {
+            *known = row;
+        }
+    }
+    let mut places: BTreeMap<&str, usize> = BTreeMap::new();
+    let mut lines = Vec::new();
+    for row in cases.into_values() {
+        let Some(measurement) = &row.measurement else {
+            continue;
+        };
+        let source = row
+            .source
+            .iter()
+            .find_map(|(section, _)| Some((*section, link(section)?)));
+        let place = places.entry(row.component()).or_default();
+        *place += 1;
+        let rank = (Reverse(row.verdict), source.is_none(), *place);
+        lines.push((
+            rank,
+            Line {
+                row,
+                measurement,
+                source,
+            },
+        ));
+    }
+    lines.sort_by_key(|(rank, _)| *rank);
+    lines
+        .into_iter()
+        .take(ROWS_MAX)
+        .map(|(_, line)| line)
+        .collect()
+}
+
+/// A [`Report`] that is displayed as one page of text.
+#[derive(Debug)]
+pub struct Summary<'a>(pub &'a Report);
+
+impl fmt::Display for Summary<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let report = self.0;
+        let mut open: Vec<&Row> = report
+            .cases
+            .iter()
+            .filter(|it| it.verdict > Verdict::Passed)
+            .collect();
+        open.sort_by_key(|row| Reverse(row.verdict));
+        open.iter()
+            .take(ROWS_MAX)
+            .try_for_each(|row| writeln!(f, "{row}"))?;
+        if let Some(more @ 1..) = open.len().checked_sub(ROWS_MAX) {
+            writeln!(
+                f,
+                "and {more} more that did not pass; --format libtest shows all"
+            )?;
+        }
+        let mut sources = BTreeMap::new();
+        for Topic {
+            name,
+            counts,
+            lines,
+        } in report.topics()
+        {
+            writeln!(f, "\n{name}: {counts}")?;
+            for Line {
+                row,
+                measurement,
+                source,
+            } in lines
+            {
+                let Measurement {
+                    what,
+                    expected,
+                    measured,
+                } = measurement;
+                let generation = row.generation.as_deref().unwrap_or_default();
+                writeln!(f, "  {:<13}{} {generation}", row.verdict, row.case)?;
+                let cited = source
+                    .as_ref()
+                    .map(|it| format!(" [{}]", it.0))
+                    .unwrap_or_default();
+                writeln!(
+                    f,
+                    "{:15}{what}: expected {expected}, measured {measured}{cited}",
+                    ""
+                )?;
+                sources.extend(source);
+            }
+        }
+        writeln!(f)?;
+        sources
+            .iter()
+            .try_for_each(|(section, link)| writeln!(f, "[{section}] {link}"))?;
+        report
+            .unchecked_line()
+            .map_or(Ok(()), |line| writeln!(f, "{line}"))?;
+        let all: Vec<&Row> = report.cases.iter().collect();
+        write!(
+            f,
+            "{} runs on {} ({}): {}",
+            all.len(),
+            report.subject,
+            counts(&all),
+            report.verdict
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use base::Generation;
+
+    use super::*;
+    use crate::{Heard, Html, Selection, Simulator, run_silently};
+
+    fn run(filter: &str) -> Report {
+        let selection = Selection {
+            filter: Some(filter.to_owned()),
+            generation: Some(Generation::V2022),
+            ..Selection::default()
+        };
+        let nobody: Heard = Arc::new(|_| {});
+        run_silently(&selection, &Simulator, 1, &nobody)
+    }
+
+    #[test]
+    fn a_row_has_the_expected_and_the_measured_value_and_its_source() {
+        let report = run("looks-alive/a-script-is-called-at-its-own-interval");
+        let (text, page) = (Summary(&report).to_string(), Html(&report).to_string());
+        assert!(
+            text.contains("interval of LooksAlive: expected 3.000 s, measured 3"),
+            "{text}"
+        );
+        assert!(
+            text.contains("Quorum: not run") && text.contains("[1.1] https://"),
+            "{text}"
+        );
+        assert!(
+            page.contains("<td>interval of LooksAlive<td>3.000 s<td>3"),
+            "{page}"
+        );
+    }
+
+    #[test]
+    fn a_failure_comes_first_and_outranks_a_pass_of_a_newer_release() {
+        let mut rows = run("failover-timing/").cases;
+        let mut failed = rows
+            .iter()
+            .rfind(|it| it.measurement.is_some())
+            .unwrap()
+            .clone();
+        (failed.verdict, failed.generation) = (Verdict::Failed, Some("2016".into()));
+        rows.push(failed.clone());
+        let report = Report::in_order("sim", rows);
+        let text = Summary(&report).to_string();
+        assert!(
+            text.starts_with(&format!("failed: {} 2016", failed.case)),
+            "{text}"
+        );
+        let timing = report.topics().last().unwrap();
+        assert_eq!(
+            (timing.lines[0].row.verdict, timing.lines.len()),
+            (Verdict::Failed, ROWS_MAX)
+        );
+    }
+}

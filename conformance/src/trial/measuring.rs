@@ -1,0 +1,84 @@
+//! Assertions that compare two values, which a summary can show side by side.
+
+use std::time::Duration;
+
+use super::Trial;
+use crate::case::Stop;
+use crate::measurement::{Measurement, Weight};
+use crate::words::Worded;
+
+impl Trial<'_> {
+    /// Asserts that two values are equal.
+    ///
+    /// # Errors
+    /// Failed when they are not.
+    pub fn equal<T: PartialEq + Worded>(
+        &mut self,
+        what: &str,
+        is: T,
+        expected: T,
+    ) -> Result<(), Stop> {
+        let (wanted, found) = (expected.words(), is.words());
+        let text = format!("{what} is {wanted}, and it is {found}");
+        self.offer((Weight::State, is == expected), what, wanted, found);
+        self.check(&text, is == expected)
+    }
+
+    /// Asserts that a time lies between two bounds, both included.
+    ///
+    /// # Errors
+    /// Failed when it does not.
+    pub fn between(
+        &mut self,
+        what: &str,
+        time: Duration,
+        bounds: (Duration, Duration),
+    ) -> Result<(), Stop> {
+        let (least, most, took) = (bounds.0.words(), bounds.1.words(), time.words());
+        let text = format!("{what} takes {least} to {most}, and it took {took}");
+        // Both ends of what is measured may be seen late.
+        let late = self.subject.lateness();
+        let fits = bounds.0.saturating_sub(late) <= time && time <= bounds.1 + late;
+        self.offer(
+            (Weight::Time, fits),
+            what,
+            format!("{least} to {most}"),
+            took,
+        );
+        self.check(&text, fits)
+    }
+
+    /// Asserts that the interval of something periodic is within a fifth of the `expected` one.
+    ///
+    /// # Errors
+    /// Failed when it is not.
+    pub fn interval(&mut self, what: &str, is: Duration, expected: Duration) -> Result<(), Stop> {
+        let (wanted, found) = (expected.words(), is.words());
+        let text = format!("{what} is called every {wanted}, and it is called every {found}");
+        let holds = is.abs_diff(expected) <= expected / 5;
+        self.offer(
+            (Weight::Time, holds),
+            &format!("interval of {what}"),
+            wanted,
+            found,
+        );
+        self.check(&text, holds)
+    }
+
+    /// Offers a comparison as the headline of the run.
+    pub(super) fn offer(
+        &mut self,
+        (weight, holds): (Weight, bool),
+        what: &str,
+        expected: String,
+        measured: String,
+    ) {
+        let measurement = Measurement {
+            what: what.to_owned(),
+            expected,
+            measured,
+        };
+        self.headline
+            .offer(if holds { weight } else { Weight::Failure }, measurement);
+    }
+}
