@@ -33,8 +33,8 @@ const SAFE_PROPERTIES: [&str; 2] = ["properties/group-", "properties/resource-"]
 /// Which runs are wanted.
 #[derive(Debug, Clone, Default)]
 pub struct Selection {
-    /// Part of the id of a case, or a clause id. If there is no such id, it is looked for in ids and
-    /// titles without regard to case, hyphens and spaces. Absent: everything.
+    /// Part of the id of a case, or a clause id. If there is no such id, it is looked for in ids
+    /// and titles without regard to case, hyphens and spaces. Absent: everything.
     pub filter: Option<String>,
     /// Only cases that are safe as the first run on a cluster that is in use.
     pub is_safe: bool,

@@ -219,7 +219,7 @@ impl Factory for Planting {
 }
 
 /// What a case makes of a cluster that is wrong; and whether something was to be done that was not.
-fn judged(case: &Case, generation: Generation, wrong: Wrong) -> (Verdict, bool) {
+fn verdict_on(case: &Case, generation: Generation, wrong: Wrong) -> (Verdict, bool) {
     let withheld = Arc::new(AtomicBool::new(false));
     let planting = Planting {
         wrong,
@@ -237,7 +237,7 @@ const QUIET: &[&str] = &["failover-timing/a-short-silence-is-forgiven"];
 fn no_case_passes_on_a_cluster_that_nothing_can_be_done_to() {
     let passed = |case: &Case| {
         let latest = case.generations.last().copied().unwrap_or_default();
-        judged(case, latest, Wrong::Deaf) == (Verdict::Passed, true)
+        verdict_on(case, latest, Wrong::Deaf) == (Verdict::Passed, true)
     };
     let passing: BTreeSet<String> = all_cases()
         .into_iter()
@@ -256,7 +256,7 @@ fn turns(wrong: Wrong, names: &[&str]) {
             seen += 1;
             let ends = [case.generations.first(), case.generations.last()];
             let mut ends = ends.into_iter().flatten();
-            let turns = ends.any(|it| judged(case, *it, wrong).0 != Verdict::Passed);
+            let turns = ends.any(|it| verdict_on(case, *it, wrong).0 != Verdict::Passed);
             assert!(turns, "{} passes", case.id);
         }
         assert!(seen > 0, "no case {name}");
@@ -396,7 +396,7 @@ fn a_real_cluster_is_held_to_the_level_of_its_own_release() {
     let mut cases = cases.filter(|it| it.id.starts_with("versions/"));
     let of_2025 = |it: &Case| it.generations.contains(&Generation::V2025);
     for case in [cases.find(of_2025).unwrap(), cases.find(of_2025).unwrap()] {
-        let verdict = |release| judged(&case, release, Wrong::Real(OF_2025)).0;
+        let verdict = |release| verdict_on(&case, release, Wrong::Real(OF_2025)).0;
         assert_eq!(verdict(Generation::V2025), Verdict::Passed, "{}", case.id);
         assert_eq!(verdict(Generation::V2022), Verdict::Failed, "{}", case.id);
     }

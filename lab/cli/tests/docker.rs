@@ -71,8 +71,8 @@ const TESTS: [Test; 16] = [
         clean::an_interrupt_in_the_middle_of_up_leaves_nothing,
     ),
     (
-        "containers_of_a_killed_keeper_end_and_gc_removes_them",
-        clean::containers_of_a_killed_keeper_end_and_gc_removes_them,
+        "containers_of_a_killed_daemon_end_and_gc_removes_them",
+        clean::containers_of_a_killed_daemon_end_and_gc_removes_them,
     ),
     (
         "two_labs_are_up_side_by_side",

@@ -29,7 +29,7 @@ pub const LESSONS: [&str; 12] = lessons![
     "12-patching-hyper-v",
 ];
 
-/// Lesson, line and text of each question in format 1 of links and hand-ins, in the order of the questions.
+/// Lesson, line and text of each question in format 1 of links and hand-ins, in their order.
 /// Hand-ins of that release have the text, and its links the line. So a lesson may be reworded, but
 /// it keeps the numbers of its questions.
 const RELEASED: &str = include_str!("released-questions.tsv");

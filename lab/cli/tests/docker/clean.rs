@@ -81,11 +81,11 @@ pub(crate) fn an_interrupt_in_the_middle_of_up_leaves_nothing() {
     }
 }
 
-pub(crate) fn containers_of_a_killed_keeper_end_and_gc_removes_them() {
+pub(crate) fn containers_of_a_killed_daemon_end_and_gc_removes_them() {
     let bench = Bench::new("docker");
     let uid = bench.up();
     // The daemon is the only process of the lab's program on this computer whose words say so.
-    let keepers = || {
+    let daemons = || {
         let processes = fs::read_dir("/proc").unwrap().filter_map(Result::ok);
         let keeps = |entry: &fs::DirEntry| {
             let line = fs::read(entry.path().join("cmdline")).unwrap_or_default();
@@ -99,7 +99,7 @@ pub(crate) fn containers_of_a_killed_keeper_end_and_gc_removes_them() {
         let pid = found.filter_map(|it| it.file_name().to_str()?.parse().ok());
         pid.filter_map(Pid::from_raw).collect::<Vec<Pid>>()
     };
-    let [daemon] = keepers()[..] else {
+    let [daemon] = daemons()[..] else {
         panic!("one process keeps the lab");
     };
     kill_process(daemon, Signal::KILL).unwrap();

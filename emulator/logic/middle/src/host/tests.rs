@@ -102,7 +102,7 @@ fn the_lower_node_connects_to_an_incarnation_that_turns_up() {
 }
 
 #[test]
-fn a_wish_is_repeated_once_a_second_and_not_with_every_heartbeat() {
+fn a_request_is_repeated_once_a_second_and_not_with_every_heartbeat() {
     let mut bench = Bench::new(1);
     bench.stranger(2, 1);
     assert_eq!(bench.stranger(2, 1), []);
@@ -122,7 +122,7 @@ fn a_sound_connection_goes_to_security_and_once_secured_to_netft() {
 }
 
 #[test]
-fn a_copy_of_a_wish_that_comes_late_is_passed_over() {
+fn a_copy_of_a_request_that_comes_late_is_passed_over() {
     let mut bench = Bench::new(2);
     bench.hear(1, connect(1, 1));
     assert_eq!(bench.hear(1, connect(1, 1)), []);

@@ -86,8 +86,8 @@ impl Quorum {
         self.state == State::Held && self.holders.is_empty() && self.needs_witness(cx)
     }
 
-    /// Whether the open view is vacant, or an eviction has taken a vote that even the witness cannot
-    /// make up for. The regroup that follows an eviction ends such a view.
+    /// Whether the open view is vacant, or an eviction has taken a vote that even the witness
+    /// cannot make up for. The regroup that follows an eviction ends such a view.
     pub(super) fn is_in_doubt(&self, cx: &Context<'_>) -> bool {
         let is_lost = || !Configuration::of(&cx.facts.settings).may_survive(cx.facts.members());
         self.is_vacant(cx) || self.state == State::Held && self.needs_witness(cx) && is_lost()

@@ -136,7 +136,7 @@ forms! {
                 says_nothing("is, status-contains", rest.span, decoder);
             }
             let (group, resource) = self::resource(&resource, cx, decoder)?;
-            let (is, status) = (is.map(|keyword| keyword.value), status_contains.map(|it| it.value.0));
+            let (is, status) = (is.map(|it| it.value), status_contains.map(|it| it.value.0));
             Some(Claim::Resource { group, resource, is, status_contains: status })
         };
         /// Nodes.

@@ -47,7 +47,7 @@ use account::{Accounts, At};
 use controllers::Controllers;
 use netbios::{Netbios, Owner, Registered};
 use record::Registration;
-use services::InMemory;
+use services::{InMemory, in_memory};
 
 /// The domain of labs whose file names none.
 const DOMAIN: &str = "cluster.example";
@@ -493,13 +493,4 @@ fn labels(plan: &Plan) -> BTreeMap<ResourceId, String> {
     resources
         .filter_map(|(id, settings)| Some((*id, label(settings)?)))
         .collect()
-}
-
-fn in_memory(directory: &Directory) -> Box<dyn Services> {
-    let updates = updates_of(directory);
-    let netbios = directory.has_accounts.then(|| directory.netbios_domain());
-    let (domain, netbios) = (&directory.domain, netbios.as_deref());
-    let services = InMemory::new(domain, netbios, updates, WALL_START);
-    services.accounts(&mut |store, _| store.policy = policy_of(directory));
-    Box::new(services)
 }

@@ -11,13 +11,25 @@ use directory::gss::{Acceptor, Context, Initiator, Step};
 use directory::kerberos::client::Host;
 use directory::store::{self, Call, Caller, Store};
 use directory::{Entropy, kerberos};
+use file::model::Directory;
 use nameservice::dns::{self, Domain, Ports, Transport, Updates};
 use nameservice::netbios::{self, NetbiosName, Outgoing, Timing};
 use nameservice::{GssAcceptor, GssContext, GssStep};
 
-use super::Clocks;
+use super::{Clocks, policy_of, updates_of};
+use crate::clock::WALL_START;
 
 dyn_clone::clone_trait_object!(Services);
+
+/// The services of a simulated lab with this directory.
+pub(super) fn in_memory(directory: &Directory) -> Box<dyn Services> {
+    let updates = updates_of(directory);
+    let netbios = directory.has_accounts.then(|| directory.netbios_domain());
+    let (domain, netbios) = (&directory.domain, netbios.as_deref());
+    let services = InMemory::new(domain, netbios, updates, WALL_START);
+    services.accounts(&mut |store, _| store.policy = policy_of(directory));
+    Box::new(services)
+}
 
 /// The services of one domain. A clone of those in memory is independent; a clone of real ones
 /// talks to the same servers.
