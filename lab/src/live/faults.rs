@@ -11,7 +11,6 @@ use play::backend::FaultCommand;
 use rhs::outside::FromLab;
 use runtime::control::DiskCondition;
 use scsi::Lun;
-use surroundings::script::Behaviour;
 use surroundings::storage::Rule;
 
 use super::Live;
@@ -45,11 +44,8 @@ impl Live {
             FaultCommand::Preempt(_, disk) => self.intrude(disk, "preempt-reservation")?,
             FaultCommand::ClearReservations(disk) => self.intrude(disk, "clear-reservations")?,
             FaultCommand::CycleArray(place) => self.cut_array(place)?,
-            FaultCommand::Script(_, _, Behaviour::Refusing(_)) => {
-                return Err(self.unable("have Online fail with a given error"));
-            }
-            FaultCommand::Script(id, resource, behaviour) => {
-                self.state.scripts.add(id, resource, behaviour);
+            FaultCommand::Script(id, resource, behaviour, scope) => {
+                self.state.scripts.add(id, resource, behaviour, scope);
                 self.tell_script(resource);
             }
             FaultCommand::BreakOnce(resource) => self.break_resource(resource),

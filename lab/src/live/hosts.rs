@@ -6,12 +6,11 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-use base::{NodeId, ResourceId, Timestamp, code};
+use base::{EntryName, NodeId, ResourceId, Timestamp, code};
 use play::Backend;
 use rhs::frames;
-use rhs::outside::{FromLab, Script, ToLab};
+use rhs::outside::{FromLab, ToLab};
 use surroundings::outside::Outside;
-use surroundings::script::Behaviour;
 use top::rcm::ResourceParameters;
 
 use super::Live;
@@ -150,9 +149,8 @@ impl Live {
         match (message, &mut connection.who) {
             (ToLab::Host { node, .. }, _) => {
                 connection.who = Some(Who::Host(node));
-                for resource in self.scripted() {
-                    let script = self.script_of(resource);
-                    connection.say(&FromLab::Script { resource, script });
+                for resource in self.state.scripts.resources() {
+                    connection.say(&self.script_of(resource, node));
                 }
             }
             (ToLab::Resource { node, resource }, _) => {
@@ -370,38 +368,22 @@ impl Live {
         self.state.changes += u64::from(!self.state.outside.take_changes().is_empty());
     }
 
-    /// What a resource does instead of behaving, all faults together; the latest answers count.
-    fn script_of(&self, resource: ResourceId) -> Script {
-        let mut script = Script::default();
-        for (_, behaviour) in self.state.scripts.all().filter(|(of, _)| *of == resource) {
-            match behaviour {
-                Behaviour::Slow(by) => script.slow += by,
-                Behaviour::Hung => script.hung = true,
-                // No live lab takes this one on.
-                Behaviour::Refusing(_) => {}
-                Behaviour::Crashing => script.crashing = true,
-                Behaviour::Flapping => script.flapping = true,
-                Behaviour::Answers {
-                    looks_alive,
-                    is_alive,
-                } => script.answers = Some((looks_alive, is_alive)),
-            }
-        }
-        script.slow = self.clock.real(script.slow).min(SLOW_MAX);
-        script
-    }
-
-    fn scripted(&self) -> Vec<ResourceId> {
-        let mut resources: Vec<ResourceId> = self.state.scripts.all().map(|(of, _)| of).collect();
-        resources.sort();
-        resources.dedup();
-        resources
+    /// The message that tells a host on this node what the calls of a resource do.
+    fn script_of(&self, resource: ResourceId, node: NodeId) -> FromLab {
+        let of_entry = |entry| {
+            let mut script = self.state.scripts.of(resource, node, entry);
+            script.slow = self.clock.real(script.slow).min(SLOW_MAX);
+            (entry, script)
+        };
+        let script = EntryName::ALL.map(of_entry).into();
+        FromLab::Script { resource, script }
     }
 
     /// Tells every host how a resource behaves from now on.
     pub(super) fn tell_script(&mut self, resource: ResourceId) {
-        let script = self.script_of(resource);
-        self.tell_hosts(&FromLab::Script { resource, script });
+        for node in self.state.plan.all().iter() {
+            self.tell_hosts_of(node, &self.script_of(resource, node));
+        }
     }
 
     /// Tells the hosts of one node something.
@@ -434,7 +416,7 @@ impl Live {
     /// Whether a fault keeps a resource from working on a node, which may not have noticed yet.
     pub(super) fn is_faulted(&self, node: NodeId, resource: ResourceId) -> bool {
         let mut broken = self.connections.values().filter(|it| it.is_broken);
-        self.state.scripts.has(resource, Behaviour::BROKEN)
+        self.state.scripts.is_broken(resource, node)
             || broken.any(|it| (it.node(), it.resource()) == (Some(node), Some(resource)))
     }
 }

@@ -1,6 +1,7 @@
 //! The entry points of resource DLLs by name, and how they return (reference section 1.4).
 
 use std::fmt;
+use std::time::Duration;
 
 /// An entry point, without what it is called with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -30,6 +31,31 @@ pub enum EntryName {
 }
 
 impl EntryName {
+    /// Every entry point.
+    pub const ALL: [Self; 11] = [
+        Self::Open,
+        Self::Close,
+        Self::Online,
+        Self::Offline,
+        Self::Terminate,
+        Self::LooksAlive,
+        Self::IsAlive,
+        Self::Arbitrate,
+        Self::Release,
+        Self::ResourceControl,
+        Self::ResourceTypeControl,
+    ];
+
+    /// IsAlive for the thorough health check, and LooksAlive for the quick one.
+    #[must_use]
+    pub fn of_check(thorough: bool) -> Self {
+        if thorough {
+            Self::IsAlive
+        } else {
+            Self::LooksAlive
+        }
+    }
+
     /// Windows Server's name.
     #[must_use]
     pub fn label(self) -> &'static str {
@@ -79,4 +105,21 @@ pub enum EntryResult {
     Pending,
     /// FALSE of a check, or any other error number.
     Failure { code: u32 },
+}
+
+/// What the faults of a lab make a call of an entry point do. The default changes nothing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct EntryScript {
+    /// The call takes so much longer.
+    pub slow: Duration,
+    /// The call does not return.
+    pub hung: bool,
+    /// Online or Offline fails with this Windows error number.
+    pub refusal: Option<u32>,
+    /// The host ends when the resource comes online.
+    pub crashing: bool,
+    /// Health checks pass and fail by turns.
+    pub flapping: bool,
+    /// The result of a health check, whatever the state of the resource.
+    pub is_healthy: Option<bool>,
 }

@@ -32,7 +32,7 @@ mod version;
 mod witness_log;
 
 pub use defaults::{Defaults, DiskFence};
-pub use entry_point::{EntryName, EntryResult};
+pub use entry_point::{EntryName, EntryResult, EntryScript};
 pub use event::{ProductEvent, ResourceEvent, ServiceEvent};
 pub use feature::Feature;
 pub use generation::{Generation, UnknownGeneration};

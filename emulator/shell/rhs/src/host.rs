@@ -10,12 +10,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use base::{CallId, HostId, NodeId, ResourceId, code};
+use base::{CallId, EntryName, EntryScript, HostId, NodeId, ResourceId, code};
 use rustix::process::{Signal, set_parent_process_death_signal};
 use top::rcm::{EntryPoint, EntryResult, HostCommand, HostReport, ResourceSpec};
 
 use crate::instance::{Instance, Work};
-use crate::outside::{FromLab, Script, ToLab};
+use crate::outside::{FromLab, ToLab};
 use crate::registry::{Registry, Watched};
 use crate::{family, frames};
 
@@ -45,7 +45,7 @@ pub struct Options {
 #[derive(Debug)]
 pub(crate) struct Shared {
     pub(crate) options: Options,
-    scripts: Mutex<BTreeMap<ResourceId, Script>>,
+    scripts: Mutex<BTreeMap<(ResourceId, EntryName), EntryScript>>,
     instances: Mutex<BTreeMap<ResourceId, Opened>>,
     watched: Mutex<Watched>,
 }
@@ -214,10 +214,10 @@ impl Shared {
         }
     }
 
-    /// What the lab wants the resource to do instead of behaving.
-    pub(crate) fn script(&self, resource: ResourceId) -> Script {
+    /// What the lab wants an entry point of the resource to do instead of behaving.
+    pub(crate) fn script(&self, resource: ResourceId, entry: EntryName) -> EntryScript {
         let scripts = lock(&self.scripts);
-        scripts.get(&resource).cloned().unwrap_or_default()
+        scripts.get(&(resource, entry)).copied().unwrap_or_default()
     }
 
     pub(crate) fn returned(&self, call: CallId, resource: ResourceId, result: EntryResult) {
@@ -251,7 +251,8 @@ impl Shared {
         };
         match message {
             FromLab::Script { resource, script } => {
-                lock(&self.scripts).insert(resource, script);
+                let of_entry = |(entry, script)| ((resource, entry), script);
+                lock(&self.scripts).extend(script.into_iter().map(of_entry));
             }
             FromLab::Break(resource) => tell(resource, Work::Break),
             FromLab::Hang(resource) => tell(resource, Work::Hang),

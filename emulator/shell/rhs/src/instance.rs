@@ -14,7 +14,7 @@ use std::thread;
 use std::time::Duration;
 
 use base::migration::PREPARE_OFFLINE;
-use base::{CallId, ResourceId, code};
+use base::{CallId, EntryName, ResourceId, code};
 use top::rcm::{
     EntryPoint, EntryResult, HostReport, ResourceParameters, ResourceSpec, VirtualServer,
 };
@@ -167,10 +167,17 @@ impl Instance {
     }
 
     fn call(&mut self, call: CallId, entry: EntryPoint) {
-        let script = self.shared.script(self.resource);
+        let script_of = |entry: &EntryPoint| self.shared.script(self.resource, entry.name());
+        let script = script_of(&entry);
         thread::sleep(script.slow);
-        if script.hung || self.hung {
+        // The calls of one resource are serial, so they wait behind one that hangs.
+        let waits = self.stuck.first().is_some_and(|it| script_of(&it.1).hung);
+        if script.hung || self.hung || waits {
             return self.stuck.push((call, entry));
+        }
+        if let Some(code) = script.refusal {
+            let result = EntryResult::Failure { code };
+            return self.shared.returned(call, self.resource, result);
         }
         if let EntryPoint::Open(spec) | EntryPoint::Online(spec) = &entry {
             self.spec = spec.clone();
@@ -225,7 +232,11 @@ impl Instance {
     fn online(&mut self) -> EntryResult {
         self.terminate();
         self.broken = false;
-        if self.shared.script(self.resource).crashing {
+        if self
+            .shared
+            .script(self.resource, EntryName::Online)
+            .crashing
+        {
             // What a fault of a resource DLL does to its host.
             std::process::abort();
         }
@@ -414,9 +425,9 @@ impl Instance {
     /// What a check says; an error is the Windows number.
     fn check(&mut self, thorough: bool) -> Result<(), u32> {
         self.checks += 1;
-        let script = self.shared.script(self.resource);
-        if let Some((looks_alive, is_alive)) = script.answers {
-            let alive = if thorough { is_alive } else { looks_alive };
+        let entry = EntryName::of_check(thorough);
+        let script = self.shared.script(self.resource, entry);
+        if let Some(alive) = script.is_healthy {
             return alive.then_some(()).ok_or(code::RESOURCE_FAILED);
         }
         let flaps = script.flapping && self.checks.is_multiple_of(2);

@@ -7,9 +7,8 @@
 use std::io;
 use std::os::unix::net::UnixStream;
 use std::path::Path;
-use std::time::Duration;
 
-use base::{HostId, NodeId, ResourceId, code};
+use base::{EntryName, EntryScript, HostId, NodeId, ResourceId, code};
 use top::rcm::{NameReport, ResourceParameters};
 
 use crate::frames;
@@ -85,8 +84,8 @@ pub enum FromLab {
     Script {
         /// The resource to change.
         resource: ResourceId,
-        /// Its behaviour from now on.
-        script: Script,
+        /// What calls of its entry points do from now on.
+        script: Vec<(EntryName, EntryScript)>,
     },
     /// What the resource stands for stops working until it is started again.
     Break(ResourceId),
@@ -103,21 +102,6 @@ pub enum FromLab {
         /// What its host reports.
         report: NameReport,
     },
-}
-
-/// What a resource does instead of behaving.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Script {
-    /// Every entry point takes so much longer.
-    pub slow: Duration,
-    /// No entry point returns.
-    pub hung: bool,
-    /// The host ends when the resource comes online.
-    pub crashing: bool,
-    /// Checks answer yes and no by turns.
-    pub flapping: bool,
-    /// What LooksAlive and IsAlive answer, whatever is true.
-    pub answers: Option<(bool, bool)>,
 }
 
 wire::codec!(enum ToLab {
@@ -140,7 +124,6 @@ wire::codec!(enum FromLab {
     6 = Controlled(output),
     7 = Recover(resource),
 });
-wire::codec!(struct Script { slow, hung, crashing, flapping, answers });
 
 /// One resource's hold in the lab. Without a lab everything is granted.
 #[derive(Debug)]

@@ -68,6 +68,22 @@ scenario:
 }
 
 #[test]
+fn a_group_passes_over_the_node_on_which_online_fails() {
+    passes_on_local(
+        "
+    app:
+      owners: { preferred: [n1, n2, n3] }
+      resources: { p: { type: generic-application, command: sleep 9999 } }
+scenario:
+  - expect: { group: app, is: online, within: 1m }
+  - { do: move, group: app, to: n1, expect: { group: app, is: online, node: n1, within: 30s } }
+  - fault: { resource: app/p, do: fail, entry: online, on: n2 }
+  - fault: { node: n1, do: stop-service }
+  - expect: { group: app, is: online, node: n3, within: 1m }",
+    );
+}
+
+#[test]
 fn a_virtual_machine_stays_online_while_the_service_of_its_isolated_node_ends() {
     passes_on_local(
         "

@@ -13,7 +13,7 @@ use middle::database::Hive;
 use middle::settings::Witness;
 use plan::Plan;
 use surroundings::contents::Corruption;
-use surroundings::script::Behaviour;
+use surroundings::script::{Behaviour, Scope};
 use surroundings::{Fault, FaultId, MachineFault, net, storage};
 use top::restype::Runner;
 
@@ -52,7 +52,9 @@ pub fn inject(lab: &mut dyn Backend, id: FaultId, fault: Fault) -> Result<(), Un
         Fault::Machine(node, fault) => break_machine(lab, id, node, fault)?,
         Fault::Network(rule) => change_networks(lab, FaultCommand::AddNetworkRules(id, &[rule])),
         Fault::Storage(rule) => break_disk(lab, id, rule),
-        Fault::Resource(resource, behaviour) => break_resource(lab, id, resource, behaviour)?,
+        Fault::Resource(resource, behaviour, scope) => {
+            break_resource(lab, id, resource, behaviour, scope)?
+        }
         Fault::BreakOnce(resource) => until_restart(lab, id, resource, Behaviour::BROKEN)?,
         Fault::HangOnce(resource) => until_restart(lab, id, resource, Behaviour::Hung)?,
         Fault::WitnessUnreachable(from) => cut_witness(lab, id, from),
@@ -270,14 +272,20 @@ fn break_resource(
     id: FaultId,
     resource: ResourceId,
     behaviour: Behaviour,
+    scope: Scope,
 ) -> Result<(), Unable> {
+    if has_host(&lab.plan, resource) {
+        return lab.apply(FaultCommand::Script(id, resource, behaviour, scope));
+    }
+    if scope != Scope::ALL {
+        return Err(lab.unable("limit a fault of a disk or witness to nodes or entry points"));
+    }
     let all = lab.plan.all();
     match (disk_of(&lab.plan, resource), behaviour) {
         (Some(disk), Behaviour::Hung) => break_disk(lab, id, storage::Rule::Silent(disk)),
         (Some(disk), Behaviour::Slow(by)) => break_disk(lab, id, storage::Rule::Slow(disk, by)),
         (Some(disk), _) => break_disk(lab, id, storage::Rule::Broken(disk)),
-        (None, _) if is_share(&lab.plan, resource) => cut_witness(lab, id, all),
-        (None, _) => lab.apply(FaultCommand::Script(id, resource, behaviour))?,
+        (None, _) => cut_witness(lab, id, all),
     }
     Ok(())
 }
@@ -290,9 +298,9 @@ fn until_restart(
     resource: ResourceId,
     behaviour: Behaviour,
 ) -> Result<(), Unable> {
-    if disk_of(&lab.plan, resource).is_some() || is_share(&lab.plan, resource) {
+    if !has_host(&lab.plan, resource) {
         lab.state_mut().faults.until_restart.push((id, resource));
-        return break_resource(lab, id, resource, behaviour);
+        return break_resource(lab, id, resource, behaviour, Scope::ALL);
     }
     lab.apply(match behaviour {
         Behaviour::Hung => FaultCommand::HangOnce(resource),
@@ -317,6 +325,11 @@ fn cut_witness(lab: &mut dyn Backend, id: FaultId, from: NodeSet) {
 #[must_use]
 pub fn disk_of(plan: &Plan, resource: ResourceId) -> Option<DiskId> {
     plan.model.resources.get(&resource)?.parameters.disk()
+}
+
+/// Whether a resource runs in a resource host, as all do but disks and the witness.
+fn has_host(plan: &Plan, resource: ResourceId) -> bool {
+    disk_of(plan, resource).is_none() && !is_share(plan, resource)
 }
 
 /// Whether a resource is the witness share.

@@ -37,7 +37,7 @@ use crate::faults;
 use crate::observation::{Observation, Observer};
 use surroundings::Fault;
 use surroundings::FaultId;
-use surroundings::script::Behaviour;
+use surroundings::script::{Behaviour, Scope};
 
 /// Random stream of a scenario's own draws (`any 2`, `minority`).
 const STREAM: u64 = 0x300;
@@ -271,7 +271,8 @@ impl Session {
             faults::heal(&mut self.world, before);
         }
         let id = faults::next_id(&mut self.world);
-        faults::inject(&mut self.world, id, Fault::Resource(resource, behaviour))?;
+        let fault = Fault::Resource(resource, behaviour, Scope::ALL);
+        faults::inject(&mut self.world, id, fault)?;
         self.health.insert(resource, id);
         Ok(())
     }

@@ -6,7 +6,7 @@ use top::restype::Check;
 
 use crate::names::DirectoryFault;
 use crate::products::ProductFault;
-use crate::script::Behaviour;
+use crate::script::{Behaviour, Scope};
 use crate::{net, storage};
 
 /// Names a fault from the moment it is made until it is healed.
@@ -66,8 +66,8 @@ pub enum Fault {
     FirstFileCorrupted(ResourceId, DiskId),
     /// The power of an array goes and comes back at once.
     ArrayPower(usize),
-    /// With a resource, wherever it runs.
-    Resource(ResourceId, Behaviour),
+    /// With calls of a resource; a restart does not repair it.
+    Resource(ResourceId, Behaviour, Scope),
     /// What a resource stands for stops working where it runs; a restart repairs it.
     BreakOnce(ResourceId),
     /// Its entry points do not return where it runs; the end of its host repairs it.

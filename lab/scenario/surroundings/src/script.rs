@@ -1,19 +1,20 @@
 //! What resources do instead of behaving: the faults of hosts.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use base::ResourceId;
+use base::{EntryName, EntryScript, NodeId, ResourceId};
 
 use crate::FaultId;
 
 /// What a resource does instead of behaving.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Behaviour {
-    /// Every entry point takes so much longer.
+    /// Calls take so much longer.
     Slow(Duration),
-    /// No entry point returns until the script is gone.
+    /// No call returns until the script is gone.
     Hung,
-    /// Online fails with this error.
+    /// Online fails with this error, or Offline if the scope names it.
     Refusing(u32),
     /// The process that runs it ends when it comes online.
     Crashing,
@@ -29,10 +30,31 @@ pub enum Behaviour {
     },
 }
 
-/// Scripts by the fault that made them.
+/// The calls to which a behaviour applies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Scope {
+    /// Those on this node; absent: on any.
+    pub node: Option<NodeId>,
+    /// Those of this entry point; absent: of any.
+    pub entry: Option<EntryName>,
+}
+
+impl Scope {
+    /// Every call on every node.
+    pub const ALL: Self = Self {
+        node: None,
+        entry: None,
+    };
+
+    fn covers(self, node: NodeId, entry: EntryName) -> bool {
+        self.node.is_none_or(|it| it == node) && self.entry.is_none_or(|it| it == entry)
+    }
+}
+
+/// Scripts by the fault that made them, oldest first.
 #[derive(Clone, Debug, Default)]
 pub struct Scripts {
-    scripts: Vec<(FaultId, ResourceId, Behaviour)>,
+    scripts: Vec<(FaultId, ResourceId, Behaviour, Scope)>,
 }
 
 impl Behaviour {
@@ -45,54 +67,66 @@ impl Behaviour {
 
 impl Scripts {
     /// Adds a script.
-    pub fn add(&mut self, fault: FaultId, resource: ResourceId, behaviour: Behaviour) {
-        self.scripts.push((fault, resource, behaviour));
+    pub fn add(&mut self, fault: FaultId, resource: ResourceId, does: Behaviour, scope: Scope) {
+        self.scripts.push((fault, resource, does, scope));
     }
 
     /// Removes the scripts of a fault, and returns their resources.
     pub fn heal(&mut self, fault: FaultId) -> Vec<ResourceId> {
-        let healed = self.scripts.extract_if(.., |(owner, _, _)| *owner == fault);
-        healed.map(|(_, resource, _)| resource).collect()
+        let healed = self.scripts.extract_if(.., |(owner, ..)| *owner == fault);
+        healed.map(|(_, resource, ..)| resource).collect()
     }
 
-    /// All scripts, oldest first.
-    pub fn all(&self) -> impl Iterator<Item = (ResourceId, Behaviour)> {
-        self.scripts.iter().map(|(_, of, does)| (*of, *does))
+    /// The resources that have a script.
+    #[must_use]
+    pub fn resources(&self) -> BTreeSet<ResourceId> {
+        self.scripts.iter().map(|(_, of, ..)| *of).collect()
     }
 
-    /// Whether a resource does this wherever it runs.
-    pub fn has(&self, resource: ResourceId, behaviour: Behaviour) -> bool {
-        self.scripts
-            .iter()
-            .any(|(_, it, does)| *it == resource && *does == behaviour)
+    /// Whether a resource has exactly this script.
+    #[must_use]
+    pub fn has(&self, resource: ResourceId, behaviour: Behaviour, scope: Scope) -> bool {
+        let is_it =
+            |&(_, of, does, on): &(_, _, _, _)| (of, does, on) == (resource, behaviour, scope);
+        self.scripts.iter().any(is_it)
     }
 
-    /// The answers of the checks, where a script decides them; the latest counts.
-    pub fn answers(&self, resource: ResourceId) -> Option<(bool, bool)> {
-        let scripted = |(_, it, behaviour): &(_, ResourceId, Behaviour)| match behaviour {
-            Behaviour::Answers {
-                looks_alive,
-                is_alive,
-            } if *it == resource => Some((*looks_alive, *is_alive)),
-            _ => None,
-        };
-        self.scripts.iter().rev().find_map(scripted)
+    /// Whether a script keeps a resource from working on a node.
+    #[must_use]
+    pub fn is_broken(&self, resource: ResourceId, node: NodeId) -> bool {
+        let on = |node| self.has(resource, Behaviour::BROKEN, Scope { node, entry: None });
+        on(None) || on(Some(node))
     }
 
-    /// The error with which Online fails, where a script says so.
-    pub fn refusal(&self, resource: ResourceId) -> Option<u32> {
-        let refuses = |(_, it, behaviour): &(_, ResourceId, Behaviour)| match behaviour {
-            Behaviour::Refusing(code) if *it == resource => Some(*code),
-            _ => None,
-        };
-        self.scripts.iter().find_map(refuses)
-    }
-
-    pub fn slowness(&self, resource: ResourceId) -> Duration {
-        let slow = |(_, it, behaviour): &(_, ResourceId, Behaviour)| match behaviour {
-            Behaviour::Slow(by) if *it == resource => Some(*by),
-            _ => None,
-        };
-        self.scripts.iter().filter_map(slow).sum()
+    /// What one call does, by all scripts together. Of several results of a health check the latest
+    /// counts.
+    #[must_use]
+    pub fn of(&self, resource: ResourceId, node: NodeId, entry: EntryName) -> EntryScript {
+        let mut script = EntryScript::default();
+        for &(_, of, behaviour, scope) in &self.scripts {
+            if of != resource || !scope.covers(node, entry) {
+                continue;
+            }
+            match behaviour {
+                Behaviour::Slow(by) => script.slow += by,
+                Behaviour::Hung => script.hung = true,
+                Behaviour::Refusing(code)
+                    if scope.entry.is_some() || entry == EntryName::Online =>
+                {
+                    script.refusal.get_or_insert(code);
+                }
+                Behaviour::Refusing(_) => {}
+                Behaviour::Crashing => script.crashing = true,
+                Behaviour::Flapping => script.flapping = true,
+                Behaviour::Answers {
+                    looks_alive,
+                    is_alive,
+                } => {
+                    let thorough = entry == EntryName::IsAlive;
+                    script.is_healthy = Some(if thorough { is_alive } else { looks_alive });
+                }
+            }
+        }
+        script
     }
 }

@@ -1,11 +1,11 @@
 //! Health checks carried out: each looks at what its resource's type names
 //! (`top::restype::Checks`), on the node where the resource runs.
 
-use base::{HostId, ResourceId, code};
+use base::{EntryName, HostId, ResourceId, code};
 use top::rcm::ResourceParameters;
 use top::restype::Check;
 
-use super::{Behaviour, EntryResult, Hosts, Steps, Surroundings, failure};
+use super::{EntryResult, Hosts, Steps, Surroundings, failure};
 
 impl Hosts {
     /// What a health check looks at is gone where the resource runs, until it is started again.
@@ -42,14 +42,14 @@ impl Hosts {
         around: &Surroundings<'_>,
     ) -> Result<(), u32> {
         let node = self.node;
-        let scripts = around.scripts;
+        let entry = EntryName::of_check(thorough);
+        let script = around.scripts.of(resource, node, entry);
         let Some(instance) = self.instance(id, resource) else {
             return Err(code::RESOURCE_FAILED);
         };
         instance.checks += 1;
-        let flaps = scripts.has(resource, Behaviour::Flapping) && instance.checks % 2 == 0;
-        if let Some((looks_alive, is_alive)) = scripts.answers(resource) {
-            let alive = if thorough { is_alive } else { looks_alive };
+        let flaps = script.flapping && instance.checks % 2 == 0;
+        if let Some(alive) = script.is_healthy {
             return alive.then_some(()).ok_or(code::RESOURCE_FAILED);
         }
         if !instance.runs || instance.broken || flaps {

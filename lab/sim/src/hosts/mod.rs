@@ -14,15 +14,15 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use base::{CallId, DiskId, HostId, NodeId, NodeSet, ResourceId, Rng, code};
+use base::{CallId, DiskId, EntryName, HostId, NodeId, NodeSet, ResourceId, Rng, code};
 use plan::Machine;
 use stall::Stalled;
 use surroundings::names::Clocks;
 use surroundings::net::Networks;
 use surroundings::outside::Outside;
-use surroundings::script::{Behaviour, Scripts};
+use surroundings::script::Scripts;
 use top::rcm::{EntryPoint, EntryResult, HostCommand, HostReport, ResourceSpec};
-use top::restype::{Check, CheckpointKey, ResourceKind};
+use top::restype::{Check, CheckpointKey};
 
 /// How long a control code takes.
 const CONTROL_TIME: Duration = Duration::from_millis(1);
@@ -136,7 +136,7 @@ impl Hosts {
     pub(crate) fn is_broken(&self, resource: ResourceId, scripts: &Scripts) -> bool {
         let broken = |it: &Instance| it.runs && it.broken;
         let broken = |host: &Host| host.instances.get(&resource).is_some_and(broken);
-        scripts.has(resource, Behaviour::BROKEN) || self.hosts.values().any(broken)
+        scripts.is_broken(resource, self.node) || self.hosts.values().any(broken)
     }
 
     /// All processes end, with everything they run.
@@ -208,15 +208,16 @@ impl Hosts {
             };
             return vec![(Duration::ZERO, Later::Report(report))];
         }
-        if instance.hung || around.scripts.has(resource, Behaviour::Hung) {
+        let script = around.scripts.of(resource, node, EntryName::Online);
+        if instance.hung || script.hung {
             self.stall(id, resource, Stalled::Finish(attempt, call));
             return Vec::new();
         }
-        if around.scripts.has(resource, Behaviour::Crashing) {
+        if script.crashing {
             return self.exit(id, around.outside);
         }
         let parameters = &instance.spec.parameters;
-        let acquired = if let Some(code) = around.scripts.refusal(resource) {
+        let acquired = if let Some(code) = script.refusal {
             Err(code)
         } else if around.outside.is_crowded(around.memory, node, resource) {
             Err(code::NO_SYSTEM_RESOURCES)
@@ -260,14 +261,15 @@ impl Hosts {
         entry: EntryPoint,
         around: &mut Surroundings<'_>,
     ) -> Steps {
-        if self.hangs(id, resource, &entry, around) {
+        if self.hangs(id, resource, entry.name(), around.scripts) {
             self.stall(id, resource, Stalled::Call(call, entry));
             return Vec::new();
         }
         if !self.hosts.contains_key(&id) {
             return Vec::new();
         }
-        let slowness = around.scripts.slowness(resource);
+        let script = around.scripts.of(resource, self.node, entry.name());
+        let slowness = script.slow;
         let returned = |after: Duration, result| {
             let report = HostReport::Returned {
                 call,
@@ -276,6 +278,9 @@ impl Hosts {
             };
             vec![(after + slowness, Later::Report(report))]
         };
+        if let (EntryPoint::Offline, Some(code)) = (&entry, script.refusal) {
+            return returned(millis(1), failure(code));
+        }
         match entry {
             EntryPoint::Open(spec) => {
                 self.open(id, resource, spec);
@@ -318,23 +323,6 @@ impl Hosts {
                 returned(millis(1), failure(code::INVALID_FUNCTION))
             }
         }
-    }
-
-    /// Whether this call does not return. A script that hangs is let go without the call that has
-    /// not returned.
-    fn hangs(
-        &mut self,
-        id: HostId,
-        resource: ResourceId,
-        entry: &EntryPoint,
-        around: &Surroundings<'_>,
-    ) -> bool {
-        let instance = self.instance(id, resource);
-        let kind = instance.as_ref().map(|it| it.spec.parameters.kind());
-        let hung =
-            instance.is_some_and(|it| it.hung) || around.scripts.has(resource, Behaviour::Hung);
-        let let_go = kind.is_some_and(ResourceKind::is_script) && *entry == EntryPoint::Close;
-        hung && !let_go
     }
 
     fn open(&mut self, id: HostId, resource: ResourceId, spec: ResourceSpec) {

@@ -7,6 +7,7 @@ use top::rcm::ResourceParameters;
 use top::restype::{Checks, NameEvent, NameReport, NameSettings};
 
 use super::*;
+use surroundings::script::{Behaviour, Scope};
 
 const HOST: HostId = HostId(1);
 const IP: ResourceId = ResourceId(0);
@@ -210,7 +211,9 @@ fn an_address_fails_its_checks_when_its_adapter_loses_the_link() {
 fn a_hung_resource_answers_nothing_until_its_host_is_killed() {
     let mut bench = Bench::new();
     bench.online(1, APP, program());
-    bench.scripts.add(FaultId(1), APP, Behaviour::Hung);
+    bench
+        .scripts
+        .add(FaultId(1), APP, Behaviour::Hung, Scope::ALL);
     assert!(bench.call(1, APP, EntryPoint::IsAlive).is_empty());
     assert!(bench.call(1, APP, EntryPoint::Terminate).is_empty());
     assert_eq!(bench.outside.runs(APP), NodeSet::one(node(1)));
@@ -222,7 +225,9 @@ fn a_hung_resource_answers_nothing_until_its_host_is_killed() {
 fn what_hung_goes_on_when_the_script_is_gone() {
     let mut bench = Bench::new();
     bench.online(1, APP, program());
-    bench.scripts.add(FaultId(1), APP, Behaviour::Hung);
+    bench
+        .scripts
+        .add(FaultId(1), APP, Behaviour::Hung, Scope::ALL);
     assert!(bench.call(1, APP, EntryPoint::IsAlive).is_empty());
     assert!(bench.call(1, APP, EntryPoint::Terminate).is_empty());
     assert!(bench.go_on(1).is_empty());
@@ -254,7 +259,9 @@ fn what_broke_once_works_again_after_a_restart_and_what_is_broken_does_not() {
     bench.call(1, APP, EntryPoint::Terminate);
     bench.call(1, APP, EntryPoint::Online(program()));
     assert_eq!(bench.alive(1, APP), (true, true));
-    bench.scripts.add(FaultId(1), APP, Behaviour::BROKEN);
+    bench
+        .scripts
+        .add(FaultId(1), APP, Behaviour::BROKEN, Scope::ALL);
     bench.call(1, APP, EntryPoint::Online(program()));
     assert_eq!(bench.alive(1, APP), (false, false));
 }
@@ -267,14 +274,16 @@ fn a_lying_resource_says_yes_to_looks_alive_only() {
         looks_alive: true,
         is_alive: false,
     };
-    bench.scripts.add(FaultId(1), APP, lying);
+    bench.scripts.add(FaultId(1), APP, lying, Scope::ALL);
     assert_eq!(bench.alive(1, APP), (true, false));
 }
 
 #[test]
 fn a_crashing_resource_takes_its_host_with_it() {
     let mut bench = Bench::new();
-    bench.scripts.add(FaultId(1), APP, Behaviour::Crashing);
+    bench
+        .scripts
+        .add(FaultId(1), APP, Behaviour::Crashing, Scope::ALL);
     bench.command(1, HostCommand::Start);
     bench.call(1, APP, EntryPoint::Open(program()));
     let reports = bench.command(

@@ -7,7 +7,7 @@ use base::{DiskId, Feature, GroupId, NetworkId, NodeId, NodeSet, ResourceId, Rng
 use file::model::{Directory, Lab};
 use plan::Plan;
 use surroundings::net::{Burst, Impairment, Rule, Stations};
-use surroundings::script::Behaviour;
+use surroundings::script::{Behaviour, Scope};
 use surroundings::{Fault, MachineFault, storage};
 
 use super::outline::{another_release, draw_shape};
@@ -390,24 +390,21 @@ impl<'a> Drawer<'a> {
         let resources = self.resources.clone();
         let resource = self.pick(&resources)?;
         let slow = Behaviour::Slow(Duration::from_millis(self.rng.between(10, 60_000)));
-        Some(match self.rng.below(8) {
-            0 => Fault::BreakOnce(resource),
+        let behaviour = match self.rng.below(8) {
+            0 => return Some(Fault::BreakOnce(resource)),
             // Where nobody looks for deadlocks it would hang for good, as on Windows Server.
-            1 if self.finds_deadlocks => Fault::HangOnce(resource),
-            1 => Fault::Resource(resource, Behaviour::Hung),
-            2 => Fault::Resource(resource, Behaviour::BROKEN),
-            3 => Fault::Resource(resource, Behaviour::Hung),
-            4 => Fault::Resource(resource, Behaviour::Crashing),
-            5 => Fault::Resource(resource, Behaviour::Flapping),
-            6 => Fault::Resource(resource, slow),
-            _ => Fault::Resource(
-                resource,
-                Behaviour::Answers {
-                    looks_alive: true,
-                    is_alive: false,
-                },
-            ),
-        })
+            1 if self.finds_deadlocks => return Some(Fault::HangOnce(resource)),
+            1 | 3 => Behaviour::Hung,
+            2 => Behaviour::BROKEN,
+            4 => Behaviour::Crashing,
+            5 => Behaviour::Flapping,
+            6 => slow,
+            _ => Behaviour::Answers {
+                looks_alive: true,
+                is_alive: false,
+            },
+        };
+        Some(Fault::Resource(resource, behaviour, Scope::ALL))
     }
 
     fn action(&mut self) -> Option<AdminAction> {

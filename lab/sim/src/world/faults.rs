@@ -56,8 +56,8 @@ impl World {
                     self.holder_seen(disk, self.storage.holder(disk));
                 }
             }
-            FaultCommand::Script(id, resource, behaviour) => {
-                self.state.scripts.add(id, resource, behaviour)
+            FaultCommand::Script(id, resource, behaviour, scope) => {
+                self.state.scripts.add(id, resource, behaviour, scope)
             }
             FaultCommand::BreakOnce(resource) => self
                 .servers

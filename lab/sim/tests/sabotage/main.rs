@@ -26,7 +26,7 @@ use play::checkers::Checkers;
 use play::{Backend, faults, machines, requests};
 use sim::shape::Shape;
 use sim::{Options, World};
-use surroundings::script::Behaviour;
+use surroundings::script::{Behaviour, Scope};
 use surroundings::{Fault, MachineFault};
 use top::api::AdminCommand;
 
@@ -393,7 +393,7 @@ fn fails_others() -> Vec<&'static str> {
     faults::inject(
         &mut world,
         fault,
-        Fault::Resource(ADDRESS_RESOURCE, Behaviour::Crashing),
+        Fault::Resource(ADDRESS_RESOURCE, Behaviour::Crashing, Scope::ALL),
     )
     .unwrap();
     // The host ends when the address comes online on the other node.

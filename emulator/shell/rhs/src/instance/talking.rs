@@ -4,7 +4,9 @@
 use std::sync::mpsc::Receiver;
 use std::time::Instant;
 
-use base::{CallId, code};
+use base::{
+    EntryName, {CallId, code},
+};
 use top::plugin::FromPlugIn;
 use top::rcm::{EntryPoint, EntryResult, HostReport, VirtualServer};
 
@@ -25,7 +27,11 @@ impl Instance {
             }
             EntryPoint::Online(_) => {
                 self.broken = false;
-                if self.shared.script(self.resource).crashing {
+                if self
+                    .shared
+                    .script(self.resource, EntryName::Online)
+                    .crashing
+                {
                     // What a fault of a resource DLL does to its host.
                     std::process::abort();
                 }
@@ -70,13 +76,11 @@ impl Instance {
     /// What a check would find without asking the program.
     fn known_health(&mut self, thorough: bool) -> Option<bool> {
         self.checks += 1;
-        let script = self.shared.script(self.resource);
+        let entry = EntryName::of_check(thorough);
+        let script = self.shared.script(self.resource, entry);
         let flaps = script.flapping && self.checks.is_multiple_of(2);
-        match script.answers {
-            Some((looks_alive, is_alive)) => Some(if thorough { is_alive } else { looks_alive }),
-            None if !self.online || self.broken || flaps => Some(false),
-            None => None,
-        }
+        let is_broken = !self.online || self.broken || flaps;
+        script.is_healthy.or(is_broken.then_some(false))
     }
 
     pub(super) fn heard(&mut self, heard: Heard) {

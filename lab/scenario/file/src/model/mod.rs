@@ -54,9 +54,9 @@ pub use resource::{
     ResourcePolicy, RestartPolicy,
 };
 pub use scenario::{
-    Answer, ArrayFault, DatabaseDamage, Fault, FaultKind, Impairment, LunFault, NodeFault,
-    Partition, PartitionShape, PathEnds, Probability, Question, ResourceFault, Sides, Step,
-    StepKind, UpDown, Ways,
+    Answer, ArrayFault, CallEffect, CallFault, DatabaseDamage, Fault, FaultKind, Impairment,
+    LunFault, NodeFault, Partition, PartitionShape, PathEnds, Probability, Question, ResourceFault,
+    Sides, Step, StepKind, UpDown, Ways,
 };
 pub use selector::{NicSelector, Selector};
 pub use software::{Bind, Port, Software};

@@ -220,6 +220,15 @@ pub enum FaultKind {
         /// What happens to the resource.
         fault: ResourceFault,
     },
+    /// Calls of a resource, until the fault is healed.
+    Calls {
+        /// Its group.
+        group: String,
+        /// Its name.
+        resource: String,
+        /// Which calls, and what happens to them.
+        fault: CallFault,
+    },
     /// A service of the directory.
     Directory(DirectoryFault),
     /// Nodes cannot reach the witness.
@@ -445,4 +454,26 @@ pub enum ResourceFault {
     RemoveShare,
     /// The first file of the share is damaged and cannot be read.
     CorruptFirstFile,
+}
+
+/// What goes wrong with some calls of a resource. A restart of the resource does not repair it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CallFault {
+    /// What happens to them.
+    pub effect: CallEffect,
+    /// The entry point; absent: all.
+    pub entry: Option<base::EntryName>,
+    /// The nodes; absent: all.
+    pub on: Option<Selector>,
+}
+
+/// What happens to a call of an entry point.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum CallEffect {
+    /// It fails. Without an entry point, both health checks do.
+    Fail,
+    /// It does not return.
+    Hang,
+    /// It takes so much longer.
+    Slow(Duration),
 }

@@ -9,8 +9,8 @@ use super::scenario::resource;
 use super::selector::{Domain, Selecting};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    ArrayFault, DirectoryFault, Fault, FaultKind, Lab, LunFault, NodeFault, PathEnds, ProductFault,
-    Resource, ResourceFault, ResourceKind, Selector, UpDown, Witness,
+    ArrayFault, CallFault, DirectoryFault, Fault, FaultKind, Lab, LunFault, NodeFault, PathEnds,
+    ProductFault, Resource, ResourceFault, ResourceKind, Selector, UpDown, Witness,
 };
 use crate::rule::Rule;
 use crate::syntax::{
@@ -167,6 +167,7 @@ fn kind(spec: &FaultSpec, cx: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Opti
     if let Some(name) = &spec.resource {
         return match ResourceFaults::read(happens, cx, decoder)? {
             OfResource::Plain(fault) => of_resource(name, fault, cx, decoder),
+            OfResource::Calls(fault) => of_calls(name, fault, cx, decoder),
             OfResource::Product(fault) => of_product(name, fault, cx, decoder),
         };
     }
@@ -265,6 +266,30 @@ fn of_resource(
         decoder.sink.error(Rule::BadFault, name.span, message);
     }
     Some(FaultKind::Resource {
+        group,
+        resource,
+        fault,
+    })
+}
+
+fn of_calls(
+    name: &At<ResourceName>,
+    fault: CallFault,
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+) -> Option<FaultKind> {
+    use ResourceKind::{ClusterSharedVolume, PhysicalDisk};
+    let (group, resource) = resource(name, cx, decoder)?;
+    let known = cx.lab.group(&group).and_then(|it| it.resource(&resource));
+    let is_disk =
+        |it: &Resource| matches!(it.kind, PhysicalDisk { .. } | ClusterSharedVolume { .. });
+    if known.is_some_and(is_disk) && (fault.entry.is_some() || fault.on.is_some()) {
+        let message = format!("a fault of the disk `{group}/{resource}` takes no `entry` or `on`");
+        let problem = Diagnostic::error(Rule::BadFault, name.span, message);
+        let hint = "to take it from some nodes, write `path: { array: A, from: S }, do: drop`";
+        decoder.sink.report(problem.hint(hint));
+    }
+    Some(FaultKind::Calls {
         group,
         resource,
         fault,

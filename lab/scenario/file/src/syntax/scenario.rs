@@ -6,6 +6,8 @@ use std::time::Duration;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::json;
 
+use base::EntryName;
+
 use super::ask::AskSpec;
 use super::decode::{Decode, Decoder, to_schema};
 use super::expectation::ExpectationSpec;
@@ -203,6 +205,17 @@ record! {
         optional shape: At<PartitionShape>,
         /// Only on these networks.
         optional networks: SelectorSpec,
+    }
+    later {}
+}
+
+keywords! {
+    /// An entry point of a resource.
+    EntryName {
+        "online" => Self::Online, "Brings the resource online.";
+        "offline" => Self::Offline, "Takes it offline.";
+        "looks-alive" => Self::LooksAlive, "The quick health check.";
+        "is-alive" => Self::IsAlive, "The thorough health check.";
     }
     later {}
 }

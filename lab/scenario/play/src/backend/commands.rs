@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use base::{DiskId, NodeId, ResourceId};
 use file::model::DatabaseDamage;
-use surroundings::script::Behaviour;
+use surroundings::script::{Behaviour, Scope};
 use surroundings::{Check, FaultId, net};
 use top::restype::CheckpointKey;
 
@@ -70,7 +70,7 @@ pub enum FaultCommand<'a> {
     /// Switch the array at this place off and on.
     CycleArray(usize),
     /// Have a resource behave like this wherever it runs.
-    Script(FaultId, ResourceId, Behaviour),
+    Script(FaultId, ResourceId, Behaviour, Scope),
     /// Break a resource where it runs, until it is restarted.
     BreakOnce(ResourceId),
     /// Have the calls of a resource hang where it runs, until it is restarted.

@@ -2,16 +2,16 @@
 
 mod machines;
 
-use base::{DiskId, NetworkId, NodeId, NodeSet, ResourceId};
+use base::{DiskId, EntryName, NetworkId, NodeId, NodeSet, ResourceId, code};
 use file::model::{
-    self, ArrayFault, FaultKind, Impairment, LunFault, LunRef, NicSelector, ResourceFault,
-    Selector, Sides, UpDown, Ways,
+    self, ArrayFault, CallEffect, CallFault, FaultKind, Impairment, LunFault, LunRef, NicSelector,
+    ResourceFault, Selector, Sides, UpDown, Ways,
 };
 use middle::settings::Witness;
 use plan::Names;
 use surroundings::net::{Rule, Station, Stations};
 use surroundings::products::ProductFault;
-use surroundings::script::Behaviour;
+use surroundings::script::{Behaviour, Scope};
 use surroundings::{Fault, FaultId, MachineFault, storage};
 use top::rcm::ResourceParameters;
 
@@ -144,6 +144,11 @@ impl Session {
                     self.resource_fault(resource, *fault, stays_off)?,
                 )]
             }
+            FaultKind::Calls {
+                group,
+                resource,
+                fault,
+            } => self.call_faults(self.resource(group, resource)?, fault)?,
             FaultKind::Product {
                 group,
                 resource,
@@ -284,15 +289,34 @@ impl Session {
         stays: bool,
     ) -> Result<Fault, Unfit> {
         Ok(match (fault, stays) {
-            (ResourceFault::Fail, true) => Fault::Resource(resource, Behaviour::BROKEN),
+            (ResourceFault::Fail, true) => Fault::Resource(resource, Behaviour::BROKEN, Scope::ALL),
             (ResourceFault::Fail, false) => Fault::BreakOnce(resource),
-            (ResourceFault::Hang, true) => Fault::Resource(resource, Behaviour::Hung),
+            (ResourceFault::Hang, true) => Fault::Resource(resource, Behaviour::Hung, Scope::ALL),
             (ResourceFault::Hang, false) => Fault::HangOnce(resource),
             (ResourceFault::RemoveShare, _) => Fault::ShareRemoved(resource),
             (ResourceFault::CorruptFirstFile, _) => {
                 Fault::FirstFileCorrupted(resource, self.disk_below(resource)?)
             }
         })
+    }
+
+    /// One fault for each node that is named, or one for all.
+    fn call_faults(&mut self, resource: ResourceId, fault: &CallFault) -> Result<Vec<Made>, Unfit> {
+        let entry = fault.entry;
+        let behaviour = match (fault.effect, entry) {
+            (CallEffect::Fail, Some(EntryName::Online | EntryName::Offline)) => {
+                Behaviour::Refusing(code::RESOURCE_FAILED)
+            }
+            (CallEffect::Fail, _) => Behaviour::BROKEN,
+            (CallEffect::Hang, _) => Behaviour::Hung,
+            (CallEffect::Slow(by), _) => Behaviour::Slow(by),
+        };
+        let nodes = match &fault.on {
+            Some(selector) => self.victims(selector)?.into_iter().map(Some).collect(),
+            None => vec![None],
+        };
+        let on = |node| Made::Fault(Fault::Resource(resource, behaviour, Scope { node, entry }));
+        Ok(nodes.into_iter().map(on).collect())
     }
 
     /// The nearest disk among the providers of a share, which has its files.

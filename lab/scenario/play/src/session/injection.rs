@@ -164,7 +164,7 @@ fn of(made: &Made, kind: &FaultKind, world: &dyn Backend) -> Vec<Named> {
             vec![(world.plan.names.of_array(*array), Probe::Known(restarted))]
         }
         Made::Fault(
-            fault @ (Fault::Resource(resource, _)
+            fault @ (Fault::Resource(resource, ..)
             | Fault::BreakOnce(resource)
             | Fault::HangOnce(resource)
             | Fault::ShareRemoved(resource)

@@ -5,7 +5,7 @@ use plan::Names;
 use surroundings::names::{AccountFault, DirectoryFault};
 use surroundings::net::{Rule, Station, Stations};
 use surroundings::products::ProductFault;
-use surroundings::script::Behaviour;
+use surroundings::script::{Behaviour, Scope};
 use surroundings::{Fault, MachineFault, storage};
 use top::restype::Check;
 
@@ -49,9 +49,20 @@ pub fn fault_text(fault: &Fault, names: &Names) -> String {
                 names.of_array(*place)
             )
         }
-        Fault::Resource(resource, behaviour) => {
+        Fault::Resource(resource, behaviour, Scope::ALL) => {
             let resource = names.of_resource(*resource);
             format!("{resource} {}", behaviour_text(*behaviour))
+        }
+        Fault::Resource(resource, behaviour, scope) => {
+            let entry = scope.entry.map(|it| format!("{} of ", it.label()));
+            let node = scope.node.map(|it| format!(" on {}", names.of_node(it)));
+            let does = match behaviour {
+                Behaviour::Hung => "hangs".to_owned(),
+                Behaviour::Refusing(_) | &Behaviour::BROKEN => "fails".to_owned(),
+                other => behaviour_text(*other),
+            };
+            let (entry, node) = (entry.unwrap_or_default(), node.unwrap_or_default());
+            format!("{entry}{} {does}{node}", names.of_resource(*resource))
         }
         Fault::BreakOnce(resource) => format!("{} fails", names.of_resource(*resource)),
         Fault::HangOnce(resource) => format!("{} hangs", names.of_resource(*resource)),

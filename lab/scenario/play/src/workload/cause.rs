@@ -83,7 +83,7 @@ fn relevance(fault: &Fault, (role, owner): (GroupId, NodeId), plan: &Plan) -> Op
         Fault::Network(Rule::Cut { from, to, .. }) if from == alone || to == alone => {
             Some(Relevance::Direct)
         }
-        Fault::Resource(resource, _) | Fault::BreakOnce(resource) | Fault::HangOnce(resource) => {
+        Fault::Resource(resource, ..) | Fault::BreakOnce(resource) | Fault::HangOnce(resource) => {
             let group = plan.model.resources.get(&resource)?.group;
             (group == role).then_some(Relevance::Role)
         }

@@ -2,11 +2,14 @@
 
 use std::time::Duration;
 
+use base::EntryName;
+
 use super::super::impairment::impairment;
 use super::network_name;
 use crate::model::{
-    AccountFault, ArrayFault, DatabaseDamage, DirectoryFault, DnsFault, Impairment, LunFault,
-    NodeFault, ProductFault, ResourceFault, Selector, SqlComponent, SqlFault, UpDown,
+    AccountFault, ArrayFault, CallEffect, CallFault, DatabaseDamage, DirectoryFault, DnsFault,
+    Impairment, LunFault, NodeFault, ProductFault, ResourceFault, Selector, SqlComponent, SqlFault,
+    UpDown,
 };
 use crate::resolve::selector::{Domain, Selecting};
 use crate::rule::Rule;
@@ -67,6 +70,7 @@ pub(crate) enum OfArray {
 #[derive(Debug, Clone)]
 pub(crate) enum OfResource {
     Plain(ResourceFault),
+    Calls(CallFault),
     Product(ProductFault),
 }
 
@@ -170,9 +174,28 @@ forms! {
     /// What goes wrong with a resource.
     ResourceFaults("happen to a resource", BadFault, rest, cx, decoder) -> OfResource {
         /// Resource: stops working, its checks answer false.
-        "fail" {} => Some(OfResource::Plain(ResourceFault::Fail));
+        "fail" {
+            /// Only this entry point.
+            optional entry: At<EntryName>,
+            /// Only on these nodes.
+            optional on: SelectorSpec,
+        } => Some(calls(CallEffect::Fail, entry, on, cx, decoder));
         /// Resource: its entry points do not return.
-        "hang" {} => Some(OfResource::Plain(ResourceFault::Hang));
+        "hang" {
+            /// Only this entry point.
+            optional entry: At<EntryName>,
+            /// Only on these nodes.
+            optional on: SelectorSpec,
+        } => Some(calls(CallEffect::Hang, entry, on, cx, decoder));
+        /// Resource: its entry points return late, until it is healed.
+        "slow" {
+            /// Added to every call.
+            required latency: At<Duration>,
+            /// Only this entry point.
+            optional entry: At<EntryName>,
+            /// Only on these nodes.
+            optional on: SelectorSpec,
+        } => Some(calls(CallEffect::Slow(latency.value), entry, on, cx, decoder));
         /// File share: somebody removes the share; its restart brings it back.
         "remove-share" {} => Some(OfResource::Plain(ResourceFault::RemoveShare));
         /// File share on a clustered disk: its first file cannot be read, until it is healed.
@@ -286,6 +309,22 @@ forms! {
             /// The network name that is meant.
             required account: At<Text>,
         } => of_account(&account, AccountFault::Taken, cx.lab, decoder);
+    }
+}
+
+fn calls(
+    effect: CallEffect,
+    entry: Option<At<EntryName>>,
+    on: Option<SelectorSpec>,
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+) -> OfResource {
+    let entry = entry.map(|it| it.value);
+    let on = on.map(|it| cx.check(&it, Domain::Nodes, decoder));
+    match (effect, entry, &on) {
+        (CallEffect::Fail, None, None) => OfResource::Plain(ResourceFault::Fail),
+        (CallEffect::Hang, None, None) => OfResource::Plain(ResourceFault::Hang),
+        _ => OfResource::Calls(CallFault { effect, entry, on }),
     }
 }
 

@@ -89,7 +89,7 @@ impl Move<'_> {
         match &entry.what {
             What::World(WorldEvent::Fault(
                 _,
-                Resource(id, _) | Lost(id, _) | BreakOnce(id) | HangOnce(id) | ShareRemoved(id),
+                Resource(id, ..) | Lost(id, _) | BreakOnce(id) | HangOnce(id) | ShareRemoved(id),
             )) => self.has(*id),
             _ => false,
         }

@@ -4,12 +4,14 @@ use base::{NodeId, NodeSet, ResourceId, ResourceState};
 use surroundings::Fault;
 use surroundings::names::{AccountFault, DirectoryFault};
 use surroundings::products::ProductFault;
+use surroundings::script::{Behaviour, Scope};
 use top::rcm::ResourceParameters;
 
 use super::storage::reaches_witness;
 use super::{Finding, Named};
 use crate::backend::Backend;
 use crate::observation::Observer;
+use crate::words::fault_text;
 
 #[derive(Clone, Debug)]
 pub(super) struct Probe {
@@ -47,9 +49,14 @@ impl Probe {
         let places = plan.names.of_nodes(self.ran_on);
         match self.fault {
             Fault::FirstFileCorrupted(..) => Finding::hit("its first file is overwritten"),
-            Fault::Resource(_, behaviour) => Finding::shown(
-                is_unserved || world.scripts.has(resource, behaviour),
-                "it does not work on any node",
+            Fault::Resource(_, behaviour, scope) => Finding::shown(
+                is_unserved || world.scripts.has(resource, behaviour, scope),
+                &match (behaviour, scope) {
+                    (Behaviour::BROKEN | Behaviour::Hung, Scope::ALL) => {
+                        "it does not work on any node".to_owned()
+                    }
+                    _ => fault_text(&self.fault, &plan.names),
+                },
             ),
             Fault::HangOnce(_) if world.is_open(resource) => {
                 Finding::hit("its entry points do not return")

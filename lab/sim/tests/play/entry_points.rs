@@ -1,0 +1,95 @@
+//! Faults of single entry points, and on chosen nodes.
+
+use play::report::Verdict;
+use sim::{Options, play};
+
+const LAB: &str = "lab: 2
+name: entry-points
+networks: { lan: { subnet: 10.1.1.0/24 } }
+nodes: { 'n[1-3]': { networks: [lan] } }
+storage: { san: { kind: iscsi, luns: { d: 1GiB } } }
+cluster:
+  name: C1
+  address: 10.1.1.100
+  groups:
+    data: { resources: { disk: { type: physical-disk, lun: san/d } } }
+    app:
+      owners: { preferred: [n1, n2, n3] }
+      resources: { p: { type: generic-application, command: sleep 9999 } }
+scenario:
+  - { run: 1m, expect: { group: app, is: online, node: n1 } }
+";
+
+fn verdict(fault: &str, steps: &str) -> Verdict {
+    let text = format!("{LAB}  - fault: {{ resource: app/p, {fault} }}{steps}");
+    let checked = file::check("entry-points.lab.yaml", text.as_bytes());
+    play(&checked.lab.unwrap(), Options::new(1))
+        .unwrap()
+        .verdict
+}
+
+/// The steps pass after the first fault, and fail after the second.
+fn tells_apart(fault: &str, other: &str, steps: &str) {
+    assert_eq!(verdict(fault, steps), Verdict::Passed, "{fault}");
+    assert_eq!(verdict(other, steps), Verdict::Failed, "{other}");
+}
+
+#[test]
+fn a_group_passes_over_the_node_on_which_online_fails() {
+    let steps = "
+  - fault: { node: n1, do: power-off }
+  - expect: { group: app, is: online, node: n3, within: 3m }";
+    let on = |node| format!("do: fail, entry: online, on: {node}");
+    tells_apart(&on("n2"), &on("n1"), steps);
+}
+
+#[test]
+fn a_health_check_that_fails_on_one_node_moves_the_group_off_it() {
+    let steps = "
+  - expect: { group: app, is: online, node: n2, within: 5m }
+  - expect: { group: app, is: online, node: n2, for: 5m }";
+    for entry in ["", "entry: is-alive,", "entry: looks-alive,"] {
+        // A failed LooksAlive only calls IsAlive, which finds the program running.
+        let moves = !entry.contains("looks-alive");
+        let passed = verdict(&format!("do: fail, {entry} on: n1"), steps) == Verdict::Passed;
+        assert_eq!(passed, moves, "{entry}");
+    }
+    assert_eq!(verdict("do: fail, on: n3", steps), Verdict::Failed);
+}
+
+#[test]
+fn only_the_named_entry_point_hangs() {
+    let steps = "\n  - expect: { event: 1230, node: n1, within: 7m }";
+    tells_apart(
+        "do: hang, entry: is-alive",
+        "do: hang, entry: offline",
+        steps,
+    );
+}
+
+#[test]
+fn an_online_that_is_slow_on_one_node_delays_the_failover_to_it() {
+    let steps = "
+  - fault: { node: n1, do: power-off }
+  - { run: 90s, expect: { resource: app/p, is: online-pending, within: 1s } }
+  - expect: { group: app, is: online, node: n2, within: 1m }";
+    let on = |node| format!("do: slow, latency: 100s, entry: online, on: {node}");
+    tells_apart(&on("n2"), &on("n3"), steps);
+}
+
+#[test]
+fn an_offline_that_fails_is_a_failure_of_the_resource() {
+    let steps = "
+  - { do: offline, resource: app/p }
+  - expect: { resource: app/p, is: offline, within: 10s }";
+    let on = |node| format!("do: fail, entry: offline, on: {node}");
+    tells_apart(&on("n2"), &on("n1"), steps);
+}
+
+#[test]
+fn a_fault_of_a_disk_takes_no_nodes() {
+    let text = format!("{LAB}  - fault: {{ resource: data/disk, do: fail, on: n1 }}");
+    let checked = file::check("entry-points.lab.yaml", text.as_bytes());
+    assert!(checked.lab.is_none());
+    assert!(format!("{:?}", checked.diagnostics).contains("takes no `entry` or `on`"));
+}
