@@ -176,5 +176,6 @@ fn a_tuned_setting_is_reported_and_moves_the_bound() {
     );
     let time = &row("a-silent-node-is-removed-in-time").times[0];
     let bound = time.bound.as_ref().unwrap();
-    assert_eq!((bound.least_ms, bound.most_ms), (38_000, 57_000));
+    // The upper end has the three regroup timeouts, of which that of a stage is 15 s in 2022.
+    assert_eq!((bound.least_ms, bound.most_ms), (38_000, 67_000));
 }

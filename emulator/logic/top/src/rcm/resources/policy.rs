@@ -141,9 +141,9 @@ mod tests {
     fn the_counter_restarts_after_the_window() {
         let (settings, mut window) = (settings(Generation::V2022), Window::default());
         assert!(is_restart(on_failure(&settings, &mut window, at(0)), 1));
-        assert!(is_restart(on_failure(&settings, &mut window, at(901)), 1));
+        assert!(is_restart(on_failure(&settings, &mut window, at(601)), 1));
         assert_eq!(
-            on_failure(&settings, &mut window, at(1_801)),
+            on_failure(&settings, &mut window, at(1_201)),
             Verdict::FailOver
         );
     }

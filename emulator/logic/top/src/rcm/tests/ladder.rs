@@ -99,7 +99,8 @@ fn a_failed_provider_waits_for_its_dependents_to_be_down_before_it_restarts() {
 fn a_group_that_fails_everywhere_stops_at_nodes_less_one_failovers() {
     let (mut world, group, app) = fixture(3);
     world.script(app, |script| script.is_alive = false);
-    world.run(seconds(1_800));
+    // Until shortly before RetryPeriodOnFailure starts it again.
+    world.run(seconds(800));
     let failovers: Vec<_> = world
         .moves(group)
         .into_iter()
@@ -123,10 +124,10 @@ fn after_the_retry_period_one_more_online_is_tried_and_only_one() {
         .expect("failed");
     let tries = world.reached(app, ResourceState::OnlinePending).len();
     world.script(app, |script| script.online = Work::Fails);
-    world.run(seconds(3_700));
+    world.run(seconds(700));
     let pending = world.reached(app, ResourceState::OnlinePending);
     assert_eq!(pending.len(), tries + 1);
-    assert_eq!(pending[tries].since(failed), seconds(3_600));
+    assert_eq!(pending[tries].since(failed), seconds(600));
     world.run(seconds(8_000));
     assert_eq!(
         world.reached(app, ResourceState::OnlinePending).len(),
@@ -143,7 +144,7 @@ fn each_resource_that_was_given_up_is_retried_at_its_own_time() {
     let mut world = World::formed(1, build);
     world.script(first, |script| script.online = Work::Fails);
     fail(&mut world, first);
-    world.run(seconds(600));
+    world.run(seconds(300));
     let given_up = *world
         .reached(first, ResourceState::Failed)
         .last()
@@ -151,10 +152,10 @@ fn each_resource_that_was_given_up_is_retried_at_its_own_time() {
     let tries = world.reached(first, ResourceState::OnlinePending).len();
     world.script(second, |script| script.online = Work::Fails);
     fail(&mut world, second);
-    world.run(seconds(3_600));
+    world.run(seconds(600));
     let pending = world.reached(first, ResourceState::OnlinePending);
     assert_eq!(pending.len(), tries + 1);
-    assert_eq!(pending[tries].since(given_up), seconds(3_600));
+    assert_eq!(pending[tries].since(given_up), seconds(600));
 }
 
 #[test]
