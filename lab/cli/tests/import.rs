@@ -194,6 +194,31 @@ SameSubnetThreshold    : 20
 ";
 
 #[test]
+fn restart_periods_of_a_core_resource_are_set_in_an_order_that_the_cluster_accepts() {
+    for (period, retry) in [(7_200_000, 9_000_000), (60_000, 120_000)] {
+        let listing = format!(
+            "PS> Get-ClusterNode\n\nName State\n---- -----\nn1   Up\nn2   Up\nn3   Up\n
+PS> Get-ClusterGroup\n
+Name          OwnerNode State\n----          --------- -----\nCluster Group n1        Online\n
+PS> Get-ClusterNetwork\n\nName State Role\n---- ----- ----\nlan  Up    ClusterAndClient\n
+PS> Get-ClusterResource | Format-List *\n
+Name                 : Cluster Name
+OwnerGroup           : Cluster Group
+ResourceType         : Network Name
+RestartPeriod        : {period}
+RetryPeriodOnFailure : {retry}
+"
+        );
+        let output = import(&listing, &[]);
+        let (lab, printed) = (text(&output.stdout), text(&output.stderr));
+        assert_eq!(output.status.code(), Some(0), "{printed}");
+        assert!(lab.contains("property: RestartPeriod"), "{lab}");
+        let played = with_input("run", &lab, &["/dev/stdin"]);
+        assert_eq!(played.status.code(), Some(0), "{}", text(&played.stdout));
+    }
+}
+
+#[test]
 fn votes_policies_addresses_and_owners_are_those_of_the_listings() {
     let output = import(LISTS, &[]);
     let printed = text(&output.stderr);

@@ -148,6 +148,7 @@ impl Setter {
                 .property(name, generation)
                 .is_none_or(|it| default_of(it, generation) == *value)
         };
+        let mut without_key = Vec::new();
         for (name, value) in properties
             .iter()
             .filter(|(name, it)| !is_usual(name, it) && !FOLLOWING.contains(&name.as_str()))
@@ -155,8 +156,16 @@ impl Setter {
             let mut keys = keys.iter().filter(|it| it.0 == name);
             match keys.find_map(|(_, path, unit)| Some((path, unit.write(value)?))) {
                 Some((path, written)) => into.put(path, written),
-                None => self.set(target, name, value),
+                None => without_key.push((name, value)),
             }
+        }
+        // After each step RetryPeriodOnFailure has to be at least RestartPeriod.
+        let period = object.property("RestartPeriod", generation);
+        let period = period.and_then(|it| default_of(it, generation).number());
+        without_key
+            .sort_by_key(|(name, it)| *name != "RetryPeriodOnFailure" || it.number() < period);
+        for (name, value) in without_key {
+            self.set(target, name, value);
         }
     }
 
