@@ -267,6 +267,21 @@ fn what_broke_once_works_again_after_a_restart_and_what_is_broken_does_not() {
 }
 
 #[test]
+fn an_offline_that_is_refused_leaves_the_resource_running() {
+    let mut bench = Bench::new();
+    let scope = Scope {
+        node: None,
+        entry: Some(EntryName::Offline),
+    };
+    bench
+        .scripts
+        .add(FaultId(1), APP, Behaviour::Refusing(5), scope);
+    bench.online(1, APP, program());
+    assert_eq!(bench.call(1, APP, EntryPoint::Offline), [failure(5)]);
+    assert_eq!(bench.alive(1, APP), (true, true));
+}
+
+#[test]
 fn a_lying_resource_says_yes_to_looks_alive_only() {
     let mut bench = Bench::new();
     bench.online(1, APP, program());

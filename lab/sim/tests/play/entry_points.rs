@@ -78,11 +78,11 @@ fn an_online_that_is_slow_on_one_node_delays_the_failover_to_it() {
 }
 
 #[test]
-fn an_offline_that_fails_is_a_failure_of_the_resource() {
+fn an_offline_that_hangs_on_the_owner_leaves_the_resource_pending() {
     let steps = "
   - { do: offline, resource: app/p }
   - expect: { resource: app/p, is: offline, within: 10s }";
-    let on = |node| format!("do: fail, entry: offline, on: {node}");
+    let on = |node| format!("do: hang, entry: offline, on: {node}");
     tells_apart(&on("n2"), &on("n1"), steps);
 }
 
