@@ -111,6 +111,7 @@ fn count_of(entry: &Entry) -> Option<(NodeId, Option<Count>)> {
             WorldEvent::ServiceStarted(node)
             | WorldEvent::ServiceEnded(node, _)
             | WorldEvent::ServiceKilled(node)
+            | WorldEvent::BugCheck(node, _)
             | WorldEvent::PowerOff(node),
         ) => (node, None),
         _ => return None,

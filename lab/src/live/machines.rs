@@ -106,7 +106,9 @@ impl Live {
     /// What the checkers of the history have to know of something that happened to a machine.
     pub(super) fn in_history(&self, event: &WorldEvent) -> Option<Event> {
         Some(match *event {
-            WorldEvent::PowerOff(node) | WorldEvent::ServiceKilled(node) => Event::Ended(node),
+            WorldEvent::PowerOff(node)
+            | WorldEvent::BugCheck(node, _)
+            | WorldEvent::ServiceKilled(node) => Event::Ended(node),
             WorldEvent::Frozen(node) => {
                 let hung = self.machine(node)?.hung;
                 Event::Paused { node, hung }

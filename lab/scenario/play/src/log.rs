@@ -9,6 +9,8 @@ use top::api::AdminCommand;
 pub enum WorldEvent {
     /// A machine went off.
     PowerOff(NodeId),
+    /// A machine stopped with this bug check code.
+    BugCheck(NodeId, u32),
     /// A machine has power again and boots.
     PowerOn(NodeId),
     /// A cluster service began an incarnation.

@@ -64,6 +64,10 @@ pub(crate) fn control(lab: &mut dyn Backend, node: NodeId, command: MachineComma
 
 /// The machine loses its power.
 pub fn power_off(lab: &mut dyn Backend, node: NodeId) {
+    go_off(lab, node, WorldEvent::PowerOff(node));
+}
+
+fn go_off(lab: &mut dyn Backend, node: NodeId, how: WorldEvent) {
     let Some(machine) = machine_if(lab, node, |machine| machine.powered) else {
         return;
     };
@@ -75,7 +79,7 @@ pub fn power_off(lab: &mut dyn Backend, node: NodeId) {
     machine.start_after_stop = false;
     machine.next_start_request();
     control(lab, node, MachineCommand::PowerOff);
-    lab.record(WorldEvent::PowerOff(node));
+    lab.record(how);
     if was_running {
         let why = Ended::Power;
         lab.check(&Change::Ended { node, why });
@@ -105,10 +109,14 @@ pub fn power_on(lab: &mut dyn Backend, node: NodeId) {
 
 /// The machine stops at once and boots again, unless it was being shut down.
 pub fn crash(lab: &mut dyn Backend, node: NodeId) {
+    restart_at_once(lab, node, WorldEvent::PowerOff(node));
+}
+
+fn restart_at_once(lab: &mut dyn Backend, node: NodeId, how: WorldEvent) {
     if let Some(machine) = machine_if(lab, node, |machine| machine.powered) {
         machine.reboots = false;
         let boots = !machine.stays_off;
-        power_off(lab, node);
+        go_off(lab, node, how);
         if boots {
             power_on(lab, node);
         }
@@ -212,6 +220,9 @@ fn hang_policy(lab: &dyn Backend, node: NodeId) -> HangPolicy {
     HangPolicy::read(hive.unwrap_or(&Hive::default()), lab.plan.generation)
 }
 
+/// The bug check with which the cluster's watchdog stops a machine (reference section 1.5).
+const USER_MODE_HEALTH_MONITOR: u32 = 0x9E;
+
 /// HangRecoveryAction: the machine stops and boots again, or the process is killed.
 fn recover_from_hang(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> {
     let (recovery, now) = (hang_policy(lab, node).recovery, lab.now());
@@ -224,7 +235,11 @@ fn recover_from_hang(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> 
         .log_notice(now, node, Notice::OfService { event });
     match recovery {
         HangRecovery::Nothing | HangRecovery::Log => {}
-        HangRecovery::StopMachine => crash(lab, node),
+        HangRecovery::StopMachine => restart_at_once(
+            lab,
+            node,
+            WorldEvent::BugCheck(node, USER_MODE_HEALTH_MONITOR),
+        ),
         HangRecovery::KillService => {
             thaw(lab, node)?;
             kill_service(lab, node);

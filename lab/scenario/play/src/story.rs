@@ -20,7 +20,7 @@ use surroundings::{Fault, MachineFault};
 
 use crate::faults::keeps_off;
 use crate::log::{Entry, What, WorldEvent};
-use crate::words::{command_text, fault_text, stations_text};
+use crate::words::{command_text, fault_text, stations_text, world_text};
 
 /// The same thing said again within this time is no news.
 const ECHO: Duration = Duration::from_secs(5);
@@ -106,6 +106,10 @@ impl Story {
             WorldEvent::PowerOff(node) => {
                 let fault = self.machine_faults.get(node).copied();
                 (Topic::Fault, goes_off(&name(node), fault))
+            }
+            WorldEvent::BugCheck(..) => {
+                let say = format!("{} and restarts.", world_text(event, &plan.names));
+                (Topic::Fault, plainly(say))
             }
             WorldEvent::PowerOn(node) => {
                 let was_off = self.machine_faults.remove(node).is_some_and(keeps_off);

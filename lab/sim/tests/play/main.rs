@@ -13,4 +13,5 @@ mod state_dump;
 mod steps;
 mod types;
 mod verdicts;
+mod watchdog;
 mod weights;

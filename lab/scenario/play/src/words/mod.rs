@@ -37,6 +37,9 @@ pub fn event(entry: &Entry, names: &Names) -> Event {
 pub fn world_text(event: &WorldEvent, names: &Names) -> String {
     match event {
         WorldEvent::PowerOff(node) => format!("{} loses power", names.of_node(*node)),
+        WorldEvent::BugCheck(node, code) => {
+            format!("{} stops with bug check {code:#X}", names.of_node(*node))
+        }
         WorldEvent::PowerOn(node) => format!("{} has power and boots", names.of_node(*node)),
         WorldEvent::ServiceStarted(node) => {
             format!("cluster service of {} is started", names.of_node(*node))

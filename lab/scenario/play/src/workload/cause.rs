@@ -100,12 +100,13 @@ fn relevance(fault: &Fault, (role, owner): (GroupId, NodeId), plan: &Plan) -> Op
 fn has_stopped(entries: &[Entry], owner: NodeId) -> bool {
     entries.iter().any(|entry| {
         matches!(
-            entry.what,
-            What::World(
-                WorldEvent::PowerOff(node)
-                    | WorldEvent::ServiceKilled(node)
-                    | WorldEvent::ServiceEnded(node, _)
-            ) if node == owner
-        )
+                    entry.what,
+                    What::World(
+                        WorldEvent::PowerOff(node)
+        | WorldEvent::BugCheck(node, _)
+                            | WorldEvent::ServiceKilled(node)
+                            | WorldEvent::ServiceEnded(node, _)
+                    ) if node == owner
+                )
     })
 }
