@@ -17,12 +17,6 @@ pub fn file_time(at: WallTime) -> u64 {
     EPOCH_1601.saturating_add(at.0.saturating_mul(10_000))
 }
 
-/// The moment of a file time; 1970 for everything before.
-#[must_use]
-pub fn from_file_time(steps: u64) -> WallTime {
-    WallTime(steps.saturating_sub(EPOCH_1601) / 10_000)
-}
-
 /// Generalized time as the directory writes it, `20261123000000.0Z`.
 #[must_use]
 pub fn generalized(at: WallTime) -> String {

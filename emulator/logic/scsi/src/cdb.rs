@@ -40,18 +40,6 @@ impl std::fmt::Debug for Cdb {
     }
 }
 
-/// The length of a command by its operation code's group (SPC-4 4.2.5.1); `None` where the group
-/// is variable, vendor specific or reserved.
-pub fn length_of(opcode: u8) -> Option<usize> {
-    match opcode >> 5 {
-        0 => Some(6),
-        1 | 2 => Some(10),
-        4 => Some(16),
-        5 => Some(12),
-        _ => None,
-    }
-}
-
 /// Operation codes by their names in the standards.
 pub mod opcode {
     macro_rules! codes {

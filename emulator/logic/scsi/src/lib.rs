@@ -9,7 +9,6 @@ mod bytes;
 pub mod cdb;
 mod command;
 mod identity;
-pub mod inquiry;
 pub mod iscsi;
 mod outcome;
 pub mod pr;

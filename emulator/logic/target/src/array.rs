@@ -174,11 +174,6 @@ impl Array {
         self.target.restart();
     }
 
-    /// Whether the power is on.
-    pub fn is_powered(&self) -> bool {
-        self.powered
-    }
-
     /// Breaks something.
     pub fn fault(&mut self, fault: Fault) {
         self.target.fault(fault);

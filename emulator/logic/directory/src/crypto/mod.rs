@@ -73,15 +73,6 @@ impl EncryptionType {
             Self::Rc4 => -138,
         }
     }
-
-    /// Length of its checksum in bytes.
-    #[must_use]
-    pub fn checksum_bytes(self) -> usize {
-        match self {
-            Self::Rc4 => 16,
-            Self::Aes128 | Self::Aes256 => 12,
-        }
-    }
 }
 
 /// What a key is used for: RFC 4120 section 7.5.1 and RFC 4121 section 2.
@@ -109,8 +100,6 @@ impl Usage {
     pub const AP_REPLY: Self = Self(12);
     /// Encrypted part of a private message.
     pub const PRIVATE: Self = Self(13);
-    /// Signatures inside a privilege attribute certificate.
-    pub const PAC_SIGNATURE: Self = Self(17);
     /// Tokens sealed by the acceptor of a context.
     pub const ACCEPTOR_SEAL: Self = Self(22);
     /// Tokens signed by the acceptor of a context.

@@ -22,8 +22,6 @@ pub mod control {
     pub const NO_EXPIRY: u32 = 0x1_0000;
     /// Tickets are given without pre-authentication.
     pub const NO_PREAUTHENTICATION: u32 = 0x40_0000;
-    /// Set by the directory when the password has expired.
-    pub const PASSWORD_EXPIRED: u32 = 0x80_0000;
 }
 
 /// An object: what identifies it, its attributes, and what is never shown.
