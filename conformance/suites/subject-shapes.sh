@@ -4,6 +4,7 @@
 #
 #   conformance/suites/subject-shapes.sh [PROGRAM]                  two shapes, and the defects
 #   conformance/suites/subject-shapes.sh PROGRAM defects            only those
+#   conformance/suites/subject-shapes.sh PROGRAM safe/1             the safe profile, on 1 or 2 nodes
 #   conformance/suites/subject-shapes.sh PROGRAM 4/cloud/2019 ...   nodes/witness/release
 #
 # SPEED is how fast the lab's clocks run; cases that judge times always run at 1. REPORTS is a
@@ -16,7 +17,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=conformance/suites/subjects/stand-in.sh
 . "$here/subjects/stand-in.sh"
 [ $# = 0 ] || shift
-[ $# != 0 ] || set -- defects 2/disk/2016 4/share/2022
+[ $# != 0 ] || set -- safe/1 safe/2 defects 2/disk/2016 4/share/2022
 timed='failover-timing looks-alive is-alive'
 
 # bring_up NODES WITNESS SPEED
@@ -77,10 +78,22 @@ defects() {
         says 1 'have quorum without the others' conformance run quorum/the-spare-votes
 }
 
+# safe NODES WITNESS: the first run of a new user, in real time.
+safe() {
+    bring_up "$1" "$2" 1
+    may 'read, own-groups'
+    check "the safe profile passes on $1 nodes" \
+        says 0 'Health checks' conformance run --profile safe --format summary
+    cat "$folder/said"
+    check "and leaves nothing" is_clean
+}
+
 for what; do
     echo "$what"
     case $what in
     defects) defects ;;
+    safe/1) safe 1 none ;;
+    safe/2) safe 2 share ;;
     *) IFS=/ read -r nodes kind release <<END && passes "$nodes" "$kind" "$release" ;;
 $what
 END
