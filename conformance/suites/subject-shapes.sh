@@ -4,7 +4,7 @@
 #
 #   conformance/suites/subject-shapes.sh [PROGRAM]                  two shapes, and the defects
 #   conformance/suites/subject-shapes.sh PROGRAM defects            only those
-#   conformance/suites/subject-shapes.sh PROGRAM safe/1             the safe profile, on 1 or 2 nodes
+#   conformance/suites/subject-shapes.sh PROGRAM safe/1             the safe profile; also safe/2
 #   conformance/suites/subject-shapes.sh PROGRAM 4/cloud/2019 ...   nodes/witness/release
 #
 # SPEED is how fast the lab's clocks run; cases that judge times always run at 1. REPORTS is a
