@@ -107,10 +107,7 @@ impl Story {
                 let fault = self.machine_faults.get(node).copied();
                 (Topic::Fault, goes_off(&name(node), fault))
             }
-            WorldEvent::BugCheck(..) => {
-                let say = format!("{} and restarts.", world_text(event, &plan.names));
-                (Topic::Fault, plainly(say))
-            }
+            WorldEvent::BugCheck(..) => (Topic::Fault, restarts(event, plan)),
             WorldEvent::PowerOn(node) => {
                 let was_off = self.machine_faults.remove(node).is_some_and(keeps_off);
                 let say = format!("{} has power again and boots.", name(node));
@@ -421,6 +418,10 @@ fn is_told(fault: MachineFault) -> bool {
             | MachineFault::StopService
             | MachineFault::KillService
     )
+}
+
+fn restarts(how: &WorldEvent, plan: &Plan) -> Option<Wording> {
+    plainly(format!("{} and restarts.", world_text(how, &plan.names)))
 }
 
 fn goes_off(node: &str, fault: Option<MachineFault>) -> Option<Wording> {
