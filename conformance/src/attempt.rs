@@ -187,7 +187,11 @@ fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result
     let failed = matches!(ended, Err(Stop::Failed(_)));
     let caveat = subject.caveat().filter(|_| failed).map(Refusal::Broken);
     let finished = subject.finish().and(caveat.map_or(Ok(()), Err));
-    let ended = concluded(ended, finished, asserted);
+    let ended = concluded(ended, finished, asserted).and_then(|()| {
+        subject
+            .damage()
+            .map_or(Ok(()), |why| Err(Stop::Inconclusive(why)))
+    });
     let mut violations = subject.violations();
     violations.retain(|it| !intended.contains(it));
     let unchecked = subject.unchecked().into_iter().map(str::to_owned);

@@ -303,14 +303,17 @@ impl Subject for Real {
             stood.and(self.faults.after_rollback(&mut guarded.cluster))
         };
         let doubt = self.doubt.take().map_or(Ok(()), Err);
-        doubt.and(rolled_back).map_err(broken)?;
+        doubt.and(rolled_back).map_err(broken)
+    }
+
+    fn damage(&mut self) -> Option<String> {
         if !self.has_disturbed {
-            return Ok(());
+            return None;
         }
         // Nothing of the case is in force any more, so nothing of it is watched.
         *self = Self::new(Arc::clone(&self.shared), Arc::clone(&self.script.survey));
-        self.await_witness(WITNESS_MAX)
-            .map_err(|why| broken(format!("after the rollback {why}")))
+        let why = self.await_witness(WITNESS_MAX).err()?;
+        Some(format!("after the rollback {why}"))
     }
 
     fn caveat(&self) -> Option<String> {

@@ -55,6 +55,12 @@ pub trait Subject {
         Ok(())
     }
 
+    /// What has not recovered after [`Subject::finish`], such as the witness. It makes a passed
+    /// case inconclusive, and leaves a failed one failed.
+    fn damage(&mut self) -> Option<String> {
+        None
+    }
+
     /// Why a failure of the case would say nothing about the cluster, such as a node that was
     /// still booting. It makes a failed case inconclusive, and leaves a passed one passed.
     fn caveat(&self) -> Option<String> {
