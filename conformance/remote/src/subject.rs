@@ -296,14 +296,12 @@ impl Subject for Real {
     }
 
     fn finish(&mut self) -> Result<(), Refusal> {
-        let rolled_back = {
-            let guarded = &mut *lock(&self.shared);
-            let stood = self.faults.before_rollback(&mut guarded.cluster);
-            guarded.take_back().map_err(broken)?;
-            stood.and(self.faults.after_rollback(&mut guarded.cluster))
-        };
+        let guarded = &mut *lock(&self.shared);
+        let stood = self.faults.before_rollback(&mut guarded.cluster);
+        guarded.take_back().map_err(broken)?;
+        let booted = self.faults.after_rollback(&mut guarded.cluster);
         let doubt = self.doubt.take().map_or(Ok(()), Err);
-        doubt.and(rolled_back).map_err(broken)
+        doubt.and(stood).and(booted).map_err(broken)
     }
 
     fn damage(&mut self) -> Option<String> {

@@ -179,6 +179,10 @@ impl Instance {
             let result = EntryResult::Failure { code };
             return self.shared.returned(call, self.resource, result);
         }
+        if script.crashing && entry.name() == EntryName::Online {
+            // What a fault of a resource DLL does to its host.
+            std::process::abort();
+        }
         if let EntryPoint::Open(spec) | EntryPoint::Online(spec) = &entry {
             self.spec = spec.clone();
         }
@@ -232,14 +236,6 @@ impl Instance {
     fn online(&mut self) -> EntryResult {
         self.terminate();
         self.broken = false;
-        if self
-            .shared
-            .script(self.resource, EntryName::Online)
-            .crashing
-        {
-            // What a fault of a resource DLL does to its host.
-            std::process::abort();
-        }
         self.online = true;
         if let Err(code) = self.start() {
             self.terminate();

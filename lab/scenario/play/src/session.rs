@@ -230,13 +230,11 @@ impl Session {
         looks_alive: bool,
         is_alive: bool,
     ) -> Result<(), Unable> {
-        self.set_behaviour(
-            resource,
-            Behaviour::Answers {
-                looks_alive,
-                is_alive,
-            },
-        )
+        let answers = Behaviour::Answers {
+            looks_alive,
+            is_alive,
+        };
+        self.set_behaviour(resource, answers, Scope::ALL)
     }
 
     /// From now on every entry point of a resource takes so much longer, wherever it runs.
@@ -244,7 +242,7 @@ impl Session {
     /// # Errors
     /// The backend has no way to do it.
     pub fn set_slow(&mut self, resource: ResourceId, by: Duration) -> Result<(), Unable> {
-        self.set_behaviour(resource, Behaviour::Slow(by))
+        self.set_behaviour(resource, Behaviour::Slow(by), Scope::ALL)
     }
 
     /// From now on a resource does not come online: its Online fails with this error.
@@ -252,7 +250,11 @@ impl Session {
     /// # Errors
     /// The backend has no way to do it.
     pub fn set_refusing(&mut self, resource: ResourceId, code: u32) -> Result<(), Unable> {
-        self.set_behaviour(resource, Behaviour::Refusing(code))
+        let online = Scope {
+            node: None,
+            entry: Some(base::EntryName::Online),
+        };
+        self.set_behaviour(resource, Behaviour::Refusing(code), online)
     }
 
     /// What one health check of a resource looks at is gone where it runs, until it is started
@@ -266,12 +268,17 @@ impl Session {
     }
 
     /// In place of what it was told before.
-    fn set_behaviour(&mut self, resource: ResourceId, behaviour: Behaviour) -> Result<(), Unable> {
+    fn set_behaviour(
+        &mut self,
+        resource: ResourceId,
+        behaviour: Behaviour,
+        scope: Scope,
+    ) -> Result<(), Unable> {
         if let Some(before) = self.health.remove(&resource) {
             faults::heal(&mut self.world, before);
         }
         let id = faults::next_id(&mut self.world);
-        let fault = Fault::Resource(resource, behaviour, Scope::ALL);
+        let fault = Fault::Resource(resource, behaviour, scope);
         faults::inject(&mut self.world, id, fault)?;
         self.health.insert(resource, id);
         Ok(())

@@ -14,7 +14,7 @@ pub enum Behaviour {
     Slow(Duration),
     /// No call returns until the script is gone.
     Hung,
-    /// Online fails with this error, or Offline if the scope names it.
+    /// Calls fail with this error.
     Refusing(u32),
     /// The process that runs it ends when it comes online.
     Crashing,
@@ -110,12 +110,7 @@ impl Scripts {
             match behaviour {
                 Behaviour::Slow(by) => script.slow += by,
                 Behaviour::Hung => script.hung = true,
-                Behaviour::Refusing(code)
-                    if scope.entry.is_some() || entry == EntryName::Online =>
-                {
-                    script.refusal.get_or_insert(code);
-                }
-                Behaviour::Refusing(_) => {}
+                Behaviour::Refusing(code) => script.refusal = script.refusal.or(Some(code)),
                 Behaviour::Crashing => script.crashing = true,
                 Behaviour::Flapping => script.flapping = true,
                 Behaviour::Answers {

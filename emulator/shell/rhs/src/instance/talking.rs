@@ -25,17 +25,7 @@ impl Instance {
                     );
                 }
             }
-            EntryPoint::Online(_) => {
-                self.broken = false;
-                if self
-                    .shared
-                    .script(self.resource, EntryName::Online)
-                    .crashing
-                {
-                    // What a fault of a resource DLL does to its host.
-                    std::process::abort();
-                }
-            }
+            EntryPoint::Online(_) => self.broken = false,
             _ => {}
         }
         let begins = matches!(entry, EntryPoint::Open(_) | EntryPoint::Online(_));

@@ -58,7 +58,7 @@ pub fn fault_text(fault: &Fault, names: &Names) -> String {
             let node = scope.node.map(|it| format!(" on {}", names.of_node(it)));
             let does = match behaviour {
                 Behaviour::Hung => "hangs".to_owned(),
-                Behaviour::Refusing(_) | &Behaviour::BROKEN => "fails".to_owned(),
+                &Behaviour::BROKEN => "fails".to_owned(),
                 other => behaviour_text(*other),
             };
             let (entry, node) = (entry.unwrap_or_default(), node.unwrap_or_default());
@@ -224,7 +224,7 @@ fn behaviour_text(behaviour: Behaviour) -> String {
     match behaviour {
         Behaviour::Slow(by) => format!("is slow by {} ms", by.as_millis()),
         Behaviour::Hung => "hangs wherever it runs".to_owned(),
-        Behaviour::Refusing(code) => format!("does not come online, error {code}"),
+        Behaviour::Refusing(_) => "fails".to_owned(),
         Behaviour::Crashing => "ends its host whenever it comes online".to_owned(),
         Behaviour::Flapping => "answers its checks with yes and no by turns".to_owned(),
         Behaviour::BROKEN => "is broken wherever it runs".to_owned(),
