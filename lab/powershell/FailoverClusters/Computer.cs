@@ -74,8 +74,9 @@ sealed class Computer(Lab lab, NodeStatus node, string server = null)
     {
         if (running == RunsService) { return; }
         Lab.Run(running ? Operation.StartNodes([Name]) : Operation.StopNodes([Name]));
+        // A service leaves the cluster some time before its process ends.
         Until(() => Lab.Status().Nodes.Any(it => it.Name == Name
-            && (running ? it.Machine == MachineState.Running : !it.Quorate)), 30);
+            && (it.Machine == MachineState.Running) == running), 30);
     }
 
     /// Stops the cluster service gracefully and cuts the power; with `restart` for one second.
