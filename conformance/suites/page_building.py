@@ -119,6 +119,8 @@ def a_listing_is_audited(suite, address):
     check(page.count(".card.off") == 1, "the finding's failure is not shown")
     drop(page, saved_by_powershell(suite, "fixtures/listings/real-names.txt"))
     page.sees("#audit", "✓ passed")
+    page.sees("#audit > p.small", "The pass rests on the usual value")
+    check(page.count("#audit h3") == 0, "a sound cluster has a finding")
     return page
 
 

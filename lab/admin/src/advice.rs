@@ -113,7 +113,8 @@ const CHECKS: [Check; 23] = [
     (
         "few-failovers",
         false,
-        "SQL Server roles may fail over fewer than 6 times (FailoverThreshold)",
+        "SQL Server roles may fail over less often than by default (FailoverThreshold); 6 times \
+         are advised in Azure",
         HADR,
         few_failovers,
     ),
@@ -316,13 +317,7 @@ fn few_failovers(snapshot: &Snapshot) -> Found {
         let given = snapshot
             .group(name)
             .and_then(|it| number(&it.properties, "FailoverThreshold"));
-        given.is_some_and(|it| {
-            if it == u64::from(u32::MAX) {
-                by_default < 6
-            } else {
-                it < 6
-            }
-        })
+        given.is_some_and(|it| it < by_default)
     };
     let mut groups: Vec<&String> = sql_servers(snapshot)
         .map(|it| &it.group)

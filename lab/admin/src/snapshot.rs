@@ -99,6 +99,9 @@ api! {
         pub state: GuestState,
         /// How often it has booted.
         pub boots: u32,
+        /// `ARRAY/LUN` of the shared volume with its files.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub volume: Option<String>,
     }
 
     /// A site, rack, chassis or node in the tree of fault domains.
@@ -354,22 +357,55 @@ impl Snapshot {
         model.is_some_and(|it| it == "DiskOnly" || it.starts_with("No Majority"))
     }
 
-    /// The node or clustered name that serves the witness share, if it is one of this cluster.
+    /// The node, clustered name or virtual machine that serves the witness share, if it is one of
+    /// this cluster.
     #[must_use]
     pub fn witness_server(&self) -> Option<&str> {
         let path = self.witness()?.private.get("SharePath")?.to_string();
-        let server = path.trim_start_matches('\\').split(['\\', '.']).next()?;
-        let names = self
-            .resources
-            .iter()
-            .filter_map(|it| match it.private.get("Name")? {
-                crate::Value::Text(name) => Some(name),
-                _ => None,
-            });
-        let mut own = self.nodes.iter().map(|it| &it.name).chain(names);
-        own.find(|it| it.eq_ignore_ascii_case(server))
-            .map(String::as_str)
+        Some(self.own_server(server_of(&path)?)?.0)
     }
+
+    /// The node or role of this cluster that has a name or an address, and the node that it is on.
+    #[must_use]
+    pub fn own_server(&self, server: &str) -> Option<(&str, Option<&str>)> {
+        let is_address = server.parse::<std::net::Ipv4Addr>().is_ok();
+        let is_it = |name: &str| match is_address {
+            true => name == server,
+            false => host_name(name).eq_ignore_ascii_case(host_name(server)),
+        };
+        let adapters = self.interfaces.iter().filter(|it| is_it(&it.address));
+        let nodes = self.nodes.iter().map(|it| &it.name).filter(|it| is_it(it));
+        if let Some(node) = nodes.chain(adapters.map(|it| &it.node)).next() {
+            return Some((node, Some(node)));
+        }
+        // A network name is called after its computer, and so are most virtual machines.
+        let answers = |it: &&ResourceInfo| {
+            let listed = ["Name", "DnsName", "Address"].map(|name| it.private.get(name));
+            listed.iter().flatten().any(|it| is_it(&it.to_string()))
+                || (it.resource_type.ends_with("Network Name") && is_it(&it.name))
+                || (it.resource_type == "Virtual Machine"
+                    && (is_it(&it.group) || is_it(machine_name(&it.name))))
+        };
+        let group = self.group(&self.resources.iter().find(answers)?.group)?;
+        Some((&group.name, group.owner.as_deref()))
+    }
+}
+
+/// The virtual machine that Windows has named a resource after.
+#[must_use]
+pub fn machine_name(resource: &str) -> &str {
+    resource.trim_start_matches("Virtual Machine ")
+}
+
+/// The server in a UNC path.
+#[must_use]
+pub fn server_of(path: &str) -> Option<&str> {
+    let (server, _share) = path.strip_prefix(r"\\")?.split_once('\\')?;
+    Some(server)
+}
+
+fn host_name(name: &str) -> &str {
+    name.split('.').next().unwrap_or(name)
 }
 
 /// What a DependencyExpression asks for: of each list one at least.

@@ -5,28 +5,36 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use admin::Snapshot;
-use base::restype::Runner;
+use base::restype::{ResourceKind, Runner};
 use base::{GroupId, GroupState, ResourceId, ResourceState};
 use file::model::{GuestState, Lab, Seed};
+use import::Location;
 use play::Backend;
 use play::observation::Observer;
-use play::report::Verdict;
+use play::report::{Step, Verdict};
 use sim::{Options, Session, World};
 
 use crate::Error;
+use crate::remedy::{Effect, Remedy};
 use crate::subject::{Subject, extended};
+use crate::zones::{self, Zones};
 
 /// How long the members may take to describe the cluster.
 const ANSWER_MAX: Duration = Duration::from_secs(30);
 
 /// A virtual machine that waits longer than this for its lost node counts as down.
 const ISOLATION_MAX: Duration = Duration::from_secs(3_600);
+/// More than the virtual machines of any lab need.
+const AMPLE_MEMORY: u64 = 1 << 60;
 
 /// A group that runs before any failure, and is expected to run after it.
 #[derive(Clone, Debug)]
 pub(crate) struct Role {
     pub(crate) name: String,
     pub(crate) state: GroupState,
+    pub(crate) owner: Option<String>,
+    /// The resource that it exists for; none if it has only disks, names and addresses.
+    pub(crate) main: Option<String>,
     /// Whether it has a disk, or is a virtual machine on a shared volume.
     pub(crate) has_storage: bool,
     /// Those of its resources that are online and are no addresses, of which any one will do.
@@ -70,10 +78,11 @@ pub(crate) struct Baseline {
     pub(crate) roles: BTreeMap<GroupId, Role>,
     /// The steps of its scenario that did not pass, and the invariants that did not hold.
     pub(crate) troubles: Vec<String>,
-    /// The node that takes the witness along when it fails.
-    pub(crate) witness_node: Option<String>,
-    /// Whether a fix has replaced the witness of the lab file.
-    pub(crate) has_new_witness: bool,
+    pub(crate) zones: Zones,
+    /// Where the witness share is.
+    pub(crate) witness: Location,
+    /// Where the arrays are.
+    pub(crate) array: Location,
     /// The longest that members take to notice a lost one.
     pub(crate) detection: Duration,
     /// The longest that a lost node keeps its virtual machines.
@@ -81,9 +90,15 @@ pub(crate) struct Baseline {
 }
 
 impl Baseline {
-    /// Forms the cluster of a subject, with other lab files laid over its own.
-    pub(crate) fn form(subject: &Subject, overlays: &[String]) -> Result<Self, Error> {
-        let lab = extended(&subject.text, overlays)?;
+    /// Forms the cluster of a subject, with these changes.
+    pub(crate) fn form(subject: &Subject, remedies: &[&Remedy]) -> Result<Self, Error> {
+        let overlays: Vec<String> = remedies.iter().map(|it| it.overlay.clone()).collect();
+        let mut lab = extended(&subject.text, &overlays)?;
+        if remedies.iter().any(|it| it.effect == Effect::AmpleMemory) {
+            lab.nodes
+                .iter_mut()
+                .for_each(|it| it.memory_bytes = Some(AMPLE_MEMORY));
+        }
         let seed = if let Some(Seed::Fixed(seed)) = lab.backend.seed {
             seed
         } else {
@@ -94,47 +109,27 @@ impl Baseline {
             by_bytes: false,
             ..Options::new(seed)
         };
-        let mut session = sim::open(lab.clone(), options).map_err(|why| Error(why.to_string()))?;
+        let mut session =
+            sim::open(lab.clone(), options).map_err(|why| Error::Lab(why.to_string()))?;
         let steps = play::prepare(&mut session);
-        let failed = steps
-            .iter()
-            .filter(|it| matches!(it.verdict, Verdict::Failed | Verdict::Inconclusive));
-        let failed = failed.map(|it| {
-            format!(
-                "`{:.60}`: {}",
-                it.text,
-                it.detail.as_deref().unwrap_or("it did not end")
-            )
-        });
-        let troubles = failed
-            .chain(
-                session
-                    .world()
-                    .checkers
-                    .violations()
-                    .iter()
-                    .map(|it| it.what.clone()),
-            )
-            .collect();
+        let troubles = troubles(&steps, session.world());
         // The lab file is read when the first fault is, and then need not be by each clone.
         let _read = session.parse_action("do: heal");
-        let (has_new_witness, snapshot) = (
-            overlays.iter().any(|it| it.contains("do: quorum")),
-            describe(session.clone()),
-        );
-        let plan = &session.world().plan;
+        let snapshot = describe(session.clone());
+        let (plan, model) = (&session.world().plan, subject.model());
         Ok(Self {
-            witness_node: subject
-                .model()
-                .and_then(|it| it.witness_node.clone())
-                .filter(|_| !has_new_witness),
+            zones: snapshot
+                .as_ref()
+                .map(|it| Zones::of(it, &lab))
+                .unwrap_or_default(),
+            witness: model.map_or_else(|| zones::witness_of(&lab), |it| it.witness.clone()),
+            array: model.map(|it| it.array.clone()).unwrap_or_default(),
             detection: plan.detection_max,
             isolation: snapshot
                 .as_ref()
                 .filter(|_| !plan.products.machines.is_empty())
                 .map(isolation)
                 .unwrap_or_default(),
-            has_new_witness,
             snapshot,
             roles: roles(&session),
             session: Mutex::new(session),
@@ -143,12 +138,80 @@ impl Baseline {
         })
     }
 
+    /// With the witness share and the array where the options put them.
+    pub(crate) fn located(
+        mut self,
+        subject: &Subject,
+        options: &crate::Options,
+    ) -> Result<Self, Error> {
+        let Some(snapshot) = &self.snapshot else {
+            return Ok(self);
+        };
+        let find = |name: &Option<String>| {
+            name.as_ref()
+                .map(|it| self.zones.find(it, subject, snapshot))
+                .transpose()
+        };
+        let (witness, array) = (find(&options.witness_at)?, find(&options.array_at)?);
+        if witness.is_some() && snapshot.witness().is_some_and(|it| it.disk.is_some()) {
+            return Err(Error::Usage(
+                "the witness is a disk; `--array-at` says where it is".to_owned(),
+            ));
+        }
+        self.witness = witness
+            .filter(|_| snapshot.witness().is_some())
+            .unwrap_or(self.witness);
+        self.array = array.unwrap_or(self.array);
+        Ok(self)
+    }
+
+    /// The arrays that are no pools.
+    pub(crate) fn arrays(&self) -> impl Iterator<Item = &String> {
+        self.lab
+            .storage
+            .iter()
+            .filter(|it| it.pool.is_none())
+            .map(|it| &it.name)
+    }
+
+    /// Whether this variant of a cluster has formed, and runs the roles of the `original`.
+    pub(crate) fn stands_for(&self, original: &Self) -> bool {
+        let runs_all = original.roles.keys().all(|it| self.roles.contains_key(it));
+        runs_all && self.troubles.is_empty() && self.snapshot.is_some()
+    }
+
     /// A copy to break.
     pub(crate) fn session(&self) -> Session {
         self.session
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .clone()
+    }
+}
+
+fn troubles(steps: &[Step], world: &World) -> Vec<String> {
+    let failed = steps
+        .iter()
+        .filter(|it| matches!(it.verdict, Verdict::Failed | Verdict::Inconclusive));
+    let failed = failed.map(|it| {
+        format!(
+            "`{:.60}`: {}",
+            it.text,
+            it.detail.as_deref().unwrap_or("it did not end")
+        )
+    });
+    failed
+        .chain(world.checkers.violations().iter().map(|it| it.what.clone()))
+        .collect()
+}
+
+/// How unlikely a role exists for a resource of this type; `None` if it does not.
+fn rank_as_main(kind: ResourceKind) -> Option<u8> {
+    match kind.runner() {
+        Runner::Disk | Runner::Network | Runner::Witness => None,
+        Runner::SqlServer { .. } | Runner::Machine { .. } => Some(0),
+        _ if kind == ResourceKind::Registered => Some(2),
+        _ => Some(1),
     }
 }
 
@@ -192,6 +255,14 @@ fn roles(session: &Session) -> BTreeMap<GroupId, Role> {
         let role = Role {
             name: settings.name.clone(),
             state,
+            owner: observer
+                .group(*id)
+                .owner()
+                .map(|it| session.world().plan.names.of_node(it)),
+            main: online()
+                .filter_map(|it| Some((rank_as_main(it.1.kind())?, &it.1.name)))
+                .min_by_key(|it| it.0)
+                .map(|it| it.1.clone()),
             has_storage: online().any(|(id, it)| {
                 it.kind().runner() == Runner::Disk
                     || machines.get(&id).is_some_and(|it| it.volume.is_some())

@@ -1,14 +1,14 @@
 //! The failures that can happen to a cluster, alone and in pairs.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 
-use admin::{FaultDomainKind, InterfaceState, NetworkState, ResourceState, Snapshot};
-use file::model::{Lab, NetworkRole};
+use admin::{InterfaceState, NetworkState, ResourceState, Snapshot};
 use serde::Serialize;
 
 use crate::baseline::Baseline;
+use crate::subject::Subject;
+use crate::zones::Zones;
 
 /// What fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -18,7 +18,7 @@ pub enum FailureKind {
     Node,
     /// The witness cannot be reached.
     Witness,
-    /// All nodes of a site lose power.
+    /// All nodes of a site or rack lose power.
     Site,
     /// A site is cut off from the others.
     Split,
@@ -30,13 +30,17 @@ pub enum FailureKind {
     Array,
     /// A node is drained.
     Drain,
+    /// The main resource of a role stops working on its node.
+    Resource,
+    /// All nodes lose power, and start again.
+    ColdStart,
     /// Two of the others.
     Pair,
 }
 
 impl FailureKind {
     /// All of them, with their words.
-    pub const ALL: [(Self, &'static str); 9] = [
+    pub const ALL: [(Self, &'static str); 11] = [
         (Self::Node, "node"),
         (Self::Witness, "witness"),
         (Self::Site, "site"),
@@ -45,8 +49,27 @@ impl FailureKind {
         (Self::Adapter, "adapter"),
         (Self::Array, "array"),
         (Self::Drain, "drain"),
+        (Self::Resource, "resource"),
+        (Self::ColdStart, "cold-start"),
         (Self::Pair, "pair"),
     ];
+
+    /// As the subject or object of a sentence.
+    pub(crate) fn phrase(self) -> &'static str {
+        match self {
+            Self::Node => "the loss of a node",
+            Self::Witness => "the loss of the witness",
+            Self::Site => "the loss of a site",
+            Self::Split => "a split between sites",
+            Self::Network => "the loss of a network",
+            Self::Adapter => "the loss of an adapter",
+            Self::Array => "the loss of an array",
+            Self::Drain => "a drain",
+            Self::Resource => "the failure of a resource",
+            Self::ColdStart => "a cold start",
+            Self::Pair => "a pair of failures",
+        }
+    }
 }
 
 impl fmt::Display for FailureKind {
@@ -77,8 +100,10 @@ pub(crate) struct Part {
     pub(crate) kind: FailureKind,
     /// The nodes that it is about.
     pub(crate) nodes: Vec<String>,
-    /// The network, site or array that it is about.
+    /// The network, site, array or role that it is about.
     pub(crate) object: String,
+    /// Whether the site is a rack.
+    is_rack: bool,
 }
 
 /// When the second part of a pair comes.
@@ -104,6 +129,7 @@ impl Part {
             kind,
             nodes,
             object,
+            is_rack: false,
         }
     }
 
@@ -117,17 +143,27 @@ impl Part {
         })
     }
 
-    fn words(&self, name: &dyn Fn(&str) -> String) -> String {
+    fn words(&self, subject: Option<&Subject>) -> String {
+        let name = |it: &str| subject.map_or(it, |subject| subject.name(it)).to_owned();
+        let listed = subject.and_then(Subject::listed);
         let (node, object) = (
             self.node().map(|it| name(it)).unwrap_or_default(),
             name(&self.object),
         );
+        let zone = if self.is_rack { "rack" } else { "site" };
         match self.kind {
+            FailureKind::Site => format!("{zone} {object} fails"),
+            FailureKind::Resource => format!("the main resource of {object} fails"),
+            FailureKind::ColdStart => "all nodes lose power and start again".to_owned(),
             FailureKind::Node => format!("node {node} fails"),
             FailureKind::Witness => "the witness fails".to_owned(),
-            FailureKind::Split => format!("site {object} is cut off"),
+            FailureKind::Split => format!("{zone} {object} is cut off"),
             FailureKind::Adapter => format!("the adapter of {node} on {object} fails"),
             FailureKind::Drain => format!("node {node} is drained"),
+            // Windows does not list the name of an array.
+            FailureKind::Array if listed.is_some_and(|it| it.lab.is_empty()) => {
+                "the array fails".to_owned()
+            }
             kind => format!("{kind} {object} fails"),
         }
     }
@@ -153,8 +189,8 @@ impl Failure {
         self.parts.iter().any(|it| kinds.contains(&it.kind))
     }
 
-    /// For people; `name` gives what they call an object.
-    pub(crate) fn words(&self, name: &dyn Fn(&str) -> String) -> String {
+    /// For people; with the names of the `subject`, or else those of the lab.
+    pub(crate) fn words(&self, subject: Option<&Subject>) -> String {
         let joint = match self.timing {
             Timing::InSequence => ", then ",
             Timing::Together if self.has(&[FailureKind::Drain]) => " while ",
@@ -162,7 +198,7 @@ impl Failure {
         };
         self.parts
             .iter()
-            .map(|it| it.words(name))
+            .map(|it| it.words(subject))
             .collect::<Vec<_>>()
             .join(joint)
     }
@@ -170,15 +206,29 @@ impl Failure {
 
 /// Every failure of something that works now.
 pub(crate) fn all(baseline: &Baseline, with_pairs: bool) -> Vec<Failure> {
-    let parts = baseline
-        .snapshot
-        .as_ref()
-        .map(|it| parts(it, &baseline.lab))
-        .unwrap_or_default();
-    let singles = parts.iter().map(|it| Failure {
-        parts: vec![it.clone()],
-        timing: Timing::Together,
-    });
+    let Some(snapshot) = &baseline.snapshot else {
+        return Vec::new();
+    };
+    let members = snapshot.nodes.iter().filter(|it| it.state.is_member());
+    let members: Vec<String> = members.map(|it| it.name.clone()).collect();
+    let parts = parts(baseline, snapshot, &members);
+    // These say nothing new together with another failure.
+    let resources = baseline
+        .roles
+        .values()
+        .filter(|it| it.main.is_some() && members.len() > 1);
+    let resources =
+        resources.map(|it| Part::new(FailureKind::Resource, it.owner.as_slice(), &it.name));
+    let cold_start = Part::new(FailureKind::ColdStart, &members, "");
+    let singles = parts
+        .iter()
+        .cloned()
+        .chain(resources)
+        .chain([cold_start])
+        .map(|it| Failure {
+            parts: vec![it],
+            timing: Timing::Together,
+        });
     singles
         .chain(pairs(if with_pairs { &parts } else { &[] }))
         .collect()
@@ -206,20 +256,14 @@ fn pairs(parts: &[Part]) -> Vec<Failure> {
     pairs
 }
 
-fn parts(snapshot: &Snapshot, lab: &Lab) -> Vec<Part> {
-    let members: Vec<String> = snapshot
-        .nodes
-        .iter()
-        .filter(|it| it.state.is_member())
-        .map(|it| it.name.clone())
-        .collect();
+fn parts(baseline: &Baseline, snapshot: &Snapshot, members: &[String]) -> Vec<Part> {
     let each = |kind| members.chunks(1).map(move |it| Part::new(kind, it, ""));
     let mut parts: Vec<Part> = each(FailureKind::Node).collect();
     let witness = snapshot
         .witness()
         .filter(|it| it.state == ResourceState::Online);
     parts.extend(witness.map(|_| Part::new(FailureKind::Witness, &[], "")));
-    parts.extend(of_sites(&sites(snapshot, lab, &members)));
+    parts.extend(of_zones(&baseline.zones));
     let networks = snapshot
         .networks
         .iter()
@@ -240,83 +284,29 @@ fn parts(snapshot: &Snapshot, lab: &Lab) -> Vec<Part> {
             &it.network,
         )
     }));
-    let arrays = lab.storage.iter().filter(|it| it.pool.is_none());
-    parts.extend(arrays.map(|it| Part::new(FailureKind::Array, &[], &it.name)));
+    parts.extend(
+        baseline
+            .arrays()
+            .map(|it| Part::new(FailureKind::Array, &[], it)),
+    );
     parts.extend(each(FailureKind::Drain).filter(|_| members.len() > 1));
     parts
 }
 
-fn of_sites(sites: &BTreeMap<String, Vec<String>>) -> Vec<Part> {
+fn of_zones(zones: &Zones) -> Vec<Part> {
+    let of = |kind| {
+        zones.members.iter().map(move |(name, nodes)| Part {
+            is_rack: zones.are_racks,
+            ..Part::new(kind, nodes, name)
+        })
+    };
     // Of two sites, cutting off one is cutting off the other.
-    let (losses, splits) = match sites.len() {
-        0 | 1 => (0, 0),
-        2 => (2, 1),
-        more => (more, more),
+    let splits = if zones.members.len() == 2 {
+        1
+    } else {
+        usize::MAX
     };
-    let of = |kind, count| {
-        sites
-            .iter()
-            .take(count)
-            .map(move |(name, nodes)| Part::new(kind, nodes, name))
-    };
-    of(FailureKind::Site, losses)
-        .chain(of(FailureKind::Split, splits))
+    of(FailureKind::Site)
+        .chain(of(FailureKind::Split).take(splits))
         .collect()
-}
-
-/// The members at each site. Without sites, nodes that have no network of clients in common are
-/// taken to be at different ones, which are named after those networks.
-fn sites(snapshot: &Snapshot, lab: &Lab, members: &[String]) -> BTreeMap<String, Vec<String>> {
-    let parent = |name: &str| {
-        snapshot
-            .fault_domains
-            .iter()
-            .find(|it| it.name == name)?
-            .parent
-            .clone()
-    };
-    let is_site = |name: &String| {
-        snapshot
-            .fault_domains
-            .iter()
-            .any(|it| it.name == *name && it.kind == FaultDomainKind::Site)
-    };
-    let declared = |node: &String| {
-        std::iter::successors(parent(node), |it| parent(it))
-            .take(3)
-            .find(is_site)
-    };
-    let clients: Vec<&String> = lab
-        .networks
-        .iter()
-        .filter(|it| it.role == NetworkRole::ClusterAndClient)
-        .map(|it| &it.name)
-        .collect();
-    let is_on = |node: &String, network: &String| {
-        snapshot
-            .interfaces
-            .iter()
-            .any(|it| it.node == *node && it.network == *network)
-    };
-    let is_common = clients
-        .iter()
-        .any(|network| members.iter().all(|it| is_on(it, network)));
-    let by_network = |node: &String| {
-        clients
-            .iter()
-            .find(|it| !is_common && is_on(node, it))
-            .map(|it| (*it).clone())
-    };
-    let mut sites = BTreeMap::<String, Vec<String>>::new();
-    for node in members {
-        let own = lab
-            .nodes
-            .iter()
-            .find(|it| it.name == *node)
-            .and_then(|it| it.site.clone());
-        if let Some(site) = declared(node).or(own).or_else(|| by_network(node)) {
-            sites.entry(site).or_default().push(node.clone());
-        }
-    }
-    sites
 }

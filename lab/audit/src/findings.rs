@@ -3,14 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use admin::Snapshot;
 use base::GroupId;
-use file::model::NetworkRole;
+use import::Location;
 
 use crate::baseline::Baseline;
+use crate::causes::Harm;
 use crate::failure::{Failure, FailureKind};
-use crate::remedy::{DISK_ONLY, Remedy, Search};
-use crate::report::Fix;
+use crate::remedy::{Command, Effect, Remedy, Search};
 use crate::subject::Subject;
 use crate::trial::{self, Outcome};
 use crate::{Error, Progress, in_parallel};
@@ -19,7 +18,9 @@ use crate::{Error, Progress, in_parallel};
 #[derive(Clone, Debug)]
 pub(crate) struct Damage {
     pub(crate) cause: String,
-    pub(crate) fix: Option<Fix>,
+    pub(crate) fix: Vec<Command>,
+    /// Whether no design of the cluster would prevent it.
+    pub(crate) is_unavoidable: bool,
     pub(crate) roles: Vec<GroupId>,
 }
 
@@ -57,13 +58,28 @@ impl Diagnosis {
     pub(crate) fn of(
         cluster: (&Subject, &Baseline),
         (failures, outcomes): (&[&Failure], &[Outcome]),
+        fail_on: &[FailureKind],
         progress: Progress<'_>,
     ) -> Result<Self, Error> {
         let mut diagnosis = Self {
             damages: vec![Vec::new(); failures.len()],
             open: outcomes.iter().map(Open::of).collect(),
         };
-        let remedies = diagnosis.remedies(cluster);
+        let harms = failures
+            .iter()
+            .zip(outcomes)
+            .map(|(failure, outcome)| Harm {
+                baseline: cluster.1,
+                failure,
+                outcome,
+            });
+        // For a failure that counts every remedy is tried, also using a network of Role None.
+        harms
+            .clone()
+            .enumerate()
+            .filter(|it| !fail_on.contains(&it.1.failure.kind()))
+            .for_each(|(at, it)| diagnosis.explain_unavoidable(at, &it));
+        let remedies = Search::of(cluster).map(|it| it.all()).unwrap_or_default();
         let pairs = remedies
             .iter()
             .enumerate()
@@ -71,26 +87,11 @@ impl Diagnosis {
         for remedies in remedies.iter().map(|it| vec![it]).chain(pairs) {
             diagnosis.try_remedies(cluster, &remedies, failures, progress)?;
         }
-        for (at, (failure, outcome)) in failures.iter().zip(outcomes).enumerate() {
-            diagnosis.explain_rest(cluster.1, at, (failure, outcome));
+        for (at, harm) in harms.enumerate() {
+            diagnosis.explain_unavoidable(at, &harm);
+            diagnosis.explain_rest(at, &harm);
         }
         Ok(diagnosis)
-    }
-
-    fn remedies(&self, (subject, baseline): (&Subject, &Baseline)) -> Vec<Remedy> {
-        let harmed = self
-            .open
-            .iter()
-            .flat_map(|it| &it.roles)
-            .map(|it| baseline.roles[it].name.as_str())
-            .collect();
-        let search = baseline.snapshot.as_ref().map(|snapshot| Search {
-            subject,
-            snapshot,
-            lab: &baseline.lab,
-            harmed,
-        });
-        search.map(|it| it.all()).unwrap_or_default()
     }
 
     fn try_remedies(
@@ -133,114 +134,76 @@ impl Diagnosis {
         if left.stops || outcome.violation.is_some() || (roles.is_empty() && !open.stops) {
             return;
         }
-        let all = |part: fn(&Remedy) -> &String, joint| {
-            remedies
-                .iter()
-                .map(|it| part(it).as_str())
-                .collect::<Vec<_>>()
-                .join(joint)
-        };
-        let fix = Some(Fix {
-            powershell: all(|it| &it.powershell, "\n"),
-        });
+        let causes: Vec<&str> = remedies.iter().map(|it| it.cause.as_str()).collect();
+        // Half of a fix is none.
+        let is_whole = remedies.iter().all(|it| !it.fix.is_empty());
         self.damages[at].push(Damage {
-            cause: all(|it| &it.cause, ", and "),
-            fix,
+            cause: causes.join(", and "),
+            fix: remedies
+                .iter()
+                .filter(|_| is_whole)
+                .flat_map(|it| it.fix.clone())
+                .collect(),
+            is_unavoidable: false,
             roles,
         });
         open.stops = false;
         open.roles.retain(|it| left.roles.contains(it));
     }
 
-    fn explain_rest(
-        &mut self,
-        baseline: &Baseline,
-        at: usize,
-        (failure, outcome): (&Failure, &Outcome),
-    ) {
-        let (open, damages) = (&self.open[at], &mut self.damages[at]);
-        let mut add = |cause: String, role: Option<GroupId>| {
-            let at = damages
-                .iter()
-                .position(|it| it.cause == cause)
-                .unwrap_or(damages.len());
-            damages.extend((at == damages.len()).then(|| Damage {
-                cause,
-                fix: None,
-                roles: Vec::new(),
-            }));
-            damages[at].roles.extend(role);
-        };
-        let stop = open.stops.then(|| why_it_stops(baseline, failure));
-        stop.iter()
-            .chain(&outcome.violation)
-            .for_each(|it| add(it.clone(), None));
-        for role in &open.roles {
-            add(
-                stop.clone()
-                    .unwrap_or_else(|| why_it_stays(baseline, (failure, outcome), *role)),
-                Some(*role),
-            );
+    fn explain_unavoidable(&mut self, at: usize, harm: &Harm<'_>) {
+        let (open, damages) = (&mut self.open[at], &mut self.damages[at]);
+        // What stops the cluster may have a fix, with which the roles are played again.
+        let stop = harm.unavoidable_stop().filter(|_| open.stops);
+        if open.stops && stop.is_none() {
+            return;
         }
+        stop.into_iter()
+            .for_each(|it| add(damages, (it, true), None));
+        open.stops = false;
+        open.roles.retain(|role| {
+            let cause = stop.or_else(|| harm.unavoidable(*role));
+            cause
+                .map(|it| add(damages, (it, true), Some(*role)))
+                .is_none()
+        });
+    }
+
+    fn explain_rest(&mut self, at: usize, harm: &Harm<'_>) {
+        let (open, damages) = (&self.open[at], &mut self.damages[at]);
+        let stop = open.stops.then(|| harm.why_it_stops());
+        for cause in stop.into_iter().chain(harm.outcome.violation.as_deref()) {
+            add(damages, (cause, false), None);
+        }
+        for role in &open.roles {
+            let cause = stop.unwrap_or_else(|| harm.why_it_stays(*role));
+            add(damages, (cause, false), Some(*role));
+        }
+    }
+}
+
+/// Adds harm that has no fix.
+fn add(damages: &mut Vec<Damage>, (cause, is_unavoidable): (&str, bool), role: Option<GroupId>) {
+    match damages.iter_mut().find(|it| it.cause == cause) {
+        Some(known) => known.roles.extend(role),
+        None => damages.push(Damage {
+            cause: cause.to_owned(),
+            fix: Vec::new(),
+            is_unavoidable,
+            roles: Vec::from_iter(role),
+        }),
     }
 }
 
 /// The cluster with remedies, if it takes them and all its roles still run.
 fn changed(subject: &Subject, baseline: &Baseline, remedies: &[&Remedy]) -> Option<Baseline> {
-    let overlays: Vec<String> = remedies.iter().map(|it| it.overlay.clone()).collect();
-    let changed = Baseline::form(subject, &overlays).ok()?;
-    let runs_all = baseline
-        .roles
-        .keys()
-        .all(|it| changed.roles.contains_key(it));
-    (runs_all && changed.troubles.is_empty() && changed.snapshot.is_some()).then_some(changed)
-}
-
-fn why_it_stops(baseline: &Baseline, failure: &Failure) -> String {
-    let networks = baseline
-        .lab
-        .networks
-        .iter()
-        .filter(|it| it.role != NetworkRole::None);
-    let is_disk_only = baseline
-        .snapshot
-        .as_ref()
-        .is_some_and(Snapshot::is_disk_only);
-    let text = match () {
-        () if is_disk_only && failure.has(&[FailureKind::Witness, FailureKind::Array]) => DISK_ONLY,
-        () if failure.has(&[FailureKind::Network]) && networks.count() == 1 => {
-            "there is only one network"
-        }
-        () if failure.has(&[FailureKind::Network, FailureKind::Adapter]) => {
-            "too few votes can reach each other"
-        }
-        () => "too few votes remain",
+    let mut changed = Baseline::form(subject, remedies)
+        .ok()
+        .filter(|it| it.stands_for(baseline))?;
+    changed.array = baseline.array.clone();
+    changed.witness = match remedies.iter().any(|it| it.effect == Effect::NewWitness) {
+        true => Location::Outside,
+        false => baseline.witness.clone(),
     };
-    text.to_owned()
-}
-
-fn why_it_stays(
-    baseline: &Baseline,
-    (failure, outcome): (&Failure, &Outcome),
-    role: GroupId,
-) -> String {
-    let has_pool = baseline
-        .snapshot
-        .as_ref()
-        .is_some_and(|it| !it.pools.is_empty());
-    let text = match &baseline.roles[&role] {
-        _ if outcome.undrained.contains(&role) => outcome
-            .refusal
-            .as_deref()
-            .unwrap_or("no other node takes the role"),
-        role if role.has_storage && failure.has(&[FailureKind::Array]) => {
-            "the disks are on one array"
-        }
-        role if role.has_storage && has_pool => "too little of the pool remains",
-        _ if failure.has(&[FailureKind::Network, FailureKind::Adapter]) => {
-            "no node that may run the role has its network left"
-        }
-        _ => "no node that remains can bring the role online",
-    };
-    text.to_owned()
+    Some(changed)
 }

@@ -2,10 +2,10 @@
 
 use std::fmt::Write;
 
-use import::NoteKind;
 use quick_xml::escape::escape;
 
 use crate::report::{Played, Report};
+use crate::text::{OTHER_FINDINGS, Section};
 
 /// Most cells of a matrix. Beyond that only the roles that stay down after some failure have a
 /// column, and as many of those as fit.
@@ -30,43 +30,29 @@ impl Report {
              <title>{title}</title><style>{STYLE}</style><main><h1>{title}</h1><p><b>{}</b></p>\n",
             escape(self.summary())
         );
-        page += &list(
-            "Differences between the listing and the lab",
-            self.differences.iter().cloned(),
-        );
+        page.extend(self.doubts().iter().map(list));
         page += &self.findings_html(link);
-        page += &self.matrix(link);
-        page += &list(
-            "Settings to check",
-            self.advice
+        page.extend(
+            self.closing_lines()
                 .iter()
-                .map(|it| format!("{} ({})", crate::text::advice(it), it.source)),
+                .map(|it| format!("<p>{}</p>\n", escape(it))),
         );
-        for kind in [
-            NoteKind::Inconclusive,
-            NoteKind::Assumed,
-            NoteKind::NotModelled,
-        ] {
-            page += &list(
-                kind.heading(),
-                self.notes
-                    .iter()
-                    .filter(|it| it.kind == kind)
-                    .map(ToString::to_string),
-            );
-        }
+        page += &self.matrix(link);
+        page.extend(self.details().iter().map(list));
         page + "</main></html>\n"
     }
 
     fn findings_html(&self, link: &dyn Fn(usize) -> Option<String>) -> String {
         let mut html = String::new();
-        for (number, finding) in (1..).zip(&self.findings) {
+        let decisive = self.findings.partition_point(|it| it.fails);
+        for (at, finding) in self.findings.iter().enumerate() {
+            html.extend((at == decisive).then(|| format!("<h2>{OTHER_FINDINGS}</h2>")));
             let when = anchor(link(finding.failures[0]), &self.when(finding));
-            let _ = write!(
-                html,
-                "<h2>{number}. {}</h2><p>When {when}.</p>",
-                escape(self.headline(finding))
-            );
+            let headline = escape(self.headline(finding));
+            let _ = match finding.fails {
+                true => write!(html, "<h2>{}. {headline}</h2><p>When {when}.</p>", at + 1),
+                false => write!(html, "<h3>{headline}</h3><p>When {when}.</p>"),
+            };
             html.extend(finding.fix.iter().map(|it| {
                 format!(
                     "<p>Fix, verified by simulation:</p><pre>{}</pre>\n",
@@ -146,12 +132,13 @@ fn anchor(address: Option<String>, text: &str) -> String {
     )
 }
 
-fn list(heading: &str, items: impl Iterator<Item = String>) -> String {
-    match items
+fn list((heading, lines): &Section) -> String {
+    let items: String = lines
+        .iter()
         .map(|it| format!("<li>{}</li>", escape(it)))
-        .collect::<String>()
-    {
-        items if items.is_empty() => items,
-        items => format!("<h2>{heading}</h2><ul>{items}</ul>\n"),
+        .collect();
+    match lines.as_slice() {
+        [] => items,
+        _ => format!("<h2>{heading}</h2><ul>{items}</ul>\n"),
     }
 }

@@ -2,9 +2,11 @@
 //!
 //! The cluster forms once in the simulator and is compared with its listing. Each failure is then
 //! played on a clone of it; failures of nodes that are alike are played once. The cause of an
-//! outage is named after the change that prevents it, which is found by playing that too.
+//! outage is named after the change that prevents it, which is found by playing that too. Before
+//! a pass, facts that are in doubt are played with their worst value.
 
 mod baseline;
+mod causes;
 mod failure;
 mod findings;
 mod html;
@@ -14,7 +16,9 @@ mod subject;
 mod symmetry;
 mod text;
 mod trial;
+mod unknowns;
 mod workers;
+mod zones;
 
 use baseline::Baseline;
 use findings::Diagnosis;
@@ -23,6 +27,8 @@ use symmetry::Symmetry;
 pub use failure::FailureKind;
 pub use report::{Finding, Fix, Outage, Played, Report, Verdict};
 pub use subject::Subject;
+pub use text::OTHER_FINDINGS;
+pub use unknowns::UnknownFact;
 pub use workers::in_parallel;
 
 /// How to audit.
@@ -34,6 +40,12 @@ pub struct Options {
     pub fail_on: Vec<FailureKind>,
     /// Whether failures are played even if an equivalent one was.
     pub exhaustive: bool,
+    /// Whether every fact that is not listed is in doubt, also one that has a usual value.
+    pub strict: bool,
+    /// The node, role or site that has the witness share, or `outside`; overrides the listing.
+    pub witness_at: Option<String>,
+    /// The same for the array.
+    pub array_at: Option<String>,
 }
 
 impl Default for Options {
@@ -42,14 +54,23 @@ impl Default for Options {
             pairs: false,
             fail_on: vec![FailureKind::Node, FailureKind::Witness],
             exhaustive: false,
+            strict: false,
+            witness_at: None,
+            array_at: None,
         }
     }
 }
 
 /// Why an audit could not be made.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct Error(String);
+pub enum Error {
+    /// An option names something that the cluster has not.
+    #[error("{0}")]
+    Usage(String),
+    /// The simulator cannot build or play the lab.
+    #[error("{0}")]
+    Lab(String),
+}
 
 /// Hears what is being done, how many runs of it have ended, and how many there are.
 pub type Progress<'a> = &'a (dyn Fn(&str, usize, usize) + Sync);
@@ -68,10 +89,10 @@ impl Audit {
     /// Audits a cluster, on all processors.
     ///
     /// # Errors
-    /// The simulator cannot build the lab.
+    /// The simulator cannot build the lab, or the options do not fit the cluster.
     pub fn of(subject: &Subject, options: &Options, progress: Progress<'_>) -> Result<Self, Error> {
         progress("forming the cluster", 0, 1);
-        let baseline = Baseline::form(subject, &[])?;
+        let baseline = Baseline::form(subject, &[])?.located(subject, options)?;
         let mut audit = Self {
             report: Report::begin(subject, &baseline),
             failures: Vec::new(),
@@ -80,7 +101,14 @@ impl Audit {
         if audit.report.differences.is_empty() {
             audit.play(subject, options, progress)?;
         }
-        audit.report.conclude(&options.fail_on);
+        audit.report.rank_findings(&options.fail_on);
+        for at in 0..audit.report.findings.len() {
+            audit.report.findings[at].lab = audit.replay(audit.report.findings[at].failures[0])?;
+        }
+        let may_pass =
+            audit.report.differences.is_empty() && audit.report.findings.iter().all(|it| !it.fails);
+        let unknowns = unknowns::assess((subject, &audit.baseline), options, may_pass, progress)?;
+        audit.report.conclude(unknowns);
         Ok(audit)
     }
 
@@ -97,7 +125,12 @@ impl Audit {
         let outcomes = in_parallel(&distinct, ("playing failures", progress), |it| {
             trial::worst(baseline, it)
         })?;
-        let diagnosis = Diagnosis::of((subject, baseline), (&distinct, &outcomes), progress)?;
+        let diagnosis = Diagnosis::of(
+            (subject, baseline),
+            (&distinct, &outcomes),
+            &options.fail_on,
+            progress,
+        )?;
         for (failure, class) in all.iter().zip(classes) {
             let counterpart = symmetry.counterparts(distinct[class], failure);
             let case = report::Case {
@@ -111,9 +144,6 @@ impl Audit {
             self.failures
                 .push((failure.clone(), outcomes[class].variant));
         }
-        for at in 0..self.report.findings.len() {
-            self.report.findings[at].lab = self.replay(self.report.findings[at].failures[0])?;
-        }
         Ok(())
     }
 
@@ -125,7 +155,7 @@ impl Audit {
         let (found, variant) = self
             .failures
             .get(failure)
-            .ok_or_else(|| Error(format!("there is no failure {failure}")))?;
+            .ok_or_else(|| Error::Lab(format!("there is no failure {failure}")))?;
         trial::lab_file(&self.baseline, found, *variant)
     }
 }

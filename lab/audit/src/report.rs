@@ -10,8 +10,10 @@ use serde::Serialize;
 use crate::baseline::Baseline;
 use crate::failure::{Failure, FailureKind};
 use crate::findings::Damage;
+use crate::remedy::Command;
 use crate::subject::Subject;
 use crate::trial::{Downtime, Outcome};
+use crate::unknowns::UnknownFact;
 
 /// Version of the JSON document. It only gains keys.
 const VERSION: u32 = 1;
@@ -48,6 +50,11 @@ pub struct Report {
     pub differences: Vec<String>,
     /// One for each cause of harm, those that decide the verdict first.
     pub findings: Vec<Finding>,
+    /// The failures that do not count and that no design survives, such as that of the only array,
+    /// by position in [`Self::failures`].
+    pub unavoidable: BTreeSet<usize>,
+    /// Facts that were not listed, those that decide the verdict first.
+    pub unknowns: Vec<UnknownFact>,
     /// Every failure.
     pub failures: Vec<Played>,
     /// Settings and states that published advice warns of.
@@ -74,13 +81,25 @@ pub struct Finding {
     pub fix: Option<Fix>,
     /// A lab file that replays the first of its failures.
     pub lab: String,
+    #[serde(skip)]
+    is_unavoidable: bool,
 }
 
 /// A change with which the failures of a finding were played again, and did not do its harm.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Fix {
     /// A line for each change. Nothing runs it.
     pub powershell: String,
+}
+
+impl Fix {
+    fn add(&mut self, line: &str) {
+        if !self.powershell.lines().any(|it| it == line) {
+            self.powershell
+                .extend((!self.powershell.is_empty()).then_some('\n'));
+            self.powershell += line;
+        }
+    }
 }
 
 /// A failure and its worst outcome.
@@ -140,7 +159,7 @@ impl Report {
             || vec!["the cluster has no quorum in the lab".to_owned()],
             |it| model.map(|model| model.differences(it)).unwrap_or_default(),
         );
-        let listed = subject.real.as_ref().map(|it| &it.0).or(simulated);
+        let listed = subject.listed().or(simulated);
         Self {
             version: VERSION,
             cluster: baseline.lab.cluster.name.clone(),
@@ -158,9 +177,20 @@ impl Report {
                 .chain(not_running(subject, baseline))
                 .collect(),
             findings: Vec::new(),
+            unavoidable: BTreeSet::new(),
+            unknowns: Vec::new(),
             failures: Vec::new(),
             advice: listed.map(admin::advice).unwrap_or_default(),
-            notes: model.into_iter().flat_map(|it| it.notes.all()).collect(),
+            notes: model
+                .into_iter()
+                .flat_map(|it| it.notes.about_cluster())
+                .map(|mut note| {
+                    note.about
+                        .iter_mut()
+                        .for_each(|it| *it = subject.name(it).to_owned());
+                    note
+                })
+                .collect(),
         }
     }
 
@@ -183,10 +213,19 @@ impl Report {
             let (failure, finding) = (self.failures.len(), self.finding_of(damage));
             finding.stops_cluster |= case.outcome.stops && at == 0;
             finding.failures.push(failure);
-            finding.roles.extend(damage.roles.iter().map(name));
+            let roles: BTreeSet<String> = damage.roles.iter().map(name).collect();
+            let is_needed = |it: &&Command| {
+                it.role
+                    .as_ref()
+                    .is_none_or(|it| roles.contains(subject.name(it)))
+            };
+            for command in damage.fix.iter().filter(is_needed) {
+                finding.fix.get_or_insert_default().add(&command.line);
+            }
+            finding.roles.extend(roles);
         }
         self.failures.push(Played {
-            failure: case.failure.words(&|it| subject.name(it).to_owned()),
+            failure: case.failure.words(Some(subject)),
             kind: case.failure.kind(),
             played: case.is_played,
             stops_cluster: case.outcome.stops,
@@ -215,13 +254,15 @@ impl Report {
                 stops_cluster: false,
                 failures: Vec::new(),
                 roles: BTreeSet::new(),
-                fix: damage.fix.clone(),
+                fix: None,
+                is_unavoidable: damage.is_unavoidable,
                 lab: String::new(),
             }));
         &mut self.findings[at]
     }
 
-    pub(crate) fn conclude(&mut self, fail_on: &[FailureKind]) {
+    /// Puts the findings that fail the audit first, and sets aside what no design survives.
+    pub(crate) fn rank_findings(&mut self, fail_on: &[FailureKind]) {
         let counts = |at: &usize| {
             fail_on.contains(&self.failures[*at].kind) && self.failures[*at].does_harm()
         };
@@ -229,12 +270,23 @@ impl Report {
             .iter_mut()
             .for_each(|it| it.fails = it.failures.iter().any(counts));
         self.findings.sort_by_key(|it| !it.fails);
+        let unavoidable = self
+            .findings
+            .extract_if(.., |it| it.is_unavoidable && !it.fails);
+        self.unavoidable = unavoidable.flat_map(|it| it.failures).collect();
+        self.fail_on = fail_on.to_vec();
+    }
+
+    pub(crate) fn conclude(&mut self, unknowns: Vec<UnknownFact>) {
+        self.notes
+            .splice(0..0, unknowns.iter().map(UnknownFact::note));
+        self.notes.sort_by_key(|it| it.kind);
+        self.unknowns = unknowns;
         let is_doubtful = self
             .notes
             .iter()
             .any(|it| it.kind == NoteKind::Inconclusive)
             || self.failures.iter().any(|it| it.violation.is_some());
-        self.fail_on = fail_on.to_vec();
         self.verdict = match () {
             () if self.findings.iter().any(|it| it.fails) => Verdict::Failed,
             () if is_doubtful || !self.differences.is_empty() => Verdict::Inconclusive,
@@ -246,7 +298,7 @@ impl Report {
 /// Roles that a lab file starts, and that do not come online.
 fn not_running<'a>(subject: &Subject, baseline: &'a Baseline) -> impl Iterator<Item = String> + 'a {
     let (is_lab, running): (_, BTreeSet<&String>) = (
-        subject.real.is_none(),
+        subject.model().is_none(),
         baseline.roles.values().map(|it| &it.name).collect(),
     );
     let starts = |it: &&file::model::Group| {

@@ -1,9 +1,10 @@
 //! What is audited: the lab of a listed cluster, or a lab file.
 
 use admin::Snapshot;
+use admin::snapshot::ResourceInfo;
 use base::Generation;
 use file::model::Lab;
-use import::{Listed, Model, Problem, SETUP_STEP};
+use import::{Listed, Model, Problem, SETUP_STEP, Unknown};
 
 use crate::Error;
 
@@ -16,7 +17,14 @@ pub struct Subject {
     /// A lab file whose scenario brings the cluster into the state that is audited.
     pub(crate) text: String,
     /// What was listed, and what the lab makes of that.
-    pub(crate) real: Option<(Snapshot, Model)>,
+    real: Option<Real>,
+}
+
+#[derive(Clone, Debug)]
+struct Real {
+    listed: Listed,
+    generation: Option<Generation>,
+    model: Model,
 }
 
 impl Subject {
@@ -24,11 +32,34 @@ impl Subject {
     ///
     /// # Errors
     /// The listings describe something that no lab can be.
-    pub fn of_listing(listed: Listed, generation: Option<Generation>) -> Result<Self, Problem> {
-        let model = Model::of(&listed, generation);
+    pub fn of_listing(mut listed: Listed, generation: Option<Generation>) -> Result<Self, Problem> {
+        // Replays are handed around.
+        listed.forget_commands();
+        Self::of_model(Model::of(&listed, generation), listed, generation)
+    }
+
+    fn of_model(
+        model: Model,
+        listed: Listed,
+        generation: Option<Generation>,
+    ) -> Result<Self, Problem> {
         let text = model.setup_file()?;
-        let real = Some((listed.snapshot, model));
+        let real = Some(Real {
+            listed,
+            generation,
+            model,
+        });
         Ok(Self { text, real })
+    }
+
+    /// The cluster with the worst value of these unknowns; `None` if no lab can be that bad.
+    pub(crate) fn at_worst(&self, unknowns: &[Unknown]) -> Option<Self> {
+        let Real {
+            listed, generation, ..
+        } = self.real.as_ref()?;
+        let model = Some(Model::assuming(listed, *generation, unknowns))
+            .filter(|it| !it.is_known_to_fail)?;
+        Self::of_model(model, listed.clone(), *generation).ok()
     }
 
     /// The cluster of a lab once it has formed. Of the scenario only a first step `as-listed` is
@@ -63,10 +94,21 @@ impl Subject {
     }
 
     pub(crate) fn model(&self) -> Option<&Model> {
-        self.real.as_ref().map(|it| &it.1)
+        self.real.as_ref().map(|it| &it.model)
     }
 
-    /// What the real cluster calls an object of the lab.
+    /// The real cluster under its own names.
+    pub(crate) fn listed(&self) -> Option<&Snapshot> {
+        self.real.as_ref().map(|it| &it.listed.snapshot)
+    }
+
+    /// What the real cluster calls a resource of the lab.
+    pub(crate) fn resource_name<'a>(&'a self, resource: &'a ResourceInfo) -> &'a str {
+        self.model()
+            .map_or(&resource.name, |it| it.real_resource(resource))
+    }
+
+    /// What the real cluster calls a node, network, site or group of the lab.
     pub(crate) fn name<'a>(&'a self, name: &'a str) -> &'a str {
         self.model().map_or(name, |it| it.real_name(name))
     }
@@ -94,7 +136,7 @@ pub(crate) fn extended(text: &str, overlays: &[String]) -> Result<Lab, Error> {
         .find(|it| it.severity == file::Severity::Error);
     checked
         .lab
-        .ok_or_else(|| Error(error.map(|it| it.message.clone()).unwrap_or_default()))
+        .ok_or_else(|| Error::Lab(error.map(|it| it.message.clone()).unwrap_or_default()))
 }
 
 /// Drops the lines from this one up to the next section.

@@ -8,7 +8,7 @@ use base::GroupId;
 use top::rcm::model::{GroupSettings, Model, ResourceSettings};
 
 use crate::baseline::Baseline;
-use crate::failure::Failure;
+use crate::failure::{Failure, FailureKind, Part};
 
 /// Classes of nodes, and which of their roles correspond.
 #[derive(Debug, Default)]
@@ -17,6 +17,8 @@ pub(crate) struct Symmetry {
     classes: BTreeMap<String, usize>,
     /// The groups of each node; those of nodes of one class correspond by position.
     groups: BTreeMap<String, Vec<GroupId>>,
+    /// For each role its group, and the first role of the same shape.
+    roles: BTreeMap<String, (GroupId, String)>,
 }
 
 impl Symmetry {
@@ -30,12 +32,22 @@ impl Symmetry {
             groups_by_owner(baseline, snapshot),
             named_nodes(baseline, snapshot),
         );
+        let mut firsts = BTreeMap::new();
         for node in &snapshot.nodes {
-            let (shapes, groups): (Vec<String>, _) = owned
+            let (shapes, groups): (Vec<String>, Vec<GroupId>) = owned
                 .remove(&node.name)
                 .unwrap_or_default()
                 .into_iter()
                 .unzip();
+            for (shape, id) in shapes.iter().zip(&groups) {
+                let Some(name) = baseline.roles.get(id).map(|it| &it.name) else {
+                    continue;
+                };
+                let first = firsts
+                    .entry((shape.clone(), is_off.then_some(*id)))
+                    .or_insert(name);
+                symmetry.roles.insert(name.clone(), (*id, (*first).clone()));
+            }
             let identity = (is_off || named.contains(&node.name)).then_some(&node.name);
             let next = signatures.len();
             let class = signatures
@@ -52,10 +64,12 @@ impl Symmetry {
         let (mut distinct, mut known) = (Vec::new(), BTreeMap::new());
         let mut class = |failure: &'a Failure| {
             let parts = failure.parts.iter().map(|it| {
+                let (role, owner) = (self.role(it), it.nodes.first());
+                let node = it.node().or(owner.filter(|_| role.is_some()));
                 (
                     it.kind,
-                    &it.object,
-                    it.node().map(|it| self.classes.get(it)),
+                    role.map_or(&it.object, |it| &it.1),
+                    node.map(|it| self.classes.get(it)),
                 )
             });
             let is_one_node =
@@ -71,12 +85,22 @@ impl Symmetry {
         (distinct, classes)
     }
 
+    /// The role whose resource fails.
+    fn role(&self, part: &Part) -> Option<&(GroupId, String)> {
+        self.roles
+            .get(&part.object)
+            .filter(|_| part.kind == FailureKind::Resource)
+    }
+
     /// For the groups that differ: which one fares in `actual` as a group did in `played`.
     pub(crate) fn counterparts(
         &self,
         played: &Failure,
         actual: &Failure,
     ) -> BTreeMap<GroupId, GroupId> {
+        if let Some((one, other)) = self.role(&played.parts[0]).zip(self.role(&actual.parts[0])) {
+            return BTreeMap::from([(one.0, other.0), (other.0, one.0)]);
+        }
         let mut nodes = BTreeMap::<&String, &String>::new();
         for (from, to) in played
             .parts
@@ -154,7 +178,11 @@ fn named_nodes(baseline: &Baseline, snapshot: &Snapshot) -> Vec<String> {
     lower
         .chain(others)
         .map(|it| it.name.clone())
-        .chain(baseline.witness_node.clone())
+        .chain(
+            [&baseline.witness, &baseline.array]
+                .into_iter()
+                .filter_map(|it| it.node().cloned()),
+        )
         .collect()
 }
 

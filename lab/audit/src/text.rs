@@ -1,6 +1,6 @@
 //! An audit for people: the answer first, then what it rests on.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Write};
 
 use admin::Advice;
@@ -11,36 +11,191 @@ use crate::report::{Finding, Played, Report, Verdict};
 
 /// Differences that are shown before the rest is counted.
 const DIFFERENCES_SHOWN: usize = 12;
+/// Lines of a fix that are shown before the rest is counted.
+const FIX_LINES_SHOWN: usize = 8;
+/// Checks that Windows' own defaults fail, and so a sound cluster too.
+const HINTS: [&str; 5] = [
+    "migration-network",
+    "one-network",
+    "role-not-online",
+    "shared-monitor",
+    "slow-listener",
+];
+
+/// What stands above the findings that do not decide the verdict.
+pub const OTHER_FINDINGS: &str = "Also found, in failures that do not count (--fail-on)";
+
+/// A heading with its lines.
+pub(crate) type Section = (&'static str, Vec<String>);
 
 impl Report {
     /// The verdict as a sentence.
     #[must_use]
     pub fn summary(&self) -> String {
-        let kinds = self
-            .fail_on
-            .iter()
-            .map(ToString::to_string)
-            .collect::<Vec<_>>()
-            .join(", ");
         match self.verdict {
-            Verdict::Passed => {
-                let impaired = self.advice.iter().find(|it| it.check == "role-not-online");
-                let impaired = impaired.map_or(String::new(), |it| {
-                    format!("; not fully online already: {}", some_of(&it.objects))
-                });
-                format!("passed: no failure of these kinds leaves a role down: {kinds}{impaired}")
-            }
-            Verdict::Failed => format!(
-                "failed: a failure of these kinds stops the cluster or leaves a role down: {kinds}"
-            ),
-            Verdict::Inconclusive if self.differences.is_empty() => {
-                "inconclusive: something that can take a role down cannot be judged".to_owned()
-            }
-            Verdict::Inconclusive => {
-                "inconclusive: the lab is not in the state of the cluster, so no failure was played"
-                    .to_owned()
-            }
+            Verdict::Passed => format!("passed: {}", self.why_passed()),
+            Verdict::Failed => format!("failed: {}", self.why_failed()),
+            Verdict::Inconclusive => format!("inconclusive: {}", self.why_inconclusive()),
         }
+    }
+
+    fn counted(&self) -> impl Iterator<Item = &Played> + Clone {
+        self.failures
+            .iter()
+            .filter(|it| self.fail_on.contains(&it.kind))
+    }
+
+    fn why_passed(&self) -> String {
+        let who = if self.roles.is_empty() {
+            "no role runs; the cluster survives"
+        } else {
+            "every running role survives"
+        };
+        let impaired = self.advice.iter().find(|it| it.check == "role-not-online");
+        let impaired =
+            impaired.map(|it| format!("; not fully online already: {}", some_of(&it.objects)));
+        format!(
+            "{who} {}{}",
+            kinds(self.counted(), " and "),
+            impaired.unwrap_or_default()
+        )
+    }
+
+    fn why_failed(&self) -> String {
+        let stops = self.counted().filter(|it| it.stops_cluster);
+        let others = self.counted().filter(|it| !it.stops_cluster);
+        let down = |it: &Played| {
+            Vec::from_iter(
+                it.outages
+                    .iter()
+                    .filter(|it| it.1.stays_down)
+                    .map(|it| it.0.clone()),
+            )
+        };
+        let leaves = |roles_of: &dyn Fn(&Played) -> Vec<String>, state: &str| {
+            let failures = others.clone().filter(|it| !roles_of(it).is_empty());
+            let roles =
+                Vec::from_iter(failures.clone().flat_map(roles_of).collect::<BTreeSet<_>>());
+            (!roles.is_empty()).then(|| {
+                format!(
+                    "{} leaves {} {state}",
+                    kinds(failures, " or "),
+                    some_of(&roles)
+                )
+            })
+        };
+        let stop = stops
+            .clone()
+            .next()
+            .map(|_| format!("{} stops the cluster", kinds(stops, " or ")));
+        let clauses = [
+            stop,
+            leaves(&down, "down"),
+            leaves(&|it| it.undrained.clone(), "behind"),
+        ];
+        clauses.into_iter().flatten().collect::<Vec<_>>().join("; ")
+    }
+
+    fn why_inconclusive(&self) -> String {
+        let questions: BTreeSet<&str> = self
+            .unknowns
+            .iter()
+            .filter(|it| it.decides)
+            .map(|it| it.question)
+            .collect();
+        let doubt = self
+            .notes
+            .iter()
+            .find(|it| it.kind == NoteKind::Inconclusive);
+        match doubt {
+            _ if !self.differences.is_empty() => {
+                "the lab is not in the state of the cluster, so no failure was played".to_owned()
+            }
+            _ if !questions.is_empty() => format!(
+                "it is not known {}",
+                Vec::from_iter(questions).join(", nor ")
+            ),
+            Some(doubt) => doubt.to_string(),
+            None => "an invariant of the simulator did not hold".to_owned(),
+        }
+    }
+
+    /// What limits the verdict, in sentences that follow the findings.
+    #[must_use]
+    pub fn closing_lines(&self) -> Vec<String> {
+        let unavoidable: Vec<String> = self
+            .unavoidable
+            .iter()
+            .map(|at| self.failures[*at].failure.clone())
+            .collect();
+        let unavoidable = (!unavoidable.is_empty()).then(|| {
+            format!(
+                "No design survives the loss of its only array or network: {}.",
+                some_of(&unavoidable)
+            )
+        });
+        let assumed = self.unknowns.iter().filter(|it| !it.decides).count();
+        let assumed = (assumed > 0 && self.verdict == Verdict::Passed).then(|| {
+            format!(
+                "The pass rests on the usual value of {} that the listing lacks: see Assumed, \
+                 or use --strict.",
+                counted(assumed, "fact")
+            )
+        });
+        let verified = self.findings.iter().any(|it| it.fix.is_some());
+        let verified = verified.then(|| {
+            "Each fix was verified by simulating it. Nothing was changed on the cluster.".to_owned()
+        });
+        [verified, assumed, unavoidable]
+            .into_iter()
+            .flatten()
+            .collect()
+    }
+
+    /// What makes it inconclusive, which comes before the findings.
+    pub(crate) fn doubts(&self) -> [Section; 2] {
+        let more = self
+            .differences
+            .len()
+            .checked_sub(DIFFERENCES_SHOWN + 1)
+            .map(|it| format!("and {} more", it + 1));
+        let differences = self
+            .differences
+            .iter()
+            .take(DIFFERENCES_SHOWN)
+            .cloned()
+            .chain(more);
+        [
+            (
+                "Differences between the listing and the lab",
+                differences.collect(),
+            ),
+            self.notes_of(NoteKind::Inconclusive),
+        ]
+    }
+
+    /// What comes after the findings.
+    pub(crate) fn details(&self) -> [Section; 4] {
+        [
+            ("Survived", self.survived()),
+            (
+                "Settings to check",
+                self.advice.iter().map(advice).collect(),
+            ),
+            self.notes_of(NoteKind::Assumed),
+            self.notes_of(NoteKind::NotModelled),
+        ]
+    }
+
+    fn notes_of(&self, kind: NoteKind) -> Section {
+        (
+            kind.heading(),
+            self.notes
+                .iter()
+                .filter(|it| it.kind == kind)
+                .map(ToString::to_string)
+                .collect(),
+        )
     }
 
     /// What a finding of this report does, and its cause.
@@ -74,30 +229,30 @@ impl Report {
         }
     }
 
-    fn finding(&self, number: usize, finding: &Finding, text: &mut String) -> fmt::Result {
-        let mark = if finding.fails {
-            ""
-        } else {
-            " (not part of the verdict)"
-        };
+    fn finding(&self, mark: &str, finding: &Finding, text: &mut String) -> fmt::Result {
         writeln!(
             text,
-            "\n{number}. {}{mark}\n   when   {}",
+            "\n{mark} {}\n   when   {}",
             self.headline(finding),
             self.when(finding)
         )?;
         if !finding.roles.is_empty() {
-            writeln!(
-                text,
-                "   roles  {}, until somebody acts",
-                some_of(&finding.roles.iter().cloned().collect::<Vec<_>>())
-            )?;
+            let roles = some_of(&Vec::from_iter(finding.roles.iter().cloned()));
+            writeln!(text, "   roles  {roles}, until somebody acts")?;
         }
-        finding
-            .fix
-            .iter()
-            .flat_map(|it| it.powershell.lines())
-            .try_for_each(|it| writeln!(text, "   fix    {it}"))
+        let mut lines = finding.fix.iter().flat_map(|it| it.powershell.lines());
+        lines
+            .by_ref()
+            .take(FIX_LINES_SHOWN)
+            .try_for_each(|it| writeln!(text, "   fix    {it}"))?;
+        match lines.count() {
+            0 => Ok(()),
+            more => writeln!(
+                text,
+                "          and {} in --format json",
+                counted(more, "more line")
+            ),
+        }
     }
 
     /// For each kind of failure that does no lasting harm, the one with the longest outage.
@@ -124,7 +279,7 @@ impl Report {
                 ),
             };
             Some(format!(
-                "{:<8} {:>3} of {of:<3} {outage}",
+                "{:<10} {:>3} of {of:<3} {outage}",
                 kind.to_string(),
                 all.len()
             ))
@@ -146,58 +301,57 @@ impl fmt::Display for Report {
             self.generation,
             self.summary()
         );
-        let more = self
-            .differences
-            .len()
-            .checked_sub(DIFFERENCES_SHOWN + 1)
-            .map(|it| format!("and {} more", it + 1));
-        section(
-            "Differences",
-            self.differences
-                .iter()
-                .take(DIFFERENCES_SHOWN)
-                .cloned()
-                .chain(more),
-            &mut text,
-        )?;
-        let notes = |kind| {
-            self.notes
-                .iter()
-                .filter(move |it| it.kind == kind)
-                .map(ToString::to_string)
-        };
-        section(
-            NoteKind::Inconclusive.heading(),
-            notes(NoteKind::Inconclusive),
-            &mut text,
-        )?;
-        (1..)
-            .zip(&self.findings)
-            .try_for_each(|(number, it)| self.finding(number, it, &mut text))?;
-        if self.findings.iter().any(|it| it.fix.is_some()) {
-            text +=
-                "\nEach fix was verified by simulating it. Nothing was changed on the cluster.\n";
+        self.doubts()
+            .iter()
+            .try_for_each(|it| section(it, &mut text))?;
+        let (decisive, others) = self
+            .findings
+            .split_at(self.findings.partition_point(|it| it.fails));
+        for (number, finding) in (1..).zip(decisive) {
+            self.finding(&format!("{number}."), finding, &mut text)?;
         }
-        section("Survived", self.survived().into_iter(), &mut text)?;
-        section(
-            "Settings to check",
-            self.advice
-                .iter()
-                .map(|it| format!("{}\n    {}", advice(it), it.source)),
-            &mut text,
-        )?;
-        [NoteKind::Assumed, NoteKind::NotModelled]
-            .into_iter()
-            .try_for_each(|it| section(it.heading(), notes(it), &mut text))?;
+        text.extend(others.first().map(|_| format!("\n{OTHER_FINDINGS}\n")));
+        others
+            .iter()
+            .try_for_each(|it| self.finding(" -", it, &mut text))?;
+        let closing = self.closing_lines();
+        text.extend(
+            closing
+                .first()
+                .map(|_| format!("\n{}\n", closing.join("\n"))),
+        );
+        self.details()
+            .iter()
+            .try_for_each(|it| section(it, &mut text))?;
         f.write_str(&text.replace(|c: char| c.is_control() && c != '\n', "?"))
     }
 }
 
-pub(crate) fn advice(advice: &Advice) -> String {
-    let level = if advice.error { "error" } else { "warning" };
-    match advice.objects.as_slice() {
-        [] => format!("{level}: {}", advice.text),
-        objects => format!("{level}: {}: {}", advice.text, some_of(objects)),
+fn advice(advice: &Advice) -> String {
+    let level = match advice.error {
+        true => "error",
+        false if HINTS.contains(&advice.check.as_str()) => "hint",
+        false => "warning",
+    };
+    let objects = advice
+        .objects
+        .first()
+        .map(|_| format!(": {}", some_of(&advice.objects)));
+    format!(
+        "{level}: {}{}\n    {}",
+        advice.text,
+        objects.unwrap_or_default(),
+        advice.source
+    )
+}
+
+/// The kinds of these failures, for a sentence.
+fn kinds<'a>(failures: impl Iterator<Item = &'a Played>, last_joint: &str) -> String {
+    let kinds: BTreeSet<FailureKind> = failures.map(|it| it.kind).collect();
+    let phrases: Vec<&str> = kinds.into_iter().map(FailureKind::phrase).collect();
+    match phrases.split_last() {
+        Some((last, rest @ [_, ..])) => format!("{}{last_joint}{last}", rest.join(", ")),
+        _ => phrases.concat(),
     }
 }
 
@@ -205,10 +359,9 @@ fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
-fn section(heading: &str, lines: impl Iterator<Item = String>, text: &mut String) -> fmt::Result {
-    let mut lines = lines.peekable();
-    if lines.peek().is_some() {
+fn section((heading, lines): &Section, text: &mut String) -> fmt::Result {
+    if !lines.is_empty() {
         writeln!(text, "\n{heading}")?;
     }
-    lines.try_for_each(|it| writeln!(text, "  {it}"))
+    lines.iter().try_for_each(|it| writeln!(text, "  {it}"))
 }

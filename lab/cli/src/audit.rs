@@ -39,6 +39,18 @@ pub(crate) struct Audit {
     #[arg(long, value_name = "KINDS", value_delimiter = ',', value_parser = kinds())]
     fail_on: Vec<String>,
 
+    /// Take nothing as usual: play the worst value of every fact that the listings lack
+    #[arg(long)]
+    strict: bool,
+
+    /// The node, role, site or rack that has the witness share, or `outside`
+    #[arg(long, value_name = "NAME")]
+    witness_at: Option<String>,
+
+    /// The node, role, site or rack that has the array, or `outside`
+    #[arg(long, value_name = "NAME")]
+    array_at: Option<String>,
+
     /// Play each failure, also where one of a node that is alike was played
     #[arg(long)]
     exhaustive: bool,
@@ -71,8 +83,13 @@ impl Audit {
             Err(exit) => return Ok(exit),
         };
         files::prepare(self.html.as_deref(), self.report.as_deref())?;
-        let audit =
-            with_progress(|progress| ::audit::Audit::of(&subject, &self.options(), progress))?;
+        let audit = match with_progress(|it| ::audit::Audit::of(&subject, &self.options(), it)) {
+            Err(::audit::Error::Usage(why)) => {
+                output::error(&why);
+                return Ok(Exit::Usage);
+            }
+            other => other?,
+        };
         self.print(&audit.report)?;
         if let Some(folder) = &self.report {
             files::report(folder, &audit.report)
@@ -142,6 +159,9 @@ impl Audit {
             pairs,
             fail_on,
             exhaustive: self.exhaustive,
+            strict: self.strict,
+            witness_at: self.witness_at.clone(),
+            array_at: self.array_at.clone(),
         }
     }
 

@@ -1,59 +1,118 @@
 # Describes a failover cluster for `looksalive audit` and `looksalive import`. Run or paste it on a
-# node, in Windows PowerShell 5.1. It only reads the cluster, and writes cluster.json.
+# node, in Windows PowerShell 3.0 or later. It only reads the cluster, and writes cluster.json.
+# It writes no command lines, descriptions, accounts or keys.
 & {
     $ErrorActionPreference = 'Stop'
     $ProgressPreference = 'SilentlyContinue'
+    $failures = New-Object Collections.ArrayList
+    $document = [ordered]@{ looksalive = 2; Counts = [ordered]@{} }
     function Plain($it) {
         if ($null -eq $it -or $it -is [string] -or $it -is [bool]) { return $it }
         if ($it -is [Collections.IEnumerable]) { return , @($it | ForEach-Object { "$_" }) }
         "$it"
     }
-    function Rows($objects, $names = '*') {
-        , @($objects | Where-Object { $_ } | Select-Object $names | ForEach-Object {
+    function Rows($objects, $names) {
+        $objects | Where-Object { $_ } | Select-Object $names | ForEach-Object {
             $row = [ordered]@{}
-            foreach ($it in $_.PSObject.Properties) { $row[$it.Name] = Plain $it.Value }
+            foreach ($it in $_.PSObject.Properties) {
+                if ($it.Name -notmatch 'Description$') { $row[$it.Name] = Plain $it.Value }
+            }
             $row
+        }
+    }
+    # Runs $get once for each object, which is its $_. An error costs only the rows of that object.
+    function Section($section, $get, $names = '*', $objects = '') {
+        $document[$section] = @(foreach ($object in $objects) {
+            try { Rows ($object | ForEach-Object $get) $names } catch {
+                # Older releases lack some commands, and have none of their objects.
+                $isAbsent = $_.Exception -is [Management.Automation.CommandNotFoundException] -or
+                    $_.CategoryInfo.Category -eq 'NotImplemented'
+                if (-not $isAbsent -or $section -notmatch 'FaultDomain|AffinityRule|VolumeState') {
+                    $failure = @{ Section = $section; Object = "$object"; Message = "$_" }
+                    $null = $failures.Add($failure)
+                }
+            }
         })
+        $document.Counts[$section] = $document[$section].Count
     }
-    function Optional($command) {
-        if (-not (Get-Command $command -ErrorAction Ignore)) { return }
-        try { & $command } catch { if ($_.CategoryInfo.Category -ne 'NotImplemented') { throw } }
+    function Quietly($get) { try { & $get } catch { Write-Verbose "$_" } }
+    function Column($name, $expression) { @{ Name = $name; Expression = $expression } }
+    function Replicas($group) {
+        $node = "$($group.OwnerNode)"
+        if (Get-Command Get-LabAvailabilityReplica -ErrorAction Ignore) {
+            return Get-LabAvailabilityReplica "SQLSERVER:\SQL\$node\DEFAULT\AvailabilityGroups\$group"
+        }
+        $query = 'SELECT DISTINCT g.name AS ag_name, r.replica_server_name,
+            r.availability_mode_desc, r.failover_mode_desc, d.synchronization_state_desc
+            FROM sys.availability_groups g
+            JOIN sys.availability_replicas r ON r.group_id = g.group_id
+            LEFT JOIN sys.dm_hadr_database_replica_states d ON d.replica_id = r.replica_id
+            WHERE g.name = @name'
+        $table = New-Object Data.DataTable
+        $why = "no instance of SQL Server on $node shows it"
+        $services = Get-CimInstance Win32_Service -ComputerName $node |
+            Where-Object { $_.State -eq 'Running' -and $_.Name -match '^MSSQL(SERVER$|\$)' }
+        foreach ($service in $services) {
+            $server = $node + ($service.Name -replace '^MSSQLSERVER$' -replace '^MSSQL\$', '\')
+            $connection = "Server=$server;Integrated Security=SSPI;Connect Timeout=10"
+            $adapter = New-Object Data.SqlClient.SqlDataAdapter $query, $connection
+            $null = $adapter.SelectCommand.Parameters.AddWithValue('@name', $group.Name)
+            try { $null = $adapter.Fill($table) } catch { $why = "${server}: $_" }
+        }
+        if (-not $table.Rows.Count) { throw $why }
+        $table.Rows | Select-Object @($table.Columns | ForEach-Object { $_.ColumnName })
     }
-    function Each($get, $names) {
-        $group = @{ Name = 'OwnerGroup'; Expression = { "$($resource.OwnerGroup)" } }
-        Rows $(foreach ($resource in $resources) {
-            $resource | & $get | Select-Object ($names + $group)
-        })
-    }
-    $cluster = Get-Cluster
-    $resources = @(Get-ClusterResource)
-    $volumes = @(Get-ClusterSharedVolume)
-    $path = @{ Name = 'Path'; Expression = { $_.SharedVolumeInfo.FriendlyVolumeName } }
-    $free = @{ Name = 'PercentFree'; Expression = { $_.SharedVolumeInfo.Partition.PercentFree } }
+    $cluster = Quietly { Get-Cluster }
+    $resources = @(Quietly { Get-ClusterResource })
+    $volumes = @(Quietly { Get-ClusterSharedVolume })
+    function OfType($name) { $resources | Where-Object { "$($_.ResourceType)" -eq $name } }
+    $hosts = @(if (OfType 'Virtual Machine') {
+        Quietly { Get-ClusterNode } | Where-Object { "$($_.State)" -in 'Up', 'Paused' }
+    })
+    $used = 'Address', 'DnsName', 'FailureConditionLevel', 'HealthCheckTimeout', 'HostRecordTTL',
+        'LeaseTimeout', 'MigrationExcludeNetworks', 'Name', 'Network', 'RegisterAllProvidersIP',
+        'ServiceName', 'SharePath', 'StatusDNS', 'StatusKerberos', 'SubnetMask', 'VmID',
+        'VmStoreRootPath', 'ArbitrationDelay'
+    $parameters = { $_ | Get-ClusterParameter | Where-Object { $_.Name -in $used } }
+    $owners = { $_ | Get-ClusterOwnerNode }
+    $ownerGroup = Column OwnerGroup { "$($object.OwnerGroup)" }
     $parameter = 'ClusterObject', 'Name', 'Value'
-    $owners = 'ClusterObject', 'OwnerNodes'
-    $machines = Get-ClusterResourceType | Where-Object Name -eq 'Virtual Machine'
-    $disks = if ($cluster.S2DEnabled) { Optional Get-VirtualDisk }
-    $disk = 'FriendlyName', 'HealthStatus', 'NumberOfDataCopies', 'PhysicalDiskRedundancy',
-        'ResiliencySettingName'
-    [ordered]@{
-        looksalive = 1
-        Cluster = Rows $cluster
-        ClusterQuorum = Rows (Get-ClusterQuorum) 'QuorumResource', 'QuorumType'
-        ClusterNode = Rows (Get-ClusterNode)
-        ClusterNetwork = Rows (Get-ClusterNetwork)
-        ClusterNetworkInterface = Rows (Get-ClusterNetworkInterface)
-        ClusterFaultDomain = Rows (Optional Get-ClusterFaultDomain) 'Name', 'Type', 'ParentName'
-        ClusterGroup = Rows (Get-ClusterGroup)
-        PreferredOwners = Rows (Get-ClusterGroup | Get-ClusterOwnerNode) $owners
-        ClusterResource = Rows $resources
-        PossibleOwners = Each Get-ClusterOwnerNode $owners
-        ClusterResourceDependency = Each Get-ClusterResourceDependency 'Resource', 'DependencyExpression'
-        ClusterParameter = Each Get-ClusterParameter $parameter
-        TypeParameter = Rows ($machines | Get-ClusterParameter) $parameter
-        ClusterSharedVolume = Rows $volumes 'Name', 'State', 'OwnerNode', $path, $free
-        ClusterSharedVolumeState = Rows ($volumes | Get-ClusterSharedVolumeState) 'Name', 'Node', 'StateInfo'
-        ClusterAffinityRule = Rows (Optional Get-ClusterAffinityRule) 'Name', 'RuleType', 'Enabled'
-        VirtualDisk = Rows $disks $disk
-    } | ConvertTo-Json -Depth 4
+    $owner = 'ClusterObject', 'OwnerNodes'
+    Section Cluster { Get-Cluster }
+    Section ClusterQuorum { Get-ClusterQuorum } 'QuorumResource', 'QuorumType'
+    Section ClusterNode { Get-ClusterNode }
+    Section ClusterNetwork { Get-ClusterNetwork }
+    Section ClusterNetworkInterface { Get-ClusterNetworkInterface }
+    Section ClusterFaultDomain { Get-ClusterFaultDomain } 'Name', 'Type', 'ParentName'
+    Section ClusterGroup { Get-ClusterGroup }
+    Section PreferredOwners $owners $owner @(Quietly { Get-ClusterGroup })
+    Section ClusterResource { Get-ClusterResource }
+    Section PossibleOwners $owners ($owner + $ownerGroup) $resources
+    Section ClusterResourceDependency { $_ | Get-ClusterResourceDependency } @(
+        'Resource', 'DependencyExpression', $ownerGroup) $resources
+    Section ClusterParameter $parameters ($parameter + $ownerGroup) $resources
+    Section TypeParameter $parameters $parameter @(
+        Quietly { Get-ClusterResourceType } | Where-Object { $_.Name -eq 'Virtual Machine' })
+    Section ClusterSharedVolume { Get-ClusterSharedVolume } @('Name', 'State', 'OwnerNode',
+        (Column Path { $_.SharedVolumeInfo.FriendlyVolumeName }),
+        (Column PercentFree { $_.SharedVolumeInfo.Partition.PercentFree }))
+    Section VolumeOwners $owners $owner $volumes
+    Section ClusterSharedVolumeState { $_ | Get-ClusterSharedVolumeState } @('Name', 'Node',
+        'StateInfo', 'FileSystemRedirectedIOReason', 'BlockRedirectedIOReason') $volumes
+    Section ClusterAffinityRule { Get-ClusterAffinityRule } @(
+        'Name', 'RuleType', 'Enabled', 'Groups', 'SoftAntiAffinity')
+    Section VirtualDisk { if ($cluster.S2DEnabled) { Get-VirtualDisk } } @('FriendlyName',
+        'HealthStatus', 'NumberOfDataCopies', 'PhysicalDiskRedundancy', 'ResiliencySettingName',
+        'FaultDomainAwareness')
+    Section VMHost { Get-CimInstance Win32_OperatingSystem -ComputerName $_.Name } @(
+        (Column Name { $object.Name }), 'TotalVisibleMemorySize', 'FreePhysicalMemory') $hosts
+    Section VM { Get-VM -ComputerName $_.Name | Where-Object { $_.IsClustered } } @(
+        'Name', 'VMId', 'MemoryAssigned', 'MemoryStartup', (Column Files {
+            $drives = @($_.HardDrives) + @($_.DVDDrives) | ForEach-Object { $_.Path }
+            @($_.ConfigurationLocation) + $drives | Where-Object { $_ }
+        })) $hosts
+    Section AvailabilityReplica { Replicas $_ } '*' @(OfType 'SQL Server Availability Group')
+    $document.Errors = @($failures)
+    # PowerShell 3.0 and 4.0 fail to indent texts that end with a backslash.
+    $document | ConvertTo-Json -Depth 4 -Compress:($PSVersionTable.PSVersion.Major -lt 5)
 } | Set-Content cluster.json -Encoding UTF8

@@ -4,18 +4,22 @@ use std::collections::BTreeMap;
 
 use admin::Value;
 
+use crate::coverage::Coverage;
 use crate::kind::Kind;
 use crate::notes::Notes;
-use crate::record::{Listing, Place, Problem, Record, USE_COLLECTOR, cut, may_be_same};
+use crate::record::{
+    Listing, NOT_UNDERSTOOD, Place, Problem, Record, USE_COLLECTOR, cut, may_be_same,
+};
 
 /// Where a resource names its group; older releases call that otherwise.
 pub(crate) const OWNER_GROUP: &[&str] = &["OwnerGroup", "Group"];
 
 /// Listings without which there is no lab.
-const NEEDED: [Kind; 4] = [Kind::Node, Kind::Network, Kind::Group, Kind::Resource];
+pub(crate) const NEEDED: [Kind; 4] = [Kind::Node, Kind::Network, Kind::Group, Kind::Resource];
 
 /// Properties on which two listings of one object have to agree.
-const DECISIVE: [&str; 5] = [
+const DECISIVE: [&str; 6] = [
+    "Name",
     "State",
     "OwnerNode",
     "NodeWeight",
@@ -105,7 +109,10 @@ pub(crate) fn only(
 
 /// Everything that was listed.
 #[derive(Debug, Default)]
-pub(crate) struct Inventory(BTreeMap<Kind, (Vec<Record>, Index)>);
+pub(crate) struct Inventory {
+    objects: BTreeMap<Kind, (Vec<Record>, Index)>,
+    pub(crate) coverage: Coverage,
+}
 
 impl Inventory {
     pub(crate) fn of(listings: Vec<Listing>, notes: &mut Notes) -> Result<Self, Problem> {
@@ -113,13 +120,22 @@ impl Inventory {
         let first = listings
             .iter()
             .find_map(|it| Some(it.records.first()?.place.file.to_string()));
-        for (listing, kind) in listings.into_iter().zip(kinds) {
+        for (mut listing, kind) in listings.into_iter().zip(kinds) {
             match (kind, listing.records.first()) {
-                (Some(kind), _) => inventory.add(kind, listing.records)?,
-                (None, Some(it)) => notes.omit("output that was not read", &it.place.to_string()),
-                (None, None) => {}
+                (Some(Kind::Unrelated), _) | (None, None) => {}
+                (Some(kind), _) => {
+                    if let Some(record) = listing.garbled() {
+                        notes.doubt(NOT_UNDERSTOOD, &record.place.to_string());
+                    }
+                    listing.mark_lost_settings();
+                    inventory.coverage.add(kind, &listing);
+                    inventory.add(kind, listing.records)?;
+                }
+                (None, Some(it)) => notes.doubt(NOT_UNDERSTOOD, &it.place.to_string()),
             }
         }
+        inventory.check_counts();
+        let errors = inventory.note_errors(notes);
         let missing: Vec<String> = NEEDED
             .iter()
             .filter(|it| inventory.all(**it).is_empty())
@@ -132,21 +148,52 @@ impl Inventory {
             "nothing here was printed by {}; it is needed",
             missing.join(", ")
         );
-        let hint = "add it with the names of its columns, or run the script of \
-                    `looksalive import --commands`";
+        let hint = errors.unwrap_or_else(|| {
+            "add it with the names of its columns, or run the script of \
+             `looksalive import --commands`"
+                .to_owned()
+        });
         Err(Problem::new(
             first.unwrap_or_else(|| "the input".to_owned()),
             message,
-            hint,
+            &hint,
         ))
     }
 
+    /// A section that has lost rows is as good as one that the collector could not get.
+    fn check_counts(&mut self) {
+        let counts = self.objects.remove(&Kind::Counts).unwrap_or_default().0;
+        for (section, count) in counts.iter().flat_map(|it| &it.fields) {
+            let count = count.to_string().parse().unwrap_or(usize::MAX);
+            if let Some(kind) = Kind::named(section).filter(|it| self.all(*it).len() < count) {
+                self.coverage.fail(kind);
+            }
+        }
+    }
+
+    /// Notes what the collector could not get, and returns the first error of a necessary listing.
+    fn note_errors(&mut self, notes: &mut Notes) -> Option<String> {
+        let mut fatal = None;
+        for error in self.objects.remove(&Kind::Error).unwrap_or_default().0 {
+            let [section, object, message] =
+                ["Section", "Object", "Message"].map(|it| error.get(it).unwrap_or_default());
+            let (kind, text) = (
+                Kind::named(section),
+                format!("the collector did not get {section}: {message}"),
+            );
+            notes.omit(&text, object);
+            kind.into_iter().for_each(|it| self.coverage.fail(it));
+            fatal = fatal.or(kind.is_some_and(|it| NEEDED.contains(&it)).then_some(text));
+        }
+        fatal
+    }
+
     pub(crate) fn all(&self, kind: Kind) -> &[Record] {
-        self.0.get(&kind).map_or(&[], |it| &it.0)
+        self.objects.get(&kind).map_or(&[], |it| &it.0)
     }
 
     fn add(&mut self, kind: Kind, records: Vec<Record>) -> Result<(), Problem> {
-        let (known, index) = self.0.entry(kind).or_default();
+        let (known, index) = self.objects.entry(kind).or_default();
         let earlier = known.len();
         for mut record in records {
             kind.spell(&mut record);
@@ -181,8 +228,11 @@ fn kinds(listings: &[Listing]) -> Vec<Option<Kind>> {
             .iter()
             .any(|it| !owners.find(it.name()).is_empty())
     };
-    let is_bare =
-        |it: &Listing| it.origin.is_none() && it.records.iter().all(|it| it.fields.len() <= 2);
+    let is_bare = |it: &Listing| {
+        it.origin.is_none()
+            && !it.records.is_empty()
+            && it.records.iter().all(|it| it.fields.len() <= 2)
+    };
     for (kind, listing) in kinds.iter_mut().zip(listings) {
         if *kind == Some(Kind::Node) && is_bare(listing) && !owns(listing) {
             *kind = Some(Kind::Network);
@@ -216,7 +266,7 @@ fn is_in_same_group(one: &Record, other: &Record) -> bool {
 fn merge(known: &mut Record, record: Record) -> Result<(), Problem> {
     for (name, value) in record.fields {
         let (old, new) = (known.get(&name), value.to_string());
-        let is_decisive = name == "Name" || DECISIVE.contains(&name.as_str());
+        let is_decisive = DECISIVE.contains(&name.as_str());
         if let Some(old) =
             old.filter(|old| is_decisive && !new.is_empty() && !may_be_same(old, &new))
         {

@@ -23,13 +23,24 @@ pub(crate) enum Kind {
     Owners,
     PreferredOwners,
     PossibleOwners,
+    VolumeOwners,
     VirtualDisk,
     Replica,
     AffinityRule,
+    /// The memory of nodes.
+    Host,
+    /// The memory or the files of virtual machines.
+    Machine,
+    /// What the collector could not get.
+    Error,
+    /// How many rows the collector wrote in each section.
+    Counts,
+    /// Says nothing that a verdict depends on.
+    Unrelated,
 }
 
 /// Nouns of commands, names of types and sections of the collector.
-const NOUNS: [(&str, Kind); 21] = [
+const NOUNS: [(&str, Kind); 28] = [
     ("Cluster", Kind::Cluster),
     ("ClusterQuorum", Kind::Quorum),
     ("ClusterQuorumSettings", Kind::Quorum),
@@ -50,11 +61,24 @@ const NOUNS: [(&str, Kind); 21] = [
     ("PossibleOwners", Kind::PossibleOwners),
     ("VirtualDisk", Kind::VirtualDisk),
     ("LabAvailabilityReplica", Kind::Replica),
+    ("AvailabilityReplica", Kind::Replica),
     ("ClusterAffinityRule", Kind::AffinityRule),
+    ("VolumeOwners", Kind::VolumeOwners),
+    ("VMHost", Kind::Host),
+    ("VM", Kind::Machine),
+    ("VMHardDiskDrive", Kind::Machine),
+    ("Counts", Kind::Counts),
+    ("Errors", Kind::Error),
 ];
 
+/// Nouns of commands that people run beside those, and whose output no verdict depends on.
+const UNRELATED: &str = "ClusterAccess ClusterAccessRule ClusterLog ClusterPerf ClusterS2D \
+    ClusterPerformanceHistory ClusterResourceType ClusterStorageSpacesDirect Command ComputerInfo \
+    Date Disk EventLog HotFix Location Module NetAdapter NetIPAddress NetIPConfiguration Partition \
+    PhysicalDisk Process Service StorageJob StoragePool VMSwitch Volume WindowsFeature WinEvent";
+
 /// Properties that tell a kind if a listing has all of them; the first row that fits decides.
-const MARKS: [(&[&str], Kind); 30] = [
+const MARKS: [(&[&str], Kind); 38] = [
     (&["SameSubnetDelay"], Kind::Cluster),
     (&["SameSubnetThreshold"], Kind::Cluster),
     (&["ClusterFunctionalLevel"], Kind::Cluster),
@@ -79,6 +103,14 @@ const MARKS: [(&[&str], Kind); 30] = [
         Kind::VirtualDisk,
     ),
     (&["RuleType"], Kind::AffinityRule),
+    (&["MemoryCapacity"], Kind::Host),
+    (&["MemoryCapacity(M)"], Kind::Host),
+    (&["TotalPhysicalMemory"], Kind::Host),
+    (&["FreePhysicalMemory"], Kind::Host),
+    (&["MemoryStartup"], Kind::Machine),
+    (&["MemoryAssigned"], Kind::Machine),
+    (&["MemoryAssigned(M)"], Kind::Machine),
+    (&["VMName", "Path"], Kind::Machine),
     (&["Name", "Type", "ParentName"], Kind::FaultDomain),
     (&["Name", "StateInfo"], Kind::VolumeState),
     (&["Name", "ResourceType"], Kind::Resource),
@@ -146,7 +178,20 @@ pub(crate) fn is_state(word: &str) -> bool {
         NETWORK_STATES,
         INTERFACE_STATES,
     ];
+    let word = split_remark(word).0;
     all.iter().any(|labels| label_for(labels, word).is_some())
+}
+
+/// The property that takes the remark of a state.
+pub(crate) const REMARK: &str = "StateRemark";
+
+/// `Online (Redirected Access)` as a state and a remark.
+fn split_remark(state: &str) -> (&str, Option<&str>) {
+    state
+        .split_once('(')
+        .map_or((state, None), |(state, remark)| {
+            (state.trim_end(), Some(remark.trim_end_matches(')')))
+        })
 }
 
 /// The word for a number, or for another spelling or the beginning of only that word.
@@ -163,14 +208,18 @@ fn label_for(labels: Labels, text: &str) -> Option<&'static str> {
 impl Kind {
     /// The kind of a listing; `None` for the output of another command.
     pub(crate) fn of(listing: &Listing) -> Option<Self> {
-        let (first, origin) = (
-            listing.records.first()?,
-            listing.origin.as_deref().unwrap_or_default(),
-        );
+        let origin = listing.origin.as_deref().unwrap_or_default();
+        let Some(first) = listing.records.first().filter(|_| !listing.is_collected) else {
+            return Self::named(origin).map(|it| match it {
+                Self::Owners => Self::of_owners(origin),
+                other => other,
+            });
+        };
         let marked = MARKS
             .iter()
             .find(|(names, _)| names.iter().all(|it| first.has(it)));
         match (Self::named(origin), marked.map(|it| it.1)) {
+            (Some(Self::Unrelated), _) => Some(Self::Unrelated),
             (Some(Self::Owners), Some(Self::Owners)) => Some(Self::of_owners(origin)),
             // A shared volume can be listed with no more than a group has.
             (
@@ -182,15 +231,16 @@ impl Kind {
     }
 
     /// By the last command of a pipeline; several commands do not tell which printed what.
-    fn named(origin: &str) -> Option<Self> {
+    pub(crate) fn named(origin: &str) -> Option<Self> {
         let origin = origin.to_ascii_lowercase();
         let noun = match origin.rsplit_once("get-") {
             Some(_) if origin.trim_end_matches(';').contains(';') => return None,
             Some((_, rest)) => rest.split(|c: char| !c.is_ascii_alphanumeric()).next(),
             None => origin.rsplit('.').next(),
         }?;
-        NOUNS
-            .iter()
+        let unrelated = UNRELATED.split_whitespace().map(|it| (it, Self::Unrelated));
+        let mut nouns = NOUNS.into_iter().chain(unrelated);
+        nouns
             .find(|it| it.0.eq_ignore_ascii_case(noun))
             .map(|it| it.1)
     }
@@ -198,6 +248,7 @@ impl Kind {
     fn of_owners(origin: &str) -> Self {
         let origin = origin.to_ascii_lowercase();
         match () {
+            () if origin.contains("get-clustersharedvolume") => Self::VolumeOwners,
             () if origin.contains("-resource") || origin.contains("get-clusterresource") => {
                 Self::PossibleOwners
             }
@@ -214,7 +265,7 @@ impl Kind {
         let all = |labels| {
             listing.records.iter().all(|it| {
                 it.get("State")
-                    .and_then(|it| label_for(labels, it))
+                    .and_then(|it| label_for(labels, split_remark(it).0))
                     .is_some()
             })
         };
@@ -231,8 +282,17 @@ impl Kind {
         format!("Get-{noun}")
     }
 
-    /// Gives the enums of an object one spelling, whatever the format.
+    /// Gives the names and the enums of an object one spelling, whatever the format.
     pub(crate) fn spell(self, record: &mut Record) {
+        record
+            .fields
+            .iter_mut()
+            .for_each(|it| crate::spelling::correct(&mut it.0));
+        if let Some((state, Some(remark))) = record.get("State").map(split_remark) {
+            let [state, remark] = [state, remark].map(|it| Value::Text(it.to_owned()));
+            record.set("State", state);
+            record.set(REMARK, remark);
+        }
         let enums: &[(&str, Labels)] = match self {
             Self::Node => &[("State", NODE_STATES), ("StatusInformation", NODE_STATUS)],
             Self::Group => &[("State", GROUP_STATES), ("GroupType", GROUP_TYPES)],

@@ -3,8 +3,12 @@
 //! [`read()`] makes a typed [`Snapshot`] of the listings. [`Model::of`] turns that into a snapshot
 //! that a lab can have, and every change that it makes leaves a [`Note`]. All that is left is
 //! written into the lab file, and [`Model::differences`] checks a running lab against it.
+//!
+//! A [`Fact`] that was not listed is an [`Unknown`]. The model has its usual value, and
+//! [`Model::assuming`] makes one with the unfavourable value.
 
 mod compare;
+mod coverage;
 mod inventory;
 mod kind;
 mod model;
@@ -12,18 +16,23 @@ mod notes;
 mod read;
 mod record;
 mod snapshot;
+mod spelling;
+mod unknown;
 mod write;
 
 use admin::Snapshot;
 
-pub use model::Model;
+pub use model::{Location, Model, kind_of};
 pub use notes::{Note, NoteKind, Notes, some_of};
 pub use read::{INPUT_BYTES_MAX, Input, is_listing};
 pub use record::{Place, Problem};
+pub use snapshot::RULE;
+pub use snapshot::replicas::SERVERS;
+pub use unknown::{Fact, Unknown};
 pub use write::{SETUP_STEP, quoted};
 
-/// A script for Windows PowerShell 5.1 that writes all that is read here into one JSON file. It
-/// changes nothing on the cluster.
+/// A script for Windows PowerShell 3.0 or later that writes all that is read here into one JSON
+/// file. It changes nothing on the cluster.
 pub const COLLECTOR: &str = include_str!("collect.ps1");
 
 /// A cluster as it was listed.
@@ -34,6 +43,17 @@ pub struct Listed {
     pub snapshot: Snapshot,
     /// What had to be assumed or was not read.
     pub notes: Notes,
+    coverage: coverage::Coverage,
+}
+
+impl Listed {
+    /// Forgets how programs are started. No verdict depends on that, and it may hold passwords.
+    pub fn forget_commands(&mut self) {
+        let programs = self.snapshot.resources.iter_mut();
+        for program in programs.filter(|it| it.resource_type.starts_with("Generic ")) {
+            program.private.retain(|name, _| name == "ServiceName");
+        }
+    }
 }
 
 /// Reads files of any supported format, in any order.
@@ -45,7 +65,12 @@ pub fn read(inputs: &[Input]) -> Result<Listed, Problem> {
     if let [input] = inputs
         && let Some(snapshot) = read::snapshot(input)?
     {
-        return Ok(Listed { snapshot, notes });
+        let coverage = coverage::Coverage::default();
+        return Ok(Listed {
+            snapshot,
+            notes,
+            coverage,
+        });
     }
     let mut listings = Vec::new();
     for input in inputs {
@@ -53,5 +78,9 @@ pub fn read(inputs: &[Input]) -> Result<Listed, Problem> {
     }
     let inventory = inventory::Inventory::of(listings, &mut notes)?;
     let snapshot = snapshot::build(&inventory, &mut notes)?;
-    Ok(Listed { snapshot, notes })
+    Ok(Listed {
+        snapshot,
+        notes,
+        coverage: inventory.coverage,
+    })
 }

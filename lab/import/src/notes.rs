@@ -65,12 +65,16 @@ pub fn some_of(names: &[String]) -> String {
 
 /// Notes; those with the same text are one.
 #[derive(Clone, Debug, Default)]
-pub struct Notes(BTreeMap<(NoteKind, String), BTreeSet<String>>);
+pub struct Notes {
+    about: BTreeMap<(NoteKind, String), BTreeSet<String>>,
+    /// The texts of those that say nothing about the cluster.
+    of_file: BTreeSet<String>,
+}
 
 impl Notes {
     /// Adds a note about an object, or about the whole cluster if `about` is empty.
     pub fn add(&mut self, kind: NoteKind, text: &str, about: &str) {
-        let names = self.0.entry((kind, text.to_owned())).or_default();
+        let names = self.about.entry((kind, text.to_owned())).or_default();
         if !about.is_empty() && !names.contains(about) {
             names.insert(about.to_owned());
         }
@@ -88,9 +92,20 @@ impl Notes {
         self.add(NoteKind::Inconclusive, text, about);
     }
 
+    /// Adds a note that only a reader of the lab file needs, such as that an address is made up.
+    pub(crate) fn add_for_file(&mut self, kind: NoteKind, text: &str, about: &str) {
+        self.add(kind, text, about);
+        self.of_file.insert(text.to_owned());
+    }
+
+    /// The notes without those that only a reader of the lab file needs.
+    pub fn about_cluster(&self) -> impl Iterator<Item = Note> + '_ {
+        self.all().filter(|it| !self.of_file.contains(&it.text))
+    }
+
     /// All notes, the gravest kind first.
     pub fn all(&self) -> impl Iterator<Item = Note> + '_ {
-        self.0.iter().map(|((kind, text), about)| Note {
+        self.about.iter().map(|((kind, text), about)| Note {
             kind: *kind,
             text: text.clone(),
             about: about.iter().cloned().collect(),

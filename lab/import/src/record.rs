@@ -63,7 +63,56 @@ pub(crate) struct Listing {
     /// What says which command that was: the line that was typed, or the type of the objects.
     pub(crate) origin: Option<String>,
     pub(crate) records: Vec<Record>,
+    /// Whether it is a section of the collector's file, which has all objects and properties.
+    pub(crate) is_collected: bool,
+    /// Whether the command ended with an error, or its section is missing.
+    pub(crate) has_failed: bool,
 }
+
+impl Listing {
+    pub(crate) fn new(origin: Option<String>, records: Vec<Record>) -> Self {
+        Self {
+            origin,
+            records,
+            ..Self::default()
+        }
+    }
+
+    /// Gives an object an empty value for each setting that it lacks and the others have.
+    pub(crate) fn mark_lost_settings(&mut self) {
+        for name in NEVER_EMPTY {
+            if self.records.iter().any(|it| it.has(name)) {
+                let lacking = self.records.iter_mut().filter(|it| !it.has(name));
+                lacking.for_each(|it| it.set(name, Value::Text(String::new())));
+            }
+        }
+    }
+
+    /// The first object with a property whose name can be none.
+    pub(crate) fn garbled(&self) -> Option<&Record> {
+        let is_name = |it: &str| {
+            it.chars()
+                .all(|c| c.is_alphanumeric() || " _-.()%/$".contains(c))
+        };
+        self.records
+            .iter()
+            .find(|it| !it.fields.iter().all(|it| is_name(&it.0)))
+    }
+}
+
+/// Settings that decide verdicts. They always have a value, so an empty one was lost.
+pub(crate) const NEVER_EMPTY: [&str; 6] = [
+    "ClusterEnforcedAntiaffinity",
+    "DynamicQuorum",
+    "FailoverThreshold",
+    "NodeWeight",
+    "Priority",
+    "RestartAction",
+];
+
+/// The note on a table or list that was not understood.
+pub(crate) const NOT_UNDERSTOOD: &str =
+    "this looks like a table or list, and was not understood; correct it or leave it out";
 
 /// The properties of one object; a value is a text or a list of texts.
 #[derive(Clone, Debug, Default)]

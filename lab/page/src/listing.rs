@@ -35,6 +35,10 @@ pub struct Audited {
     summary: String,
     /// For each finding what happens, and when.
     headlines: Vec<(String, String)>,
+    /// The heading of the findings that do not decide the verdict.
+    others: &'static str,
+    /// What limits the verdict.
+    closing: Vec<String>,
     /// What `audit` prints.
     text: String,
 }
@@ -70,6 +74,8 @@ impl Audited {
             lab,
             summary: report.summary(),
             headlines: report.findings.iter().map(headline).collect(),
+            others: audit::OTHER_FINDINGS,
+            closing: report.closing_lines(),
             text: report.to_string(),
             report,
         }

@@ -82,7 +82,7 @@ export const openAuditForm = () => openDialog("Audit a real cluster", html`<${Au
 /** @param {{ audit: Audit, finding: Finding, at: number }} props */
 function FindingItem({ audit, finding: { fails, fix, lab }, at }) {
   const [headline, when] = audit.headlines[at];
-  return html`<li><h3 class=${fails ? "bad" : "unsure"}>${at + 1}. ${headline}</h3><p>When ${when}.</p>
+  return html`<li><h3 class=${fails ? "bad" : "unsure"}>${fails && `${at + 1}. `}${headline}</h3><p>When ${when}.</p>
     ${fix && html`<p class="small">Fix, verified by simulation:</p><pre class="code">${fix.powershell}</pre>`}
     <button aria-pressed=${state.request.lab === lab} onClick=${() => openLab(lab, { teach: false }, { audit })}>Replay it</button></li>`;
 }
@@ -90,11 +90,15 @@ function FindingItem({ audit, finding: { fails, fix, lab }, at }) {
 /** @param {{ audit: Audit }} props */
 export function AuditResult({ audit }) {
   const { cluster, verdict, findings } = audit.report;
+  const list = (/** @type {boolean} */ fails) => html`<ol>${findings.map((finding, at) =>
+    finding.fails === fails && html`<${FindingItem} audit=${audit} finding=${finding} at=${at} />`)}</ol>`;
   return html`<section id="audit" class=${verdict} aria-labelledby="audit-title" tabindex="0">
     <h2 id="audit-title">Audit of ${cluster}: <${Verdict} is=${verdict} /></h2>
     <p>${audit.summary.replace(/^\w+: (.)/, (_, first) => first.toUpperCase())}.</p>
-    <ol>${findings.map((finding, at) => html`<${FindingItem} audit=${audit} finding=${finding} at=${at} />`)}</ol>
-    <details open=${verdict !== "failed"}><summary>The whole audit, with what was assumed</summary><pre>${audit.text}</pre></details>
+    ${verdict === "failed" && list(true)}
+    ${findings.some((it) => !it.fails) && html`<p><b>${audit.others}</b></p>${list(false)}`}
+    ${audit.closing.map((it) => html`<p class="small">${it}</p>`)}
+    <details open=${verdict === "inconclusive"}><summary>The whole audit, with what was assumed</summary><pre>${audit.text}</pre></details>
     <div class="options"><button onClick=${() => showAsListed(audit)}>Show the cluster as listed</button>
       <${Download} text=${audit.text} file="audit.txt" /></div>
   </section>`;

@@ -285,6 +285,8 @@ export interface Audit {
   lab: string;
   summary: string;
   headlines: [string, string][];
+  others: string;
+  closing: string[];
   text: string;
   report: { cluster: string; verdict: string; findings: Finding[] };
 }

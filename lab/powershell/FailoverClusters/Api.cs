@@ -293,6 +293,7 @@ internal sealed class GuestInfo(JsonNode json)
     internal static GuestInfo Read(JsonNode json) => json is null ? null : new(json);
     internal GuestState State => GuestStateLabels.Read(Json["state"]).Value;
     internal uint Boots => (uint)Json["boots"];
+    internal string Volume => (string)Json["volume"];
 }
 
 internal enum GuestState

@@ -5,9 +5,13 @@ using System.Management.Automation;
 
 namespace Microsoft.FailoverClusters.PowerShell;
 
-public sealed record NodeVM(string Name, string State, string ComputerName)
+public sealed record NodeVM(string Name, string State, string ComputerName, string Path)
 {
     public string VMName => Name;
+    public string ConfigurationLocation => Path;
+    /// The guest is a model, and takes no memory.
+    public long MemoryAssigned => 0;
+    public long MemoryStartup => 0;
     public bool IsClustered => true;
 }
 
@@ -34,8 +38,16 @@ public class GetVMCommand : ComputerCommand
         computer.Cluster.Info.Resources
             .Where(it => it.Guest != null && Lab.Same(it.Owner, computer.Name))
             .Where(it => Like(it.Group, Name))
-            .Select(it => new NodeVM(it.Group, it.Guest.State.ToString(), computer.Name)),
+            .Select(it => new NodeVM(
+                it.Group, it.Guest.State.ToString(), computer.Name, PathOf(it, computer.Cluster))),
         true);
+
+    /// A machine without a volume is on storage outside the lab, which never fails.
+    static string PathOf(ResourceInfo machine, Snapshot seen)
+    {
+        var volume = seen.Disks.Find(it => it.Unit == machine.Guest.Volume);
+        return $@"{volume?.MountPoints.FirstOrDefault() ?? @"\\outside\machines"}\{machine.Group}";
+    }
 }
 
 /// Lists something of each pool. A cluster without Storage Spaces Direct has none.

@@ -47,6 +47,8 @@ pub(crate) struct Outcome {
     /// Why the cluster refused a step.
     pub(crate) refusal: Option<String>,
     pub(crate) violation: Option<String>,
+    /// Whether a virtual disk is detached in the end.
+    pub(crate) has_lost_pool: bool,
     pub(crate) variant: usize,
     /// What has to be so for this outcome, if other variants end better.
     pub(crate) condition: Option<&'static str>,
@@ -58,6 +60,11 @@ impl Outcome {
             .iter()
             .filter(|it| it.1.stays_down)
             .map(|it| *it.0)
+    }
+
+    /// Whether a verdict that counts the failure cannot be a pass.
+    pub(crate) fn is_bad(&self) -> bool {
+        self.damage() != Self::default().damage()
     }
 
     fn damage(&self) -> (bool, usize, bool, usize) {
@@ -91,7 +98,7 @@ pub(crate) fn worst(baseline: &Baseline, failure: &Failure) -> Result<Outcome, E
             .filter(|it| rank(it) >= rank(&outcome))
             .or(Some(outcome));
     }
-    let mut worst = worst.ok_or_else(|| Error("the cluster has no quorum".to_owned()))?;
+    let mut worst = worst.ok_or_else(|| Error::Lab("the cluster has no quorum".to_owned()))?;
     let other = variants.iter().find_map(|it| it.condition);
     worst.condition = worst
         .condition
@@ -162,7 +169,7 @@ pub(crate) fn lab_file(
             list(others)
         );
     }
-    let about = import::quoted(&failure.words(&str::to_owned));
+    let about = import::quoted(&failure.words(None));
     Ok(extended(
         &baseline.lab.text,
         &[format!("about: {about}\n+scenario:\n{scenario}")],
@@ -209,7 +216,7 @@ impl<'a> Trial<'a> {
         steps
             .iter()
             .try_for_each(|it| self.step(it))
-            .map_err(Error)?;
+            .map_err(Error::Lab)?;
         self.changed_at = self.now();
         let end = self.now() + horizon(self.baseline);
         // A cluster in which all is well, and has been for a while, stays so.
@@ -322,6 +329,15 @@ impl<'a> Trial<'a> {
         self.outcome.stops = self
             .quorum_lost_at
             .is_some_and(|it| now.since(it) >= STABLE / 2);
+        let mut disks = world
+            .plan
+            .products
+            .pools
+            .iter()
+            .flat_map(|it| it.disks.keys());
+        self.outcome.has_lost_pool = disks.any(|it| {
+            world.outside.products().spaces().disk(*it) == admin::VirtualDiskState::Detached
+        });
         self.outcome.violation = world
             .checkers
             .violations()

@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use admin::{ResourceState, Snapshot, Value};
-use file::model::{EndpointHost, Lab, Witness};
-use import::quoted;
+use import::{Location, quoted};
 
 use crate::baseline::Baseline;
-use crate::failure::FailureKind::{Adapter, Array, Drain, Network, Node, Site, Split};
+use crate::failure::FailureKind::{
+    Adapter, Array, ColdStart, Drain, Network, Node, Resource, Site, Split,
+};
 use crate::failure::{Failure, FailureKind, Part, Timing};
 
 /// By how much a race is begun later in its other variants. Owners check their disk every 3 s and
@@ -15,6 +16,8 @@ use crate::failure::{Failure, FailureKind, Part, Timing};
 const OFFSETS: [Duration; 2] = [Duration::from_millis(1_300), Duration::from_millis(2_600)];
 /// How long a drain has gone on when something fails during it.
 const INTO_DRAIN: Duration = Duration::from_millis(100);
+/// How long all nodes are without power before a cold start.
+const WITHOUT_POWER: Duration = Duration::from_secs(30);
 
 /// A step, with its YAML.
 #[derive(Clone, Debug)]
@@ -96,21 +99,39 @@ impl Scene<'_> {
                     .filter(|it| !part.nodes.contains(it)),
             )
         };
+        let power = |does: &str| Step::Fault(format!("{{ node: {nodes}, do: power-{does} }}"));
         let fault = match part.kind {
             Drain => return vec![Step::Do(format!("{{ do: drain, node: {nodes} }}"))],
-            Node | Site => format!("{{ node: {nodes}, do: power-off }}"),
-            Split => format!("{{ partition: {{ between: [{nodes}, {}] }} }}", others()),
+            Node | Site => return [vec![power("off")], self.taken_along(part)].concat(),
+            ColdStart => return vec![power("off"), Step::Run(WITHOUT_POWER), power("on")],
+            Split => {
+                let split = format!("{{ partition: {{ between: [{nodes}, {}] }} }}", others());
+                return [
+                    vec![Step::Fault(split)],
+                    self.cut_off(part, [&nodes, &others()]),
+                ]
+                .concat();
+            }
             Network => format!("{{ network: {object}, do: down }}"),
             Adapter => format!("{{ nic: {}/{object}, do: down }}", part.nodes.concat()),
             Array => format!("{{ array: {object}, do: power-off }}"),
+            Resource => {
+                let mut roles = self.baseline.roles.values();
+                let main = roles
+                    .find(|it| it.name == part.object)
+                    .and_then(|it| it.main.as_ref());
+                let path = quoted(&format!(
+                    "{}/{}",
+                    part.object,
+                    main.map_or("", String::as_str)
+                ));
+                format!("{{ resource: {path}, do: fail, on: {nodes} }}")
+            }
             FailureKind::Witness | FailureKind::Pair => {
                 return self.witness_fault().into_iter().collect();
             }
         };
-        [Step::Fault(fault)]
-            .into_iter()
-            .chain(self.witness_fault().filter(|_| self.takes_witness(part)))
-            .collect()
+        vec![Step::Fault(fault)]
     }
 
     fn witness_fault(&self) -> Option<Step> {
@@ -120,17 +141,37 @@ impl Scene<'_> {
         }))
     }
 
-    /// Whether the witness share is on a node or at a site that fails.
-    fn takes_witness(&self, part: &Part) -> bool {
-        let is_on_node = self
+    /// The faults of the witness share and the array, if they are on nodes that are lost.
+    fn taken_along(&self, part: &Part) -> Vec<Step> {
+        let is_lost = |it: &Location| it.is_among(&part.nodes, part.kind == Site);
+        let arrays = self
             .baseline
-            .witness_node
-            .as_ref()
-            .is_some_and(|it| part.nodes.contains(it));
-        let is_at_site = part.kind == Site
-            && !self.baseline.has_new_witness
-            && site_of_witness(&self.baseline.lab) == Some(&part.object);
-        matches!(part.kind, Node | Site) && (is_on_node || is_at_site)
+            .arrays()
+            .filter(|_| is_lost(&self.baseline.array));
+        let arrays =
+            arrays.map(|it| Step::Fault(format!("{{ array: {}, do: power-off }}", quoted(it))));
+        let witness = self
+            .witness_fault()
+            .filter(|_| is_lost(&self.baseline.witness));
+        arrays.chain(witness).collect()
+    }
+
+    /// The side of a split that has not the witness share or the array loses its way to them.
+    fn cut_off(&self, part: &Part, [inside, outside]: [&String; 2]) -> Vec<Step> {
+        let far_from = |it: &Location| match it {
+            Location::Outside => None,
+            _ if it.is_among(&part.nodes, true) => Some(outside),
+            _ => Some(inside),
+        };
+        let witness = far_from(&self.baseline.witness)
+            .map(|it| format!("{{ witness: {it}, do: unreachable }}"));
+        let paths = self.baseline.arrays().filter_map(|array| {
+            let (array, from) = (quoted(array), far_from(&self.baseline.array)?);
+            Some(format!(
+                "{{ path: {{ array: {array}, from: {from} }}, do: drop }}"
+            ))
+        });
+        paths.chain(witness).map(Step::Fault).collect()
     }
 
     /// Without a witness, dynamic quorum takes the vote of a random one of an even number of nodes.
@@ -146,7 +187,11 @@ impl Scene<'_> {
         let keeps_witness = has_witness
             && !(failure.timing == Timing::InSequence
                 && failure.has(&[FailureKind::Witness, Array, Network]));
-        if keeps_witness || !is("LowerQuorumPriorityNodeID", 0) || !is("DynamicQuorum", 1) {
+        if keeps_witness
+            || failure.has(&[Resource, ColdStart])
+            || !is("LowerQuorumPriorityNodeID", 0)
+            || !is("DynamicQuorum", 1)
+        {
             return Vec::new();
         }
         let voters = self
@@ -179,24 +224,6 @@ impl Scene<'_> {
             .chain(first)
             .map(|it| vec![set(it.id), Step::Run(Duration::from_secs(10))])
             .collect()
-    }
-}
-
-fn site_of_witness(lab: &Lab) -> Option<&String> {
-    let Witness::Share(name) = &lab.cluster.witness else {
-        return None;
-    };
-    match &lab.endpoints.iter().find(|it| it.name == *name)?.host {
-        EndpointHost::Node(node) => lab.nodes.iter().find(|it| it.name == *node)?.site.as_ref(),
-        EndpointHost::Address {
-            network, via: None, ..
-        } => lab
-            .networks
-            .iter()
-            .find(|it| it.name == *network)?
-            .site
-            .as_ref(),
-        EndpointHost::Address { .. } => None,
     }
 }
 

@@ -17,6 +17,14 @@ fn lab_file(text: &str, lost: Option<&str>) -> String {
     Model::of(&read(text), None).lab_file(lost).unwrap()
 }
 
+/// Without this an availability group is not known to have a partner.
+fn owned_by_both(resource: &str) -> String {
+    format!(
+        "\nPS> Get-ClusterOwnerNode -Resource {resource}\n\nClusterObject : {resource}\n\
+             OwnerNodes    : {{oak, elm}}\n"
+    )
+}
+
 fn has_note(report: &audit::Report, words: &str) -> bool {
     report.notes.iter().any(|it| it.to_string().contains(words))
 }
@@ -138,8 +146,12 @@ fn a_change_that_does_not_help_is_not_offered() {
         report.findings[0].cause,
         "no other node is a possible owner"
     );
-    assert_eq!(report.findings[1].cause, "there is only one network");
-    assert_eq!(report.findings[1].fix, None);
+    let unavoidable = report
+        .unavoidable
+        .iter()
+        .map(|at| report.failures[*at].kind);
+    assert_eq!(Vec::from_iter(unavoidable), [FailureKind::Network]);
+    assert_eq!(report.findings.len(), 1);
 }
 
 #[test]
@@ -221,13 +233,18 @@ fn a_type_whose_name_lab_files_reserve_is_checked_as_a_plain_resource() {
 }
 
 #[test]
-fn a_pass_names_the_roles_that_are_not_online_already() {
+fn a_failed_role_prevents_a_pass_and_a_pass_names_the_roles_that_are_offline() {
     let listing = fixture("real-names.txt");
     let failed = listing.replace("(SALES) oak       Online", "(SALES) oak       Failed");
     let failed = audit(&failed.replace("engine             Online", "engine             Failed"));
+    assert_eq!(
+        (failed.verdict, failed.roles.len()),
+        (Verdict::Inconclusive, 0)
+    );
     assert!(
-        failed.summary().contains("already: SQL Server (SALES)"),
-        "{failed}"
+        audit(&fixture("empty-role.txt"))
+            .summary()
+            .contains("already: spare")
     );
     assert!(!audit(&listing).summary().contains("already"));
 }
@@ -249,6 +266,7 @@ fn a_virtual_disk_survives_as_many_losses_as_are_listed() {
 fn a_replica_that_is_listed_only_with_its_state_takes_over_only_if_it_is_synchronized() {
     let listing =
         fixture("real-names.txt").replace(") SQL Server\n", ") SQL Server Availability Group\n");
+    let listing = listing + &owned_by_both("engine");
     let verdict = |state: &str| {
         let replicas = "\nPS> dir\n\nName RollupSynchronizationState\n\
                         ---- --------------------------\n\
@@ -279,11 +297,11 @@ fn a_witness_share_on_a_node_fails_with_it() {
 fn fail_on_widens_the_verdict_and_pairs_find_what_single_failures_do_not() {
     let with = |pairs, fail_on| {
         audit_with(
-            read(&fixture("two-subnets.txt")),
+            read(&(fixture("two-subnets.txt") + &owned_by_both("orders"))),
             &Options {
                 pairs,
                 fail_on,
-                exhaustive: false,
+                ..Options::default()
             },
         )
         .report

@@ -7,7 +7,7 @@ use admin::{GroupState, Properties, ReplicaRole, ReplicaState, ResourceState, Va
 use base::restype::ResourceKind;
 use file::model::core::{CLUSTER_NAME, CORE_GROUP, cluster_address, cluster_disk};
 
-use super::{Model, is_address, kind_of};
+use super::{Model, is_address, is_program, kind_of};
 
 /// The type of what stands for the resources of a group that has none listed.
 const UNLISTED: &str = "Unlisted Resources";
@@ -40,41 +40,21 @@ impl Model {
             self.notes
                 .omit("other resources of the core group", &other.name);
         }
-        self.note_witness(witness.as_ref());
+        self.is_disk_only &= witness.is_some_and(|it| it.disk.is_some());
         self.replace_core_group(listed.first().map(|it| it.group.as_str()));
-        self.snapshot.cluster.properties.remove("QuorumResource");
+        let properties = &mut self.snapshot.cluster.properties;
+        properties.remove("QuorumResource");
+        // Without a witness Windows lists 0, and a lab the vote that one would have.
+        if core
+            .iter()
+            .all(|it| is_address(it) || kind_of(it) == ResourceKind::NetworkName)
+        {
+            properties.remove("WitnessDynamicWeight");
+        }
         (0..)
             .zip(&mut core)
             .for_each(|(at, it)| self.name_core_resource(at, it));
         self.snapshot.resources.splice(0..0, core);
-    }
-
-    fn note_witness(&mut self, witness: Option<&ResourceInfo>) {
-        let is_guess = !self
-            .snapshot
-            .cluster
-            .properties
-            .contains_key("QuorumResource")
-            && self.snapshot.lab.is_empty();
-        match witness {
-            Some(disk) if disk.disk.is_some() && is_guess => self
-                .notes
-                .assume("this disk is the witness (Get-ClusterQuorum)", &disk.name),
-            Some(share) if share.disk.is_none() && self.witness_node.is_none() => {
-                self.notes
-                    .assume("the witness does not fail with any node or site", "");
-            }
-            _ => {}
-        }
-        let nodes = &self.snapshot.nodes;
-        if let Some(name) = self
-            .witness_node
-            .take_if(|name| nodes.iter().all(|it| it.name != *name))
-        {
-            self.notes
-                .doubt("the witness share is on a role of this cluster", &name);
-        }
-        self.is_disk_only &= witness.is_some_and(|it| it.disk.is_some());
     }
 
     /// Available Storage goes, with its disks: nothing runs there.
@@ -98,8 +78,9 @@ impl Model {
             ResourceKind::PhysicalDisk => cluster_disk(0),
             witness => witness.label().to_owned(),
         };
+        let path = format!("{CORE_GROUP}/{name}");
         self.real_names
-            .insert(name.clone(), std::mem::replace(&mut resource.name, name));
+            .insert(path, std::mem::replace(&mut resource.name, name));
         (resource.group, resource.core) = (CORE_GROUP.to_owned(), true);
         resource.depends.clear();
     }
@@ -108,6 +89,12 @@ impl Model {
         let positions = self.positions_by_group();
         for mut group in std::mem::take(&mut self.snapshot.groups) {
             let own = positions.get(&group.name).map_or(&[][..], Vec::as_slice);
+            let resources = own.iter().map(|at| &self.snapshot.resources[*at]);
+            let mut failed = resources.filter(|it| it.state == ResourceState::Failed);
+            // A hidden group has no listed state.
+            if failed.any(|it| group.state == GroupState::Unknown || is_program(it)) {
+                group.state = GroupState::Failed;
+            }
             own.iter().for_each(|at| self.adapt_state(*at, &group));
             if !group.core {
                 group.state = self.state_of(&group, own);
@@ -129,10 +116,6 @@ impl Model {
 
     fn keep(&mut self, group: GroupInfo, is_empty: bool) {
         if is_empty && !group.core {
-            self.notes.assume(
-                "no resources are listed, so one that can run anywhere stands in",
-                &group.name,
-            );
             self.snapshot.resources.push(made_up(UNLISTED, &group.name));
         }
         self.snapshot.groups.push(group);
@@ -177,6 +160,16 @@ impl Model {
     /// By its resources. Partly online is settled once it is known which addresses can be online.
     fn state_of(&mut self, group: &GroupInfo, own: &[usize]) -> GroupState {
         self.turn_off_with_machine(group, own);
+        let all = &mut self.snapshot.resources;
+        if group.state == GroupState::Failed {
+            own.iter()
+                .for_each(|at| all[*at].state = ResourceState::Offline);
+            self.notes.doubt(
+                "these roles have failed, so it is not known whether they can fail over",
+                &group.name,
+            );
+            return GroupState::Offline;
+        }
         let is_online = |at: &usize| self.snapshot.resources[*at].state == ResourceState::Online;
         let runs = if own.is_empty() {
             group.state == GroupState::Online
@@ -269,12 +262,6 @@ impl Model {
             .map(|at| &self.snapshot.resources[*at].possible_owners)
             .filter(|it| !it.is_empty());
         let lists: BTreeSet<&Vec<String>> = lists.collect();
-        if lists.is_empty() && group.state == GroupState::Online {
-            self.notes.assume(
-                "every node is a possible owner (Get-ClusterResource | Get-ClusterOwnerNode)",
-                &group.name,
-            );
-        }
         let all = self.snapshot.nodes.iter().map(|it| it.name.clone());
         let possible: Vec<String> = all
             .clone()
@@ -322,13 +309,9 @@ impl Model {
         possible: &[String],
     ) -> Vec<String> {
         let resource = &mut self.snapshot.resources[at];
-        let mut replicas = resource.replicas.take().unwrap_or_else(|| {
-            self.notes.assume(
-                "every possible owner has a synchronized replica that fails over automatically",
-                &resource.name,
-            );
-            possible.iter().map(|it| partner(it)).collect()
-        });
+        let partners = || possible.iter().map(|it| partner(it)).collect();
+        let mut replicas = resource.replicas.take().unwrap_or_else(partners);
+        resource.private.remove(crate::SERVERS);
         if let Some(owner) = group
             .owner
             .as_ref()

@@ -2,24 +2,29 @@
 //! on the way leaves a note.
 
 mod addresses;
+mod gaps;
 mod groups;
+mod location;
+mod machines;
 mod names;
 pub(crate) mod properties;
 mod resources;
 mod storage;
 mod topology;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use admin::snapshot::{NodeInfo, ResourceInfo};
 use admin::{ResourceState, Snapshot};
 use base::Generation;
-use base::restype::ResourceKind;
+use base::restype::{ResourceKind, Runner};
 
 use crate::Listed;
-use crate::notes::Notes;
+use crate::notes::{NoteKind, Notes};
+use crate::unknown::{Unknown, Unknowns};
 
 pub(crate) use addresses::Subnet;
+pub use location::Location;
 
 /// A real cluster as a lab has it.
 #[derive(Clone, Debug)]
@@ -28,10 +33,22 @@ pub struct Model {
     pub snapshot: Snapshot,
     /// What was assumed, and what was left out.
     pub notes: Notes,
-    /// What the cluster calls the objects that the lab has to call otherwise, by the lab's name.
-    pub real_names: BTreeMap<String, String>,
-    /// The node that serves the witness share, and takes it along when it fails.
-    pub witness_node: Option<String>,
+    /// The cluster as it was listed, under the lab's names.
+    pub listed: Snapshot,
+    /// Where the witness share is.
+    pub witness: Location,
+    /// Where the disks are that are not in a pool.
+    pub array: Location,
+    /// For each virtual machine with a file that only its owner has, by role: that file.
+    pub local_files: BTreeMap<String, String>,
+    /// Whether an unfavourable value takes a role down that no lab can have.
+    pub is_known_to_fail: bool,
+    /// What the cluster calls the objects that the lab has to call otherwise, by the lab's name; a
+    /// resource by `group/resource`.
+    real_names: BTreeMap<String, String>,
+    unknowns: Unknowns,
+    /// MiB that a node has for virtual machines, and that a machine (`group/resource`) needs.
+    pub(crate) memory: BTreeMap<String, u64>,
     pub(crate) generation: Generation,
     pub(crate) is_disk_only: bool,
     /// The networks that a router joins.
@@ -45,6 +62,21 @@ impl Model {
     /// `generation` overrides the listed release.
     #[must_use]
     pub fn of(listed: &Listed, generation: Option<Generation>) -> Self {
+        Self::assuming(listed, generation, &[])
+    }
+
+    /// As [`Self::of`], with the worst value that each of these unknowns can have.
+    #[must_use]
+    pub fn assuming(
+        listed: &Listed,
+        generation: Option<Generation>,
+        unfavourable: &[Unknown],
+    ) -> Self {
+        let coverage = listed
+            .snapshot
+            .lab
+            .is_empty()
+            .then(|| listed.coverage.clone());
         let (snapshot, mut notes) = (listed.snapshot.clone(), listed.notes.clone());
         let generation = generation
             .or_else(|| snapshot.generation.parse().ok())
@@ -58,7 +90,13 @@ impl Model {
             });
         let mut model = Self {
             is_disk_only: snapshot.is_disk_only(),
-            witness_node: snapshot.witness_server().map(str::to_owned),
+            listed: snapshot.clone(),
+            witness: Location::Outside,
+            array: Location::Outside,
+            local_files: BTreeMap::new(),
+            is_known_to_fail: false,
+            unknowns: Unknowns::new(coverage, unfavourable),
+            memory: BTreeMap::new(),
             real_names: BTreeMap::new(),
             routed: Vec::new(),
             endpoint: None,
@@ -72,19 +110,42 @@ impl Model {
     }
 
     fn adapt(&mut self) {
+        self.find_gaps();
+        self.locate();
         self.adapt_core_group();
         self.adapt_pools();
         self.adapt_groups();
         self.rename();
+        self.listed.clone_from(&self.snapshot);
+        self.adapt_machines();
         self.adapt_nodes();
         self.adapt_networks();
         self.adapt_storage();
         self.adapt_resources();
         self.adapt_owners();
         self.adapt_properties();
+        for (Unknown { fact, .. }, about) in &self.unknowns.found {
+            let text = format!("{} ({})", fact.usual(), fact.command());
+            for name in about.iter().map(String::as_str).chain([""]) {
+                self.notes.add_for_file(NoteKind::Assumed, &text, name);
+            }
+        }
     }
 
-    /// What the real cluster calls an object of the lab.
+    /// What was not listed, with the objects that it is about.
+    #[must_use]
+    pub fn unknowns(&self) -> &BTreeMap<Unknown, BTreeSet<String>> {
+        &self.unknowns.found
+    }
+
+    /// What the real cluster calls a resource of the lab.
+    #[must_use]
+    pub fn real_resource<'a>(&'a self, resource: &'a ResourceInfo) -> &'a str {
+        let path = format!("{}/{}", resource.group, resource.name);
+        self.real_names.get(&path).unwrap_or(&resource.name)
+    }
+
+    /// What the real cluster calls a node, network, site or group of the lab.
     #[must_use]
     pub fn real_name<'a>(&'a self, name: &'a str) -> &'a str {
         self.real_names.get(name).map_or(name, String::as_str)
@@ -121,7 +182,8 @@ impl Model {
 }
 
 /// The type of a resource; [`ResourceKind::Registered`] if labs do not have it.
-pub(crate) fn kind_of(resource: &ResourceInfo) -> ResourceKind {
+#[must_use]
+pub fn kind_of(resource: &ResourceInfo) -> ResourceKind {
     ResourceKind::from_label(&resource.resource_type).unwrap_or(ResourceKind::Registered)
 }
 
@@ -130,4 +192,14 @@ pub(crate) fn is_address(resource: &ResourceInfo) -> bool {
         kind_of(resource),
         ResourceKind::IpAddress | ResourceKind::Ipv6Address
     )
+}
+
+/// Whether it is of a type that roles exist for, such as SQL Server or a virtual machine.
+fn is_program(resource: &ResourceInfo) -> bool {
+    let kind = kind_of(resource);
+    kind != ResourceKind::Registered
+        && !matches!(
+            kind.runner(),
+            Runner::Disk | Runner::Network | Runner::Witness
+        )
 }

@@ -5,12 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use admin::{FaultDomainKind, Value};
 use file::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 
-use super::Model;
+use super::{Location, Model};
+use crate::notes::NoteKind;
 
 /// Longest name that is made here, in characters, with room for a number.
 const NAME_MAX: usize = 56;
 /// Longest name that clients see (NetBIOS).
 const CLIENT_NAME_MAX: usize = 15;
+const RENAMED: &str = "names that lab files do not allow";
 
 /// The names of one section of a lab file; no two differ only in case.
 pub(super) struct Names {
@@ -127,8 +129,9 @@ impl Model {
             .flat_map(|it| it.given)
             .filter(|it| it.0 != it.1)
         {
-            self.notes.omit(
-                "names that lab files do not allow",
+            self.notes.add_for_file(
+                NoteKind::NotModelled,
+                RENAMED,
                 &format!("{real} (now {name})"),
             );
             self.real_names.insert(name, real);
@@ -167,10 +170,15 @@ impl Model {
             .iter_mut()
             .map(|it| &mut it.node)
             .chain(domains.map(|it| &mut it.name));
+        let of_witness = match &mut self.witness {
+            Location::Node(node) | Location::Role(node) => std::slice::from_mut(node),
+            Location::Site(nodes) => nodes,
+            _ => &mut [],
+        };
         of_groups
             .chain(of_resources)
             .chain(others)
-            .chain(&mut self.witness_node)
+            .chain(of_witness)
             .for_each(|it| names.follow(it));
         names
     }
@@ -245,12 +253,14 @@ impl Model {
         for at in positions {
             let name = names.give(&all[*at].name);
             if name != all[*at].name {
-                self.notes.omit(
-                    "names that lab files do not allow",
-                    &format!("{} (now {name})", all[*at].name),
+                let path = format!("{}/{name}", all[*at].group);
+                let real = std::mem::replace(&mut all[*at].name, name.clone());
+                self.notes.add_for_file(
+                    NoteKind::NotModelled,
+                    RENAMED,
+                    &format!("{real} (now {name})"),
                 );
-                self.real_names
-                    .insert(name.clone(), std::mem::replace(&mut all[*at].name, name));
+                self.real_names.insert(path, real);
             }
         }
         for at in positions {

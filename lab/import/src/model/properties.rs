@@ -12,7 +12,7 @@ use crate::notes::Notes;
 use crate::record::is_lossy;
 
 /// Properties that say which object it is, or that were read into other fields.
-const READ: [&str; 27] = [
+pub(crate) const READ: [&str; 28] = [
     "Address",
     "AddressMask",
     "Cluster",
@@ -36,6 +36,7 @@ const READ: [&str; 27] = [
     "QuorumType",
     "ResourceType",
     "State",
+    crate::kind::REMARK,
     "Type",
     "BuildNumber",
     "MajorVersion",

@@ -10,6 +10,7 @@ use base::restype::{ResourceKind, Runner};
 use super::names::{Names, object, plain, short};
 use super::topology::role;
 use super::{Model, Subnet, is_address, kind_of};
+use crate::notes::NoteKind;
 
 /// A type that takes part in failovers in a way that no model here has.
 const UNJUDGED: &str = "Storage Replica";
@@ -174,10 +175,13 @@ impl Model {
                 .insert(name.to_owned(), Value::Text(value.clone()))
             {
                 Some(listed) if listed.to_string().eq_ignore_ascii_case(&value) => {}
-                Some(_) => self
-                    .notes
-                    .omit(&format!("the lab has another {name}"), &resource.name),
-                None if name == "Address" => self.notes.assume(
+                Some(_) => self.notes.add_for_file(
+                    NoteKind::NotModelled,
+                    &format!("the lab has another {name}"),
+                    &resource.name,
+                ),
+                None if name == "Address" => self.notes.add_for_file(
+                    NoteKind::Assumed,
                     "addresses are made up (Get-ClusterParameter)",
                     &resource.group,
                 ),

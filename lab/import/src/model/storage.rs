@@ -1,13 +1,11 @@
-//! Disks, pools and the volumes of virtual machines as a lab can have them.
+//! Disks and pools as a lab can have them.
 
 use std::collections::BTreeMap;
 
-use admin::snapshot::ResourceInfo;
-use admin::{Value, VirtualDiskState};
-use base::restype::Hosted;
+use admin::{FaultDomainKind, VirtualDiskState};
 
+use super::Model;
 use super::names::{Names, plain};
-use super::{Model, kind_of};
 
 impl Model {
     /// A pool is an array in a lab, and no resource.
@@ -29,6 +27,15 @@ impl Model {
             }
         }
         let usual = if snapshot.nodes.len() > 2 { 3 } else { 2 };
+        let racks = snapshot
+            .fault_domains
+            .iter()
+            .filter(|it| it.kind == FaultDomainKind::Rack);
+        let most = if racks.count() > 1 && snapshot.nodes.len() > 3 {
+            4
+        } else {
+            usual
+        };
         for disk in snapshot
             .pools
             .iter_mut()
@@ -43,18 +50,19 @@ impl Model {
                 self.notes
                     .doubt("the virtual disk has no second copy", name);
             }
-            if !(2..=usual).contains(&disk.copies) {
-                self.notes.assume(
-                    &format!("the virtual disk is a mirror of {usual} copies (Get-VirtualDisk)"),
+            if disk.copies > most {
+                self.notes.omit(
+                    &format!("the virtual disk has only {most} copies here"),
                     name,
                 );
-                disk.copies = usual;
             }
+            disk.copies = if disk.copies < 2 {
+                usual
+            } else {
+                disk.copies.min(most)
+            };
             match std::mem::replace(&mut disk.state, VirtualDiskState::Unknown) {
-                VirtualDiskState::Healthy => {}
-                VirtualDiskState::Unknown => self
-                    .notes
-                    .assume("the virtual disk is healthy (Get-VirtualDisk)", name),
+                VirtualDiskState::Healthy | VirtualDiskState::Unknown => {}
                 _ if is_whole => self.notes.doubt(
                     "virtual disks are not healthy, and it is not known which drives fail",
                     name,
@@ -94,57 +102,5 @@ impl Model {
                     .is_some()
             });
         }
-        if !renamed.is_empty() && self.snapshot.lab.is_empty() {
-            self.notes.assume(
-                "all disks are on one array, which does not fail with any node, network or site",
-                "",
-            );
-        }
-        self.find_volumes();
     }
-
-    /// A virtual machine is on the volume that a private property in its group has the path of.
-    fn find_volumes(&mut self) {
-        let all = &self.snapshot.resources;
-        let volumes: Vec<&ResourceInfo> = all.iter().filter(|it| it.shared_volume).collect();
-        let mut found = Vec::new();
-        for own in self.positions_by_group().values() {
-            let resources = || own.iter().map(|at| &all[*at]);
-            let Some(at) = own.iter().find(|at| kind_of(&all[**at]).is_machine()) else {
-                continue;
-            };
-            if resources().any(|it| it.disk.is_some()) {
-                continue;
-            }
-            let listed = volumes
-                .iter()
-                .find(|volume| resources().any(|it| is_on(it, volume)));
-            match (listed, volumes.as_slice()) {
-                (Some(_), _) => {}
-                (None, [_]) => self
-                    .notes
-                    .assume("virtual machines are on the only shared volume", ""),
-                (None, _) => self.notes.omit(
-                    "the storage of these virtual machines is not listed, and never fails",
-                    &all[*at].group,
-                ),
-            }
-            let volume = listed.or(volumes.first().filter(|_| volumes.len() == 1));
-            found.extend(volume.map(|it| (*at, format!("{}/{}", it.group, it.name))));
-        }
-        for (at, volume) in found {
-            self.snapshot.resources[at]
-                .private
-                .insert(Hosted::VOLUME.to_owned(), Value::Text(volume));
-        }
-    }
-}
-
-fn is_on(resource: &ResourceInfo, volume: &ResourceInfo) -> bool {
-    let folder = |it: &Value| format!("{}\\", it.to_string().trim_end_matches('\\').to_lowercase());
-    let paths = resource
-        .private
-        .get("VmStoreRootPath")
-        .zip(volume.private.get("Path"));
-    paths.is_some_and(|(own, root)| folder(own).starts_with(&folder(root)))
 }

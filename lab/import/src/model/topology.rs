@@ -6,7 +6,9 @@ use admin::snapshot::{FaultDomainInfo, InterfaceInfo, NetworkInfo, NodeInfo};
 use admin::{FaultDomainKind, InterfaceState, NetworkState, NodeState, Properties, Value};
 use base::Feature;
 
+use super::names::{Names, plain};
 use super::{Model, Subnet};
+use crate::notes::NoteKind;
 
 const LOWER_PRIORITY: &str = "LowerQuorumPriorityNodeID";
 
@@ -30,12 +32,6 @@ impl Model {
             self.notes
                 .omit(&format!("{} is played as Down", node.state), &node.name);
             node.state = NodeState::Down;
-        }
-        if nodes
-            .iter()
-            .any(|it| !it.properties.contains_key("NodeWeight"))
-        {
-            self.notes.assume("every node has a vote (NodeWeight)", "");
         }
         self.adapt_votes();
         (1..)
@@ -82,7 +78,7 @@ impl Model {
 
     /// Keeps sites, their racks, and the nodes in either.
     fn adapt_fault_domains(&mut self) {
-        let listed = std::mem::take(&mut self.snapshot.fault_domains);
+        let listed = with_site(std::mem::take(&mut self.snapshot.fault_domains));
         let mut kept = BTreeMap::new();
         for domain in listed
             .iter()
@@ -105,7 +101,7 @@ impl Model {
                 );
             } else if domain.kind != FaultDomainKind::Node {
                 self.notes
-                    .omit("chassis, and racks outside a site", &domain.name);
+                    .omit("chassis, and fault domains before 2016", &domain.name);
             }
         }
         self.snapshot.fault_domains = kept.into_values().collect();
@@ -142,7 +138,11 @@ impl Model {
             subnets[at] = subnets[at]
                 .filter(|it| is_free(&subnets[..at], it))
                 .or_else(|| {
-                    self.notes.assume("the subnet is made up", &network.name);
+                    self.notes.add_for_file(
+                        NoteKind::Assumed,
+                        "the subnet is made up",
+                        &network.name,
+                    );
                     Subnet::made_up().find(|it| is_free(&subnets, it))
                 });
             network.address = subnets[at]
@@ -185,10 +185,6 @@ impl Model {
         );
         for node in nodes {
             if interfaces.iter().all(|it| it.node != node.name) {
-                self.notes.assume(
-                    "these nodes are on every network (Get-ClusterNetworkInterface)",
-                    &node.name,
-                );
                 interfaces.extend(networks.iter().map(|it| interface(node, it)));
             }
         }
@@ -275,6 +271,24 @@ impl Model {
             .iter()
             .any(|it| it.node == node && it.network == network)
     }
+}
+
+/// Lab files have racks only in sites, and the zones of a rack aware cluster are in none.
+fn with_site(mut domains: Vec<FaultDomainInfo>) -> Vec<FaultDomainInfo> {
+    let is_loose = |it: &FaultDomainInfo| it.kind == FaultDomainKind::Rack && it.parent.is_none();
+    if let Some(rack) = domains.iter().find(|it| is_loose(it)).cloned() {
+        let name = Names::new(plain, domains.iter().map(|it| it.name.as_str())).give("site");
+        domains
+            .iter_mut()
+            .filter(|it| is_loose(it))
+            .for_each(|it| it.parent = Some(name.clone()));
+        domains.push(FaultDomainInfo {
+            name,
+            kind: FaultDomainKind::Site,
+            ..rack
+        });
+    }
+    domains
 }
 
 /// The name of the fault domain of this kind that another is in.

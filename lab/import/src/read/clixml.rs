@@ -105,10 +105,7 @@ pub(super) fn listings(text: &str, first: &Place) -> Result<Vec<Listing>, Proble
         );
         match found.last_mut().filter(|it| it.origin == origin) {
             Some(listing) => listing.records.push(record),
-            None => found.push(Listing {
-                origin,
-                records: vec![record],
-            }),
+            None => found.push(Listing::new(origin, vec![record])),
         }
     }
     Ok(found)

@@ -36,10 +36,7 @@ pub(super) fn listings(text: &str, first: &Place) -> Result<Vec<Listing>, Proble
         }
         if found.is_empty() || head.starts_with("#TYPE") {
             let origin = head.strip_prefix("#TYPE").map(|it| it.trim().to_owned());
-            found.push(Listing {
-                origin,
-                records: Vec::new(),
-            });
+            found.push(Listing::new(origin, Vec::new()));
             names.clear();
         }
         match found.last_mut() {

@@ -8,8 +8,31 @@ use serde_json::value::RawValue;
 
 use crate::record::{Lines, Listing, Place, Problem, Record, USE_COLLECTOR};
 
-/// The key under which the collector writes the version of its document, and that version.
-const VERSION: (&str, &str) = ("looksalive", "1");
+/// The key under which the collector writes the version of its document.
+const VERSION: &str = "looksalive";
+
+/// The sections of the collector's document that a verdict can depend on, each with the version
+/// that it came with.
+const SECTIONS: [(&str, u32); 18] = [
+    ("Cluster", 1),
+    ("ClusterQuorum", 1),
+    ("ClusterNode", 1),
+    ("ClusterNetwork", 1),
+    ("ClusterNetworkInterface", 1),
+    ("ClusterFaultDomain", 1),
+    ("ClusterGroup", 1),
+    ("ClusterResource", 1),
+    ("PossibleOwners", 1),
+    ("ClusterResourceDependency", 1),
+    ("ClusterParameter", 1),
+    ("ClusterSharedVolume", 1),
+    ("ClusterAffinityRule", 1),
+    ("VirtualDisk", 1),
+    ("VolumeOwners", 2),
+    ("VMHost", 2),
+    ("VM", 2),
+    ("AvailabilityReplica", 2),
+];
 
 pub(super) fn is_json(text: &str) -> bool {
     let rest = text.strip_prefix('[').map_or(text, str::trim_start);
@@ -30,38 +53,65 @@ pub(super) fn listings(text: &str, first: &Place) -> Result<Vec<Listing>, Proble
     let (mut lines, mut found) = (Lines::new(text, first), Vec::new());
     let offset = |part: &RawValue| part.get().as_ptr().addr() - text.as_ptr().addr();
     for document in serde_json::Deserializer::from_str(text).into_iter::<&RawValue>() {
-        let mut sections = sections(document.map_err(|why| broken(first, &why))?, first)?;
+        let (version, mut sections) =
+            sections(document.map_err(|why| broken(first, &why))?, first)?;
+        found.extend(missing(version, &sections));
         sections.sort_by_key(|(_, it)| offset(it));
         for (origin, section) in sections {
             let objects = serde_json::from_str(section.get()).unwrap_or_else(|_| vec![section]);
             let record = |it: &RawValue| record(it, lines.place(offset(it)));
             let records = objects.into_iter().map(record).collect::<Result<_, _>>()?;
-            found.push(Listing { origin, records });
+            found.push(Listing {
+                is_collected: version > 0,
+                ..Listing::new(origin, records)
+            });
         }
     }
     Ok(found)
 }
 
-fn sections<'a>(
-    document: &'a RawValue,
-    first: &Place,
-) -> Result<Vec<(Option<String>, &'a RawValue)>, Problem> {
+/// A name, if it has one, and its objects.
+type Section<'a> = (Option<String>, &'a RawValue);
+
+/// The version of the collector that wrote a document, or 0, and its sections.
+fn sections<'a>(document: &'a RawValue, first: &Place) -> Result<(u32, Vec<Section<'a>>), Problem> {
     let mut keys: BTreeMap<String, &RawValue> =
         serde_json::from_str(document.get()).unwrap_or_default();
-    let version = keys.remove(VERSION.0).map(RawValue::get);
-    if let Some(other) = version.filter(|it| *it != VERSION.1) {
-        let message = format!("this is version {other} of the collector's document");
-        return Err(first.problem(message, "use the looksalive that printed that collector"));
-    }
+    let version = match keys.remove(VERSION).map(RawValue::get) {
+        None => 0,
+        Some("1") => 1,
+        Some("2") => 2,
+        Some(other) => {
+            let message = format!("this is version {other} of the collector's document");
+            return Err(first.problem(message, "use the looksalive that printed that collector"));
+        }
+    };
     let has_sections =
-        version.is_some() || (!keys.is_empty() && keys.values().all(|it| is_json(it.get())));
-    Ok(match has_sections {
+        version > 0 || (!keys.is_empty() && keys.values().all(|it| is_json(it.get())));
+    let sections = match has_sections {
         true => keys
             .into_iter()
             .map(|(name, it)| (Some(name), it))
             .collect(),
         false => vec![(None, document)],
-    })
+    };
+    Ok((version, sections))
+}
+
+/// The sections that a document of this version should have, and has not.
+fn missing(version: u32, sections: &[Section<'_>]) -> Vec<Listing> {
+    let is_missing = |(name, since): &(&str, u32)| {
+        *since <= version && sections.iter().all(|it| it.0.as_deref() != Some(name))
+    };
+    let failed = |(name, _): (&str, u32)| Listing {
+        has_failed: true,
+        ..Listing::new(Some(name.to_owned()), Vec::new())
+    };
+    SECTIONS
+        .into_iter()
+        .filter(is_missing)
+        .map(failed)
+        .collect()
 }
 
 fn record(object: &RawValue, place: Place) -> Result<Record, Problem> {

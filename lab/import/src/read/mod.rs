@@ -5,6 +5,7 @@ mod csv;
 mod json;
 mod table;
 mod text;
+mod wrapping;
 
 use admin::Snapshot;
 
@@ -72,7 +73,7 @@ pub(crate) fn listings(input: &Input, notes: &mut Notes) -> Result<Vec<Listing>,
         }
         () if json::is_json(head) => json::listings(&text, &first),
         () if csv::is_csv(head) => csv::listings(&text, &first),
-        () => text::listings(&text, &first),
+        () => text::listings(&text, &first, notes),
     }
 }
 

@@ -3,23 +3,18 @@
 use unicode_width::UnicodeWidthChar;
 
 use super::text::{Line, command, value};
+use super::wrapping::join;
 use crate::kind::is_state;
 use crate::record::{Place, Problem, Record};
 
 /// Columns that no row leaves empty, unless it continues the row above.
 const ALWAYS_FILLED: [&str; 4] = ["State", "ResourceType", "OwnerNodes", "Type"];
+/// Most lines that the names of columns are wrapped into.
+const HEAD_LINES_MAX: usize = 16;
 
 /// The line below the names of columns.
 pub(super) fn is_rule(line: &str) -> bool {
     line.contains("--") && line.chars().all(|c| c == '-' || c.is_whitespace())
-}
-
-/// Appends the next line of a wrapped value. One that filled its line was broken inside a word.
-pub(super) fn join(value: &mut String, rest: &str, was_full: bool) {
-    if !was_full && !value.is_empty() && !rest.is_empty() {
-        value.push(' ');
-    }
-    value.push_str(rest);
 }
 
 /// The head of a table.
@@ -27,20 +22,44 @@ pub(super) struct Table {
     names: Vec<String>,
     /// The screen column at which the rule of each column begins.
     starts: Vec<usize>,
+    /// The number of its lines, with the rule.
+    height: usize,
 }
 
 impl Table {
     /// The table that begins with the first line, if one does.
     pub(super) fn at(lines: &[Line]) -> Option<Self> {
-        let [head, rule, ..] = lines else { return None };
-        if !is_rule(&rule.text) || !head.text.contains(char::is_alphabetic) {
+        let above = lines.iter().take(HEAD_LINES_MAX + 1);
+        let mut above = above.take_while(|it| it.text.contains(|c: char| !c.is_whitespace()));
+        let height = above.position(|it| is_rule(&it.text))? + 1;
+        let [first, rest @ .., rule] = &lines[..height] else {
+            return None;
+        };
+        let dashes: Vec<char> = rule.text.chars().collect();
+        let begins = |at: &usize| dashes[*at] == '-' && (*at == 0 || dashes[at - 1] != '-');
+        let starts: Vec<usize> = (0..dashes.len()).filter(begins).collect();
+        let mut names = cells(&starts, &first.text, true)?;
+        // The rule is as long as the first line of each name, which tells a wrapped head from a row
+        // above a head.
+        let fits_rule = |cells: &[String]| {
+            let lengths = cells.iter().map(|it| it.chars().count());
+            lengths.eq(rule.text.split_whitespace().map(str::len))
+        };
+        if !first.text.contains(char::is_alphabetic) || !(rest.is_empty() || fits_rule(&names)) {
             return None;
         }
-        let rule: Vec<char> = rule.text.chars().collect();
-        let begins = |at: &usize| rule[*at] == '-' && (*at == 0 || rule[at - 1] != '-');
-        let starts: Vec<usize> = (0..rule.len()).filter(begins).collect();
-        let names = cells(&starts, &head.text, true)?;
-        Some(Self { names, starts })
+        for line in rest {
+            let parts = cells(&starts, &line.text, true).filter(|it| !fits_rule(it))?;
+            names
+                .iter_mut()
+                .zip(parts)
+                .for_each(|(name, it)| *name += &it);
+        }
+        Some(Self {
+            names,
+            starts,
+            height,
+        })
     }
 
     /// Its rows, and the number of lines that the table takes.
@@ -50,15 +69,20 @@ impl Table {
         first: &Place,
     ) -> Result<(Vec<Record>, usize), Problem> {
         let (mut rows, length) = (Vec::<(Place, Vec<String>)>::new(), self.length(lines));
-        let mut above = Vec::new();
-        for line in lines[2..length]
+        let mut printed = Vec::new();
+        for line in lines[self.height..length]
             .iter()
             .filter(|it| !it.text.trim().is_empty())
         {
             let place = first.at_line(line.number);
-            let cells = self.cells(&line.text).ok_or_else(|| misfit(&place))?;
+            printed.push((self.cells(&line.text).ok_or_else(|| misfit(&place))?, place));
+        }
+        let last = printed.iter().filter_map(|it| it.0.last());
+        let widths = self.widths(last.map(|it| it.chars().count()).max().unwrap_or(0));
+        let mut above = Vec::new();
+        for (cells, place) in printed {
             match rows.last_mut().filter(|_| self.continues(&cells)) {
-                Some((_, row)) => self.extend(row, &above, &cells),
+                Some((_, row)) => extend(row, &widths, &above, &cells),
                 None => rows.push((place, cells.clone())),
             }
             above = cells;
@@ -77,8 +101,8 @@ impl Table {
 
     /// An empty line ends a table, unless a row of it follows.
     fn length(&self, lines: &[Line]) -> usize {
-        let (mut length, mut has_gap) = (2, false);
-        for (at, line) in lines.iter().enumerate().skip(2) {
+        let (mut length, mut has_gap) = (self.height, false);
+        for (at, line) in lines.iter().enumerate().skip(self.height) {
             let is_other = command(&line.text).is_some() || Self::at(&lines[at..]).is_some();
             match line.text.trim() {
                 "" => has_gap = true,
@@ -94,7 +118,7 @@ impl Table {
         self.names
             .iter()
             .zip(cells)
-            .any(|(name, it)| name == "State" && is_state(&it))
+            .any(|(name, it)| name.eq_ignore_ascii_case("State") && is_state(&it))
     }
 
     /// Consoles give wide characters two columns, but some hosts pad by the number of characters.
@@ -111,23 +135,22 @@ impl Table {
 
     fn continues(&self, cells: &[String]) -> bool {
         let mut columns = self.names.iter().zip(cells);
-        let is_gap =
-            |(name, it): (&String, &String)| it.is_empty() && ALWAYS_FILLED.contains(&&**name);
+        let is_gap = |(name, it): (&String, &String)| {
+            it.is_empty() && ALWAYS_FILLED.iter().any(|it| it.eq_ignore_ascii_case(name))
+        };
         cells.first().is_some_and(String::is_empty) || columns.any(is_gap)
     }
 
-    fn extend(&self, row: &mut [String], above: &[String], cells: &[String]) {
-        for (at, ((value, above), rest)) in row.iter_mut().zip(above).zip(cells).enumerate() {
-            let width = self
-                .starts
-                .get(at + 1)
-                .map(|next| next - self.starts[at] - 1);
-            join(
-                value,
-                rest,
-                width.is_some_and(|it| above.chars().count() >= it),
-            );
-        }
+    /// Of its columns. The last one is at least as wide as its longest cell.
+    fn widths(&self, longest_last: usize) -> Vec<usize> {
+        let inner = self.starts.windows(2).map(|it| it[1] - it[0] - 1);
+        inner.chain([longest_last]).collect()
+    }
+}
+
+fn extend(row: &mut [String], widths: &[usize], above: &[String], cells: &[String]) {
+    for (((value, width), above), rest) in row.iter_mut().zip(widths).zip(above).zip(cells) {
+        join(value, rest, above.chars().count() >= *width);
     }
 }
 

@@ -3,7 +3,10 @@
 use admin::Value;
 
 use super::table::{self, Table};
-use crate::record::{Listing, Place, Problem, Record};
+use super::wrapping;
+use crate::kind::Kind;
+use crate::notes::Notes;
+use crate::record::{Listing, NOT_UNDERSTOOD, Place, Problem, Record};
 
 /// One line without its colours.
 pub(super) struct Line {
@@ -11,28 +14,56 @@ pub(super) struct Line {
     pub(super) text: String,
 }
 
-pub(super) fn listings(text: &str, first: &Place) -> Result<Vec<Listing>, Problem> {
+pub(super) fn listings(
+    text: &str,
+    first: &Place,
+    notes: &mut Notes,
+) -> Result<Vec<Listing>, Problem> {
     let lines = lines(text);
-    let (mut found, mut origin, mut rest) = (Vec::<Listing>::new(), None, lines.as_slice());
+    let (mut found, mut rest) = (Vec::<Listing>::new(), lines.as_slice());
+    let mut doubt =
+        |line: &Line| notes.doubt(NOT_UNDERSTOOD, &first.at_line(line.number).to_string());
+    let mut last_unread = None;
     while let Some(line) = rest.first() {
-        let used = if let Some(typed) = command(&line.text) {
-            origin = Some(typed.to_owned()).filter(|it| !it.is_empty());
-            1
+        let mut used = 1;
+        if let Some(typed) = command(&line.text) {
+            found.push(Listing::new(
+                Some(typed.to_owned()).filter(|it| !it.is_empty()),
+                Vec::new(),
+            ));
         } else if let Some(table) = Table::at(rest) {
-            let (records, used) = table.read(rest, first)?;
-            let origin = origin.take();
-            found.push(Listing { origin, records });
-            used
+            let records;
+            (records, used) = table.read(rest, first)?;
+            add(&mut found, records, false);
         } else if property(&line.text).is_some() {
-            let block = &rest[..block_length(rest)];
-            add(&mut found, origin.take(), record(block, first));
-            block.len()
-        } else {
-            1
-        };
+            used = block_length(rest);
+            let (record, unread) = record(&rest[..used], first);
+            unread.into_iter().for_each(&mut doubt);
+            add(&mut found, vec![record], true);
+        } else if !line.text.trim().is_empty() {
+            let silent = found.last_mut().filter(|it| it.records.is_empty());
+            silent.into_iter().for_each(|it| it.has_failed = true);
+            // A block is named once.
+            if has_columns(&line.text) && last_unread.replace(line.number) != Some(line.number - 1)
+            {
+                doubt(line);
+            }
+        }
         rest = &rest[used..];
     }
+    wrapping::resolve(&mut found);
     Ok(found)
+}
+
+/// Whether a line is more like a row of a table than like a sentence or the text of an error.
+fn has_columns(line: &str) -> bool {
+    let line = line.trim();
+    let is_error = line.starts_with(['+', '|']) || line.contains(" | ");
+    let has_gap = line
+        .match_indices("  ")
+        .any(|(at, _)| !line[..at].trim_end().ends_with(['.', ':']));
+    let is_rule = table::is_rule(line) && line.contains(' ');
+    !is_error && (has_gap || is_rule || line.contains('\t') || line.ends_with('}'))
 }
 
 /// The lines that may hold data.
@@ -83,9 +114,13 @@ pub(super) fn command(line: &str) -> Option<&str> {
     let is_command = line
         .get(..4)
         .is_some_and(|it| it.eq_ignore_ascii_case("get-"));
+    // An error begins with the name of its command.
+    let is_error = line
+        .split_once(": ")
+        .is_some_and(|it| !it.0.trim().contains(' '));
     match line.split_once('>') {
         Some((_, typed)) if is_prompt => Some(typed.trim_start_matches('>').trim()),
-        _ => is_command.then_some(line),
+        _ => (is_command && !is_error).then_some(line),
     }
 }
 
@@ -102,7 +137,9 @@ fn property(line: &str) -> Option<(&str, &str)> {
     (is_word && name.starts_with(char::is_alphabetic)).then(|| (name, value.trim()))
 }
 
-fn record(block: &[Line], first: &Place) -> Record {
+/// The object in a list, and the first line that is no part of a property.
+fn record<'a>(block: &'a [Line], first: &Place) -> (Record, Option<&'a Line>) {
+    let mut unread = None;
     let indent = |it: &Line| it.text.len() - it.text.trim_start().len();
     let width = block
         .iter()
@@ -112,19 +149,22 @@ fn record(block: &[Line], first: &Place) -> Record {
     for line in block {
         let is_wrapped = indent(line) > indent(&block[0]) + 2;
         match (property(&line.text), fields.last_mut()) {
-            (_, Some((_, value))) if is_wrapped => table::join(value, line.text.trim(), was_full),
+            (_, Some((_, value))) if is_wrapped => {
+                wrapping::join(value, line.text.trim(), was_full)
+            }
             (Some((name, value)), _) => fields.push((name.to_owned(), value.to_owned())),
-            (None, _) => {}
+            (None, _) => unread = unread.or(Some(line)),
         }
         was_full = Some(line.text.chars().count()) == width && !line.text.ends_with(' ');
     }
-    Record {
+    let record = Record {
         place: first.at_line(block[0].number),
         fields: fields
             .into_iter()
             .map(|(name, it)| (name, value(it)))
             .collect(),
-    }
+    };
+    (record, unread)
 }
 
 /// A text, or the items of `{a, b}`.
@@ -132,11 +172,11 @@ pub(super) fn value(text: String) -> Value {
     let Some(inner) = text.strip_prefix('{') else {
         return Value::Text(text);
     };
-    let items = inner
+    // Without its brace a list has lost its end.
+    let inner = inner
         .strip_suffix('}')
-        .unwrap_or(inner)
-        .split(", ")
-        .map(str::trim);
+        .map_or_else(|| format!("{inner}..."), str::to_owned);
+    let items = inner.split(", ").map(str::trim);
     Value::Texts(
         items
             .filter(|it| !it.is_empty())
@@ -145,19 +185,26 @@ pub(super) fn value(text: String) -> Value {
     )
 }
 
-/// Adds an object to the list before it if it is of that kind, or begins a new one.
-fn add(found: &mut Vec<Listing>, origin: Option<String>, record: Record) {
-    let names = |it: &Record| it.fields.iter().map(|it| it.0.clone()).collect::<Vec<_>>();
-    let is_alike = |it: &&mut Listing| it.records.last().map(names) == Some(names(&record));
-    match found
-        .last_mut()
-        .filter(|_| origin.is_none())
-        .filter(is_alike)
-    {
-        Some(listing) => listing.records.push(record),
-        None => found.push(Listing {
-            origin,
-            records: vec![record],
-        }),
+/// Gives objects to the command that has printed nothing yet. One of a list may also continue the
+/// objects before it.
+fn add(found: &mut Vec<Listing>, records: Vec<Record>, may_continue: bool) {
+    let covers = |one: &Record, other: &Record| other.fields.iter().all(|it| one.has(&it.0));
+    let takes = |it: &&mut Listing| match (it.records.last(), records.first()) {
+        (None, _) => true,
+        (Some(last), Some(next)) if may_continue => {
+            let fits = [covers(last, next), covers(next, last)];
+            // The objects of one command are alike, unless one of them has lost a line.
+            let is_one_command = it.origin.as_deref().and_then(Kind::named).is_some();
+            let differs_little = last.fields.len().abs_diff(next.fields.len()) == 1;
+            fits == [true; 2] || (is_one_command && differs_little && fits.contains(&true))
+        }
+        _ => false,
+    };
+    match found.last_mut().filter(takes) {
+        Some(listing) => {
+            listing.has_failed = records.is_empty();
+            listing.records.extend(records);
+        }
+        None => found.push(Listing::new(None, records)),
     }
 }

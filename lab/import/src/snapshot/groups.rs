@@ -53,8 +53,12 @@ impl Builder<'_> {
     /// Owners of a group are its preferred owners, those of a resource its possible ones.
     pub(super) fn add_owners(&mut self) -> Result<(), Problem> {
         let unlabelled = self.inventory.all(Kind::Owners);
-        for (kind, records) in
-            [Kind::PreferredOwners, Kind::PossibleOwners].map(|it| (it, self.inventory.all(it)))
+        for (kind, records) in [
+            Kind::PreferredOwners,
+            Kind::PossibleOwners,
+            Kind::VolumeOwners,
+        ]
+        .map(|it| (it, self.inventory.all(it)))
         {
             records
                 .iter()
@@ -107,9 +111,7 @@ impl Builder<'_> {
             _ => self.resource(name, record)?,
         };
         match (kind, found) {
-            (_, None) => self
-                .notes
-                .omit("owners of objects that are not listed", name),
+            (_, None) => self.note_unlisted(name),
             (Kind::PreferredOwners, Some(at)) => self.snapshot.groups[at].preferred_owners = nodes,
             (_, Some(at)) => self.snapshot.resources[at].possible_owners = nodes,
         }

@@ -1,6 +1,9 @@
 //! From listed objects to the typed snapshot. Every reference is resolved here, or refused.
 
+pub(crate) mod affinity;
 mod groups;
+pub(crate) mod machines;
+pub(crate) mod replicas;
 mod resources;
 mod storage;
 mod topology;
@@ -9,6 +12,8 @@ mod values;
 use admin::snapshot::{ClusterInfo, NodeInfo, VERSION};
 use admin::{AccessPoint, Properties, Snapshot, Value};
 use base::Generation;
+
+pub use affinity::RULE;
 
 use crate::inventory::{Index, Inventory, only};
 use crate::kind::Kind;
@@ -43,6 +48,8 @@ pub(crate) fn build(inventory: &Inventory, notes: &mut Notes) -> Result<Snapshot
     builder.find_core_group()?;
     builder.add_storage();
     builder.add_replicas()?;
+    builder.add_machines();
+    builder.add_affinity_rules()?;
     builder.snapshot.generation = release(&builder.snapshot)
         .map(|it| it.to_string())
         .unwrap_or_default();
@@ -62,6 +69,13 @@ impl Builder<'_> {
         found
             .map(|at| self.snapshot.nodes[at].name.clone())
             .ok_or_else(missing)
+    }
+
+    /// One listing tells about an object that its own listing lacks, so that one is not whole.
+    fn note_unlisted(&mut self, name: &str) {
+        let text = "these objects are named, but not listed (Get-ClusterGroup, \
+                    Get-ClusterResource, Get-ClusterSharedVolume)";
+        self.notes.doubt(text, name);
     }
 
     /// The node that a record names as its owner, if it does.

@@ -1,7 +1,7 @@
-//! Resources with their types, dependencies, private properties and replicas.
+//! Resources with their types, dependencies and private properties.
 
-use admin::snapshot::{ReplicaInfo, ResourceInfo, TypeInfo};
-use admin::{Properties, ReplicaRole, ReplicaState, ResourceState};
+use admin::snapshot::{ResourceInfo, TypeInfo};
+use admin::{Properties, ResourceState};
 use base::restype::ResourceKind;
 
 use super::values::{properties, state, typed};
@@ -10,8 +10,8 @@ use crate::inventory::{Index, OWNER_GROUP, only};
 use crate::kind::Kind;
 use crate::record::{Problem, Record, USE_COLLECTOR, cut, is_lossy, may_be_same};
 
-const COMMIT_MODE: &[&str] = &["AvailabilityMode", "availability_mode_desc"];
-const FAILOVER_MODE: &[&str] = &["FailoverMode", "failover_mode_desc"];
+/// Parameters that decide verdicts, and that only resources have.
+const OF_RESOURCES: [&str; 3] = ["Address", "SharePath", "VmStoreRootPath"];
 /// Common types that labs do not have, by which a type that was cut is told from theirs.
 const OTHER_TYPES: [&str; 12] = [
     "Distributed File System",
@@ -74,31 +74,26 @@ impl Builder<'_> {
         inventory
             .all(Kind::Dependency)
             .iter()
-            .try_for_each(|it| self.add_dependency(it))?;
-        for rule in inventory
-            .all(Kind::AffinityRule)
-            .iter()
-            .filter(|it| !matches!(it.get("Enabled"), Some("0" | "False")))
-        {
-            self.notes.doubt(
-                "affinity rules can keep a role offline, and labs have none",
-                rule.name(),
-            );
-        }
-        Ok(())
+            .try_for_each(|it| self.add_dependency(it))
     }
 
     fn add_parameter(&mut self, record: &Record) -> Result<(), Problem> {
-        let (object, name) = (record.need(&["Object", "ClusterObject"])?, record.name());
-        let Some(value) = record.field("Value").map(|it| typed(name, it)) else {
+        let object = record.need(&["Object", "ClusterObject"])?;
+        let mut name = record.name().to_owned();
+        crate::spelling::correct(&mut name);
+        let Some(value) = record.field("Value").map(|it| typed(&name, it)) else {
             return Ok(());
         };
         let properties = match self.resource(object, record)? {
             Some(at) => &mut self.snapshot.resources[at].private,
             None if ResourceKind::from_label(object).is_some() => self.type_parameters(object),
+            None if OF_RESOURCES.contains(&name.as_str()) => {
+                self.note_unlisted(object);
+                return Ok(());
+            }
             None => &mut self.snapshot.cluster.private,
         };
-        properties.insert(name.to_owned(), value);
+        properties.insert(name, value);
         Ok(())
     }
 
@@ -127,8 +122,7 @@ impl Builder<'_> {
             record.get("DependencyExpression").unwrap_or_default(),
         );
         let Some(at) = self.resource(name, record)? else {
-            self.notes
-                .omit("dependencies of resources that are not listed", name);
+            self.note_unlisted(name);
             return Ok(());
         };
         if is_lossy(expression) {
@@ -169,88 +163,6 @@ impl Builder<'_> {
             .map(|at| all[at].name.clone())
             .ok_or_else(missing)
     }
-
-    pub(super) fn add_replicas(&mut self) -> Result<(), Problem> {
-        for record in self.inventory.all(Kind::Replica) {
-            let server = record.need(&["replica_server_name", "ComputerName", "Node", "Name"])?;
-            let node = self.node(
-                server.split(['\\', '.']).next().unwrap_or(server),
-                &record.place,
-            )?;
-            let at = self.availability_group(record)?;
-            if record
-                .any(COMMIT_MODE)
-                .and(record.any(FAILOVER_MODE))
-                .is_none()
-            {
-                let text = "replicas without a listed mode are synchronous and automatic";
-                self.notes.assume(text, &self.snapshot.resources[at].name);
-            }
-            let replicas = self.snapshot.resources[at].replicas.get_or_insert_default();
-            // A replica has a row for each database, and counts as synchronized if all are.
-            let replica = replica(record, node);
-            match replicas.iter_mut().find(|it| it.node == replica.node) {
-                Some(known) => merge(known, &replica),
-                None => replicas.push(replica),
-            }
-        }
-        Ok(())
-    }
-
-    fn availability_group(&self, record: &Record) -> Result<usize, Problem> {
-        let name = record.any(&[
-            "AvailabilityGroup",
-            "AvailabilityGroupName",
-            "ag_name",
-            "Group",
-        ]);
-        let is_it = |it: &ResourceInfo| {
-            let is_named =
-                name.is_none_or(|name| may_be_same(name, &it.name) || may_be_same(name, &it.group));
-            is_named && it.resource_type == ResourceKind::AvailabilityGroup.label()
-        };
-        let found: Vec<usize> = (0..)
-            .zip(&self.snapshot.resources)
-            .filter(|it| is_it(it.1))
-            .map(|it| it.0)
-            .collect();
-        let hint = "list replicas with a column AvailabilityGroup that names a listed resource";
-        let unknown = || {
-            record.place.problem(
-                "it is not clear which availability group this replica is of",
-                hint,
-            )
-        };
-        found
-            .first()
-            .copied()
-            .filter(|_| found.len() == 1)
-            .ok_or_else(unknown)
-    }
-}
-
-/// From the objects of the SqlServer module, or a query of `sys.availability_replicas`.
-fn replica(record: &Record, node: String) -> ReplicaInfo {
-    let word = |names: &[&str]| record.any(names).unwrap_or_default().to_lowercase();
-    let state = word(&[
-        "synchronization_state_desc",
-        "RollupSynchronizationState",
-        "SynchronizationState",
-        "State",
-    ]);
-    let may_be = |names, start| record.any(names).is_none() || word(names).starts_with(start);
-    ReplicaInfo {
-        node,
-        synchronous: may_be(COMMIT_MODE, "sync"),
-        automatic: may_be(FAILOVER_MODE, "auto"),
-        role: ReplicaRole::Unknown,
-        state: match state.as_str() {
-            "" => ReplicaState::Unknown,
-            "synchronized" => ReplicaState::Synchronized,
-            "synchronizing" => ReplicaState::Synchronizing,
-            _ => ReplicaState::NotSynchronizing,
-        },
-    }
 }
 
 pub(super) fn resource(
@@ -284,10 +196,23 @@ fn type_of(record: &Record) -> Result<String, Problem> {
     let listed = record.need(&["ResourceType"])?;
     let descriptors = ResourceKind::ALL.iter().map(|it| it.descriptor());
     let Some(beginning) = cut(listed) else {
-        let shown_as = descriptors
+        // A wrapped name may have lost a space.
+        let is_it = |name: &str| {
+            name.replace(' ', "")
+                .eq_ignore_ascii_case(&listed.replace(' ', ""))
+        };
+        let built_in = descriptors
             .clone()
-            .find(|it| it.display_name == Some(listed));
-        return Ok(shown_as.map_or(listed, |it| it.name).to_owned());
+            .find(|it| is_it(it.name) || it.display_name.is_some_and(is_it));
+        let known = built_in
+            .map(|it| it.name)
+            .or(OTHER_TYPES.into_iter().find(|it| is_it(it)));
+        if !listed.starts_with(char::is_alphanumeric) {
+            return Err(record
+                .place
+                .problem(format!("`{listed}` is no type"), USE_COLLECTOR));
+        }
+        return Ok(known.unwrap_or(listed).to_owned());
     };
     let known = descriptors.map(|it| it.name).chain(OTHER_TYPES);
     match known
@@ -306,16 +231,4 @@ fn type_of(record: &Record) -> Result<String, Problem> {
 fn is_id(name: &str) -> bool {
     let name = cut(name).unwrap_or(name);
     name.find('-') == Some(8) && name.chars().all(|c| c == '-' || c.is_ascii_hexdigit())
-}
-
-/// Keeps the worse of what two rows say of a replica.
-fn merge(known: &mut ReplicaInfo, other: &ReplicaInfo) {
-    known.synchronous &= other.synchronous;
-    known.automatic &= other.automatic;
-    if !matches!(
-        other.state,
-        ReplicaState::Synchronized | ReplicaState::Unknown
-    ) {
-        known.state = other.state;
-    }
 }

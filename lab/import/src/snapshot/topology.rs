@@ -61,7 +61,11 @@ fn node(record: &Record) -> Result<NodeInfo, Problem> {
     let status = record.get("StatusInformation").map(NodeState::from_label);
     Ok(NodeInfo {
         name: record.need(&["Name", "NodeName"])?.to_owned(),
-        id: record.get("Id").and_then(|it| it.parse().ok()).unwrap_or(0),
+        // Up to 2008 R2 the number is the end of a GUID of zeros.
+        id: record
+            .get("Id")
+            .and_then(|it| it.rsplit('-').next()?.parse().ok())
+            .unwrap_or(0),
         instance: record.place.to_string(),
         state: status
             .filter(|it| *it != NodeState::Unknown)

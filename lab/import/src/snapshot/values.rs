@@ -2,7 +2,7 @@
 
 use admin::{Properties, Value};
 
-use crate::record::{Problem, Record, USE_COLLECTOR};
+use crate::record::{NEVER_EMPTY, Problem, Record, USE_COLLECTOR};
 
 /// Words that PowerShell prints for the numbers of properties.
 const WORDS: [(&str, &str, u64); 10] = [
@@ -18,12 +18,12 @@ const WORDS: [(&str, &str, u64); 10] = [
     ("GroupType", "Cluster", 1),
 ];
 
-/// Every property that has a value.
+/// Every property that has a value, or should have one.
 pub(super) fn properties(record: &Record) -> Properties {
     let given = record
         .fields
         .iter()
-        .filter(|it| it.1 != Value::Text(String::new()));
+        .filter(|it| it.1 != Value::Text(String::new()) || NEVER_EMPTY.contains(&it.0.as_str()));
     given
         .map(|(name, it)| (name.clone(), typed(name, it)))
         .collect()

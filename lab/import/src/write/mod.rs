@@ -218,6 +218,7 @@ impl Model {
         node.private
             .iter()
             .for_each(|(key, it)| keys.put(key, raw(it)));
+        keys.put("memory", self.memory_of(&node.name));
         setter.write(
             (&NODE, keys::NODE),
             Some(("node", &node.name)),
@@ -225,6 +226,16 @@ impl Model {
             &mut keys,
         );
         keys
+    }
+
+    /// Of a node or a resource. A lab file has no size of nothing.
+    fn memory_of(&self, name: &str) -> Yaml {
+        match self.memory.get(name) {
+            Some(0) if name.contains('/') => Yaml::EMPTY,
+            Some(0) => raw("1KiB"),
+            Some(size) => raw(format!("{size}MiB")),
+            None => Yaml::EMPTY,
+        }
     }
 
     fn storage(&self) -> Yaml {
@@ -250,6 +261,10 @@ impl Model {
                 map([("size", raw("1GiB")), ("copies", raw(it.copies))])
             });
             arrays.put(&format!("{array}.luns.{lun}"), size);
+            // Only a cluster of several racks has four copies here.
+            if mirror.is_some_and(|it| it.copies == 4) {
+                arrays.put(&format!("{array}.fault-domain"), raw("rack"));
+            }
         }
         arrays
     }

@@ -86,7 +86,11 @@ impl Model {
         );
         keys.put(
             "resources",
-            map(resources.iter().map(|it| (&it.name, resource(it, setter)))),
+            map(resources.iter().map(|it| {
+                let mut keys = resource(it, setter);
+                keys.put("memory", self.memory_of(&path_of(it)));
+                (&it.name, keys)
+            })),
         );
         keys
     }

@@ -298,7 +298,7 @@ impl Model {
     fn loss(&self, node: &NodeInfo) -> Vec<Yaml> {
         let mut lost = vec![map([("node", text(&node.name)), ("do", raw("power-off"))])];
         lost.extend(
-            (self.witness_node.as_ref() == Some(&node.name))
+            (self.witness.node() == Some(&node.name))
                 .then(|| map([("witness", raw(WITNESS)), ("do", raw("unreachable"))])),
         );
         let faults = lost.into_iter().map(|mut it| {

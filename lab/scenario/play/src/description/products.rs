@@ -29,7 +29,14 @@ pub(super) fn replicas(world: &dyn Backend, resource: ResourceId) -> Option<Vec<
 
 pub(super) fn guest(world: &dyn Backend, resource: ResourceId) -> Option<GuestInfo> {
     let guest = world.outside.products().guest(resource)?;
+    let volume = world
+        .plan
+        .products
+        .machines
+        .get(&resource)
+        .and_then(|it| it.volume);
     Some(GuestInfo {
+        volume: volume.map(|it| world.plan.names.of_disk(it)),
         state: guest.state(),
         boots: guest.boots(),
     })

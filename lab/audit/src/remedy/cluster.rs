@@ -1,0 +1,183 @@
+//! Remedies for the whole cluster: its nodes, votes, witness and networks.
+
+use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
+
+use admin::{NodeState, ResourceState, Value};
+use file::model::NetworkRole;
+use import::{Location, RULE};
+
+use super::{DISK_ONLY, Effect, Remedy, Search, is, path, remedy, string};
+use crate::trial::list;
+
+/// The name of the endpoint of a new witness.
+const NEW_WITNESS: &str = "new-witness";
+
+impl Search<'_> {
+    pub(super) fn start_nodes(&self) -> Option<Remedy> {
+        let nodes = self.nodes(|it| !it.state.is_member())?;
+        let quarantined = self
+            .listed
+            .nodes
+            .iter()
+            .find(|it| it.state == NodeState::Quarantined);
+        let option = quarantined.map_or("", |_| " -ClearQuarantine");
+        let line = format!("Start-ClusterNode -Name {}{option}", self.strings(&nodes));
+        let step = format!("{{ do: start, node: {} }}", list(nodes.iter()));
+        let cause = format!("nodes are down already: {}", self.for_people(&nodes));
+        Some(remedy(&cause, [line], [step]))
+    }
+
+    pub(super) fn resume_nodes(&self) -> Option<Remedy> {
+        let nodes = self.nodes(|it| it.state == NodeState::Paused)?;
+        let step = format!("{{ do: resume, node: {} }}", list(nodes.iter()));
+        let line = format!("Resume-ClusterNode -Name {}", self.strings(&nodes));
+        let cause = format!("paused nodes take no roles: {}", self.for_people(&nodes));
+        Some(remedy(&cause, [line], [step]))
+    }
+
+    pub(super) fn give_votes(&self) -> Option<Remedy> {
+        let nodes = self.nodes(|it| is(&it.properties, "NodeWeight", 0))?;
+        let steps = nodes
+            .iter()
+            .map(|it| format!("{{ do: set, node: {it}, property: NodeWeight, value: 1 }}"));
+        let line = format!(
+            "Get-ClusterNode {} | ForEach-Object {{ $_.NodeWeight = 1 }}",
+            self.strings(&nodes)
+        );
+        let cause = format!("nodes have no vote: {}", self.for_people(&nodes));
+        Some(remedy(&cause, [line], steps))
+    }
+
+    pub(super) fn start_witness(&self) -> Option<Remedy> {
+        let witness = self
+            .snapshot
+            .witness()
+            .filter(|it| it.state == ResourceState::Offline)?;
+        let line = format!(
+            "Start-ClusterResource {}",
+            string(self.subject.resource_name(witness))
+        );
+        let step = format!("{{ do: online, resource: {} }}", path(witness));
+        Some(remedy("the witness is offline", [line], [step]))
+    }
+
+    pub(super) fn new_witness(&self) -> Option<Remedy> {
+        let cause = match (self.snapshot.witness(), &self.baseline.witness) {
+            (None, _) => "there is no witness",
+            (Some(it), _) if it.state == ResourceState::Failed => "the witness has failed",
+            _ if self.snapshot.is_disk_only() => DISK_ONLY,
+            (Some(it), _) if it.disk.is_some() => {
+                "the witness is a disk, which fails with its array and stays with a node that \
+                 has lost its network"
+            }
+            (_, Location::Node(_)) => "the witness share is on a node of the cluster",
+            (_, Location::Role(_)) => "the witness share is in a role of the cluster",
+            (_, Location::Site(_)) => "the witness is at one of the sites",
+            _ => return None,
+        };
+        let line = concat!(
+            r"Set-ClusterQuorum -FileShareWitness \\SERVER\SHARE",
+            "  # on a machine outside the cluster and its sites"
+        );
+        let step = format!("{{ do: quorum, witness: {{ share: {NEW_WITNESS} }} }}");
+        let mut remedy = remedy(cause, [line.to_owned()], [step]);
+        remedy.overlay += &format!("endpoints: {{ {NEW_WITNESS}: {} }}\n", self.new_endpoint()?);
+        remedy.effect = Effect::NewWitness;
+        Some(remedy)
+    }
+
+    fn new_endpoint(&self) -> Option<String> {
+        let network = self
+            .baseline
+            .lab
+            .networks
+            .iter()
+            .find(|it| it.role == NetworkRole::ClusterAndClient)?;
+        let used: BTreeSet<Ipv4Addr> = self
+            .baseline
+            .lab
+            .text
+            .split(|c: char| c != '.' && !c.is_ascii_digit())
+            .filter_map(|it| it.parse().ok())
+            .collect();
+        let mut hosts = (u32::from(network.subnet.base) + 1..u32::from(network.subnet.broadcast()))
+            .map(Ipv4Addr::from);
+        let address = hosts.rfind(|it| !used.contains(it))?;
+        let router = self
+            .baseline
+            .lab
+            .routers
+            .iter()
+            .find(|it| it.joins.contains(&network.name));
+        let via = router
+            .map(|it| format!(", via: {}", it.name))
+            .unwrap_or_default();
+        Some(format!(
+            "{{ kind: smb-share, network: {}, address: {address}{via} }}",
+            network.name
+        ))
+    }
+
+    pub(super) fn use_networks(&self) -> Option<Remedy> {
+        let unused = self
+            .snapshot
+            .networks
+            .iter()
+            .filter(|it| is(&it.properties, "Role", 0));
+        let names = Some(unused.map(|it| it.name.clone()).collect::<Vec<_>>())
+            .filter(|it| !it.is_empty())?;
+        let steps = names
+            .iter()
+            .map(|it| format!("{{ do: set, network: {it}, property: Role, value: 1 }}"));
+        let line = format!(
+            "Get-ClusterNetwork {} | ForEach-Object {{ $_.Role = 1 }}  # not a network of iSCSI",
+            self.strings(&names)
+        );
+        let cause = format!("networks carry no heartbeats: {}", self.for_people(&names));
+        Some(remedy(&cause, [line], steps))
+    }
+
+    pub(super) fn use_dynamic_quorum(&self) -> Option<Remedy> {
+        self.set_on_cluster(("DynamicQuorum", 0, 1), "dynamic quorum is off")
+    }
+
+    /// The import has made classes of the affinity rules that keep roles apart.
+    pub(super) fn relax_anti_affinity(&self) -> Option<Remedy> {
+        let mut remedy = self.set_on_cluster(
+            ("ClusterEnforcedAntiaffinity", 1, 0),
+            "anti-affinity is enforced",
+        )?;
+        let classes = self.subject.listed().into_iter().flat_map(|it| &it.groups);
+        let classes =
+            classes.filter_map(|it| match it.properties.get("AntiAffinityClassNames")? {
+                Value::Texts(classes) => Some(classes),
+                _ => None,
+            });
+        // Labs lack the cmdlets for rules, so none of them can be verified.
+        if classes.flatten().any(|it| it.starts_with(RULE)) {
+            remedy.cause = "affinity rules keep roles on different nodes".to_owned();
+            remedy.fix.clear();
+        }
+        Some(remedy)
+    }
+
+    fn set_on_cluster(&self, (name, bad, good): (&str, u64, u64), cause: &str) -> Option<Remedy> {
+        let line = format!("(Get-Cluster).{name} = {good}");
+        let step = format!("{{ do: set, property: {name}, value: {good} }}");
+        is(&self.snapshot.cluster.properties, name, bad).then(|| remedy(cause, [line], [step]))
+    }
+
+    pub(super) fn add_memory(&self) -> Option<Remedy> {
+        let is_limited = self
+            .baseline
+            .lab
+            .nodes
+            .iter()
+            .any(|it| it.memory_bytes.is_some());
+        is_limited.then(|| Remedy {
+            effect: Effect::AmpleMemory,
+            ..remedy("the other nodes lack memory", [], [])
+        })
+    }
+}

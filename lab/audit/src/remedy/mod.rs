@@ -1,0 +1,192 @@
+//! Changes that may keep a cluster or a role running, each as PowerShell and as part of a lab.
+
+mod cluster;
+mod replicas;
+mod roles;
+
+use std::collections::BTreeSet;
+
+use admin::snapshot::{NodeInfo, ResourceInfo};
+use admin::{Properties, Snapshot, Value};
+use import::{quoted, some_of};
+
+use crate::baseline::Baseline;
+use crate::subject::Subject;
+
+/// The cause that the model Disk Only is.
+pub(crate) const DISK_ONLY: &str = "quorum rests on the disk alone";
+
+/// A change, and the weakness that it removes.
+#[derive(Clone, Debug)]
+pub(crate) struct Remedy {
+    /// The weakness, for people.
+    pub(crate) cause: String,
+    /// None if no command makes the change, or the listing does not show that one can.
+    pub(crate) fix: Vec<Command>,
+    /// A lab file that makes the change when it is laid over the cluster's.
+    pub(crate) overlay: String,
+    pub(crate) effect: Effect,
+    /// The roles that it is for; `None` if it is for the whole cluster.
+    pub(crate) roles: Option<BTreeSet<String>>,
+}
+
+/// What a remedy changes that its overlay cannot say.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Effect {
+    None,
+    /// The witness is outside the cluster and its sites.
+    NewWitness,
+    /// No node lacks memory.
+    AmpleMemory,
+}
+
+/// A line of PowerShell.
+#[derive(Clone, Debug)]
+pub(crate) struct Command {
+    /// The role that needs it; `None` if the cluster does.
+    pub(crate) role: Option<String>,
+    pub(crate) line: String,
+}
+
+/// The change of one role.
+struct Change<'a> {
+    role: &'a String,
+    lines: Vec<String>,
+    steps: Vec<String>,
+}
+
+/// Looks for remedies in a cluster.
+pub(crate) struct Search<'a> {
+    subject: &'a Subject,
+    baseline: &'a Baseline,
+    /// The cluster as it is played.
+    snapshot: &'a Snapshot,
+    /// The cluster as it was listed, under the lab's names. A fix offers only what this shows.
+    listed: &'a Snapshot,
+}
+
+impl<'a> Search<'a> {
+    /// `None` if the cluster has no quorum.
+    pub(crate) fn of((subject, baseline): (&'a Subject, &'a Baseline)) -> Option<Self> {
+        let snapshot = baseline.snapshot.as_ref()?;
+        let listed = subject.model().map_or(snapshot, |it| &it.listed);
+        Some(Self {
+            subject,
+            baseline,
+            snapshot,
+            listed,
+        })
+    }
+
+    /// Those that apply to the cluster, repairs before changes of its design.
+    pub(crate) fn all(&self) -> Vec<Remedy> {
+        let repairs = [
+            self.start_nodes(),
+            self.resume_nodes(),
+            self.start_witness(),
+        ];
+        let others = [
+            self.share_files(),
+            self.add_owners(),
+            self.install_elsewhere(),
+            self.set_on_groups(("Priority", 0, 2_000), "the priority is No Auto Start"),
+            self.set_on_groups(
+                ("ColdStartSetting", 1, 0),
+                "the role is set not to start with the cluster",
+            ),
+            self.allow_failovers(),
+            self.fail_over_on_failure(),
+            self.add_memory(),
+            self.new_witness(),
+            self.give_votes(),
+            self.use_dynamic_quorum(),
+            self.use_networks(),
+            self.relax_anti_affinity(),
+        ];
+        repairs
+            .into_iter()
+            .chain(self.for_replicas())
+            .chain(others)
+            .flatten()
+            .collect()
+    }
+
+    fn nodes(&self, wanted: impl Fn(&NodeInfo) -> bool) -> Option<Vec<String>> {
+        let nodes = self
+            .snapshot
+            .nodes
+            .iter()
+            .filter(|it| wanted(it))
+            .map(|it| it.name.clone());
+        Some(nodes.collect::<Vec<_>>()).filter(|it| !it.is_empty())
+    }
+
+    fn for_people(&self, names: &[String]) -> String {
+        some_of(
+            &names
+                .iter()
+                .map(|it| self.subject.name(it).to_owned())
+                .collect::<Vec<_>>(),
+        )
+    }
+
+    /// The real names of nodes, networks or groups as a list of PowerShell strings.
+    fn strings<'n>(&self, names: impl IntoIterator<Item = &'n String>) -> String {
+        let strings = names.into_iter().map(|it| string(self.subject.name(it)));
+        strings.collect::<Vec<_>>().join(", ")
+    }
+}
+
+/// A PowerShell string. It takes typographic quotes for plain ones.
+fn string(text: &str) -> String {
+    let is_quote = |c: char| "'\u{2018}\u{2019}\u{201a}\u{201b}".contains(c);
+    let doubled = text
+        .chars()
+        .flat_map(|c| std::iter::repeat_n(c, 1 + usize::from(is_quote(c))));
+    format!("'{}'", doubled.collect::<String>())
+}
+
+/// The steps follow the cluster's own, and the cluster gets time to act on them.
+fn remedy(
+    cause: &str,
+    lines: impl IntoIterator<Item = String>,
+    steps: impl IntoIterator<Item = String>,
+) -> Remedy {
+    let steps: String = steps.into_iter().map(|it| format!("  - {it}\n")).collect();
+    Remedy {
+        cause: cause.to_owned(),
+        fix: lines
+            .into_iter()
+            .map(|line| Command { role: None, line })
+            .collect(),
+        overlay: format!("+scenario:\n{steps}  - run: 3m\n"),
+        effect: Effect::None,
+        roles: None,
+    }
+}
+
+fn for_roles<'a>(cause: &str, changes: impl Iterator<Item = Change<'a>>) -> Option<Remedy> {
+    let (mut fix, mut steps, mut roles) = (Vec::new(), Vec::new(), BTreeSet::new());
+    for change in changes {
+        let role = Some(change.role.clone());
+        fix.extend(change.lines.into_iter().map(|line| Command {
+            role: role.clone(),
+            line,
+        }));
+        steps.extend(change.steps);
+        roles.extend(role);
+    }
+    (!roles.is_empty()).then(|| Remedy {
+        fix,
+        roles: Some(roles),
+        ..remedy(cause, [], steps)
+    })
+}
+
+fn is(properties: &Properties, name: &str, number: u64) -> bool {
+    properties.get(name) == Some(&Value::Number(number))
+}
+
+fn path(resource: &ResourceInfo) -> String {
+    quoted(&format!("{}/{}", resource.group, resource.name))
+}

@@ -1,0 +1,250 @@
+//! Remedies for single roles: their owners, files and policies.
+
+use std::collections::BTreeMap;
+
+use admin::Snapshot;
+use admin::snapshot::{ResourceInfo, machine_name};
+use import::{kind_of, quoted};
+
+use super::{Change, Remedy, Search, for_roles, is, path, string};
+use crate::trial::list;
+
+/// A role with its resources.
+type Resources<'a> = (&'a String, Vec<&'a ResourceInfo>);
+
+impl<'a> Search<'a> {
+    /// The resources of each running role.
+    pub(super) fn by_role(
+        &self,
+        snapshot: &'a Snapshot,
+    ) -> BTreeMap<&'a String, Vec<&'a ResourceInfo>> {
+        let mut all: BTreeMap<_, _> = self
+            .baseline
+            .roles
+            .values()
+            .map(|it| (&it.name, Vec::new()))
+            .collect();
+        for resource in &snapshot.resources {
+            all.get_mut(&resource.group)
+                .into_iter()
+                .for_each(|it| it.push(resource));
+        }
+        all
+    }
+
+    /// The roles as they were listed whose owners are restricted. SQL Server sets the owners of an
+    /// availability group itself.
+    fn restricted(&self) -> impl Iterator<Item = Resources<'a>> {
+        let count = self.snapshot.nodes.len();
+        self.by_role(self.listed)
+            .into_iter()
+            .filter(move |(_, own)| {
+                own.iter().any(|it| {
+                    (1..count).contains(&it.possible_owners.len()) && !kind_of(it).is_replicated()
+                })
+            })
+    }
+
+    /// The nodes that the listing shows SQL Server on; all if the role has none, or none is shown.
+    fn capable(&self, own: &[&ResourceInfo]) -> Vec<&'a String> {
+        let servers = own.iter().filter(|it| {
+            it.resource_type.starts_with("SQL Server") && !it.possible_owners.is_empty()
+        });
+        let has_server = |node: &&String| {
+            servers.clone().next().is_none()
+                || servers.clone().any(|it| it.possible_owners.contains(node))
+        };
+        self.snapshot
+            .nodes
+            .iter()
+            .map(|it| &it.name)
+            .filter(has_server)
+            .collect()
+    }
+
+    /// Makes these nodes possible owners of all resources of a role.
+    fn own(own: &[&ResourceInfo], nodes: &[&String]) -> Vec<String> {
+        let step = |it: &&ResourceInfo| {
+            let missing: Vec<&String> = nodes
+                .iter()
+                .copied()
+                .filter(|node| !it.possible_owners.contains(node))
+                .collect();
+            (!missing.is_empty()).then(|| {
+                format!(
+                    "{{ do: own, resource: {}, node: {} }}",
+                    path(it),
+                    list(missing.into_iter())
+                )
+            })
+        };
+        own.iter().filter_map(step).collect()
+    }
+
+    pub(super) fn add_owners(&self) -> Option<Remedy> {
+        let played = self.by_role(self.snapshot);
+        let change = |(role, own): Resources<'a>| {
+            let nodes = self.capable(&own);
+            let lacks = |it: &&&ResourceInfo| {
+                !it.possible_owners.is_empty()
+                    && nodes.iter().any(|node| !it.possible_owners.contains(node))
+            };
+            let line = |it: &&ResourceInfo| {
+                let owners = self.snapshot.nodes.iter().map(|it| &it.name);
+                let owners =
+                    owners.filter(|node| nodes.contains(node) || it.possible_owners.contains(node));
+                let noun = if it.shared_volume {
+                    "SharedVolume"
+                } else {
+                    "Resource"
+                };
+                let name = string(self.subject.resource_name(it));
+                format!(
+                    "Get-Cluster{noun} {name} | Set-ClusterOwnerNode -Owners {}{}",
+                    self.strings(owners),
+                    caveat(&own)
+                )
+            };
+            let lines: Vec<String> = own.iter().filter(lacks).map(line).collect();
+            let is_local = self
+                .subject
+                .model()
+                .is_some_and(|it| it.local_files.contains_key(role));
+            let steps = Self::own(&played[role], &nodes);
+            (!lines.is_empty() && !is_local).then_some(Change { role, lines, steps })
+        };
+        for_roles(
+            "no other node is a possible owner",
+            self.restricted().filter_map(change),
+        )
+    }
+
+    /// Only the setup of SQL Server can add a node.
+    pub(super) fn install_elsewhere(&self) -> Option<Remedy> {
+        let (played, all) = (self.by_role(self.snapshot), self.capable(&[]));
+        let change = |(role, own): Resources<'a>| {
+            let is_confined = self.capable(&own).len() < all.len()
+                && !own.iter().any(|it| kind_of(it).is_replicated());
+            is_confined.then(|| Change {
+                role,
+                lines: Vec::new(),
+                steps: Self::own(&played[role], &all),
+            })
+        };
+        for_roles(
+            "SQL Server can run on no other node; its setup adds one",
+            self.restricted().filter_map(change),
+        )
+    }
+
+    pub(super) fn share_files(&self) -> Option<Remedy> {
+        let (played, listed) = (self.by_role(self.snapshot), self.by_role(self.listed));
+        let volume = self
+            .listed
+            .resources
+            .iter()
+            .filter(|it| it.shared_volume)
+            .find_map(|it| it.private.get("Path"));
+        let volume = volume.map_or(r"C:\ClusterStorage\VOLUME".to_owned(), ToString::to_string);
+        let change = |(role, file): (&'a String, &String)| {
+            let own = listed.get(role)?;
+            let may_own = |node: &&String| {
+                own.iter()
+                    .all(|it| it.possible_owners.is_empty() || it.possible_owners.contains(node))
+            };
+            let nodes: Vec<&String> = self.capable(&[]).into_iter().filter(may_own).collect();
+            let machine = own.iter().find(|it| kind_of(it).is_machine())?;
+            let name = machine_name(self.subject.resource_name(machine));
+            let line = format!(
+                "Move-VMStorage -ComputerName {} -Name {} -DestinationStoragePath {}  # now {}",
+                self.strings(&self.snapshot.group(role)?.owner),
+                string(name),
+                string(&format!(r"{volume}\{name}")),
+                file.replace(char::is_control, "?")
+            );
+            Some(Change {
+                role,
+                lines: vec![line],
+                steps: Self::own(&played[role], &nodes),
+            })
+        };
+        let changes = self.subject.model()?.local_files.iter().filter_map(change);
+        for_roles(
+            "a virtual machine has files on a local disk of its node",
+            changes,
+        )
+    }
+
+    pub(super) fn set_on_groups(
+        &self,
+        (name, bad, good): (&str, u64, u64),
+        cause: &str,
+    ) -> Option<Remedy> {
+        let running = self.by_role(self.snapshot);
+        let groups = self
+            .snapshot
+            .groups
+            .iter()
+            .filter(|it| running.contains_key(&it.name) && is(&it.properties, name, bad));
+        for_roles(
+            cause,
+            groups.map(|it| Change {
+                role: &it.name,
+                lines: vec![format!(
+                    "(Get-ClusterGroup {}).{name} = {good}",
+                    self.strings([&it.name])
+                )],
+                steps: vec![format!(
+                    "{{ do: set, group: {}, property: {name}, value: {good} }}",
+                    quoted(&it.name)
+                )],
+            }),
+        )
+    }
+
+    /// As often as by default.
+    pub(super) fn allow_failovers(&self) -> Option<Remedy> {
+        let usual = self.snapshot.nodes.len().saturating_sub(1) as u64;
+        self.set_on_groups(
+            ("FailoverThreshold", 0, usual),
+            "the role may not fail over (FailoverThreshold is 0)",
+        )
+    }
+
+    pub(super) fn fail_over_on_failure(&self) -> Option<Remedy> {
+        let played = self.by_role(self.snapshot);
+        let changes = self.baseline.roles.values().filter_map(|role| {
+            let main = played[&role.name]
+                .iter()
+                .find(|it| Some(&it.name) == role.main.as_ref())?;
+            (!is(&main.properties, "RestartAction", 2)).then(|| Change {
+                role: &role.name,
+                lines: vec![format!(
+                    "(Get-ClusterResource {}).RestartAction = 2",
+                    string(self.subject.resource_name(main))
+                )],
+                steps: vec![format!(
+                    "{{ do: set, resource: {}, property: RestartAction, value: 2 }}",
+                    path(main)
+                )],
+            })
+        });
+        for_roles(
+            "the failure of the resource does not move its role (RestartAction)",
+            changes,
+        )
+    }
+}
+
+/// For a role whose software the listing does not show on the new owners.
+fn caveat(own: &[&ResourceInfo]) -> &'static str {
+    let is_software = |it: &&&ResourceInfo| {
+        it.resource_type.starts_with("Generic ") || it.resource_type == "SQL Server"
+    };
+    let is_open =
+        |it: &&ResourceInfo| it.resource_type != "SQL Server" || it.possible_owners.is_empty();
+    match own.iter().filter(is_software).any(is_open) {
+        true => "  # only nodes that have the role's software",
+        false => "",
+    }
+}

@@ -1,0 +1,128 @@
+//! Whether the verdict depends on facts that were not listed. Each fact that is in doubt is played
+//! with its worst value, and then all of them together.
+
+use import::{Fact, Note, NoteKind, Unknown};
+use serde::Serialize;
+
+use crate::baseline::Baseline;
+use crate::failure::{self, FailureKind};
+use crate::subject::Subject;
+use crate::symmetry::Symmetry;
+use crate::{Error, Options, Progress, in_parallel, trial};
+
+/// A fact that was not listed, and that can or does decide the verdict.
+#[derive(Clone, Debug, Serialize)]
+pub struct UnknownFact {
+    /// What is not known, as a clause: `which nodes have a vote`.
+    pub question: &'static str,
+    /// What the audit has played in its place.
+    pub assumed: &'static str,
+    /// The command or option that tells it.
+    pub command: &'static str,
+    /// The objects that it is about; none if it is about the cluster.
+    pub about: Vec<String>,
+    /// True if its worst value changes the verdict; false if that was not played.
+    pub decides: bool,
+}
+
+impl UnknownFact {
+    pub(crate) fn note(&self) -> Note {
+        let (kind, text) = match self.decides {
+            true => (
+                NoteKind::Inconclusive,
+                format!("`{}` tells {}", self.command, self.question),
+            ),
+            false => (
+                NoteKind::Assumed,
+                format!("{} ({})", self.assumed, self.command),
+            ),
+        };
+        Note {
+            kind,
+            text,
+            about: self.about.clone(),
+        }
+    }
+}
+
+/// The unknowns to report. One whose worst value leaves the verdict as it is, is not among them.
+/// Nothing is played unless the audit `may_pass`.
+pub(crate) fn assess(
+    (subject, baseline): (&Subject, &Baseline),
+    options: &Options,
+    may_pass: bool,
+    progress: Progress<'_>,
+) -> Result<Vec<UnknownFact>, Error> {
+    let Some(all) = subject.model().map(import::Model::unknowns) else {
+        return Ok(Vec::new());
+    };
+    let counts_sites = [FailureKind::Site, FailureKind::Split, FailureKind::Pair]
+        .iter()
+        .any(|it| options.fail_on.contains(it));
+    let is_open = |it: &Unknown| match it.fact {
+        Fact::Sites => counts_sites,
+        fact if fact.is_about_sites() && baseline.zones.members.is_empty() => false,
+        Fact::WitnessServer | Fact::WitnessGuest | Fact::WitnessSite | Fact::NodeAddresses => {
+            options.witness_at.is_none()
+        }
+        Fact::ArrayServer | Fact::ArraySite => options.array_at.is_none(),
+        _ => true,
+    };
+    let is_played = |it: &Unknown| {
+        may_pass
+            && (it.is_doubtful || options.strict)
+            && (counts_sites || !it.fact.is_about_sites())
+    };
+    let (played, assumed): (Vec<Unknown>, Vec<Unknown>) =
+        all.keys().copied().filter(is_open).partition(is_played);
+    let harms = |unknowns: &[Unknown]| does_harm((subject, baseline), unknowns, options, progress);
+    let mut decisive = Vec::new();
+    for unknown in &played {
+        decisive.extend(harms(&[*unknown])?.then_some(*unknown));
+    }
+    if decisive.is_empty() && played.len() > 1 && harms(&played)? {
+        decisive = played;
+    }
+    let fact = |decides| {
+        move |it: Unknown| UnknownFact {
+            question: it.fact.question(),
+            assumed: it.fact.usual(),
+            command: it.fact.command(),
+            about: all[&it]
+                .iter()
+                .map(|it| subject.name(it).to_owned())
+                .collect(),
+            decides,
+        }
+    };
+    Ok(decisive
+        .into_iter()
+        .map(fact(true))
+        .chain(assumed.into_iter().map(fact(false)))
+        .collect())
+}
+
+/// Whether a failure that counts does harm if these unknowns have their worst values. It does if
+/// the cluster cannot even come to its listed state with them.
+fn does_harm(
+    (subject, original): (&Subject, &Baseline),
+    unknowns: &[Unknown],
+    options: &Options,
+    progress: Progress<'_>,
+) -> Result<bool, Error> {
+    let worse = subject.at_worst(unknowns);
+    let baseline = worse.as_ref().and_then(|it| Baseline::form(it, &[]).ok());
+    let Some(baseline) = baseline.filter(|it| it.stands_for(original)) else {
+        return Ok(true);
+    };
+    let baseline = baseline.located(subject, options)?;
+    let mut failures = failure::all(&baseline, options.pairs);
+    failures.retain(|it| options.fail_on.contains(&it.kind()));
+    let distinct = Symmetry::of(&baseline, options.exhaustive)
+        .classify(&failures)
+        .0;
+    let outcomes = in_parallel(&distinct, ("playing what is not listed", progress), |it| {
+        trial::worst(&baseline, it)
+    })?;
+    Ok(outcomes.iter().any(trial::Outcome::is_bad))
+}

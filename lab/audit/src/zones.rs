@@ -1,0 +1,143 @@
+//! Sites and racks: the nodes that fail together, and what else is there.
+
+use std::collections::BTreeMap;
+
+use admin::{FaultDomainKind, Snapshot};
+use file::model::{EndpointHost, Lab, NetworkRole, Witness};
+use import::Location;
+
+use crate::Error;
+use crate::subject::Subject;
+
+/// The word for a witness or array that no node or site takes along.
+const OUTSIDE: &str = "outside";
+
+/// Groups of members that fail together. There are none, or at least two.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Zones {
+    pub(crate) members: BTreeMap<String, Vec<String>>,
+    pub(crate) are_racks: bool,
+}
+
+impl Zones {
+    /// The sites; if there is only one, its racks; or else the networks of clients, if the members
+    /// have none in common.
+    pub(crate) fn of(snapshot: &Snapshot, lab: &Lab) -> Self {
+        let members = || {
+            snapshot
+                .nodes
+                .iter()
+                .filter(|it| it.state.is_member())
+                .map(|it| &it.name)
+        };
+        let machine = |node: &String| lab.nodes.iter().find(|it| it.name == *node);
+        let clients = || {
+            lab.networks
+                .iter()
+                .filter(|it| it.role == NetworkRole::ClusterAndClient)
+                .map(|it| &it.name)
+        };
+        let is_on = |node: &String, network: &String| {
+            snapshot
+                .interfaces
+                .iter()
+                .any(|it| it.node == *node && it.network == *network)
+        };
+        let is_common = clients().any(|network| members().all(|it| is_on(it, network)));
+        let by = |zone: &dyn Fn(&String) -> Option<String>, are_racks| {
+            let mut zones = Self {
+                are_racks,
+                ..Self::default()
+            };
+            for (node, zone) in members().filter_map(|it| Some((it, zone(it)?))) {
+                zones.members.entry(zone).or_default().push(node.clone());
+            }
+            Some(zones).filter(|it| it.members.len() > 1)
+        };
+        let site = |node: &String| {
+            domain_of(snapshot, node, FaultDomainKind::Site).or_else(|| machine(node)?.site.clone())
+        };
+        let rack = |node: &String| domain_of(snapshot, node, FaultDomainKind::Rack);
+        let network = |node: &String| clients().find(|it| !is_common && is_on(node, it)).cloned();
+        let found = by(&site, false).or_else(|| by(&rack, true));
+        found.or_else(|| by(&network, false)).unwrap_or_default()
+    }
+
+    /// The location that an option names.
+    pub(crate) fn find(
+        &self,
+        name: &str,
+        subject: &Subject,
+        snapshot: &Snapshot,
+    ) -> Result<Location, Error> {
+        let is_it = |it: &str| subject.name(it).eq_ignore_ascii_case(name);
+        let node = snapshot
+            .nodes
+            .iter()
+            .find(|it| is_it(&it.name) || it.name.eq_ignore_ascii_case(name));
+        let zone = || self.members.iter().find(|it| is_it(it.0));
+        let role = || {
+            snapshot
+                .groups
+                .iter()
+                .find(|it| is_it(&it.name))?
+                .owner
+                .clone()
+        };
+        let found = node.map(|it| Location::Node(it.name.clone()));
+        let found = found.or_else(|| zone().map(|it| Location::Site(it.1.clone())));
+        let found = found.or_else(|| role().map(Location::Role));
+        let found = found.or(name
+            .eq_ignore_ascii_case(OUTSIDE)
+            .then_some(Location::Outside));
+        found.ok_or_else(|| {
+            let node = snapshot.nodes.first().map(|it| &it.name);
+            let names = self.members.keys().chain(node);
+            let names: String = names
+                .map(|it| format!("`{}`, ", subject.name(it)))
+                .collect();
+            Error::Usage(format!(
+                "`{name}` is no node, role or site of this cluster; name one, such as {names}or \
+                 `{OUTSIDE}`"
+            ))
+        })
+    }
+}
+
+/// The site or rack that a node is in.
+fn domain_of(snapshot: &Snapshot, node: &str, kind: FaultDomainKind) -> Option<String> {
+    let named = |name: &str| snapshot.fault_domains.iter().find(|it| it.name == name);
+    let above = std::iter::successors(named(node), |it| named(it.parent.as_ref()?));
+    // A node, its chassis, its rack and its site.
+    above
+        .take(4)
+        .find(|it| it.kind == kind)
+        .map(|it| it.name.clone())
+}
+
+/// Where a lab file has put its witness share.
+pub(crate) fn witness_of(lab: &Lab) -> Location {
+    let at = |site: &String| {
+        let nodes = lab.nodes.iter().filter(|it| it.site.as_ref() == Some(site));
+        Location::Site(nodes.map(|it| it.name.clone()).collect())
+    };
+    site_of_witness(lab).map(at).unwrap_or_default()
+}
+
+fn site_of_witness(lab: &Lab) -> Option<&String> {
+    let Witness::Share(name) = &lab.cluster.witness else {
+        return None;
+    };
+    match &lab.endpoints.iter().find(|it| it.name == *name)?.host {
+        EndpointHost::Node(node) => lab.nodes.iter().find(|it| it.name == *node)?.site.as_ref(),
+        EndpointHost::Address {
+            network, via: None, ..
+        } => lab
+            .networks
+            .iter()
+            .find(|it| it.name == *network)?
+            .site
+            .as_ref(),
+        EndpointHost::Address { .. } => None,
+    }
+}

@@ -1,0 +1,162 @@
+//! Where the witness share and the array are, and so which losses take them along.
+
+use admin::snapshot::server_of;
+use admin::{ResourceState, Value};
+
+use super::{Model, Subnet, kind_of};
+use crate::kind::Kind;
+use crate::unknown::Fact;
+
+/// Where a witness or an array is.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Location {
+    /// Where no loss of a node or site reaches it.
+    #[default]
+    Outside,
+    /// On this node.
+    Node(String),
+    /// In a role of the cluster, which is on this node.
+    Role(String),
+    /// At the site of these nodes.
+    Site(Vec<String>),
+    /// On whichever node is lost: the worst that an unknown server can be.
+    AnyNode,
+    /// At whichever site is lost: the worst that an unknown site can be.
+    AnySite,
+}
+
+impl Location {
+    /// Of the node or role that [`admin::Snapshot::own_server`] has found.
+    #[must_use]
+    pub fn of_server((name, node): (&str, Option<&str>)) -> Self {
+        match node {
+            Some(node) if node == name => Self::Node(node.to_owned()),
+            Some(node) => Self::Role(node.to_owned()),
+            None => Self::AnyNode,
+        }
+    }
+
+    /// The node that it is on, if that is known.
+    #[must_use]
+    pub fn node(&self) -> Option<&String> {
+        match self {
+            Self::Node(node) | Self::Role(node) => Some(node),
+            _ => None,
+        }
+    }
+
+    /// Whether it is lost with these nodes, which are a whole site if `is_site`.
+    #[must_use]
+    pub fn is_among(&self, nodes: &[String], is_site: bool) -> bool {
+        match self {
+            Self::Outside => false,
+            Self::Node(node) | Self::Role(node) => nodes.contains(node),
+            Self::Site(own) => is_site && own.iter().any(|it| nodes.contains(it)),
+            Self::AnyNode => true,
+            Self::AnySite => is_site,
+        }
+    }
+}
+
+impl Model {
+    /// While all still has its real name.
+    pub(super) fn locate(&mut self) {
+        self.witness = self.locate_witness();
+        let mut disks = self
+            .snapshot
+            .resources
+            .iter()
+            .filter_map(|it| it.disk.as_deref());
+        let is_pooled = |disk: &str| {
+            self.snapshot
+                .pools
+                .iter()
+                .any(|it| it.virtual_disks.iter().any(|it| it.disk == disk))
+        };
+        if disks.any(|it| !is_pooled(it)) {
+            let on_node = self.unknowns.add(Fact::ArrayServer, false, "");
+            self.array = worst(on_node, self.unknowns.add(Fact::ArraySite, true, ""));
+        }
+    }
+
+    fn locate_witness(&mut self) -> Location {
+        let witness = self.snapshot.witness();
+        let Some(share) = witness.filter(|it| {
+            it.resource_type == "File Share Witness" && it.state == ResourceState::Online
+        }) else {
+            return Location::Outside;
+        };
+        let path = share.private.get("SharePath").map(Value::to_string);
+        let is_name = |it: &&str| it.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c));
+        let Some(server) = path.as_deref().and_then(server_of).filter(is_name) else {
+            let is_doubtful = path.is_some() || self.unknowns.expects(Kind::Parameter);
+            let on_node = self.unknowns.add(Fact::WitnessServer, is_doubtful, "");
+            return worst(on_node, self.unknowns.add(Fact::WitnessSite, true, ""));
+        };
+        if let Some(own) = self.snapshot.own_server(server) {
+            return Location::of_server(own);
+        }
+        let mut on_node =
+            self.may_be_node(server) && self.unknowns.add(Fact::NodeAddresses, true, "");
+        if self
+            .snapshot
+            .resources
+            .iter()
+            .any(|it| kind_of(it).is_machine())
+        {
+            on_node |= self.unknowns.add(Fact::WitnessGuest, false, "");
+        }
+        match self.neighbours(server).filter(|_| !on_node) {
+            Some(nodes) => Location::Site(nodes),
+            None => worst(on_node, self.unknowns.add(Fact::WitnessSite, true, "")),
+        }
+    }
+
+    /// Whether it is an address that a node may have without that being listed.
+    fn may_be_node(&self, server: &str) -> bool {
+        let is_address = |it: &str| it.parse::<std::net::Ipv4Addr>().is_ok();
+        let mut networks = self.snapshot.networks.iter();
+        is_address(server)
+            && networks.any(|network| {
+                let own = || {
+                    self.snapshot
+                        .interfaces
+                        .iter()
+                        .filter(|it| it.network == network.name)
+                };
+                let is_listed = own().next().is_some()
+                    && own().all(|it| is_address(&it.address))
+                    && self.members().all(|node| {
+                        self.snapshot
+                            .interfaces
+                            .iter()
+                            .any(|it| it.node == node.name)
+                    });
+                !is_listed && Subnet::of(network).is_none_or(|it| it.host(server).is_some())
+            })
+    }
+
+    /// The nodes in the subnet of an address, if they are not all.
+    fn neighbours(&self, address: &str) -> Option<Vec<String>> {
+        let mut networks = self.snapshot.networks.iter();
+        let network =
+            networks.find(|it| Subnet::of(it).and_then(|it| it.host(address)).is_some())?;
+        let nodes = self
+            .snapshot
+            .nodes
+            .iter()
+            .filter(|it| self.is_attached(&it.name, &network.name));
+        let nodes: Vec<String> = nodes.map(|it| it.name.clone()).collect();
+        (1..self.snapshot.nodes.len())
+            .contains(&nodes.len())
+            .then_some(nodes)
+    }
+}
+
+fn worst(may_be_on_node: bool, may_be_at_site: bool) -> Location {
+    match (may_be_on_node, may_be_at_site) {
+        (true, _) => Location::AnyNode,
+        (false, true) => Location::AnySite,
+        (false, false) => Location::Outside,
+    }
+}

@@ -1,0 +1,187 @@
+//! Virtual machines: where their files are, and whether other hosts have memory for them.
+
+use std::collections::BTreeMap;
+
+use admin::snapshot::{NodeInfo, server_of};
+use admin::{Properties, ResourceState, Value};
+use base::restype::Hosted;
+
+use super::{Model, kind_of};
+use crate::kind::Kind;
+use crate::snapshot::machines::{ASSIGNED, CAPACITY, FILES, FREE, STARTUP};
+use crate::unknown::Fact;
+
+/// Where a file is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Storage {
+    /// On a shared volume, which is at this position among the resources if it is known which.
+    Volume(Option<usize>),
+    /// On a disk of the role, or on a file server.
+    Shared,
+    /// Only the owner has it.
+    Local,
+    Unknown,
+}
+
+impl Model {
+    pub(super) fn adapt_machines(&mut self) {
+        let owners = self
+            .snapshot
+            .groups
+            .iter()
+            .filter_map(|it| Some((it.name.clone(), it.owner.clone()?)));
+        let owners: BTreeMap<String, String> = owners.collect();
+        let volumes = (0..)
+            .zip(&self.snapshot.resources)
+            .filter(|it| it.1.shared_volume);
+        let volumes: Vec<usize> = volumes.map(|it| it.0).collect();
+        let mut running = Vec::new();
+        for (group, own) in self.positions_by_group() {
+            for at in own.iter().copied() {
+                let machine = &self.snapshot.resources[at];
+                let runs = kind_of(machine).is_machine() && machine.state == ResourceState::Online;
+                if let Some(owner) = owners.get(&group).filter(|_| runs) {
+                    self.place_files((at, owner), &own, &volumes);
+                    running.push((at, owner));
+                }
+            }
+        }
+        self.size_memory(&running);
+        for resource in &mut self.snapshot.resources {
+            resource.private.retain(|name, _| {
+                ![FILES, ASSIGNED, STARTUP, "VmStoreRootPath"].contains(&name.as_str())
+            });
+        }
+    }
+
+    fn place_files(&mut self, (at, owner): (usize, &String), own: &[usize], volumes: &[usize]) {
+        let all = &self.snapshot.resources;
+        let (machine, group) = (&all[at], all[at].group.clone());
+        let has_disk = own.iter().any(|it| all[*it].disk.is_some());
+        let files = match machine.private.get(FILES) {
+            Some(Value::Texts(files)) => files.as_slice(),
+            _ => &[],
+        };
+        let roots = own
+            .iter()
+            .filter_map(|it| all[*it].private.get("VmStoreRootPath"));
+        let paths = roots.map(Value::to_string).chain(files.iter().cloned());
+        let places: Vec<(Storage, String)> = paths
+            .map(|it| (self.storage_of(&it, has_disk, volumes), it))
+            .collect();
+        let has = |wanted: Storage| places.iter().find(|it| it.0 == wanted);
+        let listed = places.iter().find_map(|it| match it.0 {
+            Storage::Volume(volume) => volume,
+            _ => None,
+        });
+        let in_lab = machine.guest.as_ref().map(|it| &it.volume);
+        let in_lab = in_lab.map(|disk| volumes.iter().copied().find(|it| all[*it].disk == *disk));
+        let only =
+            Some(volumes).filter(|it| it.len() == 1 && !has_disk && has(Storage::Shared).is_none());
+        let volume = in_lab.unwrap_or(listed.or(only.map(|it| it[0])));
+        let volume = volume.map(|it| format!("{}/{}", all[it].group, all[it].name));
+        let has_no_storage = volumes.is_empty() && !has_disk && self.unknowns.has(Kind::Volume);
+        let is_lost = has(Storage::Unknown).is_some()
+            || (files.is_empty() && self.unknowns.expects(Kind::Machine))
+            || (places.is_empty() && (has_no_storage || self.unknowns.expects(Kind::Parameter)));
+        if volumes.is_empty()
+            && has(Storage::Volume(None)).is_some()
+            && self.unknowns.has(Kind::Volume)
+        {
+            self.cannot_play(Fact::Volumes, true, "");
+        }
+        let local = has(Storage::Local).map(|it| it.1.clone());
+        let may_be_local = (is_lost || places.is_empty())
+            && self.unknowns.add(Fact::MachineFiles, is_lost, &group);
+        let machine = &mut self.snapshot.resources[at];
+        if local.is_some() || may_be_local {
+            machine.possible_owners = vec![owner.clone()];
+            self.local_files.extend(local.map(|it| (group, it)));
+        } else if let Some(volume) = volume {
+            machine
+                .private
+                .insert(Hosted::VOLUME.to_owned(), Value::Text(volume));
+        }
+    }
+
+    fn storage_of(&self, path: &str, has_disk: bool, volumes: &[usize]) -> Storage {
+        let folder = |it: &str| format!("{}\\", it.trim_end_matches('\\').to_lowercase());
+        let is_below = |root: Option<&Value>| {
+            root.is_some_and(|it| folder(path).starts_with(&folder(&it.to_string())))
+        };
+        let volume = volumes
+            .iter()
+            .copied()
+            .find(|it| is_below(self.snapshot.resources[*it].private.get("Path")));
+        let is_on_drive = path.starts_with(char::is_alphabetic) && path.get(1..3) == Some(":\\");
+        let is_on_node = |server| {
+            self.snapshot
+                .own_server(server)
+                .is_some_and(|it| Some(it.0) == it.1)
+        };
+        match server_of(path) {
+            _ if volume.is_some() => Storage::Volume(volume),
+            _ if is_below(self.snapshot.cluster.properties.get("SharedVolumesRoot"))
+                || (is_on_drive && folder(&path[3..]).starts_with("clusterstorage\\")) =>
+            {
+                Storage::Volume(None)
+            }
+            // The node that has the share may be another than the owner.
+            Some(server) if is_on_node(server) => Storage::Unknown,
+            Some("?" | ".") if !has_disk => Storage::Unknown,
+            Some(_) => Storage::Shared,
+            None if !is_on_drive || crate::record::is_lossy(path) => Storage::Unknown,
+            // No clustered disk has the letter of the system.
+            None if has_disk && !folder(path).starts_with("c:") => Storage::Shared,
+            None => Storage::Local,
+        }
+    }
+
+    /// A machine gets what it needs to start, and a host what is free now beside its machines. At
+    /// worst nothing is free on a host, and a machine is larger than all that is free anywhere.
+    fn size_memory(&mut self, running: &[(usize, &String)]) {
+        let size =
+            |of: &Properties, names: [&str; 2]| names.iter().find_map(|it| of.get(*it)?.number());
+        let resources = &self.snapshot.resources;
+        let free_of = |node: &NodeInfo| {
+            let used = running
+                .iter()
+                .filter(|it| *it.1 == node.name)
+                .map(|it| size(&resources[it.0].private, [ASSIGNED, STARTUP]));
+            let used = used.fold(0, |sum: u64, it| sum.saturating_add(it.unwrap_or(0)));
+            size(&node.private, [FREE; 2])
+                .or_else(|| Some(size(&node.private, [CAPACITY; 2])?.saturating_sub(used)))
+        };
+        let free: Vec<(String, Option<u64>)> = self
+            .members()
+            .map(|it| (it.name.clone(), free_of(it).map(mebibytes)))
+            .collect();
+        let needs = running
+            .iter()
+            .map(|it| size(&resources[it.0].private, [STARTUP, ASSIGNED]).map(mebibytes));
+        let needs: Vec<Option<u64>> = needs.collect();
+        let is_whole = free.iter().all(|it| it.1.is_some()) && needs.iter().all(Option::is_some);
+        let kinds = [Kind::Host, Kind::Machine];
+        let is_doubtful = kinds.iter().any(|it| self.unknowns.expects(*it))
+            || free.iter().any(|it| it.1.is_some())
+            || needs.iter().any(Option::is_some);
+        if running.is_empty() || !(is_whole || self.unknowns.add(Fact::Memory, is_doubtful, "")) {
+            return;
+        }
+        let too_much = free.iter().filter_map(|it| it.1).max().unwrap_or(0) + 1;
+        self.memory.extend(
+            free.into_iter()
+                .map(|(node, free)| (node, free.unwrap_or(0))),
+        );
+        for ((at, owner), needs) in running.iter().zip(needs) {
+            let (machine, needs) = (&resources[*at], needs.unwrap_or(too_much));
+            self.memory
+                .insert(format!("{}/{}", machine.group, machine.name), needs);
+            *self.memory.entry((*owner).clone()).or_default() += needs;
+        }
+    }
+}
+
+fn mebibytes(bytes: u64) -> u64 {
+    bytes >> 20
+}
