@@ -26,6 +26,29 @@ it 'reads the file of the collector' {
     . ./collect.ps1
     audited cluster.json
 }
+it 'gets a verdict from that file, which has no command line' {
+    $found = & $Program audit cluster.json --format json | ConvertFrom-Json
+    same "$($found.verdict) $((Get-Content cluster.json -Raw) -match 'sleep')" 'passed False'
+}
+it 'records the failure of any one command of the collector, and goes on' {
+    Push-Location (New-Item -ItemType Directory failing)
+    $nouns = $nouns + 'ClusterOwnerNode', 'ClusterParameter', 'ClusterResourceDependency'
+    $unrecorded = $nouns.Where({ & {
+        Set-Item "function:Get-$_" { throw 'access is denied' }
+        . ../collect.ps1
+        $file = Get-Content cluster.json -Raw | ConvertFrom-Json
+        $file.Errors.Message -notcontains 'access is denied' -or
+            -not ($file.ClusterNode -or $file.ClusterGroup)
+    } })
+    Pop-Location
+    same "$unrecorded" ''
+}
+it 'reads tables that were wrapped' {
+    $nouns | ForEach-Object {
+        "PS C:\> Get-$_"; & "Get-$_" | Format-Table -Wrap | Out-String -Width 55
+    } >wrapped.txt
+    audited wrapped.txt
+}
 it 'reads lists that were wrapped' {
     $FormatEnumerationLimit = -1
     each txt { $args[0] | Format-List * | Out-File $args[1] -Width 70 -Encoding unicode }

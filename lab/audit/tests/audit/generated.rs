@@ -1,4 +1,4 @@
-//! Seeded properties of generated clusters. `LOOKSALIVE_CLUSTERS` sets how many are tried.
+//! Seeded properties of generated clusters.
 
 use std::time::Duration;
 
@@ -7,11 +7,7 @@ use audit::{Options, Played};
 use base::Rng;
 use play::Backend;
 
-use super::{audit_with, lab, read, run, verdict_of};
-
-fn seeds(usual: u64) -> std::ops::Range<u64> {
-    0..std::env::var("LOOKSALIVE_CLUSTERS").map_or(usual, |it| it.parse().unwrap())
-}
+use super::{audit_with, lab, read, run, seeds, verdict_of};
 
 /// Draws a lab with a history, as text.
 struct Generator {

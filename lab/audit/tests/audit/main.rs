@@ -1,11 +1,19 @@
 //! Audits of listed and of generated clusters.
 
+mod damaged;
+mod designs;
 mod generated;
 mod listings;
+mod windows;
 
 use audit::{Audit, Options, Played, Report, Subject};
 use import::{Input, Listed};
 use play::report::{RunReport, Verdict};
+
+/// `LOOKSALIVE_CLUSTERS` sets how many cases a seeded property tries.
+fn seeds(usual: u64) -> std::ops::Range<u64> {
+    0..std::env::var("LOOKSALIVE_CLUSTERS").map_or(usual, |it| it.parse().unwrap())
+}
 
 fn read(text: &str) -> Listed {
     let (name, bytes) = ("cluster.txt".to_owned(), text.into());
