@@ -36,7 +36,7 @@ impl Coverage {
             || is_silent
             || match kind {
                 Kind::PossibleOwners | Kind::Owners => has_all_owners(listing),
-                Kind::Parameter => has_all_parameters(listing),
+                Kind::Parameter => is_of_all_resources(listing) || has_all_parameters(listing),
                 Kind::Quorum => listing.origin.as_ref().is_some_and(|it| it.contains('*')),
                 _ => false,
             };
@@ -67,16 +67,31 @@ fn prints_nothing(listing: &Listing) -> bool {
             .any(|it| typed.contains(it))
 }
 
+/// Whether all resources were piped into a command without arguments, and no rows were picked.
+fn is_of_all_resources(listing: &Listing) -> bool {
+    let typed = listing
+        .origin
+        .as_deref()
+        .unwrap_or_default()
+        .to_ascii_lowercase();
+    let mut stages = typed.split('|').map(str::trim);
+    let only_prints = |stage: &str| {
+        ["format-", "ft", "fl", "sort", "out-"]
+            .iter()
+            .any(|it| stage.starts_with(it))
+    };
+    stages.next() == Some("get-clusterresource")
+        && stages.next().is_some_and(|it| !it.contains(' '))
+        && stages.all(only_prints)
+}
+
 /// By the command, or by the cluster's own resources, which nobody would pick.
 fn has_all_owners(listing: &Listing) -> bool {
-    let typed = listing.origin.as_deref().unwrap_or_default();
-    let typed = typed.to_ascii_lowercase().replace(' ', "");
     let mut objects = listing
         .records
         .iter()
         .filter_map(|it| it.get("ClusterObject"));
-    typed.starts_with("get-clusterresource|get-clusterownernode")
-        || objects.any(|it| it == file::model::core::CLUSTER_NAME)
+    is_of_all_resources(listing) || objects.any(|it| it == file::model::core::CLUSTER_NAME)
 }
 
 fn has_all_parameters(listing: &Listing) -> bool {

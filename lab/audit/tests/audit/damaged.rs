@@ -162,3 +162,24 @@ fn a_session_that_has_lost_a_command_with_its_output_does_not_pass_if_strict() {
     );
     assert!(passes(&repaired.session(true), &options));
 }
+
+#[test]
+fn a_session_without_the_very_line_of_its_weakness_does_not_pass() {
+    let clues = [
+        "NOT SYNCHRONIZING",
+        r"\\10.2.0.2",
+        r"\\VM2",
+        r"D:\",
+        "DiskOnly",
+        "{N1}",
+    ];
+    for (cause, _, cluster) in weak() {
+        for (text, what) in damaged_sessions(&cluster, without_lines) {
+            let has_clue = clues.iter().any(|it| what.contains(it));
+            assert!(
+                !has_clue || !passes(&text, &Options::default()),
+                "{cause}: {what}"
+            );
+        }
+    }
+}

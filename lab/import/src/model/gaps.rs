@@ -213,6 +213,9 @@ impl Model {
                 .filter(|it| it.automatic && Some(&it.node) != group.owner.as_ref());
             let lacks_state = resource.replicas.is_none()
                 || secondaries.any(|it| it.state == ReplicaState::Unknown);
+            let mut states = resource.replicas.iter().flatten().map(|it| it.state);
+            let is_state_lost = self.unknowns.expects(Kind::Replica)
+                || states.any(|it| it != ReplicaState::Unknown);
             let (unknowns, name) = (&mut self.unknowns, &group.name);
             let mut stays = match () {
                 () if !resource.possible_owners.is_empty() => false,
@@ -225,7 +228,7 @@ impl Model {
             };
             stays |= is_replicated
                 && lacks_state
-                && unknowns.lacks(Fact::Synchronization, Kind::Replica, name);
+                && unknowns.add(Fact::Synchronization, is_state_lost, name);
             if stays {
                 resource.possible_owners = Vec::from_iter(group.owner.clone());
             }

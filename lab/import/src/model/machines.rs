@@ -35,13 +35,20 @@ impl Model {
             .zip(&self.snapshot.resources)
             .filter(|it| it.1.shared_volume);
         let volumes: Vec<usize> = volumes.map(|it| it.0).collect();
+        let mut files = self
+            .snapshot
+            .resources
+            .iter()
+            .filter_map(|it| it.private.get(FILES));
+        let expects_files =
+            self.unknowns.expects(Kind::Machine) || files.any(|it| !it.to_string().is_empty());
         let mut running = Vec::new();
         for (group, own) in self.positions_by_group() {
             for at in own.iter().copied() {
                 let machine = &self.snapshot.resources[at];
                 let runs = kind_of(machine).is_machine() && machine.state == ResourceState::Online;
                 if let Some(owner) = owners.get(&group).filter(|_| runs) {
-                    self.place_files((at, owner), &own, &volumes);
+                    self.place_files((at, owner), &own, &volumes, expects_files);
                     running.push((at, owner));
                 }
             }
@@ -54,7 +61,13 @@ impl Model {
         }
     }
 
-    fn place_files(&mut self, (at, owner): (usize, &String), own: &[usize], volumes: &[usize]) {
+    fn place_files(
+        &mut self,
+        (at, owner): (usize, &String),
+        own: &[usize],
+        volumes: &[usize],
+        expects_files: bool,
+    ) {
         let all = &self.snapshot.resources;
         let (machine, group) = (&all[at], all[at].group.clone());
         let has_disk = own.iter().any(|it| all[*it].disk.is_some());
@@ -82,7 +95,7 @@ impl Model {
         let volume = volume.map(|it| format!("{}/{}", all[it].group, all[it].name));
         let has_no_storage = volumes.is_empty() && !has_disk && self.unknowns.has(Kind::Volume);
         let is_lost = has(Storage::Unknown).is_some()
-            || (files.is_empty() && self.unknowns.expects(Kind::Machine))
+            || (files.is_empty() && expects_files)
             || (places.is_empty() && (has_no_storage || self.unknowns.expects(Kind::Parameter)));
         if volumes.is_empty()
             && has(Storage::Volume(None)).is_some()
