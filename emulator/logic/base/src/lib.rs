@@ -43,7 +43,7 @@ pub use ids::{
 pub use manager::Manager;
 pub use name_event::{name_event_text, object_event_text};
 pub use notice::{
-    ConnectionRefusal, HaltReason, Notice, ServerChange, VolumeFault, WitnessVerdict,
+    ConnectionRefusal, Diagnostic, HaltReason, Notice, ServerChange, VolumeFault, WitnessVerdict,
 };
 pub use outbox::Outbox;
 pub use placement::{Placement, PlacementRule};

@@ -3,11 +3,14 @@
 //! A notice says what happened, to whom, and why, as data. Its number in the event log is in
 //! `event_id`; who speaks in the cluster log, how loud, and the words are in `top::eventlog`.
 
+mod diagnostic;
 mod event_id;
 mod reason;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
+
+pub use diagnostic::Diagnostic;
 
 use crate::{
     DiskId, EntryName, EntryResult, GroupId, GroupState, HostId, Incarnation, InterfaceState,
@@ -57,6 +60,8 @@ pub enum Notice {
     HandshakeTimedOut { peer: NodeId },
     /// A frame was dropped by the security manager: `total` of them so far, for whatever reason.
     FramesRefused { total: u64 },
+    /// For the cluster log alone.
+    Diagnostic { step: Diagnostic },
     /// Heartbeats of `peer` are answered again on `network`.
     RouteUp { network: NetworkId, peer: NodeId },
     /// The route to `peer` over `network` is down: since its last reply, at `last_heard`, it has

@@ -16,12 +16,24 @@ impl Node {
         VirtualAdapter::of(self.config.me)
     }
 
+    /// The network with the lowest metric whose route to `peer` is up.
+    #[must_use]
+    pub fn best_route(&self, peer: NodeId) -> Option<NetworkId> {
+        self.netft.manager.best_route(peer)
+    }
+
+    /// Who coordinates a shared volume, for the I/O that the shell redirects there.
+    #[must_use]
+    pub fn volume_role(&self, disk: base::DiskId) -> Option<bottom::csvfs::Role> {
+        self.csvfs.manager.role(disk)
+    }
+
     /// The datagram for a packet that this machine sends through its virtual adapter: on which
     /// network, to whom, what. Nothing when it is for nobody, or no route to them is up.
     #[must_use]
     pub fn tunnel(&self, packet: &[u8]) -> Option<(NetworkId, NodeId, Vec<u8>)> {
         let (me, to) = (self.config.me, tunnel::receiver(packet)?);
-        let network = self.netft.manager.best_route(to)?;
+        let network = self.best_route(to)?;
         Some((network, to, tunnel::wrap(me, to, packet)))
     }
 

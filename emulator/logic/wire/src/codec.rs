@@ -14,6 +14,24 @@ pub trait Codec: Sized {
     /// more than a small multiple of the bytes given.
     fn decode(reader: &mut Reader<'_>) -> Result<Self, DecodeError>;
 
+    /// Appends the items of a list. Bytes are copied in one piece instead.
+    fn encode_all(items: &[Self], writer: &mut Writer) {
+        items.iter().for_each(|item| item.encode(writer));
+    }
+
+    /// Reads so many items of a list.
+    ///
+    /// # Errors
+    /// As [`Self::decode`].
+    fn decode_all(count: usize, reader: &mut Reader<'_>) -> Result<Vec<Self>, DecodeError> {
+        let mut items =
+            Vec::with_capacity(count.min(reader.remaining() / size_of::<Self>().max(1)));
+        for _ in 0..count {
+            items.push(Self::decode(reader)?);
+        }
+        Ok(items)
+    }
+
     /// The value's bytes alone.
     #[must_use]
     fn to_bytes(&self) -> Vec<u8> {

@@ -2,9 +2,9 @@
 
 use base::migration::Migration;
 use base::{
-    EntryName, EntryResult, EntryScript, InterfaceState, NetworkState, Notice, Placement,
-    PlacementRule, ProductEvent, RegroupStage, ResourceEvent, ServerChange, ServiceEvent,
-    VolumeFault, VolumeState, WitnessVerdict,
+    Diagnostic, EntryName, EntryResult, EntryScript, InterfaceState, NetworkState, Notice,
+    Placement, PlacementRule, ProductEvent, RegroupStage, ResourceEvent, ServerChange,
+    ServiceEvent, VolumeFault, VolumeState, WitnessVerdict,
 };
 
 use crate::codec;
@@ -54,6 +54,10 @@ codec!(enum ServiceEvent {
     11 = WitnessUnreachable, 12 = NotAllReached, 13 = NobodyReached, 14 = VersionsMixed,
     15 = FunctionalLevelRaised, 16 = FunctionalLevelKept, 17 = QuorumLogCorrupt,
     18 = ServiceHung, 19 = HangRecovery,
+});
+codec!(enum Diagnostic {
+    0 = LogReplayed { records }, 1 = CheckpointWritten, 2 = QuorumLogRead { tag, adopted },
+    3 = GossipHeard { epoch, from }, 4 = RequestRepaired { request, to },
 });
 codec!(enum Notice {
     0 = ServiceStarted { incarnation },
@@ -133,6 +137,7 @@ codec!(enum Notice {
     82 = QueuedMoveFailed { group },
     83 = GroupPreempted { group, by },
     84 = DiskAppeared { disk, signature },
+    99 = Diagnostic { step },
     100 = OfResource { resource, event },
     101 = OfService { event },
     102 = GroupIncomplete { group },

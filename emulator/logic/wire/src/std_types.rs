@@ -11,8 +11,10 @@ use base::SharedMap;
 use crate::{Codec, DecodeError, Reader, Sample, Source, Writer};
 
 macro_rules! number {
-    ($($type:ty),+) => {$(
+    ($($type:ty $({ $($lists:item)+ })?),+) => {$(
         impl Codec for $type {
+            $($($lists)+)?
+
             fn encode(&self, writer: &mut Writer) {
                 writer.put(&self.to_be_bytes());
             }
@@ -30,7 +32,16 @@ macro_rules! number {
     )+};
 }
 
-number!(u8, u16, u32, u64, i32, i64);
+number!(u16, u32, u64, i32, i64);
+number!(u8 {
+    fn encode_all(items: &[Self], writer: &mut Writer) {
+        writer.put(items);
+    }
+
+    fn decode_all(count: usize, reader: &mut Reader<'_>) -> Result<Vec<Self>, DecodeError> {
+        Ok(reader.take(count)?.to_vec())
+    }
+});
 
 macro_rules! address {
     ($($type:ty),+) => {$(
@@ -116,18 +127,11 @@ impl Sample for String {
 impl<T: Codec> Codec for Vec<T> {
     fn encode(&self, writer: &mut Writer) {
         writer.count(self.len());
-        for item in self {
-            item.encode(writer);
-        }
+        T::encode_all(self, writer);
     }
 
     fn decode(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        let count = reader.count()?;
-        let mut items = Self::with_capacity(count.min(reader.remaining() / size_of::<T>().max(1)));
-        for _ in 0..count {
-            items.push(T::decode(reader)?);
-        }
-        Ok(items)
+        T::decode_all(reader.count()?, reader)
     }
 }
 

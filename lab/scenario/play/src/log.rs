@@ -64,6 +64,7 @@ impl Entry {
         match notice {
             Notice::LooksAliveAsked { .. }
             | Notice::IsAliveAsked { .. }
+            | Notice::Diagnostic { .. }
             | Notice::ViewClosed { .. }
             | Notice::CausallyDelivered { .. }
             | Notice::ConnectionTried { .. }

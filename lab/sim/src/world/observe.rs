@@ -39,9 +39,11 @@ impl World {
     pub(super) fn noticed(&mut self, node: NodeId, notice: Notice) {
         let routine = matches!(
             notice,
-            Notice::LooksAliveAsked { .. } | Notice::IsAliveAsked { .. }
+            Notice::LooksAliveAsked { .. }
+                | Notice::IsAliveAsked { .. }
+                | Notice::Diagnostic { .. }
         );
-        // Polls are noted on request, and the run is the same with them.
+        // Polls and diagnostics change nothing, so the run is the same with them.
         if !routine {
             self.trace.notice(self.now, node, &notice);
             self.touched.insert(node);

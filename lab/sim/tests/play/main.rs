@@ -1,6 +1,7 @@
 //! What the words of scenarios mean, shown in the virtual world.
 
 mod administrators;
+mod cluster_log;
 mod entry_points;
 mod eviction;
 mod leases;

@@ -75,6 +75,7 @@ impl Notice {
             | Self::Regroup { .. }
             | Self::ViewInstalled { .. }
             | Self::ViewClosed { .. }
+            | Self::Diagnostic { .. }
             | Self::CausallyDelivered { .. }
             | Self::SponsorsAsked { .. }
             | Self::SponsorsSilent

@@ -81,6 +81,12 @@ pub struct Csvfs {
 }
 
 impl Csvfs {
+    /// What the cluster makes of a volume, if it has that one.
+    #[must_use]
+    pub fn role(&self, disk: DiskId) -> Option<Role> {
+        self.volumes.get(&disk).map(|it| it.role)
+    }
+
     fn roles(
         &mut self,
         cx: &Context<'_>,

@@ -19,8 +19,8 @@ const IPV4_HEADER: usize = 20;
 const IPV6_HEADER: usize = 40;
 
 /// Longest packet that the virtual adapter carries, so that none is cut into fragments on a
-/// network of 1,500 bytes: 28 of them are the outer headers.
-pub const TUNNEL_MTU: u16 = 1_460;
+/// network of 1,500 bytes: 42 of them are the outer headers.
+pub const TUNNEL_MTU: u16 = 1_458;
 
 /// Addresses of a node's virtual adapter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -81,6 +81,15 @@ pub fn open_frame(from: NodeId, body: &[u8]) -> Vec<u8> {
     with_checksum(datagram)
 }
 
+/// The sender and the body of an [`open_frame`]; nothing for other or damaged bytes.
+#[must_use]
+pub fn read_open_frame(bytes: &[u8]) -> Option<(NodeId, Cow<'_, [u8]>)> {
+    let mut reader = Reader::new(bytes);
+    let header = Header::read(&mut reader).filter(|it| it.level == OPEN)?;
+    let body = without_checksum(bytes, bytes.len() - reader.remaining());
+    Some((header.from, body.ok()?))
+}
+
 fn with_checksum(mut datagram: Writer) -> Vec<u8> {
     let sum = checksum(&[datagram.as_slice()]);
     datagram.put(&sum.to_be_bytes());

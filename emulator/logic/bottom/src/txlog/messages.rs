@@ -82,3 +82,17 @@ pub enum Output {
     /// To database: the disk refused; nothing after this can be kept.
     Failed,
 }
+
+impl Output {
+    /// What the cluster log shows of it.
+    #[must_use]
+    pub fn diagnostic(&self) -> Option<base::Diagnostic> {
+        match self {
+            Self::Recovered { records, .. } => Some(base::Diagnostic::LogReplayed {
+                records: records.len() as u64,
+            }),
+            Self::CheckpointDone => Some(base::Diagnostic::CheckpointWritten),
+            _ => None,
+        }
+    }
+}

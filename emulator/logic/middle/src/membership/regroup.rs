@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use base::{
-    Feature, NodeId, NodeSet, Outbox, QuorumModel, RegroupStage, StartMode, Timestamp, ViewId,
+    Diagnostic, Feature, NodeId, NodeSet, Notice, Outbox, QuorumModel, RegroupStage, StartMode,
+    Timestamp, ViewId,
 };
 
 use super::clique::{self, Gossip};
@@ -252,6 +253,9 @@ impl Membership {
         let awaits_forming = !self.proposes(cx) && !self.gossip.values().any(|row| row.active);
         let stage = cx.facts.settings.regroup.closing(awaits_forming);
         self.arm(cx, Timer::Stage, stage);
+        let (epoch, from) = (self.epoch, self.gossip.keys().copied().collect());
+        let step = Diagnostic::GossipHeard { epoch, from };
+        out.push(Output::Notice(Notice::Diagnostic { step }));
         self.notice_stage(RegroupStage::Closing, out);
         if !self.proposes(cx) {
             self.state = State::ExpectProposal;

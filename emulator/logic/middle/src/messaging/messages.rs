@@ -176,6 +176,8 @@ pub enum Output<P> {
         sequence: u64,
         after: Stamp,
     },
+    /// To the event log: a request is multicast again, because replies are missing.
+    Repeated { request: u64, to: NodeSet },
     /// To membership: this member has acknowledged nothing for a long time although it is in the
     /// view.
     Unresponsive { peer: NodeId },

@@ -162,6 +162,8 @@ impl<P> Messaging<P> {
             return;
         };
         while let Some((round, to, payload)) = self.rounds.repair(due) {
+            let request = round.request;
+            out.push(Output::Repeated { request, to });
             let round = Some(round);
             let draft = draft(to, payload);
             self.multicast(cx, view, Draft { round, ..draft }, out);

@@ -243,7 +243,9 @@ impl Member {
                 );
             }
             // Membership would open a regroup; the attack opens one often enough.
-            messaging::Output::Unresponsive { .. } | messaging::Output::Causal { .. } => {}
+            messaging::Output::Unresponsive { .. }
+            | messaging::Output::Causal { .. }
+            | messaging::Output::Repeated { .. } => {}
             messaging::Output::Repaired { next } => self.events.push(Event::Repaired { next }),
             messaging::Output::Closed {
                 view,

@@ -15,7 +15,7 @@
 //! | messaging Transmit | shell, over netft's best route or over every route that is up |
 //! | messaging Deliver | gum, quorum, rcm, event log or csvfs by payload |
 //! | messaging Unresponsive, Repaired | membership |
-//! | messaging Causal, Closed | event log |
+//! | messaging Causal, Repeated, Closed | event log |
 //! | gum Send | messaging |
 //! | gum Prepare, Commit, Install, BeginEpoch | database |
 //! | gum Publish | facts |
@@ -52,7 +52,7 @@
 
 use std::sync::Arc;
 
-use base::{HaltReason, NodeId, NodeSet, Notice, PaxosTag};
+use base::{Diagnostic, HaltReason, NodeId, NodeSet, Notice, PaxosTag};
 use bottom::{csvfs, netft, partmgr};
 use middle::gum::Ticket;
 use middle::{database, gum, membership, messaging, quorum, resilience, topology, witness};
@@ -136,6 +136,10 @@ impl Node {
                 sequence,
                 after: after.0,
             }),
+            messaging::Output::Repeated { request, to } => {
+                let step = Diagnostic::RequestRepaired { request, to };
+                self.notice(Notice::Diagnostic { step });
+            }
             messaging::Output::Closed {
                 view,
                 next,

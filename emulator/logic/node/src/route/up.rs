@@ -50,7 +50,7 @@
 
 use std::sync::Arc;
 
-use base::{DiskId, HaltReason, NetworkId, NodeId, Notice, ServiceEvent};
+use base::{Diagnostic, DiskId, HaltReason, NetworkId, NodeId, Notice, ServiceEvent};
 use bottom::{clusdisk, csvfs, netft, partmgr, security, txlog};
 use middle::settings::Settings;
 use middle::{database, gum, host, membership, object, quorum, topology, witness};
@@ -273,6 +273,9 @@ impl Node {
         if let txlog::Output::Disk { io, request } = output {
             self.effects.push(Effect::Disk { io, request });
         } else {
+            if let Some(step) = output.diagnostic() {
+                self.notice(Notice::Diagnostic { step });
+            }
             middle!(self, database, handle, database::Input::Log(output));
         }
     }
@@ -320,7 +323,9 @@ impl Node {
                 self.halt(HaltReason::DatabaseUnreadable);
             }
             database::Output::LeftBehind => self.halt(HaltReason::RemovedFromMembership),
-            database::Output::WitnessReplica { tag, .. } => {
+            database::Output::WitnessReplica { tag, adopted } => {
+                let step = Diagnostic::QuorumLogRead { tag, adopted };
+                self.notice(Notice::Diagnostic { step });
                 self.tell_witness(witness::Input::Reconciled { tag })
             }
             database::Output::QuorumLogCorrupt => {

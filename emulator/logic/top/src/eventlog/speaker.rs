@@ -4,7 +4,7 @@
 //! rows of a lost route, of quorum and of resources; elsewhere it follows from the managers'
 //! duties.
 
-use base::{EntryResult, Feature, Generation, Notice, ServiceEvent};
+use base::{Diagnostic, EntryResult, Feature, Generation, Notice, ServiceEvent};
 
 use super::{Level, level};
 
@@ -73,6 +73,10 @@ pub enum Component {
     Rhs,
     /// Resource DLLs.
     Res,
+    /// The log manager, which later releases have in the database manager.
+    Lm,
+    /// Multicast request-reply.
+    Mrr,
 }
 
 impl Component {
@@ -92,7 +96,8 @@ impl Component {
             Self::Hm => "HM",
             Self::Gem => "GEM",
             Self::Gum => "GUM",
-            Self::Dm => "DM",
+            Self::Dm | Self::Lm => "DM",
+            Self::Mrr => "MRR",
             Self::Cp => "CP",
             Self::Nm => "NM",
             Self::Im => "IM",
@@ -105,19 +110,21 @@ impl Component {
         })
     }
 
-    /// Of the tags up to 2003 only these are sourced, so each component has the nearest of them.
+    /// Of the tags up to 2003 only these but LM are sourced, so each component has the nearest.
     fn short_tag(self) -> Option<&'static str> {
         Some(match self {
             Self::Core => "EP",
             Self::Jpm => "JOIN",
             Self::Gum => "GUM",
             Self::Dm => "DM",
+            Self::Lm => "LM",
             Self::Cp => "CP",
             Self::Rcm | Self::Rhs | Self::Dcm | Self::Quorum => "FM",
             Self::Node
             | Self::Rgp
             | Self::Hm
             | Self::Gem
+            | Self::Mrr
             | Self::Nm
             | Self::Im
             | Self::Netftapi
@@ -165,6 +172,11 @@ fn spoken(notice: &Notice) -> (Component, ClusterLogLevel) {
         | Notice::ConnectionRestored { .. }
         | Notice::FramesRefused { .. } => (Hm, Info),
         Notice::Regroup { .. } | Notice::ViewInstalled { .. } => (Rgp, Info),
+        Notice::Diagnostic { step } => match step {
+            Diagnostic::GossipHeard { .. } => (Rgp, Info),
+            Diagnostic::RequestRepaired { .. } => (Component::Mrr, Info),
+            _ => (Component::Lm, Info),
+        },
         Notice::ViewClosed { .. } | Notice::CausallyDelivered { .. } => (Gem, Debug),
         Notice::Joined { .. }
         | Notice::SponsorsAsked { .. }

@@ -4,8 +4,8 @@
 //! called is an argument. The words are this project's own.
 
 use base::{
-    DiskId, EntryResult, GroupId, NetworkId, NodeId, NodeSet, Notice, Placement, ResourceId,
-    StateChangeCause, VolumeFault, WitnessVerdict, code, name_event_text,
+    Diagnostic, DiskId, EntryResult, GroupId, NetworkId, NodeId, NodeSet, Notice, Placement,
+    ResourceId, StateChangeCause, VolumeFault, WitnessVerdict, code, name_event_text,
 };
 
 /// What things are called that notices have numbers for.
@@ -114,6 +114,7 @@ pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
         Notice::ViewInstalled { view, members } => {
             format!("view {} of {}", view.epoch, names.nodes(*members))
         }
+        Notice::Diagnostic { step } => diagnostic_text(*step, names),
         Notice::ViewClosed {
             view, delivered, ..
         } => {
@@ -396,5 +397,27 @@ fn volume_text(disk: &str, fault: VolumeFault) -> String {
         VolumeFault::Repaired => {
             format!("the file system of {disk} is marked as corrupt: chkdsk runs")
         }
+    }
+}
+
+fn diagnostic_text(step: Diagnostic, names: &dyn Naming) -> String {
+    let list =
+        |nodes: base::NodeSet| Vec::from_iter(nodes.iter().map(|it| names.node(it))).join(", ");
+    match step {
+        Diagnostic::LogReplayed { records } => {
+            format!("log replayed: {records} records after the checkpoint")
+        }
+        Diagnostic::CheckpointWritten => "checkpoint written, log reset".to_owned(),
+        Diagnostic::QuorumLogRead { tag, adopted } => {
+            let source = if adopted { "replaced" } else { "current" };
+            format!("quorum log read: the local database is {source}, at {tag}")
+        }
+        Diagnostic::GossipHeard { epoch, from } => {
+            format!("gossip of epoch {epoch} heard from {}", list(from))
+        }
+        Diagnostic::RequestRepaired { request, to } => format!(
+            "request id {request} is repaired by multicast to {}",
+            list(to)
+        ),
     }
 }

@@ -61,7 +61,7 @@ impl Member {
             match output {
                 Output::Transmit { to, segment, .. } => self.wire.push_back((to, segment)),
                 Output::Deliver { from, payload } => self.delivered.push((from, *payload)),
-                Output::Causal { .. } => {}
+                Output::Causal { .. } | Output::Repeated { .. } => {}
                 Output::Unresponsive { peer } => self.unresponsive.push(peer),
                 Output::Repaired { next } => self.repaired = Some(next),
                 Output::Closed {
