@@ -93,6 +93,10 @@ fn main() -> ExitCode {
     panic::set_hook(Box::new(|info| {
         output::error(&format!("internal error: {info}"));
     }));
+    #[cfg(feature = "real")]
+    if let Some(code) = real::cluster_exe::run_if_called() {
+        return code;
+    }
     guarded(run).into()
 }
 

@@ -5,6 +5,7 @@
 
 mod bench;
 mod cluster;
+pub(crate) mod cluster_exe;
 mod conformance;
 mod descriptors;
 mod directory;

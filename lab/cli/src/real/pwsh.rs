@@ -13,6 +13,7 @@ use anyhow::Context;
 use clap::Args;
 use lab::client::{self, NotFound};
 
+use super::cluster_exe;
 use super::local;
 use crate::exit::Exit;
 use crate::output;
@@ -56,17 +57,18 @@ impl Pwsh {
             .env("LOOKSALIVE", program)
             .env("LOOKSALIVE_STATE", lab::root());
         shell.env("PSModulePath", first_in("PSModulePath", &modules)?);
-        shell.env("PATH", first_in("PATH", &modules.join(module::PROGRAMS))?);
+        let mut path = first_in("PATH", &modules.join(module::PROGRAMS))?;
+        path.push(":");
+        path.push(cluster_exe::install(&modules)?);
+        shell.env("PATH", path);
         if let Some(folder) = folder {
-            // Not LOOKSALIVE_LAB: processes that have that are killed with the lab.
-            shell.env("LOOKSALIVE_SHELL_LAB", folder.uid().as_str());
             let shown = local::status(&folder)?;
             let Some(node) = self.stands_for(&shown) else {
                 let name = self.node.unwrap_or_default();
                 output::error(&format!("the lab has no node `{name}`"));
                 return Ok(Exit::Usage);
             };
-            shell.env("COMPUTERNAME", node);
+            shell.envs(cluster_exe::environment(&folder, &node));
             shell.envs(windows(&shown).map(|it| ("LOOKSALIVE_WINDOWS", it)));
         }
         let first = modules.join("LabWindows/shell.ps1");

@@ -1,0 +1,368 @@
+//! cluster.exe, the administrator's command up to Server 2008 R2, as a client of a lab's API.
+
+mod objects;
+mod syntax;
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::{env, fs, io};
+
+use admin::{Kind, Operation, Refusal, Request, Response, Snapshot, Target, Value};
+use base::code::{GROUP_NOT_FOUND, INVALID_PARAMETER, NODE_NOT_FOUND, RESOURCE_NOT_FOUND};
+use lab::LabFolder;
+
+use super::local;
+use crate::output;
+use objects::Object;
+use syntax::{Given, Line, Switch};
+
+/// This program is cluster.exe when it is started under one of these names.
+pub(super) const NAMES: [&str; 2] = ["cluster.exe", "cluster"];
+
+// Win32 errors that the cluster service itself never returns.
+const WRITE_FAULT: u32 = 29;
+const IO_PENDING: u32 = 997;
+const SERVER_UNAVAILABLE: u32 = 1_722;
+const NO_SERVICE: u32 = 1_753;
+
+/// Links this program under [`NAMES`] below a folder, and returns the directory for the PATH.
+pub(super) fn install(below: &Path) -> io::Result<PathBuf> {
+    let ours = env::current_exe()?;
+    // Each copy of this program has links of its own.
+    let directory = below
+        .join("commands")
+        .join(play::description::guid(&[&*ours.to_string_lossy()]));
+    fs::create_dir_all(&directory)?;
+    for name in NAMES {
+        match std::os::unix::fs::symlink(&ours, directory.join(name)) {
+            Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(error),
+            _ => {}
+        }
+    }
+    Ok(directory)
+}
+
+/// The variables that tell cluster.exe its lab and its node.
+pub(super) fn environment(lab: &LabFolder, node: &str) -> [(String, String); 3] {
+    [
+        ("LOOKSALIVE_STATE", lab::root().display().to_string()),
+        // Not LOOKSALIVE_LAB: processes that have that are killed with the lab.
+        ("LOOKSALIVE_SHELL_LAB", lab.uid().to_string()),
+        ("COMPUTERNAME", node.to_owned()),
+    ]
+    .map(|(name, value)| (name.to_owned(), value))
+}
+
+/// Runs as cluster.exe if that is the name that this process was started under.
+pub(crate) fn run_if_called() -> Option<ExitCode> {
+    let mut arguments = env::args_os();
+    let program = PathBuf::from(arguments.next()?);
+    NAMES
+        .contains(&program.file_name()?.to_str()?)
+        .then_some(())?;
+    let text = |it: OsString| it.to_string_lossy().into_owned();
+    let Err(Refusal { reason, code }) = run(&Vec::from_iter(arguments.map(text))) else {
+        return Some(ExitCode::SUCCESS);
+    };
+    let code = code.unwrap_or(INVALID_PARAMETER);
+    eprintln!("System error {code} has occurred.\n{reason}");
+    // Linux keeps eight bits of an exit code.
+    Some(code.to_le_bytes()[0].max(1).into())
+}
+
+fn error(code: u32, reason: impl ToString) -> Refusal {
+    Refusal {
+        reason: reason.to_string(),
+        code: Some(code),
+    }
+}
+
+fn run(arguments: &[String]) -> Result<(), Refusal> {
+    let line = Line::parse(arguments).map_err(|why| error(INVALID_PARAMETER, why))?;
+    let lab = lab::client::find(
+        &lab::root(),
+        env::var("LOOKSALIVE_SHELL_LAB").ok().as_deref(),
+    );
+    let client = Client {
+        lab: lab.map_err(|why| error(NO_SERVICE, why))?,
+        line,
+    };
+    for option in client.line.options.iter().filter(|it| it.switch.acts()) {
+        let text = match client.line.kind {
+            Some(kind) => client.act(kind, option)?,
+            None => client.write_logs()?,
+        };
+        output::print(&text).map_err(|why| error(WRITE_FAULT, why))?;
+    }
+    Ok(())
+}
+
+struct Client {
+    lab: LabFolder,
+    line: Line,
+}
+
+impl Client {
+    fn ask(&self, request: &Request) -> Result<Response, Refusal> {
+        match local::ask(&self.lab, request).map_err(|why| error(NO_SERVICE, why))? {
+            Response::Refused { refusal }
+            | Response::Snapshot {
+                failure: Some(refusal),
+                ..
+            } => Err(refusal),
+            response => Ok(response),
+        }
+    }
+
+    /// Of the cluster that the line names; without a name the own node has to be a member.
+    fn snapshot(&self) -> Result<Box<Snapshot>, Refusal> {
+        let Ok(Response::Snapshot {
+            snapshot: Some(snapshot),
+            ..
+        }) = self.ask(&Request::Snapshot)
+        else {
+            return Err(error(NO_SERVICE, "no node has quorum"));
+        };
+        let name = self
+            .line
+            .cluster
+            .clone()
+            .or_else(|| env::var("COMPUTERNAME").ok());
+        let Some(name) = name.filter(|it| !it.eq_ignore_ascii_case(&snapshot.cluster.name)) else {
+            return Ok(snapshot);
+        };
+        let unknown = || {
+            error(
+                SERVER_UNAVAILABLE,
+                format!("`{name}` is no cluster or node of the lab"),
+            )
+        };
+        let node = snapshot.own_server(&name).ok_or_else(unknown)?.1;
+        let runs = snapshot
+            .nodes
+            .iter()
+            .any(|it| Some(&*it.name) == node && it.state.is_member());
+        runs.then_some(snapshot).ok_or_else(|| {
+            error(
+                NO_SERVICE,
+                format!("the cluster service of `{name}` does not run"),
+            )
+        })
+    }
+
+    fn chosen<'a>(&self, snapshot: &'a Snapshot, kind: Kind) -> Result<Vec<Object<'a>>, Refusal> {
+        let mut objects = named(snapshot, kind, self.line.name.as_deref())?;
+        let owner = node(snapshot, self.line.value(Switch::Node))?;
+        objects.retain(|it| owner.as_ref().is_none_or(|owner| it.owner == owner));
+        Ok(objects)
+    }
+
+    fn act(&self, kind: Kind, option: &Given) -> Result<String, Refusal> {
+        let (snapshot, name) = (self.snapshot()?, self.line.name.as_deref());
+        let objects = self.chosen(&snapshot, kind)?;
+        let is_setting = matches!(option.switch, Switch::Properties | Switch::Private);
+        let object = match (option.switch, objects.as_slice()) {
+            (Switch::Status, _) => return Ok(objects::status(kind, name, &objects)),
+            (switch, _) if is_setting && option.settings.is_empty() => {
+                return Ok(objects::properties(&objects, switch == Switch::Private));
+            }
+            (_, [object]) if name.is_some() || kind == Kind::Cluster => object,
+            _ => {
+                return Err(error(
+                    INVALID_PARAMETER,
+                    "name one object; a resource may be GROUP/NAME",
+                ));
+            }
+        };
+        let wait = Some(self.wait(kind)).filter(|it| *it > 0);
+        for operation in operations(
+            kind,
+            object,
+            option,
+            node(&snapshot, option.value.as_deref())?,
+        ) {
+            let response = self.ask(&Request::Cluster { operation, wait })?;
+            if wait.is_some() && matches!(response, Response::Snapshot { settled: false, .. }) {
+                return Err(error(
+                    IO_PENDING,
+                    "it has not ended yet; `/wait` waits for that",
+                ));
+            }
+        }
+        if is_setting {
+            return Ok(String::new());
+        }
+        Ok(objects::status(
+            kind,
+            name,
+            &named(&*self.snapshot()?, kind, name)?,
+        ))
+    }
+
+    /// In seconds, with the documented defaults.
+    fn wait(&self, kind: Kind) -> u32 {
+        match self.line.given(Switch::Wait) {
+            Some(given) => given
+                .value
+                .as_ref()
+                .and_then(|it| it.parse().ok())
+                .unwrap_or(u32::MAX),
+            None if kind == Kind::Group => 20,
+            None => 10,
+        }
+    }
+
+    fn write_logs(&self) -> Result<String, Refusal> {
+        // The log is wanted most when there is no quorum, so only names need the cluster.
+        let node = match (self.line.value(Switch::Node), &self.line.cluster) {
+            (None, None) => None,
+            (name, _) => node(&*self.snapshot()?, name)?,
+        };
+        let minutes = self.line.value(Switch::Span).and_then(|it| it.parse().ok());
+        let Response::ClusterLog { logs } = self.ask(&Request::ClusterLog {
+            node,
+            minutes,
+            sections: true,
+        })?
+        else {
+            return Err(error(NO_SERVICE, "the lab has sent no log"));
+        };
+        let own = env::var("COMPUTERNAME").unwrap_or_default();
+        let mut written = String::new();
+        for (node, text) in &logs {
+            let (name, bytes) = play::cluster_log::windows_file(node, text);
+            let copy = self
+                .line
+                .value(Switch::Copy)
+                .map(|it| self.on_drive(&own, it).join(name));
+            for path in [self.on_drive(node, r"C:\Windows\Cluster\Reports\Cluster.log")]
+                .into_iter()
+                .chain(copy)
+            {
+                let folder = fs::create_dir_all(path.parent().unwrap_or(Path::new(".")));
+                let done = folder.and_then(|()| fs::write(&path, &bytes));
+                done.map_err(|why| {
+                    error(
+                        WRITE_FAULT,
+                        format!("cannot write {}: {why}", path.display()),
+                    )
+                })?;
+                written += &format!("{}\n", path.display());
+            }
+        }
+        Ok(written)
+    }
+
+    /// `C:` is the node's drive, as in `looksalive pwsh`.
+    fn on_drive(&self, node: &str, path: &str) -> PathBuf {
+        let path = path.replace('\\', "/");
+        match path.split_once(":/") {
+            Some(("C" | "c", rest)) => self
+                .lab
+                .node(node)
+                .join("C")
+                .join(rest.trim_start_matches('/')),
+            _ => path.into(),
+        }
+    }
+}
+
+/// All objects of a kind, or those of a name in any case.
+fn named<'a>(
+    snapshot: &'a Snapshot,
+    kind: Kind,
+    name: Option<&str>,
+) -> Result<Vec<Object<'a>>, Refusal> {
+    let mut objects = objects::all(snapshot, kind);
+    let Some(name) = name else {
+        return Ok(objects);
+    };
+    objects.retain(|it| {
+        [it.name, &it.path]
+            .map(str::to_lowercase)
+            .contains(&name.to_lowercase())
+    });
+    let code = match kind {
+        _ if !objects.is_empty() => return Ok(objects),
+        Kind::Node => NODE_NOT_FOUND,
+        Kind::Group => GROUP_NOT_FOUND,
+        _ => RESOURCE_NOT_FOUND,
+    };
+    Err(error(
+        code,
+        format!("there is no {} `{name}`", kind.label()),
+    ))
+}
+
+/// The name of a node as the cluster spells it.
+fn node(snapshot: &Snapshot, name: Option<&str>) -> Result<Option<String>, Refusal> {
+    Ok(name
+        .and(named(snapshot, Kind::Node, name)?.pop())
+        .map(|it| it.path))
+}
+
+fn operations(
+    kind: Kind,
+    object: &Object<'_>,
+    option: &Given,
+    to: Option<String>,
+) -> Vec<Operation> {
+    let (group, resource) = (object.path.clone(), object.path.clone());
+    let is_elsewhere = to.as_ref().is_some_and(|it| it != object.owner);
+    let moving = Operation::MoveGroup {
+        group: group.clone(),
+        to,
+        queue: false,
+        ignore_lock: false,
+        return_on_error: false,
+        ignore_anti_affinity: false,
+    };
+    let set = |(name, text): &(String, String)| {
+        let target = Target {
+            kind,
+            name: (kind != Kind::Cluster).then(|| object.path.clone()),
+        };
+        let is_private = option.switch == Switch::Private;
+        let mut known = object.properties[usize::from(is_private)].keys();
+        let known = known.find(|it| it.eq_ignore_ascii_case(name));
+        let (name, value) = (known.unwrap_or(name).clone(), value(text));
+        if is_private {
+            Operation::SetPrivateProperty {
+                target,
+                name,
+                value: Some(value),
+                create: known.is_none(),
+            }
+        } else {
+            Operation::SetProperty {
+                target,
+                name,
+                value,
+            }
+        }
+    };
+    match (option.switch, kind) {
+        (Switch::Move, _) => vec![moving],
+        (Switch::Online, Kind::Group) if is_elsewhere => {
+            vec![moving, Operation::OnlineGroup { group }]
+        }
+        (Switch::Online, Kind::Group) => vec![Operation::OnlineGroup { group }],
+        (Switch::Offline, Kind::Group) => vec![Operation::OfflineGroup { group }],
+        (Switch::Online, _) => vec![Operation::OnlineResource { resource }],
+        (Switch::Offline, _) => vec![Operation::OfflineResource { resource }],
+        (Switch::Fail, _) => vec![Operation::FailResource { resource }],
+        _ => option.settings.iter().map(set).collect(),
+    }
+}
+
+/// `VALUE[,VALUE…][:FORMAT]`. The cluster parses a text by the type of its property.
+fn value(text: &str) -> Value {
+    let (plain, format) = text.rsplit_once(':').unwrap_or((text, ""));
+    match (format.to_lowercase().as_str(), plain.parse()) {
+        ("dword" | "ularge", Ok(number)) => Value::Number(number),
+        ("multistr", _) => Value::Texts(plain.split(',').map(str::to_owned).collect()),
+        ("dword" | "ularge" | "string" | "expandstr", _) => Value::Text(plain.to_owned()),
+        _ => Value::Text(text.to_owned()),
+    }
+}
