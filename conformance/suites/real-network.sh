@@ -117,7 +117,7 @@ names_register_by_packets() {
         'frame.interface_name == "iscsi.lab" && scsi.persresvout.svcaction'
     fails "and none on the other" '' frames domain 'frame.interface_name == "lan" && iscsi'
     fails "the client has registered nothing" '' frames domain 'ip.src == 10.10.1.4 && dns'
-    fails "no frame is malformed" '' frames domain '_ws.malformed && !udp.port == 3343'
+    fails "no frame is malformed" '' frames domain _ws.malformed
 }
 
 iscsi_follows_its_networks() {

@@ -90,6 +90,9 @@ fn of_disks(plan: &Plan, backend: Backend, ours: &Path) -> Result<(), String> {
             "without `image`, {} is this computer's and read-only; choose a directory below /srv",
             path.display()
         )),
+        None if mounts::shared(plan).next().is_some() && !mounts::is_root() => {
+            Err("only root can mount a cluster shared volume; use sudo".to_owned())
+        }
         None if paths.next().is_some() => mounted_disks(backend, ours),
         None => Ok(()),
     }

@@ -126,6 +126,7 @@ impl NodeStart {
             mounts: MountOptions {
                 service: self.mount_service,
                 users: users.collect(),
+                shared: crate::mounts::shared(plan).map(|it| it.id).collect(),
             },
             rhs,
             outside: self.outside,

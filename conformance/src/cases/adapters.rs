@@ -28,6 +28,7 @@ fn members_hear_each_other_on_port_3343() -> Case {
             for node in ["n1", "n2"] {
                 // The kernel lists sockets with their ports as hexadecimal digits: 0D0F is 3343.
                 trial.succeeds(node, "grep -q ':0D0F ' /proc/net/udp")?;
+                trial.succeeds(node, "grep -q ':0D0F 00000000:0000 0A ' /proc/net/tcp")?;
             }
             Ok(())
         }),

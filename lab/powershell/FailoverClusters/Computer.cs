@@ -161,6 +161,12 @@ public static class SystemDrive
     {
         var root = Path.Combine(lab?.NodeFolder(node) ?? Path.Combine(Temporary.Value, node), "C");
         foreach (var it in Folders) { Directory.CreateDirectory(Path.Combine(root, it)); }
+        var volumes = Path.Combine(lab?.Folder ?? root, "mounts", node, "ClusterStorage");
+        var link = Path.Combine(root, "ClusterStorage");
+        if (Directory.Exists(volumes) && !Path.Exists(link))
+        {
+            Directory.CreateSymbolicLink(link, volumes);
+        }
         return root;
     }
 

@@ -17,7 +17,7 @@ use nic::STORAGE_NETWORK;
 use nic::router::{Routed, Routers};
 use plan::Plan;
 use rhs::frames;
-use runtime::fabric::{Frame, FromFabric, ToFabric};
+use runtime::fabric::{FromFabric, ToFabric};
 use runtime::{Clock, stream};
 use surroundings::net::{Arrival, Load, Networks, Station, Stations, Way};
 use tokio::io::BufReader;
@@ -239,12 +239,13 @@ impl Carrier {
                     let _closing = self.inbox.send(input);
                 }
                 (ToFabric::Ethernet { network, frame }, _) => {
-                    self.switch(station, network, frame.0);
+                    self.switch(station, network, frame);
                 }
                 // What goes to the virtual adapter has none to go to without an agent; a machine
                 // that is no member has no cluster service.
                 (
                     ToFabric::Adapter(_)
+                    | ToFabric::HangTimeout(_)
                     | ToFabric::Packet(_)
                     | ToFabric::Send { .. }
                     | ToFabric::Share { .. },
@@ -359,10 +360,7 @@ impl Carrier {
         frame: Vec<u8>,
         arrivals: Vec<(Station, Way)>,
     ) {
-        let message = |frame| {
-            let frame = Frame(frame);
-            frames::encode(&FromFabric::Ethernet { network, frame }).into()
-        };
+        let message = |frame| frames::encode(&FromFabric::Ethernet { network, frame }).into();
         let intact: Arc<[u8]> = message(frame.clone());
         for (to, way) in arrivals {
             let (to, after) = (Stations::one(to), way.after);

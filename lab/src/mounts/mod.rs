@@ -2,6 +2,8 @@
 //!
 //! Each node has a directory for each disk in the lab's folder, which its machine sees at the
 //! disk's `mount`. The node serves the blocks ([`runtime::mounts`]); this side has the privileges.
+//! That directory of a shared volume is served by the node ([`runtime::volumes`]), and the file
+//! system is mounted beside it, where no machine sees it.
 
 mod changes;
 mod service;
@@ -17,7 +19,7 @@ use crate::binds::Bind;
 use crate::ledger::{self, Ledger, LedgerEntry};
 use crate::{LabError, LabFolder};
 pub(crate) use service::Mounts;
-pub(crate) use system::missing;
+pub(crate) use system::{is_root, missing};
 
 /// The name of the service's socket.
 pub(crate) const SOCKET: &str = "mounts";
@@ -25,6 +27,15 @@ pub(crate) const SOCKET: &str = "mounts";
 /// The disks that their owners mount.
 pub(crate) fn disks(plan: &Plan) -> impl Iterator<Item = &plan::Disk> {
     plan.disks.iter().filter(|it| it.mount.is_some())
+}
+
+/// Those of them that are cluster shared volumes.
+pub(crate) fn shared(plan: &Plan) -> impl Iterator<Item = &plan::Disk> {
+    plan.disks.iter().filter(|it| volume_name(it).is_some())
+}
+
+fn volume_name(disk: &plan::Disk) -> Option<&str> {
+    disk.mount.as_ref()?.volume.as_deref()
 }
 
 /// Where a machine sees the disks while it owns them; nowhere if it is not a member.
@@ -62,6 +73,24 @@ impl MountPoint {
         }
     }
 
+    /// Where the coordinator of a shared volume has its file system.
+    fn hidden(&self) -> Self {
+        Self {
+            directory: self.directory.with_extension("ext4"),
+            ..self.clone()
+        }
+    }
+
+    /// Gives the folder of a shared volume the name that it has below `C:\ClusterStorage`.
+    fn link_as(&self, name: &str) -> io::Result<()> {
+        let names = self.directory.with_file_name("ClusterStorage");
+        fs::create_dir_all(&names)?;
+        match std::os::unix::fs::symlink(&self.directory, names.join(name)) {
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
+            other => other,
+        }
+    }
+
     fn create(&self, ledger: &mut Ledger) -> Result<(), LabError> {
         let Self {
             directory,
@@ -94,7 +123,13 @@ pub(crate) fn start(
     }
     for member in &plan.members {
         for disk in disks(plan) {
-            MountPoint::of(folder, &member.machine.name, disk).create(ledger)?;
+            let point = MountPoint::of(folder, &member.machine.name, disk);
+            point.create(ledger)?;
+            if let Some(name) = volume_name(disk) {
+                point.hidden().create(ledger)?;
+                let linked = point.link_as(name);
+                linked.map_err(LabError::path("link to", &point.directory))?;
+            }
         }
     }
     let socket = folder.part_socket(SOCKET)?;

@@ -1,7 +1,7 @@
 //! Serves the nodes' connections, each of which stands for one mount.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::os::fd::AsFd;
+use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -13,9 +13,10 @@ use base::{DiskId, NodeId};
 use plan::Plan;
 use rhs::frames;
 use runtime::mounts::protocol::Request;
+use runtime::volumes::Coordinator;
 
 use super::system::{self, Mounted};
-use super::{MountPoint, changes, disks};
+use super::{MountPoint, changes, disks, volume_name};
 use crate::LabFolder;
 
 /// The mount service of a lab, which runs on threads of its own.
@@ -58,6 +59,8 @@ struct Slot {
     disk: String,
     /// Locked by the connection that uses it, so a new mount waits for the end of the last one.
     point: Mutex<MountPoint>,
+    /// Of a shared volume: the directory that the node serves. It is locked like `point`.
+    folder: Option<Mutex<PathBuf>>,
     /// Shared by all nodes. A disk is formatted once: a damaged file system must not be replaced.
     is_formatted: Arc<AtomicBool>,
     /// Shared by all nodes: the one that has mounted the disk last.
@@ -105,7 +108,13 @@ fn slots(plan: &Plan, folder: &LabFolder) -> BTreeMap<(NodeId, DiskId), Slot> {
         for member in &plan.members {
             let node = &member.machine.name;
             let point = MountPoint::of(folder, node, disk);
+            let (point, folder) = if volume_name(disk).is_some() {
+                (point.hidden(), Some(Mutex::new(point.directory)))
+            } else {
+                (point, None)
+            };
             let slot = Slot {
+                folder,
                 node: node.clone(),
                 disk: name.clone().unwrap_or_default(),
                 directory: point.directory.clone(),
@@ -121,35 +130,61 @@ fn slots(plan: &Plan, folder: &LabFolder) -> BTreeMap<(NodeId, DiskId), Slot> {
 }
 
 impl Service {
-    fn serve(&self, mut stream: &UnixStream) {
-        let Ok(Some(Request::Attach { node, disk })) = frames::read(&mut stream) else {
-            return;
-        };
-        let Some(slot) = self.slots.get(&(node, disk)) else {
-            return;
-        };
-        let point = lock(&slot.point);
-        match system::attach(&point.loop_file) {
-            Ok(connection) => {
-                // Only the node keeps the connection, so that it is aborted when the node ends.
-                let sent = rhs::descriptors::send(stream, &[connection.as_fd()]);
-                drop(connection);
-                if sent.is_ok() {
+    fn serve(&self, mut stream: &UnixStream) -> Option<()> {
+        match frames::read(&mut stream).ok()?? {
+            Request::Attach { node, disk } => {
+                let slot = self.slots.get(&(node, disk))?;
+                let point = lock(&slot.point);
+                if self.hand_over(stream, slot, system::attach(&point.loop_file)) {
                     self.answer_all(stream, slot, &point);
                 }
+                system::detach_all(&point.loop_file).ok()
             }
-            Err(error) => self.report(slot, "mount", &error),
+            Request::AttachFolder { node, disk } => {
+                let slot = self.slots.get(&(node, disk))?;
+                let folder = lock(slot.folder.as_ref()?);
+                self.hand_over(stream, slot, system::attach_folder(&folder))
+                    .then_some(())?;
+                let _ended = frames::read::<Request>(&mut stream);
+                system::detach(&folder).ok().map(drop)
+            }
+            _ => None,
         }
-        let _left_to_the_ledger = system::detach_all(&point.loop_file);
+    }
+
+    /// Returns whether there was a connection. Only the node keeps it, so that it is aborted when
+    /// the node ends.
+    fn hand_over(&self, stream: &UnixStream, slot: &Slot, fuse: io::Result<OwnedFd>) -> bool {
+        let fuse = fuse.inspect_err(|error| self.report(slot, "mount", error));
+        fuse.map(|it| rhs::descriptors::send(stream, &[it.as_fd()]))
+            .is_ok()
     }
 
     fn answer_all(&self, mut stream: &UnixStream, slot: &Slot, point: &MountPoint) {
-        let mut mounted = None;
+        let (mut mounted, mut coordinator) = (None, None::<Coordinator>);
         while let Ok(Some(request)) = frames::read(&mut stream) {
             let (verb, done) = match (request, &mounted) {
+                (Request::Serve(members, call), _) => {
+                    let coordinator = coordinator.as_mut().filter(|_| mounted.is_some());
+                    let reply = coordinator.and_then(|it| it.serve(members, &call));
+                    let _next_read_ends = frames::write(&mut stream, &reply);
+                    continue;
+                }
                 (Request::Mount { owner }, None) => {
-                    let made = self.mount(slot, point, owner);
-                    ("mount", made.map(|it| mounted = Some(it)))
+                    let made = self.mount(slot, point, owner).and_then(|it| {
+                        let opened = slot
+                            .folder
+                            .as_ref()
+                            .map(|_| Coordinator::open(&point.directory));
+                        (coordinator, mounted) = (opened.transpose()?, Some(it));
+                        Ok(())
+                    });
+                    ("mount", made)
+                }
+                (Request::Check, Some(_))
+                    if coordinator.as_ref().is_some_and(Coordinator::has_failed) =>
+                {
+                    ("use", Err(io::Error::other("its file system has failed")))
                 }
                 (Request::Check, Some(_)) => ("list", list(&point.directory)),
                 (Request::Unmount, _) => ("unmount", self.unmount(slot, mounted.take())),

@@ -30,7 +30,7 @@ const LOOP_CONTROL: &str = "/dev/loop-control";
 /// How long `fuse2fs` may take to mount, and to write out its cache at the end.
 const FUSE2FS_TIMEOUT: Duration = Duration::from_secs(30);
 
-fn is_root() -> bool {
+pub(crate) fn is_root() -> bool {
     rustix::process::geteuid().is_root()
 }
 
@@ -139,19 +139,28 @@ pub(super) fn attach(file: &Path) -> io::Result<OwnedFd> {
         drop(fusermount);
         return receive_descriptor(&ours);
     }
+    mount_fuse(file, "rootmode=100000")
+}
+
+/// The same over a directory that all users may enter; only root can do that.
+pub(super) fn attach_folder(directory: &Path) -> io::Result<OwnedFd> {
+    mount_fuse(directory, "rootmode=40000,allow_other,default_permissions")
+}
+
+fn mount_fuse(path: &Path, options: &str) -> io::Result<OwnedFd> {
     let connection = File::options().read(true).write(true).open(FUSE)?;
     let options = format!(
-        "fd={},rootmode=100000,user_id=0,group_id=0",
+        "fd={},{options},user_id=0,group_id=0",
         connection.as_raw_fd()
     );
     let options = std::ffi::CString::new(options)?;
     let flags = MountFlags::NOSUID | MountFlags::NODEV | MountFlags::NOATIME;
-    mount("looksalive", file, "fuse", flags, options.as_c_str())?;
+    mount("looksalive", path, "fuse", flags, options.as_c_str())?;
     Ok(connection.into())
 }
 
 /// Unmounts the topmost file system at a path, even if it is in use; false if there is none.
-fn detach(path: &Path) -> io::Result<bool> {
+pub(super) fn detach(path: &Path) -> io::Result<bool> {
     match unmount(path, UnmountFlags::DETACH | UnmountFlags::NOFOLLOW) {
         Ok(()) => Ok(true),
         Err(Errno::INVAL | Errno::NOENT) => Ok(false),

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use base::{NetworkId, NodeId};
 use bottom::netft::tunnel::{TUNNEL_MTU, VirtualAdapter};
 use rhs::frames;
-use runtime::fabric::{Frame, FromFabric, ToFabric};
+use runtime::fabric::{FromFabric, ToFabric};
 use runtime::stream;
 use tokio::io::BufReader;
 use tokio::net::unix::OwnedReadHalf;
@@ -207,7 +207,7 @@ impl Machine {
         let mut fabric = BufReader::with_capacity(READ_BYTES, fabric);
         while let Ok(Some(message)) = stream::read(&mut fabric).await {
             match message {
-                FromFabric::Ethernet { network, frame } => self.receive_frame(network, &frame.0),
+                FromFabric::Ethernet { network, frame } => self.receive_frame(network, &frame),
                 FromFabric::Disconnect { node } => self.disconnect(node),
                 FromFabric::Link { network, up } => self.plug(network, up).await,
                 FromFabric::Share { .. } | FromFabric::OutsideHosts { .. } => {
@@ -248,7 +248,6 @@ impl Machine {
 
     /// Sends a frame of an adapter. It is lost when the fabric does not keep up.
     pub(crate) fn send_frame(&self, network: NetworkId, frame: Vec<u8>) {
-        let frame = Frame(frame);
         let _lost = self.fabric.try_send(ToFabric::Ethernet { network, frame });
     }
 
@@ -268,7 +267,7 @@ impl Machine {
         heard
     }
 
-    fn tell_node(&self, message: FromFabric) {
+    pub(crate) fn tell_node(&self, message: FromFabric) {
         if let Some(node) = &*lock(&self.node) {
             // Lost while nobody listens, or too slowly.
             let _lost = node.try_send(message);

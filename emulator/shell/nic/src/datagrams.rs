@@ -7,15 +7,18 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use base::{NetworkId, NodeSet};
+use base::{NetworkId, NodeId};
+use runtime::fabric::{Content, heartbeat_frame};
 use tokio::net::UdpSocket;
 
 use crate::agent::{failed_to, lock};
+use crate::heartbeats::{Heartbeats, RouteId};
+use crate::msrcp::{self, Received};
 use crate::pieces::{self, Pieces};
-use crate::{Adapter, Options, STORAGE_NETWORK};
+use crate::{Adapter, Options, STORAGE_NETWORK, joins};
 
 /// The port of the cluster service (HM-2; reference section 6.1).
-const PORT: u16 = 3_343;
+pub(crate) const PORT: u16 = 3_343;
 /// Longest datagram.
 const DATAGRAM_MAX: usize = 1 << 16;
 
@@ -24,10 +27,13 @@ pub(crate) struct Datagrams {
     ports: BTreeMap<NetworkId, Port>,
     /// Numbers of frames that travel in pieces.
     cut: AtomicU32,
+    heartbeats: Mutex<Heartbeats>,
 }
 
 struct Port {
     socket: UdpSocket,
+    address: Ipv4Addr,
+    members: BTreeMap<NodeId, Ipv4Addr>,
     pieces: Mutex<Pieces>,
 }
 
@@ -36,9 +42,17 @@ impl Datagrams {
         let open = |adapter: &Adapter| {
             let socket = std::net::UdpSocket::bind((adapter.address, PORT))?;
             socket.set_nonblocking(true)?;
-            let socket = UdpSocket::from_std(socket)?;
-            let pieces = Mutex::default();
-            Ok((adapter.network, Port { socket, pieces }))
+            let port = Port {
+                socket: UdpSocket::from_std(socket)?,
+                address: adapter.address,
+                members: options
+                    .members
+                    .get(&adapter.network)
+                    .cloned()
+                    .unwrap_or_default(),
+                pieces: Mutex::default(),
+            };
+            Ok((adapter.network, port))
         };
         let adapters = options.adapters.iter();
         let adapters = adapters.filter(|it| it.network != STORAGE_NETWORK);
@@ -46,25 +60,58 @@ impl Datagrams {
         Ok(Self {
             ports: ports.map_err(failed_to("listen on UDP port 3343"))?,
             cut: AtomicU32::new(0),
+            heartbeats: Mutex::default(),
         })
     }
 
-    /// Sends a frame to each member of `to` on a network. Datagrams are lost when the kernel does
-    /// not take them.
-    pub(crate) fn send(&self, options: &Options, network: NetworkId, to: NodeSet, frame: Vec<u8>) {
-        let Some(port) = self.ports.get(&network) else {
+    /// The machine's address on each network of the cluster.
+    pub(crate) fn addresses(&self) -> impl Iterator<Item = (NetworkId, Ipv4Addr)> {
+        self.ports
+            .iter()
+            .map(|(network, port)| (*network, port.address))
+    }
+
+    /// Sends a frame of the node `me`. Datagrams are lost when the kernel does not take them.
+    pub(crate) fn send(&self, me: NodeId, route @ (network, to): RouteId, frame: &[u8]) {
+        let port = self.ports.get(&network);
+        let Some((port, &address)) = port.and_then(|it| Some((it, it.members.get(&to)?))) else {
             return;
         };
-        let members = options.members.get(&network);
-        let address = |node| members?.get(&node).copied();
-        let to: Vec<Ipv4Addr> = to.iter().filter_map(address).collect();
-        let number = self.cut.fetch_add(1, Ordering::Relaxed);
-        for datagram in pieces::cut(number, frame) {
-            for address in &to {
-                let to = SocketAddr::from((*address, PORT));
-                let _lost = port.socket.try_send_to(&datagram, to);
+        let ends = [port.address, address];
+        let datagrams = match Content::of(frame) {
+            Content::Join => return joins::send(ends, frame.to_vec()),
+            Content::Heartbeat(_, it) => {
+                let sequence = lock(&self.heartbeats).number(route, it);
+                Vec::from_iter(
+                    sequence.map(|number| msrcp::heartbeat(it.reply, number, ends, frame)),
+                )
             }
+            Content::Other => {
+                let pieces = pieces::cut(self.cut.fetch_add(1, Ordering::Relaxed), frame.to_vec());
+                pieces
+                    .iter()
+                    .map(|it| msrcp::ethernet(me, to, it))
+                    .collect()
+            }
+        };
+        for datagram in datagrams {
+            let _lost = port
+                .socket
+                .try_send_to(&datagram, SocketAddr::from((address, PORT)));
         }
+    }
+
+    /// Sends the heartbeats that the stopped service of `me` owes.
+    pub(crate) fn repeat_heartbeats(&self, me: NodeId) {
+        let due = lock(&self.heartbeats).due();
+        for (route, heartbeat) in due {
+            self.send(me, route, &heartbeat_frame(me, heartbeat));
+        }
+    }
+
+    /// A new service begins.
+    pub(crate) fn forget_service(&self) {
+        lock(&self.heartbeats).forget_service();
     }
 
     /// The next frame that arrives on a network; none when its port is closed.
@@ -76,9 +123,20 @@ impl Datagrams {
             let Ok((len, from)) = port.socket.recv_from(&mut buffer).await else {
                 continue;
             };
-            let datagram = buffer.get(..len).unwrap_or_default();
-            if let Some(frame) = lock(&port.pieces).take(from, datagram) {
-                return Some(frame);
+            let frame = match buffer.get(..len).and_then(msrcp::read) {
+                Some(Received::Heartbeat(sequence, frame)) => {
+                    if let Content::Heartbeat(peer, it) = Content::of(&frame)
+                        && !it.reply
+                    {
+                        lock(&self.heartbeats).received((network, peer), sequence, it);
+                    }
+                    Some(frame)
+                }
+                Some(Received::Other(datagram)) => lock(&port.pieces).take(from, &datagram),
+                None => None,
+            };
+            if frame.is_some() {
+                return frame;
             }
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! Duty: where a machine has a network namespace of its own, open one TAP device for each of its
 //! lab networks and one TUN device for the virtual adapter, carry frames to the lab's fabric over
-//! a Unix socket, carry the cluster service's datagrams on UDP port 3343, and put the addresses of
+//! a Unix socket, carry the cluster service's messages on port 3343, and put the addresses of
 //! resources on the adapters, with a probe before and an announcement after. ARP, duplicate
 //! addresses, broadcast and the failover of connections are thereby the kernel's own.
 //!
@@ -17,7 +17,10 @@ mod arp;
 mod datagrams;
 mod device;
 mod echo;
+mod heartbeats;
+mod joins;
 mod links;
+mod msrcp;
 mod namespace;
 mod ndp;
 mod netbios;
@@ -25,6 +28,7 @@ mod node_side;
 mod pieces;
 mod portal;
 pub mod router;
+mod service;
 pub mod watch;
 
 use std::collections::BTreeMap;

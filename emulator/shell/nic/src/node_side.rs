@@ -1,14 +1,19 @@
 //! The cluster service's end of the agent: it says what it would say to the fabric.
 
 use std::sync::Arc;
+use std::time::Duration;
 
+use base::NodeId;
 use runtime::fabric::{FromFabric, ToFabric};
 use runtime::stream;
+use rustix::process::Pid;
 use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{UnixListener, UnixStream};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
+use tokio::task::JoinSet;
 
 use crate::agent::Machine;
+use crate::{joins, service};
 
 /// Serves one incarnation of the cluster service after the other.
 pub(crate) async fn serve(machine: Arc<Machine>, listener: UnixListener) {
@@ -19,14 +24,27 @@ pub(crate) async fn serve(machine: Arc<Machine>, listener: UnixListener) {
 }
 
 async fn live(machine: Arc<Machine>, stream: UnixStream) {
+    let process = stream
+        .peer_cred()
+        .ok()
+        .and_then(|it| Pid::from_raw(it.pid()?));
     let (mut reader, writer) = stream.into_split();
-    let hello = stream::read(&mut reader).await;
-    if matches!(hello, Ok(Some(ToFabric::Hello { .. }))) {
-        let heard = machine.attach();
-        let telling = tokio::spawn(tell(writer, heard));
-        carry_out(&machine, reader).await;
-        telling.abort();
+    let Ok(Some(ToFabric::Hello { node })) = stream::read(&mut reader).await else {
+        return;
+    };
+    machine.datagrams.forget_service();
+    // These end with the service.
+    let mut tasks = JoinSet::new();
+    tasks.spawn(tell(writer, machine.attach()));
+    let hang_timeout = watch::Sender::new(None);
+    if let Some(process) = process {
+        let (machine, timeout) = (Arc::clone(&machine), hang_timeout.subscribe());
+        tasks.spawn(service::watch(machine, (node, process), timeout));
     }
+    for (network, address) in machine.datagrams.addresses() {
+        tasks.spawn(joins::listen(Arc::clone(&machine), network, address));
+    }
+    carry_out(&machine, node, reader, &hang_timeout).await;
 }
 
 async fn tell(mut writer: OwnedWriteHalf, mut heard: mpsc::Receiver<FromFabric>) {
@@ -37,12 +55,19 @@ async fn tell(mut writer: OwnedWriteHalf, mut heard: mpsc::Receiver<FromFabric>)
     }
 }
 
-async fn carry_out(machine: &Machine, mut reader: OwnedReadHalf) {
+async fn carry_out(
+    machine: &Machine,
+    node: NodeId,
+    mut reader: OwnedReadHalf,
+    hang_timeout: &watch::Sender<Option<Duration>>,
+) {
     while let Ok(Some(message)) = stream::read(&mut reader).await {
         match message {
             ToFabric::Send { network, to, bytes } => {
-                machine.datagrams.send(&machine.options, network, to, bytes);
+                to.iter()
+                    .for_each(|to| machine.datagrams.send(node, (network, to), &bytes));
             }
+            ToFabric::HangTimeout(timeout) => drop(hang_timeout.send_replace(timeout)),
             ToFabric::Packet(packet) => machine.receive_packet(&packet),
             ToFabric::Adapter(addresses) => {
                 if let Err(error) = machine.set_virtual_adapter(addresses).await {

@@ -7,14 +7,14 @@ use std::collections::BTreeMap;
 use std::future;
 use std::io;
 
-use base::{HaltReason, NetworkId, NodeSet, Notice, RequestId};
+use base::{HaltReason, NetworkId, NodeId, NodeSet, Notice, RequestId};
 use bottom::netft::tunnel::is_tunnelled;
 use node::{Effect, Event, Frame, Node, NodeSnapshot};
 use rhs::family;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::sleep_until;
-use top::api::AdminReply;
+use top::api::{AdminReply, HangPolicy, HangRecovery};
 
 use crate::between::{Between, Nothing};
 use crate::clock::Clock;
@@ -28,6 +28,7 @@ use crate::mounts::Mounts;
 use crate::options::{Options, ServerOptions};
 use crate::server::ServerService;
 use crate::telemetry::{RecordKind, Sent, Telemetry};
+use crate::volumes::Message;
 
 /// How many events are taken in at a time.
 const BATCH: usize = 256;
@@ -46,6 +47,8 @@ pub(crate) enum Input {
     Bytes(NetworkId, Vec<u8>),
     /// The machine sends a packet through its virtual adapter.
     Packet(Vec<u8>),
+    /// The I/O of a shared volume, or its reply, is to go to a node: this one or another.
+    Volume(NodeId, Message),
     /// Somebody asks through the control socket.
     Asked(Request, oneshot::Sender<Answer>),
     /// The fabric has ended, and with it all networks.
@@ -98,6 +101,7 @@ pub async fn run_behind(options: Options, between: Box<dyn Between>) -> io::Resu
 }
 
 struct Driver {
+    me: NodeId,
     clock: Clock,
     node: Node,
     between: Box<dyn Between>,
@@ -143,7 +147,13 @@ impl Driver {
         };
         let clock = Clock::since(options.epoch_nanos).at_speed(options.speed);
         let disks = Disks::open(me, clock, options.disks, inbox.clone());
-        let mounts = Mounts::new(me, clock, options.mounts, disks.ways(), inbox.clone());
+        let mounts = Mounts::new(
+            (me, incarnation),
+            clock,
+            options.mounts,
+            disks.ways(),
+            inbox.clone(),
+        )?;
         let own_files = options.folder.join(OWN_FILES);
         let start = |server: &ServerOptions| ServerService::start(server, own_files, disks.ways());
         let server = options.server.as_ref().map(start).transpose()?;
@@ -151,6 +161,7 @@ impl Driver {
         tracing::info!(%incarnation, "the cluster service starts");
         fabric.send(ToFabric::Adapter(node.virtual_adapter()));
         Ok(Self {
+            me,
             clock,
             node,
             between,
@@ -185,6 +196,12 @@ impl Driver {
                     let to = NodeSet::one(to);
                     self.fabric.send(ToFabric::Send { network, to, bytes });
                 }
+            }
+            Input::Volume(to, message) => self.redirect(to, message),
+            Input::Bytes(_, bytes) if Message::is_in(&bytes) => {
+                Message::read(&bytes)
+                    .into_iter()
+                    .for_each(|it| self.mounts.receive(it));
             }
             // Bytes that the node refuses are dropped; it counts them.
             Input::Bytes(network, bytes) => {
@@ -227,6 +244,15 @@ impl Driver {
             }
         }
         Ok(())
+    }
+
+    fn redirect(&self, to: NodeId, message: Message) {
+        if to == self.me {
+            self.mounts.receive(message);
+        } else if let Some(network) = self.node.best_route(to) {
+            let (to, bytes) = (NodeSet::one(to), message.datagram());
+            self.fabric.send(ToFabric::Send { network, to, bytes });
+        }
     }
 
     fn set_hung(&mut self, hung: bool) {
@@ -364,6 +390,17 @@ impl Driver {
 
     fn show(&mut self) {
         let snapshot = self.between.snapshot(self.node.snapshot());
+        self.mounts.volumes().follow(&self.node, &snapshot);
+        let policy = |it: &NodeSnapshot| HangPolicy::read(&it.hive, it.version);
+        if self.shown.as_ref().map(policy) != Some(policy(&snapshot)) {
+            let HangPolicy { timeout, recovery } = policy(&snapshot);
+            let acts = matches!(
+                recovery,
+                HangRecovery::KillService | HangRecovery::StopMachine
+            );
+            self.fabric
+                .send(ToFabric::HangTimeout(acts.then_some(timeout)));
+        }
         if self.shown.as_ref() != Some(&snapshot) {
             let kind = RecordKind::NodeSnapshot(Box::new(snapshot.clone()));
             self.telemetry.say(self.clock.mono(), kind);

@@ -10,9 +10,11 @@ use std::path::Path;
 use std::time::Duration;
 
 use base::{IoId, NetworkId, NodeId, NodeSet};
+use bottom::netft::Heartbeat;
 use bottom::netft::tunnel::VirtualAdapter;
+use bottom::security::{open_frame, read_open_frame};
 use bottom::share::{ShareOutcome, ShareRequest};
-use node::Event;
+use node::{Event, Frame};
 use rhs::frames;
 use tokio::io::BufReader;
 use tokio::net::UnixStream;
@@ -20,7 +22,7 @@ use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
-use wire::{Codec, DecodeError, Reader, Sample, Source, Writer};
+use wire::Codec;
 
 use crate::driver::Input;
 use crate::stream;
@@ -52,6 +54,8 @@ pub enum ToFabric {
     /// The machine's virtual adapter is to have these addresses. A machine without adapters of its
     /// own ignores it.
     Adapter(VirtualAdapter),
+    /// For how long the network driver lets the service stand still; absent: for ever.
+    HangTimeout(Option<Duration>),
     /// A packet for the machine, through its virtual adapter.
     Packet(Vec<u8>),
     /// First, instead of `Hello`: the adapters of a whole machine.
@@ -64,7 +68,7 @@ pub enum ToFabric {
         /// On this network.
         network: NetworkId,
         /// As the adapter sent it.
-        frame: Frame,
+        frame: Vec<u8>,
     },
 }
 
@@ -106,7 +110,7 @@ pub enum FromFabric {
         /// On this network.
         network: NetworkId,
         /// As it was sent.
-        frame: Frame,
+        frame: Vec<u8>,
     },
     /// To the adapters of an array: a node has lost its power or its path, so its connections end.
     Disconnect {
@@ -115,27 +119,33 @@ pub enum FromFabric {
     },
 }
 
-/// An Ethernet frame from destination to payload, without a checksum. It is copied in one piece; a
-/// `Vec<u8>` is encoded byte by byte.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Frame(pub Vec<u8>);
+/// What the network driver sees in a datagram of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Content {
+    /// A heartbeat of this node.
+    Heartbeat(NodeId, Heartbeat),
+    /// A message by which host managers connect and authenticate.
+    Join,
+    /// Anything else.
+    Other,
+}
 
-impl Codec for Frame {
-    fn encode(&self, writer: &mut Writer) {
-        writer.count(self.0.len());
-        writer.put(&self.0);
-    }
-
-    fn decode(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        let len = reader.count()?;
-        Ok(Self(reader.take(len)?.to_vec()))
+impl Content {
+    /// Of the bytes of [`ToFabric::Send`].
+    #[must_use]
+    pub fn of(bytes: &[u8]) -> Self {
+        match read_open_frame(bytes).map(|(from, body)| (from, Frame::from_bytes(&body))) {
+            Some((from, Ok(Frame::Heartbeat(heartbeat)))) => Self::Heartbeat(from, heartbeat),
+            Some(_) => Self::Join,
+            None => Self::Other,
+        }
     }
 }
 
-impl Sample for Frame {
-    fn sample(source: &mut Source<'_>) -> Self {
-        Self(Sample::sample(source))
-    }
+/// The bytes of a heartbeat, as the node `from` sends them.
+#[must_use]
+pub fn heartbeat_frame(from: NodeId, heartbeat: Heartbeat) -> Vec<u8> {
+    open_frame(from, &Frame::Heartbeat(heartbeat).to_bytes())
 }
 
 wire::codec!(enum ToFabric {
@@ -146,6 +156,7 @@ wire::codec!(enum ToFabric {
     4 = Packet(packet),
     5 = Machine { station },
     6 = Ethernet { network, frame },
+    7 = HangTimeout(timeout),
 });
 wire::codec!(enum FromFabric {
     0 = Datagram { network, bytes },

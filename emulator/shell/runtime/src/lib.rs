@@ -22,6 +22,7 @@ mod options;
 mod server;
 pub mod stream;
 pub mod telemetry;
+pub mod volumes;
 
 pub use between::Between;
 pub use clock::Clock;

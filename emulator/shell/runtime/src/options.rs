@@ -51,6 +51,8 @@ pub struct MountOptions {
     pub service: Option<PathBuf>,
     /// Who owns the root directory of a new file system, as `USER[:GROUP]` of this machine.
     pub users: BTreeMap<DiskId, String>,
+    /// The cluster shared volumes, which are a folder on every member.
+    pub shared: Vec<DiskId>,
 }
 
 /// The server service of a machine.

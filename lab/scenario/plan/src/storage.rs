@@ -55,6 +55,8 @@ pub struct Mount {
     pub path: String,
     /// Who owns its root directory when it is new: the first `user` of a resource in its group.
     pub user: Option<String>,
+    /// Of a cluster shared volume, which programs of every member find there: its name.
+    pub volume: Option<String>,
 }
 
 impl Disk {
@@ -139,10 +141,15 @@ pub(crate) fn disks(lab: &Lab, names: &Names) -> Vec<Disk> {
 }
 
 fn mount(lab: &Lab, lun: &model::LunRef) -> Option<Mount> {
-    let kind = model::ResourceKind::PhysicalDisk { lun: lun.clone() };
+    use model::ResourceKind::{ClusterSharedVolume, PhysicalDisk};
+    let is_on_it = |it: &&model::Resource| match &it.kind {
+        PhysicalDisk { lun: own } | ClusterSharedVolume { lun: own, .. } => own == lun,
+        _ => false,
+    };
     lab.cluster.groups.iter().find_map(|group| {
-        let disk = group.resources.iter().find(|it| it.kind == kind)?;
+        let disk = group.resources.iter().find(is_on_it)?;
         Some(Mount {
+            volume: matches!(disk.kind, ClusterSharedVolume { .. }).then(|| disk.name.clone()),
             path: disk.mount.clone()?,
             user: group.resources.iter().find_map(user),
         })

@@ -28,6 +28,10 @@ impl Lease {
         self.0.send_modify(|lease| *lease = lease.map(|_| until));
     }
 
+    pub(super) fn is_valid(&self) -> bool {
+        self.0.borrow().is_some_and(|until| Instant::now() < until)
+    }
+
     /// All commands fail from now on, also those that wait for an answer.
     pub(super) fn revoke(&self) {
         self.0.send_replace(None);

@@ -16,12 +16,12 @@ use std::collections::BTreeMap;
 use std::io;
 use std::net::Shutdown;
 use std::os::unix::net::UnixStream;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
+use std::sync::{Arc, Mutex};
 use std::thread;
 
-use base::{DiskId, IoId, NodeId};
+use base::{DiskId, Incarnation, IoId, NodeId, NodeSet};
 use bottom::clusdisk::FileSystemRequest;
 use fuser::{Config, Session, SessionACL};
 use node::Event;
@@ -35,6 +35,7 @@ use crate::clock::Clock;
 use crate::disks::Ways;
 use crate::driver::Input;
 use crate::options::MountOptions;
+use crate::volumes::{Call, Message, Reply, Volumes, lock};
 use lease::Lease;
 use partition::Partition;
 use protocol::{Request, receive_descriptor};
@@ -49,6 +50,15 @@ pub(crate) struct Mounts {
     ways: Ways,
     inbox: mpsc::Sender<Input>,
     mounted: BTreeMap<DiskId, Mount>,
+    volumes: Volumes,
+}
+
+/// Work for the thread of a mount.
+#[derive(Debug)]
+enum Job {
+    Own(IoId, Request),
+    /// The I/O of one of these members of a shared volume.
+    Redirected(NodeSet, Call),
 }
 
 /// One mount. Dropping it fails its I/O and has the lab unmount it.
@@ -56,7 +66,9 @@ pub(crate) struct Mounts {
 struct Mount {
     lease: Lease,
     /// To its worker. The node has at most a check and an unmount outstanding.
-    requests: Sender<(IoId, Request)>,
+    requests: Sender<Job>,
+    /// The members with a call in that queue. Their repetitions are dropped, which bounds it.
+    callers: Arc<Mutex<NodeSet>>,
     service: Option<Arc<UnixStream>>,
 }
 
@@ -71,19 +83,39 @@ impl Drop for Mount {
 
 impl Mounts {
     pub(crate) fn new(
-        node: NodeId,
+        (node, incarnation): (NodeId, Incarnation),
         clock: Clock,
         options: MountOptions,
         ways: Ways,
         inbox: mpsc::Sender<Input>,
-    ) -> Self {
-        Self {
+    ) -> io::Result<Self> {
+        Ok(Self {
+            volumes: Volumes::attach(&options, (node, incarnation), &inbox)?,
             node,
             clock,
             options,
             ways,
             inbox,
             mounted: BTreeMap::new(),
+        })
+    }
+
+    pub(crate) fn volumes(&self) -> &Volumes {
+        &self.volumes
+    }
+
+    /// A call is served only with a valid lease: the cache of a former coordinator is out of date.
+    pub(crate) fn receive(&self, message: Message) {
+        let (disk, call) = match message {
+            Message::Call(disk, call) => (disk, call),
+            Message::Reply(disk, reply) => return self.volumes.replied(disk, reply),
+        };
+        let mount = self.mounted.get(&disk).filter(|it| it.lease.is_valid());
+        if let Some((mount, members)) = mount.zip(self.volumes.served_by(self.node, disk))
+            && !lock(&mount.callers).contains(call.sender())
+        {
+            lock(&mount.callers).insert(call.sender());
+            let _sent = mount.requests.send(Job::Redirected(members, call));
         }
     }
 
@@ -109,6 +141,7 @@ impl Mounts {
     /// Fails the I/O of all file systems.
     pub(crate) fn abort_all(&mut self) {
         self.mounted.clear();
+        self.volumes = Volumes::default();
     }
 
     /// A user that the machine lacks is reported when its resource starts.
@@ -120,7 +153,7 @@ impl Mounts {
     fn send(&self, disk: DiskId, io: IoId, request: Request) {
         if let Some(mount) = self.mounted.get(&disk) {
             // The worker lives as long as the mount.
-            let _sent = mount.requests.send((io, request));
+            let _sent = mount.requests.send(Job::Own(io, request));
         }
     }
 
@@ -129,7 +162,9 @@ impl Mounts {
         let socket = self.options.service.as_ref();
         let service = socket.and_then(|it| UnixStream::connect(it).ok());
         let service = service.map(Arc::new);
+        let callers = Arc::default();
         let worker = Worker {
+            callers: Arc::clone(&callers),
             node: self.node,
             disk,
             service: service.clone(),
@@ -143,6 +178,7 @@ impl Mounts {
         Mount {
             lease,
             requests,
+            callers,
             service,
         }
     }
@@ -153,6 +189,7 @@ struct Worker {
     node: NodeId,
     disk: DiskId,
     service: Option<Arc<UnixStream>>,
+    callers: Arc<Mutex<NodeSet>>,
     execute: Execute,
     runtime: Handle,
     /// Some I/O of the file system has failed.
@@ -160,15 +197,37 @@ struct Worker {
 }
 
 impl Worker {
-    fn run(self, queue: &Receiver<(IoId, Request)>, inbox: &mpsc::Sender<Input>) {
-        let disk = self.disk;
-        for (io, request) in queue {
-            let ok = self.perform(&request).unwrap_or_else(|error| {
-                tracing::error!("the file system of disk {disk} cannot be used: {error}");
-                false
-            });
-            let _ended = inbox.blocking_send(Input::Event(Event::FileSystem { disk, io, ok }));
+    fn run(self, queue: &Receiver<Job>, inbox: &mpsc::Sender<Input>) {
+        for input in queue.iter().filter_map(|job| self.work(job)) {
+            let _ended = inbox.blocking_send(input);
         }
+    }
+
+    fn work(&self, job: Job) -> Option<Input> {
+        let disk = self.disk;
+        match job {
+            Job::Own(io, request) => {
+                let ok = self.perform(&request).unwrap_or_else(|error| {
+                    tracing::error!("the file system of disk {disk} cannot be used: {error}");
+                    false
+                });
+                Some(Input::Event(Event::FileSystem { disk, io, ok }))
+            }
+            Job::Redirected(members, call) => {
+                let (caller, reply) = (call.sender(), self.serve(members, call));
+                lock(&self.callers).remove(caller);
+                Some(Input::Volume(caller, Message::Reply(disk, reply?)))
+            }
+        }
+    }
+
+    /// After a failure of the disk nothing is answered, so the caller waits for the next
+    /// coordinator.
+    fn serve(&self, members: NodeSet, call: Call) -> Option<Reply> {
+        let mut service = self.service.as_deref()?;
+        frames::write(&mut service, &Request::Serve(members, call)).ok()?;
+        let reply: Option<Reply> = frames::read(&mut service).ok()??;
+        reply.filter(|_| !self.failed.load(Ordering::Relaxed))
     }
 
     fn perform(&self, request: &Request) -> io::Result<bool> {

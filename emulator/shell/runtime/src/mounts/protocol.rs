@@ -12,7 +12,9 @@ use std::io;
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 
-use base::{DiskId, NodeId};
+use base::{DiskId, NodeId, NodeSet};
+
+use crate::volumes::Call;
 
 /// From a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,6 +36,16 @@ pub enum Request {
     Check,
     /// Write out what is cached and unmount it.
     Unmount,
+    /// Instead of `Attach`: open a FUSE connection for this node's folder of a shared volume.
+    AttachFolder {
+        /// Who asks.
+        node: NodeId,
+        /// The volume's disk.
+        disk: DiskId,
+    },
+    /// Carry out the I/O of one of these members on the mounted shared volume. It is answered with
+    /// an optional [`Reply`](crate::volumes::Reply).
+    Serve(NodeSet, Call),
 }
 
 wire::codec!(enum Request {
@@ -41,6 +53,8 @@ wire::codec!(enum Request {
     1 = Mount { owner },
     2 = Check,
     3 = Unmount,
+    4 = AttachFolder { node, disk },
+    5 = Serve(members, call),
 });
 
 /// Waits for the descriptor of a FUSE connection, from the lab or from `fusermount3`.

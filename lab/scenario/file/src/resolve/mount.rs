@@ -36,13 +36,11 @@ pub(super) fn path(
         .filter(|it| !matches!(*it, "" | "."));
     let path = format!("/{}", parts.collect::<Vec<_>>().join("/"));
     let problem = match kind {
-        ResourceKind::PhysicalDisk { lun } => bad_path(&given.value.0, &path)
-            .or_else(|| place.lab.lun(lun).and_then(bad_lun))
-            .or_else(|| overlap(&path, &users.mounts)),
-        ResourceKind::ClusterSharedVolume { .. } => Some((
-            "a cluster shared volume cannot be mounted".to_owned(),
-            "use `type: physical-disk`, which one node mounts at a time",
-        )),
+        ResourceKind::PhysicalDisk { lun } | ResourceKind::ClusterSharedVolume { lun, .. } => {
+            bad_path(&given.value.0, &path)
+                .or_else(|| place.lab.lun(lun).and_then(bad_lun))
+                .or_else(|| overlap(&path, &users.mounts))
+        }
         _ => return None,
     };
     if let Some(problem) = problem {

@@ -1,0 +1,87 @@
+//! The heartbeats of each route: their sequence numbers, and what to send while the cluster service
+//! is stopped. The network driver of Windows is in the kernel and goes on then.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::{Duration, Instant};
+
+use base::{NetworkId, NodeId, Timestamp};
+use bottom::netft::Heartbeat;
+
+/// Requests of a route that may wait for their reply.
+const UNANSWERED_MAX: usize = 128;
+
+pub(crate) type RouteId = (NetworkId, NodeId);
+
+#[derive(Debug, Default)]
+pub(crate) struct Heartbeats(BTreeMap<RouteId, Route>);
+
+#[derive(Debug, Default)]
+struct Route {
+    sequence: u32,
+    /// When the peer asked, by its clock, and the sequence number of that request.
+    unanswered: VecDeque<(Timestamp, u32)>,
+    reply: Option<Heartbeat>,
+    /// The last request, and when it was sent.
+    request: Option<(Heartbeat, Instant)>,
+    /// Between the last two requests of the service.
+    interval: Option<Duration>,
+}
+
+impl Heartbeats {
+    pub(crate) fn received(&mut self, id: RouteId, sequence: u32, request: Heartbeat) {
+        let unanswered = &mut self.0.entry(id).or_default().unanswered;
+        unanswered.push_front((request.asked, sequence));
+        unanswered.truncate(UNANSWERED_MAX);
+    }
+
+    /// Notes a heartbeat that is sent, and returns its sequence number; none for a reply that
+    /// was sent already.
+    pub(crate) fn number(&mut self, id: RouteId, heartbeat: Heartbeat) -> Option<u32> {
+        let route = self.0.entry(id).or_default();
+        if heartbeat.reply {
+            route.reply = Some(heartbeat);
+            let at = route
+                .unanswered
+                .iter()
+                .rposition(|it| it.0 == heartbeat.asked);
+            return Some(route.unanswered.remove(at?)?.1);
+        }
+        let before = route.request.replace((heartbeat, Instant::now()));
+        let before = before.filter(|it| it.0 != heartbeat);
+        route.interval = before.map(|it| it.1.elapsed()).or(route.interval);
+        route.sequence = route.sequence.wrapping_add(1);
+        // Wireshark pairs by the number alone, so the two directions must not share any.
+        Some(route.sequence.wrapping_add(u32::from(id.1.number()) << 24))
+    }
+
+    /// What a stopped service owes: its last reply again for each open request, and its last
+    /// request once the interval has passed. That keeps its old time, so the reply proves nothing
+    /// to the service when it continues.
+    pub(crate) fn due(&self) -> Vec<(RouteId, Heartbeat)> {
+        let mut due = Vec::new();
+        for (id, route) in &self.0 {
+            let reply = |&(asked, _): &(Timestamp, u32)| {
+                Some(Heartbeat {
+                    asked,
+                    ..route.reply?
+                })
+            };
+            let replies = route.unanswered.iter().rev().filter_map(reply);
+            let request = route
+                .request
+                .filter(|it| route.interval.is_some_and(|every| it.1.elapsed() >= every));
+            due.extend(replies.chain(request.map(|it| it.0)).map(|it| (*id, it)));
+        }
+        due
+    }
+
+    /// Nothing more is sent in the name of a service that has ended.
+    pub(crate) fn forget_service(&mut self) {
+        for route in self.0.values_mut() {
+            *route = Route {
+                sequence: route.sequence,
+                ..Route::default()
+            };
+        }
+    }
+}

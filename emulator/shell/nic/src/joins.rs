@@ -1,0 +1,65 @@
+//! TCP port 3343, over which host managers connect and authenticate (reference section 6.1).
+//!
+//! Each message has a connection of its own. The node repeats what is lost, as with datagrams.
+
+use std::io;
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use base::NetworkId;
+use runtime::fabric::FromFabric;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpListener, TcpSocket};
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+
+use crate::agent::Machine;
+use crate::datagrams::PORT;
+
+/// How long a message may take.
+const MESSAGE_TIMEOUT: Duration = Duration::from_secs(5);
+const MESSAGE_BYTES_MAX: u64 = 64 << 10;
+/// Connections that are read at once.
+const CONNECTIONS_MAX: usize = 128;
+/// After an error: the service before this one may still have the port.
+const LISTEN_AGAIN: Duration = Duration::from_millis(50);
+
+pub(crate) fn send([from, to]: [Ipv4Addr; 2], frame: Vec<u8>) {
+    tokio::spawn(timeout(MESSAGE_TIMEOUT, async move {
+        let socket = TcpSocket::new_v4()?;
+        socket.bind((from, 0).into())?;
+        socket
+            .connect((to, PORT).into())
+            .await?
+            .write_all(&frame)
+            .await
+    }));
+}
+
+/// Listens on one network until it is dropped.
+pub(crate) async fn listen(machine: Arc<Machine>, network: NetworkId, address: Ipv4Addr) {
+    while accept(&machine, network, address).await.is_err() {
+        sleep(LISTEN_AGAIN).await;
+    }
+}
+
+async fn accept(machine: &Arc<Machine>, network: NetworkId, address: Ipv4Addr) -> io::Result<()> {
+    let (listener, mut readers) = (TcpListener::bind((address, PORT)).await?, JoinSet::new());
+    loop {
+        if readers.len() >= CONNECTIONS_MAX {
+            readers.join_next().await;
+        }
+        let (mut stream, machine) = (
+            listener.accept().await?.0.take(MESSAGE_BYTES_MAX),
+            Arc::clone(machine),
+        );
+        readers.spawn(timeout(MESSAGE_TIMEOUT, async move {
+            let mut bytes = Vec::new();
+            // A test of the port sends nothing.
+            if stream.read_to_end(&mut bytes).await.is_ok_and(|it| it > 0) {
+                machine.tell_node(FromFabric::Datagram { network, bytes });
+            }
+        }));
+    }
+}

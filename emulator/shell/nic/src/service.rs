@@ -1,0 +1,44 @@
+//! The process of the cluster service, as the network driver watches it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use base::NodeId;
+use rustix::process::{Pid, Signal};
+use tokio::sync::watch::Receiver;
+
+use crate::agent::Machine;
+
+/// How often the process is looked at.
+const TICK: Duration = Duration::from_millis(50);
+
+/// Sends the heartbeats of a service that is stopped, and kills it after `hang_timeout`, if any.
+pub(crate) async fn watch(
+    machine: Arc<Machine>,
+    (node, process): (NodeId, Pid),
+    hang_timeout: Receiver<Option<Duration>>,
+) {
+    // In ticks, so that a pause of the whole machine does not count.
+    let mut stopped_for = Duration::ZERO;
+    loop {
+        tokio::time::sleep(TICK).await;
+        if !is_stopped(process) {
+            stopped_for = Duration::ZERO;
+            continue;
+        }
+        machine.datagrams.repeat_heartbeats(node);
+        stopped_for += TICK;
+        if hang_timeout.borrow().is_some_and(|it| stopped_for >= it) {
+            eprintln!("the cluster service was stopped for ClusSvcHangTimeout, and is killed");
+            rhs::family::signal(&[process], Signal::KILL);
+        }
+    }
+}
+
+/// By a signal or a debugger.
+fn is_stopped(process: Pid) -> bool {
+    let stat = std::fs::read_to_string(format!("/proc/{}/stat", process.as_raw_pid()));
+    let stat = stat.unwrap_or_default();
+    stat.rsplit_once(") ")
+        .is_some_and(|it| it.1.starts_with(['T', 't']))
+}

@@ -1,0 +1,49 @@
+//! The attributes of files in the types of FUSE.
+
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use fuser::{Errno, FileAttr, FileType, INodeNo, TimeOrNow};
+
+use super::protocol::{Answer, TRANSFER_MAX};
+
+/// The attributes that an answer has found. The time of the last access is not kept.
+pub(super) fn found(answer: Answer) -> Result<FileAttr, Errno> {
+    let Answer::Found(file, it) = answer else {
+        return Err(Errno::EIO);
+    };
+    let [mtime, ctime] = [it.modified, it.changed].map(|it| UNIX_EPOCH + Duration::from_nanos(it));
+    Ok(FileAttr {
+        ino: INodeNo(file.0),
+        size: it.size,
+        blocks: it.blocks,
+        atime: mtime,
+        mtime,
+        ctime,
+        crtime: ctime,
+        kind: kind(it.mode),
+        perm: (it.mode & 0o7777) as u16,
+        nlink: 1,
+        uid: it.user,
+        gid: it.group,
+        rdev: 0,
+        blksize: TRANSFER_MAX,
+        flags: 0,
+    })
+}
+
+pub(super) fn kind(mode: u32) -> FileType {
+    match rustix::fs::FileType::from_raw_mode(mode) {
+        rustix::fs::FileType::Directory => FileType::Directory,
+        rustix::fs::FileType::Symlink => FileType::Symlink,
+        _ => FileType::RegularFile,
+    }
+}
+
+pub(super) fn nanos(time: TimeOrNow) -> u64 {
+    let time = match time {
+        TimeOrNow::SpecificTime(time) => time,
+        TimeOrNow::Now => SystemTime::now(),
+    };
+    let since = time.duration_since(UNIX_EPOCH).unwrap_or_default();
+    since.as_nanos().try_into().unwrap_or(u64::MAX)
+}

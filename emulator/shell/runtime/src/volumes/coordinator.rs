@@ -1,0 +1,176 @@
+//! The sessions of the members with one mount of a volume.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::Path;
+
+use base::{NodeId, NodeSet};
+use rustix::io::Errno;
+
+use super::holdings::Holdings;
+use super::protocol::{Answer, Call, CallId, FileRequest, Reply, Request};
+use super::store::Store;
+
+/// Errors of the disk and not of a request. Members wait for the next coordinator instead.
+const FATAL: [Errno; 4] = [Errno::IO, Errno::ROFS, Errno::UCLEAN, Errno::BADMSG];
+
+/// Serves a shared volume for as long as it is mounted, and keeps nothing beyond that.
+#[derive(Debug)]
+pub struct Coordinator {
+    store: Store,
+    sessions: BTreeMap<NodeId, Session>,
+    /// Until every member has brought its locks and unsynced writes, nothing else is served.
+    is_recovering: bool,
+    has_failed: bool,
+}
+
+#[derive(Debug)]
+struct Session {
+    holdings: Holdings,
+    has_resumed: bool,
+    /// Sent again if its request is repeated.
+    last: Reply,
+}
+
+impl Coordinator {
+    /// For the file system that is mounted at a path.
+    ///
+    /// # Errors
+    /// The file system cannot be written.
+    pub fn open(mount: &Path) -> io::Result<Self> {
+        Ok(Self {
+            store: Store::open(mount)?,
+            sessions: BTreeMap::new(),
+            is_recovering: true,
+            has_failed: false,
+        })
+    }
+
+    /// Whether the file system has failed. Nothing is answered after that.
+    #[must_use]
+    pub fn has_failed(&self) -> bool {
+        self.has_failed
+    }
+
+    /// Carries out a call once. Without a reply its sender repeats it. Nodes that are not among the
+    /// `members` lose their locks.
+    pub fn serve(&mut self, members: NodeSet, call: &Call) -> Option<Reply> {
+        let id = call.id;
+        self.sessions.retain(|node, _| members.contains(*node));
+        if self.has_failed || !members.contains(id.node) {
+            return None;
+        }
+        if let Some(last) = self.sessions.get(&id.node).map(|it| &it.last) {
+            if (id.incarnation, id.number) <= (last.id.incarnation, last.id.number) {
+                return (id == last.id).then(|| last.clone());
+            }
+            if id.incarnation != last.id.incarnation {
+                self.sessions.remove(&id.node);
+            }
+        }
+        let has_resumed = |node| self.sessions.get(&node).is_some_and(|it| it.has_resumed);
+        self.is_recovering &= !members.iter().all(has_resumed);
+        let answer = self.answer(call)?.unwrap_or_else(|error| {
+            let errno = Errno::from_io_error(&error).unwrap_or(Errno::INVAL);
+            self.has_failed = FATAL.contains(&errno);
+            Answer::Error(errno.raw_os_error())
+        });
+        let reply = Reply { id, answer };
+        if let Some(session) = self.sessions.get_mut(&id.node) {
+            session.last = reply.clone();
+        }
+        (!self.has_failed).then_some(reply)
+    }
+
+    fn answer(&mut self, Call { id, request }: &Call) -> Option<io::Result<Answer>> {
+        let done = match (request, self.sessions.get_mut(&id.node)) {
+            (
+                Request::Resume {
+                    open,
+                    locks,
+                    has_writes,
+                },
+                _,
+            ) => {
+                let holdings = Holdings {
+                    open: open.iter().copied().collect(),
+                    locks: locks.clone(),
+                };
+                self.resume(*id, holdings, *has_writes)
+            }
+            (Request::Replay { .. }, Some(session)) if session.has_resumed => Ok(()),
+            (
+                Request::Replay {
+                    file,
+                    epoch,
+                    offset,
+                    data,
+                },
+                Some(_),
+            ) => self.store.replay(*file, *epoch, *offset, data),
+            (Request::Resumed, Some(session)) => {
+                session.has_resumed = true;
+                Ok(())
+            }
+            (_, Some(session)) if session.has_resumed => {
+                return (!self.is_recovering).then(|| self.carry_out(*id, request));
+            }
+            _ => return Some(Ok(Answer::NoSession)),
+        };
+        Some(done.map(|()| Answer::Done))
+    }
+
+    /// Whoever comes after the recovery has lost what it held: others have gone on without it.
+    fn resume(&mut self, id: CallId, holdings: Holdings, has_writes: bool) -> io::Result<()> {
+        let has_resumed = self.sessions.get(&id.node).is_some_and(|it| it.has_resumed);
+        if !has_resumed && !self.is_recovering && (has_writes || !holdings.locks.is_empty()) {
+            return Err(Errno::STALE.into());
+        }
+        let last = Reply {
+            id,
+            answer: Answer::Done,
+        };
+        self.sessions.insert(
+            id.node,
+            Session {
+                holdings,
+                has_resumed,
+                last,
+            },
+        );
+        Ok(())
+    }
+
+    fn carry_out(&mut self, id: CallId, request: &Request) -> io::Result<Answer> {
+        let answer = match request {
+            Request::File(request) => self.store.serve((id.node, id.incarnation), request)?,
+            Request::Open(file) => self.store.stat(*file).map(|_| Answer::Done)?,
+            Request::Lock(lock) | Request::TestLock(lock) => {
+                let conflict = self
+                    .sessions
+                    .values()
+                    .find_map(|it| it.holdings.conflict(lock));
+                conflict.map_or(Answer::Done, Answer::Conflict)
+            }
+            _ => Answer::Done,
+        };
+        if let Some(session) = self
+            .sessions
+            .get_mut(&id.node)
+            .filter(|_| answer == Answer::Done)
+        {
+            session.holdings.apply(request);
+        }
+        if let Request::Close(_)
+        | Request::File(FileRequest::Remove(_) | FileRequest::Rename { .. }) = request
+        {
+            let is_open = |file| {
+                self.sessions
+                    .values()
+                    .any(|it| it.holdings.open.contains(&file))
+            };
+            self.store.free_deleted(is_open)?;
+        }
+        Ok(answer)
+    }
+}

@@ -1,0 +1,65 @@
+//! The open files and byte-range locks of one member. Member and coordinator each have a copy.
+
+use std::collections::BTreeSet;
+
+use super::protocol::{FileId, Lock, LockKind, Request};
+
+/// Most locks of a member, and most files that it has open; all of them fit into one datagram.
+const HELD_MAX: usize = 2_048;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Holdings {
+    pub open: BTreeSet<FileId>,
+    pub locks: Vec<Lock>,
+}
+
+impl Holdings {
+    /// A lock of another holder that stands in the way.
+    pub(super) fn conflict(&self, wanted: &Lock) -> Option<Lock> {
+        self.locks.iter().copied().find(|held| {
+            overlap(held, wanted)
+                && held.holder != wanted.holder
+                && wanted.kind != LockKind::Unlock
+                && [held.kind, wanted.kind].contains(&LockKind::Exclusive)
+        })
+    }
+
+    pub(super) fn has_room_for(&self, request: &Request) -> bool {
+        match request {
+            Request::Open(_) => self.open.len() < HELD_MAX,
+            Request::Lock(lock) => lock.kind == LockKind::Unlock || self.locks.len() < HELD_MAX,
+            _ => true,
+        }
+    }
+
+    /// Follows a request that was granted.
+    pub(super) fn apply(&mut self, request: &Request) {
+        match request {
+            Request::Open(file) => drop(self.open.insert(*file)),
+            Request::Close(file) => {
+                self.open.remove(file);
+                self.locks.retain(|it| it.file != *file);
+            }
+            Request::Lock(lock) => self.set(*lock),
+            _ => {}
+        }
+    }
+
+    /// A lock replaces those of its holder in its range, as fcntl(2) says.
+    fn set(&mut self, new: Lock) {
+        let is_replaced = |it: &mut Lock| it.holder == new.holder && overlap(it, &new);
+        for old in Vec::from_iter(self.locks.extract_if(.., is_replaced)) {
+            let before = (old.first < new.first).then(|| (old.first, new.first - 1));
+            let after = (old.last > new.last).then(|| (new.last + 1, old.last));
+            let rest = before.into_iter().chain(after);
+            self.locks
+                .extend(rest.map(|(first, last)| Lock { first, last, ..old }));
+        }
+        self.locks
+            .extend(Some(new).filter(|it| it.kind != LockKind::Unlock));
+    }
+}
+
+fn overlap(one: &Lock, other: &Lock) -> bool {
+    one.file == other.file && one.first <= other.last && other.first <= one.last
+}

@@ -1,0 +1,205 @@
+//! What a member has to remember so that its programs do not notice a new coordinator.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use fuser::Errno;
+
+use super::holdings::Holdings;
+use super::protocol::{Answer, FileId, FileRequest, Lock, LockKind, Request};
+
+/// Unsynced writes that are kept for a replay; with more, they are synced.
+const UNSYNCED_MAX: usize = 1_024;
+
+/// Sends a request to whoever coordinates; nothing if no answer comes in time.
+pub(super) type Exchange = Box<dyn FnMut(&Request) -> Option<Answer> + Send>;
+
+pub(super) struct Member {
+    exchange: Exchange,
+    holdings: Holdings,
+    /// How often each file is open.
+    handles: BTreeMap<FileId, usize>,
+    /// The replay of each write that is not known to be durable, oldest first.
+    unsynced: Vec<(FileId, Request)>,
+    /// Files that have lost locks or writes. Their I/O fails until they are closed.
+    lost: BTreeSet<FileId>,
+    /// Whether the coordinator has the same holdings.
+    has_resumed: bool,
+}
+
+impl Member {
+    pub(super) fn new(exchange: Exchange) -> Self {
+        Self {
+            exchange,
+            holdings: Holdings::default(),
+            handles: BTreeMap::new(),
+            unsynced: Vec::new(),
+            lost: BTreeSet::new(),
+            has_resumed: false,
+        }
+    }
+
+    pub(super) fn ask(&mut self, request: &Request) -> Result<Answer, Errno> {
+        if !self.holdings.has_room_for(request) {
+            return Err(Errno::ENFILE);
+        }
+        // What a program gives up is gone even if no coordinator hears of it.
+        if let Request::Close(_)
+        | Request::Lock(Lock {
+            kind: LockKind::Unlock,
+            ..
+        }) = request
+        {
+            self.holdings.apply(request);
+        }
+        let mut is_repeated = false;
+        loop {
+            while !self.has_resumed {
+                self.resume()?;
+            }
+            if used_file(request).is_some_and(|it| self.lost.contains(&it)) {
+                return Err(Errno::EIO);
+            }
+            match self.send(request)? {
+                Answer::NoSession => is_repeated = true,
+                // The last coordinator has done it, and ended before it could answer.
+                Answer::Error(errno)
+                    if is_repeated && takes_a_name(request) && errno == Errno::ENOENT.code() =>
+                {
+                    return Ok(Answer::Done);
+                }
+                Answer::Error(errno) => return Err(Errno::from_i32(errno)),
+                Answer::Done => {
+                    self.holdings.apply(request);
+                    return Ok(Answer::Done);
+                }
+                answer => return Ok(answer),
+            }
+        }
+    }
+
+    pub(super) fn open(&mut self, file: FileId) -> Result<(), Errno> {
+        if !self.handles.contains_key(&file) {
+            self.ask(&Request::Open(file))?;
+        }
+        *self.handles.entry(file).or_default() += 1;
+        Ok(())
+    }
+
+    pub(super) fn close(&mut self, file: FileId) -> Result<(), Errno> {
+        if let Some(count) = self.handles.remove(&file).filter(|it| *it > 1) {
+            self.handles.insert(file, count - 1);
+            return Ok(());
+        }
+        self.lost.remove(&file);
+        self.ask(&Request::Close(file)).map(drop)
+    }
+
+    /// Ends the locks of one owner on a file.
+    pub(super) fn unlock(&mut self, file: FileId, owner: u64) -> Result<(), Errno> {
+        let mut locks = self.holdings.locks.iter();
+        let Some(held) = locks.find(|it| it.file == file && it.holder.1 == owner) else {
+            return Ok(());
+        };
+        let all = Lock {
+            first: 0,
+            last: u64::MAX,
+            kind: LockKind::Unlock,
+            ..*held
+        };
+        self.ask(&Request::Lock(all)).map(drop)
+    }
+
+    pub(super) fn write(
+        &mut self,
+        file: FileId,
+        offset: Option<u64>,
+        data: &[u8],
+    ) -> Result<(), Errno> {
+        if self.unsynced.len() >= UNSYNCED_MAX {
+            self.sync(self.unsynced[0].0)?;
+        }
+        let request = Request::File(FileRequest::Write {
+            file,
+            offset,
+            data: data.to_vec(),
+        });
+        let (Answer::Written { offset, epoch }, Request::File(FileRequest::Write { data, .. })) =
+            (self.ask(&request)?, request)
+        else {
+            return Err(Errno::EIO);
+        };
+        self.unsynced.push((
+            file,
+            Request::Replay {
+                file,
+                epoch,
+                offset,
+                data,
+            },
+        ));
+        Ok(())
+    }
+
+    pub(super) fn sync(&mut self, file: FileId) -> Result<(), Errno> {
+        match self.ask(&Request::File(FileRequest::Sync(file))) {
+            // A file that was deleted meanwhile has nothing to lose.
+            Err(errno) if errno.code() != Errno::ESTALE.code() => return Err(errno),
+            _ => self.unsynced.retain(|it| it.0 != file),
+        }
+        Ok(())
+    }
+
+    fn send(&mut self, request: &Request) -> Result<Answer, Errno> {
+        let answer = (self.exchange)(request);
+        self.has_resumed &= !matches!(answer, None | Some(Answer::NoSession));
+        answer.ok_or(Errno::EIO)
+    }
+
+    /// One attempt; the coordinator may change again during it.
+    fn resume(&mut self) -> Result<(), Errno> {
+        let resume = Request::Resume {
+            open: self.holdings.open.iter().copied().collect(),
+            locks: self.holdings.locks.clone(),
+            has_writes: !self.unsynced.is_empty(),
+        };
+        let replays = self.unsynced.iter().map(|it| &it.1);
+        let requests = [&resume]
+            .into_iter()
+            .chain(replays)
+            .chain([&Request::Resumed]);
+        let failure = requests
+            .map(&mut self.exchange)
+            .find(|it| *it != Some(Answer::Done));
+        match failure {
+            None => self.has_resumed = true,
+            Some(None) => return Err(Errno::EIO),
+            Some(Some(Answer::NoSession)) => {}
+            Some(Some(_)) => {
+                self.lost.extend(self.unsynced.drain(..).map(|it| it.0));
+                self.lost
+                    .extend(self.holdings.locks.drain(..).map(|it| it.file));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The file whose content or locks a request relies on.
+fn used_file(request: &Request) -> Option<FileId> {
+    match request {
+        Request::Lock(Lock { file, .. })
+        | Request::File(
+            FileRequest::Read { file, .. }
+            | FileRequest::Write { file, .. }
+            | FileRequest::Sync(file),
+        ) => Some(*file),
+        _ => None,
+    }
+}
+
+fn takes_a_name(request: &Request) -> bool {
+    matches!(
+        request,
+        Request::File(FileRequest::Remove(_) | FileRequest::Rename { .. })
+    )
+}
