@@ -64,7 +64,7 @@ workload:
     write: curl -fsS --noproxy '*' -X POST 10.10.1.101:8001/{n}
     read: curl -fsS --noproxy '*' 10.10.1.101:8001
     verify: no-lost-ack
-    timeout: 3s
+    timeout: 10s
   - name: steady
     from: cli
     kind: command

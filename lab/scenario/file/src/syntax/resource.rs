@@ -23,7 +23,7 @@ record! {
         /// For physical-disk and cluster-shared-volume: the logical unit as `array/lun`.
         optional lun: At<LunName>,
         /// For physical-disk: the directory at which the owner's programs find the disk's ext4 file
-        /// system, on `local` and `docker`.
+        /// system, on `local` and `docker`. For cluster-shared-volume: that of all members.
         optional mount: At<Text>,
         /// For ip-address and ipv6-address: the address. Windows: Address.
         optional address: At<IpAddr>,
