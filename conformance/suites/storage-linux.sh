@@ -29,9 +29,11 @@ profile() {
     return "$code"
 }
 
-# hosts DEVICE DEVICE: the profile on two devices of the guest.
+# hosts DEVICE DEVICE FLAG...: the profile on two devices of the guest.
 hosts() {
-    profile --subject "ssh://guest/dev/$1" --subject "ssh://guest/dev/$2"
+    one=ssh://guest/dev/$1 other=ssh://guest/dev/$2
+    shift 2
+    profile --subject "$one" --subject "$other" "$@"
 }
 
 # What a run must leave as it was, by the guest's own tools.
@@ -61,8 +63,11 @@ fails "a single path is refused" 'give /dev/mapper/mpatha' hosts path1 b
 
 # Later versions of multipath-tools have this defect fixed, and the guest may get one of them.
 if ssh guest mpathpersist --help 2>&1 | grep -q 'v0\.11\.1'; then
-    fails "mpathpersist 0.11.1 releases for others" 'RELEASE by a node that is not the owner' \
-        hosts mapper/mpatha b
+    shows "LIO is fit over the paths of a map, and not through mpathpersist 0.11.1" \
+        'clustering: fit; not fit through mpathpersist$' \
+        hosts mapper/mpatha b --report "$folder/map"
+    shows "which releases for others" 'RELEASE by a node that is not the owner' \
+        cat "$folder/map/report.txt"
 else
     skip_part "the guest's multipath-tools is not 0.11.1, whose defect the profile must find"
 fi

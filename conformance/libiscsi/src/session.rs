@@ -132,6 +132,7 @@ unsafe impl Send for InitiatorSession {}
 const TIMEOUT_SECONDS: c_int = 10;
 /// `SCSI_STATUS_TIMEOUT` of the library.
 const TIMED_OUT: c_int = 0x0f00_0002;
+const NO_REASON: &str = "libiscsi gives no reason";
 const READS: c_int = 1;
 const WRITES: c_int = 2;
 
@@ -206,13 +207,14 @@ impl InitiatorSession {
         let text = unsafe {
             let text = self.library.functions.iscsi_get_error(self.context);
             if text.is_null() {
-                return "libiscsi gives no reason".to_owned();
+                return NO_REASON.to_owned();
             }
             CStr::from_ptr(text)
         };
         match text.to_string_lossy().trim() {
             // What it says when it may not reconnect.
             text if text.contains("reconnect_if_loggedin") => "the connection is closed".to_owned(),
+            "" => NO_REASON.to_owned(),
             text => text.to_owned(),
         }
     }

@@ -65,7 +65,12 @@ impl fmt::Display for Want {
         match self {
             Self::Good => f.write_str("GOOD"),
             Self::Conflict => f.write_str("RESERVATION CONFLICT"),
-            Self::Illegal(code) => write!(f, "CHECK CONDITION {}", sense(ILLEGAL_REQUEST, *code)),
+            Self::Illegal(code) => write!(
+                f,
+                "CHECK CONDITION {}{}",
+                sense(ILLEGAL_REQUEST, *code),
+                meaning(Some((ILLEGAL_REQUEST, *code)))
+            ),
             Self::AnyIllegal => f.write_str("CHECK CONDITION with ILLEGAL REQUEST"),
             Self::ConflictOrIllegal => f.write_str("RESERVATION CONFLICT or ILLEGAL REQUEST"),
             Self::NoConflict => f.write_str("anything but RESERVATION CONFLICT"),
@@ -75,12 +80,16 @@ impl fmt::Display for Want {
 }
 
 fn sense(key: u8, code: u16) -> String {
-    format!("{key:X}/{}", attention(code))
+    format!("{key:X}/{}", additional(code))
 }
 
-/// An additional sense code as people write it.
-pub(super) fn attention(code: u16) -> String {
+fn additional(code: u16) -> String {
     format!("{:02X}/{:02X}", code >> 8, code & 0xff)
+}
+
+/// The additional sense code of a unit attention, with its meaning.
+pub(super) fn attention(code: u16) -> String {
+    additional(code) + &meaning(Some((UNIT_ATTENTION, code)))
 }
 
 /// An answer as people write it.
@@ -99,13 +108,19 @@ pub(super) fn words(answer: &Answer) -> String {
 
 /// The same, with the meaning of common sense codes.
 pub(super) fn explained(answer: &Answer) -> String {
-    let meaning = match answer.sense {
+    words(answer) + &meaning(answer.sense)
+}
+
+/// In brackets after a space; empty if it is not known.
+fn meaning(sense: Option<(u8, u16)>) -> String {
+    let meaning = match sense {
         Some((ILLEGAL_REQUEST, INVALID_OPERATION_CODE)) => "the command is not supported",
         Some((ILLEGAL_REQUEST, INVALID_FIELD_IN_CDB)) => "invalid field in CDB",
         Some((ILLEGAL_REQUEST, INVALID_FIELD_IN_LIST)) => "invalid field in parameter list",
         Some((ILLEGAL_REQUEST, PARAMETER_LIST_LENGTH)) => "parameter list length error",
         Some((ILLEGAL_REQUEST, INVALID_RELEASE)) => "invalid release of persistent reservation",
         Some((_, 0x2500)) => "logical unit not supported",
+        Some((_, 0x2900..=0x2907)) => "power on, reset or loss of the nexus",
         Some((_, 0x4400)) => "internal target failure",
         Some((_, 0x5502)) => "insufficient reservation resources",
         Some((_, 0x5503)) => "insufficient resources",
@@ -120,9 +135,9 @@ pub(super) fn explained(answer: &Answer) -> String {
         Some((UNIT_ATTENTION, _)) => "unit attention",
         Some((7, _)) => "write protected",
         Some((0x0b, _)) => "aborted command",
-        _ => return words(answer),
+        _ => return String::new(),
     };
-    format!("{} ({meaning})", words(answer))
+    format!(" ({meaning})")
 }
 
 /// Whether the command should be repeated in a moment: BUSY, TASK SET FULL, becoming ready, or a

@@ -121,6 +121,13 @@ impl<'a> Bench<'a> {
         })
     }
 
+    /// The same sessions for another case, unless this one may have changed them.
+    pub(super) fn reused(mut self) -> Option<Self> {
+        self.assertions = 0;
+        let is_ready = |it: &mut Initiator| it.is_reusable && it.attentions().is_ok();
+        (self.actors.iter_mut().all(is_ready) && is_ready(&mut self.observer)).then_some(self)
+    }
+
     pub(super) fn assertions(&self) -> u32 {
         self.assertions
     }
@@ -176,7 +183,14 @@ impl<'a> Bench<'a> {
         for actor in &mut self.actors {
             actor.attentions()?;
         }
-        self.observer.attentions().map(drop)
+        self.observer.attentions()?;
+        match self.state()?.keys.as_slice() {
+            [] => Ok(()),
+            left => Err(Stop::Inconclusive(format!(
+                "CLEAR left the keys {}",
+                keys_text(left)
+            ))),
+        }
     }
 
     /// Does what must work before a case can show anything.

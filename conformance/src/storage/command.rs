@@ -1,5 +1,6 @@
 //! The SCSI commands of the Windows profile and the safety checks, and their names in reports.
 
+use super::conflicts;
 use super::initiator::{Out, READ_KEYS, READ_RESERVATION, out_cdb};
 
 /// A command with its data.
@@ -109,10 +110,15 @@ pub(super) fn describe(cdb: &[u8], data_out: &[u8]) -> String {
         [0x28, ..] => format!("READ(10), block {}", field(2, 4)),
         [0x2a, ..] => format!("WRITE(10), block {}", field(2, 4)),
         [0x5e, 0, ..] => format!("READ KEYS, allocation length {}", field(7, 2)),
+        [0x5e, 1, ..] if field(7, 2) < 24 => {
+            format!("READ RESERVATION, allocation length {}", field(7, 2))
+        }
         [0x5e, 1, ..] => "READ RESERVATION".to_owned(),
+        [0x5e, 2, ..] => "REPORT CAPABILITIES".to_owned(),
+        [0x5e, 3, ..] => "READ FULL STATUS".to_owned(),
         [0x5e, action, ..] => format!("PERSISTENT RESERVE IN, service action {action:02X}h"),
         [0x5f, action, kind, ..] => describe_out(*action, *kind, data_out),
-        _ => format!("operation code {:02X}h", field(0, 1)),
+        _ => conflicts::name(cdb).unwrap_or_else(|| format!("operation code {:02X}h", field(0, 1))),
     }
 }
 

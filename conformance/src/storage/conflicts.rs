@@ -38,6 +38,15 @@ pub(super) fn table() -> Vec<Line> {
     lines.filter_map(line).collect()
 }
 
+/// The name of the first line with this command, or else with its operation code and action.
+pub(super) fn name(cdb: &[u8]) -> Option<String> {
+    let lines = table()
+        .into_iter()
+        .filter(|it| it.cdb.get(..2) == cdb.get(..2));
+    let line = lines.min_by_key(|it| it.cdb != cdb)?;
+    Some(line.name.replace('-', " ").to_uppercase())
+}
+
 fn line(text: &str) -> Option<Line> {
     let mut parts = text.split('|').map(str::trim);
     let name = parts.next()?.to_owned();

@@ -123,6 +123,9 @@ const ISID: u32 = 0x00a1_1ce5;
 const RESTART_TIMEOUT: Duration = Duration::from_secs(60);
 const LOGIN_PAUSE: Duration = Duration::from_millis(200);
 
+/// Their effect ends with the session: RESERVE(6), RESERVE(10), PREVENT ALLOW MEDIUM REMOVAL.
+const BINDING: [u8; 3] = [0x16, 0x56, 0x1e];
+
 /// An initiator with a session.
 #[derive(Debug)]
 pub(super) struct Initiator {
@@ -130,15 +133,18 @@ pub(super) struct Initiator {
     login: Login,
     lun: u16,
     session: Option<InitiatorSession>,
+    /// Whether the next case may use the session: it is the first one, all its commands were
+    /// answered, and it has left no state at the target that CLEAR does not remove.
+    pub is_reusable: bool,
     /// For the transcript.
     name: String,
     scratch_block: u32,
     transcript: Transcript,
 }
 
-/// Why an initiator has no session.
-fn silent(error: &Error) -> Stop {
-    Stop::Failed(error.to_string())
+/// The failure that a request got no reply.
+fn silent(request: &str, error: &Error) -> Stop {
+    Stop::Failed(format!("{request} got {error}"))
 }
 
 impl Initiator {
@@ -161,6 +167,7 @@ impl Initiator {
             login,
             lun: array.address.lun,
             session: Some(session),
+            is_reusable: true,
             name: format!("{}/{qualifier}", DEFAULT_NAMES[index]),
             scratch_block: array.scratch.as_ref().map_or(0, Scratch::block),
             transcript: array.options.transcript.clone(),
@@ -179,6 +186,7 @@ impl Initiator {
         let sent = Instant::now();
         let answer = session.command(self.lun, cdb, data_out, data_in_max);
         let answer = answer.map_err(|error| error.to_string());
+        self.is_reusable &= answer.is_ok() && !cdb.first().is_some_and(|it| BINDING.contains(it));
         let command = (cdb, data_out);
         self.transcript
             .exchange(&self.name, command, answer.as_ref(), sent);
@@ -236,10 +244,11 @@ impl Initiator {
     pub(super) fn manage(&mut self, function: Function) -> Result<u32, Stop> {
         let session = self.session.as_mut();
         let session = session.ok_or_else(|| Stop::Inconclusive("no session".to_owned()))?;
+        self.is_reusable = false;
         let response = session.manage(self.lun, function);
         let line = || format!("{}: {function:?} -> {response:?}", self.name);
         self.transcript.line(line);
-        response.map_err(|error| silent(&error))
+        response.map_err(|error| silent("task management", &error))
     }
 
     /// How long a block is, in bytes.
@@ -277,21 +286,23 @@ impl Initiator {
 
     /// Ends the session with a logout.
     pub(super) fn log_out(&mut self) -> Result<(), Stop> {
+        self.is_reusable = false;
         match self.session.take() {
-            Some(session) => session.logout().map_err(|error| silent(&error)),
+            Some(session) => session.logout().map_err(|error| silent("a logout", &error)),
             None => Ok(()),
         }
     }
 
     /// Breaks the connection without a logout.
     pub(super) fn drop_connection(&mut self) {
-        self.session = None;
+        (self.session, self.is_reusable) = (None, false);
     }
 
     /// Logs in again: the same nexus, if the target port is the same.
     pub(super) fn log_in(&mut self) -> Result<(), Stop> {
+        self.is_reusable = false;
         let session = InitiatorSession::open(&self.library, &self.login);
-        self.session = Some(session.map_err(|error| silent(&error))?);
+        self.session = Some(session.map_err(|error| Stop::Failed(error.to_string()))?);
         Ok(())
     }
 

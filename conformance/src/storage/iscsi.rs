@@ -8,14 +8,13 @@ use std::time::Duration;
 use libiscsi::{InitiatorSession, Library, Login};
 
 use super::address::{Accounts, Address};
-use super::answer::{self, GOOD, UNIT_ATTENTION, Want};
+use super::answer::Want;
 use super::command::Command;
 use super::host::Host;
 use super::identity::{Identity, groups};
-use super::initiator::{REGISTER, REGISTER_AND_IGNORE};
 use super::lun::Lun;
 use super::options::Options;
-use super::port::{Answer, Bus, Port};
+use super::port::{Answer, Bus, Port, send_on_paths};
 
 /// A LUN cannot be reached.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -184,8 +183,7 @@ impl Port for Session {
     }
 }
 
-/// The sessions of one host at several portals. Keys are registered on all paths; other commands
-/// take the first path that is not on standby.
+/// The sessions of one host at several portals.
 struct Multipath(Vec<Session>);
 
 impl Multipath {
@@ -206,21 +204,7 @@ impl Port for Multipath {
     }
 
     fn send(&mut self, cdb: &[u8], data_out: &[u8], data_in_max: usize) -> Result<Answer, String> {
-        let registers = matches!(cdb, [0x5f, REGISTER | REGISTER_AND_IGNORE, ..]);
-        let mut reply = self.0[0].send(cdb, data_out, data_in_max)?;
-        for path in &mut self.0[1..] {
-            if !(registers && reply.status == GOOD || answer::is_standby(&reply)) {
-                break;
-            }
-            // The caller's retry after a unit attention would repeat the paths that are done.
-            for _ in 0..16 {
-                reply = path.send(cdb, data_out, data_in_max)?;
-                if !matches!(reply.sense, Some((UNIT_ATTENTION, _))) {
-                    break;
-                }
-            }
-        }
-        Ok(reply)
+        send_on_paths(&mut self.0, cdb, data_out, data_in_max)
     }
 
     fn bus(&self) -> Bus {

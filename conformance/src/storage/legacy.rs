@@ -3,7 +3,7 @@
 use super::Case;
 use super::answer::{Want, is_unknown, words};
 use super::bench::{Bench, ROLES, Role, TYPES, is_all, is_for_registrants};
-use super::initiator::{ALL, Initiator, Out, REGISTER, REPORT_CAPABILITIES};
+use super::initiator::{ALL, Initiator, Out, REGISTER, REGISTER_AND_IGNORE, REPORT_CAPABILITIES};
 use crate::case::{Mark, Source, Stop};
 use libiscsi::Function;
 
@@ -103,6 +103,11 @@ pub(super) fn release_all(bench: &mut Bench<'_>) {
         let _restoring_reports_what_is_left = ready
             .and_then(|()| one.attentions())
             .and_then(|_| release(one));
+    }
+    // istgt registers a key for the sender of a RESERVE(6), and keeps it after a conflict.
+    let unregister = Out::new(REGISTER_AND_IGNORE, 0, 0);
+    for role in ROLES {
+        let _restoring_reports_what_is_left = bench.actor(role).reserve_out(&unregister);
     }
 }
 

@@ -49,11 +49,11 @@ pub use findings::{Cause, Findings};
 pub use host::Failure;
 pub use iscsi::Unreachable;
 pub use options::{Options, Timing};
-pub use port::{Answer, Bus, Port};
+pub use port::{Answer, Bus, Port, Tool};
 pub use run::{Planned, Subject, is_full, plan, run_cases, validate};
 pub use safety::{Announce, Usage};
 pub use transcript::Transcript;
-pub use windows::{Fitness, LunFailure, LunSummary, Status, TestResult, Validation};
+pub use windows::{Fitness, LunFailure, LunSummary, Status, TestResult, ToolResult, Validation};
 
 use std::time::Instant;
 
@@ -209,10 +209,19 @@ struct Array {
 /// After so many cases in a row whose preparation has failed, the others are not tried.
 const UNPREPARED_MAX: usize = 3;
 
-/// Runs one case and checks it. `unprepared` has why the last cases in a row could not be prepared.
-fn run_case(case: &Case, array: &Array, unprepared: &mut Vec<String>) -> Row {
+/// What a case leaves to the next.
+#[derive(Default)]
+struct Earlier<'a> {
+    /// Its sessions. A login takes a second on some targets, which would be hours for all cases.
+    bench: Option<Bench<'a>>,
+    /// Why the last cases in a row could not be prepared.
+    unprepared: Vec<String>,
+}
+
+/// Runs one case and checks it.
+fn run_case<'a>(case: &Case, array: &'a Array, earlier: &mut Earlier<'a>) -> Row {
     let start = Instant::now();
-    let (verdict, why) = match attempt(case, array, unprepared) {
+    let (verdict, why) = match attempt(case, array, earlier) {
         Ok(()) => (Verdict::Passed, None),
         Err(Stop::Failed(why)) if case.basis == Basis::Hearsay => {
             let why = format!("{why} (no standard text was read for this: check it against yours)");
@@ -241,7 +250,7 @@ fn run_case(case: &Case, array: &Array, unprepared: &mut Vec<String>) -> Row {
     }
 }
 
-fn attempt(case: &Case, array: &Array, unprepared: &mut Vec<String>) -> Result<(), Stop> {
+fn attempt<'a>(case: &Case, array: &'a Array, earlier: &mut Earlier<'a>) -> Result<(), Stop> {
     let library = array.library.as_ref();
     let library = library.map_err(|why| Stop::NotApplicable(why.clone()))?;
     if let (Harm::Destructive | Harm::TargetReset, Err(why)) = (case.harm, &array.scratch) {
@@ -251,23 +260,27 @@ fn attempt(case: &Case, array: &Array, unprepared: &mut Vec<String>) -> Result<(
         let why = "it resets the target, which disturbs other LUNs: allow that with --reset-target";
         return Err(Stop::NotApplicable(why.to_owned()));
     }
-    if let Some(why) = unprepared.get(UNPREPARED_MAX - 1) {
+    if let Some(why) = earlier.unprepared.get(UNPREPARED_MAX - 1) {
         let why = format!(
             "not run, because {UNPREPARED_MAX} cases in a row could not be prepared: {why}"
         );
         return Err(Stop::Inconclusive(why));
     }
-    let mut bench = prepare(case, library, array).map_err(|stop| match stop {
+    let reused = earlier.bench.take().and_then(Bench::reused);
+    let reused = reused.and_then(|it| prepare(case, it).ok());
+    let log_in = || prepare(case, Bench::open(library, array)?);
+    let bench = reused.map_or_else(log_in, Ok).map_err(|stop| match stop {
         Stop::Failed(why) | Stop::Inconclusive(why) => {
-            unprepared.push(why.clone());
+            earlier.unprepared.push(why.clone());
             Stop::Inconclusive(format!("the case could not be prepared: {why}"))
         }
         Stop::NotApplicable(_) => stop,
     })?;
-    unprepared.clear();
-    let outcome = (case.run)(&mut bench);
+    earlier.unprepared.clear();
+    let bench = earlier.bench.insert(bench);
+    let outcome = (case.run)(bench);
     if case.id.contains("spc-2") {
-        legacy::release_all(&mut bench);
+        legacy::release_all(bench);
     }
     outcome?;
     if bench.assertions() == 0 {
@@ -276,9 +289,8 @@ fn attempt(case: &Case, array: &Array, unprepared: &mut Vec<String>) -> Result<(
     Ok(())
 }
 
-/// Logs in, and removes the keys of earlier cases.
-fn prepare<'a>(case: &Case, library: &'a Library, array: &'a Array) -> Result<Bench<'a>, Stop> {
-    let mut bench = Bench::open(library, array)?;
+/// Removes the keys of earlier cases.
+fn prepare<'a>(case: &Case, mut bench: Bench<'a>) -> Result<Bench<'a>, Stop> {
     if case.harm != Harm::None {
         bench.clean()?;
     }

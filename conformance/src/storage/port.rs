@@ -9,6 +9,9 @@ use std::fmt;
 
 pub use libiscsi::Answer;
 
+use super::answer::{self, GOOD, UNIT_ATTENTION};
+use super::initiator::{REGISTER, REGISTER_AND_IGNORE};
+
 /// One host's access to a LUN: a session, a block device, or a multipath map.
 ///
 /// A port with several paths registers and unregisters its key on all of them, so READ KEYS may
@@ -47,6 +50,46 @@ pub trait Port: Send {
     fn extra_session(&mut self, _number: u16) -> Result<Option<Box<dyn Port>>, String> {
         Ok(None)
     }
+
+    /// The host's own tool for reservations on these paths, if it needs one. [`Port::send`] must
+    /// not use it, because the tool gets a verdict apart from the array's.
+    fn tool(&mut self) -> Option<Tool> {
+        None
+    }
+}
+
+/// Software of a host that spreads reservation commands over its paths.
+#[derive(Debug)]
+pub struct Tool {
+    /// Its name, such as `mpathpersist`.
+    pub name: &'static str,
+    /// The same I_T nexuses through the tool, or why it cannot be used.
+    pub port: Result<Box<dyn Port>, String>,
+}
+
+/// Sends as a multipath driver does: keys are registered on all paths, and other commands take the
+/// first path that is not on standby. There must be a path.
+pub(super) fn send_on_paths(
+    paths: &mut [impl Port],
+    cdb: &[u8],
+    data_out: &[u8],
+    data_in_max: usize,
+) -> Result<Answer, String> {
+    let registers = matches!(cdb, [0x5f, REGISTER | REGISTER_AND_IGNORE, ..]);
+    let mut reply = paths[0].send(cdb, data_out, data_in_max)?;
+    for path in &mut paths[1..] {
+        if !(registers && reply.status == GOOD || answer::is_standby(&reply)) {
+            break;
+        }
+        // The caller's retry after a unit attention would repeat the paths that are done.
+        for _ in 0..16 {
+            reply = path.send(cdb, data_out, data_in_max)?;
+            if !matches!(reply.sense, Some((UNIT_ATTENTION, _))) {
+                break;
+            }
+        }
+    }
+    Ok(reply)
 }
 
 impl fmt::Debug for dyn Port {

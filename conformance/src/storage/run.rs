@@ -13,7 +13,7 @@ use super::options::Options;
 use super::port::Port;
 use super::safety::{self, Announce, Protection, SCRATCH_BLOCK, Unprepared};
 use super::windows::{self, Validation};
-use super::{Array, Case, Harm, all, chosen, run_case};
+use super::{Array, Case, Earlier, Harm, all, chosen, run_case};
 use crate::case::Verdict;
 use crate::report::Row;
 
@@ -114,7 +114,7 @@ const PROGRESS: Duration = Duration::from_secs(20);
 
 fn run_all(cases: &[Case], array: &Array, announce: Announce<'_>) -> Vec<Row> {
     let (mut rows, mut printed_at) = (Vec::new(), Instant::now());
-    let mut unprepared = Vec::new();
+    let mut earlier = Earlier::default();
     for case in cases {
         if array.options.interrupt.load(Ordering::SeqCst) {
             break;
@@ -124,7 +124,7 @@ fn run_all(cases: &[Case], array: &Array, announce: Announce<'_>) -> Vec<Row> {
             printed_at = Instant::now();
         }
         array.options.transcript.heading(&case.id);
-        rows.push(run_case(case, array, &mut unprepared));
+        rows.push(run_case(case, array, &mut earlier));
     }
     rows
 }

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use conformance::storage::{self, Answer, Bus, Options, Port, Subject, Timing, Validation};
+use conformance::storage::{self, Answer, Bus, Options, Port, Subject, Timing, Tool, Validation};
 use scsi::{InitiatorPort, Isid, Lun, Outcome};
 use target::{Config, PortId, UnitConfig};
 
@@ -58,6 +58,7 @@ impl Array {
             bus: Bus::Iscsi,
             sessions: Some(|number| number),
             filter: Arc::new(pass),
+            tool: None,
         }
     }
 
@@ -148,6 +149,8 @@ pub(crate) struct Host {
     /// The session that the array takes an extra one for; `None` as for a block device.
     pub sessions: Option<fn(u8) -> u8>,
     pub filter: Filter,
+    /// What its multipath tool does instead of `filter`, or why that cannot be used.
+    pub tool: Option<Result<Filter, String>>,
 }
 
 impl Host {
@@ -190,6 +193,17 @@ impl Port for Host {
     fn paths(&mut self) -> Result<Vec<Box<dyn Port>>, String> {
         let paths = self.paths.iter().filter(|_| self.paths.len() > 1);
         Ok(paths.map(|path| self.through(path.clone())).collect())
+    }
+
+    fn tool(&mut self) -> Option<Tool> {
+        let through = |filter| {
+            Box::new(Self {
+                filter,
+                ..self.clone()
+            }) as Box<dyn Port>
+        };
+        let port = self.tool.clone()?.map(through);
+        Some(Tool { name: "tool", port })
     }
 
     fn extra_session(&mut self, number: u16) -> Result<Option<Box<dyn Port>>, String> {

@@ -1,6 +1,6 @@
 //! Each kind of defect that storage has shown in the field is planted, and must fail its test.
 
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -8,7 +8,9 @@ use conformance::storage::{Bus, Fitness, Options, Status, Validation};
 use scsi::Lun;
 use target::UnitConfig;
 
-use crate::array::{Array, CONFLICT, Host, Nexus, Reply, check, options, pass, status, validate};
+use crate::array::{
+    Array, CONFLICT, Filter, Host, Nexus, Reply, check, options, pass, status, validate,
+};
 
 const LIST: &str = "List Disks To Be Validated";
 const VPD: &str = "Validate SCSI device Vital Product Data (VPD)";
@@ -203,18 +205,69 @@ fn lists_of_keys_are_cut() {
     assert!(!validate(array.hosts(2), &options().0).unfit_for_storage_spaces);
 }
 
+fn releases_for_others(paths: &[Nexus], cdb: &[u8], data: &[u8]) -> Reply {
+    if let ([0x5f, 2, ..], Some(owner)) = (cdb, holder(&paths[0])) {
+        let reply = pass(paths, cdb, data)?;
+        let key = u64::from_be_bytes(data[..8].try_into().unwrap());
+        if reply.status == 0 && key != owner {
+            paths[0].out(4, 5, [key, owner]);
+        }
+    }
+    pass(paths, cdb, data)
+}
+
 #[test]
 fn multipath_releases_for_others() {
-    planted(RESERVATION, |paths, cdb, data| {
-        if let ([0x5f, 2, ..], Some(owner)) = (cdb, holder(&paths[0])) {
-            let reply = pass(paths, cdb, data)?;
-            let key = u64::from_be_bytes(data[..8].try_into().unwrap());
-            if reply.status == 0 && key != owner {
-                paths[0].out(4, 5, [key, owner]);
-            }
-        }
-        pass(paths, cdb, data)
-    });
+    planted(RESERVATION, releases_for_others);
+}
+
+fn with_tool(array: &Array, tool: &Result<Filter, String>) -> Vec<Host> {
+    each(array.hosts(2), |host| Host {
+        tool: Some(tool.clone()),
+        ..host.with_two_paths()
+    })
+}
+
+#[test]
+fn the_multipath_tool_has_a_verdict_of_its_own() {
+    let keeps_keys = |paths: &[Nexus], cdb: &[u8], data: &[u8]| match cdb {
+        [0x5f, action, ..] if *action != 6 || data[8..16] == [0; 8] => Ok(status(CONFLICT)),
+        _ => pass(paths, cdb, data),
+    };
+    let tools: [(Result<Filter, String>, &str); 4] = [
+        (Ok(Arc::new(pass)), ": fit"),
+        (
+            Ok(Arc::new(releases_for_others)),
+            ": fit; not fit through tool",
+        ),
+        (Ok(Arc::new(keeps_keys)), ": fit; not fit through tool"),
+        (
+            Err("it is missing".into()),
+            ": fit; not judged through tool",
+        ),
+    ];
+    for (tool, ending) in tools {
+        let array = Array::new("one");
+        let before = array.state();
+        let report = validate(with_tool(&array, &tool), &options().0);
+        assert!(report.to_string().ends_with(ending), "{report}");
+        assert!(report.tests.iter().all(|it| it.failures.is_empty()));
+        assert!(
+            report.host_tool.is_some() && array.state() == before,
+            "{report}"
+        );
+    }
+}
+
+#[test]
+fn a_sound_tool_does_not_hide_a_defect_of_the_array() {
+    let array = Array::new("one");
+    let hosts = with_tool(&array, &Ok(Arc::new(pass)));
+    fails_first(
+        RESERVATION,
+        &array,
+        each(hosts, |it| it.with(releases_for_others)),
+    );
 }
 
 #[test]

@@ -95,16 +95,17 @@ impl Disk {
         }
     }
 
+    pub(super) fn check_tool(&self, tool: &str, package: &str) -> Result<(), String> {
+        match self.all("tool").any(|it| it == tool) {
+            true => Ok(()),
+            false => Err(format!("the host lacks {tool}; install {package} there")),
+        }
+    }
+
     pub(super) fn check_tools(&self, kind: Kind) -> Result<(), String> {
-        const SG_RAW: (&str, &str) = ("sg_raw", "sg3-utils");
-        let needed: &[_] = match kind {
-            Kind::Scsi => &[SG_RAW],
-            Kind::Multipath => &[SG_RAW, ("mpathpersist", "multipath-tools")],
-            Kind::Nvme => &[("nvme", "nvme-cli")],
-        };
-        let is_missing = |tool| !self.all("tool").any(|it| it == tool);
-        if let Some((tool, package)) = needed.iter().find(|it| is_missing(it.0)) {
-            return Err(format!("the host lacks {tool}; install {package} there"));
+        match kind {
+            Kind::Scsi | Kind::Multipath => self.check_tool("sg_raw", "sg3-utils")?,
+            Kind::Nvme => self.check_tool("nvme", "nvme-cli")?,
         }
         match self.get("uid") {
             Some("0") => Ok(()),

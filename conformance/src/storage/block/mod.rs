@@ -65,7 +65,7 @@ impl Device {
         let device = self.clone();
         Ok(match kind {
             Kind::Scsi => Box::new(scsi::Scsi::new(device, shell, disk.bus())),
-            Kind::Multipath => Box::new(multipath::Multipath::open(device, shell, &disk)?),
+            Kind::Multipath => Box::new(multipath::Multipath::open(device, disk)?),
             Kind::Nvme => Box::new(nvme::Nvme::new(device, shell, &disk)?),
         })
     }

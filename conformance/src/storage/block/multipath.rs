@@ -1,27 +1,85 @@
-//! A device-mapper multipath map. Reservations change through `mpathpersist`, whose library QEMU
-//! also uses for its guests; all other commands go through SG_IO on the map's current path.
+//! A device-mapper multipath map. The array is reached through SG_IO on its single paths. The
+//! host's tool is `mpathpersist`, whose library QEMU also uses for its guests.
 
 use super::super::initiator::{
     CLEAR, PREEMPT, PREEMPT_AND_ABORT, REGISTER, REGISTER_AND_IGNORE, RELEASE, RESERVE,
 };
-use super::super::port::{Answer, Bus, Port};
+use super::super::port::{Answer, Bus, Port, Tool, send_on_paths};
 use super::Device;
 use super::disk::Disk;
 use super::request::{self, INVALID_FIELD, INVALID_OPCODE, RESERVE_OUT, ReserveOut};
 use super::scsi::Scsi;
 use super::shell::{Output, Shell};
 
+const TOOL: &str = "mpathpersist";
+
 #[derive(Debug)]
 pub(super) struct Multipath {
+    device: Device,
+    disk: Disk,
+    /// Not empty.
+    paths: Vec<Scsi>,
+}
+
+impl Multipath {
+    pub(super) fn open(device: Device, disk: Disk) -> Result<Self, String> {
+        let paths: Vec<Scsi> = single_paths(&device, &disk).collect();
+        if paths.is_empty() {
+            return Err("the map has no path; see `multipath -ll`".to_owned());
+        }
+        Ok(Self {
+            device,
+            disk,
+            paths,
+        })
+    }
+}
+
+fn single_paths(map: &Device, disk: &Disk) -> impl Iterator<Item = Scsi> {
+    disk.paths().map(|name| {
+        let path = map.sibling(format!("/dev/{name}"));
+        Scsi::new(path, Shell::new(map.host.clone()), disk.bus())
+    })
+}
+
+impl Port for Multipath {
+    fn name(&self) -> String {
+        self.device.to_string()
+    }
+
+    fn send(&mut self, cdb: &[u8], data_out: &[u8], data_in_max: usize) -> Result<Answer, String> {
+        send_on_paths(&mut self.paths, cdb, data_out, data_in_max)
+    }
+
+    fn bus(&self) -> Bus {
+        self.disk.bus()
+    }
+
+    fn paths(&mut self) -> Result<Vec<Box<dyn Port>>, String> {
+        let paths = single_paths(&self.device, &self.disk);
+        Ok(paths.map(|it| Box::new(it) as Box<dyn Port>).collect())
+    }
+
+    fn tool(&mut self) -> Option<Tool> {
+        let port = Mpathpersist::open(self.device.clone(), &self.disk);
+        let port = port.map(|it| Box::new(it) as Box<dyn Port>);
+        Some(Tool { name: TOOL, port })
+    }
+}
+
+/// The map itself: reservations change through the tool, and other commands take its current path.
+#[derive(Debug)]
+struct Mpathpersist {
     map: Scsi,
-    paths: Vec<Device>,
     /// The command that gives multipathd the key back that it had for the map. It registers that
     /// key on every path that returns, so one of ours must not stay.
     restore: Vec<String>,
 }
 
-impl Multipath {
-    pub(super) fn open(device: Device, mut shell: Shell, disk: &Disk) -> Result<Self, String> {
+impl Mpathpersist {
+    fn open(device: Device, disk: &Disk) -> Result<Self, String> {
+        disk.check_tool(TOOL, "multipath-tools")?;
+        let mut shell = Shell::new(device.host.clone());
         check_configuration(&mut shell)?;
         let name = disk.get("dm/name").unwrap_or_default();
         let key = multipathd(&mut shell, &["getprkey", "map", name])?;
@@ -29,9 +87,7 @@ impl Multipath {
             true => vec!["setprkey", "map", name, "key", &key],
             false => vec!["unsetprkey", "map", name],
         };
-        let paths = disk.paths().map(|it| device.sibling(format!("/dev/{it}")));
         Ok(Self {
-            paths: paths.collect(),
             restore: restore.into_iter().map(String::from).collect(),
             map: Scsi::new(device, shell, disk.bus()),
         })
@@ -42,16 +98,11 @@ impl Multipath {
             return Ok(request::check_condition(INVALID_FIELD));
         };
         argv.push(self.map.device.path.clone());
-        let output = self.map.shell.run(&argv, &[])?;
-        // It refuses a key that is not this host's without asking the LUN, which is what is tested.
-        if output.code == 1 && output.messages.contains("configured reservation key") {
-            return self.map.send(cdb, list, 0);
-        }
-        answer(&output)
+        answer(&self.map.shell.run(&argv, &[])?)
     }
 }
 
-impl Port for Multipath {
+impl Port for Mpathpersist {
     fn name(&self) -> String {
         self.map.name()
     }
@@ -62,21 +113,9 @@ impl Port for Multipath {
             _ => self.map.send(cdb, data_out, data_in_max),
         }
     }
-
-    fn bus(&self) -> Bus {
-        self.map.bus()
-    }
-
-    fn paths(&mut self) -> Result<Vec<Box<dyn Port>>, String> {
-        let open = |path: &Device| -> Box<dyn Port> {
-            let shell = Shell::new(path.host.clone());
-            Box::new(Scsi::new(path.clone(), shell, self.bus()))
-        };
-        Ok(self.paths.iter().map(open).collect())
-    }
 }
 
-impl Drop for Multipath {
+impl Drop for Mpathpersist {
     fn drop(&mut self) {
         let argv: Vec<&str> = self.restore.iter().map(String::as_str).collect();
         let _host_is_gone = multipathd(&mut self.map.shell, &argv);
@@ -116,7 +155,7 @@ fn arguments(command: &ReserveOut) -> Option<Vec<String>> {
         PREEMPT_AND_ABORT => ("--preempt-abort", true),
         _ => return None,
     };
-    let mut argv = Vec::from(["mpathpersist", "--out", action].map(String::from));
+    let mut argv = Vec::from([TOOL, "--out", action].map(String::from));
     argv.push(format!("--param-rk={:#x}", command.key));
     argv.push(format!("--param-sark={:#x}", command.other));
     argv.extend(has_type.then(|| format!("--prout-type={}", command.kind)));
@@ -128,6 +167,10 @@ fn arguments(command: &ReserveOut) -> Option<Vec<String>> {
 pub(super) fn answer(output: &Output) -> Result<Answer, String> {
     let sense = match output.code {
         0 => return Ok(request::good(Vec::new())),
+        // The tool itself refuses a key that is not this host's.
+        1 if output.messages.contains("configured reservation key") => {
+            return Ok(request::conflict());
+        }
         11 => return Ok(request::conflict()),
         2 => (2, 0),
         3 => (3, 0),
@@ -136,7 +179,7 @@ pub(super) fn answer(output: &Output) -> Result<Answer, String> {
         6 => (6, 0),
         7 => INVALID_OPCODE,
         8 => (0x0b, 0),
-        _ => return Err(output.failure("mpathpersist")),
+        _ => return Err(output.failure(TOOL)),
     };
     Ok(request::check_condition(sense))
 }

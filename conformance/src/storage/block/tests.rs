@@ -130,7 +130,8 @@ fn a_transport_error_is_not_good() {
 #[test]
 fn a_tool_that_fails_for_another_reason_gives_no_status() {
     assert!(multipath::answer(&output(1, "usage")).is_err());
-    assert!(multipath::answer(&output(1, "configured reservation key doesn't match")).is_err());
+    let refusal = output(1, "configured reservation key doesn't match");
+    assert_eq!(multipath::answer(&refusal), Ok(conflict()));
     assert!(nvme::answer(output(1, "passthru: Invalid argument"), 0).is_err());
     assert!(nvme::answer(output(0, ""), 512).is_err());
     for line in [

@@ -12,6 +12,7 @@ mod multipath;
 mod node;
 mod report;
 mod reservation;
+mod tool;
 
 use std::panic::resume_unwind;
 use std::thread;
@@ -22,7 +23,7 @@ use super::host::{Failure, IN_TIME, Problem};
 use super::lun::Lun;
 use super::options::Options;
 use super::safety::{self, Announce, ONE_DISK, Scratch, Unprepared};
-pub use report::{Fitness, LunFailure, LunSummary, Status, TestResult, Validation};
+pub use report::{Fitness, LunFailure, LunSummary, Status, TestResult, ToolResult, Validation};
 
 /// A LUN under test.
 struct Disk<'a> {
@@ -171,7 +172,11 @@ pub(super) fn validate(luns: &mut [Lun], options: &Options, announce: Announce<'
         ..options.clone()
     };
     let mut protection = safety::protect(luns, (options, announce), |luns, scratches| {
-        run_writing(&mut disks(luns, scratches, options), &mut report);
+        let disks = &mut disks(luns, scratches, options);
+        run_writing(disks, &mut report);
+        if report.fitness() == Fitness::Fit {
+            report.host_tool = tool::validate(disks);
+        }
     });
     match protection.unprepared.take() {
         None => {}

@@ -108,6 +108,20 @@ pub struct LunSummary {
     pub usage: Usage,
 }
 
+/// The tests that write, repeated through the hosts' multipath tool.
+#[derive(Debug, Clone, Serialize)]
+pub struct ToolResult {
+    /// The tool, such as `mpathpersist`.
+    pub name: &'static str,
+    /// Whether a cluster will work whose reservations go through it.
+    pub verdict: Fitness,
+    /// Why these tests ended early, or did not start.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// The tests. Their replies are the tool's, and may never have come from the array.
+    pub tests: Vec<TestResult>,
+}
+
 /// The result of the Windows profile.
 #[derive(Debug, Clone, Serialize)]
 pub struct Validation {
@@ -128,6 +142,10 @@ pub struct Validation {
     pub luns: Vec<LunSummary>,
     /// The tests, in their order.
     pub tests: Vec<TestResult>,
+    /// The result of the hosts' multipath tool, if they have one and the array has passed. It does
+    /// not change the verdict.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub host_tool: Option<ToolResult>,
     /// What is different on the LUNs from before the run.
     pub not_restored: Vec<String>,
 }
@@ -149,6 +167,7 @@ impl Validation {
             reason: None,
             luns: Vec::new(),
             tests: names.map(test).collect(),
+            host_tool: None,
             not_restored: Vec::new(),
         }
     }
@@ -209,51 +228,82 @@ impl Validation {
             self.stop("the LUN could not be restored");
         }
         self.not_restored = [protection.lost, protection.errors].concat();
-        self.verdict = match (self.count(Status::Failed), self.count(Status::NotRun)) {
+        self.verdict = self.fitness();
+        self
+    }
+
+    pub(super) fn of_tool(self, name: &'static str) -> ToolResult {
+        ToolResult {
+            name,
+            verdict: self.fitness(),
+            reason: self.reason,
+            tests: self.tests,
+        }
+    }
+
+    /// The verdict, if the run ended now.
+    pub(super) fn fitness(&self) -> Fitness {
+        match (self.count(Status::Failed), self.count(Status::NotRun)) {
             (0, 0) if self.reason.is_none() => Fitness::Fit,
             (0, _) => Fitness::Undetermined,
             _ => Fitness::NotFit,
-        };
-        self
+        }
     }
 
     fn count(&self, status: Status) -> usize {
         self.tests.iter().filter(|it| it.status == status).count()
     }
 
-    /// Prints a failure, unless an earlier test has shown the same one.
-    fn write_failure(&self, f: &mut fmt::Formatter<'_>, test: &TestResult) -> fmt::Result {
+    /// Prints one of `tests` with its failure, unless an earlier one has shown the same.
+    fn write_test(
+        &self,
+        f: &mut fmt::Formatter<'_>,
+        test: &TestResult,
+        tests: &[TestResult],
+    ) -> fmt::Result {
+        let note = test.note.as_ref().map(|note| format!(" ({note})"));
+        let (status, name, note) = (test.status, test.name, note.unwrap_or_default());
+        writeln!(f, "{status:<12}{name}{note}")?;
         let Some(LunFailure { lun, failure }) = test.failures.first() else {
             return Ok(());
         };
         let cause = |it: &Failure| (it.command.clone(), it.expected.clone(), it.actual.clone());
-        let mut earlier = self.tests.iter().take_while(|it| it.name != test.name);
+        let mut earlier = tests.iter().take_while(|it| it.name != test.name);
         let is_same = |it: &LunFailure| cause(&it.failure) == cause(failure);
         if let Some(first) = earlier.find(|it| it.failures.first().is_some_and(is_same)) {
             return writeln!(f, "{INDENT}as in {}", first.name);
         }
-        writeln!(f, "{INDENT}{}", failure.rule)?;
+        let Failure {
+            rule,
+            host,
+            command,
+            expected,
+            actual,
+            ..
+        } = failure;
+        writeln!(f, "{INDENT}got {actual} instead of {expected}")?;
         match test.failures.len() {
             _ if self.luns.len() == 1 => {}
             1 => writeln!(f, "{INDENT}LUN       {lun}")?,
             count => writeln!(f, "{INDENT}LUN       {lun} and {} more", count - 1)?,
         }
-        let (command, host) = (&failure.command, &failure.host);
         writeln!(f, "{INDENT}sent      {command} (from {host})")?;
-        let (expected, actual) = (&failure.expected, &failure.actual);
-        // Many failures must still fit on a screen.
-        match self
-            .tests
-            .iter()
-            .filter(|it| !it.failures.is_empty())
-            .count()
-        {
-            ..=2 => writeln!(
-                f,
-                "{INDENT}expected  {expected}\n{INDENT}actual    {actual}"
-            ),
-            _ => writeln!(f, "{INDENT}expected  {expected}; actual {actual}"),
+        writeln!(f, "{INDENT}rule      {rule}")
+    }
+
+    fn write_tool(&self, f: &mut fmt::Formatter<'_>, tool: &ToolResult) -> fmt::Result {
+        let (name, verdict) = (tool.name, tool.verdict);
+        writeln!(
+            f,
+            "Above is the array over its single paths. Through the host's {name}: {verdict}"
+        )?;
+        for test in tool.tests.iter().filter(|it| it.status > Status::Passed) {
+            self.write_test(f, test, &tool.tests)?;
         }
+        tool.reason
+            .iter()
+            .try_for_each(|it| writeln!(f, "Stopped: {it}"))?;
+        writeln!(f)
     }
 }
 
@@ -288,12 +338,12 @@ impl fmt::Display for Validation {
         self.luns.iter().try_for_each(|lun| writeln!(f, "{lun}"))?;
         writeln!(f)?;
         for test in &self.tests {
-            let note = test.note.as_ref().map(|note| format!(" ({note})"));
-            let (status, name, note) = (test.status, test.name, note.unwrap_or_default());
-            writeln!(f, "{status:<12}{name}{note}")?;
-            self.write_failure(f, test)?;
+            self.write_test(f, test, &self.tests)?;
         }
         writeln!(f)?;
+        self.host_tool
+            .iter()
+            .try_for_each(|it| self.write_tool(f, it))?;
         for what in &self.not_restored {
             writeln!(f, "NOT RESTORED: {what}")?;
         }
@@ -305,6 +355,13 @@ impl fmt::Display for Validation {
         if self.verdict == Fitness::Fit && self.unfit_for_storage_spaces {
             write!(f, " for failover clusters, not for Storage Spaces")?;
         }
-        Ok(())
+        match self
+            .host_tool
+            .as_ref()
+            .filter(|it| it.verdict != Fitness::Fit)
+        {
+            Some(tool) => write!(f, "; {} through {}", tool.verdict, tool.name),
+            None => Ok(()),
+        }
     }
 }

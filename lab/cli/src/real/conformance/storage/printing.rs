@@ -74,6 +74,13 @@ impl Printer {
             let failures = test.failures.iter().map(|it| of_failure(test, it));
             self.annotations.extend(failures);
         }
+        for test in validation.host_tool.iter().flat_map(|it| &it.tests) {
+            let warning = |it| Finding {
+                level: Level::Warning,
+                ..of_failure(test, it)
+            };
+            self.annotations.extend(test.failures.iter().map(warning));
+        }
         self.say(&format!("{validation}\n"))
     }
 
@@ -126,8 +133,8 @@ fn of_failure(test: &TestResult, LunFailure { lun, failure }: &LunFailure) -> Fi
         place: None,
         title: test.name.to_owned(),
         message: format!(
-            "{lun}: {}. {}: expected {}, got {}",
-            failure.rule, failure.command, failure.expected, failure.actual
+            "{lun}: {} (from {}) got {} instead of {}; {}",
+            failure.command, failure.host, failure.actual, failure.expected, failure.rule
         ),
     }
 }
