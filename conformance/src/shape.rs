@@ -84,6 +84,11 @@ impl Shape {
         voters + usize::from(self.witness != Witness::None) >= 3
     }
 
+    /// Whether it takes more than 40 seconds to miss a node, twice the longest default.
+    pub(crate) fn detects_slowly(&self) -> bool {
+        self.slack() > Duration::from_secs(30)
+    }
+
     /// How much later this cluster misses a node than one with the ten seconds that the fixed
     /// waits of cases allow for.
     pub(crate) fn slack(&self) -> Duration {

@@ -334,7 +334,7 @@ impl<'a> Trial<'a> {
     }
 
     /// A wait, lengthened for a cluster that is tuned to miss nodes late.
-    fn lengthened(&self, bound: Duration) -> Duration {
+    pub(crate) fn lengthened(&self, bound: Duration) -> Duration {
         bound + self.shape.as_ref().map(Shape::slack).unwrap_or_default()
     }
 

@@ -155,7 +155,7 @@ fn enforced_anti_affinity_keeps_a_group_offline() -> Case {
             let (stays, lost) = (trial.owner("one")?, trial.owner("two")?);
             trial.check("they start apart", stays != lost)?;
             trial.power_off(&[lost])?;
-            trial.run(secs(60));
+            trial.run(trial.lengthened(secs(60)));
             trial.stays(secs(300), "one runs and the other does not", |seen| {
                 seen.online("one") && seen.state("two/it") == ResourceState::Offline
             })?;

@@ -64,7 +64,7 @@ const LIST: &[Source] = &[("9", Mark::Stated)];
 /// Something goes wrong, and its consequences get their time.
 fn fault(trial: &mut Trial<'_>, fault: &str) -> Result<(), Stop> {
     trial.fault(fault)?;
-    trial.run(secs(120));
+    trial.run(trial.lengthened(secs(120)));
     Ok(())
 }
 

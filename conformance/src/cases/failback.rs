@@ -16,15 +16,23 @@ pub(super) fn cases() -> Vec<Case> {
     ]
 }
 
+/// Powers the owner off for some minutes, and waits until the group has failed over.
+fn lose_owner(trial: &mut Trial<'_>, node: &str, minutes: u64) -> Result<(), Stop> {
+    let seconds = trial.lengthened(secs(minutes * 60)).as_secs();
+    trial.fault(format!(
+        "{{ node: {node}, do: power-off, for: {seconds}s }}"
+    ))?;
+    trial.needs(secs(119), "the group is online elsewhere", |seen| {
+        seen.online("app") && seen.owner("app") != Some(node)
+    })
+}
+
 /// The preferred owner loses its power for two minutes, and is back.
 fn away_and_back(trial: &mut Trial<'_>, failback: &str) -> Result<(), Stop> {
     let group = format!("owners: {{ preferred: [n1, n2] }}, {failback}");
     trial.form(&Lab::redundant().program_in_group(&group, ""))?;
     starts_on(trial, "n1")?;
-    trial.fault("{ node: n1, do: power-off, for: 2m }")?;
-    trial.needs(secs(119), "the group is online elsewhere", |seen| {
-        seen.online("app") && seen.owner("app") != Some("n1")
-    })?;
+    lose_owner(trial, "n1", 2)?;
     trial.needs(EVENTUALLY * 2, "n1 is a member again", |seen| {
         seen.all_up(["n1"])
     })
@@ -78,10 +86,7 @@ fn window(trial: &mut Trial<'_>, from: u32, to: u32) -> Result<(), Stop> {
     let group = "owners: { preferred: [n1, n2] }, failback: { mode: immediate },";
     trial.form(&Lab::redundant().program_in_group(group, ""))?;
     starts_on(trial, "n1")?;
-    trial.fault("{ node: n1, do: power-off, for: 5m }")?;
-    trial.needs(secs(119), "the group is online elsewhere", |seen| {
-        seen.online("app") && seen.owner("app") != Some("n1")
-    })?;
+    lose_owner(trial, "n1", 5)?;
     trial.run(secs(10));
     let hour = hour(trial)?;
     for (name, ahead) in [("Start", from), ("End", to)] {
@@ -140,10 +145,7 @@ fn without_a_list_there_is_no_way_home() -> Case {
         run: Box::new(|trial| {
             trial.form(&Lab::redundant().program_in_group("failback: { mode: immediate },", ""))?;
             let first = trial.owner("app")?;
-            trial.fault(format!("{{ node: {first}, do: power-off, for: 2m }}"))?;
-            trial.needs(secs(119), "the group is online elsewhere", |seen| {
-                seen.online("app") && seen.owner("app") != Some(first.as_str())
-            })?;
+            lose_owner(trial, &first, 2)?;
             let owner = trial.owner("app")?;
             trial.needs(EVENTUALLY * 2, "the first node is back", |seen| {
                 seen.up(&first)

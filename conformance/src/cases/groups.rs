@@ -114,7 +114,8 @@ fn a_group_only_goes_to_possible_owners() -> Case {
             for _ in 0..2 {
                 let owner = trial.owner("app")?;
                 trial.power_off(&[owner])?;
-                trial.stays(secs(120), "the group stays off the other nodes", |seen| {
+                let time = trial.lengthened(secs(120));
+                trial.stays(time, "the group stays off the other nodes", |seen| {
                     let runs = seen.resource(PROGRAM).map(|it| it.running_on.iter());
                     runs.into_iter()
                         .flatten()
@@ -163,7 +164,8 @@ fn a_group_runs_on_its_owner_alone() -> Case {
             restarts_in_place(trial, PROGRAM, "app")?;
             let owner = trial.owner("app")?;
             trial.power_off(&[owner])?;
-            trial.stays(secs(180), "the program runs at most once", |seen| {
+            let time = trial.lengthened(secs(180));
+            trial.stays(time, "the program runs at most once", |seen| {
                 seen.resource(PROGRAM)
                     .is_none_or(|it| it.running_on.len() <= 1)
             })?;

@@ -163,7 +163,7 @@ fn a_pair_that_lost_each_other_does_not_divide_the_cluster() -> Case {
         run: Box::new(|trial| {
             trial.form(&Lab::at_least(3))?;
             trial.fault("{ partition: { between: [n1, n2] } }")?;
-            trial.run(secs(120));
+            trial.run(trial.lengthened(secs(120)));
             trial.within(secs(60), "there is one view with quorum", |seen| {
                 seen.quorate() && one_view(seen)
             })?;

@@ -207,6 +207,11 @@ fn a_crashed_node_gets_its_vote_back() -> Case {
         source: RULES,
         generations: SINCE_2012R2,
         run: Box::new(|trial| {
+            let is_missed = trial.shape().is_none_or(|it| !it.detects_slowly());
+            trial.requires(
+                "heartbeats that miss a killed service before it restarts",
+                is_missed,
+            )?;
             leaves_and_returns(trial, |trial, node| {
                 trial.fault(format!("{{ node: {node}, do: kill-service }}"))
             })

@@ -88,6 +88,10 @@ impl Lab {
             }
             (_, true, false) => Some("dynamic quorum".to_owned()),
             (_, false, true) => Some("fixed votes, and dynamic quorum is on".to_owned()),
+            // The waits of such cases are fixed, and could end before a fault is noticed.
+            _ if shape.detects_slowly() => {
+                Some("heartbeats that miss a node within 40 s".to_owned())
+            }
             _ => None,
         }
     }
@@ -125,6 +129,16 @@ mod tests {
             (4, Witness::Cloud, 3)
         );
         assert!(lab.dynamic);
+    }
+
+    #[test]
+    fn an_exact_lab_does_not_fit_a_cluster_that_misses_nodes_late() {
+        let fits = |missed| {
+            let mut shape = Shape::new(2, Witness::None, 1);
+            shape.heartbeat = Some((std::time::Duration::from_secs(1), missed));
+            Lab::of(2).dynamic().fitted(&shape).is_ok()
+        };
+        assert!(fits(40) && !fits(41));
     }
 
     #[test]

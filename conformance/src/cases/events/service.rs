@@ -288,7 +288,10 @@ pub(super) const EVENTS: &[Logged] = &[
         QUORUM,
         three,
         |trial| {
-            act(trial, "{ do: stop, node: [n1, n2, n3] }")?;
+            // With dynamic quorum, the last node to stop could start alone.
+            act(trial, "{ do: stop, node: n1 }")?;
+            trial.run(secs(30));
+            act(trial, "{ do: stop, node: [n2, n3] }")?;
             trial.run(secs(60));
             act(trial, "{ do: start, node: n1 }")?;
             trial.run(secs(60));
