@@ -187,11 +187,14 @@ fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result
     let failed = matches!(ended, Err(Stop::Failed(_)));
     let caveat = subject.caveat().filter(|_| failed).map(Refusal::Broken);
     let finished = subject.finish().and(caveat.map_or(Ok(()), Err));
-    let ended = concluded(ended, finished, asserted).and_then(|()| {
-        subject
-            .damage()
-            .map_or(Ok(()), |why| Err(Stop::Inconclusive(why)))
-    });
+    let ended = match (concluded(ended, finished, asserted), subject.damage()) {
+        (ended, None) => ended,
+        (Ok(()) | Err(Stop::NotApplicable(_)), Some(damage)) => Err(Stop::Inconclusive(damage)),
+        (Err(Stop::Failed(why)), Some(damage)) => Err(Stop::Failed(format!("{why}; {damage}"))),
+        (Err(Stop::Inconclusive(why)), Some(damage)) => {
+            Err(Stop::Inconclusive(format!("{why}; {damage}")))
+        }
+    };
     let mut violations = subject.violations();
     violations.retain(|it| !intended.contains(it));
     let unchecked = subject.unchecked().into_iter().map(str::to_owned);

@@ -20,6 +20,8 @@ pub(crate) enum Weight {
     State,
     /// An interval or a delay. Later ones are details of the first, so the first counts.
     Time,
+    /// A phase of a failover. Its time includes those before, so the last counts.
+    Phase,
     /// It did not hold.
     Failure,
 }
@@ -30,11 +32,9 @@ pub(crate) struct Headline(Option<(Weight, Measurement)>);
 
 impl Headline {
     pub(crate) fn offer(&mut self, weight: Weight, measurement: Measurement) {
-        if self
-            .0
-            .as_ref()
-            .is_none_or(|(known, _)| *known < weight || *known == Weight::State)
-        {
+        let last_counts = matches!(weight, Weight::State | Weight::Phase);
+        let yields = |known: Weight| known < weight || known == weight && last_counts;
+        if self.0.as_ref().is_none_or(|it| yields(it.0)) {
             self.0 = Some((weight, measurement));
         }
     }

@@ -56,7 +56,8 @@ impl Bound {
     #[must_use]
     pub fn plus(&self, step: &str, most: Duration) -> Self {
         let (least, before) = self.range();
-        let from = format!("{} + {step} {} s", self.from, most.as_secs());
+        let seconds = most.as_secs_f32();
+        let from = format!("{} + {step} {seconds:.1} s", self.from);
         match most.is_zero() {
             true => self.clone(),
             false => Self::new(least, before + most, from),

@@ -14,7 +14,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 speed=${SPEED:-2}
 . "$here/subjects/stand-in.sh"
 
-[ $# -gt 1 ] || set -- "$program" agent doctor roles partition power boot service quarantine
+[ $# -gt 1 ] ||
+    set -- "$program" agent doctor roles partition power boot service quarantine health
 shift
 
 said() {
@@ -158,6 +159,41 @@ part_service() {
         says 0 passed conformance run a-stopped-node-gets-its-vote-back
     is_doubted service-stays a-stopped-node-gets-its-vote-back 'has not stopped'
     is_doubted service-stays a-crashed-node-gets-its-vote-back 'has not stopped'
+}
+
+lacks_nothing() {
+    says 0 . conformance run a-silent-node-is-removed-in-time --dry-run
+}
+
+# is_spared NAME FAULT PATTERN: a cluster that has this fault already gets no other.
+is_spared() {
+    "$program" fault "{ $2 }" >/dev/null
+    check "$1: a dry run names it" soon says 3 "$3" conformance run never-two-owners --dry-run
+    for case in a-silent-node-is-removed-in-time never-two-owners; do
+        check "$1: $case is inconclusive" \
+            says 2 'the fault was not injected\|with a witness online' \
+            conformance run "$case" --report "$folder/$1-$case"
+        check "$1: nothing was powered off or cut off" is_undisturbed "$1-$case"
+    done
+    "$program" heal >/dev/null
+    on_cluster "Start-ClusterGroup 'Cluster Group'"
+    check "$1: it is healthy again" soon lacks_nothing
+}
+
+is_undisturbed() {
+    has_transcript "$1" '"kind":"case"' && all_up &&
+        ! grep -e '"kind":"hook"' -e New-NetFirewallRule "$folder/$1/transcript.ndjson"
+}
+
+part_health() {
+    is_spared witness 'witness: all, do: unreachable' 'Witness is Failed'
+    is_spared network 'link: [srv1, srv2], networks: [back], do: down' 'interfaces that are up'
+    sed -i "s|power-on: \"[^\"]*|&; '$program' fault '{ network: back, do: down }'; sleep 30|" \
+        "$folder/cluster.yaml"
+    check "a network that is down after the rollback" \
+        says 2 'has not recovered' conformance run a-silent-node-is-removed-in-time
+    "$program" heal >/dev/null
+    may "$everything"
 }
 
 stand_in 2 share 2

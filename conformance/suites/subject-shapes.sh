@@ -8,7 +8,7 @@
 #   conformance/suites/subject-shapes.sh PROGRAM 4/cloud/2019 ...   nodes/witness/release
 #
 # SPEED is how fast the lab's clocks run; cases that judge times always run at 1. REPORTS is a
-# folder that keeps the reports. Needs what subjects/stand-in.sh says.
+# folder that keeps the reports. SEED draws random settings. Needs what subjects/stand-in.sh says.
 # Exit code: 0 when all is as it should be, 1 otherwise, 77 when it cannot run.
 set -eu
 
@@ -61,8 +61,10 @@ lose_the_witness_too() {
 defects() {
     late=failover-timing/a-silent-node-is-removed-in-time
     bring_up 2 share 2
-    "$program" cluster set cluster CrossSubnetThreshold 40
-    "$program" cluster set cluster SameSubnetThreshold 40
+    for setting in CrossSubnetThreshold=40 SameSubnetThreshold=40 CrossSubnetDelay=2000 \
+        SameSubnetDelay=1000 ClusSvcRegroupOpeningTimeout=5; do
+        "$program" cluster set cluster "${setting%=*}" "${setting#*=}"
+    done
     check "a tuned threshold is reported" \
         says 0 'SameSubnetThreshold is 40' conformance run cluster-same-subnet-threshold
     check "and moves the bound" \
@@ -71,6 +73,9 @@ defects() {
     plant ignores-threshold
     check "a cluster that is slower than its settings fails" \
         says 1 'and it took [34][0-9]\.' conformance run "$late"
+    plant slow-by-a-third
+    check "and so does one that is slower by a third" \
+        says 1 'SameSubnetDelay 750 ms' conformance run "$late"
     plant
     "$program" cluster set cluster SameSubnetThreshold 10
     lose_the_witness_too

@@ -31,6 +31,12 @@ pub(crate) struct Setup {
     pub(crate) no_ssh: Option<String>,
     /// Shared volumes, pools and disks that are online outside of any role.
     pub(crate) storage: Vec<String>,
+    /// The interfaces on `networks` that are not up.
+    #[serde(default)]
+    pub(crate) broken_interfaces: Vec<String>,
+    /// Whether it is a lab of ours that stands in for a cluster.
+    #[serde(default)]
+    pub(crate) is_lab: bool,
 }
 
 #[derive(Debug, Clone, Deserialize)]

@@ -23,8 +23,12 @@ use crate::{broken, transcript, unfit};
 const REST: Duration = Duration::from_millis(100);
 /// How long a command waits for a member that takes it.
 const MEMBER_MAX: Duration = Duration::from_secs(60);
-/// How long the witness may take to come online, before a fault and after its rollback.
-const WITNESS_MAX: Duration = Duration::from_secs(60);
+/// How long a fault waits for a cluster that is not healthy.
+const HEALTH_MAX: Duration = Duration::from_secs(60);
+/// How long a cluster may take to be as healthy as before a case: the default PendingTimeout.
+const RECOVERY_MAX: Duration = Duration::from_secs(180);
+/// More than a lab waits for a lost owner.
+pub(crate) const LAB_WAIT: Duration = Duration::from_secs(90);
 /// A poll that takes longer is blocked in the cluster service.
 const BLOCKED: Duration = Duration::from_secs(3);
 /// A bound of this length is no documented time, and does not run while a node boots.
@@ -57,7 +61,7 @@ pub(crate) struct Real {
     looks: Looks,
     recordings: Recordings,
     faults: Faults,
-    /// The case has taken nodes or links away, when the witness was online.
+    /// The case has taken nodes or links away, from a healthy cluster.
     has_disturbed: bool,
     /// Why a failure would not be the cluster's.
     caveat: Option<String>,
@@ -96,11 +100,8 @@ impl Real {
             self.await_member();
         }
         if operations.iter().any(RemoteOperation::disturbs) {
-            self.await_witness(WITNESS_MAX).map_err(|why| {
-                broken(format!(
-                    "the fault was not injected: {why}; {WITNESS_REMEDY}"
-                ))
-            })?;
+            self.await_health()
+                .map_err(|why| broken(format!("the fault was not injected: {why}")))?;
             self.has_disturbed = true;
         }
         let mut began = None;
@@ -181,12 +182,13 @@ impl Real {
         }
     }
 
-    /// Waits until the witness is online, if the cluster runs and has one.
-    fn await_witness(&mut self, bound: Duration) -> Result<(), String> {
-        if self.wait(bound, &mut |seen| witness_problem(seen).is_none()) {
-            return Ok(());
-        }
-        witness_problem(&self.observer.seen).map_or(Ok(()), Err)
+    /// Waits until the cluster lacks nothing but the nodes that the case itself has taken away.
+    fn await_health(&mut self) -> Result<(), String> {
+        let networks = self.script.survey.network_health();
+        networks.and_then(|it| it.complaint()).map_or(Ok(()), Err)?;
+        let is_first = !self.has_disturbed;
+        self.wait(HEALTH_MAX, &mut |seen| weakness(seen, is_first).is_none());
+        weakness(&self.observer.seen, is_first).map_or(Ok(()), Err)
     }
 
     fn look(&mut self) {
@@ -252,10 +254,14 @@ impl Real {
     }
 }
 
-/// Why a running cluster cannot count on its witness.
-pub(crate) fn witness_problem(seen: &Observation) -> Option<String> {
+/// Why a cluster might not survive a fault, which may be the first of its case.
+pub(crate) fn weakness(seen: &Observation, is_first: bool) -> Option<String> {
+    let absent = seen.nodes.iter().find(|(_, it)| !it.holds_quorum());
+    if let Some((node, _)) = absent.filter(|_| is_first) {
+        return Some(format!("{node} is not a member"));
+    }
     let state = seen.witness.as_ref().filter(|_| seen.quorate())?.state;
-    (state != WitnessState::Online).then(|| format!("the witness is {state:?}"))
+    (state != WitnessState::Online).then(|| format!("the witness is {state:?}; {WITNESS_REMEDY}"))
 }
 
 /// The last states with the processes of now, if a program runs on two nodes.
@@ -308,10 +314,21 @@ impl Subject for Real {
         if !self.has_disturbed {
             return None;
         }
-        // Nothing of the case is in force any more, so nothing of it is watched.
-        *self = Self::new(Arc::clone(&self.shared), Arc::clone(&self.script.survey));
-        let why = self.await_witness(WITNESS_MAX).err()?;
-        Some(format!("after the rollback {why}"))
+        let end = self.now() + RECOVERY_MAX;
+        loop {
+            let now = survey::fit(&mut lock(&self.shared).cluster);
+            let why = now.map_or_else(Some, |it| it.damage(&self.script.survey))?;
+            if self.now() > end {
+                return Some(format!(
+                    "the cluster has not recovered after the rollback: {why}"
+                ));
+            }
+            sleep(REST * 10);
+        }
+    }
+
+    fn hidden_wait(&self) -> Duration {
+        LAB_WAIT * u32::from(self.script.survey.setup.is_lab)
     }
 
     fn caveat(&self) -> Option<String> {

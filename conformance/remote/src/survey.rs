@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use base::Generation;
-use file::{May, RealCluster};
+use file::{ClusterKind, May, RealCluster};
 use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
@@ -294,16 +294,48 @@ impl Survey {
             May::Reboot,
         ];
         let mut faults = faults.into_iter().filter(|it| self.allows(*it)).peekable();
-        let witness = self
-            .look
-            .witness
-            .as_ref()
-            .filter(|_| faults.peek().is_some());
-        let witness = witness.map(|it| {
-            let missing = (it.state != "Online").then(|| format!("{} is {}", it.name, it.state));
-            Finding::new("a witness that is online", missing, WITNESS_REMEDY)
-        });
-        faults.filter_map(|it| self.for_fault(it)).chain(witness)
+        let margins = faults
+            .peek()
+            .map(|_| [self.witness_health(), self.network_health()]);
+        faults
+            .filter_map(|it| self.for_fault(it))
+            .chain(margins.into_iter().flatten().flatten())
+    }
+
+    fn witness_health(&self) -> Option<Finding> {
+        let it = self.look.witness.as_ref()?;
+        let missing = (it.state != "Online").then(|| format!("{} is {}", it.name, it.state));
+        Some(Finding::new(
+            "a witness that is online",
+            missing,
+            WITNESS_REMEDY,
+        ))
+    }
+
+    /// Only Windows reports the states of interfaces.
+    pub(crate) fn network_health(&self) -> Option<Finding> {
+        let missing = listed("not so", self.setup.broken_interfaces.iter());
+        let remedy = "repair them; the loss of another network may split the cluster";
+        let finding = Finding::new("network interfaces that are up", missing, remedy);
+        (self.file.kind == ClusterKind::Windows).then_some(finding)
+    }
+
+    /// What is less healthy than it was `before` a case that has injected a fault.
+    pub(crate) fn damage(&self, before: &Self) -> Option<String> {
+        let is_lost = |name: &&String| self.online().all(|it| it != *name);
+        let lost = listed("no longer online:", before.online().filter(is_lost));
+        let margins = [self.witness_health(), self.network_health()];
+        margins
+            .iter()
+            .flatten()
+            .find_map(Finding::complaint)
+            .or(lost)
+    }
+
+    /// The roles and the storage that are online.
+    fn online(&self) -> impl Iterator<Item = &String> {
+        let roles = self.look.groups.iter().filter(|it| it.state == "Online");
+        roles.map(|it| &it.name).chain(&self.setup.storage)
     }
 }
 

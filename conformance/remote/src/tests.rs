@@ -18,6 +18,7 @@ use crate::observer::Observer;
 use crate::operation::{Member, Object, Own, Property, RemoteOperation, Turn};
 use crate::pacemaker::Pacemaker;
 use crate::script::Script;
+use crate::subject::weakness;
 use crate::survey::{Finding, Survey};
 use crate::undo::in_order;
 
@@ -193,6 +194,40 @@ fn a_failed_witness_is_named_where_faults_are_allowed() {
     assert!(complaints(&[May::StopService], "Failed").contains("Witness is Failed"));
     assert_eq!(complaints(&ALL, "Online"), "");
     assert_eq!(complaints(&[May::OwnGroups], "Failed"), "");
+}
+
+#[test]
+fn what_has_not_recovered_after_a_rollback_is_named() {
+    let online = |name: &str| Held {
+        name: name.into(),
+        by: "SRV1".into(),
+        state: "Online".into(),
+    };
+    let mut before = two_nodes(&ALL);
+    before.look.witness = Some(online("Witness"));
+    before.look.groups = vec![online("payroll"), Held::default()];
+    before.setup.storage = vec!["Volume1".into()];
+    let after = |change: fn(&mut Survey)| {
+        let mut after = before.clone();
+        change(&mut after);
+        after.damage(&before).unwrap_or_default()
+    };
+    assert_eq!(after(|it| it.look.groups[0].by = "SRV2".into()), "");
+    assert!(after(|it| it.look.groups[0].state = "Failed".into()).contains("payroll"));
+    assert!(after(|it| it.setup.storage.clear()).contains("Volume1"));
+    assert!(after(|it| it.look.witness = Some(Held::default())).contains("witness"));
+    assert!(after(|it| it.setup.broken_interfaces.push("NIC2".into())).contains("NIC2"));
+}
+
+#[test]
+fn only_the_first_fault_of_a_case_needs_all_nodes() {
+    let mut observer = Observer::new(Arc::new(two_nodes(&ALL)));
+    observer.take(&BTreeMap::new(), None);
+    assert_eq!(
+        weakness(&observer.seen, true).unwrap(),
+        "n1 is not a member"
+    );
+    assert_eq!(weakness(&observer.seen, false), None);
 }
 
 #[test]

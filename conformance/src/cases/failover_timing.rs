@@ -1,13 +1,12 @@
 //! How long it takes to notice that a node is gone, and what follows.
 
-use super::timers::Timers;
+use super::timers::{Timers, form_with_program, witness_start};
 use super::voters::{Voters, is_cluster, is_two_node};
 use super::{SAMPLE, SINCE_2008, SINCE_2008R2, SINCE_2012, secs, starts_on};
 use crate::case::{Case, Mark, Source, Stop};
 use crate::lab::{Lab, Witness};
 use crate::observation::{Observation, WitnessState};
 use crate::subject::Of;
-use crate::timed::Bound;
 use crate::trial::{Stopwatch, Trial};
 use base::{Generation, Notice};
 use std::time::Duration;
@@ -111,7 +110,7 @@ fn removal(
     trial: &mut Trial<'_>,
     (voters, node): (&Voters, &str),
     timers: &Timers,
-) -> Result<(Stopwatch, Bound), Stop> {
+) -> Result<Stopwatch, Stop> {
     let lost = [node.to_owned()];
     let bound = match voters.witness_owner.as_deref() == Some(node) {
         true => timers.arbitrated(),
@@ -126,7 +125,7 @@ fn removal(
     trial.measure(&mut watch, (REMOVED, &bound), |seen| {
         is_cluster(seen, &rest)
     })?;
-    Ok((watch, bound))
+    Ok(watch)
 }
 
 fn removes_a_node(trial: &mut Trial<'_>) -> Result<(), Stop> {
@@ -182,7 +181,7 @@ fn node_loss_moves_the_group() -> Case {
         source: &[("3.1", Mark::Stated), ("6.1", Mark::Stated)],
         generations: SINCE_2008,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(3).or_nodes(2..).program(""))?;
+            let start = form_with_program(trial)?;
             let (voters, timers) = (Voters::read(trial)?, Timers::read(trial)?);
             let lost = [voters.victim(trial)?];
             starts_on(trial, &lost[0])?;
@@ -194,8 +193,7 @@ fn node_loss_moves_the_group() -> Case {
                 ("another node owns the group", &moved),
                 is_moved,
             )?;
-            let online = timers.started(&moved);
-            trial.measure(&mut watch, ("the group is online there", &online), |seen| {
+            trial.measure_start(&mut watch, ("the group is online there", start), |seen| {
                 is_moved(seen) && seen.online("app")
             })
         }),
@@ -213,17 +211,13 @@ fn the_witness_is_taken_over_in_time() -> Case {
             trial.form(&Lab::at_least(2).witness(Witness::Disk))?;
             let (voters, timers) = (Voters::read(trial)?, Timers::read(trial)?);
             let lost = voters.owner_as_victim(trial)?;
-            let (mut watch, removed) = removal(trial, (&voters, &lost), &timers)?;
-            let online = timers.started(&removed);
-            trial.measure(
-                &mut watch,
-                ("the witness is online again", &online),
-                |seen| {
-                    let witness = seen.witness.as_ref();
-                    let witness = witness.filter(|it| it.state == WitnessState::Online);
-                    witness.is_some_and(|it| it.owner.as_ref().is_some_and(|now| *now != lost))
-                },
-            )
+            let start = witness_start(trial)?;
+            let mut watch = removal(trial, (&voters, &lost), &timers)?;
+            trial.measure_start(&mut watch, ("the witness is online again", start), |seen| {
+                let witness = seen.witness.as_ref();
+                let witness = witness.filter(|it| it.state == WitnessState::Online);
+                witness.is_some_and(|it| it.owner.as_ref().is_some_and(|now| *now != lost))
+            })
         }),
     }
 }
@@ -238,23 +232,28 @@ fn a_split_is_decided_in_time() -> Case {
         source: &[("6.1", Mark::Stated), ("4.3", Mark::Stated)],
         generations: SINCE_2008R2,
         run: Box::new(|trial| {
-            trial.form(&Lab::of(3).or_nodes(2..).program(""))?;
+            let start = form_with_program(trial)?;
             let (voters, timers) = (Voters::read(trial)?, Timers::read(trial)?);
             let side = [voters.victim(trial)?];
             trial.requires("a split that one side loses", !is_two_node(trial))?;
             starts_on(trial, &side[0])?;
             let mut watch = trial.timed_fault(voters.cut(&side, ""))?;
             let is_decided = |seen: &Observation| voters.is_decided(seen, &side);
-            let decided = timers.arbitrated().or_sooner();
+            let decided = timers.disturbed(&timers.arbitrated()).or_sooner();
             trial.measure(
                 &mut watch,
                 ("only one side has quorum", &decided),
                 is_decided,
             )?;
-            let online = timers.started(&timers.moved(&decided));
+            let is_owned = |seen: &Observation| seen.owner("app").is_some_and(|it| seen.up(it));
             trial.measure(
                 &mut watch,
-                ("only that side runs the group", &online),
+                ("that side owns the group", &timers.moved(&decided)),
+                is_owned,
+            )?;
+            trial.measure_start(
+                &mut watch,
+                ("only that side runs the group", start),
                 |seen| is_decided(seen) && seen.online("app"),
             )
         }),

@@ -39,11 +39,7 @@ fn missed(
 ) -> Result<(), Stop> {
     let took = took.get(node).copied().unwrap_or_default();
     let bounds = (secs(after.saturating_sub(1)), secs(after + 1));
-    trial.between(
-        &format!("{node} misses the silent node, which"),
-        took,
-        bounds,
-    )
+    trial.between(&format!("missing the silent node on {node}"), took, bounds)
 }
 
 fn other_subnets_are_given_longer_from_2016_on() -> Case {

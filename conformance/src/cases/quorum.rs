@@ -249,7 +249,7 @@ fn one_lost_network_costs_no_vote() -> Case {
             trial.run(secs(5));
             let before = votes(trial.seen(), "n1");
             trial.fault(voters.cut(&side, ", networks: [heart]"))?;
-            let (_, removal) = timers.removal.range();
+            let (_, removal) = timers.disturbed(&timers.removal).range();
             trial.stays(removal, "all nodes count as before", |seen| {
                 is_cluster(seen, &nodes) && nodes.iter().all(|it| votes(seen, it) == before)
             })?;

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::secs;
 use crate::case::Stop;
+use crate::lab::{Lab, Witness};
 use crate::shape::Corosync;
 use crate::subject::Of;
 use crate::timed::Bound;
@@ -21,9 +22,10 @@ type Step = (&'static str, Duration);
 pub(super) struct Timers {
     /// From a node's silence until the others have a membership without it.
     pub(super) removal: Bound,
+    /// What a regroup may take more when the connectivity of its nodes is partial, or changes.
+    later_stages: Step,
     arbitration: Step,
     fencing: Step,
-    start: Step,
 }
 
 impl Timers {
@@ -44,24 +46,26 @@ impl Timers {
         before.plus(self.fencing.0, self.fencing.1)
     }
 
-    /// With the time that a resource may take to come online.
-    pub(super) fn started(&self, before: &Bound) -> Bound {
-        before.plus(self.start.0, self.start.1)
+    /// With every stage of the regroup at its timeout.
+    pub(super) fn disturbed(&self, before: &Bound) -> Bound {
+        before.plus(self.later_stages.0, self.later_stages.1)
     }
 
     /// Reference 6.1, 6.2 and 10. Where the module hides a regroup timer, its default is taken.
+    ///
+    /// Only the opening stage of a regroup waits for the silent node. The others answer, so no
+    /// later stage reaches its timeout. A published log has 4.3 s for the whole regroup.
     fn of_windows(trial: &mut Trial<'_>) -> Result<Self, Stop> {
-        let mut regroup = Duration::ZERO;
-        for stage in ["Opening", "Pruning", "Stage"] {
-            regroup += seconds(trial, &format!("ClusSvcRegroup{stage}Timeout"), 5)?;
-        }
+        let opening = seconds(trial, "ClusSvcRegroupOpeningTimeout", 5)?;
+        let later = seconds(trial, "ClusSvcRegroupPruningTimeout", 5)?
+            + seconds(trial, "ClusSvcRegroupStageTimeout", 5)?;
         let arbitration = seconds(trial, "QuorumArbitrationTimeMax", 20)?;
-        let pending = trial.number(&Of::Type("Generic Application".into()), "PendingTimeout")?;
+        let witnesses = u32::from(trial.seen().witness.is_some());
         Ok(Self {
-            removal: detection(trial)?.plus("regroup timeouts", regroup),
-            arbitration: ("QuorumArbitrationTimeMax", arbitration),
+            removal: detection(trial)?.plus("ClusSvcRegroupOpeningTimeout", opening),
+            later_stages: ("later regroup timeouts", later),
+            arbitration: ("QuorumArbitrationTimeMax", arbitration * witnesses),
             fencing: ("", Duration::ZERO),
-            start: ("PendingTimeout", Duration::from_millis(pending.into())),
         })
     }
 
@@ -74,11 +78,38 @@ impl Timers {
         let removal = removal.plus("sync_timeout of the quorum device", it.device_timeout);
         Self {
             removal: removal.plus("allowance for Pacemaker", PUBLISHING),
+            later_stages: ("", Duration::ZERO),
             arbitration: ("", Duration::ZERO),
             fencing: ("stonith-timeout", it.fencing_timeout),
-            start: ("start timeout", OPERATION),
         }
     }
+}
+
+/// Forms a cluster with a program, and returns how long that may take to start. It does nothing, so
+/// on Windows it gets a PendingTimeout that is short enough to be a useful bound.
+pub(super) fn form_with_program(trial: &mut Trial<'_>) -> Result<Step, Stop> {
+    let lab = Lab::of(3).or_nodes(2..);
+    if trial.shape().is_some_and(|it| it.is_pacemaker()) {
+        trial.form(&lab.program(""))?;
+        return Ok(("start timeout", OPERATION));
+    }
+    trial.form(&lab.program("pending: 5s"))?;
+    pending(trial, &Of::Resource("app".into(), "prog".into()))
+}
+
+/// How long the witness may take to come online.
+pub(super) fn witness_start(trial: &mut Trial<'_>) -> Result<Step, Stop> {
+    let kind = match trial.shape().map(|it| it.witness) {
+        Some(Witness::Share) => "File Share Witness",
+        Some(Witness::Cloud) => "Cloud Witness",
+        _ => "Physical Disk",
+    };
+    pending(trial, &Of::Type(kind.into()))
+}
+
+fn pending(trial: &mut Trial<'_>, of: &Of) -> Result<Step, Stop> {
+    let millis = trial.number(of, "PendingTimeout")?;
+    Ok(("PendingTimeout", Duration::from_millis(millis.into())))
 }
 
 /// Delay times threshold, give or take two heartbeats: the fault falls anywhere between two of

@@ -85,6 +85,12 @@ pub trait Subject {
         None
     }
 
+    /// For a lab that stands in for a real cluster: how long the emulator may wait for a lost owner
+    /// without that being observed. Windows has no such wait, so bounds leave it out.
+    fn hidden_wait(&self) -> Duration {
+        Duration::ZERO
+    }
+
     /// Begins one fault, written as the value of `fault:`, for example
     /// `{ node: n1, do: power-off, for: 3m }`.
     ///

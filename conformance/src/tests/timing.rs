@@ -78,3 +78,18 @@ fn an_error_that_reaches_over_the_bound_is_inconclusive_and_the_time_is_always_r
         assert_eq!(predicted.count(), usize::from(took.is_some()));
     }
 }
+
+#[test]
+fn the_error_of_the_phase_before_counts_against_a_start() {
+    let timed = case(|trial| {
+        trial.form(&lab())?;
+        let mut watch = trial.timed_fault("{ node: all, do: power-off }")?;
+        let [least, most, limit] = [8, 27, 5].map(Duration::from_secs);
+        let bound = Bound::new(least, most, "its settings".into());
+        trial.measure(&mut watch, ("it is down", &bound), |it| !it.online("app"))?;
+        trial.measure_start(&mut watch, ("it starts", ("its timeout", limit)), |_| true)
+    });
+    let verdict = |took| run_case(&timed, Generation::V2022, &Takes(Some(took))).verdict;
+    assert_eq!(verdict((10, 15)), Verdict::Passed);
+    assert_eq!(verdict((10, 16)), Verdict::Inconclusive);
+}

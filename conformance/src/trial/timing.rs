@@ -18,13 +18,15 @@ const OVERTIME: Duration = Duration::from_secs(120);
 /// heartbeats do.
 const QUIET: Duration = Duration::from_secs(5);
 
+type Span = (Duration, Duration);
+
 /// Runs from a fault on. What is measured with it has to come true in that order.
 #[derive(Debug)]
 pub struct Stopwatch {
     /// The subject's time before and after the fault was injected.
-    fault: (Duration, Duration),
-    /// The least time that the measurement before may have been.
-    reached: Duration,
+    fault: Span,
+    /// The least and the most time that the measurement before may have been.
+    reached: Span,
 }
 
 impl Trial<'_> {
@@ -38,7 +40,7 @@ impl Trial<'_> {
         self.fault(fault)?;
         Ok(Stopwatch {
             fault: (before, self.seen().at),
-            reached: Duration::ZERO,
+            reached: Span::default(),
         })
     }
 
@@ -50,21 +52,52 @@ impl Trial<'_> {
         &mut self,
         watch: &mut Stopwatch,
         (what, bound): (&str, &Bound),
-        mut until: impl FnMut(&Observation) -> bool,
+        until: impl FnMut(&Observation) -> bool,
     ) -> Result<(), Stop> {
-        let (fault, mut wait) = (watch.fault.0, Duration::ZERO);
-        let until = |seen: &Observation| {
-            wait = emulator_wait(seen, fault);
-            until(seen)
-        };
+        let took = self.time(watch, bound.range().1 + OVERTIME, until);
+        self.compare(watch, (what, bound), Duration::ZERO, took)
+    }
+
+    /// Asserts that a resource starts within the time that a `setting` allows, counted from the
+    /// measurement before. So time that an earlier phase has not used is no excuse.
+    ///
+    /// # Errors
+    /// As [`Self::measure`].
+    pub fn measure_start(
+        &mut self,
+        watch: &mut Stopwatch,
+        (what, (setting, limit)): (&str, (&str, Duration)),
+        until: impl FnMut(&Observation) -> bool,
+    ) -> Result<(), Stop> {
+        let ((least, most), hidden) = (watch.reached, self.subject.hidden_wait());
+        let took = self.time(watch, most + hidden + limit + OVERTIME, until);
+        let waits = emulator_waits(self.subject.observe(), watch.fault.0);
+        let end = waits.map(|(at, span)| at + span).max().unwrap_or_default();
+        let wait = hidden + end.saturating_sub(watch.fault.0 + most);
+        let bound = Bound::new(least, most, "the phase before".to_owned());
+        let bound = bound.plus("the emulator's wait", wait).plus(setting, limit);
+        self.compare(watch, (what, &bound), most.saturating_sub(least), took)
+    }
+
+    /// Compares a time with a bound, whose true end may be earlier by `doubt`.
+    fn compare(
+        &mut self,
+        watch: &Stopwatch,
+        (what, bound): (&str, &Bound),
+        doubt: Duration,
+        took: Option<Span>,
+    ) -> Result<(), Stop> {
         let (earliest, latest) = bound.range();
         let expected = format!("{what} after {} to {}", earliest.words(), latest.words());
         let expected = format!("{expected} ({})", bound.from);
         let range = format!("{} to {}", earliest.words(), latest.words());
-        let Some((least, most)) = self.time(watch, latest + OVERTIME, until) else {
-            self.offer((Weight::Time, false), what, range, "never".to_owned());
+        let Some((least, most)) = took else {
+            self.offer((Weight::Phase, false), what, range, "never".to_owned());
             return self.check(&format!("{expected}, and it did not happen"), false);
         };
+        let seen = self.subject.observe();
+        let over = emulator_waits(seen, watch.fault.0).filter(|(at, span)| *at + *span <= seen.at);
+        let wait = over.map(|(_, span)| span).max().unwrap_or_default();
         self.times.push(Timed {
             bound: Some(bound.clone()),
             emulator_wait_ms: u64::try_from(wait.as_millis()).unwrap_or(u64::MAX),
@@ -73,13 +106,13 @@ impl Trial<'_> {
         let found = format!("it took {} to {}", least.words(), most.words());
         let overlaps = earliest <= most && least <= latest;
         self.offer(
-            (Weight::Time, overlaps),
+            (Weight::Phase, overlaps),
             what,
             range,
             ((least + most) / 2).words(),
         );
         self.check(&format!("{expected}, and {found}"), overlaps)?;
-        if (earliest <= least && most <= latest) || self.rehearsing {
+        if (earliest <= least && most + doubt <= latest) || self.rehearsing {
             return Ok(());
         }
         Err(Stop::Inconclusive(format!(
@@ -93,7 +126,7 @@ impl Trial<'_> {
         watch: &mut Stopwatch,
         timeout: Duration,
         mut until: impl FnMut(&Observation) -> bool,
-    ) -> Option<(Duration, Duration)> {
+    ) -> Option<Span> {
         let (mut unmet, mut now) = (Duration::ZERO, Duration::ZERO);
         let mut poll = |seen: &Observation| {
             (unmet, now) = (now, seen.at);
@@ -108,17 +141,20 @@ impl Trial<'_> {
         let least = least.saturating_sub(watch.fault.1 + late);
         let polled = (least, now.saturating_sub(watch.fault.0));
         let (least, most) = self.subject.stopwatch().unwrap_or(polled);
-        watch.reached = watch.reached.max(least);
-        Some((watch.reached, most))
+        watch.reached = (watch.reached.0.max(least), most);
+        Some(watch.reached)
     }
 }
 
-/// How long the emulator has waited for a lost owner since a fault.
-fn emulator_wait(seen: &Observation, fault: Duration) -> Duration {
-    let recent = seen.events.iter().rev().take_while(|it| it.at >= fault);
-    let waits = recent.filter_map(|it| match it.notice {
-        Notice::LostOwnerAwaited { span, .. } if it.at + span <= seen.at => Some(span),
+/// When, and for how long, the emulator has begun to wait for a lost owner since a fault.
+fn emulator_waits(seen: &Observation, fault: Duration) -> impl Iterator<Item = Span> {
+    let recent = seen
+        .events
+        .iter()
+        .rev()
+        .take_while(move |it| it.at >= fault);
+    recent.filter_map(|it| match it.notice {
+        Notice::LostOwnerAwaited { span, .. } => Some((it.at, span)),
         _ => None,
-    });
-    waits.max().unwrap_or_default()
+    })
 }

@@ -4,6 +4,8 @@
 //! between the simulator and the case; wrong nodes, which checkers must find, are planted by the
 //! simulator's own test `sabotage`.
 
+mod timing;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -367,21 +369,6 @@ fn a_node_that_keeps_quorum_without_the_votes_is_noticed() {
             "failover-timing/a-split-is-decided-in-time",
         ],
     );
-}
-
-#[test]
-fn a_failover_that_is_too_early_or_too_late_is_noticed() {
-    let clocks: [fn(&mut Observation); 2] = [|seen| seen.at /= 2, |seen| seen.at *= 3];
-    for clock in clocks {
-        turns(
-            Wrong::Shown(clock),
-            &[
-                "failover-timing/a-silent-node-is-removed-in-time",
-                "failover-timing/a-raised-threshold",
-                "failover-timing/node-loss-moves-the-group",
-            ],
-        );
-    }
 }
 
 #[test]

@@ -7,9 +7,9 @@ use conformance::{Shaped, Verdict, run_case};
 
 use super::*;
 
-const TIMEOUT: Duration = Duration::from_secs(900);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(900);
 
-fn cluster(nodes: u8, witness: &str, networks: u8, generation: Generation) -> Survey {
+pub(super) fn cluster(nodes: u8, witness: &str, networks: u8, generation: Generation) -> Survey {
     let adapters = |network| {
         let adapter = |node| Adapter {
             node: member(node).name,
@@ -25,7 +25,7 @@ fn cluster(nodes: u8, witness: &str, networks: u8, generation: Generation) -> Su
     tuned(survey, 1000, if generation == V2016 { 10 } else { 20 })
 }
 
-fn tuned(mut survey: Survey, delay: u32, threshold: u32) -> Survey {
+pub(super) fn tuned(mut survey: Survey, delay: u32, threshold: u32) -> Survey {
     let settings = [
         ("SameSubnetDelay", delay),
         ("SameSubnetThreshold", threshold),
@@ -176,6 +176,5 @@ fn a_tuned_setting_is_reported_and_moves_the_bound() {
     );
     let time = &row("a-silent-node-is-removed-in-time").times[0];
     let bound = time.bound.as_ref().unwrap();
-    // The upper end has the three regroup timeouts, of which that of a stage is 15 s in 2022.
-    assert_eq!((bound.least_ms, bound.most_ms), (38_000, 67_000));
+    assert_eq!((bound.least_ms, bound.most_ms), (38_000, 47_000));
 }

@@ -74,6 +74,10 @@ function Get-Setup {
         no_firewall = "$(Get-FirewallProblem)"
         no_ssh = "$(Get-SshProblem)"
         storage = @(Get-Storage)
+        broken_interfaces = @(foreach ($it in Get-ClusterNetworkInterface) {
+            if ("$($it.Network)" -in $used.Name -and "$($it.State)" -ne 'Up') { $it.Name }
+        })
+        is_lab = @(Get-ClusterNode)[0].Manufacturer -eq 'looksalive'
     }
 }
 

@@ -171,6 +171,9 @@ function Get-Cluster($Name) {
     if (Test-Planted no-admin) { throw [ComponentModel.Win32Exception]::new(5, 'Access is denied.') }
     while (Test-Planted blocked) { Start-Sleep -Milliseconds 200 }
     $cluster = FailoverClusters\Get-Cluster -Name . -ErrorAction Stop
+    if (Test-Planted slow-by-a-third) {
+        $cluster | Add-Member SameSubnetDelay ([int]($cluster.SameSubnetDelay * 0.75)) -Force
+    }
     if (-not (Test-Planted ignores-threshold)) { return $cluster }
     $cluster | Add-Member SameSubnetThreshold 10 -Force -PassThru
 }
