@@ -2,7 +2,7 @@
 //! row with its expected and its measured value.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use super::{Report, Row};
@@ -28,6 +28,26 @@ const TOPICS: [(&str, &[&str]); 3] = [
     ("Failover timing", &["failover-timing", "heartbeat"]),
 ];
 
+/// The cases that say most about their topics, and come before others of the same verdict.
+const LEADING: [&str; 16] = [
+    "looks-alive/a-script-is-called-at-the-interval-of-its-type",
+    "is-alive/a-script-is-called-at-the-interval-of-its-type",
+    "looks-alive/a-script-is-called-at-its-own-interval",
+    "looks-alive/a-script-that-fails-it-gets-is-alive-at-once",
+    "looks-alive/a-script-that-fails-only-it-stays-online",
+    "is-alive/a-script-that-fails-it-gets-terminate",
+    "quorum/votes-follow-from-the-configuration",
+    "quorum/the-spare-votes-can-be-lost-at-once",
+    "quorum/too-few-votes-end-the-cluster-service",
+    "quorum/an-even-split-is-decided-by-the-witness",
+    "quorum/never-two-owners",
+    "failover-timing/default-detection",
+    "failover-timing/a-silent-node-is-removed-in-time",
+    "failover-timing/node-loss-moves-the-group",
+    "failover-timing/the-witness-is-taken-over-in-time",
+    "failover-timing/a-split-is-decided-in-time",
+];
+
 const API: &str = "https://learn.microsoft.com/en-us/previous-versions/windows/desktop/mscs/";
 const DOCS: &str = "https://learn.microsoft.com/en-us/";
 
@@ -37,7 +57,7 @@ fn link(section: &str) -> Option<String> {
         "1.1" => (API, "resources-looksalivepollinterval"),
         "1.2" => (API, "resource-failure"),
         "1.4" => (API, "resource-dll-entry-point-functions"),
-        "2" => (API, "scripting-entry-points"),
+        "2" => ("https://support.microsoft.com/", "kb/914458"),
         "4.1" => (
             DOCS,
             "windows-server/failover-clustering/manage-cluster-quorum",
@@ -130,7 +150,8 @@ fn lines<'a>(rows: &[&'a Row]) -> Vec<Line<'a>> {
             .find_map(|(section, _)| Some((*section, link(section)?)));
         let place = places.entry(row.component()).or_default();
         *place += 1;
-        let rank = (Reverse(row.verdict), source.is_none(), *place);
+        let lead = LEADING.iter().take_while(|it| **it != row.case).count();
+        let rank = (Reverse(row.verdict), lead, source.is_none(), *place);
         lines.push((
             rank,
             Line {
@@ -152,6 +173,22 @@ fn lines<'a>(rows: &[&'a Row]) -> Vec<Line<'a>> {
 #[derive(Debug)]
 pub struct Summary<'a>(pub &'a Report);
 
+/// Writes as many lines as fit, and counts the rest.
+fn write_first(
+    f: &mut fmt::Formatter<'_>,
+    mut lines: impl Iterator<Item = impl fmt::Display>,
+    what: &str,
+) -> fmt::Result {
+    lines
+        .by_ref()
+        .take(ROWS_MAX)
+        .try_for_each(|it| writeln!(f, "{it}"))?;
+    match lines.count() {
+        0 => Ok(()),
+        more => writeln!(f, "and {more} more {what}; --format libtest shows all"),
+    }
+}
+
 impl fmt::Display for Summary<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let report = self.0;
@@ -161,15 +198,9 @@ impl fmt::Display for Summary<'_> {
             .filter(|it| it.verdict > Verdict::Passed)
             .collect();
         open.sort_by_key(|row| Reverse(row.verdict));
-        open.iter()
-            .take(ROWS_MAX)
-            .try_for_each(|row| writeln!(f, "{row}"))?;
-        if let Some(more @ 1..) = open.len().checked_sub(ROWS_MAX) {
-            writeln!(
-                f,
-                "and {more} more that did not pass; --format libtest shows all"
-            )?;
-        }
+        write_first(f, open.iter(), "that did not pass")?;
+        let notes: BTreeSet<_> = report.cases.iter().flat_map(|it| &it.notes).collect();
+        write_first(f, notes.iter().map(|it| format!("note: {it}")), "notes")?;
         let mut sources = BTreeMap::new();
         for Topic {
             name,
@@ -257,6 +288,17 @@ mod tests {
             page.contains("<td>interval of LooksAlive<td>3.000 s<td>3"),
             "{page}"
         );
+    }
+
+    #[test]
+    fn the_page_has_the_whole_time_of_a_failover_and_the_notes() {
+        let mut report = run("failover-timing/");
+        report.cases[0].notes.push("it is tuned".into());
+        let text = Summary(&report).to_string();
+        assert!(text.starts_with("note: it is tuned"), "{text}");
+        assert!(text.contains("the group is online there: exp"), "{text}");
+        let cases = crate::all_cases();
+        assert!(LEADING.iter().all(|id| cases.iter().any(|it| it.id == *id)));
     }
 
     #[test]
