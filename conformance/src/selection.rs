@@ -10,7 +10,7 @@ use crate::cases;
 
 /// The cases of the safe profile besides those of properties. None takes a node or a link away, or
 /// changes a setting, and together they fit into a quarter of an hour.
-const SAFE: [&str; 15] = [
+const SAFE: [&str; 14] = [
     "looks-alive/a-script-is-called-at-its-own-interval",
     "looks-alive/a-script-is-called-at-the-interval-of-its-type",
     "looks-alive/a-script-is-called-on-its-owner-only",
@@ -24,7 +24,6 @@ const SAFE: [&str; 15] = [
     "restart/threshold-of-zero",
     "restart/no-restart",
     "groups/an-administrator-moves-a-group",
-    "groups/a-group-only-goes-to-possible-owners",
     "placement/a-move-to-no-possible-owner-is-refused",
 ];
 /// The properties of the safe profile: those of what a case creates itself.

@@ -69,6 +69,10 @@ it = socket.socket(type=socket.SOCK_DGRAM); it.bind(("10.95.0.2", 5000)); it.rec
 
 on p1 crm_resource --wait --timeout 60s
 check "the doctor misses nothing" says 0 'firewall.* ok' doctor
+check "the safe profile passes" \
+    says 0 'Health checks: [5-9] passed' conformance run --profile safe --format summary
+cat "$folder/said"
+check "nothing is left of the profile" is_clean
 check "both nodes are found to run the resource" \
     says 1 'prog runs on n1, n2' conformance run never-two-owners
 check "nothing is left of the case" is_clean
