@@ -23,6 +23,7 @@ use crate::survey::{Finding, Survey};
 use crate::undo::in_order;
 
 mod shapes;
+mod tuned;
 
 const HOUR: Duration = Duration::from_secs(3600);
 const ALL: [May; 6] = [

@@ -7,6 +7,9 @@
 #   idle-hook, manual-sshd, slow-boot, service-stays             power and services
 #   no-looks-alive, no-second-opinion, is-alive-ignored          health checks
 #   ignores-threshold                        shows SameSubnetThreshold 10, whatever is in effect
+#   slow-by-a-third                          shows three quarters of the SameSubnetDelay in effect
+#
+# With SEED it gets random settings, from the example `random-settings` beside the program.
 # shellcheck shell=sh
 
 . "$here/common.sh"
@@ -72,6 +75,16 @@ EOF
     done >>"$folder/ssh.conf"
     may "$everything"
     soon all_up
+    [ -z "${SEED:-}" ] || tune
+}
+
+tune() {
+    # shellcheck disable=SC2046 # The networks are split on purpose.
+    "${program%/*}/examples/random-settings" "$SEED" "${RELEASE:-2022}" \
+        $(echo "$networks" | tr -d ,) >"$folder/settings" || exit 1
+    while IFS='|' read -r of object property value; do
+        "$program" cluster set "$of" ${object:+"$object"} "$property" "$value" >/dev/null || exit 1
+    done <"$folder/settings"
 }
 
 plant() {
