@@ -130,7 +130,10 @@ fn groups_that_avoid_each_other_share_the_last_node() -> Case {
         run: Box::new(|trial| {
             trial.form(&foes().witness(crate::lab::Witness::Disk))?;
             let enforced = trial.setting(&Of::Cluster, "ClusterEnforcedAntiAffinity")?;
-            trial.requires("ClusterEnforcedAntiAffinity 0", enforced != Some(1))?;
+            // Also where it is 0, so that a dry run shows the command.
+            if enforced.is_some() {
+                trial.answer("{ do: set, property: ClusterEnforcedAntiAffinity, value: 0 }")?;
+            }
             let owners = (trial.owner("one")?, trial.owner("two")?);
             trial.check("they start apart", owners.0 != owners.1)?;
             trial.power_off(&[owners.1])?;
