@@ -130,7 +130,10 @@ fn groups_that_avoid_each_other_share_the_last_node() -> Case {
         run: Box::new(|trial| {
             trial.form(&foes().witness(crate::lab::Witness::Disk))?;
             let enforced = trial.setting(&Of::Cluster, "ClusterEnforcedAntiAffinity")?;
-            trial.requires("ClusterEnforcedAntiAffinity 0", enforced != Some(1))?;
+            // Also where it is 0, so that a dry run shows the command.
+            if enforced.is_some() {
+                trial.answer("{ do: set, property: ClusterEnforcedAntiAffinity, value: 0 }")?;
+            }
             let owners = (trial.owner("one")?, trial.owner("two")?);
             trial.check("they start apart", owners.0 != owners.1)?;
             trial.power_off(&[owners.1])?;
@@ -155,7 +158,7 @@ fn enforced_anti_affinity_keeps_a_group_offline() -> Case {
             let (stays, lost) = (trial.owner("one")?, trial.owner("two")?);
             trial.check("they start apart", stays != lost)?;
             trial.power_off(&[lost])?;
-            trial.run(secs(60));
+            trial.run(trial.lengthened(secs(60)));
             trial.stays(secs(300), "one runs and the other does not", |seen| {
                 seen.online("one") && seen.state("two/it") == ResourceState::Offline
             })?;
