@@ -9,6 +9,7 @@ mod entry_point;
 mod event;
 mod feature;
 mod generation;
+mod held_calls;
 mod ids;
 pub mod limits;
 mod manager;
@@ -36,6 +37,7 @@ pub use entry_point::{EntryName, EntryResult, EntryScript};
 pub use event::{ProductEvent, ResourceEvent, ServiceEvent};
 pub use feature::Feature;
 pub use generation::{Generation, UnknownGeneration};
+pub use held_calls::{HeldCall, HeldCalls};
 pub use ids::{
     CallId, DiskId, GroupId, HostId, Incarnation, IoId, NetworkId, NodeId, NodeSet, PaxosTag,
     RequestId, ResourceId, ViewId,

@@ -253,6 +253,7 @@ impl Shared {
             FromLab::Script { resource, script } => {
                 let of_entry = |(entry, script)| ((resource, entry), script);
                 lock(&self.scripts).extend(script.into_iter().map(of_entry));
+                tell(resource, Work::GoOn);
             }
             FromLab::Break(resource) => tell(resource, Work::Break),
             FromLab::Hang(resource) => tell(resource, Work::Hang),

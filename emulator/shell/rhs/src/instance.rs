@@ -3,6 +3,7 @@
 
 mod failures;
 mod health;
+mod held;
 mod talking;
 
 use std::borrow::Cow;
@@ -10,11 +11,10 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, Sender};
-use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use base::migration::PREPARE_OFFLINE;
-use base::{CallId, EntryName, ResourceId, code};
+use base::{CallId, EntryName, HeldCalls, ResourceId, code};
 use top::rcm::{
     EntryPoint, EntryResult, HostReport, ResourceParameters, ResourceSpec, VirtualServer,
 };
@@ -49,6 +49,8 @@ pub(crate) enum Work {
     Hang,
     /// They return again.
     Recover,
+    /// Held calls may be able to go on: its script has changed, or a delay is over.
+    GoOn,
     /// Somebody removes the share that it offers.
     RemoveShare,
     /// The computer object of a network name is another one, or has another password.
@@ -76,8 +78,8 @@ pub(crate) struct Instance {
     online: bool,
     broken: bool,
     hung: bool,
-    /// Calls that hang.
-    stuck: Vec<(CallId, EntryPoint)>,
+    /// Calls that hang or are slow, each with the end of its delay.
+    held: HeldCalls<(CallId, EntryPoint, Instant)>,
     /// The node has closed the resource, whatever has not returned by then.
     closing: Arc<AtomicBool>,
     /// A call of its script was given up, and nothing of it is run any more.
@@ -118,7 +120,7 @@ impl Instance {
             online: false,
             broken: false,
             hung: false,
-            stuck: Vec::new(),
+            held: HeldCalls::default(),
             closing,
             given_up: false,
             runs: 0,
@@ -152,6 +154,7 @@ impl Instance {
                 Work::Break => self.fail(),
                 Work::Hang => self.hung = true,
                 Work::Recover => self.recover(),
+                Work::GoOn => self.go_on(),
                 Work::RemoveShare => self.offered.remove(&self.spec.parameters),
                 Work::Account(account) => self.set_account(account),
                 Work::VirtualServer(server) => self.virtual_server(&server),
@@ -159,22 +162,9 @@ impl Instance {
         }
     }
 
-    fn recover(&mut self) {
-        self.hung = false;
-        for (call, entry) in std::mem::take(&mut self.stuck) {
-            self.call(call, entry);
-        }
-    }
-
-    fn call(&mut self, call: CallId, entry: EntryPoint) {
-        let script_of = |entry: &EntryPoint| self.shared.script(self.resource, entry.name());
-        let script = script_of(&entry);
-        thread::sleep(script.slow);
-        // The calls of one resource are serial, so they wait behind one that hangs.
-        let waits = self.stuck.first().is_some_and(|it| script_of(&it.1).hung);
-        if script.hung || self.hung || waits {
-            return self.stuck.push((call, entry));
-        }
+    fn carry_out(&mut self, call: CallId, entry: EntryPoint) {
+        self.held.pass(entry.name());
+        let script = self.shared.script(self.resource, entry.name());
         if let Some(code) = script.refusal {
             let result = EntryResult::Failure { code };
             return self.shared.returned(call, self.resource, result);

@@ -14,7 +14,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use base::{CallId, DiskId, EntryName, HostId, NodeId, NodeSet, ResourceId, Rng, code};
+use base::{CallId, DiskId, EntryName, HeldCalls, HostId, NodeId, NodeSet, ResourceId, Rng, code};
 use plan::Machine;
 use stall::Stalled;
 use surroundings::names::Clocks;
@@ -79,8 +79,8 @@ struct Instance {
 #[derive(Clone, Debug, Default)]
 struct Host {
     instances: BTreeMap<ResourceId, Instance>,
-    /// What hangs, oldest first.
-    stalled: BTreeMap<ResourceId, Vec<Stalled>>,
+    /// What hangs.
+    stalled: BTreeMap<ResourceId, HeldCalls<Stalled>>,
 }
 
 /// The resource hosts of one node.
@@ -201,12 +201,12 @@ impl Hosts {
             let Some(call) = call else {
                 return Vec::new();
             };
-            let report = HostReport::Returned {
+            return returned(
                 call,
                 resource,
-                result: failure(code::RESOURCE_NOT_FOUND),
-            };
-            return vec![(Duration::ZERO, Later::Report(report))];
+                Duration::ZERO,
+                failure(code::RESOURCE_NOT_FOUND),
+            );
         }
         let script = around.scripts.of(resource, node, EntryName::Online);
         if instance.hung || script.hung {
@@ -265,19 +265,15 @@ impl Hosts {
             self.stall(id, resource, Stalled::Call(call, entry));
             return Vec::new();
         }
-        if !self.hosts.contains_key(&id) {
+        let Some(host) = self.hosts.get_mut(&id) else {
             return Vec::new();
+        };
+        if let Some(stalled) = host.stalled.get_mut(&resource) {
+            stalled.pass(entry.name());
         }
         let script = around.scripts.of(resource, self.node, entry.name());
         let slowness = script.slow;
-        let returned = |after: Duration, result| {
-            let report = HostReport::Returned {
-                call,
-                resource,
-                result,
-            };
-            vec![(after + slowness, Later::Report(report))]
-        };
+        let returned = |after: Duration, result| returned(call, resource, after + slowness, result);
         if let (EntryPoint::Offline, Some(code)) = (&entry, script.refusal) {
             return returned(millis(1), failure(code));
         }
@@ -354,12 +350,7 @@ impl Hosts {
         self.attempts += 1;
         let attempt = self.attempts;
         let Some(instance) = self.instance(id, resource) else {
-            let report = HostReport::Returned {
-                call,
-                resource,
-                result: failure(code::RESOURCE_NOT_FOUND),
-            };
-            return vec![(millis(1), Later::Report(report))];
+            return returned(call, resource, millis(1), failure(code::RESOURCE_NOT_FOUND));
         };
         instance.spec = spec;
         instance.broken = false;
@@ -438,6 +429,15 @@ impl Hosts {
     fn instance(&mut self, id: HostId, resource: ResourceId) -> Option<&mut Instance> {
         self.hosts.get_mut(&id)?.instances.get_mut(&resource)
     }
+}
+
+fn returned(call: CallId, resource: ResourceId, after: Duration, result: EntryResult) -> Steps {
+    let report = HostReport::Returned {
+        call,
+        resource,
+        result,
+    };
+    vec![(after, Later::Report(report))]
 }
 
 /// What a control code answers.

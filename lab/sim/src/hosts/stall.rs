@@ -3,13 +3,12 @@
 //! A resource whose host is to be killed before it answers again is another matter
 //! ([`Hosts::hang_once`]).
 
-use base::{CallId, EntryName, HostId, NodeId, ResourceId};
+use std::time::Duration;
+
+use base::{CallId, EntryName, HeldCall, HostId, ResourceId, code};
 use top::rcm::EntryPoint;
 
-use super::{Hosts, Scripts, Steps, Surroundings};
-
-/// More calls than a node ever has under way for one resource.
-const STALLED_MAX: usize = 16;
+use super::{Hosts, Scripts, Steps, Surroundings, failure, returned};
 
 /// What waits.
 #[derive(Clone, Debug)]
@@ -20,18 +19,8 @@ pub(super) enum Stalled {
     Finish(u64, Option<CallId>),
 }
 
-/// Whether a script still keeps the oldest of these calls from returning.
-fn still_hangs(stalled: &[Stalled], resource: ResourceId, node: NodeId, scripts: &Scripts) -> bool {
-    let entry = stalled.first().map(|first| match first {
-        Stalled::Call(_, entry) => entry.name(),
-        Stalled::Finish(..) => EntryName::Online,
-    });
-    entry.is_some_and(|entry| scripts.of(resource, node, entry).hung)
-}
-
 impl Hosts {
-    /// Whether this call does not return. The calls of one resource are serial, so they wait behind
-    /// one that hangs. A generic script that hangs is closed without waiting.
+    /// Whether this call does not return. A generic script that hangs is closed without waiting.
     pub(super) fn hangs(
         &self,
         id: HostId,
@@ -42,14 +31,12 @@ impl Hosts {
         let Some(host) = self.hosts.get(&id) else {
             return false;
         };
-        let (instance, stalled) = (host.instances.get(&resource), host.stalled.get(&resource));
+        let instance = host.instances.get(&resource);
         let is_script = instance.is_some_and(|it| it.spec.parameters.kind().is_script());
         if is_script && entry == EntryName::Close {
             return false;
         }
-        instance.is_some_and(|it| it.hung)
-            || scripts.of(resource, self.node, entry).hung
-            || stalled.is_some_and(|it| still_hangs(it, resource, self.node, scripts))
+        instance.is_some_and(|it| it.hung) || scripts.of(resource, self.node, entry).hung
     }
 
     /// Keeps what hangs by a script. What hangs until its host ends is gone with it.
@@ -60,17 +47,24 @@ impl Hosts {
         if host.instances.get(&resource).is_some_and(|it| it.hung) {
             return;
         }
-        let stalled = host.stalled.entry(resource).or_default();
-        if stalled.len() < STALLED_MAX {
-            stalled.push(what);
-        }
+        let entry = match &what {
+            Stalled::Call(_, entry) => entry.name(),
+            Stalled::Finish(..) => EntryName::Online,
+        };
+        host.stalled.entry(resource).or_default().hold(entry, what);
     }
 
     /// What does not hang any more goes on, process by process.
     pub(crate) fn go_on(&mut self, around: &mut Surroundings<'_>) -> Vec<(HostId, Steps)> {
         let mut gone_on = Vec::new();
-        for (id, resource, what) in self.released(around.scripts) {
-            let steps = match what {
+        for (id, resource, held) in self.released(around.scripts) {
+            let steps = match held.call {
+                Stalled::Call(call, _) if held.is_overtaken => returned(
+                    call,
+                    resource,
+                    Duration::ZERO,
+                    failure(code::RESOURCE_FAILED),
+                ),
                 Stalled::Call(call, entry) => self.call(id, call, resource, entry, around),
                 Stalled::Finish(attempt, call) => self.finish(id, resource, attempt, call, around),
             };
@@ -79,17 +73,13 @@ impl Hosts {
         gone_on
     }
 
-    fn released(&mut self, scripts: &Scripts) -> Vec<(HostId, ResourceId, Stalled)> {
+    fn released(&mut self, scripts: &Scripts) -> Vec<(HostId, ResourceId, HeldCall<Stalled>)> {
         let mut released = Vec::new();
         for (id, host) in &mut self.hosts {
-            host.stalled.retain(|resource, stalled| {
-                let hangs = still_hangs(stalled, *resource, self.node, scripts);
-                if !hangs {
-                    let stalled = std::mem::take(stalled).into_iter();
-                    released.extend(stalled.map(|what| (*id, *resource, what)));
-                }
-                hangs
-            });
+            for (resource, stalled) in &mut host.stalled {
+                let calls = stalled.release(|it| !scripts.of(*resource, self.node, it.entry).hung);
+                released.extend(calls.into_iter().map(|held| (*id, *resource, held)));
+            }
         }
         released
     }

@@ -1,0 +1,49 @@
+//! Calls that a fault delays or lets hang. They do not occupy the resource's thread, so that
+//! Terminate can overlap them.
+
+use std::thread;
+use std::time::Instant;
+
+use base::{CallId, code};
+use top::rcm::{EntryPoint, EntryResult};
+
+use super::{Instance, Work};
+
+impl Instance {
+    pub(super) fn call(&mut self, call: CallId, entry: EntryPoint) {
+        let delay = self.shared.script(self.resource, entry.name()).slow;
+        let is_last = entry == EntryPoint::Close;
+        self.held
+            .hold(entry.name(), (call, entry, Instant::now() + delay));
+        if is_last {
+            thread::sleep(delay);
+        } else if !delay.is_zero() {
+            let instance = self.to_myself.clone();
+            thread::spawn(move || {
+                thread::sleep(delay);
+                let _closed = instance.send(Work::GoOn);
+            });
+        }
+        self.go_on();
+    }
+
+    pub(super) fn recover(&mut self) {
+        self.hung = false;
+        self.go_on();
+    }
+
+    pub(super) fn go_on(&mut self) {
+        let hangs = |entry| self.hung || self.shared.script(self.resource, entry).hung;
+        let now = Instant::now();
+        for held in self.held.release(|it| it.call.2 <= now && !hangs(it.entry)) {
+            let (call, entry, _) = held.call;
+            if held.is_overtaken {
+                let code = code::RESOURCE_FAILED;
+                self.shared
+                    .returned(call, self.resource, EntryResult::Failure { code });
+            } else {
+                self.carry_out(call, entry);
+            }
+        }
+    }
+}
