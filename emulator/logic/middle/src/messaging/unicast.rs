@@ -52,6 +52,8 @@ pub(super) struct Conversation<P> {
     transmitted: Timestamp,
     /// When the peer last acknowledged something, or had nothing to acknowledge.
     progress: Timestamp,
+    /// All that is unacknowledged was sent again since then.
+    resent: bool,
     /// The peer was given up; nothing more is sent in this view.
     broken: bool,
 }
@@ -69,6 +71,7 @@ impl<P> Conversation<P> {
             repeated: false,
             transmitted: Timestamp::ZERO,
             progress: Timestamp::ZERO,
+            resent: false,
             broken: false,
         }
     }
@@ -122,6 +125,7 @@ impl<P> Conversation<P> {
             }
         }
         self.progress = now;
+        self.resent = false;
         while self.unacknowledged.len() < MESSAGES_UNACKNOWLEDGED_MAX {
             let Some(packet) = self.backlog.pop_front() else {
                 break;
@@ -179,10 +183,16 @@ impl<P> Conversation<P> {
         waits.then(|| self.transmitted + RETRANSMIT_INTERVAL)
     }
 
+    /// Everything once, and then only the oldest until the peer acknowledges something: on a path
+    /// that delays by seconds, whole windows would pile up.
     pub(super) fn retransmit(&mut self, now: Timestamp) -> Vec<Segment<P>> {
         self.transmitted = now;
         let oldest = self.sent - self.unacknowledged_count();
-        let packets: Vec<_> = self.unacknowledged.iter().cloned().collect();
+        let count = match std::mem::replace(&mut self.resent, true) {
+            true => 1,
+            false => self.unacknowledged.len(),
+        };
+        let packets: Vec<_> = self.unacknowledged.iter().take(count).cloned().collect();
         (oldest + 1..)
             .zip(packets)
             .map(|(sequence, packet)| self.data(sequence, packet))
