@@ -379,10 +379,18 @@ impl Live {
         FromLab::Script { resource, script }
     }
 
-    /// Tells every host how a resource behaves from now on.
+    /// Tells every host and cluster service how a resource behaves from now on.
     pub(super) fn tell_script(&mut self, resource: ResourceId) {
         for node in self.state.plan.all().iter() {
             self.tell_hosts_of(node, &self.script_of(resource, node));
+            self.tell_faults(node);
+        }
+    }
+
+    /// Tells a node's cluster service the faults of entry points that it has to know of.
+    pub(super) fn tell_faults(&self, node: NodeId) {
+        if let Some(server) = self.server(node) {
+            server.tell_faults(play::faults::scripts_of_service(&self.state, node));
         }
     }
 

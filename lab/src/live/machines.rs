@@ -167,6 +167,9 @@ impl Live {
         });
         started.map_err(LabError::system("cannot write the ledger"))??;
         self.record(WorldEvent::ServiceStarted(node));
+        if !self.state.scripts.resources().is_empty() {
+            self.tell_faults(node);
+        }
         faults::update_paths(self);
         Ok(())
     }

@@ -7,7 +7,7 @@ use std::sync::mpsc::Sender;
 use std::sync::{Arc, Weak};
 use std::{fs, thread};
 
-use base::{DiskId, HaltReason, NodeId, NodeSet, StartMode};
+use base::{DiskId, EntryScripts, HaltReason, NodeId, NodeSet, StartMode};
 use bottom::txlog::FileName;
 use plan::Member;
 use play::{Due, MachineState};
@@ -243,6 +243,10 @@ impl Server {
     /// From now on its service sees these disks like this.
     pub(super) fn tell_disks(&self, disks: Vec<(DiskId, DiskCondition)>) {
         self.tell(Request::Disks(disks));
+    }
+
+    pub(super) fn tell_faults(&self, scripts: EntryScripts) {
+        self.tell(Request::Faults(scripts));
     }
 
     pub(super) fn tell_own_disk(&self, fails: bool) {

@@ -1,7 +1,10 @@
 //! The entry points of resource DLLs by name, and how they return (reference section 1.4).
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
+
+use crate::ResourceId;
 
 /// An entry point, without what it is called with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -114,6 +117,8 @@ pub struct EntryScript {
     pub slow: Duration,
     /// The call does not return.
     pub hung: bool,
+    /// It hangs in a driver, so its host cannot be ended either.
+    pub stuck: bool,
     /// Online or Offline fails with this Windows error number.
     pub refusal: Option<u32>,
     /// The host ends when the resource comes online.
@@ -123,3 +128,6 @@ pub struct EntryScript {
     /// The result of a health check, whatever the state of the resource.
     pub is_healthy: Option<bool>,
 }
+
+/// The scripts of the entry points on one node. One that is missing has the default.
+pub type EntryScripts = BTreeMap<(ResourceId, EntryName), EntryScript>;

@@ -45,6 +45,8 @@ features! {
     HeartbeatDueAtOnce: ..=V2003,
     /// Calls into resources are watched for deadlocks by default.
     DeadlockDetection: V2008..,
+    /// A watchdog stops the machine if a resource host cannot be ended.
+    HostWatchdog: V2008..,
     /// A Generic Script that hangs is abandoned.
     ScriptTimeout: V2008..,
     /// The cluster log has levels, padded ids and long component tags.

@@ -33,7 +33,7 @@ mod version;
 mod witness_log;
 
 pub use defaults::{Defaults, DiskFence};
-pub use entry_point::{EntryName, EntryResult, EntryScript};
+pub use entry_point::{EntryName, EntryResult, EntryScript, EntryScripts};
 pub use event::{ProductEvent, ResourceEvent, ServiceEvent};
 pub use feature::Feature;
 pub use generation::{Generation, UnknownGeneration};

@@ -1,6 +1,6 @@
 //! What reaches a node from outside.
 
-use base::{DiskId, HostId, IoId, NetworkId, NodeId, RequestId};
+use base::{DiskId, EntryScripts, HostId, IoId, NetworkId, NodeId, RequestId};
 use bottom::share::ShareOutcome;
 use bottom::txlog::DiskOutcome;
 use top::api::AdminCommand;
@@ -32,6 +32,9 @@ pub enum Event {
     OutsideHosts { network: NetworkId, silent: bool },
     /// A resource host reported.
     Host { host: HostId, report: HostReport },
+    /// The faults of entry points that no resource host can play have changed: those of disks and
+    /// witnesses, and I/O that is stuck. A new incarnation has none.
+    Faults(EntryScripts),
     /// An administrator asked for something. The id is unique in the cluster; a client that got no
     /// answer may ask any member again with the same one.
     Admin {

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use base::{CallId, EntryName, EntryScript, HostId, NodeId, ResourceId, code};
+use base::{CallId, EntryName, EntryScript, EntryScripts, HostId, NodeId, ResourceId, code};
 use rustix::process::{Signal, set_parent_process_death_signal};
 use top::rcm::{EntryPoint, EntryResult, HostCommand, HostReport, ResourceSpec};
 
@@ -45,7 +45,7 @@ pub struct Options {
 #[derive(Debug)]
 pub(crate) struct Shared {
     pub(crate) options: Options,
-    scripts: Mutex<BTreeMap<(ResourceId, EntryName), EntryScript>>,
+    scripts: Mutex<EntryScripts>,
     instances: Mutex<BTreeMap<ResourceId, Opened>>,
     watched: Mutex<Watched>,
 }

@@ -7,7 +7,7 @@ use std::os::unix::net::UnixStream as BlockingStream;
 use std::path::Path;
 use std::time::Duration;
 
-use base::{DiskId, RequestId};
+use base::{DiskId, EntryScripts, RequestId};
 use rhs::frames;
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{mpsc, oneshot};
@@ -34,6 +34,8 @@ pub enum Request {
     CountReports,
     /// From now on the service hangs and only heartbeats are answered, or it goes on.
     Hang(bool),
+    /// From now on entry points have these faults; see [`node::Event::Faults`].
+    Faults(EntryScripts),
 }
 
 /// How a clustered disk is, as this node sees it.
@@ -68,6 +70,7 @@ wire::codec!(enum Request {
     3 = EndHosts,
     4 = CountReports,
     5 = Hang(hung),
+    6 = Faults(scripts),
 });
 wire::codec!(enum DiskCondition { 0 = Unreachable, 1 = Silent, 2 = Broken, 3 = Through(address) });
 wire::codec!(enum Answer { 0 = Admin(reply), 1 = Done, 2 = Reports(count) });

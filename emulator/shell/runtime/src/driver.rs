@@ -210,6 +210,10 @@ impl Driver {
                 self.set_hung(hung);
                 let _gone = answer.send(Answer::Done);
             }
+            Input::Asked(Request::Faults(scripts), answer) => {
+                self.give(Event::Faults(scripts));
+                let _gone = answer.send(Answer::Done);
+            }
             Input::Asked(Request::EndHosts, answer) => {
                 self.hosts.end_all();
                 let _gone = answer.send(Answer::Done);

@@ -8,7 +8,7 @@ mod contents;
 use std::mem::discriminant;
 use std::sync::Arc;
 
-use base::{DiskId, NodeId, NodeSet, PaxosTag, ResourceId};
+use base::{DiskId, EntryName, EntryScript, EntryScripts, NodeId, NodeSet, PaxosTag, ResourceId};
 use middle::database::Hive;
 use middle::settings::Witness;
 use plan::Plan;
@@ -17,7 +17,7 @@ use surroundings::script::{Behaviour, Scope};
 use surroundings::{Fault, FaultId, MachineFault, net, storage};
 use top::restype::Runner;
 
-use crate::backend::{Backend, FaultCommand, MachineCommand, Unable, log_failure};
+use crate::backend::{Backend, FaultCommand, LabState, MachineCommand, Unable, log_failure};
 use crate::log::WorldEvent;
 use crate::machines;
 
@@ -265,8 +265,8 @@ fn heal_machine(lab: &mut dyn Backend, node: NodeId, fault: MachineFault) -> Res
     Ok(())
 }
 
-/// Faults of disk resources become faults of their disks, and those of the witness share cut it
-/// off; everything else is scripted at the hosts.
+/// A fault of every call of a disk resource becomes a fault of its disk, and one of the witness
+/// share cuts it off; everything else is a script.
 fn break_resource(
     lab: &mut dyn Backend,
     id: FaultId,
@@ -274,11 +274,8 @@ fn break_resource(
     behaviour: Behaviour,
     scope: Scope,
 ) -> Result<(), Unable> {
-    if has_host(&lab.plan, resource) {
+    if has_host(&lab.plan, resource) || scope != Scope::ALL {
         return lab.apply(FaultCommand::Script(id, resource, behaviour, scope));
-    }
-    if scope != Scope::ALL {
-        return Err(lab.unable("limit a fault of a disk or witness to nodes or entry points"));
     }
     let all = lab.plan.all();
     match (disk_of(&lab.plan, resource), behaviour) {
@@ -319,6 +316,22 @@ fn cut_witness(lab: &mut dyn Backend, id: FaultId, from: NodeSet) {
         _ => state.shares.cut_off(id, settings.witness_endpoint, from),
     }
     update_paths(lab);
+}
+
+/// The scripts that a node's cluster service has to know of; see [`node::Event::Faults`].
+#[must_use]
+pub fn scripts_of_service(lab: &LabState, node: NodeId) -> EntryScripts {
+    let mut scripts = EntryScripts::new();
+    for resource in lab.scripts.resources() {
+        let is_device = !has_host(&lab.plan, resource);
+        for entry in EntryName::ALL {
+            let script = lab.scripts.of(resource, node, entry);
+            if script.stuck || (is_device && script != EntryScript::default()) {
+                scripts.insert((resource, entry), script);
+            }
+        }
+    }
+    scripts
 }
 
 /// The disk that a resource stands for.

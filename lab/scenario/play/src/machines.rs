@@ -223,6 +223,11 @@ fn hang_policy(lab: &dyn Backend, node: NodeId) -> HangPolicy {
 /// The bug check with which the cluster's watchdog stops a machine (reference section 1.5).
 const USER_MODE_HEALTH_MONITOR: u32 = 0x9E;
 
+fn bug_check(lab: &mut dyn Backend, node: NodeId) {
+    let how = WorldEvent::BugCheck(node, USER_MODE_HEALTH_MONITOR);
+    restart_at_once(lab, node, how);
+}
+
 /// HangRecoveryAction: the machine stops and boots again, or the process is killed.
 fn recover_from_hang(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> {
     let (recovery, now) = (hang_policy(lab, node).recovery, lab.now());
@@ -235,11 +240,7 @@ fn recover_from_hang(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> 
         .log_notice(now, node, Notice::OfService { event });
     match recovery {
         HangRecovery::Nothing | HangRecovery::Log => {}
-        HangRecovery::StopMachine => restart_at_once(
-            lab,
-            node,
-            WorldEvent::BugCheck(node, USER_MODE_HEALTH_MONITOR),
-        ),
+        HangRecovery::StopMachine => bug_check(lab, node),
         HangRecovery::KillService => {
             thaw(lab, node)?;
             kill_service(lab, node);
@@ -257,6 +258,9 @@ pub fn kill_service(lab: &mut dyn Backend, node: NodeId) {
 
 /// The cluster service has ended: for the reason `halted`, or because its process died.
 pub fn service_ended(lab: &mut dyn Backend, node: NodeId, halted: Option<HaltReason>) {
+    if halted == Some(HaltReason::HostNotEnded) {
+        return bug_check(lab, node);
+    }
     let Some(machine) = lab.state_mut().machine_mut(node) else {
         return;
     };

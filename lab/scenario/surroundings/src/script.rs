@@ -14,6 +14,8 @@ pub enum Behaviour {
     Slow(Duration),
     /// No call returns until the script is gone.
     Hung,
+    /// As `Hung`, in a driver: the host cannot be ended while a call is outstanding.
+    Stuck,
     /// Calls fail with this error.
     Refusing(u32),
     /// The process that runs it ends when it comes online.
@@ -110,6 +112,7 @@ impl Scripts {
             match behaviour {
                 Behaviour::Slow(by) => script.slow += by,
                 Behaviour::Hung => script.hung = true,
+                Behaviour::Stuck => (script.hung, script.stuck) = (true, true),
                 Behaviour::Refusing(code) => script.refusal = script.refusal.or(Some(code)),
                 Behaviour::Crashing => script.crashing = true,
                 Behaviour::Flapping => script.flapping = true,

@@ -199,6 +199,7 @@ fn server(member: &Member, image: &[u8], options: Options, clocks: &mut Rng) -> 
         networks: member.machine.adapters.iter().map(|it| it.0).collect(),
         unlinked: Vec::new(),
         silent: Vec::new(),
+        faults: base::EntryScripts::new(),
         service: None,
         incarnation: Incarnation(0),
         clock: Clock {

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use base::{DiskFence, DiskId, NetworkId, NodeId, ResourceId};
-use play::Backend;
 use play::backend::FaultCommand;
+use play::{Backend, faults};
 use surroundings::net::Station;
 use target::Intrusion;
 use top::restype::Check;
@@ -31,6 +31,7 @@ impl World {
                 self.state.networks.heal(id);
                 self.state.scripts.heal(id);
                 self.hosts_go_on();
+                self.tell_faults();
                 self.tell_links(&before);
             }
             FaultCommand::UpdatePaths => self
@@ -57,7 +58,8 @@ impl World {
                 }
             }
             FaultCommand::Script(id, resource, behaviour, scope) => {
-                self.state.scripts.add(id, resource, behaviour, scope)
+                self.state.scripts.add(id, resource, behaviour, scope);
+                self.tell_faults();
             }
             FaultCommand::BreakOnce(resource) => self
                 .servers
@@ -69,6 +71,17 @@ impl World {
                 .for_each(|server| server.hosts.hang_once(resource)),
             FaultCommand::RemoveShare(resource) => self.state.outside.remove_share(resource),
             FaultCommand::Lose(resource, check) => self.lose(resource, check),
+        }
+    }
+
+    /// Tells the cluster services what they do not know of the faults of entry points.
+    pub(super) fn tell_faults(&mut self) {
+        for node in self.state.plan.servers().iter() {
+            let faults = faults::scripts_of_service(&self.state, node);
+            if self.servers[node.index()].faults != faults {
+                self.servers[node.index()].faults = faults;
+                self.send_to_node(node, Duration::ZERO, ForNode::Faults);
+            }
         }
     }
 

@@ -98,10 +98,12 @@ impl World {
         machine.needs = NodeSet::EMPTY;
         server.unlinked.clear();
         server.silent.clear();
+        server.faults.clear();
         let networks = server.networks.clone();
         self.record(WorldEvent::ServiceStarted(node));
         self.check(&Change::Started { node, incarnation });
         self.settle(node);
+        self.tell_faults();
         for network in networks {
             self.tell_link(node, network);
         }

@@ -112,6 +112,8 @@ pub(crate) enum ForNode {
     Event(Event),
     /// The link of an adapter may have changed; what counts is how it is when the node hears it.
     Link { network: NetworkId },
+    /// The faults of entry points have changed; they too count as they are when it hears it.
+    Faults,
     /// An operation on the node's own disk completes.
     Disk { io: IoId, file: FileName },
     /// A command reaches a resource host.

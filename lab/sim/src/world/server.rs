@@ -1,6 +1,6 @@
 //! One member's machine: power, clock, disk, resource hosts, and the incarnation that runs on it.
 
-use base::{Incarnation, NetworkId, Rng, Timestamp};
+use base::{EntryScripts, Incarnation, NetworkId, Rng, Timestamp};
 use surroundings::clock::Clock;
 
 use crate::disk::NodeDisk;
@@ -19,6 +19,8 @@ pub(super) struct Server {
     pub(super) unlinked: Vec<NetworkId>,
     /// Networks on which the service knows that no outside host answers.
     pub(super) silent: Vec<NetworkId>,
+    /// The faults of entry points that the service was told of.
+    pub(super) faults: EntryScripts,
     /// The incarnation that runs; there is one when the machine says so.
     pub(super) service: Option<Box<dyn Service>>,
     pub(super) incarnation: Incarnation,

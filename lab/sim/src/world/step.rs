@@ -226,6 +226,10 @@ impl World {
         match *what {
             ForNode::Event(event) => self.give(node, event),
             ForNode::Link { network } => self.tell_link(node, network),
+            ForNode::Faults => {
+                let faults = server.faults.clone();
+                self.give(node, Event::Faults(faults));
+            }
             ForNode::Disk { io, file } => {
                 if let Some(outcome) = server.disk.complete(file, io) {
                     if outcome == DiskOutcome::Failed {

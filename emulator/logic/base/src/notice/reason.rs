@@ -24,6 +24,9 @@ pub enum HaltReason {
     /// An administrator evicted this node from the cluster; what it keeps of the cluster database
     /// is to be removed.
     Evicted,
+    /// A resource host could not be ended in time. The whole machine has to stop, with bug check
+    /// 0x9E.
+    HostNotEnded,
 }
 
 impl HaltReason {
@@ -41,9 +44,11 @@ impl HaltReason {
             Self::DatabaseFailed => Some(1073),
             Self::QuorumLost => Some(1177),
             Self::ForcedElsewhere => Some(5396),
-            Self::RemovedFromMembership | Self::UpdateFailed | Self::Stopped | Self::Evicted => {
-                None
-            }
+            Self::RemovedFromMembership
+            | Self::UpdateFailed
+            | Self::Stopped
+            | Self::Evicted
+            | Self::HostNotEnded => None,
         }
     }
 
@@ -59,6 +64,7 @@ impl HaltReason {
             Self::Stopped => "stopped by an administrator",
             Self::ForcedElsewhere => "another side has quorum by an administrator's word",
             Self::Evicted => "evicted from the cluster",
+            Self::HostNotEnded => "a resource host could not be ended",
         }
     }
 }

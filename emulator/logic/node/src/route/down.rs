@@ -42,6 +42,7 @@
 //! | rcm Restore | checkpoint |
 //! | rcm Notice | event log |
 //! | rcm WitnessServes | quorum |
+//! | rcm HostNotEnded | node |
 //! | rcm Stopped | witness, quorum |
 //! | checkpoint Host | shell |
 //! | checkpoint Restored | rcm |
@@ -352,6 +353,7 @@ impl Node {
                 let input = quorum::Input::WitnessServes { serves };
                 middle!(self, quorum, handle, input);
             }
+            rcm::Output::HostNotEnded => self.halt(HaltReason::HostNotEnded),
             rcm::Output::Stopped => {
                 self.tell_witness(witness::Input::Stop);
                 middle!(self, quorum, handle, quorum::Input::Leave);

@@ -159,6 +159,7 @@ impl Node {
             Event::Admin { request, command } => {
                 top!(self, rcm, handle, rcm::Input::Command { request, command });
             }
+            Event::Faults(scripts) => top!(self, rcm, handle, rcm::Input::Faults(scripts)),
             Event::Stop => self.stop(),
         }
     }

@@ -18,6 +18,8 @@ base::timers! {
         Stop,
         /// A proposal that met a full queue is sent again.
         Proposal,
+        /// A resource host has taken too long to end.
+        Watchdog,
     }
 }
 

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub use base::EntryResult;
 use base::{
-    CallId, DiskId, EntryName, HostId, NetworkId, NodeId, NodeSet, Notice, PaxosTag, QuorumState,
-    RequestId, ResourceId, ResourceState, ServerChange,
+    CallId, DiskId, EntryName, EntryScripts, HostId, NetworkId, NodeId, NodeSet, Notice, PaxosTag,
+    QuorumState, RequestId, ResourceId, ResourceState, ServerChange,
 };
 use bottom::{clusdisk, csvfs};
 use middle::database::{Change, Update};
@@ -191,6 +191,8 @@ pub enum Input {
     },
     /// From a resource host of this node.
     Host { host: HostId, report: HostReport },
+    /// From the shell: the faults of entry points that no resource host can play.
+    Faults(EntryScripts),
     /// From the checkpoint manager: a resource's checkpoints are in place.
     Restored { resource: ResourceId },
     /// From clusdisk.
@@ -268,6 +270,8 @@ pub enum Output {
     WitnessServes { serves: bool },
     /// To witness and quorum after `Stop`: nothing runs here any more; the service may end.
     Stopped,
+    /// To the node: the watchdog of a resource host has expired, and the machine is to stop.
+    HostNotEnded,
     /// To the event log.
     Notice(Notice),
 }

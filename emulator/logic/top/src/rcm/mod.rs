@@ -58,6 +58,7 @@ use owners::ownership::Ownership;
 use report::Report;
 use requests::additions::Additions;
 use requests::clients::Clients;
+use resources::faults::Faults;
 use resources::hosts::Hosts;
 use resources::resource::{Resource, Timer};
 use stop::Shutdown;
@@ -99,6 +100,7 @@ pub struct Rcm {
     /// Groups to look at before the call ends.
     unsettled: BTreeSet<GroupId>,
     hosts: Hosts,
+    faults: Faults,
     /// Entry points called so far.
     calls: u64,
     deadlines: Deadlines,
@@ -140,6 +142,7 @@ impl Rcm {
             contended: BTreeSet::new(),
             unsettled: BTreeSet::new(),
             hosts: Hosts::new(),
+            faults: Faults::default(),
             calls: 0,
             deadlines: Deadlines::default(),
             report: Report::default(),
@@ -182,6 +185,7 @@ impl Rcm {
             NodeTimer::SelfFence => self.fence_self(),
             NodeTimer::Additions => self.additions_due(turn),
             NodeTimer::Stop => self.end_stop(turn),
+            NodeTimer::Watchdog => turn.say(Output::HostNotEnded),
             // `finish` sends it.
             NodeTimer::Proposal => {}
         }
@@ -194,6 +198,7 @@ impl Rcm {
                 Timer::LooksAlive | Timer::IsAlive => self.poll_due(turn, id, timer),
                 Timer::Pending => self.pending_too_long(turn, id),
                 Timer::Call | Timer::Terminate => self.hung(turn, id, timer),
+                Timer::Delay => self.resume_device(turn, id),
                 Timer::Restart => self.let_start(id, false),
                 Timer::Retry => self.let_start(id, true),
             }
@@ -236,6 +241,7 @@ impl Manager for Rcm {
             Input::Locked { ticket } => self.locked(turn, ticket),
             Input::Done { ticket, result } => self.proposal_done(turn, ticket, result.err()),
             Input::Host { host, report } => self.host_report(turn, host, report),
+            Input::Faults(scripts) => self.faults_changed(turn, scripts),
             Input::Restored { resource } => self.restored(turn, resource),
             Input::Disk { report } => self.disk_report(turn, &report),
             Input::VolumeIo { ticket, result } => self.volume_io_done(turn, ticket, result),

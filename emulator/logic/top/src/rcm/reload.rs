@@ -9,6 +9,7 @@ use middle::database::{Change, Hive, HiveChange};
 
 use super::Rcm;
 use super::model::{Model, default_owners, is_model_key};
+use super::storage::devices;
 use super::turn::Turn;
 use crate::rcm::groups::group::Group;
 use crate::rcm::resources::resource::{Place, Resource};
@@ -124,8 +125,11 @@ impl Rcm {
         if !self.resources.get(&id).is_none_or(Resource::is_down) {
             self.terminate(turn, id);
         }
-        if let Some(Place::Host(host)) = self.resources.get(&id).map(|resource| resource.place) {
-            self.close(turn, id, host);
+        match self.resources.get(&id).map(|it| (it.place, it.is_down())) {
+            Some((Place::Host(host), _)) => self.close(turn, id, host),
+            // Its Terminate is stuck, and nothing could release the device later.
+            Some((place, false)) if self.faults.is_stuck(id) => devices::release(turn, place),
+            _ => {}
         }
         self.remove_resource(id);
     }

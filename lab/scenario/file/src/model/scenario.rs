@@ -474,6 +474,8 @@ pub enum CallEffect {
     Fail,
     /// It does not return.
     Hang,
+    /// It waits for I/O that is stuck in a driver, so its host cannot be ended either.
+    StuckIo,
     /// It takes so much longer.
     Slow(Duration),
 }

@@ -278,17 +278,7 @@ fn of_calls(
     cx: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
 ) -> Option<FaultKind> {
-    use ResourceKind::{ClusterSharedVolume, PhysicalDisk};
     let (group, resource) = resource(name, cx, decoder)?;
-    let known = cx.lab.group(&group).and_then(|it| it.resource(&resource));
-    let is_disk =
-        |it: &Resource| matches!(it.kind, PhysicalDisk { .. } | ClusterSharedVolume { .. });
-    if known.is_some_and(is_disk) && (fault.entry.is_some() || fault.on.is_some()) {
-        let message = format!("a fault of the disk `{group}/{resource}` takes no `entry` or `on`");
-        let problem = Diagnostic::error(Rule::BadFault, name.span, message);
-        let hint = "to take it from some nodes, write `path: { array: A, from: S }, do: drop`";
-        decoder.sink.report(problem.hint(hint));
-    }
     Some(FaultKind::Calls {
         group,
         resource,

@@ -309,6 +309,7 @@ impl Session {
             }
             (CallEffect::Fail, _) => Behaviour::BROKEN,
             (CallEffect::Hang, _) => Behaviour::Hung,
+            (CallEffect::StuckIo, _) => Behaviour::Stuck,
             (CallEffect::Slow(by), _) => Behaviour::Slow(by),
         };
         let nodes = match &fault.on {

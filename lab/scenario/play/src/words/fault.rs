@@ -224,6 +224,7 @@ fn behaviour_text(behaviour: Behaviour) -> String {
     match behaviour {
         Behaviour::Slow(by) => format!("is slow by {} ms", by.as_millis()),
         Behaviour::Hung => "hangs wherever it runs".to_owned(),
+        Behaviour::Stuck => "has stuck I/O".to_owned(),
         Behaviour::Refusing(_) => "fails".to_owned(),
         Behaviour::Crashing => "ends its host whenever it comes online".to_owned(),
         Behaviour::Flapping => "answers its checks with yes and no by turns".to_owned(),

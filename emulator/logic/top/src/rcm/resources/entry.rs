@@ -58,10 +58,7 @@ impl Rcm {
             return;
         };
         match resource.place {
-            place @ (Place::Disk(_) | Place::Share) => {
-                resource.phase = Phase::Working;
-                devices::acquire(turn, place);
-            }
+            Place::Disk(_) | Place::Share => self.call_device(turn, id, EntryName::Online),
             Place::Host(_) if clients_are_out => {
                 let event = ResourceEvent::NetworkNotForClients;
                 turn.notice(Notice::OfResource {
@@ -167,37 +164,42 @@ impl Rcm {
     }
 
     fn begin_offline(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
-        if self.keeps_quorum_disk(turn, id) {
-            self.transition(turn, id, Cause::WentOffline);
-            return;
-        }
-        let Some(resource) = self.resources.get_mut(&id) else {
-            return;
-        };
-        match resource.place {
-            Place::Host(_) => self.call(turn, id, EntryPoint::Offline),
-            place @ Place::Disk(_) => {
-                resource.phase = Phase::Working;
-                devices::release(turn, place);
-            }
-            Place::Share => {
-                devices::release(turn, Place::Share);
-                self.transition(turn, id, Cause::WentOffline);
-            }
+        match self.resources.get(&id).map(|it| it.place) {
+            Some(Place::Host(_)) => self.call(turn, id, EntryPoint::Offline),
+            Some(Place::Disk(_) | Place::Share) => self.call_device(turn, id, EntryName::Offline),
+            None => {}
         }
     }
 
-    /// Sends an entry point to a resource's host and starts its deadlock timer.
+    /// Sends an entry point to a resource's host.
     pub(crate) fn call(
         &mut self,
         turn: &mut Turn<'_, '_>,
         resource: ResourceId,
         point: EntryPoint,
     ) {
-        let (call, entry) = (self.next_call(), point.name());
-        let now = turn.now();
+        let call = self.begin_call(turn, resource, point.name());
+        if let Some(Place::Host(host)) = self.resources.get(&resource).map(|it| it.place) {
+            tell_call(turn, resource, host, point.name());
+            let command = HostCommand::Call {
+                call,
+                resource,
+                entry: point,
+            };
+            turn.say(Output::Host { host, command });
+        }
+    }
+
+    /// Records a call as in flight and starts its deadlock timer.
+    pub(crate) fn begin_call(
+        &mut self,
+        turn: &Turn<'_, '_>,
+        resource: ResourceId,
+        entry: EntryName,
+    ) -> CallId {
+        let (call, now) = (self.next_call(), turn.now());
         let Some(record) = self.resources.get_mut(&resource) else {
-            return;
+            return call;
         };
         record.call = Some(Call {
             id: call,
@@ -214,16 +216,8 @@ impl Rcm {
         if changes_state {
             record.phase = Phase::Called;
         }
-        if let Place::Host(host) = record.place {
-            tell_call(turn, resource, host, entry);
-            let command = HostCommand::Call {
-                call,
-                resource,
-                entry: point,
-            };
-            turn.say(Output::Host { host, command });
-        }
         self.arm_resource(resource);
+        call
     }
 
     pub(crate) fn next_call(&mut self) -> CallId {
@@ -247,6 +241,10 @@ impl Rcm {
             return;
         };
         resource.terminate = false;
+        let is_stuck = self.faults.is_stuck(id);
+        if resource.is_delayed && !is_stuck {
+            resource.forget_call();
+        }
         match resource.place {
             Place::Host(host) if !is_open(&self.hosts, host, id) => {
                 self.terminated(turn, id);
@@ -261,6 +259,7 @@ impl Rcm {
                 };
                 turn.say(Output::Host { host, command });
             }
+            Place::Disk(_) | Place::Share if is_stuck => {}
             place @ Place::Disk(_) => devices::release(turn, place),
             Place::Share => {
                 devices::release(turn, Place::Share);
@@ -315,8 +314,7 @@ impl Rcm {
         let Some(done) = resource.call.filter(|known| known.id == call) else {
             return;
         };
-        resource.call = None;
-        resource.clear(Timer::Call);
+        resource.forget_call();
         tell_return(turn, id, place, done.entry, result);
         self.await_status(turn.now(), id);
         match done.entry {

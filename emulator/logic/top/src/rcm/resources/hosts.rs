@@ -107,10 +107,17 @@ impl Rcm {
     }
 
     /// A process ended: whatever it ran ended with it, and the restart policy applies to each.
-    fn host_exited(&mut self, turn: &mut Turn<'_, '_>, host: HostId) {
+    /// One with stuck I/O is gone only when that completes.
+    pub(crate) fn host_exited(&mut self, turn: &mut Turn<'_, '_>, host: HostId) {
+        let mut resources = self.resources_in(host).into_iter();
+        let is_blocked = resources.any(|id| self.blocks_host(turn, id));
         let Some(record) = self.hosts.get_mut(&host) else {
             return;
         };
+        if is_blocked {
+            record.state = HostState::Dying;
+            return;
+        }
         let killed = record.state == HostState::Dying;
         *record = Host::default();
         turn.notice(Notice::HostExited { host });
@@ -162,7 +169,9 @@ impl Rcm {
             Timer::Terminate => resource.terminating,
             _ => resource.call,
         };
-        if let Some(call) = overdue {
+        // A host that is being ended answers no call, through no fault of this resource.
+        let is_culprit = !self.faults.is_blocked(resource.place);
+        if let Some(call) = overdue.filter(|_| is_culprit) {
             turn.notice(Notice::EntryPointTimedOut {
                 resource: id,
                 entry: call.entry,
@@ -173,19 +182,16 @@ impl Rcm {
         resource.clear(Timer::Terminate);
         match resource.place {
             Place::Host(host) => {
-                resource.isolated |= isolates;
+                resource.isolated |= isolates && is_culprit;
                 self.kill_host(turn, host);
-                self.await_status(turn.now(), id);
-            }
-            // There is no process to kill: the driver's answer is not waited for any longer.
-            Place::Disk(_) | Place::Share if resource.terminating.is_some() => {
-                self.lose_host(turn, id);
             }
             Place::Disk(_) | Place::Share => {
-                resource.call = None;
-                self.fail(turn, id);
+                if !self.blocks_host(turn, id) {
+                    self.abandon_device_call(turn, id);
+                }
             }
         }
+        self.await_status(turn.now(), id);
     }
 
     /// Whether a resource that hung may get a host of its own: MaximumMonitors of its type is how

@@ -2,6 +2,7 @@
 
 pub(super) mod entry;
 pub(super) mod events;
+pub(super) mod faults;
 pub(super) mod hosts;
 pub(super) mod names;
 pub(super) mod pending;

@@ -7,13 +7,11 @@
 //! itself: at its next LooksAlive up to 2012, within the event from 2012 R2 on (section 13).
 
 use base::{EntryName, Feature, NetworkId, Notice, ResourceId, ResourceState};
-use bottom::clusdisk;
 
 use super::resource::{Place, Timer};
 use crate::rcm::model::TypeSettings;
-use crate::rcm::storage::witness::is_asked_on_demand;
 use crate::rcm::turn::Turn;
-use crate::rcm::{EntryPoint, EntryResult, Output, Rcm};
+use crate::rcm::{EntryPoint, EntryResult, Rcm};
 use crate::restype::ResourceKind;
 
 impl Rcm {
@@ -74,21 +72,7 @@ impl Rcm {
             _ => resource.set(Timer::LooksAlive, now + looks_alive_interval),
         }
         match (resource.place, entry) {
-            (Place::Disk(disk), EntryName::LooksAlive) => {
-                let fact = turn.cx.bottom.disks.get(&disk);
-                let healthy = fact.is_some_and(|fact| fact.held && fact.healthy);
-                self.answer_at_once(turn, id, entry, healthy);
-            }
-            (Place::Disk(disk), _) => {
-                // The answer carries no call: it is matched by the entry point in flight.
-                self.call(turn, id, EntryPoint::IsAlive);
-                let request = clusdisk::Request::Check;
-                turn.say(Output::Disk { disk, request });
-            }
-            (Place::Share, _) => {
-                let healthy = turn.middle().holds_witness() || is_asked_on_demand(turn);
-                self.answer_at_once(turn, id, entry, healthy);
-            }
+            (Place::Disk(_) | Place::Share, _) => self.call_device(turn, id, entry),
             (Place::Host(_), _) if down => self.answer_at_once(turn, id, entry, false),
             (Place::Host(_), EntryName::LooksAlive) => {
                 self.call(turn, id, EntryPoint::LooksAlive);
@@ -108,7 +92,8 @@ impl Rcm {
         kind == Some(ResourceKind::NetworkName) && addresses.any(|it| self.interface_is_down(it))
     }
 
-    fn answer_at_once(
+    /// A health check that needs no call has this result.
+    pub(crate) fn answer_at_once(
         &mut self,
         turn: &mut Turn<'_, '_>,
         id: ResourceId,

@@ -33,6 +33,8 @@ base::timers! {
         Call,
         /// Terminate takes too long.
         Terminate,
+        /// The delay that a fault adds to the call of a disk or witness is over.
+        Delay,
         /// The restart delay is over.
         Restart,
         /// The retry period after giving up is over.
@@ -108,6 +110,8 @@ pub(crate) struct Resource {
     pub terminate: bool,
     /// The call of Terminate in flight.
     pub terminating: Option<Call>,
+    /// The call in flight is of a disk or witness, and a fault keeps it from being carried out.
+    pub is_delayed: bool,
     pub place: Place,
     /// It made its host hang, so it runs in a host of its own.
     pub isolated: bool,
@@ -167,13 +171,20 @@ impl Resource {
         self.timers.pop_due(now)
     }
 
+    /// The call in flight is not waited for any longer.
+    pub(crate) fn forget_call(&mut self) {
+        self.call = None;
+        self.is_delayed = false;
+        self.clear(Timer::Call);
+        self.clear(Timer::Delay);
+    }
+
     /// Forgets whatever was in flight: it ended with its host.
     pub(crate) fn forget_calls(&mut self) {
-        self.call = None;
+        self.forget_call();
         self.checkpoints = Restoring::default();
         self.terminate = false;
         self.terminating = None;
-        self.clear(Timer::Call);
         self.clear(Timer::Terminate);
     }
 }
@@ -222,6 +233,7 @@ impl Rcm {
             call: None,
             terminate: false,
             terminating: None,
+            is_delayed: false,
             place: place(id, settings, false),
             isolated: false,
             polls: PollsDue::default(),

@@ -10,11 +10,78 @@ use middle::witness::{self, Claim, Event};
 
 use super::mount::mount;
 use super::witness::is_asked_on_demand;
-use crate::rcm::resources::resource::{Place, Timer};
+use crate::rcm::resources::resource::{Phase, Place};
+use crate::rcm::resources::state::Cause;
 use crate::rcm::turn::Turn;
 use crate::rcm::{EntryResult, Output, Rcm};
 
 impl Rcm {
+    /// Carries out Online, Offline or a health check.
+    pub(crate) fn run_device(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId, entry: EntryName) {
+        let Some(resource) = self.resources.get_mut(&id) else {
+            return;
+        };
+        let place = resource.place;
+        if entry.is_check() {
+            return self.check_device(turn, id, place, entry);
+        }
+        resource.phase = Phase::Working;
+        if let Some(code) = self.faults.of(id, entry).refusal {
+            self.worked(turn, id, EntryResult::Failure { code });
+        } else if entry == EntryName::Online {
+            acquire(turn, place);
+        } else if self.keeps_quorum_disk(turn, id) {
+            self.transition(turn, id, Cause::WentOffline);
+        } else {
+            release(turn, place);
+            if place == Place::Share {
+                self.transition(turn, id, Cause::WentOffline);
+            }
+        }
+    }
+
+    fn check_device(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        id: ResourceId,
+        place: Place,
+        entry: EntryName,
+    ) {
+        let is_healthy = match (self.faults.of(id, entry).is_healthy, place) {
+            (Some(answer), _) => answer,
+            (None, Place::Disk(disk)) if entry == EntryName::IsAlive => {
+                // The answer carries no call: it is matched by the entry point in flight.
+                self.begin_call(turn, id, entry);
+                let request = clusdisk::Request::Check;
+                return turn.say(Output::Disk { disk, request });
+            }
+            (None, Place::Disk(disk)) => {
+                let fact = turn.cx.bottom.disks.get(&disk);
+                fact.is_some_and(|fact| fact.held && fact.healthy)
+            }
+            (None, _) => turn.middle().holds_witness() || is_asked_on_demand(turn),
+        };
+        self.answer_at_once(turn, id, entry, is_healthy);
+    }
+
+    /// A call took too long. There is no process to kill: it is not waited for any longer.
+    pub(crate) fn abandon_device_call(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+        let Some(resource) = self.resources.get_mut(&id) else {
+            return;
+        };
+        resource.forget_call();
+        match resource.state {
+            _ if resource.terminating.is_some() => self.lose_host(turn, id),
+            ResourceState::Online | ResourceState::OnlinePending => self.fail(turn, id),
+            _ => self.terminate(turn, id),
+        }
+    }
+
+    /// Whether a fault holds a call, so that no report of the device is its answer.
+    fn is_delayed(&self, id: ResourceId) -> bool {
+        self.resources.get(&id).is_some_and(|it| it.is_delayed)
+    }
+
     /// A disk or the share finished what it was asked for.
     fn worked(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId, result: EntryResult) {
         self.progressed(turn, id, result);
@@ -27,6 +94,8 @@ impl Rcm {
             return;
         };
         match &report.report {
+            clusdisk::Report::Lost => self.disk_lost(turn, id),
+            _ if self.is_delayed(id) => {}
             // The reservation is had; the disk is online once its volume can be used.
             clusdisk::Report::Held if self.state_of(id) == ResourceState::OnlinePending => {
                 let (disk, request) = (report.disk, mount(turn, id));
@@ -37,7 +106,6 @@ impl Rcm {
             {
                 self.worked(turn, id, EntryResult::Failure { code: 0 });
             }
-            clusdisk::Report::Lost => self.disk_lost(turn, id),
             clusdisk::Report::Released => self.disk_released(turn, id),
             clusdisk::Report::Checked { ok } => self.disk_checked(turn, id, *ok),
             clusdisk::Report::Held
@@ -64,8 +132,7 @@ impl Rcm {
             return;
         };
         if resource.terminating.is_some() {
-            resource.call = None;
-            resource.clear(Timer::Call);
+            resource.forget_call();
             self.terminated(turn, id);
             self.pump(turn, id);
         } else if resource.state == ResourceState::OfflinePending {
@@ -101,6 +168,9 @@ impl Rcm {
             turn.middle().settings.witness.is_file(),
             self.state_of(id),
         ) {
+            // The copy of the database cannot be written: the resource fails, the node does not.
+            (Event::Failed, false, ResourceState::Online) => self.fail(turn, id),
+            _ if self.is_delayed(id) => {}
             (Event::Acquired, true, ResourceState::OnlinePending) => {
                 self.worked(turn, id, EntryResult::Success);
             }
@@ -113,8 +183,6 @@ impl Rcm {
                 };
                 self.worked(turn, id, result);
             }
-            // The copy of the database cannot be written: the resource fails, the node does not.
-            (Event::Failed, false, ResourceState::Online) => self.fail(turn, id),
             // A share that was lost fails at its next health check.
             _ => {}
         }
@@ -129,7 +197,7 @@ impl Rcm {
 }
 
 /// Gets the device of a resource for this node.
-pub(crate) fn acquire(turn: &mut Turn<'_, '_>, place: Place) {
+fn acquire(turn: &mut Turn<'_, '_>, place: Place) {
     let request = clusdisk::Request::Arbitrate { for_quorum: false };
     ask(
         turn,

@@ -187,6 +187,11 @@ forms! {
             /// Only on these nodes.
             optional on: SelectorSpec,
         } => Some(calls(CallEffect::Hang, entry, on, cx, decoder));
+        /// Resource: its calls wait in a driver, so its host cannot be ended, until it is healed.
+        "stuck-io" {
+            /// The nodes.
+            required on: SelectorSpec,
+        } => Some(calls(CallEffect::StuckIo, None, Some(on), cx, decoder));
         /// Resource: its entry points return late, until it is healed.
         "slow" {
             /// Added to every call.

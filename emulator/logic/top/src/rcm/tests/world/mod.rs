@@ -360,6 +360,7 @@ impl World {
                 live.running = running;
             }
             Output::WitnessServes { serves } => self.witness_serves.push((me, serves)),
+            Output::HostNotEnded => unreachable!("no I/O is stuck in these tests"),
             Output::Stopped => {
                 self.running_nodes
                     .get_mut(&me)

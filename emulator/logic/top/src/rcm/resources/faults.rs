@@ -1,0 +1,138 @@
+//! Faults of entry points that no resource host can play, alike on every backend: calls of disks
+//! and witnesses, which run here, and I/O that is stuck in a driver and keeps its host from ending.
+//!
+//! Facts: reference section 1.5 (a host that cannot be ended stops the machine with bug check 0x9E,
+//! after 1,200 s in published dumps). That this time follows DeadlockTimeout is unsourced.
+
+use std::collections::BTreeMap;
+
+use base::{EntryName, EntryScript, EntryScripts, Feature, ResourceId, ResourceState, Timestamp};
+
+use super::resource::{Phase, Place, Timer};
+use crate::rcm::Rcm;
+use crate::rcm::deadlines::NodeTimer;
+use crate::rcm::turn::Turn;
+
+/// How many deadlock timeouts a host may take to end.
+const WATCHDOG_TIMEOUTS: u32 = 4;
+
+/// The faults in force on this node.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Faults {
+    scripts: EntryScripts,
+    /// Resources whose stuck call keeps a host from ending, with the expiry of its watchdog.
+    blocking: BTreeMap<ResourceId, (Place, Option<Timestamp>)>,
+}
+
+impl Faults {
+    pub(crate) fn of(&self, id: ResourceId, entry: EntryName) -> EntryScript {
+        self.scripts.get(&(id, entry)).copied().unwrap_or_default()
+    }
+
+    /// Stuck I/O holds every entry point of a resource, Terminate among them.
+    pub(crate) fn is_stuck(&self, id: ResourceId) -> bool {
+        self.of(id, EntryName::Terminate).stuck
+    }
+
+    /// Whether a host is being ended, and waits for stuck I/O.
+    pub(crate) fn is_blocked(&self, place: Place) -> bool {
+        self.blocking.values().any(|it| it.0 == place)
+    }
+}
+
+impl Rcm {
+    /// Whatever only a healed fault held goes on.
+    pub(crate) fn faults_changed(&mut self, turn: &mut Turn<'_, '_>, scripts: EntryScripts) {
+        let before = std::mem::replace(&mut self.faults.scripts, scripts);
+        for ((id, entry), script) in before {
+            if entry == EntryName::Terminate && script.stuck && !self.faults.is_stuck(id) {
+                self.io_completed(turn, id);
+            }
+        }
+        let delayed = self.resources.iter().filter(|(_, it)| it.is_delayed);
+        for id in delayed.map(|(id, _)| *id).collect::<Vec<_>>() {
+            self.resume_device(turn, id);
+        }
+    }
+
+    /// Whether a stuck call of a resource keeps its host from ending. That starts the watchdog.
+    pub(crate) fn blocks_host(&mut self, turn: &Turn<'_, '_>, id: ResourceId) -> bool {
+        let stuck = self.resources.get(&id).filter(|_| self.faults.is_stuck(id));
+        let Some(resource) = stuck.filter(|it| it.call.or(it.terminating).is_some()) else {
+            return false;
+        };
+        let is_watched = turn.middle().version.has(Feature::HostWatchdog);
+        let timeout = resource.deadlock_timeout.filter(|_| is_watched);
+        let expiry = timeout.map(|it| turn.now() + it * WATCHDOG_TIMEOUTS);
+        self.faults
+            .blocking
+            .entry(id)
+            .or_insert((resource.place, expiry));
+        self.arm_watchdog();
+        true
+    }
+
+    fn arm_watchdog(&mut self) {
+        let first = self.faults.blocking.values().filter_map(|it| it.1).min();
+        self.deadlines.set(NodeTimer::Watchdog, first);
+    }
+
+    fn io_completed(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+        let blocked = self.faults.blocking.remove(&id).map(|it| it.0);
+        self.arm_watchdog();
+        let resource = self.resources.get_mut(&id);
+        match (
+            blocked,
+            resource.filter(|it| !matches!(it.place, Place::Host(_))),
+        ) {
+            (Some(Place::Host(host)), _) => self.host_exited(turn, host),
+            (_, Some(device)) if device.terminating.is_some() => {
+                device.terminating = None;
+                self.terminate(turn, id);
+            }
+            (Some(_), Some(_)) => self.abandon_device_call(turn, id),
+            _ => {}
+        }
+    }
+
+    /// Calls Online, Offline or a health check of a disk or witness.
+    pub(crate) fn call_device(
+        &mut self,
+        turn: &mut Turn<'_, '_>,
+        id: ResourceId,
+        entry: EntryName,
+    ) {
+        let script = self.faults.of(id, entry);
+        if !script.hung && script.slow.is_zero() {
+            return self.run_device(turn, id, entry);
+        }
+        if let Some(resource) = self.resources.get_mut(&id) {
+            resource.is_delayed = true;
+            resource.set(Timer::Delay, turn.now() + script.slow);
+        }
+        self.begin_call(turn, id, entry);
+    }
+
+    /// Carries out a delayed call, once its delay is over and it does not hang.
+    pub(crate) fn resume_device(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+        let resource = self.resources.get_mut(&id);
+        let Some(resource) = resource.filter(|it| !it.timers.is_set(Timer::Delay)) else {
+            return;
+        };
+        let Some(call) = resource
+            .call
+            .filter(|it| !self.faults.of(id, it.entry).hung)
+        else {
+            return;
+        };
+        resource.forget_call();
+        // The resource may have been told to go offline during a health check.
+        let is_wanted = resource.state == ResourceState::Online || resource.phase == Phase::Called;
+        self.await_status(turn.now(), id);
+        if is_wanted {
+            self.run_device(turn, id, call.entry);
+        }
+        self.arm_resource(id);
+        self.pump(turn, id);
+    }
+}
