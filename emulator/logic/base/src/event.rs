@@ -70,6 +70,8 @@ events! {
         ScriptTimedOut = 1232, "a call of its script did not return in time";
         /// A script that has hung before runs nothing more on its node.
         ScriptRefused = 1233, "its script has hung before, nothing of it is run";
+        /// The host of a virtual machine has no link on its network (2012 R2 and later).
+        NetworkDisconnected = 1255, "its protected network is disconnected";
         /// A control code of the resource's type did not return in time (2016 and later).
         TypeControlTimedOut = 1265, "a control code of its type did not return in time";
         /// A share witness could not be brought online.

@@ -101,6 +101,8 @@ features! {
     VolumeBalancing: V2012R2..,
     /// Resources react to a disconnected interface at once, and report it.
     NetworkHealth: V2012R2..,
+    /// A virtual machine leaves a host that has lost the link of its network.
+    ProtectedNetworks: V2012R2..,
     /// A cluster that cannot form logs the votes that it lacks.
     FormationEvents: V2012R2..,
     /// Fault domains, PreferredSite and cross-site heartbeats.

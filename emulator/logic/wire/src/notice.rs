@@ -46,6 +46,7 @@ codec!(enum ResourceEvent {
     4 = NoInterface, 5 = AddressUnhealthy, 6 = TypeControlTimedOut, 7 = WitnessNotOnline,
     8 = ShareUnhealthy, 9 = ScriptTimedOut, 10 = ScriptRefused, 11 = ServerServiceStopped,
     12 = ServerNameMissing, 13 = ServerUnhealthy, 20 = NetworkNotForClients,
+    21 = NetworkDisconnected,
 });
 codec!(enum ServiceEvent {
     0 = ConnectivityIncomplete, 1 = JoinFailed, 2 = DatabaseNotWritten, 3 = FormFailed,

@@ -325,11 +325,15 @@ impl<'a> Planner<'a> {
         })
     }
 
-    /// A virtual machine knows its volume by the disk, which keeps its number.
+    /// A virtual machine knows its network and the disk of its volume by their numbers, which stay.
     fn hosted(&self, hosted: &Hosted) -> Result<Hosted, PlanError> {
+        let hosted = match self.names.network(hosted.value(Hosted::NETWORK)) {
+            Some(network) => hosted.clone().with(Hosted::NETWORK, &network.0.to_string()),
+            None => hosted.clone(),
+        };
         let volume = hosted.value(Hosted::VOLUME);
         let Some((group, name)) = volume.split_once('/') else {
-            return Ok(hosted.clone());
+            return Ok(hosted);
         };
         let found = self.lab.group(group).and_then(|it| it.resource(name));
         let disk = found.and_then(|it| match &it.kind {
@@ -337,7 +341,7 @@ impl<'a> Planner<'a> {
             _ => None,
         });
         let disk = disk.ok_or_else(|| PlanError::unknown("cluster shared volume", volume))?;
-        Ok(hosted.clone().with(Hosted::VOLUME, &disk.0.to_string()))
+        Ok(hosted.with(Hosted::VOLUME, &disk.0.to_string()))
     }
 
     fn disk(&self, lun: &model::LunRef, shared: bool) -> Result<ResourceParameters, PlanError> {

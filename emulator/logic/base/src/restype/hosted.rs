@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use super::{ResourceKind, Runner};
-use crate::DiskId;
 use crate::property::Unset;
+use crate::{DiskId, NetworkId};
 
 /// The type and the private properties of a resource, as its host gets them.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,6 +51,9 @@ impl Hosted {
     /// The shared volume of a virtual machine: `GROUP/RESOURCE` in a lab file, and the number of
     /// the disk in the cluster database.
     pub const VOLUME: &'static str = "LabVolume";
+    /// The protected network of a virtual machine: its name in a lab file, and its number in the
+    /// cluster database.
+    pub const NETWORK: &'static str = "LabNetwork";
     /// How long a live migration copies memory.
     pub const MIGRATION_TIME: &'static str = "LabMigrationTime";
     /// How long a virtual machine stays Paused-Critical.
@@ -117,6 +120,12 @@ impl Hosted {
     #[must_use]
     pub fn volume(&self) -> Option<DiskId> {
         self.value(Self::VOLUME).parse().ok().map(DiskId)
+    }
+
+    /// The protected network of a virtual machine.
+    #[must_use]
+    pub fn network(&self) -> Option<NetworkId> {
+        self.value(Self::NETWORK).parse().ok().map(NetworkId)
     }
 
     /// The command line of its program, script or plug-in.

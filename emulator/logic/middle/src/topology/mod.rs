@@ -232,12 +232,8 @@ impl Topology {
     /// 1553, 1554 and 1569).
     fn left_over(&self, cx: &Context<'_>) -> Option<ServiceEvent> {
         let networks = &cx.facts.settings.networks;
-        let is_used = |network: &NetworkId| {
-            let known = networks.get(network);
-            known.is_some_and(|it| it.role != NetworkRole::None)
-        };
         let mut left = self.interfaces.iter().filter(|(_, it)| it.linked);
-        if networks.is_empty() || left.clone().any(|(network, _)| is_used(network)) {
+        if networks.is_empty() || left.clone().any(|(network, _)| is_used(cx, *network)) {
             return None;
         }
         Some(match left.next() {
@@ -259,14 +255,12 @@ impl Topology {
         }
     }
 
-    /// Networks that the cluster uses, with the members of the view that are attached.
+    /// All networks, with the members of the view that are attached.
     fn segments<'a>(cx: &Context<'a>) -> impl Iterator<Item = Segment<'a>> {
         let (settings, objects) = (&cx.facts.settings, &*cx.facts.objects);
         let view = cx.facts.view.as_ref();
         let members = view.map_or(NodeSet::EMPTY, |view| view.members);
-        let networks = settings.networks.iter();
-        let used = networks.filter(|(_, known)| known.role != NetworkRole::None);
-        used.map(move |(network, _)| Segment {
+        settings.networks.keys().map(move |network| Segment {
             network: *network,
             members: settings.attached(*network).intersection(members),
             view: members,
@@ -291,7 +285,8 @@ impl Topology {
                 true => routed.intersection(cx.facts.settings.peers_over(me, segment.network)),
                 false => segment.members.without(me),
             };
-            let unreached = if interface.linked {
+            // Of a network without heartbeats only the link is known. Virtual machines need it.
+            let unreached = if interface.linked && is_used(cx, segment.network) {
                 let missed = others.difference(interface.routes);
                 missed.intersection(cx.bottom.reachable)
             } else {
@@ -327,7 +322,7 @@ impl Topology {
             return;
         }
         self.told = Some((view.id, rows.clone()));
-        for segment in Self::segments(cx) {
+        for segment in Self::segments(cx).filter(|it| is_used(cx, it.network)) {
             let network = segment.network;
             for node in segment.members.iter() {
                 let state = segment.interface(node);
@@ -351,6 +346,12 @@ impl Topology {
             }
         }
     }
+}
+
+/// Whether the cluster's own traffic may use a network.
+fn is_used(cx: &Context<'_>, network: NetworkId) -> bool {
+    let known = cx.facts.settings.networks.get(&network);
+    known.is_some_and(|it| it.role != NetworkRole::None)
 }
 
 impl Manager for Topology {

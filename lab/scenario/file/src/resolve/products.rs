@@ -54,6 +54,11 @@ pub(super) fn of_resource(
         let group = group.as_deref().unwrap_or_default();
         hosted = hosted.with(Hosted::VOLUME, &format!("{group}/{resource}"));
     }
+    if let Some(name) = spec.network.as_ref().filter(|_| hosted.kind().is_machine()) {
+        let networks = place.lab.networks.iter().map(|it| it.name.clone());
+        Names::of("network", networks).check(&name.value.0, name.span, decoder);
+        hosted = hosted.with(Hosted::NETWORK, &name.value.0);
+    }
     let replicas = spec.replicas.iter().flat_map(|it| &it.entries);
     let replicas: Vec<String> = replicas
         .map(|it| replica(it, place, decoder).to_string())

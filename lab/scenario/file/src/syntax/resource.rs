@@ -28,7 +28,8 @@ record! {
         /// For ip-address and ipv6-address: the address. Windows: Address.
         optional address: At<IpAddr>,
         /// For ip-address: the network; left out: found by the subnet. Needed for ipv6-address.
-        /// Windows: Network.
+        /// Windows: Network. For virtual-machine: its protected network; from 2012 R2 it leaves a
+        /// node that has no link there.
         optional network: At<Name>,
         /// For network-name and distributed-network-name: the name, at most 15 characters.
         /// Windows: Name.

@@ -10,10 +10,12 @@ use std::time::Duration;
 use base::migration::{Migration, PREPARE_MOVE};
 use base::restype::Hosted;
 use base::{
-    Feature, GroupId, NodeId, Notice, ProductEvent, ResourceId, ResourceState, StateChangeCause,
+    Feature, GroupId, NodeId, NodeSet, Notice, ProductEvent, ResourceEvent, ResourceId,
+    ResourceState, StateChangeCause,
 };
 use middle::database::Change;
 
+use super::placement::Reason;
 use crate::api::{AdminReply, code, private};
 use crate::rcm::Rcm;
 use crate::rcm::groups::group::Timer;
@@ -97,6 +99,49 @@ impl Rcm {
         }
         let kind = self.default_migration(turn, group);
         self.migrate(turn, group, (to, kind), cause, Origin::Internal);
+    }
+
+    /// A virtual machine whose host has no link on its protected network migrates live to a node
+    /// that has one, and stays while there is none. That IsAlive finds this is unsourced.
+    pub(crate) fn check_protected_network(&mut self, turn: &mut Turn<'_, '_>, id: ResourceId) {
+        let (facts, owner) = (turn.middle(), turn.me());
+        let network = self
+            .model
+            .resources
+            .get(&id)
+            .and_then(|it| it.parameters.hosted()?.network());
+        let network = network.filter(|_| facts.settings.generation.has(Feature::ProtectedNetworks));
+        let Some((network, resource)) = network.zip(self.resources.get_mut(&id)) else {
+            return;
+        };
+        let has_link = |node: &NodeId| facts.objects.interface(*node, network).linked;
+        let linked: NodeSet = facts
+            .settings
+            .attached(network)
+            .iter()
+            .filter(has_link)
+            .collect();
+        let was_logged = std::mem::replace(&mut resource.disconnected, !linked.contains(owner));
+        if !resource.disconnected {
+            return;
+        }
+        if !was_logged {
+            let event = ResourceEvent::NetworkDisconnected;
+            turn.notice(Notice::OfResource {
+                resource: id,
+                event,
+            });
+        }
+        let group = resource.group;
+        let targets = self.available(turn, group).intersection(linked);
+        if self.open
+            && self.stays_put(group).is_ok()
+            && let Some(to) =
+                self.choose_among(turn, group, Reason::BestPossible { owner }, targets)
+        {
+            let cause = StateChangeCause::Move;
+            self.migrate(turn, group, (to, Migration::Live), cause, Origin::Internal);
+        }
     }
 
     /// From 2012 on, priorities from MoveTypeThreshold of the resource type migrate live.

@@ -127,6 +127,9 @@ impl Rcm {
                 if let Some(resource) = self.resources.get_mut(&id) {
                     resource.unreadable &= entry != EntryName::IsAlive;
                 }
+                if entry == EntryName::IsAlive {
+                    self.check_protected_network(turn, id);
+                }
             }
             _ if self.is_in_maintenance(id) => {}
             (EntryName::LooksAlive, _) => self.looks_dead(turn, id),

@@ -120,6 +120,8 @@ pub(crate) struct Resource {
     pub watched: bool,
     /// It is a share that cannot be read, and another one of its file server can.
     pub unreadable: bool,
+    /// It is a virtual machine, and the loss of its protected network has been logged.
+    pub disconnected: bool,
     /// Maintenance mode: what the health checks answer is ignored (reference section 1.1).
     pub maintenance: bool,
     /// How far the checkpoints are that precede Online.
@@ -239,6 +241,7 @@ impl Rcm {
             polls: PollsDue::default(),
             watched: false,
             unreadable: false,
+            disconnected: false,
             maintenance: false,
             checkpoints: Restoring::default(),
             control: None,
