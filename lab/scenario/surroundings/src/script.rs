@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use base::{EntryName, EntryScript, NodeId, ResourceId};
+use base::{EntryName, EntryScript, NodeId, ResourceId, code};
+use file::model::CallEffect;
 
 use crate::FaultId;
 
@@ -65,6 +66,20 @@ impl Behaviour {
         looks_alive: false,
         is_alive: false,
     };
+
+    /// What has this effect on an entry point, or on all.
+    #[must_use]
+    pub fn of(effect: CallEffect, entry: Option<EntryName>) -> Self {
+        match (effect, entry) {
+            (CallEffect::Fail, Some(EntryName::Online | EntryName::Offline)) => {
+                Self::Refusing(code::RESOURCE_FAILED)
+            }
+            (CallEffect::Fail, _) => Self::BROKEN,
+            (CallEffect::Hang, _) => Self::Hung,
+            (CallEffect::StuckIo, _) => Self::Stuck,
+            (CallEffect::Slow(by), _) => Self::Slow(by),
+        }
+    }
 }
 
 impl Scripts {

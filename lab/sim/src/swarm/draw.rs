@@ -12,7 +12,7 @@ use surroundings::{Fault, MachineFault, storage};
 
 use super::outline::{another_release, draw_shape};
 use super::{
-    Act, AdminAction, SwarmPlan, commands, hangs, operations, products, properties, requests,
+    Act, AdminAction, SwarmPlan, calls, commands, hangs, operations, products, properties, requests,
 };
 use crate::shape::Shape;
 use crate::world::Options;
@@ -127,6 +127,7 @@ pub fn plan(seed: u64, lab: Option<&Lab>, length: Duration) -> SwarmPlan {
     if let Ok(cluster) = Plan::new(&lab) {
         properties::draw(seed, &cluster, length, &mut acts);
         commands::draw(seed, &cluster, length, &mut acts);
+        acts.extend(calls::draw(seed, &cluster, length));
     }
     SwarmPlan {
         without_products,

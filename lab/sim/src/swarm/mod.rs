@@ -1,6 +1,7 @@
 //! Many seeds with random faults: each expands to a printable plan, runs through a safety phase in
 //! which anything may fail and a liveness phase in which nothing does, and leaves a trace.
 
+mod calls;
 mod commands;
 mod conditions;
 mod draw;

@@ -79,7 +79,8 @@ fn add_availability_group(lab: &mut Lab, rng: &mut Rng) {
     lab.cluster.groups.push(group("sql".to_owned(), resources));
 }
 
-/// Two of them on a shared volume, which is in a pool where the cluster can have one.
+/// Two of them on a shared volume, which is in a pool where the cluster can have one. The last
+/// network is their protected one.
 fn add_machines(lab: &mut Lab, rng: &mut Rng) {
     let has_pool = lab.cluster.generation >= Generation::V2016
         && !matches!(lab.cluster.witness, Witness::Disk(_));
@@ -101,9 +102,11 @@ fn add_machines(lab: &mut Lab, rng: &mut Rng) {
     lab.cluster
         .groups
         .push(group("vms".to_owned(), vec![volume]));
+    let network = lab.networks.last().map_or("", |it| &it.name);
     for name in ["vm1", "vm2"] {
         let hosted = Hosted::new("Virtual Machine")
             .with(Hosted::VOLUME, "vms/csv")
+            .with(Hosted::NETWORK, network)
             .with(Hosted::MIGRATION_TIME, &rng.below(20_000).to_string());
         let resources = vec![resource("vm", ResourceKind::Hosted(hosted), &[])];
         lab.cluster.groups.push(group(name.to_owned(), resources));

@@ -2,9 +2,9 @@
 
 mod machines;
 
-use base::{DiskId, EntryName, NetworkId, NodeId, NodeSet, ResourceId, code};
+use base::{DiskId, NetworkId, NodeId, NodeSet, ResourceId};
 use file::model::{
-    self, ArrayFault, CallEffect, CallFault, FaultKind, Impairment, LunFault, LunRef, NicSelector,
+    self, ArrayFault, CallFault, FaultKind, Impairment, LunFault, LunRef, NicSelector,
     ResourceFault, Selector, Sides, UpDown, Ways,
 };
 use middle::settings::Witness;
@@ -303,15 +303,7 @@ impl Session {
     /// One fault for each node that is named, or one for all.
     fn call_faults(&mut self, resource: ResourceId, fault: &CallFault) -> Result<Vec<Made>, Unfit> {
         let entry = fault.entry;
-        let behaviour = match (fault.effect, entry) {
-            (CallEffect::Fail, Some(EntryName::Online | EntryName::Offline)) => {
-                Behaviour::Refusing(code::RESOURCE_FAILED)
-            }
-            (CallEffect::Fail, _) => Behaviour::BROKEN,
-            (CallEffect::Hang, _) => Behaviour::Hung,
-            (CallEffect::StuckIo, _) => Behaviour::Stuck,
-            (CallEffect::Slow(by), _) => Behaviour::Slow(by),
-        };
+        let behaviour = Behaviour::of(fault.effect, entry);
         let nodes = match &fault.on {
             Some(selector) => self.victims(selector)?.into_iter().map(Some).collect(),
             None => vec![None],
