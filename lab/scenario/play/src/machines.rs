@@ -258,14 +258,17 @@ pub fn kill_service(lab: &mut dyn Backend, node: NodeId) {
 
 /// The cluster service has ended: for the reason `halted`, or because its process died.
 pub fn service_ended(lab: &mut dyn Backend, node: NodeId, halted: Option<HaltReason>) {
-    if halted == Some(HaltReason::HostNotEnded) {
-        return bug_check(lab, node);
-    }
     let Some(machine) = lab.state_mut().machine_mut(node) else {
         return;
     };
-    machine.end_incarnation();
     let (restart, reboots) = (machine.service_restart, machine.reboots);
+    if halted == Some(HaltReason::HostNotEnded) {
+        bug_check(lab, node);
+        // The wait after any unplanned end adds to the boot, as writing a dump does on Windows.
+        let after = lab.info.boot_time + restart;
+        return start_after(lab, node, after);
+    }
+    machine.end_incarnation();
     let start_again = std::mem::take(&mut machine.start_after_stop);
     machine.was_killed = halted.is_none();
     machine.evicted |= halted == Some(HaltReason::Evicted);
