@@ -20,6 +20,7 @@ mod disk;
 mod domain;
 mod drain;
 mod dynamic_quorum;
+mod entry_points;
 mod events;
 mod failback;
 mod failover_timing;
@@ -41,6 +42,7 @@ mod placement;
 mod plug_ins;
 mod products;
 mod properties;
+mod protected_networks;
 mod quorum;
 mod quorum_arithmetic;
 mod recorded;
@@ -121,6 +123,7 @@ pub fn all() -> Vec<Case> {
         maintenance::cases(),
         isolation::cases(),
         monitor::cases(),
+        entry_points::cases(),
         control::cases(),
         plug_ins::cases(),
         properties::cases(),
@@ -151,6 +154,7 @@ pub fn all() -> Vec<Case> {
         start_options::cases(),
         availability_groups::cases(),
         virtual_machines::cases(),
+        protected_networks::cases(),
         spaces_direct::cases(),
     ];
     components.into_iter().flatten().collect()

@@ -21,7 +21,7 @@ fn state(seen: &Observation) -> Option<WitnessState> {
     seen.witness.as_ref().map(|witness| witness.state)
 }
 
-fn in_use(trial: &mut Trial<'_>, lab: &Lab) -> Result<String, Stop> {
+pub(super) fn in_use(trial: &mut Trial<'_>, lab: &Lab) -> Result<String, Stop> {
     trial.form(lab)?;
     trial.needs(secs(120), "the witness is in use", |seen| {
         state(seen) == Some(WitnessState::Online)

@@ -68,6 +68,24 @@ scenario:
 }
 
 #[test]
+fn a_host_with_stuck_io_stops_its_node_and_a_slow_online_ends_on_the_next() {
+    passes_on_local(
+        "
+    app:
+      owners: { preferred: [n1, n2] }
+      resources:
+        p: { type: generic-application, command: sleep 9999, policy: { deadlock: 4s } }
+scenario:
+  - expect: { group: app, is: online, node: n1, within: 90s }
+  - expect: { node: all, is: up, within: 90s }
+  - fault: { resource: app/p, do: slow, latency: 1s, entry: online, on: n2 }
+  - fault: { resource: app/p, do: stuck-io, on: n1 }
+  - expect: { log: host could not be ended, node: n1, within: 90s }
+  - expect: { group: app, is: online, node: n2, within: 90s }",
+    );
+}
+
+#[test]
 fn a_group_passes_over_the_node_on_which_online_fails() {
     passes_on_local(
         "

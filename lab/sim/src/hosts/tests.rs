@@ -240,6 +240,30 @@ fn what_hung_goes_on_when_the_script_is_gone() {
 }
 
 #[test]
+fn an_online_that_terminate_has_overtaken_starts_nothing() {
+    for is_terminated in [true, false] {
+        let mut bench = Bench::new();
+        let (node, entry) = (None, Some(EntryName::Online));
+        bench
+            .scripts
+            .add(FaultId(1), APP, Behaviour::Hung, Scope { node, entry });
+        assert!(bench.online(1, APP, program()).is_empty());
+        if is_terminated {
+            assert_eq!(
+                bench.call(1, APP, EntryPoint::Terminate),
+                [EntryResult::Success]
+            );
+        }
+        bench.scripts.heal(FaultId(1));
+        let starts = bench
+            .go_on(1)
+            .iter()
+            .any(|it| matches!(it, Later::Finish { .. }));
+        assert_eq!(starts, !is_terminated);
+    }
+}
+
+#[test]
 fn what_hangs_once_hangs_until_its_host_has_ended() {
     let mut bench = Bench::new();
     bench.online(1, APP, program());

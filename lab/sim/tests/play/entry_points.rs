@@ -12,20 +12,30 @@ cluster:
   name: C1
   address: 10.1.1.100
   groups:
-    data: { resources: { disk: { type: physical-disk, lun: san/d } } }
     app:
       owners: { preferred: [n1, n2, n3] }
-      resources: { p: { type: generic-application, command: sleep 9999 } }
+      resources: { p: { type: TYPE } }
 scenario:
   - { run: 1m, expect: { group: app, is: online, node: n1 } }
 ";
 
+/// One that a resource host runs, and one that resource control runs itself.
+const TYPES: [&str; 2] = [
+    "generic-application, command: sleep 9999",
+    "physical-disk, lun: san/d",
+];
+
+/// The verdict, which is the same for both types.
 fn verdict(fault: &str, steps: &str) -> Verdict {
     let text = format!("{LAB}  - fault: {{ resource: app/p, {fault} }}{steps}");
-    let checked = file::check("entry-points.lab.yaml", text.as_bytes());
-    play(&checked.lab.unwrap(), Options::new(1))
-        .unwrap()
-        .verdict
+    let [program, disk] = TYPES.map(|it| {
+        let checked = file::check("entry-points.lab.yaml", text.replace("TYPE", it).as_bytes());
+        play(&checked.lab.unwrap(), Options::new(1))
+            .unwrap()
+            .verdict
+    });
+    assert_eq!(program, disk, "{fault}");
+    program
 }
 
 /// The steps pass after the first fault, and fail after the second.
@@ -49,7 +59,7 @@ fn a_health_check_that_fails_on_one_node_moves_the_group_off_it() {
   - expect: { group: app, is: online, node: n2, within: 5m }
   - expect: { group: app, is: online, node: n2, for: 5m }";
     for entry in ["", "entry: is-alive,", "entry: looks-alive,"] {
-        // A failed LooksAlive only calls IsAlive, which finds the program running.
+        // A failed LooksAlive only calls IsAlive, which finds the resource working.
         let moves = !entry.contains("looks-alive");
         let passed = verdict(&format!("do: fail, {entry} on: n1"), steps) == Verdict::Passed;
         assert_eq!(passed, moves, "{entry}");
@@ -87,9 +97,13 @@ fn an_offline_that_hangs_on_the_owner_leaves_the_resource_pending() {
 }
 
 #[test]
-fn a_fault_of_a_disk_takes_no_nodes() {
-    let text = format!("{LAB}  - fault: {{ resource: data/disk, do: fail, on: n1 }}");
-    let checked = file::check("entry-points.lab.yaml", text.as_bytes());
-    assert!(checked.lab.is_none());
-    assert!(format!("{:?}", checked.diagnostics).contains("takes no `entry` or `on`"));
+fn only_stuck_io_stops_the_node() {
+    let steps = "\n  - expect: { log: host could not be ended, node: n1, within: 30m }";
+    for other in [
+        "do: hang, on: n1",
+        "do: stuck-io, on: n2",
+        "do: stuck-io, on: n1, for: 24m",
+    ] {
+        tells_apart("do: stuck-io, on: n1", other, steps);
+    }
 }

@@ -62,6 +62,23 @@ fn a_lost_message_is_sent_again() {
 }
 
 #[test]
+fn a_silent_peer_gets_everything_once_more_and_then_only_the_oldest() {
+    let (mut a, mut b) = (Member::new(1, 1), Member::new(2, 1));
+    (7..10).for_each(|it| a.send(Timestamp::ZERO, &[2], it));
+    for (at, count) in [(1, 3), (2, 1), (3, 1)] {
+        a.wire.clear();
+        a.expire(seconds(at));
+        assert_eq!(a.wire.len(), count);
+    }
+    exchange(&mut a, &mut b, seconds(3));
+    b.expire(seconds(4));
+    exchange(&mut a, &mut b, seconds(4));
+    a.expire(seconds(4));
+    exchange(&mut a, &mut b, seconds(4));
+    assert_eq!(b.delivered, [7, 8, 9].map(|it| (node(1), it)));
+}
+
+#[test]
 fn what_is_meant_for_a_newer_view_waits_for_the_receiver_to_install_it() {
     let (mut a, mut b) = (Member::new(1, 2), Member::new(2, 1));
     a.send(Timestamp::ZERO, &[2], 7);
