@@ -45,6 +45,8 @@ features! {
     HeartbeatDueAtOnce: ..=V2003,
     /// Calls into resources are watched for deadlocks by default.
     DeadlockDetection: V2008..,
+    /// A watchdog stops the machine if a resource host cannot be ended.
+    HostWatchdog: V2008..,
     /// A Generic Script that hangs is abandoned.
     ScriptTimeout: V2008..,
     /// The cluster log has levels, padded ids and long component tags.
@@ -99,6 +101,8 @@ features! {
     VolumeBalancing: V2012R2..,
     /// Resources react to a disconnected interface at once, and report it.
     NetworkHealth: V2012R2..,
+    /// A virtual machine leaves a host that has lost the link of its network.
+    ProtectedNetworks: V2012R2..,
     /// A cluster that cannot form logs the votes that it lacks.
     FormationEvents: V2012R2..,
     /// Fault domains, PreferredSite and cross-site heartbeats.

@@ -9,6 +9,7 @@ mod entry_point;
 mod event;
 mod feature;
 mod generation;
+mod held_calls;
 mod ids;
 pub mod limits;
 mod manager;
@@ -32,10 +33,11 @@ mod version;
 mod witness_log;
 
 pub use defaults::{Defaults, DiskFence};
-pub use entry_point::{EntryName, EntryResult, EntryScript};
+pub use entry_point::{EntryName, EntryResult, EntryScript, EntryScripts};
 pub use event::{ProductEvent, ResourceEvent, ServiceEvent};
 pub use feature::Feature;
 pub use generation::{Generation, UnknownGeneration};
+pub use held_calls::{HeldCall, HeldCalls};
 pub use ids::{
     CallId, DiskId, GroupId, HostId, Incarnation, IoId, NetworkId, NodeId, NodeSet, PaxosTag,
     RequestId, ResourceId, ViewId,

@@ -223,6 +223,11 @@ fn hang_policy(lab: &dyn Backend, node: NodeId) -> HangPolicy {
 /// The bug check with which the cluster's watchdog stops a machine (reference section 1.5).
 const USER_MODE_HEALTH_MONITOR: u32 = 0x9E;
 
+fn bug_check(lab: &mut dyn Backend, node: NodeId) {
+    let how = WorldEvent::BugCheck(node, USER_MODE_HEALTH_MONITOR);
+    restart_at_once(lab, node, how);
+}
+
 /// HangRecoveryAction: the machine stops and boots again, or the process is killed.
 fn recover_from_hang(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> {
     let (recovery, now) = (hang_policy(lab, node).recovery, lab.now());
@@ -235,11 +240,7 @@ fn recover_from_hang(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> 
         .log_notice(now, node, Notice::OfService { event });
     match recovery {
         HangRecovery::Nothing | HangRecovery::Log => {}
-        HangRecovery::StopMachine => restart_at_once(
-            lab,
-            node,
-            WorldEvent::BugCheck(node, USER_MODE_HEALTH_MONITOR),
-        ),
+        HangRecovery::StopMachine => bug_check(lab, node),
         HangRecovery::KillService => {
             thaw(lab, node)?;
             kill_service(lab, node);
@@ -260,8 +261,14 @@ pub fn service_ended(lab: &mut dyn Backend, node: NodeId, halted: Option<HaltRea
     let Some(machine) = lab.state_mut().machine_mut(node) else {
         return;
     };
-    machine.end_incarnation();
     let (restart, reboots) = (machine.service_restart, machine.reboots);
+    if halted == Some(HaltReason::HostNotEnded) {
+        bug_check(lab, node);
+        // The wait after any unplanned end adds to the boot, as writing a dump does on Windows.
+        let after = lab.info.boot_time + restart;
+        return start_after(lab, node, after);
+    }
+    machine.end_incarnation();
     let start_again = std::mem::take(&mut machine.start_after_stop);
     machine.was_killed = halted.is_none();
     machine.evicted |= halted == Some(HaltReason::Evicted);

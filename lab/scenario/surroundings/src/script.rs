@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use base::{EntryName, EntryScript, NodeId, ResourceId};
+use base::{EntryName, EntryScript, NodeId, ResourceId, code};
+use file::model::CallEffect;
 
 use crate::FaultId;
 
@@ -14,6 +15,8 @@ pub enum Behaviour {
     Slow(Duration),
     /// No call returns until the script is gone.
     Hung,
+    /// As `Hung`, in a driver: the host cannot be ended while a call is outstanding.
+    Stuck,
     /// Calls fail with this error.
     Refusing(u32),
     /// The process that runs it ends when it comes online.
@@ -63,6 +66,20 @@ impl Behaviour {
         looks_alive: false,
         is_alive: false,
     };
+
+    /// What has this effect on an entry point, or on all.
+    #[must_use]
+    pub fn of(effect: CallEffect, entry: Option<EntryName>) -> Self {
+        match (effect, entry) {
+            (CallEffect::Fail, Some(EntryName::Online | EntryName::Offline)) => {
+                Self::Refusing(code::RESOURCE_FAILED)
+            }
+            (CallEffect::Fail, _) => Self::BROKEN,
+            (CallEffect::Hang, _) => Self::Hung,
+            (CallEffect::StuckIo, _) => Self::Stuck,
+            (CallEffect::Slow(by), _) => Self::Slow(by),
+        }
+    }
 }
 
 impl Scripts {
@@ -110,6 +127,7 @@ impl Scripts {
             match behaviour {
                 Behaviour::Slow(by) => script.slow += by,
                 Behaviour::Hung => script.hung = true,
+                Behaviour::Stuck => (script.hung, script.stuck) = (true, true),
                 Behaviour::Refusing(code) => script.refusal = script.refusal.or(Some(code)),
                 Behaviour::Crashing => script.crashing = true,
                 Behaviour::Flapping => script.flapping = true,
