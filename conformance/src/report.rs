@@ -123,7 +123,9 @@ pub struct Report {
 }
 
 impl Report {
-    pub(crate) fn new(subject: impl Into<String>, cases: Vec<Row>) -> Self {
+    /// The report of these runs.
+    #[must_use]
+    pub fn new(subject: impl Into<String>, cases: Vec<Row>) -> Self {
         let mut counts = BTreeMap::new();
         for row in &cases {
             *counts.entry(row.verdict.label()).or_default() += 1;

@@ -24,6 +24,13 @@ pub fn remove(folder: &LabFolder) -> Result<(), LabError> {
     if let Some(path) = ledger::cgroup(&folder.ledger()) {
         cgroup::remove(folder.uid(), &path);
     }
+    for node in fs::read_dir(folder.node(""))
+        .into_iter()
+        .flatten()
+        .flatten()
+    {
+        resdll::Prefix::of_node(&node.path()).remove_socket();
+    }
     crate::mounts::remove_all(folder)?;
     let released = crate::external::release(folder);
     remove_folder(folder);

@@ -77,11 +77,16 @@ impl Check {
             return checked;
         };
         let backend = Backend::of(lab, self.backend, Backend::Sim);
+        let dlls = real::unloadable(lab, backend);
         if let Err(why) = Plan::new(lab) {
             checked.refuse(None, why.to_string(), "no backend can start this lab");
         } else if let Some(Unsupported { what, position }) = unsupported(lab, backend) {
             let message = format!("backend `{}` cannot run {what}", backend.label());
             checked.refuse(Some(position), message, "remove it, or use backend `sim`");
+        } else if backend != Backend::Sim && !dlls.is_empty() {
+            for (position, why) in dlls {
+                checked.refuse(Some(position), why, "without `dll`, the type is a model");
+            }
         } else if backend == Backend::Docker {
             checked.warn_of_processors(real::processors());
         }

@@ -41,6 +41,11 @@ pub(crate) fn missing(_: &Lab, _: Backend) -> Vec<String> {
     Vec::new()
 }
 
+/// This build reads no resource DLLs.
+pub(crate) fn unloadable(_: &Lab, _: Backend) -> Vec<(file::Position, String)> {
+    Vec::new()
+}
+
 pub(crate) fn play(
     _: Lab,
     _: u64,

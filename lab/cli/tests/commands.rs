@@ -1,5 +1,7 @@
 //! The program as scripts see it: exit codes, streams, JSON.
 
+#[path = "commands/dlls.rs"]
+mod dlls;
 #[path = "commands/gc.rs"]
 mod gc;
 #[path = "commands/lessons.rs"]

@@ -305,6 +305,12 @@ pub enum Notice {
         resource: ResourceId,
         readable: ResourceId,
     },
+    /// A resource DLL called LogEvent: `level` 0 is information, 1 a warning, and more an error.
+    DllLogged {
+        resource: ResourceId,
+        level: u32,
+        text: String,
+    },
     /// A resource has something of its own to report.
     OfResource {
         resource: ResourceId,

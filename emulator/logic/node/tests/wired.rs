@@ -170,7 +170,9 @@ impl Pair {
                 let report = match command {
                     HostCommand::Start => HostReport::Started,
                     HostCommand::Kill => HostReport::Exited,
-                    HostCommand::VirtualServer(_) => unreachable!("there is no plug-in here"),
+                    HostCommand::VirtualServer(_) | HostCommand::DllReply { .. } => {
+                        unreachable!("there is no plug-in here")
+                    }
                     HostCommand::Restore { resource, .. } => {
                         let failed = Vec::new();
                         HostReport::Restored { resource, failed }

@@ -2,6 +2,7 @@
 
 pub mod api;
 pub mod checkpoint;
+pub mod dll;
 pub mod eventlog;
 pub mod plugin;
 pub mod rcm;

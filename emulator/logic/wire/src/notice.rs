@@ -134,6 +134,7 @@ codec!(enum Notice {
     83 = GroupPreempted { group, by },
     84 = DiskAppeared { disk, signature },
     100 = OfResource { resource, event },
+    180 = DllLogged { resource, level, text },
     101 = OfService { event },
     102 = GroupIncomplete { group },
     103 = ConnectionRestored { peer },

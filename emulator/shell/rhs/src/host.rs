@@ -6,15 +6,17 @@ use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, Sender};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::thread;
 use std::time::Duration;
 
 use base::{CallId, EntryName, EntryScript, HostId, NodeId, ResourceId, code};
+use resdll::protocol::Call;
 use rustix::process::{Signal, set_parent_process_death_signal};
 use top::rcm::{EntryPoint, EntryResult, HostCommand, HostReport, ResourceSpec};
 
 use crate::instance::{Instance, Work};
+use crate::monitor::Monitor;
 use crate::outside::{FromLab, ToLab};
 use crate::registry::{Registry, Watched};
 use crate::{family, frames};
@@ -39,6 +41,8 @@ pub struct Options {
     pub server_service: Option<PathBuf>,
     /// The machine's network namespace, in which programs run; absent: that of this process.
     pub namespace: Option<PathBuf>,
+    /// The user's cache directory, for the tools of resource DLLs.
+    pub caches: Option<PathBuf>,
 }
 
 /// What the threads of a host share.
@@ -48,6 +52,8 @@ pub(crate) struct Shared {
     scripts: Mutex<BTreeMap<(ResourceId, EntryName), EntryScript>>,
     instances: Mutex<BTreeMap<ResourceId, Opened>>,
     watched: Mutex<Watched>,
+    /// The monitor of its resource DLL, which never shares a host.
+    pub(crate) monitor: Mutex<Weak<Monitor>>,
 }
 
 /// Serves the node on standard input and output until it closes them; everything that runs then
@@ -63,6 +69,7 @@ pub fn run(options: Options) -> io::Result<()> {
         scripts: Mutex::default(),
         instances: Mutex::default(),
         watched: Mutex::default(),
+        monitor: Mutex::default(),
     });
     watch_registry(&shared);
     listen_to_lab(&shared)?;
@@ -99,6 +106,11 @@ fn serve(shared: &Arc<Shared>, command: HostCommand) {
         HostCommand::VirtualServer(server) => {
             for instance in lock(&shared.instances).values() {
                 let _closed = instance.work.send(Work::VirtualServer(server.clone()));
+            }
+        }
+        HostCommand::DllReply { ticket, reply } => {
+            if let Some(monitor) = lock(&shared.monitor).upgrade() {
+                monitor.send(ticket, Call::Reply(&reply));
             }
         }
         // The node's own affair.
@@ -273,6 +285,6 @@ impl Shared {
     }
 }
 
-fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
+pub(crate) fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
     shared.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -388,9 +388,7 @@ impl Instance {
         if let Some(program) = &self.program {
             program.kill();
         }
-        if let Some(plug_in) = &self.plug_in {
-            plug_in.program.kill();
-        }
+        self.break_plug_in();
     }
 
     fn terminate(&mut self) {

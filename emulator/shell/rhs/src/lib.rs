@@ -14,6 +14,7 @@ pub mod frames;
 mod host;
 mod instance;
 pub mod launch;
+mod monitor;
 mod namespace;
 pub mod output;
 pub mod outside;

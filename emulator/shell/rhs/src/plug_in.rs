@@ -3,14 +3,19 @@
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::process::{ChildStdin, ChildStdout};
+use std::sync::Arc;
 use std::sync::mpsc::Sender;
 use std::thread;
 
-use base::CallId;
+use base::restype::Dll;
+use base::{CallId, ResourceId};
+use resdll::protocol::Call;
 use top::plugin::{self, FromPlugIn, LINE_BYTES_MAX, ToPlugIn, VERSION};
 use top::rcm::{EntryPoint, VirtualServer};
 
+use crate::host::{Shared, lock};
 use crate::instance::Work;
+use crate::monitor::{self, Monitor};
 use crate::program::{Program, Start};
 
 /// The number of calls that nobody waits for.
@@ -20,44 +25,79 @@ const OWN_CALL: u64 = 0;
 #[derive(Debug)]
 pub(crate) struct PlugIn {
     pub(crate) program: Program,
-    to: ChildStdin,
+    to: Channel,
+    /// It is open, and neither online nor on its way there.
+    pub(crate) is_standing_by: bool,
     /// Calls that it has not answered.
     calls: BTreeMap<CallId, EntryPoint>,
+}
+
+#[derive(Debug)]
+enum Channel {
+    Lines(ChildStdin),
+    Monitor(Arc<Monitor>),
 }
 
 impl PlugIn {
     /// Starts a program and greets it; what it says comes as work of run `run`.
     pub(crate) fn start(start: &Start<'_>, run: u64, told: &Sender<Work>) -> io::Result<Self> {
-        let ended = told.clone();
-        let over = move || {
-            // Nobody listens when the host ends.
-            let _gone = ended.send(Work::Ended(run));
-        };
-        let (program, to, from) = Program::talk(start, over)?;
+        let (program, mut to, from) = Program::talk(start, &start.launch()?, ended(run, told))?;
         hear(from, run, told.clone());
-        let mut plug_in = Self {
+        say(&mut to, &ToPlugIn::Hello { protocol: VERSION });
+        Ok(Self::new(program, Channel::Lines(to)))
+    }
+
+    /// As [`Self::start`], for the monitor of a resource DLL.
+    pub(crate) fn load(
+        dll: Dll<'_>,
+        mut start: Start<'_>,
+        (shared, resource): (Arc<Shared>, ResourceId),
+        run: u64,
+        told: &Sender<Work>,
+    ) -> io::Result<Self> {
+        // The program of its type is no command line.
+        start.command_line = "wine".into();
+        let mut launch = start.launch()?;
+        monitor::prepare(dll, shared.options.caches.as_deref(), &mut launch)?;
+        let (program, to, from) = Program::talk(&start, &launch, ended(run, told))?;
+        let monitor = Arc::new(Monitor::new(to));
+        *lock(&shared.monitor) = Arc::downgrade(&monitor);
+        let (reader, told) = (Arc::clone(&monitor), told.clone());
+        thread::spawn(move || {
+            reader.hear(from, &shared, resource, |message| {
+                let _closed = told.send(Work::Heard(run, Ok(message)));
+            });
+        });
+        Ok(Self::new(program, Channel::Monitor(monitor)))
+    }
+
+    fn new(program: Program, to: Channel) -> Self {
+        Self {
             program,
             to,
+            is_standing_by: true,
             calls: BTreeMap::new(),
-        };
-        plug_in.say(&ToPlugIn::Hello { protocol: VERSION });
-        Ok(plug_in)
+        }
     }
 
     /// Calls an entry point; the answer comes as work.
     pub(crate) fn call(&mut self, call: CallId, entry: EntryPoint) {
-        self.say(&ToPlugIn::call(call.0, &entry));
+        self.is_standing_by &= !matches!(entry, EntryPoint::Online(_));
+        self.send(call.0, &entry);
         self.calls.insert(call, entry);
     }
 
     /// Calls an entry point whose answer nobody waits for.
     pub(crate) fn tell(&mut self, entry: &EntryPoint) {
-        self.say(&ToPlugIn::call(OWN_CALL, entry));
+        self.send(OWN_CALL, entry);
     }
 
     /// Tells it about a virtual server; nothing is answered.
     pub(crate) fn virtual_server(&mut self, server: &VirtualServer) {
-        self.say(&ToPlugIn::virtual_server(server));
+        match &mut self.to {
+            Channel::Lines(to) => say(to, &ToPlugIn::virtual_server(server)),
+            Channel::Monitor(it) => it.send(0, Call::VirtualServer(server)),
+        }
     }
 
     /// Whether a call waits for its answer.
@@ -75,10 +115,26 @@ impl PlugIn {
         std::mem::take(&mut self.calls).into_keys()
     }
 
-    fn say(&mut self, message: &ToPlugIn) {
-        let line = plugin::render(message) + "\n";
-        // One that has ended is heard of.
-        let _ended = self.to.write_all(line.as_bytes());
+    fn send(&mut self, call: u64, entry: &EntryPoint) {
+        match &mut self.to {
+            Channel::Lines(to) => say(to, &ToPlugIn::call(call, entry)),
+            Channel::Monitor(it) => it.call(call, entry),
+        }
+    }
+}
+
+fn say(to: &mut ChildStdin, message: &ToPlugIn) {
+    let line = plugin::render(message) + "\n";
+    // One that has ended is heard of.
+    let _ended = to.write_all(line.as_bytes());
+}
+
+/// What reports the end of a program.
+fn ended(run: u64, told: &Sender<Work>) -> impl FnOnce() + use<> {
+    let told = told.clone();
+    move || {
+        // Nobody listens when the host ends.
+        let _gone = told.send(Work::Ended(run));
     }
 }
 

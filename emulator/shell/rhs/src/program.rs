@@ -52,9 +52,8 @@ pub(crate) struct Start<'a> {
 }
 
 impl Start<'_> {
-    fn command(&self) -> io::Result<Command> {
+    fn command(&self, launch: &Launch) -> io::Result<Command> {
         let ours = std::env::current_exe()?;
-        let launch = self.launch()?;
         launch.check(&ours)?;
         let mut command = launch.command(&ours);
         // In a group of its own, so that a script's `kill 0` does not hit the cluster service.
@@ -65,7 +64,7 @@ impl Start<'_> {
     }
 
     /// What its machine gives every program, with the resource's own settings.
-    fn launch(&self) -> io::Result<Launch> {
+    pub(crate) fn launch(&self) -> io::Result<Launch> {
         let machine = std::env::var_os(launch::MACHINE).map(|it| Launch::read(it.as_ref()));
         let machine = machine.transpose()?.unwrap_or_default();
         let own_user = Some(self.user).filter(|it| !it.is_empty());
@@ -114,7 +113,7 @@ impl Program {
         start: &Start<'_>,
         ended: impl FnOnce() + Send + 'static,
     ) -> io::Result<Self> {
-        let mut command = start.command()?;
+        let mut command = start.command(&start.launch()?)?;
         let (output, printed) = io::pipe()?;
         command.stdin(Stdio::null());
         command.stdout(printed.try_clone()?).stderr(printed);
@@ -124,9 +123,10 @@ impl Program {
     /// As [`Self::start`], with the program's standard input and output.
     pub(crate) fn talk(
         start: &Start<'_>,
+        launch: &Launch,
         ended: impl FnOnce() + Send + 'static,
     ) -> io::Result<(Self, ChildStdin, ChildStdout)> {
-        let mut command = start.command()?;
+        let mut command = start.command(launch)?;
         let (output, printed) = io::pipe()?;
         let mut child = command
             .stderr(printed)

@@ -63,6 +63,7 @@ impl Hosts {
             }
             HostCommand::Call { .. }
             | HostCommand::Restore { .. }
+            | HostCommand::DllReply { .. }
             | HostCommand::VirtualServer(_) => {
                 if let Some(known) = self.hosts.get(&host) {
                     let _ended = known.commands.send(command);

@@ -1,5 +1,6 @@
 //! `looksalive conformance`: lists the cases of the suite, or runs them on a subject.
 
+mod dll;
 mod kept;
 mod printing;
 mod storage;
@@ -78,6 +79,8 @@ pub(crate) struct Run {
     format: Option<Style>,
     #[command(flatten)]
     storage: storage::Flags,
+    #[command(flatten)]
+    dll: dll::DllFlags,
 }
 
 /// What is run, and on what.
@@ -91,7 +94,7 @@ pub(crate) struct Suite {
     #[arg(long = "subject", value_name = "SUBJECT", default_value = "sim")]
     pub(crate) subjects: Vec<String>,
     /// How many seconds of real time a case may take; default: 60 on `local` and `docker`, 900 on a
-    /// real cluster
+    /// real cluster. For a resource DLL, its PendingTimeout and DeadlockTimeout
     #[arg(long = "timeout", alias = "patience", value_name = "SECONDS")]
     timeout: Option<u64>,
     /// On `local` and `docker`, divides all cluster intervals and timeouts by N. CPU and I/O time
@@ -231,6 +234,7 @@ impl Conformance {
                 ..
             } => show_reference(&choice),
             Verb::List { choice, format, .. } => show(&choice, format),
+            Verb::Run(run) if run.is_on_dll() => run.on_dll(),
             Verb::Run(run) if run.is_on_storage() => run.on_storage(),
             Verb::Run(run)
                 if run.storage.need_storage()
@@ -247,6 +251,11 @@ impl Conformance {
     /// Whether it tests a disk array, which it must restore before an interrupt may end it.
     pub(crate) fn is_on_storage(&self) -> bool {
         matches!(&self.verb, Verb::Run(run) if run.is_on_storage())
+    }
+
+    /// Whether it tests a resource DLL, whose Wine it must stop before an interrupt may end it.
+    pub(crate) fn is_on_dll(&self) -> bool {
+        matches!(&self.verb, Verb::Run(run) if run.is_on_dll())
     }
 
     /// What is run, if that is asked for.
@@ -402,6 +411,7 @@ fn show(choice: &Choice, format: Format) -> anyhow::Result<Exit> {
     if choice.generation.is_none() && !choice.is_safe() {
         // What disk arrays must do has no generation.
         cases.extend(conformance::storage::list(choice.filter.as_deref()));
+        cases.extend(dllsuite::list(choice.filter.as_deref()));
     }
     if cases.is_empty() {
         return nothing(choice);
@@ -415,6 +425,7 @@ fn show(choice: &Choice, format: Format) -> anyhow::Result<Exit> {
             let line = |case: &conformance::Listed| {
                 let (clauses, releases) = (case.clauses.join(" "), case.generations.join(" "));
                 let about = match case.generations.is_empty() {
+                    true if case.id.starts_with("dll/") => "for resource DLLs".to_owned(),
                     true => "for disk arrays".to_owned(),
                     false => format!("{clauses} | {releases}"),
                 };

@@ -9,6 +9,7 @@ use clap::Args;
 use file::model::Lab;
 use lab::requirements;
 use plan::Plan;
+use resdll::Width;
 use serde_json::{Value, json};
 
 use crate::backend::Backend;
@@ -53,15 +54,19 @@ const USERS: &str = "root, for `user`";
 const CGROUPS: &str = "cgroups, for `gc` of daemons";
 /// What only labs with `mount` need.
 const DISKS: &str = "FUSE and ext4, for `mount`";
+/// What only labs with resource DLLs of that width need.
+const DLLS_64: &str = "Wine and mingw-w64, for 64-bit `dll`";
+const DLLS_32: &str = "Wine and mingw-w64, for 32-bit `dll`";
 /// A backend works without these.
-const OPTIONAL: &[&str] = &[ADAPTERS, MOUNTS, USERS, CGROUPS, DISKS];
+const OPTIONAL: &[&str] = &[ADAPTERS, MOUNTS, USERS, CGROUPS, DISKS, DLLS_64, DLLS_32];
 
 /// What this computer lacks for a lab on a backend, a line for each.
 pub(crate) fn missing(lab: &Lab, backend: Backend) -> Vec<String> {
+    let mut missing = super::dlls::advice(lab, backend);
     let (Some(backend), Ok(plan)) = (backend.machines(), Plan::new(lab)) else {
-        return Vec::new();
+        return missing;
     };
-    let mut missing = requirements::missing(&plan, backend, &ours());
+    missing.extend(requirements::missing(&plan, backend, &ours()));
     if backend == lab::Backend::Docker {
         let images = lab::docker::missing_images(&plan).into_iter();
         missing.extend(images.map(|it| format!("the engine has no image {it}; it will be pulled")));
@@ -112,6 +117,14 @@ impl Doctor {
 fn needs() -> Vec<Need> {
     let mut needs = basic_needs();
     needs.extend(software_needs());
+    for (what, width) in [(DLLS_64, Width::Bits64), (DLLS_32, Width::Bits32)] {
+        needs.push(Need {
+            backend: Backend::Local,
+            what: what.into(),
+            missing: resdll::is_installed(width).err(),
+            remedy: resdll::install_hint(width),
+        });
+    }
     needs.sort_by_key(|it| (it.backend != Backend::Sim, it.backend == Backend::Docker));
     needs
 }

@@ -49,6 +49,7 @@ pub(crate) fn build(
         speed,
         ..options(seed, backend)?
     };
+    super::dlls::prepare(lab, backend, options.progress)?;
     Ok(Live::build(Plan::new(lab)?, &lab.text, options)?)
 }
 
@@ -59,6 +60,7 @@ pub(crate) fn build_silently(lab: &Lab, seed: u64, backend: Backend) -> anyhow::
         expose_tun: lab.needs_nics().is_some(),
         ..options(seed, backend)?
     };
+    super::dlls::prepare(lab, backend, options.progress)?;
     Ok(Live::build(Plan::new(lab)?, &lab.text, options)?)
 }
 

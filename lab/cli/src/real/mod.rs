@@ -8,6 +8,7 @@ mod cluster;
 mod conformance;
 mod descriptors;
 mod directory;
+mod dlls;
 mod doctor;
 mod down;
 mod events;
@@ -42,6 +43,7 @@ use crate::backend::{Backend, Expose};
 use crate::exit::Exit;
 use crate::run;
 
+pub(crate) use dlls::unloadable;
 pub(crate) use doctor::{enters_containers, missing};
 pub(crate) use lab::docker::processors;
 pub(crate) use local::end;
@@ -117,7 +119,7 @@ impl Command {
     /// gracefully by themselves.
     pub(crate) fn ends_on_interrupt(&self) -> bool {
         match self {
-            Self::Conformance(command) => !command.is_on_storage(),
+            Self::Conformance(command) => !command.is_on_storage() && !command.is_on_dll(),
             other => matches!(other, Self::Parity(_) | Self::Bench(_)),
         }
     }

@@ -1,7 +1,7 @@
 //! `looksalive pwsh`: PowerShell with the cmdlets of the module FailoverClusters, for a lab.
 
 mod arguments;
-mod module;
+pub(super) mod module;
 
 use std::env;
 use std::io::{self, Write};

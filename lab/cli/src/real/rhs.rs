@@ -73,6 +73,7 @@ impl Rhs {
             services: self.services.into_iter().collect(),
             server_service: self.server_service,
             namespace: self.namespace,
+            caches: super::dlls::cache().ok(),
         };
         rhs::run(options).context("the resource host cannot go on")?;
         Ok(Exit::Good)

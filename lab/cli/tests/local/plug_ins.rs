@@ -104,6 +104,17 @@ fn a_plug_in_reads_of_a_virtual_server_wherever_that_is() {
 }
 
 #[test]
+fn a_plug_in_reads_of_a_virtual_server_on_every_possible_owner() {
+    let bench = up();
+    bench.online("plug");
+    cluster(&bench, &["online", "fs"]);
+    wait("all three nodes have told theirs", || {
+        (read(&bench).matches("FS1").count() == 3).then_some(())
+    });
+    assert_eq!(read(&bench).matches(r#""entry":"online""#).count(), 1);
+}
+
+#[test]
 fn a_plug_in_reads_every_call_from_hello_to_close() {
     let bench = up();
     let owner = bench.online("plug");

@@ -21,6 +21,7 @@ impl Checked {
             self.ignored(lab, backend),
             self.needs_commands(lab, backend),
             self.shared_bind(lab, backend),
+            self.vbscript(lab),
         ];
         lines.into_iter().flatten().collect()
     }
@@ -65,6 +66,15 @@ impl Checked {
              if it was never synced, so keep the application's data on a mounted disk",
             self.source.name(),
             shared.target.display()
+        ))
+    }
+
+    fn vbscript(&self, lab: &Lab) -> Option<String> {
+        Some(format!(
+            "{}: the script of `{}` is VBScript, which no backend can run; only `sim` accepts it, \
+             as a model",
+            self.source.name(),
+            lab.vbscript()?.name
         ))
     }
 

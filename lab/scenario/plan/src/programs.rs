@@ -34,7 +34,8 @@ impl Programs {
         let start_at_node = lab.backend.working_directory == WorkingDirectory::Node;
         let has_relative = start_at_node && lab.command_lines().into_iter().any(is_relative);
         let has_image = lab.nodes.iter().any(|it| it.software.image.is_some());
-        let is_needed = has_relative || has_image || lab.text.contains(LAB_DIRECTORY);
+        let has_dll = lab.dlls().next().is_some();
+        let is_needed = has_relative || has_dll || has_image || lab.text.contains(LAB_DIRECTORY);
         Self {
             start_at_node,
             have_workload: lab.workloads.iter().any(|it| it.commands.is_some()),

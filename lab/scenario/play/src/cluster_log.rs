@@ -170,6 +170,7 @@ impl<'a> NodeLog<'a> {
             | Notice::ShareNotFound { resource }
             | Notice::FailureSignalled { resource }
             | Notice::NetworkName { resource, .. }
+            | Notice::DllLogged { resource, .. }
             | Notice::OfProduct { resource, .. }
             | Notice::OfResource { resource, .. } => Some(*resource),
             Notice::DiskAppeared { disk, .. }

@@ -171,6 +171,8 @@ impl Hosts {
             }
             HostCommand::Kill => self.exit(id, around.outside),
             HostCommand::VirtualServer(server) => self.virtual_server(id, &server),
+            // No DLL runs here, so none has asked.
+            HostCommand::DllReply { .. } => Steps::default(),
             HostCommand::Restore {
                 resource,
                 checkpoints,

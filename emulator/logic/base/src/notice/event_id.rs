@@ -113,6 +113,7 @@ impl Notice {
             | Self::LostOwnerAwaited { .. }
             | Self::DrainEnded { completed: true }
             | Self::VirtualServer { .. }
+            | Self::DllLogged { .. }
             | Self::FailureSignalled { .. }
             | Self::Refused { .. } => None,
         }

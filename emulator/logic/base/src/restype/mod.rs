@@ -3,9 +3,11 @@
 //!
 //! Facts: reference sections 2, 2.1 and 3.2. Design: docs/adr/0073.
 
+mod dll;
 mod hosted;
 mod table;
 
+pub use dll::Dll;
 pub use hosted::Hosted;
 pub use table::{HOST_RECORD_TTL_SECONDS, ResourceKind};
 

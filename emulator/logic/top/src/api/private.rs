@@ -11,6 +11,12 @@ pub const SUBKEY: &str = "Parameters";
 /// has its own there.
 pub const NAMED: &str = "Properties";
 
+/// Private properties that administrators may make for one object.
+pub(crate) const NAMED_MAX: usize = 64;
+/// Length of their names, and of what they hold, in bytes.
+pub(crate) const NAME_MAX: usize = 255;
+pub(crate) const VALUE_MAX: usize = 16 << 10;
+
 /// Whether resources of some type are started with a property of this name that can be set. Whoever
 /// runs a lab follows those.
 pub(super) fn is_started_with(name: &str) -> bool {

@@ -239,6 +239,9 @@ fn spoken(notice: &Notice) -> (Component, ClusterLogLevel) {
         | Notice::NetworkName { .. }
         | Notice::OfProduct { .. }
         | Notice::OfResource { .. } => (Res, Info),
+        Notice::DllLogged { level: 0, .. } => (Res, Info),
+        Notice::DllLogged { level: 1, .. } => (Res, Warning),
+        Notice::DllLogged { .. } => (Res, ClusterLogLevel::Error),
     }
 }
 

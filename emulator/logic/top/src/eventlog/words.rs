@@ -336,6 +336,9 @@ pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
             let (share, other) = (resource(id), resource(readable));
             format!("{share} cannot be read; its file server goes on, {other} can")
         }
+        Notice::DllLogged {
+            resource: id, text, ..
+        } => format!("{}: {text}", resource(id)),
         Notice::OfResource {
             resource: id,
             event,

@@ -13,6 +13,7 @@ use middle::object::Object;
 use middle::{gum, witness};
 
 use crate::api::{AdminCommand, AdminReply};
+use crate::dll;
 use crate::restype::{Checkpoint, CheckpointKey, NameReport, ResourceSpec};
 
 /// The eleven entry points of a resource DLL, in the order of its function table (reference section
@@ -85,6 +86,8 @@ pub enum HostCommand {
     },
     /// Pass this on to the plug-ins that are open in the process. Not answered.
     VirtualServer(VirtualServer),
+    /// The reply to a `DllRequest`. Not answered.
+    DllReply { ticket: u32, reply: dll::Reply },
 }
 
 /// A virtual server came, went or changed, on any node of the cluster.
@@ -117,6 +120,18 @@ pub enum HostReport {
     },
     /// The event handle that Online gave was signalled: the resource noticed its own failure.
     Signalled { resource: ResourceId },
+    /// A resource DLL asks the cluster. Answered by `DllReply` with the same ticket.
+    DllRequest {
+        resource: ResourceId,
+        ticket: u32,
+        request: Box<dll::Request>,
+    },
+    /// A resource DLL called LogEvent.
+    DllLogged {
+        resource: ResourceId,
+        level: u32,
+        text: String,
+    },
     /// What became of a network name in the directory.
     Name {
         resource: ResourceId,
@@ -296,6 +311,7 @@ wire::codec!(enum HostCommand {
     2 = Call { call, resource, entry },
     3 = Restore { resource, checkpoints },
     4 = VirtualServer(server),
+    20 = DllReply { ticket, reply },
 });
 wire::codec!(struct VirtualServer { name, node, change });
 wire::codec!(enum HostReport {
@@ -308,6 +324,8 @@ wire::codec!(enum HostReport {
     6 = Restored { resource, failed },
     7 = Saved { resource, key, data },
     8 = Name { resource, report },
+    20 = DllRequest { resource, ticket, request },
+    21 = DllLogged { resource, level, text },
 });
 
 impl Message {

@@ -109,6 +109,8 @@ pub struct Rcm {
     witness: WitnessResource,
     /// Virtual servers that are online, by their name resource.
     servers: BTreeMap<ResourceId, Server>,
+    /// Plug-ins and resource DLLs that this node may own.
+    plug_ins: BTreeSet<ResourceId>,
     volumes: Volumes,
     drain: DrainStatus,
     shutdown: Shutdown,
@@ -148,6 +150,7 @@ impl Rcm {
             networks: Networks::default(),
             witness: WitnessResource::default(),
             servers: BTreeMap::new(),
+            plug_ins: BTreeSet::new(),
             volumes: Volumes::default(),
             drain: DrainStatus::default(),
             shutdown: Shutdown::default(),

@@ -16,7 +16,9 @@ use super::deadlines::NodeTimer;
 use super::turn::Turn;
 use super::{Output, Rcm};
 use crate::api::{AdminCommand, code};
+use crate::dll::Reply;
 use crate::rcm::requests::commands::{Origin, Refusal};
+use crate::rcm::requests::dlls::Caller;
 use crate::rcm::requests::evict::is_being_evicted;
 use crate::rcm::requests::tasks;
 
@@ -30,6 +32,8 @@ pub(crate) enum Then {
     Nothing,
     /// Orphaned groups were placed.
     Placed,
+    /// A resource DLL learns that its write is committed.
+    Reply { caller: Caller, reply: Reply },
     /// An administrator's command is validated once the cluster's lock is here.
     Validate {
         origin: Origin,
@@ -288,6 +292,7 @@ impl Rcm {
         match then {
             // One that is to be validated has become one that takes effect, or was refused.
             Then::Nothing | Then::Validate { .. } => {}
+            Then::Reply { caller, reply } => caller.reply(turn, reply),
             Then::Placed => self.place_orphans(turn),
             Then::Act { origin, command } if command.is_read() => {
                 self.carry_out_here(turn, origin, command);
@@ -324,6 +329,9 @@ impl Rcm {
     /// Nothing of these items happens, or nobody knows; commands are answered accordingly.
     fn end_items(&mut self, turn: &mut Turn<'_, '_>, items: Vec<Item>, definite: bool) {
         for item in items {
+            if let Then::Reply { caller, .. } = item.then {
+                caller.reply(turn, Reply::error(code::NO_QUORUM));
+            }
             if let Then::Act { origin, command } | Then::Validate { origin, command } = item.then {
                 let has_begun = is_half_evicted(turn, &command);
                 self.answer_no_quorum(turn, origin, definite && !has_begun);

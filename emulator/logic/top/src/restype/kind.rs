@@ -1,6 +1,7 @@
 //! The parameters of a resource (reference section 2.1): typed where the cluster service has to
 //! understand them, and [`Hosted`] for all other types.
 
+use base::restype::Dll;
 use base::{DiskId, NetworkId};
 
 use super::{Check, Checks, Hosted, NameReport, NameSettings, ResourceKind, Runner};
@@ -77,6 +78,12 @@ impl ResourceParameters {
     #[must_use]
     pub fn is_plug_in(&self) -> bool {
         matches!(self.runner(), Runner::PlugIn { .. })
+    }
+
+    /// The resource DLL that runs it, if that is its plug-in.
+    #[must_use]
+    pub fn dll(&self) -> Option<Dll<'_>> {
+        Dll::of_program(self.hosted()?.value(Hosted::PROGRAM))
     }
 
     /// The service of its node that the resource stands for.

@@ -54,7 +54,14 @@ impl Instance {
             return Ok(());
         }
         self.runs += 1;
-        let started = PlugIn::start(&self.program_start(None), self.runs, &self.to_myself);
+        let (start, host) = (
+            self.program_start(None),
+            (self.shared.clone(), self.resource),
+        );
+        let started = match self.spec.parameters.dll() {
+            Some(dll) => PlugIn::load(dll, start, host, self.runs, &self.to_myself),
+            None => PlugIn::start(&start, self.runs, &self.to_myself),
+        };
         let mut plug_in = started.map_err(|error| self.complain(&error))?;
         if let EntryPoint::Online(spec) = entry {
             plug_in.tell(&EntryPoint::Open(spec.clone()));
@@ -85,7 +92,10 @@ impl Instance {
             Ok(FromPlugIn::Hello { .. }) => {}
             Err(why) => {
                 eprintln!("{}: {why}", self.spec.name);
-                self.fail();
+                self.broken = true;
+                if let Some(plug_in) = &self.plug_in {
+                    plug_in.program.kill();
+                }
             }
         }
     }
@@ -129,6 +139,13 @@ impl Instance {
     fn settled(&mut self, entry: &EntryPoint, result: EntryResult) -> EntryResult {
         let done = matches!(result, EntryResult::Success | EntryResult::Watched);
         match entry {
+            // The next Open starts another program.
+            EntryPoint::Open(_) if matches!(result, EntryResult::Failure { .. }) => {
+                if let Some(mut plug_in) = self.plug_in.take() {
+                    plug_in.program.kill();
+                    plug_in.unanswered().for_each(|it| self.answer(it, result));
+                }
+            }
             EntryPoint::Online(_) if done => match self.hold.acquire(&self.spec.parameters) {
                 Ok(()) => self.online = true,
                 Err(code) => return EntryResult::Failure { code },
@@ -138,10 +155,23 @@ impl Instance {
                     self.let_go();
                 }
                 self.shared.save(self.resource);
+                if let Some(plug_in) = &mut self.plug_in {
+                    plug_in.is_standing_by = true;
+                }
             }
             _ => {}
         }
         result
+    }
+
+    /// A fault kills a program, but not on the nodes where it only stands by. A DLL stays loaded
+    /// and fails its checks, so that its Terminate stops what it has started.
+    pub(super) fn break_plug_in(&mut self) {
+        match self.plug_in.as_ref().filter(|it| !it.is_standing_by) {
+            Some(_) if self.spec.parameters.dll().is_some() => self.heard(Ok(FromPlugIn::Failed)),
+            Some(plug_in) => plug_in.program.kill(),
+            None => {}
+        }
     }
 
     /// The program has ended: it answers nothing any more, and does not work.
@@ -149,6 +179,9 @@ impl Instance {
         let Some(mut plug_in) = self.plug_in.take() else {
             return;
         };
+        if self.spec.parameters.dll().is_some() {
+            crate::monitor::end_host();
+        }
         self.online = false;
         for call in plug_in.unanswered() {
             self.answer(
@@ -160,8 +193,11 @@ impl Instance {
         }
     }
 
-    /// Tells the program about a virtual server, if it runs.
+    /// Tells the program about a virtual server. One that has ended is opened again for that.
     pub(super) fn virtual_server(&mut self, server: &VirtualServer) {
+        if self.spec.parameters.is_plug_in() && self.spec.parameters.dll().is_none() {
+            let _reported = self.begin_plug_in(&EntryPoint::Online(self.spec.clone()));
+        }
         if let Some(plug_in) = &mut self.plug_in {
             plug_in.virtual_server(server);
         }

@@ -150,7 +150,7 @@ fn write(folder: &Path) -> io::Result<()> {
 }
 
 /// Where this user keeps what can be made again (XDG Base Directory Specification).
-fn caches(variable: impl Fn(&str) -> Option<OsString>) -> anyhow::Result<PathBuf> {
+pub(crate) fn caches(variable: impl Fn(&str) -> Option<OsString>) -> anyhow::Result<PathBuf> {
     let absolute = |name| {
         variable(name)
             .map(PathBuf::from)
@@ -159,7 +159,7 @@ fn caches(variable: impl Fn(&str) -> Option<OsString>) -> anyhow::Result<PathBuf
     let home = || Some(absolute("HOME")?.join(".cache"));
     absolute("XDG_CACHE_HOME")
         .or_else(home)
-        .context("there is no place for the PowerShell module; set HOME or XDG_CACHE_HOME")
+        .context("there is no cache directory; set HOME or XDG_CACHE_HOME")
 }
 
 #[cfg(test)]

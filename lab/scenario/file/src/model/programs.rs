@@ -1,8 +1,8 @@
 //! The programs that a lab's resources run on the backends with real processes.
 
-use base::restype::Hosted;
+use base::restype::{Dll, Hosted};
 
-use super::{Action, Lab, Resource, ResourceKind, Step, StepKind};
+use super::{Action, Lab, RegisteredType, Resource, ResourceKind, Step, StepKind};
 
 /// Where programs start unless their resource has an absolute `directory`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -35,6 +35,24 @@ impl Lab {
         values.filter(|it| !it.is_empty())
     }
 
+    /// The types whose DLL is loaded.
+    pub fn dlls(&self) -> impl Iterator<Item = (&RegisteredType, Dll<'_>)> {
+        let types = self.cluster.resource_types.iter();
+        types.filter_map(|it| Some((it, Dll::of_program(it.program.as_ref()?)?)))
+    }
+
+    /// The first Generic Script whose program is a VBScript file.
+    #[must_use]
+    pub fn vbscript(&self) -> Option<&Resource> {
+        let mut resources = self.resources_with(&self.scenario).into_iter();
+        resources.find(|resource| match &resource.kind {
+            ResourceKind::Hosted(it) if it.kind().is_script() => {
+                it.command_line().is_some_and(is_vbscript)
+            }
+            _ => false,
+        })
+    }
+
     fn hosted(&self) -> impl Iterator<Item = &Hosted> {
         let resources = self.resources_with(&self.scenario).into_iter();
         resources.filter_map(|resource| match &resource.kind {
@@ -58,4 +76,17 @@ impl Lab {
         }
         resources
     }
+}
+
+/// Whether the program itself is one, and not only an argument. A path of Windows may have spaces
+/// without quotes.
+fn is_vbscript(command_line: &str) -> bool {
+    let line = command_line.trim().to_ascii_lowercase();
+    let first = line.split(' ').next().unwrap_or_default();
+    let program = match line.strip_prefix(['"', '\'']) {
+        Some(quoted) => quoted.split(['"', '\'']).next().unwrap_or_default(),
+        None if first.contains('\\') => &line,
+        None => first,
+    };
+    program.ends_with(".vbs") || program.ends_with(".vbe")
 }

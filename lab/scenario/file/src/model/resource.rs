@@ -63,7 +63,10 @@ pub struct RegisteredType {
     /// `DllName`
     pub dll: String,
     /// The command line of the plug-in that runs its resources; without one they are models.
+    /// It may stand for a [`base::restype::Dll`].
     pub program: Option<String>,
+    /// Where the file names its DLL, or else the type.
+    pub position: Position,
     /// The poll intervals of resources that have none of their own.
     pub poll: PollPolicy,
 }

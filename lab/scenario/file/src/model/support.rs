@@ -33,7 +33,10 @@ impl Lab {
         let clients = self.workloads.iter();
         let clients = clients.filter(|it| it.kind == WorkloadKind::SmbIo);
         let clients = clients.map(|it| ("workloads of kind `smb-io`", it.position));
-        let (what, position) = drifts.chain(shares).chain(clients).next()?;
+        let scripts = self
+            .vbscript()
+            .map(|it| ("VBScript, which Wine runs wrongly", it.position));
+        let (what, position) = drifts.chain(shares).chain(clients).chain(scripts).next()?;
         Some(Unsupported { what, position })
     }
 

@@ -1,6 +1,6 @@
 //! The resource types that a lab registers.
 
-use base::restype::{NAME_MAX, REGISTERED_MAX, invalid_name, keyword};
+use base::restype::{Dll, NAME_MAX, REGISTERED_MAX, invalid_name, keyword};
 
 use crate::model::RegisteredType;
 use crate::rule::Rule;
@@ -47,7 +47,20 @@ fn resolve(entry: &Entry<ResourceTypeSpec>, decoder: &mut Decoder<'_>) -> Regist
         name: name.clone(),
         display_name: text(&spec.display_name).unwrap_or_else(|| name.clone()),
         dll: text(&spec.dll).unwrap_or_else(|| format!("{}.dll", keyword(name))),
-        program: text(&spec.program),
+        program: dll_program(spec, decoder).or_else(|| text(&spec.program)),
+        position: decoder.position(spec.dll.as_ref().map_or(entry.span, |it| it.span)),
         poll: super::resource::poll(spec.poll.as_ref(), decoder),
     }
+}
+
+/// The program of a type whose DLL is loaded.
+fn dll_program(spec: &ResourceTypeSpec, decoder: &mut Decoder<'_>) -> Option<String> {
+    let path = spec.dll.as_ref().map(|it| it.value.0.as_str());
+    let path = path.filter(|it| Dll::is_path(it) && spec.program.is_none());
+    if let (None, Some(setup)) = (path, &spec.setup) {
+        let message = "`setup` needs a DLL that is loaded: write `dll: ./FILE`, and no `program`";
+        decoder.sink.error(Rule::BadValue, setup.span, message);
+    }
+    let setup = spec.setup.as_ref().map(|it| it.value.0.as_str());
+    Some(Dll { path: path?, setup }.program())
 }

@@ -29,9 +29,12 @@ record! {
     ResourceTypeSpec {
         /// Its name for people; default its name. Windows: DisplayName.
         optional display_name: At<Text>,
-        /// The resource DLL, which is shown and never loaded; default the keyword of its name with
-        /// `.dll`. Windows: DllName.
+        /// The resource DLL. A path that begins with `./`, `../` or `/` is loaded under Wine on
+        /// `local`, unless there is a `program`; any other name is only shown. Default the keyword
+        /// of its name with `.dll`. Windows: DllName.
         optional dll: At<Text>,
+        /// A batch file that runs each time before the DLL is loaded, to install what it needs.
+        optional setup: At<Text>,
         /// The command line of a program that speaks the plug-in protocol, started for each
         /// resource. Left out: its resources are models, healthy until a fault is injected.
         optional program: At<Text>,

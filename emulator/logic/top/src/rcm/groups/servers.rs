@@ -12,7 +12,7 @@ use middle::database::{Change, Update};
 use middle::object::StateChange;
 
 use crate::rcm::turn::Turn;
-use crate::rcm::{HostCommand, Output, Rcm, VirtualServer};
+use crate::rcm::{Rcm, VirtualServer};
 use crate::restype::{ResourceKind, ResourceParameters};
 
 /// A virtual server that is online, as it was last told.
@@ -41,6 +41,7 @@ impl Rcm {
 
     /// Compares all virtual servers with what was last told.
     pub(crate) fn look_at_servers(&mut self, turn: &mut Turn<'_, '_>) {
+        self.review_plug_ins(turn);
         let groups: Vec<GroupId> = self.model.groups.keys().copied().collect();
         for group in groups {
             self.look_at_servers_of(turn, group);
@@ -80,19 +81,6 @@ impl Rcm {
                 };
                 turn.notice(Notice::VirtualServer { name, node, change });
                 self.notify_plug_ins(turn, &server);
-            }
-        }
-    }
-
-    fn notify_plug_ins(&self, turn: &mut Turn<'_, '_>, server: &VirtualServer) {
-        let is_plug_in = |id: &ResourceId| {
-            let settings = self.model.resources.get(id);
-            settings.is_some_and(|it| it.parameters.is_plug_in())
-        };
-        for (host, record) in &self.hosts {
-            if record.opened.iter().any(is_plug_in) {
-                let (host, command) = (*host, HostCommand::VirtualServer(server.clone()));
-                turn.say(Output::Host { host, command });
             }
         }
     }

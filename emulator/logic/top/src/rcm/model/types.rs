@@ -21,7 +21,7 @@ pub(crate) const DISPLAY_NAME: &str = "DisplayName";
 pub struct Registration {
     /// Its name for people.
     pub display_name: String,
-    /// DllName. It is shown, never loaded.
+    /// DllName, as it is shown. A DLL that is loaded is also the `program`.
     pub dll: String,
     /// The command line of the plug-in that runs its resources; without one they are models.
     pub program: Option<String>,

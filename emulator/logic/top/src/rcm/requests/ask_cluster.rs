@@ -9,8 +9,9 @@ use middle::settings::Witness;
 use middle::settings::votes::Configuration;
 
 use super::commands::Refusal;
-use super::control::{dword, text};
+use super::control::dword;
 use crate::api::code;
+use crate::dll::text;
 use crate::rcm::Rcm;
 use crate::rcm::owners::owner::members;
 use crate::rcm::turn::Turn;

@@ -143,6 +143,10 @@ impl Rcm {
             {
                 self.live_member(turn, *node)
             }
+            AdminCommand::SetPrivate {
+                object: Object::Resource { resource },
+                ..
+            } if self.is_dll(*resource) => self.owner_of(turn, self.group_of(*resource)?),
             AdminCommand::EvictNode { node } => self.evicting_member(turn, *node),
             AdminCommand::CreateResource { settings } => self.owner_of(turn, settings.group),
             AdminCommand::DeleteResource { resource }
@@ -236,6 +240,13 @@ impl Rcm {
         let Some(command) = self.hold_addition(turn, origin, command) else {
             return;
         };
+        if !self.offer_to_dll(turn, origin, &command) {
+            self.begin(turn, origin, command);
+        }
+    }
+
+    /// As [`Self::carry_out`], for a command that waits for nobody else.
+    pub(super) fn begin(&mut self, turn: &mut Turn<'_, '_>, origin: Origin, command: AdminCommand) {
         let validated = match command.needs_lock() {
             true => Ok(Vec::new()),
             false => self.validate(turn, &command),

@@ -9,7 +9,8 @@ use base::migration::PREPARE_MOVE;
 use base::{CallId, NodeId, ResourceId};
 
 use super::commands::{Origin, Refusal};
-use crate::api::{AdminReply, code};
+use crate::api::{AdminCommand, AdminReply, code};
+use crate::dll::{class, text};
 use crate::rcm::resources::resource::{Place, Timer};
 use crate::rcm::turn::Turn;
 use crate::rcm::{EntryPoint, EntryResult, Rcm};
@@ -43,6 +44,8 @@ pub(crate) struct Control {
     pub input: Vec<u8>,
     /// The entry point was called.
     pub called: bool,
+    /// The command that it carries to a resource DLL.
+    pub command: Option<Box<AdminCommand>>,
 }
 
 impl Control {
@@ -82,6 +85,7 @@ impl Rcm {
             code,
             input,
             called: false,
+            command: None,
         };
         match self.resources.get_mut(&id) {
             Some(record) if open => {
@@ -93,7 +97,7 @@ impl Rcm {
         }
     }
 
-    fn is_instance_open(&self, id: ResourceId) -> bool {
+    pub(super) fn is_instance_open(&self, id: ResourceId) -> bool {
         let place = self.resources.get(&id).map(|record| record.place);
         match place {
             Some(Place::Host(host)) => self
@@ -156,6 +160,9 @@ impl Rcm {
         let Some(control) = record.and_then(|record| record.control.take()) else {
             return;
         };
+        if let Some(command) = control.command {
+            return self.dll_has_set(turn, control.origin, *command, result);
+        }
         match result {
             EntryResult::Failure { code } if control.is_of_migration() => {
                 self.migration_answered(turn, id, Err(code));
@@ -246,15 +253,6 @@ fn characteristics(kind: ResourceKind) -> u32 {
     u32::from(quorum_capable) | (u32::from(kind.descriptor().one_per_group) << 7)
 }
 
-/// CLUSTER_RESOURCE_CLASS: storage 1, network 2, otherwise unknown 0.
-fn class(kind: ResourceKind) -> u32 {
-    match kind.runner() {
-        Runner::Disk => 1,
-        Runner::Network => 2,
-        _ => 0,
-    }
-}
-
 /// The labels of the required types, each as a text; an empty list where nothing is required.
 fn required(kind: ResourceKind) -> Vec<u8> {
     let labels = kind
@@ -267,11 +265,4 @@ fn required(kind: ResourceKind) -> Vec<u8> {
 
 pub(crate) fn dword(number: u32) -> Vec<u8> {
     number.to_le_bytes().to_vec()
-}
-
-pub(crate) fn text(text: &str) -> Vec<u8> {
-    text.encode_utf16()
-        .chain([0])
-        .flat_map(u16::to_le_bytes)
-        .collect()
 }

@@ -13,6 +13,7 @@ pub(super) mod dependencies;
 pub(super) mod derived;
 pub(super) mod describe;
 pub(super) mod disks;
+pub(super) mod dlls;
 pub(super) mod draft;
 pub(super) mod evict;
 pub(super) mod fault_domains;

@@ -6,16 +6,11 @@
 use middle::database::{Change, HiveChange, Value};
 
 use super::commands::Refusal;
+use crate::api::private::{NAME_MAX, NAMED_MAX, VALUE_MAX};
 use crate::api::property::Stored;
 use crate::api::{Object, code, private};
 use crate::rcm::Rcm;
 use crate::rcm::turn::Turn;
-
-/// Private properties that administrators may make for one object.
-const NAMED_MAX: usize = 64;
-/// Length of their names, and of what they hold, in bytes.
-const NAME_MAX: usize = 255;
-const VALUE_MAX: usize = 16 << 10;
 
 impl Rcm {
     /// All private properties of an object with their values.

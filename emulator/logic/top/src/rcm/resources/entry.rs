@@ -84,7 +84,9 @@ impl Rcm {
             return;
         };
         let record = self.hosts.entry(host).or_default();
-        if record.opened.insert(id) {
+        if record.standby.opening.is_some() {
+            // Online follows when that Open has returned.
+        } else if record.opened.insert(id) {
             self.call(turn, id, EntryPoint::Open(spec));
         } else if self.restore(turn, id, host) {
             // Online follows when the checkpoints are in place.

@@ -11,7 +11,9 @@ use base::{CallId, EntryName, HostId, Notice, ResourceId, ResourceState};
 use super::entry::tell_call;
 use super::names::name_cleaned_up;
 use super::resource::{Phase, Place, Timer};
+use super::standby::Standby;
 use super::state::Cause;
+use crate::rcm::requests::dlls::Caller;
 use crate::rcm::turn::Turn;
 use crate::rcm::{EntryPoint, HostCommand, HostReport, Output, Rcm};
 use crate::restype::ResourceSpec;
@@ -42,6 +44,7 @@ pub(crate) struct Host {
     pub deleted: Vec<(ResourceId, ResourceSpec)>,
     /// Calls that have them do so.
     pub cleaning: BTreeSet<CallId>,
+    pub standby: Standby,
 }
 
 /// All host processes by number.
@@ -77,6 +80,25 @@ impl Rcm {
                 call,
                 resource,
                 result,
+            } if self.is_standby_open(host, call) => self.standby_opened(turn, resource, result),
+            HostReport::DllRequest {
+                resource,
+                ticket,
+                request,
+            } => self.dll_request(turn, Caller { host, ticket }, resource, &request),
+            HostReport::DllLogged {
+                resource,
+                level,
+                text,
+            } => turn.notice(Notice::DllLogged {
+                resource,
+                level,
+                text,
+            }),
+            HostReport::Returned {
+                call,
+                resource,
+                result,
             } => self.returned(turn, resource, call, result),
             HostReport::Status { resource, result } => self.status(turn, resource, result),
             HostReport::Controlled {
@@ -103,6 +125,7 @@ impl Rcm {
             for id in self.resources_in(host) {
                 self.pump(turn, id);
             }
+            self.stand_by_in(turn, host);
         }
     }
 
@@ -212,8 +235,9 @@ impl Rcm {
 
     /// A process that never came up is killed, so that the next attempt starts another.
     pub(crate) fn kill_if_starting(&mut self, turn: &mut Turn<'_, '_>, host: HostId) {
-        let state = self.hosts.get(&host).map(|record| record.state);
-        if state == Some(HostState::Starting) {
+        let is_starting =
+            |it: &Host| it.state == HostState::Starting || it.standby.opening.is_some();
+        if self.hosts.get(&host).is_some_and(is_starting) {
             self.kill_host(turn, host);
         }
     }

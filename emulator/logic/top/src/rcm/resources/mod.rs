@@ -10,4 +10,5 @@ pub(super) mod poll;
 pub(super) mod resource;
 pub(super) mod scripts;
 pub(super) mod shares;
+pub(super) mod standby;
 pub(super) mod state;

@@ -7,6 +7,7 @@ mod groups;
 mod health;
 mod ladder;
 mod objects;
+mod plug_ins;
 mod policies;
 mod properties;
 mod requests;

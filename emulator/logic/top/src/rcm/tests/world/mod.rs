@@ -62,6 +62,8 @@ pub(crate) struct World {
     pub(crate) specs: Vec<ResourceParameters>,
     /// Checkpoints that were asked for.
     pub(crate) restores: Vec<(Timestamp, ResourceId)>,
+    /// The error numbers of the replies to resource DLLs.
+    pub(crate) dll_errors: Vec<u32>,
     pub(crate) proposals: Vec<Vec<Change>>,
     pub(crate) replies: Vec<(NodeId, RequestId, AdminReply)>,
     pub(crate) scripts: BTreeMap<ResourceId, Script>,
@@ -148,6 +150,7 @@ impl World {
             calls: Vec::new(),
             specs: Vec::new(),
             restores: Vec::new(),
+            dll_errors: Vec::new(),
             proposals: Vec::new(),
             replies: Vec::new(),
             scripts: BTreeMap::new(),

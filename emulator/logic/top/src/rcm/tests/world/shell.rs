@@ -28,6 +28,7 @@ impl World {
                 self.at(millis(5), Event::Host(me, host, 0, HostReport::Exited));
             }
             HostCommand::VirtualServer(_) => {}
+            HostCommand::DllReply { reply, .. } => self.dll_errors.push(reply.error),
             HostCommand::Restore { .. } => unreachable!("that is the checkpoint manager's"),
             HostCommand::Call {
                 call,

@@ -1,0 +1,311 @@
+//! The cases. Each gets a monitor that has not called Startup yet.
+
+use std::time::{Duration, Instant};
+
+use base::code;
+use conformance::{Mark, Source, Stop};
+use resdll::protocol::{Call, DATA_MAX, PENDING, Returned, VERSION, state};
+
+use crate::monitor::Monitor;
+
+type Outcome = Result<(), Stop>;
+
+pub(crate) struct Case {
+    pub(crate) id: &'static str,
+    pub(crate) title: &'static str,
+    pub(crate) source: &'static [Source],
+    pub(crate) run: fn(&mut Monitor<'_>) -> Outcome,
+}
+
+const STATED: &[Source] = &[("1.4", Mark::Stated)];
+/// The documents say what state the resource is in; that IsAlive shows it is inferred.
+const INFERRED: &[Source] = &[("1.4", Mark::Inferred)];
+
+pub(crate) const CASES: &[Case] = &[
+    Case {
+        id: "dll/unknown-type",
+        title: "Startup refuses a type that is not the DLL's",
+        source: STATED,
+        run: |it| startup_refuses(it, "looksalive unknown type", VERSION, RESNAME_NOT_FOUND),
+    },
+    Case {
+        id: "dll/unknown-version",
+        title: "Startup refuses a version that it does not have",
+        source: STATED,
+        run: |it| startup_refuses(it, &it.subject.type_name, 0x7f00, REVISION_MISMATCH),
+    },
+    Case {
+        id: "dll/function-table",
+        title: "The function table has the offered version and all required entry points",
+        source: STATED,
+        run: function_table,
+    },
+    Case {
+        id: "dll/offline-after-open",
+        title: "Open leaves the resource offline",
+        source: INFERRED,
+        run: |it| {
+            it.open()?;
+            check(!it.is_alive()?, "IsAlive is true after Open")
+        },
+    },
+    Case {
+        id: "dll/alive-when-online",
+        title: "LooksAlive and IsAlive are true once the resource is online",
+        source: INFERRED,
+        run: alive_when_online,
+    },
+    Case {
+        id: "dll/entry-point-times",
+        title: "Entry points return within the advised 300 ms",
+        source: &[("1.2", Mark::Stated)],
+        run: entry_point_times,
+    },
+    Case {
+        id: "dll/pending-reports",
+        title: "A pending Online or Offline reports within PendingTimeout until it has a result",
+        source: STATED,
+        run: |it| checkpoints(it).map(drop),
+    },
+    Case {
+        id: "dll/checkpoints-rise",
+        title: "The checkpoint rises from one pending report to the next",
+        source: STATED,
+        run: checkpoints_rise,
+    },
+    Case {
+        id: "dll/terminate-during-online",
+        title: "Terminate ends an Online that is pending",
+        source: INFERRED,
+        run: terminate_during_online,
+    },
+    Case {
+        id: "dll/is-alive-after-offline",
+        title: "IsAlive is false after Offline",
+        source: INFERRED,
+        run: |it| is_dead_after(it, Call::Offline),
+    },
+    Case {
+        id: "dll/is-alive-after-terminate",
+        title: "IsAlive is false after Terminate",
+        source: INFERRED,
+        run: |it| is_dead_after(it, Call::Terminate),
+    },
+    Case {
+        id: "dll/online-again",
+        title: "The resource comes online again after Offline and after Terminate",
+        source: INFERRED,
+        run: online_again,
+    },
+    Case {
+        id: "dll/unknown-control",
+        title: "A control code that the DLL does not know is left to the monitor",
+        source: STATED,
+        run: unknown_control,
+    },
+    Case {
+        id: "dll/small-buffer",
+        title: "Private properties that do not fit the buffer are answered with their size",
+        source: STATED,
+        run: small_buffer,
+    },
+];
+
+const MORE_DATA: u32 = 234;
+/// The monitor's answer to Open when the function table is wrong.
+const INVALID_DLL: u32 = 1154;
+const REVISION_MISMATCH: u32 = 1306;
+const RESNAME_NOT_FOUND: u32 = 5080;
+const GET_PRIVATE_PROPERTIES: u32 = 0x0100_0081;
+const ADVISED: Duration = Duration::from_millis(300);
+
+fn check(holds: bool, otherwise: impl Into<String>) -> Outcome {
+    holds
+        .then_some(())
+        .ok_or_else(|| Stop::Failed(otherwise.into()))
+}
+
+fn applies(holds: bool, otherwise: &str) -> Outcome {
+    holds
+        .then_some(())
+        .ok_or_else(|| Stop::NotApplicable(otherwise.to_owned()))
+}
+
+/// Opens the resource and brings it online, with IsAlive as the proof.
+fn running(it: &mut Monitor<'_>) -> Outcome {
+    it.open()?;
+    it.switch(Call::Online)?;
+    let is_alive = it.is_alive()?;
+    it.needs(is_alive)
+}
+
+fn startup_refuses(it: &mut Monitor<'_>, type_name: &str, version: u32, wanted: u32) -> Outcome {
+    // A DLL that refuses everything proves nothing.
+    Monitor::start(it.subject)?.try_open()?;
+    let error = it.startup(type_name, version)?;
+    check(
+        error == wanted,
+        format!("Startup returned {error}, not {wanted}"),
+    )
+}
+
+fn function_table(it: &mut Monitor<'_>) -> Outcome {
+    let why = "the table is not of version 0x100, or lacks an entry point from Open to IsAlive";
+    check(it.try_open()? != INVALID_DLL, why)
+}
+
+fn alive_when_online(it: &mut Monitor<'_>) -> Outcome {
+    it.open()?;
+    it.switch(Call::Online)?;
+    check(
+        it.is_watched || it.call(Call::LooksAlive)?.error == 0,
+        "LooksAlive is false",
+    )?;
+    check(it.is_alive()?, "IsAlive is false")
+}
+
+/// The entry points that were too slow from Open to Close. Terminate may take longer, and the time
+/// of Startup includes Wine's loader.
+fn slow_calls(it: &mut Monitor<'_>) -> Result<Vec<(&'static str, Duration)>, Stop> {
+    running(it)?;
+    if !it.is_watched {
+        it.call(Call::LooksAlive)?;
+    }
+    it.switch(Call::Offline)?;
+    it.call(Call::Close)?;
+    Ok(it
+        .times
+        .iter()
+        .skip(1)
+        .filter(|it| it.1 > ADVISED)
+        .copied()
+        .collect())
+}
+
+/// One slow call may be this computer's fault, so only one that is slow twice fails.
+fn entry_point_times(it: &mut Monitor<'_>) -> Outcome {
+    let first = slow_calls(it)?;
+    let Some((entry, took)) = first.first() else {
+        return Ok(());
+    };
+    for (entry, took) in slow_calls(&mut Monitor::start(it.subject)?)? {
+        let why = format!("{entry} took {took:?}; move slow work to a worker thread");
+        check(first.iter().all(|it| it.0 != entry), why)?;
+    }
+    Err(Stop::Inconclusive(format!(
+        "{entry} took {took:?}, but only in one of two runs; repeat on an idle computer"
+    )))
+}
+
+/// The checkpoints of the pending reports of Online, and those of Offline.
+fn checkpoints(it: &mut Monitor<'_>) -> Result<Vec<Vec<u32>>, Stop> {
+    it.open()?;
+    let mut all = Vec::new();
+    for call in [Call::Online, Call::Offline] {
+        if it.switch(call)? {
+            let pending = it.reports.iter().filter(|it| it.state >= state::PENDING);
+            all.push(pending.map(|it| it.checkpoint).collect());
+        }
+    }
+    applies(!all.is_empty(), "neither Online nor Offline was pending").map(|()| all)
+}
+
+fn checkpoints_rise(it: &mut Monitor<'_>) -> Outcome {
+    let all = checkpoints(it)?;
+    applies(
+        all.iter().any(|it| it.len() > 1),
+        "there were no two pending reports in a row",
+    )?;
+    check(
+        all.iter().all(|it| it.is_sorted()),
+        "a checkpoint is lower than the one before",
+    )?;
+    if all.iter().all(|it| it.is_sorted_by(|one, next| one < next)) {
+        return Ok(());
+    }
+    let why = "a checkpoint was repeated, and no document says whether that counts as progress";
+    Err(Stop::Inconclusive(why.to_owned()))
+}
+
+fn terminate_during_online(it: &mut Monitor<'_>) -> Outcome {
+    it.open()?;
+    let start = Instant::now();
+    applies(it.switch(Call::Online)?, "Online was not pending")?;
+    let (usual, is_alive) = (start.elapsed(), it.is_alive()?);
+    it.needs(is_alive)?;
+    it.switch(Call::Offline)?;
+    let error = it.call(Call::Online)?.error;
+    it.call(Call::Terminate)?;
+    if error != PENDING
+        || it
+            .reports
+            .iter()
+            .any(|it| !it.is_late && it.state < state::PENDING)
+    {
+        return Err(Stop::Inconclusive(
+            "Online had ended before Terminate".to_owned(),
+        ));
+    }
+    it.reports.clear();
+    // Long enough for a worker that was not stopped to finish.
+    it.listen(2 * usual + Duration::from_secs(1))?;
+    let is_online = it.reports.iter().any(|it| it.state == state::ONLINE);
+    check(
+        !is_online,
+        "the worker reported Online after Terminate had returned",
+    )?;
+    check(!it.is_alive()?, "IsAlive is true after Terminate")
+}
+
+fn is_dead_after(it: &mut Monitor<'_>, call: Call<'_>) -> Outcome {
+    running(it)?;
+    it.switch(call)?;
+    check(!it.is_alive()?, format!("IsAlive is true after {call:?}"))
+}
+
+fn online_again(it: &mut Monitor<'_>) -> Outcome {
+    running(it)?;
+    for call in [Call::Offline, Call::Terminate] {
+        it.switch(call)?;
+        let works = it.try_switch(Call::Online)?.0 && it.is_alive()?;
+        check(works, format!("it did not come online after {call:?}"))?;
+    }
+    Ok(())
+}
+
+fn control(it: &mut Monitor<'_>, code: u32, room: u32) -> Result<Returned, Stop> {
+    it.call(Call::Control {
+        of_type: code >> 24 == 2,
+        code,
+        input: &[],
+        room,
+    })
+}
+
+fn unknown_control(it: &mut Monitor<'_>) -> Outcome {
+    it.open()?;
+    // Codes that only read, are not assigned, and are outside the range of vendors.
+    for code in [0x010f_fff1, 0x020f_fff1] {
+        let error = control(it, code, DATA_MAX)?.error;
+        check(
+            error == code::INVALID_FUNCTION,
+            format!("code {code:#010x} returned {error}, not 1"),
+        )?;
+    }
+    Ok(())
+}
+
+fn small_buffer(it: &mut Monitor<'_>) -> Outcome {
+    it.open()?;
+    let whole = control(it, GET_PRIVATE_PROPERTIES, DATA_MAX)?;
+    applies(
+        whole.error != code::INVALID_FUNCTION,
+        "the DLL leaves its properties to the monitor",
+    )?;
+    it.needs(whole.error == 0)?;
+    applies(whole.detail > 1, "the DLL has no private properties")?;
+    let Returned { error, detail, .. } = control(it, GET_PRIVATE_PROPERTIES, 1)?;
+    let size = whole.detail;
+    let why = format!("it returned {error} and size {detail}, not {MORE_DATA} and at least {size}");
+    check(error == MORE_DATA && detail >= size, why)
+}

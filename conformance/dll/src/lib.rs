@@ -1,0 +1,100 @@
+//! Tests a resource DLL against the documented contract of its entry points.
+//!
+//! Facts: reference sections 1.1, 1.2 and 1.4. Every case has its own Wine, monitor and cluster
+//! database; no node runs. `conformance/suites/dlls.sh` proves each case by a planted defect.
+
+mod cases;
+mod database;
+mod monitor;
+
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use conformance::{Listed, Report, Row, Stop, Verdict};
+use resdll::Tools;
+
+use cases::{CASES, Case};
+use monitor::Monitor;
+
+/// A DLL, and the resource that is made of it.
+#[derive(Debug)]
+pub struct Subject<'a> {
+    /// The tools of its width.
+    pub tools: Tools,
+    /// The absolute path of the DLL, and optionally that of a batch file that runs first.
+    pub files: Vec<PathBuf>,
+    /// The resource type that Startup is asked for.
+    pub type_name: String,
+    /// Private properties.
+    pub properties: Vec<(String, String)>,
+    /// The resource's PendingTimeout and DeadlockTimeout; absent: the documented defaults.
+    pub timeout: Option<Duration>,
+    /// Once set, cases end as inconclusive.
+    pub interrupted: &'a AtomicBool,
+}
+
+impl Subject<'_> {
+    /// Runs the cases whose id contains `filter`; `heard` gets each result as it comes.
+    pub fn run(&self, name: &str, filter: Option<&str>, heard: impl Fn(&Row)) -> Report {
+        let rows = chosen(filter).map(|it| self.run_case(it)).inspect(heard);
+        let mut report = Report::new(name, rows.collect());
+        // The invariants are those of clusters.
+        report.unchecked.clear();
+        report
+    }
+
+    fn run_case(&self, case: &Case) -> Row {
+        let start = Instant::now();
+        let outcome = Monitor::start(self).and_then(|mut it| (case.run)(&mut it));
+        let (verdict, why) = match self.goes_on().and(outcome) {
+            Ok(()) => (Verdict::Passed, None),
+            Err(Stop::Failed(why)) => (Verdict::Failed, Some(why)),
+            Err(Stop::Inconclusive(why)) => (Verdict::Inconclusive, Some(why)),
+            Err(Stop::NotApplicable(why)) => (Verdict::NotApplicable, Some(why)),
+        };
+        Row {
+            case: case.id.to_owned(),
+            title: case.title.to_owned(),
+            generation: None,
+            clauses: &[],
+            source: case.source,
+            verdict,
+            why,
+            slower: false,
+            flaky: false,
+            voided: Vec::new(),
+            unchecked: None,
+            notes: Vec::new(),
+            times: Vec::new(),
+            measurement: None,
+            took: start.elapsed(),
+        }
+    }
+
+    fn goes_on(&self) -> Result<(), Stop> {
+        match self.interrupted.load(Ordering::Relaxed) {
+            true => Err(Stop::Inconclusive("the run was interrupted".to_owned())),
+            false => Ok(()),
+        }
+    }
+}
+
+/// The cases whose id contains `filter`.
+#[must_use]
+pub fn list(filter: Option<&str>) -> Vec<Listed> {
+    let listed = |case: &Case| Listed {
+        id: case.id.to_owned(),
+        title: case.title.to_owned(),
+        clauses: &[],
+        source: case.source,
+        generations: Vec::new(),
+    };
+    chosen(filter).map(listed).collect()
+}
+
+fn chosen(filter: Option<&str>) -> impl Iterator<Item = &'static Case> {
+    CASES
+        .iter()
+        .filter(move |it| it.id.contains(filter.unwrap_or_default()))
+}

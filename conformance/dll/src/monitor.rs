@@ -1,0 +1,276 @@
+//! The monitor of one case, called as resource control would call it.
+
+use std::fs::{self, File};
+use std::io::{self, BufReader, Write};
+use std::process::Child;
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use conformance::Stop;
+use resdll::Prefix;
+use resdll::protocol::{Call, Message, PENDING, Returned, Status, VERSION, state};
+use tempfile::TempDir;
+
+use crate::Subject;
+use crate::database::Database;
+
+/// How soon an interrupt is noticed.
+const POLL: Duration = Duration::from_millis(100);
+/// Wine ends by itself after so long, should this process be killed.
+const IDLE_SECONDS: u32 = 10;
+/// How long Wine and the batch file may take, which is not the DLL's time.
+const LOADING_MAX: Duration = Duration::from_secs(120);
+/// A DLL may stay pending for ever, but a case ends after so many timeouts or reports.
+const TIMEOUTS_MAX: u32 = 10;
+const REPORTS_MAX: usize = 100_000;
+/// The exception of a function that Wine does not implement.
+const WINE_STUB: u32 = 0x8000_0100;
+const PRINTED: &str = "printed";
+
+/// A prefix in a temporary directory; both go when it is dropped.
+struct Wine(Prefix, TempDir);
+
+pub(crate) struct Monitor<'a> {
+    pub(crate) subject: &'a Subject<'a>,
+    /// SetResourceStatus since the last Online or Offline was called.
+    pub(crate) reports: Vec<Status>,
+    /// How long each call took.
+    pub(crate) times: Vec<(&'static str, Duration)>,
+    /// The DLL has given an event handle, so a cluster would not call LooksAlive.
+    pub(crate) is_watched: bool,
+    database: Database,
+    /// The last entry point, and the DLL's last warning or error.
+    entry: &'static str,
+    logged: String,
+    process: Child,
+    to: io::PipeWriter,
+    from: Receiver<Message>,
+    wine: Wine,
+}
+
+impl<'a> Monitor<'a> {
+    pub(crate) fn start(subject: &'a Subject<'a>) -> Result<Self, Stop> {
+        subject.goes_on()?;
+        Self::spawn(subject)
+            .map_err(|why| Stop::Inconclusive(format!("the monitor did not start: {why}")))
+    }
+
+    fn spawn(subject: &'a Subject<'a>) -> io::Result<Self> {
+        let folder = TempDir::with_prefix("looksalive-dll-")?;
+        let wine = Wine(Prefix::of_node(folder.path()), folder);
+        let Wine(prefix, folder) = &wine;
+        prefix.start(&subject.tools, Some(IDLE_SECONDS), |it| prefix.command(it))?;
+        let ((input, to), (frames, output)) = (io::pipe()?, io::pipe()?);
+        let mut command = prefix.command(&subject.tools.monitor(&subject.files));
+        command.current_dir(folder).stdin(input).stdout(output);
+        let process = command
+            .stderr(File::create(folder.path().join(PRINTED))?)
+            .spawn()?;
+        let (sender, from) = mpsc::sync_channel(1024);
+        thread::spawn(move || {
+            let mut frames = BufReader::new(frames);
+            while Message::read(&mut frames).is_ok_and(|it| sender.send(it).is_ok()) {}
+        });
+        Ok(Self {
+            subject,
+            reports: Vec::new(),
+            times: Vec::new(),
+            is_watched: false,
+            database: Database::of(subject),
+            entry: "",
+            logged: String::new(),
+            process,
+            to,
+            from,
+            wine,
+        })
+    }
+
+    /// What Startup returns for a type and a version.
+    pub(crate) fn startup(&mut self, type_name: &str, version: u32) -> Result<u32, Stop> {
+        let returned = self.call(Call::Startup { type_name, version })?;
+        if returned.detail == 0 {
+            return Err(self.unprepared("the DLL was not loaded"));
+        }
+        Ok(returned.error)
+    }
+
+    /// Startup, which has to succeed; what Open then returns.
+    pub(crate) fn try_open(&mut self) -> Result<u32, Stop> {
+        if self.startup(&self.subject.type_name, VERSION)? != 0 {
+            return Err(self.unprepared("Startup failed; name the DLL's type with --resource-type"));
+        }
+        let name = self.database.own.name.clone();
+        Ok(self.call(Call::Open(&name))?.error)
+    }
+
+    /// A case shows nothing if a step before its check has failed.
+    pub(crate) fn needs(&self, has_succeeded: bool) -> Result<(), Stop> {
+        let why = || {
+            format!(
+                "{} failed; the DLL may need --property or --setup",
+                self.entry
+            )
+        };
+        has_succeeded
+            .then_some(())
+            .ok_or_else(|| self.unprepared(&why()))
+    }
+
+    pub(crate) fn open(&mut self) -> Result<(), Stop> {
+        let error = self.try_open()?;
+        self.needs(error == 0)
+    }
+
+    /// Online or Offline, which has to succeed; whether it was pending.
+    pub(crate) fn switch(&mut self, call: Call<'_>) -> Result<bool, Stop> {
+        let (has_succeeded, was_pending) = self.try_switch(call)?;
+        self.needs(has_succeeded).map(|()| was_pending)
+    }
+
+    /// Online or Offline to its end: whether it has succeeded, and whether it was pending.
+    pub(crate) fn try_switch(&mut self, call: Call<'_>) -> Result<(bool, bool), Stop> {
+        let error = self.call(call)?.error;
+        if error != PENDING {
+            return Ok((error == 0, false));
+        }
+        let goal = if matches!(call, Call::Online) {
+            state::ONLINE
+        } else {
+            state::OFFLINE
+        };
+        let (entry, timeout, start) = (
+            self.entry,
+            self.database.own.pending_timeout,
+            Instant::now(),
+        );
+        while start.elapsed() / TIMEOUTS_MAX < timeout {
+            if let Some(last) = self.reports.last().filter(|it| it.state < state::PENDING) {
+                return Ok((last.state == goal, true));
+            }
+            if self.next(timeout)?.is_none() {
+                return Err(Stop::Failed(format!(
+                    "{entry} was pending and reported nothing for {timeout:?}, its PendingTimeout"
+                )));
+            }
+        }
+        Err(self.unprepared(&format!("{entry} is still pending; raise --timeout")))
+    }
+
+    pub(crate) fn is_alive(&mut self) -> Result<bool, Stop> {
+        Ok(self.call(Call::IsAlive)?.error == 0)
+    }
+
+    /// Calls an entry point. A crash or a hang fails the case.
+    pub(crate) fn call(&mut self, call: Call<'_>) -> Result<Returned, Stop> {
+        let mut timeout = self.database.own.deadlock_timeout;
+        match call {
+            Call::Startup { .. } => timeout = timeout.saturating_add(LOADING_MAX),
+            Call::Online | Call::Offline => self.reports.clear(),
+            _ => {}
+        }
+        self.entry = name(call);
+        self.send(1, call);
+        let Some(returned) = self.listen(timeout)? else {
+            let why = format!("{} did not return within {timeout:?}", self.entry);
+            return Err(Stop::Failed(why));
+        };
+        self.is_watched |= matches!(call, Call::Online) && returned.detail != 0;
+        self.times.push((self.entry, returned.took));
+        Ok(returned)
+    }
+
+    /// Serves the DLL for so long, or until a call returns.
+    pub(crate) fn listen(&mut self, time: Duration) -> Result<Option<Returned>, Stop> {
+        let start = Instant::now();
+        while let Some(message) = self.next(time.saturating_sub(start.elapsed()))? {
+            if let Message::Returned(it) = message {
+                return Ok(Some(it));
+            }
+        }
+        Ok(None)
+    }
+
+    /// The next return or status within a time.
+    fn next(&mut self, time: Duration) -> Result<Option<Message>, Stop> {
+        let start = Instant::now();
+        while start.elapsed() < time {
+            self.subject.goes_on()?;
+            match self.from.recv_timeout(POLL) {
+                Ok(Message::Status(_)) if self.reports.len() >= REPORTS_MAX => {
+                    return Err(self.unprepared("the DLL reports its status without end"));
+                }
+                Ok(message @ Message::Status(it)) => {
+                    self.is_watched |= it.is_watched;
+                    self.reports.push(it);
+                    return Ok(Some(message));
+                }
+                Ok(message @ Message::Returned(_)) => return Ok(Some(message)),
+                Ok(Message::Request { ticket, request }) => {
+                    let reply = self.database.serve(&request);
+                    self.send(ticket, Call::Reply(&reply));
+                }
+                Ok(Message::Logged { level: 1.., text }) => self.logged = text,
+                Ok(Message::Crashed(WINE_STUB)) => {
+                    return Err(self.unprepared("the DLL called a function that Wine lacks"));
+                }
+                Ok(Message::Crashed(code)) => {
+                    let why = format!("exception {code:#010x} in or after {}", self.entry);
+                    return Err(Stop::Failed(why));
+                }
+                Err(RecvTimeoutError::Disconnected) => {
+                    return Err(
+                        self.unprepared(&format!("the monitor ended in or after {}", self.entry))
+                    );
+                }
+                Ok(_) | Err(RecvTimeoutError::Timeout) => {}
+            }
+        }
+        Ok(None)
+    }
+
+    fn send(&mut self, id: u32, call: Call<'_>) {
+        // The reader notices the end of the monitor.
+        let _ended = self.to.write_all(&call.encode(id));
+    }
+
+    /// An inconclusive end, with the last that the DLL has logged and that Wine has printed.
+    fn unprepared(&self, why: &str) -> Stop {
+        let printed = fs::read_to_string(self.wine.1.path().join(PRINTED)).unwrap_or_default();
+        let mut lines = vec![
+            why,
+            &self.logged,
+            printed.lines().last().unwrap_or_default(),
+        ];
+        lines.retain(|it| !it.is_empty());
+        Stop::Inconclusive(lines.join("\n    "))
+    }
+}
+
+impl Drop for Monitor<'_> {
+    fn drop(&mut self) {
+        let _ended = self.process.kill();
+        let _reaped = self.process.wait();
+    }
+}
+
+impl Drop for Wine {
+    fn drop(&mut self) {
+        self.0.stop();
+    }
+}
+
+fn name(call: Call<'_>) -> &'static str {
+    match call {
+        Call::Startup { .. } => "Startup",
+        Call::Open(_) => "Open",
+        Call::Online => "Online",
+        Call::Offline => "Offline",
+        Call::Terminate => "Terminate",
+        Call::LooksAlive => "LooksAlive",
+        Call::IsAlive => "IsAlive",
+        Call::Close => "Close",
+        Call::Control { .. } | Call::VirtualServer(_) | Call::Reply(_) => "a control code",
+    }
+}

@@ -1,0 +1,173 @@
+//! What is built on first use and kept in the user's cache: the monitor, and a prefix of Wine from
+//! which those of nodes are copied.
+
+use std::fs::{self, File};
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::{env, io};
+
+use crate::{Prefix, Width};
+
+macro_rules! sources {
+    ($($name:literal),+) => { &[$(($name, include_str!(concat!("../windows/", $name)))),+] };
+}
+
+const SOURCES: &[(&str, &str)] = sources!(
+    "build.sh",
+    "channel.c",
+    "channel.h",
+    "clusapi.c",
+    "monitor.c",
+    "properties.c",
+    "resource.h",
+    "resutils.c"
+);
+
+/// All that a DLL of one width needs.
+#[derive(Clone, Debug)]
+pub struct Tools {
+    monitor: PathBuf,
+    pub(crate) template: PathBuf,
+}
+
+impl Tools {
+    /// Builds what is not yet below `caches`, the user's cache directory, and tells `progress` so.
+    ///
+    /// # Errors
+    /// When Wine or the compiler is missing or fails.
+    pub fn prepare(caches: &Path, width: Width, progress: fn(&str)) -> io::Result<Self> {
+        is_installed(width).map_err(|why| {
+            io::Error::other(format!("{why}; fix it with: {}", install_hint(width)))
+        })?;
+        let folder = caches.join("looksalive/resource-dlls");
+        let monitor = cached(&folder, &format!("monitor-{width}"), SOURCES, |new| {
+            progress(&format!("building the {width} resource monitor, once"));
+            for (name, text) in SOURCES {
+                fs::write(new.join(name), text)?;
+            }
+            run(Command::new("sh")
+                .args(["build.sh", compiler(width)])
+                .current_dir(new))
+        })?;
+        let changed = |width| wine_library(width)?.metadata().ok()?.modified().ok();
+        let wine = (find("wine"), [Width::Bits64, Width::Bits32].map(changed));
+        let template = cached(&folder, "wine", wine, |new| {
+            progress("preparing Wine, once");
+            Prefix::at(new).initialise()
+        })?;
+        let monitor = monitor.join("monitor.exe");
+        Ok(Self { monitor, template })
+    }
+
+    /// The command of a monitor: `files` are the absolute paths of its DLL and, optionally, of a
+    /// batch file. Without files it only starts Wine's services.
+    #[must_use]
+    pub fn monitor(&self, files: &[PathBuf]) -> Vec<String> {
+        let of_windows = |it: &PathBuf| format!("Z:{}", it.display()).replace('/', "\\");
+        let paths = [&self.monitor].into_iter().chain(files).map(of_windows);
+        ["wine".to_owned()].into_iter().chain(paths).collect()
+    }
+}
+
+/// Whether this computer has Wine and mingw-w64 for a width.
+///
+/// # Errors
+/// What is missing.
+pub fn is_installed(width: Width) -> Result<(), String> {
+    for program in ["wine", "wineserver", compiler(width)] {
+        find(program).ok_or_else(|| format!("`{program}` is not on the PATH"))?;
+    }
+    wine_library(width)
+        .map(drop)
+        .ok_or_else(|| format!("Wine has no {width} libraries"))
+}
+
+/// The command that installs them on Debian.
+#[must_use]
+pub fn install_hint(width: Width) -> &'static str {
+    match width {
+        Width::Bits64 => "sudo apt-get install wine wine64 gcc-mingw-w64-x86-64-win32",
+        Width::Bits32 => {
+            "sudo sh -c 'dpkg --add-architecture i386 && apt-get update && \
+             apt-get install wine wine32:i386 gcc-mingw-w64-i686-win32'"
+        }
+    }
+}
+
+fn compiler(width: Width) -> &'static str {
+    match width {
+        Width::Bits64 => "x86_64-w64-mingw32-gcc",
+        Width::Bits32 => "i686-w64-mingw32-gcc",
+    }
+}
+
+fn find(program: &str) -> Option<PathBuf> {
+    let path = env::var_os("PATH")?;
+    env::split_paths(&path).find_map(|it| it.join(program).canonicalize().ok())
+}
+
+/// Wine's `ntdll.dll` of a width, in any of the places where distributions put it.
+fn wine_library(width: Width) -> Option<PathBuf> {
+    let machine = match width {
+        Width::Bits64 => "x86_64",
+        Width::Bits32 => "i386",
+    };
+    let wine = find("wine")?;
+    let root = wine.parent()?.parent()?;
+    let folders = ["lib", "lib32", "lib64", &format!("lib/{machine}-linux-gnu")];
+    let files = folders.map(|it| root.join(format!("{it}/wine/{machine}-windows/ntdll.dll")));
+    files.into_iter().find(|it| it.is_file())
+}
+
+/// The directory for `inputs`. One process makes it while others wait, and it appears complete.
+fn cached(
+    folder: &Path,
+    name: &str,
+    inputs: impl Hash,
+    make: impl FnOnce(&Path) -> io::Result<()>,
+) -> io::Result<PathBuf> {
+    let mut hasher = DefaultHasher::new();
+    inputs.hash(&mut hasher);
+    let path = folder.join(format!("{name}-{:016x}", hasher.finish()));
+    make_once(&path, make).map(|_lock| path)
+}
+
+/// Makes a directory unless it exists. Returns its lock, which is still held.
+pub(crate) fn make_once(
+    path: &Path,
+    make: impl FnOnce(&Path) -> io::Result<()>,
+) -> io::Result<File> {
+    let attempt = || {
+        path.parent().map(fs::create_dir_all).transpose()?;
+        let lock = File::create(path.with_extension("lock"))?;
+        lock.lock()?;
+        if !path.exists() {
+            let new = path.with_extension("new");
+            let _absent = fs::remove_dir_all(&new);
+            fs::create_dir(&new)?;
+            make(&new)?;
+            fs::rename(new, path)?;
+        }
+        Ok(lock)
+    };
+    attempt().map_err(|why: io::Error| {
+        io::Error::other(format!("cannot make {}: {why}", path.display()))
+    })
+}
+
+/// Runs a command to its end; the error has what it printed.
+pub(crate) fn run(command: &mut Command) -> io::Result<()> {
+    let output = command.stdin(Stdio::null()).output()?;
+    if output.status.success() {
+        return Ok(());
+    }
+    let (program, printed) = (
+        command.get_program().display(),
+        String::from_utf8_lossy(&output.stderr),
+    );
+    Err(io::Error::other(format!(
+        "`{program}` ended with {}: {printed}",
+        output.status
+    )))
+}

@@ -1,0 +1,146 @@
+//! A prefix of Wine: the drive C, the registry and the services of one node.
+
+use std::collections::BTreeMap;
+use std::os::unix::fs::{MetadataExt, symlink};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::{fs, io};
+
+use crate::Tools;
+use crate::tools::{make_once, run};
+
+/// Wine's own programs are nearly all of a prefix's size, so they are linked and not copied.
+const LINKED: [&str; 7] = ["acm", "cpl", "dll", "drv", "exe", "ocx", "sys"];
+
+/// The directory of a prefix.
+#[derive(Clone, Debug)]
+pub struct Prefix(PathBuf);
+
+impl Prefix {
+    /// The prefix in the directory of a node, which need not exist yet.
+    #[must_use]
+    pub fn of_node(directory: &Path) -> Self {
+        Self(directory.join("wine"))
+    }
+
+    pub(crate) fn at(path: &Path) -> Self {
+        Self(path.to_owned())
+    }
+
+    /// The variables of every process in it. Wine gets no display and no home of the user's, and
+    /// does not offer to download Mono or Gecko.
+    #[must_use]
+    pub fn environment(&self) -> BTreeMap<String, String> {
+        let path = &*self.0.to_string_lossy();
+        let overrides = "mscoree,mshtml,winemenubuilder.exe,winedbg.exe=;clusapi,resutils=n";
+        let variables = [
+            ("WINEPREFIX", path),
+            ("HOME", path),
+            ("TMPDIR", path),
+            ("DISPLAY", ""),
+            ("WAYLAND_DISPLAY", ""),
+            ("LC_ALL", "C.UTF-8"),
+            ("WINEDEBUG", "-all,err+module"),
+            ("WINEDLLOVERRIDES", overrides),
+        ];
+        variables
+            .map(|(name, value)| (name.to_owned(), value.to_owned()))
+            .into()
+    }
+
+    /// A command in it, as a plain child process.
+    #[must_use]
+    pub fn command(&self, argv: &[impl AsRef<str>]) -> Command {
+        let mut argv = argv.iter().map(AsRef::as_ref);
+        let mut command = Command::new(argv.next().unwrap_or_default());
+        command.args(argv).envs(self.environment());
+        command
+    }
+
+    /// Creates it if need be, and starts Wine's server and services unless they run. They stay for
+    /// `idle_seconds` after the last monitor, or until they are killed. `command` makes their
+    /// processes, so that they belong to the node and not to the first monitor.
+    ///
+    /// # Errors
+    /// When it cannot be created, or Wine does not run the monitor.
+    pub fn start(
+        &self,
+        tools: &Tools,
+        idle_seconds: Option<u32>,
+        command: impl Fn(&[String]) -> Command,
+    ) -> io::Result<()> {
+        let _lock = make_once(&self.0, |new| copy(&tools.template, new))?;
+        // Not a pipe, which the services would keep open.
+        let log = self.0.join("wine.log");
+        let status = |argv: &[String]| {
+            let log = fs::File::options().create(true).append(true).open(&log)?;
+            command(argv)
+                .stdin(Stdio::null())
+                .stdout(Stdio::null())
+                .stderr(log)
+                .status()
+        };
+        let idle = idle_seconds.map(|it| it.to_string()).unwrap_or_default();
+        let _fails_if_running = status(&["wineserver".to_owned(), format!("-p{idle}")])?;
+        if status(&tools.monitor(&[]))?.success() {
+            return Ok(());
+        }
+        let printed = fs::read_to_string(&log).unwrap_or_default();
+        Err(io::Error::other(format!(
+            "Wine does not run the resource monitor: {printed}"
+        )))
+    }
+
+    /// Ends all its processes.
+    pub fn stop(&self) {
+        for flag in ["-k", "-w"] {
+            let _not_running = run(&mut self.command(&["wineserver", flag]));
+        }
+        self.remove_socket();
+    }
+
+    /// Removes the directory of its server's socket, which most builds of Wine keep outside the
+    /// prefix and name after its inode. The server must have ended.
+    pub fn remove_socket(&self) {
+        let Ok(it) = self.0.metadata() else { return };
+        let (user, server) = (it.uid(), format!("server-{:x}-{:x}", it.dev(), it.ino()));
+        let of_debian = Path::new("/run/user").join(format!("{user}/wine"));
+        for folder in [of_debian, Path::new("/tmp").join(format!(".wine-{user}"))] {
+            let _absent = fs::remove_dir_all(folder.join(&server));
+        }
+    }
+
+    /// Lets Wine fill it, as the template of others.
+    pub(crate) fn initialise(&self) -> io::Result<()> {
+        let filled = run(&mut self.command(&["wine", "wineboot", "--init"]));
+        self.stop();
+        // Debian's Wine notes its socket directory there, which copies must not share.
+        let _absent = fs::remove_file(self.0.join("wineserver"));
+        // An update would write through the links of a copy.
+        filled.and(fs::write(self.0.join(".update-timestamp"), "disable\n"))
+    }
+}
+
+fn copy(from: &Path, to: &Path) -> io::Result<()> {
+    for entry in fs::read_dir(from)? {
+        let entry = entry?;
+        let (kind, from, to) = (entry.file_type()?, entry.path(), to.join(entry.file_name()));
+        if kind.is_dir() {
+            fs::create_dir(&to)?;
+            copy(&from, &to)?;
+        } else if !from.exists() {
+            // A folder such as Documents, which Wine has linked to the template's temporary home.
+            fs::create_dir(to)?;
+        } else if kind.is_symlink() {
+            symlink(fs::read_link(from)?, to)?;
+        } else if LINKED
+            .iter()
+            .any(|it| from.extension() == Some(it.as_ref()))
+        {
+            symlink(from, to)?;
+        } else if kind.is_file() {
+            fs::copy(from, to)?;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,108 @@
+//! `looksalive conformance run` on a resource DLL.
+
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use clap::Args;
+use dllsuite::Subject;
+use resdll::{Tools, Width};
+
+use super::printing::{Style, print};
+use super::{Run, nothing};
+use crate::exit::Exit;
+use crate::output;
+use crate::real::dlls;
+
+static INTERRUPTED: AtomicBool = AtomicBool::new(false);
+
+#[derive(Debug, Default, PartialEq, Args)]
+#[command(next_help_heading = "Resource DLLs (--subject FILE.dll)")]
+pub(super) struct DllFlags {
+    /// The resource type that the DLL serves; default: its file name without `.dll`
+    #[arg(long, value_name = "NAME")]
+    resource_type: Option<String>,
+    /// A private property of the resource
+    #[arg(long = "property", value_name = "NAME=VALUE", value_parser = property)]
+    properties: Vec<(String, String)>,
+    /// A batch file that runs before the DLL is loaded, to install what it needs
+    #[arg(long, value_name = "FILE")]
+    setup: Option<PathBuf>,
+}
+
+impl Run {
+    pub(super) fn is_on_dll(&self) -> bool {
+        self.suite.subjects.iter().any(|it| is_dll(it)) || self.dll != DllFlags::default()
+    }
+
+    pub(super) fn on_dll(&self) -> anyhow::Result<Exit> {
+        let filter = self.suite.choice.filter.as_deref();
+        let Ok((path, width)) = self.checked_dll().inspect_err(|why| output::error(why)) else {
+            return Ok(Exit::Usage);
+        };
+        if dllsuite::list(filter).is_empty() {
+            return nothing(&self.suite.choice);
+        }
+        let files = [path].into_iter().chain(self.dll.setup.as_deref());
+        let stem = path.file_stem().unwrap_or_default().display().to_string();
+        let subject = Subject {
+            tools: Tools::prepare(&dlls::cache()?, width, output::error)?,
+            files: files.map(std::path::absolute).collect::<Result<_, _>>()?,
+            type_name: self.dll.resource_type.clone().unwrap_or(stem),
+            properties: self.dll.properties.clone(),
+            timeout: self.suite.timeout.map(Duration::from_secs),
+            interrupted: &INTERRUPTED,
+        };
+        ctrlc::set_handler(|| INTERRUPTED.store(true, Ordering::Relaxed))?;
+        // The summary is about clusters.
+        let style = Some(self.style())
+            .filter(|it| *it != Style::Summary)
+            .unwrap_or(Style::Text);
+        let report = subject.run(&path.to_string_lossy(), filter, |row| {
+            if style != Style::Json {
+                let _closed = output::print(&format!("test {} ... {}\n", row.case, row.label()));
+            }
+        });
+        if INTERRUPTED.load(Ordering::Relaxed) {
+            return Ok(Exit::Interrupted);
+        }
+        print(style, &report)
+    }
+
+    fn checked_dll(&self) -> Result<(&Path, Width), String> {
+        let (suite, choice) = (&self.suite, &self.suite.choice);
+        let path = match suite.subjects.as_slice() {
+            [one] if is_dll(one) => Path::new(one),
+            _ => return Err("name one resource DLL, and nothing else, with --subject".to_owned()),
+        };
+        let refused = [
+            ("--dry-run", self.dry_run),
+            ("--shard", self.shard.is_some()),
+            ("--report", self.report.is_some()),
+            ("--profile", choice.profile.is_some()),
+            ("--generation", choice.generation.is_some()),
+            ("--jobs", suite.jobs.is_some()),
+            ("--speed", suite.speed != 1),
+            ("--timeout 0", suite.timeout == Some(0)),
+            ("a flag for disk arrays", self.storage.need_storage()),
+        ];
+        if let Some((flag, _)) = refused.iter().find(|it| it.1) {
+            return Err(format!(
+                "{flag} does not apply to a resource DLL; leave it out"
+            ));
+        }
+        if let Some(setup) = self.dll.setup.as_ref().filter(|it| !it.is_file()) {
+            return Err(format!("there is no file {} for --setup", setup.display()));
+        }
+        Ok((path, resdll::inspect(path)?))
+    }
+}
+
+fn is_dll(subject: &str) -> bool {
+    subject.to_ascii_lowercase().ends_with(".dll")
+}
+
+fn property(text: &str) -> Result<(String, String), &'static str> {
+    let (name, value) = text.split_once('=').ok_or("write NAME=VALUE")?;
+    Ok((name.to_owned(), value.to_owned()))
+}

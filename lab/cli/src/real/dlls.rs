@@ -1,0 +1,81 @@
+//! The resource DLLs of a lab: what is wrong with them, and building their tools before it starts.
+
+use std::path::PathBuf;
+
+use base::restype::Dll;
+use file::Position;
+use file::model::Lab;
+use resdll::{Tools, Width};
+
+use super::pwsh::module::caches;
+use crate::backend::Backend;
+
+/// The user's cache directory.
+pub(super) fn cache() -> anyhow::Result<PathBuf> {
+    caches(|name| std::env::var_os(name))
+}
+
+/// Why DLLs of a lab cannot be loaded, each with its place in the lab file.
+pub(crate) fn unloadable(lab: &Lab, backend: Backend) -> Vec<(Position, String)> {
+    let problems = lab
+        .dlls()
+        .map(|(it, dll)| (it.position, inspect(lab, dll, backend.machines())));
+    problems
+        .filter_map(|(at, found)| Some((at, found.err()?)))
+        .collect()
+}
+
+/// Warnings about the DLLs of a lab that is not refused, a line for each.
+pub(super) fn advice(lab: &Lab, backend: Backend) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (_, dll) in lab.dlls() {
+        lines.extend(match inspect(lab, dll, backend.machines()) {
+            Err(why) => Some(why),
+            Ok(_) if backend == Backend::Sim => None,
+            Ok(width) => resdll::is_installed(width)
+                .err()
+                .map(|why| format!("{}: {why}; `looksalive doctor` has the fix", dll.path)),
+        });
+    }
+    lines.extend(only_shown(lab));
+    lines
+}
+
+/// Warnings about DLLs that are beside the lab file, but are not given as a path.
+fn only_shown(lab: &Lab) -> impl Iterator<Item = String> {
+    let types = lab.cluster.resource_types.iter();
+    let names = types.filter(|it| it.program.is_none()).map(|it| &it.dll);
+    names.filter(|it| file(lab, it).is_file()).map(|name| {
+        format!("{name} is only shown, and its resources are models; `dll: ./{name}` loads it")
+    })
+}
+
+/// Builds what the DLLs need now, so that no timeout of the cluster runs meanwhile.
+pub(super) fn prepare(lab: &Lab, backend: lab::Backend, progress: fn(&str)) -> anyhow::Result<()> {
+    only_shown(lab).for_each(|it| progress(&format!("warning: {it}")));
+    let widths = lab.dlls().map(|(_, dll)| inspect(lab, dll, Some(backend)));
+    let widths: Result<Vec<Width>, String> = widths.collect();
+    for width in widths.map_err(anyhow::Error::msg)? {
+        Tools::prepare(&cache()?, width, progress)?;
+    }
+    Ok(())
+}
+
+fn inspect(lab: &Lab, dll: Dll<'_>, backend: Option<lab::Backend>) -> Result<Width, String> {
+    let mut members = lab.cluster.members.iter().filter_map(|it| lab.node(it));
+    if backend == Some(lab::Backend::Docker) || members.any(|it| it.software.user.is_some()) {
+        return Err(format!(
+            "{} is loaded only on backend `local`, by nodes without `user`",
+            dll.path
+        ));
+    }
+    if let Some(setup) = dll.setup.map(|it| file(lab, it)).filter(|it| !it.is_file()) {
+        return Err(format!("there is no file {} for `setup`", setup.display()));
+    }
+    resdll::inspect(&file(lab, dll.path))
+}
+
+fn file(lab: &Lab, path: &str) -> PathBuf {
+    let beside = lab.file_directory.clone().unwrap_or_default();
+    beside.join(path).components().collect()
+}
