@@ -140,6 +140,7 @@ codec!(enum Notice {
     84 = DiskAppeared { disk, signature },
     99 = Diagnostic { step },
     100 = OfResource { resource, event },
+    180 = DllLogged { resource, level, text },
     101 = OfService { event },
     102 = GroupIncomplete { group },
     103 = ConnectionRestored { peer },
