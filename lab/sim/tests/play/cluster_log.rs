@@ -1,6 +1,5 @@
 //! The managers that leave a trace in the cluster log alone.
 
-use play::Backend;
 use sim::Options;
 
 /// The logs of all nodes after these steps.
@@ -16,7 +15,7 @@ scenario: [{{ run: 2m }}, {steps}]"
     let mut session = sim::open(lab, Options::new(1)).unwrap();
     play::prepare(&mut session);
     let world = session.world();
-    let logs = play::cluster_log::of_all(&world.plan, world.log.entries(), world.wall_start());
+    let logs = play::cluster_log::of_all(&world.plan, world.log.entries(), base::WallTime(0));
     logs.into_iter().map(|it| it.1).collect()
 }
 
