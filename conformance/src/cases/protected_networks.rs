@@ -1,6 +1,7 @@
 //! Virtual machines whose host loses the link of their network.
 
 use base::Generation::{V2008R2, V2012};
+use base::Notice;
 use base::ProductEvent::{GuestBooted, LiveMigrationCompleted};
 
 use super::products::{count_is, reports, runs_on};
@@ -26,10 +27,16 @@ fn disconnect(trial: &mut Trial<'_>, nodes: &[&str]) -> Result<usize, Stop> {
     Ok(mark)
 }
 
-fn stays(trial: &mut Trial<'_>) -> Result<(), Stop> {
+/// That it stays shows something only if its host has noticed the loss.
+fn stays(trial: &mut Trial<'_>, nodes: &[&str]) -> Result<(), Stop> {
+    let mark = disconnect(trial, nodes)?;
     trial.stays(EVENTUALLY, "it is online on n1", |seen| {
         seen.online("web") && seen.owner("web") == Some("n1")
-    })
+    })?;
+    let lost = trial.events(mark, |it| {
+        matches!(it, Notice::InterfaceChanged { up: false, .. })
+    });
+    trial.check("the hosts have lost their links", lost.len() >= nodes.len())
 }
 
 fn it_migrates() -> Case {
@@ -60,10 +67,7 @@ fn it_has_no_target() -> Case {
         clauses: &["RCM-7"],
         source: &[("16", Mark::Secondary)],
         generations: SINCE_2012R2,
-        run: Box::new(|trial| {
-            disconnect(trial, &["n3", "n2", "n1"])?;
-            stays(trial)
-        }),
+        run: Box::new(|trial| stays(trial, &["n3", "n2", "n1"])),
     }
 }
 
@@ -74,9 +78,6 @@ fn it_is_not_protected() -> Case {
         clauses: &["RCM-7"],
         source: &[("16", Mark::Secondary)],
         generations: &[V2008R2, V2012],
-        run: Box::new(|trial| {
-            disconnect(trial, &["n1"])?;
-            stays(trial)
-        }),
+        run: Box::new(|trial| stays(trial, &["n1"])),
     }
 }
