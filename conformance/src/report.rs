@@ -71,11 +71,26 @@ impl Row {
         took: Duration,
     ) -> Self {
         Self {
-            case: case.id.clone(),
-            title: case.title.clone(),
             generation: Some(generation.to_string()),
             clauses: case.clauses,
-            source: case.source,
+            ..Self::plain((&case.id, &case.title), case.source, (verdict, why), took)
+        }
+    }
+
+    /// Of a case that has an id and a title, but no release and no clauses.
+    #[must_use]
+    pub fn plain(
+        (case, title): (&str, &str),
+        source: &'static [(&'static str, Mark)],
+        (verdict, why): (Verdict, Option<String>),
+        took: Duration,
+    ) -> Self {
+        Self {
+            case: case.to_owned(),
+            title: title.to_owned(),
+            generation: None,
+            clauses: &[],
+            source,
             verdict,
             why,
             slower: false,

@@ -53,23 +53,12 @@ impl Subject<'_> {
             Err(Stop::Inconclusive(why)) => (Verdict::Inconclusive, Some(why)),
             Err(Stop::NotApplicable(why)) => (Verdict::NotApplicable, Some(why)),
         };
-        Row {
-            case: case.id.to_owned(),
-            title: case.title.to_owned(),
-            generation: None,
-            clauses: &[],
-            source: case.source,
-            verdict,
-            why,
-            slower: false,
-            flaky: false,
-            voided: Vec::new(),
-            unchecked: None,
-            notes: Vec::new(),
-            times: Vec::new(),
-            measurement: None,
-            took: start.elapsed(),
-        }
+        Row::plain(
+            (case.id, case.title),
+            case.source,
+            (verdict, why),
+            start.elapsed(),
+        )
     }
 
     fn goes_on(&self) -> Result<(), Stop> {

@@ -231,23 +231,12 @@ fn run_case<'a>(case: &Case, array: &'a Array, earlier: &mut Earlier<'a>) -> Row
         Err(Stop::Inconclusive(why)) => (Verdict::Inconclusive, Some(why)),
         Err(Stop::NotApplicable(why)) => (Verdict::NotApplicable, Some(why)),
     };
-    Row {
-        case: case.id.clone(),
-        title: case.title.clone(),
-        generation: None,
-        clauses: &[],
-        source: case.section,
-        verdict,
-        why,
-        slower: false,
-        flaky: false,
-        voided: Vec::new(),
-        unchecked: None,
-        notes: Vec::new(),
-        times: Vec::new(),
-        measurement: None,
-        took: start.elapsed(),
-    }
+    Row::plain(
+        (&case.id, &case.title),
+        case.section,
+        (verdict, why),
+        start.elapsed(),
+    )
 }
 
 fn attempt<'a>(case: &Case, array: &'a Array, earlier: &mut Earlier<'a>) -> Result<(), Stop> {
