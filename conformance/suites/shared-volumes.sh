@@ -34,9 +34,11 @@ start() {
 part_files() {
     start
     on n2 'mkdir d; cd d; seq 200 | xargs touch; seq 99999 >new; mv new 1; ln -s d/1 ../link
-        chmod 600 1; chown 7:8 1; touch -d @1000 1'
+        chmod 604 1; touch -d @1000 1'
+    # From outside, because containers lack the capability for it.
+    chown 7:8 "$LOOKSALIVE_STATE"/*/mounts/n2/ClusterStorage/Volume1/d/1
     check "another node sees content, names and attributes" on n3 'seq 99999 | cmp - link
-        test "$(ls d | wc -l) $(stat -c "%a %u %g %Y" d/1)" = "200 600 7 8 1000"'
+        test "$(ls d | wc -l) $(stat -c "%a %u %g %Y" d/1)" = "200 604 7 8 1000"'
     check "a directory with files stays" not on n1 'rmdir d'
     check "a tree is removed" on n1 'rm -r d link; test -z "$(ls)"'
     append='for n in $(seq 50); do echo $n >>log; done'

@@ -301,6 +301,7 @@ fn fail_on_widens_the_verdict_and_pairs_find_what_single_failures_do_not() {
             &Options {
                 pairs,
                 fail_on,
+                witness_at: Some("outside".to_owned()),
                 ..Options::default()
             },
         )
