@@ -31,6 +31,9 @@ $null = soon { -not (Get-ClusterResource).Where({ $_.State -ne 'Online' }) }
 $null = Move-ClusterGroup app n1
 $null = Move-ClusterGroup other n2
 fixes 'no other node is a possible owner' { Set-ClusterOwnerNode -Resource prog -Owners n1 }
+fixes 'no other node is a possible owner' {
+    Get-ClusterSharedVolume | ForEach-Object { $_ | Set-ClusterOwnerNode -Owners $_.OwnerNode.Name }
+}
 fixes 'the priority is No Auto Start' { (Get-ClusterGroup app).Priority = 0 }
 fixes 'the role is set not to start' { (Get-ClusterGroup app).ColdStartSetting = 1 }
 fixes 'the role may not fail over' { (Get-ClusterGroup app).FailoverThreshold = 0 }

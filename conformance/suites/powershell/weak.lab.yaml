@@ -7,6 +7,8 @@ networks:
 nodes:
   n[1-2]: { networks: [lan, heart] }
   files: { networks: [lan] }
+storage:
+  san: { kind: iscsi, luns: { data: 1GiB } }
 endpoints:
   witness: { kind: smb-share, node: files, path: votes }
 cluster:
@@ -22,3 +24,5 @@ cluster:
     other:
       owners: { preferred: [n2] }
       resources: { tool: { type: generic-application, command: sleep 3600 } }
+    vol:
+      resources: { csv: { type: cluster-shared-volume, lun: san/data } }
