@@ -23,27 +23,17 @@ if [ "$backend" = docker ]; then
     trap 'docker rmi "$image" >/dev/null; remove_labs' EXIT
 fi
 
-# play CODE LAB VARIABLE=VALUE: the lab has to exit with this code.
-# shellcheck disable=SC2317 # Called by `check`.
-play() {
-    code=0
-    "$program" run --backend "$backend" --var "image=$image" --var "$3" \
-        "$checkout/topologies/applications/$2.lab.yaml" >"$folder/run.log" 2>&1 || code=$?
-    cat "$folder/run.log"
-    [ "$code" = "$1" ]
-}
-
 # The line with the numbers of acknowledged and lost writes.
 summary() { grep '^workload .* acknowledged, ' "$folder/run.log" || true; }
 
 for lab in postgres redis; do
-    check "$lab loses nothing" play 0 "$lab" "rounds=${ROUNDS:-5}"
+    check "$lab loses nothing" play 0 "$lab" "image=$image" "rounds=${ROUNDS:-5}"
     summary
 done
 
 # control LAB VARIABLE=VALUE
 control() {
-    check "$1 with $2 fails" play 1 "$1" "$2"
+    check "$1 with $2 fails" play 1 "$1" "image=$image" "$2"
     check "it names the lost writes" grep -E '^  lost [0-9].* acknowledged at ' "$folder/run.log"
     summary
 }

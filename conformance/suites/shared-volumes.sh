@@ -79,21 +79,13 @@ part_timeout() {
     "$program" down
 }
 
-# play CODE VARIABLE=VALUE: the lab has to exit with this code.
-play() {
-    code=0
-    "$program" run --backend "$backend" --var "rounds=${ROUNDS:-5}" --var "$2" \
-        "$checkout/topologies/applications/sqlite.lab.yaml" >"$folder/run.log" 2>&1 || code=$?
-    cat "$folder/run.log"
-    [ "$code" = "$1" ]
-}
-
 part_sqlite() {
     needs curl curl
     needs python3 python3
-    check "SQLite loses nothing and stays intact" play 0 synchronous=full
+    check "SQLite loses nothing and stays intact" \
+        play 0 sqlite "rounds=${ROUNDS:-5}" synchronous=full
     grep '^workload .* acknowledged, ' "$folder/run.log" || true
-    check "without syncs it fails" play 1 synchronous=off
+    check "without syncs it fails" play 1 sqlite "rounds=${ROUNDS:-5}" synchronous=off
     check "and names the lost rows" grep -E '^  lost [0-9].* acknowledged at ' "$folder/run.log"
     grep '^workload .* acknowledged, ' "$folder/run.log" || true
 }

@@ -39,3 +39,12 @@ nothing_is_left() {
     check "no mount is left" test "$(grep -c " $LOOKSALIVE_STATE/" /proc/mounts)" = 0
     check "no folder is left" test ! -e "$LOOKSALIVE_STATE"
 }
+
+# play CODE LAB VARIABLE VARIABLE: a lab of topologies/applications has to end with that code.
+play() {
+    code=0
+    "$program" run --backend "${backend:?}" --var "$3" --var "$4" \
+        "${checkout:?}/topologies/applications/$2.lab.yaml" >"$folder/run.log" 2>&1 || code=$?
+    cat "$folder/run.log"
+    [ "$code" = "$1" ]
+}
