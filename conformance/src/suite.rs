@@ -7,8 +7,9 @@ use crate::selection::Selection;
 use crate::subject::Factory;
 use base::Generation;
 use libtest_mimic::{Arguments, Completion};
+use parking_lot::Mutex;
 use serde::Serialize;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::thread;
 
 /// Hears of every run as it ends.
@@ -65,12 +66,12 @@ pub fn run_silently(
 ) -> Report {
     let runs = Mutex::new(selection.runs().into_iter());
     let rows = Mutex::new(Vec::new());
-    let next = || lock(&runs).next();
+    let next = || runs.lock().next();
     let work = || {
         while let Some((case, generation)) = next() {
             let row = run_case(&case, generation, factory);
             heard(&row);
-            lock(&rows).push(row);
+            rows.lock().push(row);
         }
     };
     thread::scope(|scope| {
@@ -78,11 +79,7 @@ pub fn run_silently(
             scope.spawn(work);
         }
     });
-    Report::in_order(factory.name(), std::mem::take(&mut *lock(&rows)))
-}
-
-fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
+    Report::in_order(factory.name(), std::mem::take(&mut *rows.lock()))
 }
 
 /// Runs the selection with libtest's progress lines on standard output. libtest knows fewer words
@@ -104,13 +101,13 @@ pub fn run_with_progress(
             let row = run_case(&case, generation, factory.as_ref());
             let outcome = in_libtest_words(&row);
             heard(&row);
-            lock(&rows).push(row);
+            rows.lock().push(row);
             outcome
         })
     });
     let trials = trials.collect();
     let _counts_in_libtest_words = libtest_mimic::run(arguments, trials);
-    Report::in_order(subject, std::mem::take(&mut *lock(&rows)))
+    Report::in_order(subject, std::mem::take(&mut *rows.lock()))
 }
 
 pub(crate) fn in_libtest_words(row: &Row) -> Result<Completion, libtest_mimic::Failed> {

@@ -5,10 +5,11 @@
 //! its end, where a failed run went wrong.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use base::NetworkId;
+use parking_lot::Mutex;
 
 /// Bytes that are kept of the beginning of a run, and of its end.
 const HEAD_BYTES_MAX: usize = 16 << 20;
@@ -42,7 +43,7 @@ impl Capture {
     /// The file; nothing if the lab had no virtual NICs.
     #[must_use]
     pub fn file(&self) -> Option<Vec<u8>> {
-        let recorded = self.lock();
+        let recorded = self.0.lock();
         if recorded.interfaces.is_empty() {
             return None;
         }
@@ -56,24 +57,20 @@ impl Capture {
     /// How many frames from the middle of the run were dropped to keep the file small.
     #[must_use]
     pub fn dropped(&self) -> u64 {
-        self.lock().dropped
+        self.0.lock().dropped
     }
 
     /// Begins to record on these networks.
     pub(crate) fn start(&self, interfaces: BTreeMap<NetworkId, String>) {
-        self.lock().interfaces = interfaces;
+        self.0.lock().interfaces = interfaces;
     }
 
     /// Records a frame that is sent now.
     pub(crate) fn record(&self, network: NetworkId, frame: &[u8]) {
-        let mut recorded = self.lock();
+        let mut recorded = self.0.lock();
         if let Some(interface) = recorded.interfaces.keys().position(|it| *it == network) {
             recorded.push(packet(interface, SystemTime::now(), frame));
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Recorded> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

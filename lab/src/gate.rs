@@ -1,7 +1,9 @@
 //! What lets labs be taken down in the middle of anything, by a handler of signals.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::{LabError, LabFolder, Uid, remove};
 
@@ -18,7 +20,7 @@ impl Gate {
     pub(crate) fn of(folder: &LabFolder) -> Self {
         let gate = Self::default();
         let lab = (gate.clone(), folder.clone());
-        if let Some(labs) = lock(&LABS).as_mut() {
+        if let Some(labs) = LABS.lock().as_mut() {
             labs.insert(folder.uid().clone(), lab);
             return gate;
         }
@@ -30,13 +32,13 @@ impl Gate {
 
     /// Holds the gate open for one ledger entry.
     pub(crate) fn enter(&self) -> MutexGuard<'_, ()> {
-        lock(&self.0)
+        self.0.lock()
     }
 }
 
 /// The lab has been taken down.
 pub(crate) fn forget(folder: &LabFolder) {
-    if let Some(labs) = lock(&LABS).as_mut() {
+    if let Some(labs) = LABS.lock().as_mut() {
         labs.remove(folder.uid());
     }
 }
@@ -44,7 +46,7 @@ pub(crate) fn forget(folder: &LabFolder) {
 /// Takes down every lab that this process keeps or makes. The process has to end after this: no
 /// ledger entry of theirs ever begins again.
 pub fn take_all_down() {
-    let labs = lock(&LABS).take().unwrap_or_default();
+    let labs = LABS.lock().take().unwrap_or_default();
     for (gate, folder) in labs.into_values() {
         std::mem::forget(gate.enter());
         say_if_left(remove(&folder));
@@ -56,8 +58,4 @@ pub(crate) fn say_if_left(removed: Result<(), LabError>) {
     if let Err(error) = removed {
         eprintln!("{error}; `looksalive gc` removes what is left");
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

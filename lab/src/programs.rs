@@ -4,7 +4,6 @@
 //! uninterruptible sleep. The service is therefore the last to stop, and the first to continue or
 //! to be killed.
 
-use std::fs;
 use std::path::PathBuf;
 use std::process::Child;
 use std::time::{Duration, Instant};
@@ -112,18 +111,12 @@ impl Programs {
     }
 }
 
+/// Whether every thread of a process is in one of these states of proc(5).
+fn has_states(process: Pid, states: &[char]) -> bool {
+    family::thread_states(process).all(|it| states.contains(&it))
+}
+
 /// Whether no thread of a process runs or waits for anything but SIGCONT.
 fn is_stopped(process: Pid) -> bool {
     has_states(process, &['T', 't', 'Z', 'X'])
-}
-
-/// Whether every thread of a process is in one of these states of proc(5).
-fn has_states(process: Pid, states: &[char]) -> bool {
-    let threads = fs::read_dir(format!("/proc/{}/task", process.as_raw_pid()));
-    threads.into_iter().flatten().flatten().all(|thread| {
-        let stat = fs::read(thread.path().join("stat")).unwrap_or_default();
-        let stat = String::from_utf8_lossy(&stat);
-        let state = stat.rsplit_once(") ").map(|it| it.1);
-        state.is_none_or(|it| it.starts_with(states))
-    })
 }

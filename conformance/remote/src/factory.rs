@@ -1,12 +1,13 @@
 //! A real cluster for a run of the suite: taken, tested case by case, and left as it was found.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use base::Generation;
 use conformance::{Case, Factory, Refusal, Selection, Shaped, Subject, Timed, simulated_times};
 use file::RealCluster;
+use parking_lot::Mutex;
 
 use crate::cluster::Cluster;
 use crate::journal::Journal;
@@ -49,7 +50,7 @@ impl Remote {
         }
         let survey = Arc::new(survey::fit(&mut guarded.cluster).map_err(broken)?);
         let shared = Arc::new(Mutex::new(guarded));
-        lock(&TAKEN).push(Arc::downgrade(&shared));
+        TAKEN.lock().push(Arc::downgrade(&shared));
         Ok(Self {
             shared,
             survey,
@@ -70,7 +71,7 @@ impl Remote {
 
     fn rehearse(&self, case: &Case, generation: Generation) -> Result<Forecast, Refusal> {
         let rehearse = || self.survey.rehearse(case, generation, self.timeout);
-        let mut rehearsed = lock(&self.rehearsed);
+        let mut rehearsed = self.rehearsed.lock();
         rehearsed
             .entry((case.id.clone(), generation))
             .or_insert_with(rehearse)
@@ -107,7 +108,9 @@ impl Factory for Remote {
     }
 
     fn make(&self) -> Result<Box<dyn Subject>, Refusal> {
-        if !lock(&self.shared)
+        if !self
+            .shared
+            .lock()
             .journal
             .owed()
             .map_err(broken)?
@@ -132,8 +135,8 @@ pub fn take_back(file: &RealCluster, progress: fn(&str)) -> Result<Vec<String>, 
 
 /// Takes back what this process has done to clusters. It has to end after this: no case goes on.
 pub fn take_all_back() {
-    for shared in lock(&TAKEN).iter().filter_map(Weak::upgrade) {
-        let mut guarded = lock(&shared);
+    for shared in TAKEN.lock().iter().filter_map(Weak::upgrade) {
+        let mut guarded = shared.lock();
         if !guarded.cluster.file.may.is_empty() {
             (guarded.progress)("taking back what was done to the cluster");
             if let Err(why) = guarded.take_back() {
@@ -152,8 +155,4 @@ fn guard(file: &RealCluster, progress: fn(&str)) -> Result<Guarded, Refusal> {
         journal,
         progress,
     })
-}
-
-pub(crate) fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
 }

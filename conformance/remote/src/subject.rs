@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use conformance::{Health, Observation, Of, Refusal, Shape, Subject, Told, WitnessState};
 
 use crate::cluster::{Cluster, Looks};
-use crate::factory::{Shared, lock};
+use crate::factory::Shared;
 use crate::link::Answer;
 use crate::look::{Look, Program};
 use crate::observer::Observer;
@@ -139,7 +139,7 @@ impl Real {
             self.observer.expect_failure(resource);
         }
         let (shared, survey) = (Arc::clone(&self.shared), &self.script.survey);
-        let guarded = &mut *lock(&shared);
+        let guarded = &mut *shared.lock();
         self.faults.before(&mut guarded.cluster, survey, batch)?;
         self.faults
             .before_healing(&mut guarded.cluster, batch, is_timed)?;
@@ -221,7 +221,7 @@ impl Real {
         let (shared, mut was_blocked) = (Arc::clone(&self.shared), false);
         loop {
             self.end_due_faults();
-            let cluster = &mut lock(&shared).cluster;
+            let cluster = &mut shared.lock().cluster;
             let wait = if was_blocked { REST * 3 } else { BLOCKED };
             if let Some(looks) = cluster.poll(&self.observer.records, wait) {
                 self.take(cluster, looks);
@@ -291,7 +291,7 @@ impl Subject for Real {
     fn adopt(&mut self, lab: &str) -> Result<(), Refusal> {
         self.finish()?;
         // Somebody may have given the cluster a role since the last case.
-        let survey = survey::fit(&mut lock(&self.shared).cluster).map_err(broken)?;
+        let survey = survey::fit(&mut self.shared.lock().cluster).map_err(broken)?;
         *self = Self::new(Arc::clone(&self.shared), Arc::new(survey));
         let operations = self.script.adopt(lab)?;
         self.demand(&operations)
@@ -302,7 +302,7 @@ impl Subject for Real {
     }
 
     fn finish(&mut self) -> Result<(), Refusal> {
-        let guarded = &mut *lock(&self.shared);
+        let guarded = &mut *self.shared.lock();
         let stood = self.faults.before_rollback(&mut guarded.cluster);
         guarded.take_back().map_err(broken)?;
         let booted = self.faults.after_rollback(&mut guarded.cluster);
@@ -316,7 +316,7 @@ impl Subject for Real {
         }
         let end = self.now() + RECOVERY_MAX;
         loop {
-            let now = survey::fit(&mut lock(&self.shared).cluster);
+            let now = survey::fit(&mut self.shared.lock().cluster);
             let why = now.map_or_else(Some, |it| it.damage(&self.script.survey))?;
             if self.now() > end {
                 return Some(format!(
@@ -371,7 +371,9 @@ impl Subject for Real {
             self.await_member();
         }
         let through = through.as_ref().map(|it| it.alias.as_str());
-        let answer = lock(&self.shared)
+        let answer = self
+            .shared
+            .lock()
             .cluster
             .run(&read, through)
             .map_err(broken)?;

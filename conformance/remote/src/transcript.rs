@@ -6,12 +6,10 @@
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use parking_lot::Mutex;
 use serde::Serialize;
-
-use crate::factory::lock;
 
 /// One for the process: the rollback after a signal writes to it too.
 static TRANSCRIPT: Mutex<Option<File>> = Mutex::new(None);
@@ -33,7 +31,7 @@ struct Line<'a> {
 pub fn keep_transcript(folder: &Path) -> io::Result<PathBuf> {
     fs::create_dir_all(folder)?;
     let path = folder.join("transcript.ndjson");
-    *lock(&TRANSCRIPT) = Some(File::options().create(true).append(true).open(&path)?);
+    *TRANSCRIPT.lock() = Some(File::options().create(true).append(true).open(&path)?);
     write(
         "",
         "start",
@@ -44,7 +42,7 @@ pub fn keep_transcript(folder: &Path) -> io::Result<PathBuf> {
 
 /// Adds a line about a node, or with an empty name about the run.
 pub(crate) fn write(node: &str, kind: &str, text: &str) {
-    let mut transcript = lock(&TRANSCRIPT);
+    let mut transcript = TRANSCRIPT.lock();
     let Some(file) = transcript.as_mut() else {
         return;
     };

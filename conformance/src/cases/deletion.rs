@@ -2,9 +2,9 @@
 //! cluster runs.
 
 use super::domain::{go_offline, in_domain, is_online, is_told, name, property};
+use super::structure::done;
 use super::{SAMPLE, secs};
 use crate::case::{Case, Mark, Source, Stop};
-use crate::subject::Told;
 use crate::trial::Trial;
 
 /// The vendor's events say that objects are deleted or disabled; which of the two is inferred from
@@ -18,11 +18,6 @@ pub(super) fn cases() -> Vec<Case> {
         a_name_that_cannot_clean_up_is_deleted_all_the_same(),
         a_renamed_name_keeps_its_object(),
     ]
-}
-
-fn done(trial: &mut Trial<'_>, action: &str) -> Result<(), Stop> {
-    let told = trial.answer(action)?;
-    trial.equal(&format!("the answer to `{action}`"), told, Told::Done)
 }
 
 /// The objects of a name and of the name that is made in its place once it was deleted.

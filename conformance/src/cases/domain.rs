@@ -38,7 +38,7 @@ pub(super) const WITH_NETBIOS: &[Generation] = &[
 ];
 pub(super) const WITHOUT_NETBIOS: &[Generation] = super::SINCE_2016;
 const BEFORE_2012: &[Generation] = &[Generation::V2008, Generation::V2008R2];
-const NAME: &str = "fs/name";
+pub(super) const NAME: &str = "fs/name";
 /// A status of a registration that was never tried.
 const NEVER: &str = "4294967295";
 

@@ -1,12 +1,13 @@
 //! Messaging: how nodes speak to each other, seen in the frames between them.
 
 use super::frames::{frames_with, of_some_changes};
+use super::updates::common_tag;
 use super::{EVENTUALLY, SAMPLE, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
-use crate::observation::{Frame, Observation};
+use crate::observation::Frame;
 use crate::trial::Trial;
-use base::{NodeId, Notice, PaxosTag, ViewId};
+use base::{NodeId, Notice, ViewId};
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) fn cases() -> Vec<Case> {
@@ -189,13 +190,6 @@ fn a_word_to_several_nodes_is_a_word_to_each() -> Case {
             trial.check("what is received is acknowledged", acknowledged)
         }),
     }
-}
-
-/// The one tag that all nodes have, if they have one.
-fn common_tag(seen: &Observation) -> Option<PaxosTag> {
-    let mut tags = seen.nodes.values().map(|node| node.tag);
-    let first = tags.next()??;
-    tags.all(|tag| tag == Some(first)).then_some(first)
 }
 
 fn what_a_bad_network_loses_is_sent_again() -> Case {

@@ -1,5 +1,6 @@
 //! Network names and the directory: what becomes of a name that cannot be registered.
 
+use super::domain::{NAME, is_online};
 use super::{ALL, EVENTUALLY, SINCE_2008, SINCE_2012, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
@@ -22,7 +23,6 @@ pub(super) fn cases() -> Vec<Case> {
 
 const ONLY_2003: &[Generation] = &[Generation::V2003];
 const ADDRESS: &str = "10.10.1.101";
-const NAME: &str = "fs/name";
 
 /// A group `fs` with an address and a name of these properties.
 fn with_name(properties: &str) -> Lab {
@@ -56,12 +56,6 @@ fn is_told(trial: &mut Trial<'_>, mark: usize, event: Option<u16>) -> Result<(),
     };
     trial.within(secs(60), "the failed registration is reported", |seen| {
         seen.since(mark).any(|logged| fits(&logged.notice))
-    })
-}
-
-fn is_online(trial: &mut Trial<'_>) -> Result<(), Stop> {
-    trial.within(EVENTUALLY, "the name is online", |seen| {
-        seen.state(NAME) == ResourceState::Online
     })
 }
 

@@ -27,7 +27,7 @@ pub(super) fn cases() -> Vec<Case> {
 const PROGRAM: &str = "{ type: generic-application, command: sleep 86400 }";
 
 /// Does it, and sees that the cluster agrees.
-fn done(trial: &mut Trial<'_>, action: &str) -> Result<(), Stop> {
+pub(super) fn done(trial: &mut Trial<'_>, action: &str) -> Result<(), Stop> {
     let told = trial.answer(action)?;
     trial.equal(&format!("the answer to `{action}`"), told, Told::Done)
 }

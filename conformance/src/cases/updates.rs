@@ -19,7 +19,7 @@ pub(super) fn cases() -> Vec<Case> {
 }
 
 /// The one tag that all nodes have, if they have one.
-fn common_tag(seen: &Observation) -> Option<PaxosTag> {
+pub(super) fn common_tag(seen: &Observation) -> Option<PaxosTag> {
     let mut tags = seen.nodes.values().map(|node| node.tag);
     let first = tags.next()??;
     tags.all(|tag| tag == Some(first)).then_some(first)

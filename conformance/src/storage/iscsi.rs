@@ -1,11 +1,12 @@
 //! iSCSI sessions as ports: one for each initiator and portal, joined as a multipath driver would.
 
 use std::net::{TcpStream, ToSocketAddrs};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::thread;
 use std::time::Duration;
 
 use libiscsi::{InitiatorSession, Library, Login};
+use parking_lot::Mutex;
 
 use super::address::{Accounts, Address};
 use super::answer::Want;
@@ -143,7 +144,7 @@ impl Session {
 /// Answers pings until the session is dropped: targets end sessions that ignore them.
 fn keep_alive(open: &Weak<Mutex<Option<InitiatorSession>>>) {
     while let Some(open) = open.upgrade() {
-        if let Ok(Some(session)) = open.try_lock().as_deref_mut() {
+        if let Some(Some(session)) = open.try_lock().as_deref_mut() {
             session.answer_pings();
         }
         drop(open);
@@ -157,7 +158,7 @@ impl Port for Session {
     }
 
     fn send(&mut self, cdb: &[u8], data_out: &[u8], data_in_max: usize) -> Result<Answer, String> {
-        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.open.lock();
         let log_in = || InitiatorSession::open(&self.library, &self.login);
         let reply = open.take().map_or_else(log_in, Ok).and_then(|mut session| {
             let reply = session.command(self.lun, cdb, data_out, data_in_max)?;

@@ -4,8 +4,10 @@
 
 use std::fmt;
 use std::io::{self, Write};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
+
+use parking_lot::Mutex;
 
 use super::answer;
 use super::command::describe;
@@ -48,8 +50,7 @@ impl Transcript {
     /// # Errors
     /// The first error of the sink.
     pub fn finish(&self) -> io::Result<()> {
-        let log = self.0.as_ref().map(|log| log.lock());
-        let error = log.and_then(|log| log.unwrap_or_else(PoisonError::into_inner).error.take());
+        let error = self.0.as_ref().and_then(|log| log.lock().error.take());
         error.map_or(Ok(()), Err)
     }
 
@@ -79,7 +80,7 @@ impl Transcript {
 
     pub(super) fn line(&self, text: impl FnOnce() -> String) {
         let Some(log) = &self.0 else { return };
-        let mut log = log.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut log = log.lock();
         let line = format!("{:8.3} {}\n", log.start.elapsed().as_secs_f64(), text());
         if let Err(error) = log.sink.write_all(line.as_bytes()) {
             log.error.get_or_insert(error);

@@ -25,6 +25,12 @@ pub(crate) fn json(value: impl serde::Serialize) -> serde_json::Result<String> {
     Ok(format!("{:#}\n", serde_json::to_value(value)?))
 }
 
+/// One event of a server, on one line. A reader that has gone away does not stop the server.
+#[cfg(feature = "real")]
+pub(crate) fn json_line(document: &serde_json::Value) {
+    let _gone = print(&format!("{document}\n"));
+}
+
 /// Writes text to standard error as it is.
 pub(crate) fn error_text(text: &str) {
     // There is nobody left to tell.

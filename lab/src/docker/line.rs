@@ -5,9 +5,11 @@ use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::Path;
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
+
+use parking_lot::{Condvar, Mutex, MutexGuard};
 
 use super::protocol::{self, AgentCommand};
 use crate::machine::{MachineId, Power};
@@ -38,7 +40,7 @@ struct State {
 impl Line {
     /// An incarnation is wanted; those before it are not any more.
     pub(crate) fn next_incarnation(&self) -> u64 {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.incarnation += 1;
         state.voices.clear();
         state.incarnation
@@ -46,12 +48,12 @@ impl Line {
 
     /// From now on the end of the machine is no news.
     pub(crate) fn expect_end(&self) {
-        self.lock().is_ending = true;
+        self.state.lock().is_ending = true;
     }
 
     /// Gives a command, and waits so long until it is carried out; whether it was.
     pub(crate) fn executed(&self, agent_command: &AgentCommand, timeout: Duration) -> bool {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         let Ok(number) = state.give(agent_command) else {
             return false;
         };
@@ -62,12 +64,12 @@ impl Line {
 
     /// Gives a command; the machine may have no power.
     pub(crate) fn give(&self, agent_command: &AgentCommand) {
-        let _no_power = self.lock().give(agent_command);
+        let _no_power = self.state.lock().give(agent_command);
     }
 
     /// Waits until the machine has power; whether it has.
     pub(crate) fn begun(&self, timeout: Duration) -> bool {
-        let state = self.lock();
+        let state = self.state.lock();
         self.wait(state, timeout, |it| it.commands.is_some())
             .commands
             .is_some()
@@ -75,7 +77,7 @@ impl Line {
 
     /// Waits until the machine has ended; whether it has.
     pub(crate) fn ended(&self, timeout: Duration) -> bool {
-        let state = self.lock();
+        let state = self.state.lock();
         self.wait(state, timeout, |it| it.commands.is_none())
             .commands
             .is_none()
@@ -91,7 +93,7 @@ impl Line {
             return Err(io::Error::other("this order starts nothing"));
         };
         let until = Instant::now() + timeout;
-        let state = self.lock();
+        let state = self.state.lock();
         let wanted = |state: &State| state.incarnation == *incarnation;
         let mut state = self.wait(state, timeout, |it| it.commands.is_some() || !wanted(it));
         if !wanted(&state) {
@@ -105,25 +107,20 @@ impl Line {
         output.ok_or_else(|| io::Error::other("the machine did not start its process"))
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn change(&self, change: impl FnOnce(&mut State)) {
-        change(&mut self.lock());
+        change(&mut self.state.lock());
         self.changed.notify_all();
     }
 
     fn wait<'a>(
         &'a self,
-        state: MutexGuard<'a, State>,
+        mut state: MutexGuard<'a, State>,
         timeout: Duration,
         until: impl Fn(&State) -> bool,
     ) -> MutexGuard<'a, State> {
-        let waited = self
-            .changed
-            .wait_timeout_while(state, timeout, |state| !until(state));
-        waited.unwrap_or_else(PoisonError::into_inner).0
+        self.changed
+            .wait_while_for(&mut state, |state| !until(state), timeout);
+        state
     }
 
     /// Serves a connection that takes commands, until the machine ends.
@@ -137,7 +134,7 @@ impl Line {
         for _done in answers.lines().map_while(Result::ok) {
             self.change(|state| state.done += 1);
         }
-        let expected = self.lock().is_ending;
+        let expected = self.state.lock().is_ending;
         self.change(|state| state.commands = None);
         if !expected {
             power(false);

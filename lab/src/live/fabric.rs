@@ -7,14 +7,15 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::mpsc::Sender;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use std::{io, thread};
 
 use base::{NetworkId, NodeId, NodeSet};
 use nic::STORAGE_NETWORK;
 use nic::router::{Routed, Routers};
+use parking_lot::Mutex;
 use plan::Plan;
 use rhs::frames;
 use runtime::fabric::{FromFabric, ToFabric};
@@ -100,7 +101,7 @@ impl Fabric {
 
     /// From now on the networks are like this; nodes hear of links that came or went.
     pub(crate) fn set(&self, networks: Networks) {
-        let mut switch = self.lock();
+        let mut switch = self.switch.lock();
         let before = std::mem::replace(&mut switch.networks, networks);
         let stations: Vec<Station> = switch.ports.keys().copied().collect();
         for station in stations {
@@ -119,12 +120,12 @@ impl Fabric {
 
     /// Tells a node or an array something.
     pub(crate) fn tell(&self, station: impl Into<Station>, message: &FromFabric) {
-        self.lock().tell(station.into(), message);
+        self.switch.lock().tell(station.into(), message);
     }
 
     /// From now on every frame is recorded.
     pub(crate) fn record(&self, capture: Capture) {
-        self.lock().capture = Some(capture);
+        self.switch.lock().capture = Some(capture);
     }
 
     async fn serve(
@@ -143,10 +144,6 @@ impl Fabric {
             };
             tokio::spawn(carrier.carry(stream));
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Switch> {
-        self.switch.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -253,7 +250,7 @@ impl Carrier {
                 ) => {}
             }
         }
-        let mut switch = self.fabric.lock();
+        let mut switch = self.fabric.switch.lock();
         // A later incarnation of the machine may have its own by now.
         let ports = &mut switch.ports;
         if ports
@@ -267,7 +264,7 @@ impl Carrier {
     fn plug_in(&self, station: Station, writer: OwnedWriteHalf) -> u64 {
         let (queue, outgoing) = mpsc::channel(QUEUE_MAX);
         tokio::spawn(stream::write_each(writer, outgoing, |frame| frame));
-        let mut switch = self.fabric.lock();
+        let mut switch = self.fabric.switch.lock();
         switch.connections += 1;
         let connection = switch.connections;
         switch.ports.insert(station, Port { connection, queue });
@@ -290,7 +287,7 @@ impl Carrier {
     fn send(&self, from: NodeId, network: NetworkId, to: NodeSet, bytes: Vec<u8>) {
         let mut arrivals = Vec::new();
         let load = self.load(&bytes);
-        let mut switch = self.fabric.lock();
+        let mut switch = self.fabric.switch.lock();
         let ends = (from, to);
         switch.networks.route(network, ends, load, &mut arrivals);
         for Arrival { network, to, way } in arrivals {
@@ -313,7 +310,7 @@ impl Carrier {
 
     fn switch(&self, from: Station, network: NetworkId, frame: Vec<u8>) {
         let load = self.load(&frame);
-        let mut switch = self.fabric.lock();
+        let mut switch = self.fabric.switch.lock();
         if !switch.networks.is_running(from) {
             return;
         }
@@ -391,7 +388,7 @@ impl Carrier {
         let fabric = self.fabric.clone();
         tokio::spawn(async move {
             tokio::time::sleep(fabric.clock.real(arrived.after)).await;
-            fabric.lock().put_all(&arrived, &message);
+            fabric.switch.lock().put_all(&arrived, &message);
             drop(place);
         });
     }

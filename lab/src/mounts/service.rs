@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::SystemTime;
 use std::{fmt, fs, io, thread};
 
 use base::{DiskId, NodeId};
+use parking_lot::Mutex;
 use plan::Plan;
 use rhs::frames;
 use runtime::mounts::protocol::Request;
@@ -27,9 +28,9 @@ impl Mounts {
     pub(crate) fn file_changes(&self, disk: DiskId) -> BTreeSet<SystemTime> {
         let mut all = BTreeSet::new();
         for (_, slot) in self.0.slots.iter().filter(|((_, of), _)| *of == disk) {
-            all.extend(lock(&slot.changes).iter());
+            all.extend(slot.changes.lock().iter());
             // A node that has lost the disk may be frozen with it mounted.
-            if *lock(&slot.mounted_by) == slot.node {
+            if *slot.mounted_by.lock() == slot.node {
                 all.extend(changes::scan_in_time(slot.directory.clone()));
             }
         }
@@ -134,7 +135,7 @@ impl Service {
         match frames::read(&mut stream).ok()?? {
             Request::Attach { node, disk } => {
                 let slot = self.slots.get(&(node, disk))?;
-                let point = lock(&slot.point);
+                let point = slot.point.lock();
                 if self.hand_over(stream, slot, system::attach(&point.loop_file)) {
                     self.answer_all(stream, slot, &point);
                 }
@@ -142,7 +143,7 @@ impl Service {
             }
             Request::AttachFolder { node, disk } => {
                 let slot = self.slots.get(&(node, disk))?;
-                let folder = lock(slot.folder.as_ref()?);
+                let folder = slot.folder.as_ref()?.lock();
                 self.hand_over(stream, slot, system::attach_folder(&folder))
                     .then_some(())?;
                 let _ended = frames::read::<Request>(&mut stream);
@@ -214,7 +215,7 @@ impl Service {
             mounted.initialize(owner.is_some())?;
             slot.is_formatted.store(true, Ordering::Release);
         }
-        lock(&slot.mounted_by).clone_from(&slot.node);
+        slot.mounted_by.lock().clone_from(&slot.node);
         (self.log)(format!("{} mounts {}", slot.node, slot.disk));
         Ok(mounted)
     }
@@ -223,7 +224,7 @@ impl Service {
         if let Some(mounted) = mounted {
             if self.records_changes {
                 let found = changes::scan(&slot.directory);
-                lock(&slot.changes).extend(found);
+                slot.changes.lock().extend(found);
             }
             mounted.unmount()?;
             (self.log)(format!("{} unmounts {}", slot.node, slot.disk));
@@ -237,10 +238,6 @@ impl Service {
             slot.node, slot.disk
         ));
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn list(directory: &Path) -> io::Result<()> {

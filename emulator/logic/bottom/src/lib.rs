@@ -11,6 +11,8 @@ pub mod netft;
 pub mod partmgr;
 pub mod security;
 pub mod share;
+#[cfg(test)]
+mod testing;
 pub mod txlog;
 
 use std::collections::BTreeMap;

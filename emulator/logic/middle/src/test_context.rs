@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use base::{Generation, Incarnation, NodeId, NodeSet, Now, PaxosTag, Rng, Timestamp, ViewId};
+use base::{
+    Generation, Incarnation, Manager, NodeId, NodeSet, Now, Outbox, PaxosTag, Rng, Timestamp,
+    ViewId,
+};
 
 use crate::membership::{MemberReport, Synchronised, View};
 use crate::settings::NodeSettings;
@@ -80,4 +83,25 @@ pub(crate) fn with_context<T>(
         facts,
         rng: &mut rng,
     })
+}
+
+/// Hands a manager an input, or without one runs its timers; then runs its assertions.
+pub(crate) fn call<M>(
+    manager: &mut M,
+    facts: &Facts,
+    now: Timestamp,
+    input: Option<M::Input>,
+) -> Vec<M::Output>
+where
+    M: for<'a> Manager<Context<'a> = Context<'a>>,
+{
+    let mut out = Outbox::default();
+    with_context(facts, now, |cx| {
+        match input {
+            Some(input) => manager.handle(cx, input, &mut out),
+            None => manager.expire(cx, &mut out),
+        }
+        manager.check(cx);
+    });
+    out.drain().collect()
 }

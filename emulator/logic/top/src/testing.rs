@@ -1,6 +1,12 @@
 //! Facts for tests of this tier's managers.
 
-use base::{Generation, Incarnation, NodeId, QuorumState};
+use base::{Generation, Incarnation, Manager, NodeId, Now, Outbox, QuorumState, Rng};
+
+use crate::Context;
+
+pub(crate) fn node(number: u8) -> NodeId {
+    NodeId::new(number).expect("1 to 64")
+}
 
 /// A member of a quorate view that nothing is known of yet.
 pub(crate) fn facts(me: NodeId) -> middle::Facts {
@@ -10,4 +16,22 @@ pub(crate) fn facts(me: NodeId) -> middle::Facts {
         ready: true,
         ..middle::Facts::new(me, Incarnation(1), Generation::default())
     }
+}
+
+/// Hands a manager an input, and runs its assertions.
+pub(crate) fn handle<M>(manager: &mut M, facts: &middle::Facts, input: M::Input) -> Vec<M::Output>
+where
+    M: for<'a> Manager<Context<'a> = Context<'a>>,
+{
+    let mut out = Outbox::default();
+    let mut cx = Context {
+        now: Now::default(),
+        me: facts.me,
+        bottom: &bottom::Facts::default(),
+        middle: facts,
+        rng: &mut Rng::new(1, 1),
+    };
+    manager.handle(&mut cx, input, &mut out);
+    manager.check(&cx);
+    out.drain().collect()
 }

@@ -214,12 +214,20 @@ fn is_blank(bytes: &[u8]) -> bool {
 
 impl Seek for Window {
     fn seek(&mut self, to: SeekFrom) -> IoResult<u64> {
-        let at = match to {
-            SeekFrom::Start(at) => Some(at),
-            SeekFrom::End(by) => self.size.checked_add_signed(by),
-            SeekFrom::Current(by) => self.at.checked_add_signed(by),
-        };
-        self.at = at.ok_or_else(|| Error::from(ErrorKind::InvalidInput))?;
+        self.at = position(to, self.at, self.size)?;
         Ok(self.at)
     }
+}
+
+/// Where a seek from `at` leads on a volume of `size` bytes.
+///
+/// # Errors
+/// When that is before its start, or no 64-bit number.
+pub fn position(to: SeekFrom, at: u64, size: u64) -> IoResult<u64> {
+    let at = match to {
+        SeekFrom::Start(at) => Some(at),
+        SeekFrom::End(by) => size.checked_add_signed(by),
+        SeekFrom::Current(by) => at.checked_add_signed(by),
+    };
+    at.ok_or_else(|| Error::from(ErrorKind::InvalidInput))
 }

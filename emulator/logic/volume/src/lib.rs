@@ -17,7 +17,7 @@ mod table;
 mod tests;
 
 pub use flags::{corruption, is_corrupt, is_in_use, mark_corrupt, mark_in_use};
-pub use format::{Disk, FormatError, Piece, Reserve, format};
+pub use format::{Disk, FormatError, Piece, Reserve, format, position};
 pub use root::{Damage, Entry, Root, RootReader, Step};
 pub use shared::{PAGE_BYTES, SHARED_FILE, SHARED_PAGES, SharedFile};
 pub use table::{COPY_BYTES, COPY_OFFSET, KIND_LINUX, Partition, Table, partition};

@@ -2,8 +2,8 @@
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use std::{fmt, io};
 
@@ -15,6 +15,7 @@ use directory::store::{
 use directory::{Entropy, kerberos};
 use nameservice::dns::Transport;
 use nameservice::{GssAcceptor, GssContext, GssStep};
+use parking_lot::Mutex;
 use shares::Random;
 
 use crate::events::{Event, Listener};
@@ -107,14 +108,14 @@ impl Accounts {
             };
             let mut done = Ok(());
             let damage = store.damage(victim, |store| done = store.fail(fault, call));
-            done.map(|()| self.damage().push((number, damage)))
+            done.map(|()| self.damage.lock().push((number, damage)))
         });
         done?.map_err(|why| why.to_string())
     }
 
     /// Undoes what the faults of some numbers have done to accounts.
     pub(crate) fn heal(&self, is_over: impl Fn(&u64) -> bool) -> Result<(), String> {
-        self.as_system(|store, call| store.heal(&mut self.damage(), is_over, call))
+        self.as_system(|store, call| store.heal(&mut self.damage.lock(), is_over, call))
     }
 
     fn as_system<T>(&self, act: impl FnOnce(&mut Store, &mut Call<'_>) -> T) -> Result<T, String> {
@@ -124,17 +125,9 @@ impl Accounts {
         done.ok_or_else(|| "it could not be kept".to_owned())
     }
 
-    fn damage(&self) -> MutexGuard<'_, Vec<(u64, AccountDamage)>> {
-        self.damage.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Store> {
-        self.store.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Asks the store and keeps what that has changed; nothing when it cannot be kept.
     pub(crate) fn ask<T>(&self, ask: impl FnOnce(&mut Store, &mut dyn Entropy) -> T) -> Option<T> {
-        let mut store = self.lock();
+        let mut store = self.store.lock();
         let answer = ask(&mut store, &mut Random);
         let records = store.take_journal();
         let written = (!records.is_empty()).then(|| self.journal.write(&records));
@@ -175,20 +168,20 @@ impl Accounts {
 
     /// The identifiers of the domain and of its controller's directory service.
     pub(crate) fn guids(&self) -> (String, String) {
-        let store = self.lock();
+        let store = self.store.lock();
         let domain = store.domain();
         (domain.guid.to_string(), domain.service.to_string())
     }
 
     /// The configuration of Kerberos clients.
     pub(crate) fn configuration(&self, kdc: SocketAddr, kpasswd: SocketAddr) -> String {
-        kerberos::configuration(&self.lock(), kdc, kpasswd)
+        kerberos::configuration(&self.store.lock(), kdc, kpasswd)
     }
 
     /// The keys of the controller, of the ticket-granting service, so that tools that record can
     /// look into tickets, and of these users.
     pub(crate) fn key_table(&self, users: &[UserOption]) -> Vec<u8> {
-        let mut store = self.lock();
+        let mut store = self.store.lock();
         let named = users
             .iter()
             .filter_map(|user| Some(store.by_account(&user.name)?.guid));
@@ -273,7 +266,7 @@ const NORMAL_ACCOUNT: &str = "66048";
 
 /// What verifies the tokens of a client that wants to sign updates.
 pub(crate) fn acceptor(accounts: &Arc<Accounts>) -> Box<dyn GssAcceptor> {
-    let service = accounts.lock().controller();
+    let service = accounts.store.lock().controller();
     match service {
         Some(service) => Box::new(Tokens {
             accounts: Arc::clone(accounts),

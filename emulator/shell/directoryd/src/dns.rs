@@ -1,11 +1,12 @@
 //! The domain name server between its handler, its zones on the disk and its clients.
 
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use nameservice::GssAcceptor;
 use nameservice::dns::{self, Change, Data, Domain, Fault, Ports, Transport, Zone, client};
+use parking_lot::Mutex;
 
 use crate::accounts::{self, Accounts};
 use crate::events::{Event, Listener};
@@ -26,10 +27,6 @@ pub(crate) struct Dns {
     listener: Listener,
     delay: Mutex<Duration>,
     accounts: Arc<Accounts>,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl std::fmt::Debug for Dns {
@@ -96,7 +93,7 @@ impl Dns {
     /// Gives a host address and pointer records, as an administrator does.
     pub(crate) fn add_host(&self, host: &str, addresses: &[IpAddr]) -> Result<(), String> {
         let host = dns::name(host)?;
-        let mut server = lock(&self.server);
+        let mut server = self.server.lock();
         let mut changes = Vec::from_iter(server.replace_addresses(&host, addresses));
         for address in addresses {
             let pointer = Data::pointer(&host);
@@ -109,7 +106,7 @@ impl Dns {
     /// Lets the server answer; what that changes is on the disk by then.
     fn keep(&self, peer: SocketAddr, ask: impl FnOnce(&mut dns::Server) -> dns::Answer) -> Answers {
         let (answer, written) = {
-            let mut server = lock(&self.server);
+            let mut server = self.server.lock();
             let answer = ask(&mut server);
             let is_kept = !answer.changes.is_empty();
             let written = is_kept.then(|| self.journal.write(&lines(&answer.changes)));
@@ -127,7 +124,7 @@ impl Dns {
             .for_each(|event| self.tell(peer, event));
         Answers {
             messages: answer.messages,
-            delay: *lock(&self.delay),
+            delay: *self.delay.lock(),
         }
     }
 
@@ -146,11 +143,11 @@ impl Dns {
     }
 
     pub(crate) fn set_fault(&self, fault: Option<Fault>) {
-        lock(&self.server).set_fault(fault);
+        self.server.lock().set_fault(fault);
     }
 
     pub(crate) fn set_delay(&self, delay: Duration) {
-        *lock(&self.delay) = delay;
+        *self.delay.lock() = delay;
     }
 }
 

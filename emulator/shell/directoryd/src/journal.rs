@@ -7,7 +7,8 @@
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::path::Path;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use parking_lot::Mutex;
 
 /// The file that changes are appended to.
 #[derive(Debug)]
@@ -22,10 +23,6 @@ pub(crate) struct Journal {
 /// Changes that were written and are not durable yet.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Written(u64);
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
 
 /// What a file has; nothing where there is none.
 ///
@@ -65,7 +62,7 @@ impl Journal {
     /// # Errors
     /// When they cannot be written.
     pub(crate) fn write(&self, records: &[u8]) -> io::Result<Written> {
-        let mut written = lock(&self.written);
+        let mut written = self.written.lock();
         (&self.file).write_all(records)?;
         *written += 1;
         Ok(Written(*written))
@@ -76,9 +73,9 @@ impl Journal {
     /// # Errors
     /// When the disk says that it is not.
     pub(crate) fn sync(&self, up_to: Written) -> io::Result<()> {
-        let mut synced = lock(&self.synced);
+        let mut synced = self.synced.lock();
         if *synced < up_to.0 {
-            let written = *lock(&self.written);
+            let written = *self.written.lock();
             self.file.sync_data()?;
             *synced = written;
         }

@@ -2,11 +2,12 @@
 
 use std::future::pending;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use base::{Now, Timestamp};
 use nameservice::netbios::{Destination, KeptName, NetbiosName, Outgoing, Server, Timing};
+use parking_lot::Mutex;
 use tokio::net::UdpSocket;
 use tokio::time::sleep;
 
@@ -91,28 +92,24 @@ impl Netbios {
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Server> {
-        self.server.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn now(&self) -> Timestamp {
         Timestamp::ZERO + self.started.elapsed()
     }
 
     /// Takes the names of a virtual server: of its workstation and its server service.
     pub(crate) fn host(&self, server: &str, address: Ipv4Addr) {
-        let mut names = self.lock();
+        let mut names = self.server.lock();
         names_of(server).for_each(|name| names.host(name, address));
     }
 
     /// Gives them back.
     pub(crate) fn give_up(&self, server: &str) {
-        let mut names = self.lock();
+        let mut names = self.server.lock();
         names_of(server).for_each(|name| names.give_up(&name));
     }
 
     pub(crate) fn set_down(&self, is_down: bool) {
-        self.lock().set_down(is_down);
+        self.server.lock().set_down(is_down);
     }
 
     /// Serves until the task is ended.
@@ -141,21 +138,21 @@ impl Netbios {
 
     /// What is sent after a packet; what it changes is on the disk by then.
     pub(crate) fn take(&self, from: SocketAddrV4, packet: &[u8]) -> Vec<Outgoing> {
-        let mut server = self.lock();
+        let mut server = self.server.lock();
         let sent = server.handle(self.now(), from, packet);
         self.keep(&mut server, sent)
     }
 
     fn expire(&self) -> Vec<Outgoing> {
         tokio::task::block_in_place(|| {
-            let mut server = self.lock();
+            let mut server = self.server.lock();
             let sent = server.expire(self.now());
             self.keep(&mut server, sent)
         })
     }
 
     async fn due(&self) {
-        let deadline = self.lock().deadline();
+        let deadline = self.server.lock().deadline();
         match deadline {
             Some(deadline) => sleep(deadline.since(self.now()).max(Duration::from_millis(1))).await,
             None => pending().await,

@@ -72,12 +72,6 @@ impl Options {
         Ok(())
     }
 
-    /// The domain's name in upper case.
-    #[must_use]
-    pub fn realm(&self) -> String {
-        self.domain.to_uppercase()
-    }
-
     /// Where the services listen.
     #[must_use]
     pub fn ports(&self) -> ServicePorts {

@@ -9,10 +9,11 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use base::{NetworkId, code};
+use parking_lot::Mutex;
 use rhs::outside::{FromLab, ToLab};
 use runtime::stream;
 use tokio::net::{UnixListener, UnixStream};
@@ -20,7 +21,7 @@ use tokio::task::JoinHandle;
 use tokio::time::sleep;
 use top::rcm::ResourceParameters;
 
-use crate::agent::{Machine, Tap, lock};
+use crate::agent::{Machine, Tap};
 use crate::arp::{self, Mac};
 use crate::links::Presence;
 use crate::ndp;
@@ -49,7 +50,7 @@ pub(crate) struct Claims(Mutex<BTreeMap<(NetworkId, Ipv4Addr), Option<Instant>>>
 impl Claims {
     /// Looks at a frame that comes in.
     pub(crate) fn look(&self, network: NetworkId, mac: Mac, frame: &[u8]) {
-        for ((on, address), conflict) in lock(&self.0).iter_mut() {
+        for ((on, address), conflict) in self.0.lock().iter_mut() {
             if *on == network && arp::is_conflict(frame, mac, *address) {
                 *conflict = Some(Instant::now());
             }
@@ -57,20 +58,20 @@ impl Claims {
     }
 
     fn begin(&self, network: NetworkId, address: Ipv4Addr) {
-        lock(&self.0).insert((network, address), None);
+        self.0.lock().insert((network, address), None);
     }
 
     fn end(&self, network: NetworkId, address: Ipv4Addr) {
-        lock(&self.0).remove(&(network, address));
+        self.0.lock().remove(&(network, address));
     }
 
     fn is_disputed(&self, network: NetworkId, address: Ipv4Addr) -> bool {
-        matches!(lock(&self.0).get(&(network, address)), Some(Some(_)))
+        matches!(self.0.lock().get(&(network, address)), Some(Some(_)))
     }
 
     /// Whether it is time to defend an address; its conflict is forgotten then.
     fn take_conflict(&self, network: NetworkId, address: Ipv4Addr) -> bool {
-        let mut claims = lock(&self.0);
+        let mut claims = self.0.lock();
         let conflict = claims.get_mut(&(network, address));
         conflict.is_some_and(|it| it.take_if(|at| at.elapsed() >= DEFEND_AFTER).is_some())
     }

@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use base::{NetworkId, NodeId};
 use bottom::netft::tunnel::{TUNNEL_MTU, VirtualAdapter};
+use parking_lot::Mutex;
 use rhs::frames;
 use runtime::fabric::{FromFabric, ToFabric};
 use runtime::stream;
@@ -233,9 +234,9 @@ impl Machine {
                 eprintln!("the cable of {} cannot be shown: {error}", tap.adapter.name);
             }
             if up {
-                lock(&self.unplugged).remove(&network);
+                self.unplugged.lock().remove(&network);
             } else {
-                lock(&self.unplugged).insert(network);
+                self.unplugged.lock().insert(network);
             }
             self.tell_node(FromFabric::Link { network, up });
         }
@@ -243,7 +244,7 @@ impl Machine {
 
     /// Whether an adapter has its cable.
     pub(crate) fn is_plugged(&self, network: NetworkId) -> bool {
-        self.taps.contains_key(&network) && !lock(&self.unplugged).contains(&network)
+        self.taps.contains_key(&network) && !self.unplugged.lock().contains(&network)
     }
 
     /// Sends a frame of an adapter. It is lost when the fabric does not keep up.
@@ -259,8 +260,8 @@ impl Machine {
     /// From now on the cluster service hears through this, and first of cables that are not there.
     pub(crate) fn attach(&self) -> mpsc::Receiver<FromFabric> {
         let (node, heard) = mpsc::channel(QUEUE_MAX);
-        *lock(&self.node) = Some(node);
-        for network in lock(&self.unplugged).iter() {
+        *self.node.lock() = Some(node);
+        for network in self.unplugged.lock().iter() {
             let (network, up) = (*network, false);
             self.tell_node(FromFabric::Link { network, up });
         }
@@ -268,7 +269,7 @@ impl Machine {
     }
 
     pub(crate) fn tell_node(&self, message: FromFabric) {
-        if let Some(node) = &*lock(&self.node) {
+        if let Some(node) = &*self.node.lock() {
             // Lost while nobody listens, or too slowly.
             let _lost = node.try_send(message);
         }
@@ -330,8 +331,4 @@ fn listen(path: &std::path::Path) -> io::Result<UnixListener> {
 /// Says with an error what was tried.
 pub(crate) fn failed_to(what: &str) -> impl Fn(io::Error) -> io::Error + '_ {
     move |error| io::Error::new(error.kind(), format!("cannot {what}: {error}"))
-}
-
-pub(crate) fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -4,14 +4,14 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use base::{NetworkId, NodeId};
+use parking_lot::Mutex;
 use runtime::fabric::{Content, heartbeat_frame};
 use tokio::net::UdpSocket;
 
-use crate::agent::{failed_to, lock};
+use crate::agent::failed_to;
 use crate::heartbeats::{Heartbeats, RouteId};
 use crate::msrcp::{self, Received};
 use crate::pieces::{self, Pieces};
@@ -81,7 +81,7 @@ impl Datagrams {
         let datagrams = match Content::of(frame) {
             Content::Join => return joins::send(ends, frame.to_vec()),
             Content::Heartbeat(_, it) => {
-                let sequence = lock(&self.heartbeats).number(route, it);
+                let sequence = self.heartbeats.lock().number(route, it);
                 Vec::from_iter(
                     sequence.map(|number| msrcp::heartbeat(it.reply, number, ends, frame)),
                 )
@@ -103,7 +103,7 @@ impl Datagrams {
 
     /// Sends the heartbeats that the stopped service of `me` owes.
     pub(crate) fn repeat_heartbeats(&self, me: NodeId) {
-        let due = lock(&self.heartbeats).due();
+        let due = self.heartbeats.lock().due();
         for (route, heartbeat) in due {
             self.send(me, route, &heartbeat_frame(me, heartbeat));
         }
@@ -111,7 +111,7 @@ impl Datagrams {
 
     /// A new service begins.
     pub(crate) fn forget_service(&self) {
-        lock(&self.heartbeats).forget_service();
+        self.heartbeats.lock().forget_service();
     }
 
     /// The next frame that arrives on a network; none when its port is closed.
@@ -128,11 +128,13 @@ impl Datagrams {
                     if let Content::Heartbeat(peer, it) = Content::of(&frame)
                         && !it.reply
                     {
-                        lock(&self.heartbeats).received((network, peer), sequence, it);
+                        self.heartbeats
+                            .lock()
+                            .received((network, peer), sequence, it);
                     }
                     Some(frame)
                 }
-                Some(Received::Other(datagram)) => lock(&port.pieces).take(from, &datagram),
+                Some(Received::Other(datagram)) => port.pieces.lock().take(from, &datagram),
                 None => None,
             };
             if frame.is_some() {

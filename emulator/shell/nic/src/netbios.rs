@@ -6,16 +6,16 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Weak};
 
 use base::Timestamp;
 use nameservice::netbios::{Host, NetbiosName, NodeType, Outgoing, PORT, Timing};
+use parking_lot::Mutex;
 use socket2::{Domain, Socket, Type};
 use tokio::net::UdpSocket;
 use tokio::task::AbortHandle;
 use top::rcm::ResourceParameters;
 
-use crate::agent::lock;
 use crate::{Adapter, Options};
 
 /// Workstation and file server.
@@ -73,7 +73,7 @@ impl Responders {
     }
 
     fn at(&self, address: Ipv4Addr, on: &Adapter, node: NodeType) -> io::Result<Arc<Responder>> {
-        let mut known = lock(&self.0);
+        let mut known = self.0.lock();
         known.retain(|_, it| it.strong_count() > 0);
         if let Some(responder) = known.get(&address).and_then(Weak::upgrade) {
             return Ok(responder);
@@ -91,7 +91,10 @@ impl Answering {
     fn new(label: &str, address: Ipv4Addr, responder: Arc<Responder>) -> Self {
         for suffix in SUFFIXES {
             let name = NetbiosName::new(label, suffix);
-            let _unsent = lock(&responder.host).register(Timestamp::ZERO, name, false, address);
+            let _unsent = responder
+                .host
+                .lock()
+                .register(Timestamp::ZERO, name, false, address);
         }
         let label = label.to_owned();
         Self { label, responder }
@@ -101,8 +104,11 @@ impl Answering {
 impl Drop for Answering {
     fn drop(&mut self) {
         for suffix in SUFFIXES {
-            let _unsent =
-                lock(&self.responder.host).release(&NetbiosName::new(&self.label, suffix));
+            let _unsent = self
+                .responder
+                .host
+                .lock()
+                .release(&NetbiosName::new(&self.label, suffix));
         }
     }
 }
@@ -150,7 +156,7 @@ async fn serve(host: Arc<Mutex<Host>>, direct: UdpSocket, broadcast: UdpSocket) 
             continue;
         };
         let packet = buffer.get(..length).unwrap_or_default();
-        let (answers, _) = lock(&host).handle(Timestamp::ZERO, from, packet);
+        let (answers, _) = host.lock().handle(Timestamp::ZERO, from, packet);
         for Outgoing { bytes, .. } in answers {
             let _lost = direct.send_to(&bytes, from).await;
         }

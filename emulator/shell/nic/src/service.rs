@@ -22,7 +22,8 @@ pub(crate) async fn watch(
     let mut stopped_for = Duration::ZERO;
     loop {
         tokio::time::sleep(TICK).await;
-        if !is_stopped(process) {
+        // By a signal or a debugger.
+        if !matches!(rhs::family::thread_states(process).next(), Some('T' | 't')) {
             stopped_for = Duration::ZERO;
             continue;
         }
@@ -33,12 +34,4 @@ pub(crate) async fn watch(
             rhs::family::signal(&[process], Signal::KILL);
         }
     }
-}
-
-/// By a signal or a debugger.
-fn is_stopped(process: Pid) -> bool {
-    let stat = std::fs::read_to_string(format!("/proc/{}/stat", process.as_raw_pid()));
-    let stat = stat.unwrap_or_default();
-    stat.rsplit_once(") ")
-        .is_some_and(|it| it.1.starts_with(['T', 't']))
 }

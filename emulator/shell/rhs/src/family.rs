@@ -172,6 +172,23 @@ pub fn children() -> Vec<Pid> {
         .collect()
 }
 
+/// The state of each thread of a process, as proc(5) spells it; none if the process has ended.
+pub fn thread_states(process: Pid) -> impl Iterator<Item = char> {
+    let threads = fs::read_dir(format!("/proc/{}/task", process.as_raw_pid()));
+    threads
+        .into_iter()
+        .flatten()
+        .flatten()
+        .filter_map(|thread| {
+            let stat = fs::read(thread.path().join("stat")).ok()?;
+            String::from_utf8_lossy(&stat)
+                .rsplit_once(") ")?
+                .1
+                .chars()
+                .next()
+        })
+}
+
 /// Whether a process has neither ended nor been killed.
 #[must_use]
 pub fn is_running(pid: Pid) -> bool {

@@ -6,11 +6,12 @@ use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, Sender};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::thread;
 use std::time::Duration;
 
 use base::{CallId, EntryName, EntryScript, EntryScripts, HostId, NodeId, ResourceId, code};
+use parking_lot::Mutex;
 use resdll::protocol::Call;
 use rustix::process::{Signal, set_parent_process_death_signal};
 use top::rcm::{EntryPoint, EntryResult, HostCommand, HostReport, ResourceSpec};
@@ -100,16 +101,19 @@ fn serve(shared: &Arc<Shared>, command: HostCommand) {
             checkpoints,
         } => {
             let registry = shared.registry();
-            let failed = lock(&shared.watched).restore(registry.as_ref(), resource, checkpoints);
+            let failed = shared
+                .watched
+                .lock()
+                .restore(registry.as_ref(), resource, checkpoints);
             shared.report(&HostReport::Restored { resource, failed });
         }
         HostCommand::VirtualServer(server) => {
-            for instance in lock(&shared.instances).values() {
+            for instance in shared.instances.lock().values() {
                 let _closed = instance.work.send(Work::VirtualServer(server.clone()));
             }
         }
         HostCommand::DllReply { ticket, reply } => {
-            if let Some(monitor) = lock(&shared.monitor).upgrade() {
+            if let Some(monitor) = shared.monitor.lock().upgrade() {
                 monitor.send(ticket, Call::Reply(&reply));
             }
         }
@@ -125,7 +129,7 @@ fn pass_on(shared: &Arc<Shared>, call: CallId, resource: ResourceId, entry: Entr
     {
         eprintln!("{} cannot be opened: {error}", spec.name);
     }
-    let mut instances = lock(&shared.instances);
+    let mut instances = shared.instances.lock();
     let close = entry == EntryPoint::Close;
     let told = instances
         .get(&resource)
@@ -156,7 +160,7 @@ fn open(shared: &Arc<Shared>, resource: ResourceId, spec: ResourceSpec) -> io::R
     let closing = Arc::new(AtomicBool::new(false));
     let shared_by = (Arc::clone(shared), Arc::clone(&closing));
     let instance = Instance::open(shared_by.0, resource, spec, to_myself, shared_by.1)?;
-    lock(&shared.instances).insert(
+    shared.instances.lock().insert(
         resource,
         Opened {
             work: to_instance,
@@ -200,7 +204,7 @@ fn watch_registry(shared: &Arc<Shared>) {
     thread::spawn(move || {
         loop {
             thread::sleep(LOOK_EVERY);
-            for report in lock(&shared.watched).look(&registry, None) {
+            for report in shared.watched.lock().look(&registry, None) {
                 shared.report(&report);
             }
         }
@@ -218,7 +222,7 @@ impl Shared {
     /// Reports what has changed of a resource's checkpoints, which is watched no longer.
     pub(crate) fn save(&self, resource: ResourceId) {
         if let Some(registry) = self.registry() {
-            let mut watched = lock(&self.watched);
+            let mut watched = self.watched.lock();
             for report in watched.look(&registry, Some(resource)) {
                 self.report(&report);
             }
@@ -228,7 +232,7 @@ impl Shared {
 
     /// What the lab wants an entry point of the resource to do instead of behaving.
     pub(crate) fn script(&self, resource: ResourceId, entry: EntryName) -> EntryScript {
-        let scripts = lock(&self.scripts);
+        let scripts = self.scripts.lock();
         scripts.get(&(resource, entry)).copied().unwrap_or_default()
     }
 
@@ -256,7 +260,7 @@ impl Shared {
 
     fn heard(&self, message: FromLab) {
         let tell = |resource: ResourceId, work: Work| {
-            if let Some(instance) = lock(&self.instances).get(&resource) {
+            if let Some(instance) = self.instances.lock().get(&resource) {
                 // It may have closed at this moment.
                 let _closed = instance.work.send(work);
             }
@@ -264,7 +268,7 @@ impl Shared {
         match message {
             FromLab::Script { resource, script } => {
                 let of_entry = |(entry, script)| ((resource, entry), script);
-                lock(&self.scripts).extend(script.into_iter().map(of_entry));
+                self.scripts.lock().extend(script.into_iter().map(of_entry));
                 tell(resource, Work::GoOn);
             }
             FromLab::Break(resource) => tell(resource, Work::Break),
@@ -273,7 +277,7 @@ impl Shared {
             FromLab::RemoveShare(resource) => tell(resource, Work::RemoveShare),
             FromLab::Name { resource, report } => {
                 // Every host of the node hears it; one of them runs the name.
-                if lock(&self.instances).contains_key(&resource) {
+                if self.instances.lock().contains_key(&resource) {
                     if let Some(account) = &report.account {
                         tell(resource, Work::Account(account.clone()));
                     }
@@ -284,8 +288,4 @@ impl Shared {
             FromLab::Answer(_) | FromLab::Controlled(_) => {}
         }
     }
-}
-
-pub(crate) fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
 }

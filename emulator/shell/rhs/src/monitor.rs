@@ -5,17 +5,17 @@ use std::collections::BTreeMap;
 use std::io::{self, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{ChildStdin, ChildStdout};
-use std::sync::Mutex;
 
 use base::ResourceId;
 use base::restype::Dll;
+use parking_lot::Mutex;
 use resdll::protocol::{Call, DATA_MAX, Message, VERSION, state};
 use resdll::{Prefix, Tools, Transition};
 use top::plugin::{FromPlugIn, ResultKeyword};
 use top::rcm::{EntryPoint, EntryResult, HostReport};
 
 use crate::family;
-use crate::host::{Shared, lock};
+use crate::host::Shared;
 use crate::launch::{self, Launch};
 
 /// LOG_ERROR
@@ -78,7 +78,7 @@ impl Monitor {
     /// Sends a frame; the answer to id 0 is dropped.
     pub(crate) fn send(&self, id: u32, call: Call<'_>) {
         // The end of a monitor is reported when its process ends.
-        let _ended = lock(&self.to).write_all(&call.encode(id));
+        let _ended = self.to.lock().write_all(&call.encode(id));
     }
 
     /// Calls an entry point. The first is Open, which returns the error of Startup if that fails.
@@ -106,7 +106,7 @@ impl Monitor {
             // Resource control calls these only for a witness, which no plug-in is.
             EntryPoint::Arbitrate | EntryPoint::Release => return,
         };
-        let mut calls = lock(&self.calls);
+        let mut calls = self.calls.lock();
         let id = calls.last.checked_add(1).unwrap_or(1);
         calls.last = id;
         calls
@@ -141,7 +141,7 @@ impl Monitor {
         loop {
             match Message::read(&mut from) {
                 Ok(Message::Returned(it)) => {
-                    let mut calls = lock(&self.calls);
+                    let mut calls = self.calls.lock();
                     if let Some((call, has_output)) = calls.open.remove(&it.id) {
                         let (result, error) = keywords(calls.transition.returned(&it));
                         let output = has_output.then(|| hex::encode(it.output));
@@ -154,12 +154,12 @@ impl Monitor {
                     }
                 }
                 Ok(Message::Status(it)) => {
-                    let result = lock(&self.calls).transition.status(it);
+                    let result = self.calls.lock().transition.status(it);
                     if let Some((result, error)) = result.map(keywords) {
                         heard(FromPlugIn::Status { result, error });
                     }
                 }
-                Ok(Message::Signalled) => lock(&self.calls).transition.signal(),
+                Ok(Message::Signalled) => self.calls.lock().transition.signal(),
                 Ok(Message::Logged { level, text }) => log(level, text),
                 Ok(Message::Crashed(code)) => log(
                     ERROR_LEVEL,
@@ -179,7 +179,7 @@ impl Monitor {
                     end_host();
                 }
             }
-            if lock(&self.calls).transition.take_signal() {
+            if self.calls.lock().transition.take_signal() {
                 heard(FromPlugIn::Failed);
             }
         }

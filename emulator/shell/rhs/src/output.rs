@@ -1,10 +1,12 @@
 //! The output of a command, with a bound.
 
 use std::io::{self, Read, Write};
+use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 use std::time::Duration;
+
+use parking_lot::Mutex;
 
 /// How long the output of a command that has exited may stay open.
 const OUTPUT_GRACE: Duration = Duration::from_millis(500);
@@ -27,7 +29,7 @@ impl Tail {
         thread::spawn(move || {
             let (_reading, mut buffer) = (reading, vec![0; 1 << 16]);
             while let Ok(length @ 1..) = stream.read(&mut buffer) {
-                let mut bytes = shared.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut bytes = shared.lock();
                 bytes.extend(&buffer[..length]);
                 // One byte too many stays, to show that some are missing.
                 if let Some(excess) = bytes.len().checked_sub(2 * bytes_max + 1) {
@@ -55,7 +57,7 @@ impl Tail {
 
     fn text_after(&self, grace: Duration) -> (String, bool) {
         let is_open = self.open.recv_timeout(grace) == Err(RecvTimeoutError::Timeout);
-        let bytes = self.bytes.lock().unwrap_or_else(PoisonError::into_inner);
+        let bytes = self.bytes.lock();
         let (dropped, kept) = bytes.split_at(bytes.len().saturating_sub(self.bytes_max));
         let text = String::from_utf8_lossy(kept).into_owned();
         (text, is_open || !dropped.is_empty())

@@ -13,7 +13,7 @@ use resdll::protocol::Call;
 use top::plugin::{self, FromPlugIn, LINE_BYTES_MAX, ToPlugIn, VERSION};
 use top::rcm::{EntryPoint, VirtualServer};
 
-use crate::host::{Shared, lock};
+use crate::host::Shared;
 use crate::instance::Work;
 use crate::monitor::{self, Monitor};
 use crate::program::{Program, Start};
@@ -61,7 +61,7 @@ impl PlugIn {
         monitor::prepare(dll, shared.options.caches.as_deref(), &mut launch)?;
         let (program, to, from) = Program::talk(&start, &launch, ended(run, told))?;
         let monitor = Arc::new(Monitor::new(to));
-        *lock(&shared.monitor) = Arc::downgrade(&monitor);
+        *shared.monitor.lock() = Arc::downgrade(&monitor);
         let (reader, told) = (Arc::clone(&monitor), told.clone());
         thread::spawn(move || {
             reader.hear(from, &shared, resource, |message| {

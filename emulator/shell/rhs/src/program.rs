@@ -7,10 +7,11 @@ use std::io::{self, PipeReader};
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use rustix::process::{
     Pid, Signal, WaitId, WaitIdOptions, getppid, kill_process, set_parent_process_death_signal,
     waitid,
@@ -156,7 +157,7 @@ impl Program {
             // Without reaping, so that the number stays its own while somebody may signal it.
             let exited = WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
             let _status = waitid(WaitId::Pid(pid), exited);
-            let _reaped = lock(&reaper).wait();
+            let _reaped = reaper.lock().wait();
             ended();
         });
         let output = Tail::of(Logged(output), OUTPUT_BYTES);
@@ -186,12 +187,12 @@ impl Program {
             }
             thread::sleep(LOOK_EVERY);
         }
-        lock(&self.child).try_wait().ok().flatten()?.code()
+        self.child.lock().try_wait().ok().flatten()?.code()
     }
 
     /// Whether it runs.
     pub(crate) fn runs(&self) -> bool {
-        lock(&self.child).try_wait().is_ok_and(|it| it.is_none())
+        self.child.lock().try_wait().is_ok_and(|it| it.is_none())
     }
 
     /// Asks it to end and waits so long; whether it has ended.
@@ -221,16 +222,12 @@ impl Program {
     }
 
     fn signal(&self, signal: Signal) {
-        let mut child = lock(&self.child);
+        let mut child = self.child.lock();
         if child.try_wait().is_ok_and(|it| it.is_none()) {
             // It may end at this very moment, which is what the signal is for.
             let _ended = kill_process(self.pid, signal);
         }
     }
-}
-
-fn lock(child: &Mutex<Child>) -> MutexGuard<'_, Child> {
-    child.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Becomes a program that ends with the resource host `host`, in a network namespace. Returns only

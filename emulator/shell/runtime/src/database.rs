@@ -52,7 +52,7 @@ impl Database {
     /// # Panics
     /// When more operations wait than the transaction log may have under way.
     pub(crate) fn submit(&mut self, io: IoId, request: DiskRequest) {
-        let name = name_of(&request);
+        let name = request.file();
         let (folder, inbox, failing) = (&self.folder, &self.inbox, &self.failing);
         let queue = self.files.entry(name).or_insert_with(|| {
             let path = folder.join(name.label());
@@ -60,15 +60,6 @@ impl Database {
         });
         let sent = queue.try_send((io, request));
         assert!(sent.is_ok(), "the transaction log keeps its operations few");
-    }
-}
-
-fn name_of(request: &DiskRequest) -> FileName {
-    match request {
-        DiskRequest::Read { file }
-        | DiskRequest::Append { file, .. }
-        | DiskRequest::Sync { file }
-        | DiskRequest::Replace { file, .. } => *file,
     }
 }
 

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use base::{DiskId, IoId, NodeId};
 use initiator::{Path, Settings, Timeouts};
 use node::Event;
+use parking_lot::Mutex;
 use scsi::iscsi::login::Identity;
 use scsi::pr::Out;
 use scsi::{Command, Lun, Outcome, Sense, SenseKey, asc};
@@ -48,7 +49,7 @@ impl Disks {
             portals: BTreeMap::new(),
         };
         let ways = Ways(Arc::new(Mutex::new(known)));
-        ways.known().connect();
+        ways.0.lock().connect();
         Self { inbox, ways }
     }
 
@@ -60,7 +61,7 @@ impl Disks {
     /// From now on these disks are like this. The session of a target that has no reachable disk
     /// left ends.
     pub(crate) fn set_conditions(&mut self, conditions: Vec<(DiskId, DiskCondition)>) {
-        let mut known = self.ways.known();
+        let mut known = self.ways.0.lock();
         known.conditions.clear();
         for (disk, condition) in conditions {
             match condition {
@@ -99,10 +100,6 @@ struct Known {
 }
 
 impl Ways {
-    fn known(&self) -> MutexGuard<'_, Known> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Begins a command, or a reset of the unit where there is none; its outcome. If the disk
     /// changes portals meanwhile, the command is sent again through the new one, as MPIO does.
     pub(crate) fn execute(
@@ -110,12 +107,12 @@ impl Ways {
         disk: DiskId,
         command: Option<Command>,
     ) -> impl Future<Output = Outcome> + Send + 'static {
-        let (ways, mut route) = (self.clone(), self.known().route(disk));
+        let (ways, mut route) = (self.clone(), self.0.lock().route(disk));
         async move {
             while let Some(mut portal) = route.portal.take() {
                 tokio::select! {
                     outcome = route.execute(command.clone()) => return outcome,
-                    Ok(()) = portal.changed() => route = ways.known().route(disk),
+                    Ok(()) = portal.changed() => route = ways.0.lock().route(disk),
                 }
             }
             route.execute(command).await

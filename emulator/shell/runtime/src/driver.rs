@@ -118,6 +118,8 @@ struct Driver {
     mark: String,
     asked: BTreeMap<RequestId, oneshot::Sender<Answer>>,
     shown: Option<NodeSnapshot>,
+    /// What the network driver was last told.
+    hang_policy: Option<HangPolicy>,
     /// Something happened that may have changed the snapshot.
     touched: bool,
     halted: Option<HaltReason>,
@@ -177,6 +179,7 @@ impl Driver {
             mark: options.mark,
             asked: BTreeMap::new(),
             shown: None,
+            hang_policy: None,
             touched: true,
             halted: None,
             held: None,
@@ -395,9 +398,12 @@ impl Driver {
     fn show(&mut self) {
         let snapshot = self.between.snapshot(self.node.snapshot());
         self.mounts.volumes().follow(&self.node, &snapshot);
-        let policy = |it: &NodeSnapshot| HangPolicy::read(&it.hive, it.version);
-        if self.shown.as_ref().map(policy) != Some(policy(&snapshot)) {
-            let HangPolicy { timeout, recovery } = policy(&snapshot);
+        if self.shown.as_ref() == Some(&snapshot) {
+            return;
+        }
+        let policy = HangPolicy::read(&snapshot.hive, snapshot.version);
+        if self.hang_policy.replace(policy) != Some(policy) {
+            let HangPolicy { timeout, recovery } = policy;
             let acts = matches!(
                 recovery,
                 HangRecovery::KillService | HangRecovery::StopMachine
@@ -405,11 +411,9 @@ impl Driver {
             self.fabric
                 .send(ToFabric::HangTimeout(acts.then_some(timeout)));
         }
-        if self.shown.as_ref() != Some(&snapshot) {
-            let kind = RecordKind::NodeSnapshot(Box::new(snapshot.clone()));
-            self.telemetry.say(self.clock.mono(), kind);
-            self.shown = Some(snapshot);
-        }
+        let kind = RecordKind::NodeSnapshot(Box::new(snapshot.clone()));
+        self.telemetry.say(self.clock.mono(), kind);
+        self.shown = Some(snapshot);
     }
 
     /// The process ends, and with it everything that it has started.

@@ -9,10 +9,11 @@ use std::fs;
 use std::io;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, PoisonError, RwLock};
 
 use async_trait::async_trait;
+use parking_lot::RwLock;
 use smb_server::{
     BackendCapabilities, Bytes, DirEntry, DirWatch, FileInfo, FileTimes, Handle, LocalFsBackend,
     OpenAction, OpenOptions, ShareBackend, SmbError, SmbPath, SmbResult, VolumeInfo,
@@ -63,13 +64,13 @@ impl Rights {
 
     /// Whether whoever asks may read what is there.
     fn admit(&self, path: &SmbPath) -> bool {
-        let readers = self.readers.read().unwrap_or_else(PoisonError::into_inner);
+        let readers = self.readers.read();
         let everyone = self.place(path).is_none_or(|place| is_readable(&place));
         everyone && !is_own(path) && readers.admit(path, self.asker.user().as_deref())
     }
 
     fn change<T>(&self, change: impl FnOnce(&mut Readers) -> T) -> (T, Readers) {
-        let mut readers = self.readers.write().unwrap_or_else(PoisonError::into_inner);
+        let mut readers = self.readers.write();
         let changed = change(&mut readers);
         (changed, readers.clone())
     }

@@ -2,7 +2,7 @@
 //! whoever has an account of the domain by a ticket, as soon as the server's own password is known.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use base::WallTime;
 use directory::Entropy;
@@ -10,6 +10,7 @@ use directory::crypto::nt_hash;
 use directory::gss::{Member, Rejection, Step};
 use directory::logon::Authority;
 use directory::ntlm::Names;
+use parking_lot::Mutex;
 
 use crate::proxy::Admission;
 
@@ -35,10 +36,6 @@ pub struct Everybody {
 }
 
 impl Everybody {
-    fn keys(&self) -> MutexGuard<'_, Keys> {
-        self.keys.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The password of a virtual server's computer object. Takes milliseconds when it is new.
     pub fn set_password(&self, server: &str, domain: &str, password: &str) {
         let name = server.to_lowercase();
@@ -46,12 +43,12 @@ impl Everybody {
             let known = it.get(&name).and_then(|all| all.first());
             known.is_some_and(|it| it.password == password)
         };
-        if is_known(&self.keys()) {
+        if is_known(&self.keys.lock()) {
             return;
         }
         let keys = Arc::new(Member::new(server, domain, password));
         let password = password.to_owned();
-        let mut all = self.keys();
+        let mut all = self.keys.lock();
         let of_server = all.entry(name).or_default();
         of_server.insert(0, Kept { password, keys });
         of_server.truncate(PASSWORDS_KEPT);
@@ -60,7 +57,7 @@ impl Everybody {
 
 impl Admission for Everybody {
     fn authority(&self, server: &str) -> Box<dyn Authority + Send> {
-        let known = self.keys().get(&server.to_lowercase()).cloned();
+        let known = self.keys.lock().get(&server.to_lowercase()).cloned();
         Box::new(OfServer {
             names: Names::alone(server),
             keys: known.unwrap_or_default(),

@@ -4,9 +4,10 @@
 //! open files along. Attributes other than archive are not stored, and access times are the write
 //! times.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use async_trait::async_trait;
+use parking_lot::Mutex;
 use smb_server::{
     BackendCapabilities, Bytes, DirEntry, FileInfo, FileTimes, Handle, OpenAction, OpenIntent,
     OpenOptions, ShareBackend, SmbError, SmbPath, SmbResult, VolumeInfo,
@@ -28,10 +29,6 @@ pub(crate) struct Fat {
     open: Mutex<Vec<Weak<Mutex<SmbPath>>>>,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Fat {
     pub(crate) fn new(volume: Volume, root: SmbPath) -> Self {
         let open = Mutex::default();
@@ -46,7 +43,7 @@ impl Fat {
 
     fn opened(&self, path: SmbPath) -> Box<dyn Handle> {
         let place = Arc::new(Mutex::new(path));
-        let mut open = lock(&self.open);
+        let mut open = self.open.lock();
         open.retain(|it| it.strong_count() > 0);
         open.push(Arc::downgrade(&place));
         Box::new(FatHandle {
@@ -57,8 +54,8 @@ impl Fat {
 
     /// Moves the paths of open files with what they are in.
     fn moved(&self, from: &SmbPath, to: &SmbPath) {
-        for place in lock(&self.open).iter().filter_map(Weak::upgrade) {
-            let mut path = lock(&place);
+        for place in self.open.lock().iter().filter_map(Weak::upgrade) {
+            let mut path = place.lock();
             if let Some(rest) = below(&path, from) {
                 let joined = rest
                     .iter()
@@ -180,7 +177,7 @@ impl FatHandle {
         &self,
         work: impl FnOnce(&Mounted, &SmbPath) -> SmbResult<T> + Send + 'static,
     ) -> SmbResult<T> {
-        let path = lock(&self.place).clone();
+        let path = self.place.lock().clone();
         self.volume.run(move |it| work(it, &path)).await
     }
 }

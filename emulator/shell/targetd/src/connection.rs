@@ -66,7 +66,7 @@ impl ServedConnection<'_> {
             Ok(never) => match never {},
             Err(ended) => ended,
         };
-        let mut core = self.shared.core();
+        let mut core = self.shared.core.lock();
         if core.generation == self.generation {
             self.connection.close(&mut core.target);
             self.shared.report_holders(&mut core, false);
@@ -109,7 +109,8 @@ impl ServedConnection<'_> {
     }
 
     fn look_again(&mut self) -> Result<(), Ended> {
-        self.connection.look_again(&mut self.shared.core().target);
+        self.connection
+            .look_again(&mut self.shared.core.lock().target);
         self.flush()
     }
 
@@ -125,7 +126,7 @@ impl ServedConnection<'_> {
         loop {
             let before = self.connection.nexus();
             let (done, progress) = {
-                let core = &mut *self.shared.core();
+                let core = &mut *self.shared.core.lock();
                 if core.generation != self.generation {
                     return Err(Ended::Restarted);
                 }
@@ -166,7 +167,7 @@ impl ServedConnection<'_> {
         if was_anonymous && let Some(nexus) = self.connection.nexus() {
             let port = self.connection.port();
             let initiator = {
-                let core = self.shared.core();
+                let core = self.shared.core.lock();
                 if core.generation != self.generation {
                     return Err(Ended::Restarted);
                 }
@@ -177,7 +178,8 @@ impl ServedConnection<'_> {
                 .logged_in(self.id, nexus, port, &initiator.name);
             if self
                 .shared
-                .paths()
+                .paths
+                .lock()
                 .iter()
                 .any(|lost| lost.is_of(port, &initiator.name))
             {
@@ -194,7 +196,7 @@ impl ServedConnection<'_> {
     /// Commands to a slow unit are answered late.
     fn slow_down(&mut self) {
         let touched = self.connection.take_touched();
-        let latencies = self.shared.latencies();
+        let latencies = self.shared.latencies.lock();
         let latency = touched
             .iter()
             .filter_map(|lun| latencies.get(lun))
@@ -207,7 +209,7 @@ impl ServedConnection<'_> {
     /// What responses promise is made durable without holding the target up.
     fn sync(&mut self) {
         for lun in self.connection.unsynced() {
-            let store = self.shared.core().target.store_mut(lun).cloned();
+            let store = self.shared.core.lock().target.store_mut(lun).cloned();
             let outcome = store.map_or(Ok(()), |store| store.sync());
             self.connection.synced(lun, outcome);
         }

@@ -49,7 +49,7 @@ pub(crate) fn answer(shared: &Arc<Shared>, fields: &Fields) -> Result<Fields, St
     if fields.len() > 1 || one(fields, "show") != Some("holders") {
         return perform(shared, fields).map(|()| Fields::new());
     }
-    let target = &shared.core().target;
+    let target = &shared.core.lock().target;
     let entry = |(lun, holder): (Lun, Option<&str>)| {
         (lun.0.to_string(), Vec::from_iter(holder.map(str::to_owned)))
     };
@@ -111,9 +111,9 @@ fn inject(shared: &Shared, fields: &Fields) -> Result<Option<Undo>, String> {
             shared.restart(power_loss.then_some(seed))?;
         }
         (_, Some("all")) => {
-            let luns = shared.core().target.luns();
+            let luns = shared.core.lock().target.luns();
             luns.into_iter().for_each(|lun| heal(shared, lun));
-            shared.paths().clear();
+            shared.paths.lock().clear();
         }
         _ => return Err(unknown()),
     }
@@ -144,23 +144,23 @@ impl Undo {
         match self {
             Self::Fault(number) => heal_one(shared, number),
             Self::Slow(lun, latency) => {
-                let mut latencies = shared.latencies();
+                let mut latencies = shared.latencies.lock();
                 if latencies.get(&lun) == Some(&latency) {
                     latencies.remove(&lun);
                 }
             }
-            Self::Path(lost) => shared.paths().retain(|path| *path != lost),
+            Self::Path(lost) => shared.paths.lock().retain(|path| *path != lost),
         }
     }
 }
 
 /// A unit heals as a whole, so what else is wrong with it is broken again.
 fn heal_one(shared: &Shared, number: u64) {
-    let mut standing = shared.faults();
+    let mut standing = shared.faults.lock();
     let Some(healed) = standing.remove(&number) else {
         return;
     };
-    let mut core = shared.core();
+    let mut core = shared.core.lock();
     core.target.heal(healed.lun());
     let others = standing.values().filter(|it| it.lun() == healed.lun());
     others.for_each(|fault| core.target.fault(fault.clone()));
@@ -177,23 +177,23 @@ fn number(fields: &Fields, key: &str) -> Result<u64, String> {
 
 /// Has power loss tear the unit's writes, or not.
 fn set_tearing(shared: &Shared, lun: Lun, tearing: bool) {
-    if let Some(store) = shared.core().target.store_mut(lun) {
+    if let Some(store) = shared.core.lock().target.store_mut(lun) {
         store.set_tearing(tearing);
     }
 }
 
 fn heal(shared: &Shared, lun: Lun) {
-    shared.faults().retain(|_, fault| fault.lun() != lun);
+    shared.faults.lock().retain(|_, fault| fault.lun() != lun);
     set_tearing(shared, lun, false);
-    shared.core().target.heal(lun);
-    shared.latencies().remove(&lun);
+    shared.core.lock().target.heal(lun);
+    shared.latencies.lock().remove(&lun);
 }
 
 fn on_unit(shared: &Shared, fields: &Fields) -> Result<Option<Undo>, String> {
     // `array/lun` as in lab files, or the number alone.
     let named = one(fields, "lun").unwrap_or_default();
     let lun = named.rsplit('/').next().and_then(|it| it.parse().ok());
-    let luns = shared.core().target.luns();
+    let luns = shared.core.lock().target.luns();
     let lun = lun.map(Lun).filter(|lun| luns.contains(lun));
     let lun = lun.ok_or_else(|| format!("there is no LUN `{named}` here"))?;
     let fault = match one(fields, "do").unwrap_or_default() {
@@ -208,7 +208,7 @@ fn on_unit(shared: &Shared, fields: &Fields) -> Result<Option<Undo>, String> {
         "slow" => {
             let latency = one(fields, "latency").and_then(duration);
             let latency = latency.ok_or("`latency` must be a duration such as 900ms or 2s")?;
-            shared.latencies().insert(lun, latency);
+            shared.latencies.lock().insert(lun, latency);
             return Ok(Some(Undo::Slow(lun, latency)));
         }
         "torn-writes" => {
@@ -251,8 +251,8 @@ const FAULTS_MAX: usize = 1024;
 
 /// Breaks a unit; returns the number of a fault that stands until it is healed.
 fn stand(shared: &Shared, fault: Fault) -> Option<u64> {
-    let mut standing = shared.faults();
-    shared.core().target.fault(fault.clone());
+    let mut standing = shared.faults.lock();
+    shared.core.lock().target.fault(fault.clone());
     let passes = matches!(fault, Fault::AttentionStorm(..));
     if passes || standing.len() >= FAULTS_MAX {
         return None;
@@ -277,7 +277,7 @@ fn blocks(fields: &Fields) -> Result<std::ops::Range<u64>, String> {
 fn on_path(shared: &Shared, fields: &Fields) -> Result<Option<Undo>, String> {
     match one(fields, "do") {
         Some("heal") => {
-            shared.paths().clear();
+            shared.paths.lock().clear();
             Ok(None)
         }
         Some("drop") => {

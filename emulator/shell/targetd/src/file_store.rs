@@ -4,8 +4,9 @@ use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::{Mutex, MutexGuard};
 use rustix::fs::{FallocateFlags, SeekFrom, fallocate, seek};
 use target::{Extent, Fate, Store, StoreError};
 
@@ -32,7 +33,7 @@ pub(crate) struct Disk {
 impl Disk {
     fn cache(&self) -> Option<MutexGuard<'_, Cache>> {
         let cache = self.cache.as_ref()?;
-        Some(cache.lock().unwrap_or_else(PoisonError::into_inner))
+        Some(cache.lock())
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {

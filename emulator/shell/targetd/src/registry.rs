@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::net::{Shutdown, TcpStream};
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use rustix::process::{Resource, getrlimit};
 use scsi::NexusId;
 use target::PortId;
@@ -52,13 +52,9 @@ impl Registry {
         }
     }
 
-    fn table(&self) -> std::sync::MutexGuard<'_, Table> {
-        self.table.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Adds a connection; `None` when there are too many or the target is being stopped.
     pub(crate) fn add(&self, stream: TcpStream) -> Option<ConnectionId> {
-        let mut table = self.table();
+        let mut table = self.table.lock();
         if table.closed || table.entries.len() >= self.most {
             return None;
         }
@@ -75,12 +71,12 @@ impl Registry {
     }
 
     pub(crate) fn remove(&self, id: ConnectionId) {
-        self.table().entries.remove(&id);
+        self.table.lock().entries.remove(&id);
     }
 
     /// The connection has logged in: an older one of the same nexus is closed.
     pub(crate) fn logged_in(&self, id: ConnectionId, nexus: NexusId, port: PortId, name: &str) {
-        let mut table = self.table();
+        let mut table = self.table.lock();
         for (other, entry) in &mut table.entries {
             let same = entry.session.as_ref().is_some_and(|it| it.0 == nexus);
             if *other == id {
@@ -93,7 +89,7 @@ impl Registry {
 
     /// Closes the sessions that `which` picks by target port and initiator.
     pub(crate) fn close_sessions(&self, which: impl Fn(PortId, &str) -> bool) {
-        for entry in self.table().entries.values() {
+        for entry in self.table.lock().entries.values() {
             if entry
                 .session
                 .as_ref()
@@ -106,14 +102,15 @@ impl Registry {
 
     /// Closes all connections but `kept`.
     pub(crate) fn close_others(&self, kept: ConnectionId) {
-        let table = self.table();
+        let table = self.table.lock();
         let others = table.entries.iter().filter(|(id, _)| **id != kept);
         others.for_each(|(_, entry)| shut(&entry.stream));
     }
 
     /// Closes all connections.
     pub(crate) fn close_all(&self) {
-        self.table()
+        self.table
+            .lock()
             .entries
             .values()
             .for_each(|entry| shut(&entry.stream));
@@ -121,7 +118,7 @@ impl Registry {
 
     /// Closes all connections and lets no more in.
     pub(crate) fn close_for_good(&self) {
-        self.table().closed = true;
+        self.table.lock().closed = true;
         self.close_all();
     }
 }

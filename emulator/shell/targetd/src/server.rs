@@ -145,7 +145,7 @@ impl Server {
             named: options.portals.clone(),
         };
         let shared = Arc::new(Shared::new(core, listener, options.clone(), portals));
-        shared.report_holders(&mut shared.core(), true);
+        shared.report_holders(&mut shared.core.lock(), true);
         let mut server = Self {
             shared,
             addresses,
@@ -200,7 +200,7 @@ impl Server {
             // A thread that panicked has said so on standard error.
             let _ended = thread.join();
         }
-        let mut core = self.shared.core();
+        let mut core = self.shared.core.lock();
         for lun in core.target.luns() {
             if let Some(store) = core.target.store_mut(lun) {
                 let _synced = store.sync();
@@ -332,7 +332,7 @@ const SANITIZE_PAUSE: Duration = Duration::from_millis(100);
 
 fn sanitize(shared: &Shared) {
     while !shared.stopping.load(Ordering::SeqCst) {
-        shared.core().target.sanitize_slice();
+        shared.core.lock().target.sanitize_slice();
         thread::sleep(SANITIZE_PAUSE);
     }
 }
@@ -358,7 +358,7 @@ fn serve(shared: &Shared, id: ConnectionId, portal: Portal, stream: TcpStream, p
         Ok(entropy) => {
             let connection = Connection::new(portal, handle, entropy);
             // A statement of its own, so that the lock is free again before the session runs.
-            let generation = shared.core().generation;
+            let generation = shared.core.lock().generation;
             ServedConnection {
                 shared,
                 id,

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU16};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use scsi::{InitiatorPort, Isid, Lun, Outcome};
 use target::{Fault, Intrusion, Obligation, PortId, Target, Vault};
 
@@ -30,7 +30,7 @@ pub(crate) struct Core {
 
 /// What all threads share.
 pub(crate) struct Shared {
-    core: Mutex<Core>,
+    pub core: Mutex<Core>,
     pub registry: Registry,
     listener: Listener,
     pub stopping: AtomicBool,
@@ -38,9 +38,11 @@ pub(crate) struct Shared {
     pub options: Options,
     pub portals: Portals,
     /// Faults of units that stand, by number. Locked before the core where both are.
-    faults: Mutex<BTreeMap<u64, Fault>>,
-    latencies: Mutex<BTreeMap<Lun, Duration>>,
-    paths: Mutex<Vec<LostPath>>,
+    pub faults: Mutex<BTreeMap<u64, Fault>>,
+    /// How late units answer, where a fault makes them.
+    pub latencies: Mutex<BTreeMap<Lun, Duration>>,
+    /// The paths that faults have taken away.
+    pub paths: Mutex<Vec<LostPath>>,
 }
 
 impl Shared {
@@ -61,28 +63,6 @@ impl Shared {
         }
     }
 
-    /// A thread that panicked held the lock for one command; the target checks itself.
-    pub(crate) fn core(&self) -> MutexGuard<'_, Core> {
-        self.core.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// The faults of units that stand.
-    pub(crate) fn faults(&self) -> MutexGuard<'_, BTreeMap<u64, Fault>> {
-        self.faults.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// How late units answer, where a fault makes them.
-    pub(crate) fn latencies(&self) -> MutexGuard<'_, BTreeMap<Lun, Duration>> {
-        self.latencies
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// The paths that faults have taken away.
-    pub(crate) fn paths(&self) -> MutexGuard<'_, Vec<LostPath>> {
-        self.paths.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The portal with this number; they count from zero in the order they were given in.
     pub(crate) fn portal(&self, number: &str) -> Result<PortId, String> {
         let count = self.options.listen.len();
@@ -94,14 +74,14 @@ impl Shared {
 
     /// Takes a path away: its sessions end and cannot come back.
     pub(crate) fn drop_path(&self, lost: LostPath) {
-        self.paths().push(lost.clone());
+        self.paths.lock().push(lost.clone());
         self.registry
             .close_sessions(|port, initiator| lost.is_of(port, initiator));
     }
 
     /// Someone from outside takes or clears a reservation.
     pub(crate) fn intrude(&self, name: &str, lun: Lun, what: Intrusion) -> Result<(), String> {
-        let core = &mut *self.core();
+        let core = &mut *self.core.lock();
         let reservation_state = core.target.reservation_state(lun);
         let held = reservation_state.kind.is_some() || reservation_state.reserved_by.is_some();
         if what == Intrusion::Preempt && !held {
@@ -134,8 +114,8 @@ impl Shared {
     /// seed decides what becomes of writes that can tear; without it everything but the sessions
     /// stays.
     pub(crate) fn restart(&self, power_loss: Option<u64>) -> Result<(), String> {
-        let mut standing = self.faults();
-        let mut core = self.core();
+        let mut standing = self.faults.lock();
+        let mut core = self.core.lock();
         self.registry.close_all();
         if let Some(seed) = power_loss {
             standing.clear();

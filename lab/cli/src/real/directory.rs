@@ -154,20 +154,15 @@ fn ready(format: Format, addresses: &[(&'static str, SocketAddr)]) {
             .iter()
             .map(|(name, at)| ((*name).to_owned(), json!(at.to_string())))
             .collect();
-        print(&json!({ "event": "ready", "addresses": addresses }));
+        output::json_line(&json!({ "event": "ready", "addresses": addresses }));
     }
 }
 
 fn tell(format: Format, event: &Event) {
     match format {
         Format::Text => output::error_text(&text(event)),
-        Format::Json => print(&document(event)),
+        Format::Json => output::json_line(&document(event)),
     }
-}
-
-fn print(document: &serde_json::Value) {
-    // A reader that has gone away does not stop the directory.
-    let _gone = output::print(&format!("{document}\n"));
 }
 
 fn signer(by: Option<&String>) -> &str {

@@ -182,20 +182,15 @@ fn ready(format: Format, addresses: &[SocketAddr]) {
     let addresses: Vec<String> = addresses.iter().map(ToString::to_string).collect();
     output::error_text(&format!("ready: listening on {}\n", addresses.join(", ")));
     if let Format::Json = format {
-        print(&json!({ "event": "ready", "addresses": addresses }));
+        output::json_line(&json!({ "event": "ready", "addresses": addresses }));
     }
 }
 
 fn tell(format: Format, event: &Event) {
     match format {
         Format::Text => output::error_text(&text(event)),
-        Format::Json => print(&document(event)),
+        Format::Json => output::json_line(&document(event)),
     }
-}
-
-fn print(document: &serde_json::Value) {
-    // A reader that has gone away does not stop the target.
-    let _gone = output::print(&format!("{document}\n"));
 }
 
 fn text(event: &Event) -> String {

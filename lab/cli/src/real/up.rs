@@ -4,13 +4,14 @@ use std::fs::File;
 use std::io::{BufRead, BufReader, Write};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use admin::Response;
 use anyhow::{Context, bail};
 use clap::Args;
 use lab::{NotStarted, Startup};
+use parking_lot::Mutex;
 use rustix::process::{Pid, Signal, kill_process, setsid};
 
 use crate::backend::Backend;
@@ -210,7 +211,7 @@ impl Interrupts {
         let interrupts = Self::default();
         let told = interrupts.clone();
         ctrlc::set_handler(move || {
-            let mut state = told.lock();
+            let mut state = told.0.lock();
             state.0 = true;
             let _untold = writeln!(std::io::stderr(), "taking the lab down");
             if let Some(pid) = state.1 {
@@ -221,7 +222,7 @@ impl Interrupts {
     }
 
     fn pass_on_to(&self, daemon: &Child) {
-        let mut state = self.lock();
+        let mut state = self.0.lock();
         state.1 = i32::try_from(daemon.id()).ok().and_then(Pid::from_raw);
         if let (true, Some(pid)) = *state {
             let _ended = kill_process(pid, Signal::TERM);
@@ -229,10 +230,6 @@ impl Interrupts {
     }
 
     fn heard(&self) -> bool {
-        self.lock().0
-    }
-
-    fn lock(&self) -> MutexGuard<'_, (bool, Option<Pid>)> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().0
     }
 }

@@ -45,6 +45,16 @@ pub(crate) struct Bench {
 }
 
 impl Bench {
+    /// The lab's daemon: the parent of its nodes.
+    pub(crate) fn daemon(&self) -> Pid {
+        let node = self.json(&["inspect"])["nodes"][0]["process"]
+            .as_i64()
+            .unwrap();
+        let status = std::fs::read_to_string(format!("/proc/{node}/status")).unwrap();
+        let parent = status.lines().find_map(|line| line.strip_prefix("PPid:"));
+        Pid::from_raw(parent.unwrap().trim().parse().unwrap()).unwrap()
+    }
+
     pub(crate) fn new(backend: &'static str) -> Self {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("small.lab.yaml"), LAB).unwrap();

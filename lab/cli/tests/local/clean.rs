@@ -72,7 +72,7 @@ fn a_lab_that_is_killed_ends_with_all_its_processes_even_frozen_ones_and_gc_remo
             .status
             .success()
     );
-    let daemon = daemon_of(&bench);
+    let daemon = bench.daemon();
     kill_process(daemon, Signal::KILL).unwrap();
     wait("its processes have ended", || {
         family::members(family::LAB, &uid).is_empty().then_some(())
@@ -126,16 +126,4 @@ fn an_interrupt_in_the_middle_of_up_leaves_nothing() {
         });
     }
     assert!(interrupted > 0, "no `up` was caught in the middle");
-}
-
-/// The process that keeps the lab: the parent of its nodes.
-fn daemon_of(bench: &Bench) -> Pid {
-    let shown = bench.json(&["inspect"]);
-    let node = shown["nodes"][0]["process"].as_i64().unwrap();
-    let status = std::fs::read_to_string(format!("/proc/{node}/status")).unwrap();
-    let parent = status
-        .lines()
-        .find_map(|line| line.strip_prefix("PPid:"))
-        .unwrap();
-    Pid::from_raw(parent.trim().parse().unwrap()).unwrap()
 }

@@ -57,7 +57,7 @@ fn a_lab_leaves_no_namespace_behind() {
         let members = family::members(family::LAB, &lab.uid);
         let _numbered: Vec<_> = members.into_iter().map(open).collect();
         if killed {
-            kill_process(daemon_of(&lab.bench), Signal::KILL).unwrap();
+            kill_process(lab.bench.daemon(), Signal::KILL).unwrap();
             wait("its processes have ended", || {
                 namespaces(&lab.uid).is_empty().then_some(())
             });
@@ -142,12 +142,3 @@ fn without_the_right_to_it_a_lab_is_refused() {
 
 /// The user with no rights.
 const NOBODY: u32 = 65_534;
-
-/// The process that keeps the lab: the parent of its nodes.
-fn daemon_of(bench: &Bench) -> Pid {
-    let shown = bench.json(&["inspect"]);
-    let node = shown["nodes"][0]["process"].as_i64().unwrap();
-    let status = fs::read_to_string(format!("/proc/{node}/status")).unwrap();
-    let parent = status.lines().find_map(|line| line.strip_prefix("PPid:"));
-    Pid::from_raw(parent.unwrap().trim().parse().unwrap()).unwrap()
-}

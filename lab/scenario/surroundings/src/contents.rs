@@ -239,12 +239,7 @@ impl Write for Draft<'_> {
 
 impl Seek for Draft<'_> {
     fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
-        let at = match to {
-            SeekFrom::Start(at) => Some(at),
-            SeekFrom::End(by) => self.size.checked_add_signed(by),
-            SeekFrom::Current(by) => self.at.get().checked_add_signed(by),
-        };
-        self.at.set(at.ok_or(ErrorKind::InvalidInput)?);
+        self.at.set(volume::position(to, self.at.get(), self.size)?);
         Ok(self.at.get())
     }
 }

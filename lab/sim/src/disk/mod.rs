@@ -76,7 +76,7 @@ impl NodeDisk {
     /// Takes an operation on; it completes at the time returned, by [`Self::complete`].
     pub(crate) fn submit(&mut self, now: Timestamp, io: IoId, request: DiskRequest) -> Timestamp {
         let duration = self.duration(&request);
-        let file = self.files.entry(file_of(&request)).or_default();
+        let file = self.files.entry(request.file()).or_default();
         let start = file.busy_until.max(now);
         file.busy_until = start + duration;
         file.under_way.push_back((io, request));
@@ -129,16 +129,6 @@ impl NodeDisk {
             DiskRequest::Replace { .. } => self.rng.between(1_000, 8_000),
         };
         Duration::from_micros(micros)
-    }
-}
-
-/// Which file an operation is about.
-pub(crate) fn file_of(request: &DiskRequest) -> FileName {
-    match request {
-        DiskRequest::Read { file }
-        | DiskRequest::Append { file, .. }
-        | DiskRequest::Sync { file }
-        | DiskRequest::Replace { file, .. } => *file,
     }
 }
 

@@ -14,7 +14,7 @@ const SYNC: DiskRequest = DiskRequest::Sync {
 };
 
 fn run(disk: &mut NodeDisk, io: u64, request: DiskRequest) -> DiskOutcome {
-    let name = file_of(&request);
+    let name = request.file();
     disk.submit(Timestamp::ZERO, IoId(io), request);
     disk.complete(name, IoId(io)).unwrap()
 }

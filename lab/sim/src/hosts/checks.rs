@@ -10,10 +10,8 @@ use super::{EntryResult, Hosts, Steps, Surroundings, failure};
 impl Hosts {
     /// What a health check looks at is gone where the resource runs, until it is started again.
     pub(crate) fn lose_once(&mut self, resource: ResourceId, check: Check) {
-        for host in self.hosts.values_mut() {
-            if let Some(instance) = host.instances.get_mut(&resource) {
-                instance.lost.insert(check);
-            }
+        for instance in self.instances_of(resource) {
+            instance.lost.insert(check);
         }
     }
 

@@ -108,21 +108,22 @@ impl Hosts {
         }
     }
 
+    fn instances_of(&mut self, resource: ResourceId) -> impl Iterator<Item = &mut Instance> {
+        let hosts = self.hosts.values_mut();
+        hosts.filter_map(move |host| host.instances.get_mut(&resource))
+    }
+
     /// Breaks what a resource stands for where it runs, until it is started again.
     pub(crate) fn break_once(&mut self, resource: ResourceId) {
-        for host in self.hosts.values_mut() {
-            if let Some(instance) = host.instances.get_mut(&resource) {
-                instance.broken = true;
-            }
+        for instance in self.instances_of(resource) {
+            instance.broken = true;
         }
     }
 
     /// The entry points of a resource do not return any more where it runs, until its host ends.
     pub(crate) fn hang_once(&mut self, resource: ResourceId) {
-        for host in self.hosts.values_mut() {
-            if let Some(instance) = host.instances.get_mut(&resource) {
-                instance.hung = true;
-            }
+        for instance in self.instances_of(resource) {
+            instance.hung = true;
         }
     }
 

@@ -11,7 +11,6 @@ use surroundings::share::{SHARE_DELAY, SHARE_TIMEOUT};
 use surroundings::volumes::is_shared;
 
 use super::{ForNode, Happening, World};
-use crate::disk::file_of;
 use crate::storage::{NO_PATH_AFTER, PATH_DELAY};
 
 impl World {
@@ -19,7 +18,7 @@ impl World {
         match effect {
             Effect::Send { network, to, frame } => self.send_frame(network, node, to, frame),
             Effect::Disk { io, request } => {
-                let file = file_of(&request);
+                let file = request.file();
                 let server = &mut self.servers[node.index()];
                 let at = server.disk.submit(self.now, io, request);
                 self.send_to_node(node, at.since(self.now), ForNode::Disk { io, file });

@@ -10,7 +10,7 @@ const CUT_OFF: &str = "
   - expect: { replica: orders/ag, node: n1, role: primary, within: 1s }
   - expect: { replica: orders/ag, node: n2, role: primary, within: 1s }";
 
-fn passed(scenario: &str) -> RunReport {
+pub(crate) fn passed(scenario: &str) -> RunReport {
     let text = format!(
         "lab: 2\nname: leases\nnetworks: {{ lan: {{ subnet: 10.1.1.0/24 }} }}
 nodes: {{ 'n[1-3]': {{ networks: [lan] }} }}

@@ -1,20 +1,16 @@
 //! Who reads and writes a volume, and by which way.
 
-use base::{NodeSet, Now, Rng};
+use base::NodeSet;
 use volume::{PAGE_BYTES, SharedFile};
 
 use super::*;
-use crate::Facts;
+use crate::testing::{call, node};
 
 const DISK: DiskId = DiskId(4);
 const FILE: SharedFile = SharedFile {
     page: 300,
     pages: 64,
 };
-
-fn node(number: u8) -> NodeId {
-    NodeId::new(number).expect("a valid node")
-}
 
 /// What the cluster makes of the volume when node `owner` coordinates it.
 fn online(owner: u8) -> Role {
@@ -62,23 +58,8 @@ impl Bench {
     }
 
     fn call(&mut self, input: Option<Input>) {
-        let (facts, mut rng, mut out) = (Facts::default(), Rng::new(1, 1), Outbox::default());
-        let now = Now {
-            mono: self.now,
-            ..Now::default()
-        };
-        let mut cx = Context {
-            now,
-            me: self.me,
-            facts: &facts,
-            rng: &mut rng,
-        };
-        match input {
-            Some(input) => self.driver.handle(&mut cx, input, &mut out),
-            None => self.driver.expire(&mut cx, &mut out),
-        }
-        self.driver.check(&cx);
-        self.emitted.extend(out.drain());
+        let outputs = call(&mut self.driver, self.me, self.now, input);
+        self.emitted.extend(outputs);
     }
 
     fn becomes(&mut self, role: Role) {

@@ -2,17 +2,13 @@
 
 use std::time::Duration;
 
-use base::{Incarnation, Manager, NetworkId, NodeId, NodeSet, Now, Outbox, Rng, Timestamp};
+use base::{Incarnation, Manager, NetworkId, NodeSet, Timestamp};
 
 use super::{Heartbeat, Input, Netft, Network, Output, Peer};
-use crate::{Context, Facts};
+use crate::testing::{call, node};
 
 const LAN: NetworkId = NetworkId(0);
 const PRIVATE: NetworkId = NetworkId(1);
-
-fn node(number: u8) -> NodeId {
-    NodeId::new(number).expect("a valid node")
-}
 
 struct Bench {
     netft: Netft,
@@ -47,23 +43,7 @@ impl Bench {
     }
 
     fn call(&mut self, input: Option<Input>) -> Vec<Output> {
-        let (facts, mut rng, mut out) = (Facts::default(), Rng::new(1, 1), Outbox::default());
-        let now = Now {
-            mono: self.now,
-            ..Now::default()
-        };
-        let mut cx = Context {
-            now,
-            me: node(1),
-            facts: &facts,
-            rng: &mut rng,
-        };
-        match input {
-            Some(input) => self.netft.handle(&mut cx, input, &mut out),
-            None => self.netft.expire(&mut cx, &mut out),
-        }
-        self.netft.check(&cx);
-        out.drain().collect()
+        call(&mut self.netft, node(1), self.now, input)
     }
 
     fn handle(&mut self, input: Input) -> Vec<Output> {

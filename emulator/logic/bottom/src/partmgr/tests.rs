@@ -1,10 +1,9 @@
 //! Disks appear, and are offline until they are owned.
 
-use base::{Now, Rng};
 use volume::{Partition, Table};
 
 use super::*;
-use crate::Facts;
+use crate::testing::{call, node};
 
 const DISK: DiskId = DiskId(2);
 
@@ -20,15 +19,7 @@ fn table() -> Table {
 }
 
 fn outputs_for(driver: &mut Partmgr, input: Input) -> Vec<Output> {
-    let (facts, mut rng, mut out) = (Facts::default(), Rng::new(1, 1), Outbox::default());
-    let mut cx = Context {
-        now: Now::default(),
-        me: base::NodeId::new(1).expect("a valid node"),
-        facts: &facts,
-        rng: &mut rng,
-    };
-    driver.handle(&mut cx, input, &mut out);
-    out.drain().collect()
+    call(driver, node(1), Timestamp::ZERO, Some(input))
 }
 
 fn reported(driver: &mut Partmgr, report: Report) -> Vec<Output> {

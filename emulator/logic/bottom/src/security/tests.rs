@@ -2,15 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use base::{Incarnation, Manager, NodeId, Now, Outbox, Rng};
+use base::{Incarnation, NodeId, Timestamp};
 use proptest::prelude::*;
 
 use super::{Ends, Input, Message, Output, Refusal, Secret, Security, SecurityLevel, open_frame};
-use crate::{Context, Facts};
-
-fn node(number: u8) -> NodeId {
-    NodeId::new(number).expect("a valid node")
-}
+use crate::testing::{call, node};
 
 /// One node's security manager.
 struct End {
@@ -44,17 +40,8 @@ impl End {
 
     /// Answers what it sends.
     fn tell(&mut self, input: Input) -> Vec<Message> {
-        let (facts, mut rng, mut out) = (Facts::default(), Rng::new(1, 1), Outbox::default());
-        let mut cx = Context {
-            now: Now::default(),
-            me: self.me,
-            facts: &facts,
-            rng: &mut rng,
-        };
-        self.security.handle(&mut cx, input, &mut out);
-        self.security.check(&cx);
         let mut sent = Vec::new();
-        for output in out.drain() {
+        for output in call(&mut self.security, self.me, Timestamp::ZERO, Some(input)) {
             match output {
                 Output::Send { message, .. } => sent.push(message),
                 Output::Secured { peer, .. } => self.secured.push(peer),

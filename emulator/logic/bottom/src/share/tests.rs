@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use base::{IoId, Manager, NodeId, Now, Outbox, PaxosTag, Rng, Timestamp, WitnessLog};
+use base::{IoId, Manager, PaxosTag, Timestamp, WitnessLog};
 
 use super::{Input, Output, Share, ShareOutcome, ShareRequest};
-use crate::{Context, Facts};
+use crate::testing::{call, node};
 
 struct Bench {
     share: Share,
@@ -21,24 +21,7 @@ impl Bench {
     }
 
     fn call(&mut self, input: Option<Input>) -> Vec<Output> {
-        let (facts, mut rng, mut out) = (Facts::default(), Rng::new(1, 1), Outbox::default());
-        let me = NodeId::new(1).expect("a valid node");
-        let now = Now {
-            mono: self.now,
-            ..Now::default()
-        };
-        let mut cx = Context {
-            now,
-            me,
-            facts: &facts,
-            rng: &mut rng,
-        };
-        match input {
-            Some(input) => self.share.handle(&mut cx, input, &mut out),
-            None => self.share.expire(&mut cx, &mut out),
-        }
-        self.share.check(&cx);
-        out.drain().collect()
+        call(&mut self.share, node(1), self.now, input)
     }
 
     fn done(&mut self, io: u64, outcome: ShareOutcome) -> Vec<Output> {

@@ -37,6 +37,18 @@ pub enum DiskRequest {
     Replace { file: FileName, bytes: Vec<u8> },
 }
 
+impl DiskRequest {
+    /// The file that it is about.
+    #[must_use]
+    pub fn file(&self) -> FileName {
+        let (Self::Read { file }
+        | Self::Append { file, .. }
+        | Self::Sync { file }
+        | Self::Replace { file, .. }) = self;
+        *file
+    }
+}
+
 /// How a disk operation ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DiskOutcome {

@@ -2,12 +2,11 @@
 
 use std::collections::VecDeque;
 
-use base::{NodeId, Now, Rng};
 use proptest::prelude::*;
 
 use super::model::DiskModel;
 use super::*;
-use crate::Facts;
+use crate::testing::{call, node};
 
 /// A log on a disk, with everything it said to database.
 #[derive(Debug, Default)]
@@ -30,16 +29,7 @@ impl Rig {
     }
 
     fn tell(&mut self, input: Input) {
-        let (mut out, mut rng) = (Outbox::default(), Rng::new(0, 0));
-        let mut cx = Context {
-            now: Now::default(),
-            me: NodeId::new(1).unwrap(),
-            facts: &Facts::default(),
-            rng: &mut rng,
-        };
-        self.log.handle(&mut cx, input, &mut out);
-        self.log.check(&cx);
-        for output in out.drain() {
+        for output in call(&mut self.log, node(1), Timestamp::ZERO, Some(input)) {
             match output {
                 Output::Disk { io, request } => self.queue.push_back((io, request)),
                 emitted => self.emitted.push(emitted),

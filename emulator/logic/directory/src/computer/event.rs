@@ -81,12 +81,6 @@ impl Event {
             status,
         }
     }
-
-    /// True for what only warns: what goes wrong when a resource is deleted.
-    #[must_use]
-    pub fn only_warns(self) -> bool {
-        matches!(self.number, 1_192 | 1_197)
-    }
 }
 
 impl fmt::Display for Event {

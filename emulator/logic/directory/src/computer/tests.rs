@@ -374,7 +374,7 @@ fn deleting_removes_or_keeps_the_object_and_trouble_only_warns() {
     let Next::Failed(event) = next else {
         panic!("{next:?}")
     };
-    assert_eq!((event.number, event.only_warns()), (1_192, true));
+    assert_eq!(event.number, 1_192);
 }
 
 #[test]

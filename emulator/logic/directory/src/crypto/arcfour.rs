@@ -84,7 +84,7 @@ fn digest(key: &[u8], pieces: &[&[u8]]) -> Vec<u8> {
     mac.finalize().into_bytes().to_vec()
 }
 
-fn apply(key: &[u8], message: &mut [u8]) {
+pub(crate) fn apply(key: &[u8], message: &mut [u8]) {
     if let Ok(mut cipher) = Rc4::<U16>::new_from_slice(key) {
         cipher.apply_keystream(message);
     }

@@ -5,7 +5,7 @@
 //! Deliberately not done here: DES and triple DES, which no supported generation uses.
 
 mod aes_cts;
-mod arcfour;
+pub(crate) mod arcfour;
 mod nfold;
 mod profile;
 #[cfg(test)]

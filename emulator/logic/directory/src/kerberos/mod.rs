@@ -78,39 +78,3 @@ fn fitting(reply: Vec<u8>, transport: Transport) -> Result<Vec<u8>, Failure> {
         _ => Ok(reply),
     }
 }
-
-/// A stream announced more than is ever sent.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "a request of {0} bytes was announced; {MAX_REQUEST_BYTES} are the most: close the connection"
-)]
-pub struct TooLong(pub usize);
-
-/// Takes one whole message with its four-byte length off the front of a stream's buffer.
-///
-/// # Errors
-/// When the length is beyond [`MAX_REQUEST_BYTES`].
-pub fn take_frame(buffer: &mut Vec<u8>) -> Result<Option<Vec<u8>>, TooLong> {
-    let Some(digits) = buffer.get(..4) else {
-        return Ok(None);
-    };
-    let length = digits
-        .iter()
-        .fold(0_usize, |sum, digit| sum << 8 | usize::from(*digit));
-    if length > MAX_REQUEST_BYTES {
-        return Err(TooLong(length));
-    }
-    if buffer.len() < 4 + length {
-        return Ok(None);
-    }
-    let rest = buffer.split_off(4 + length);
-    let frame = std::mem::replace(buffer, rest).split_off(4);
-    Ok(Some(frame))
-}
-
-/// A message with its four-byte length in front.
-#[must_use]
-pub fn frame(message: &[u8]) -> Vec<u8> {
-    let length = u32::try_from(message.len()).unwrap_or(u32::MAX);
-    [&length.to_be_bytes(), message].concat()
-}

@@ -447,20 +447,6 @@ fn a_reply_that_does_not_fit_a_datagram_is_asked_for_again() {
 }
 
 #[test]
-fn frames_are_taken_off_one_by_one_and_giants_are_refused() {
-    let mut buffer = [frame(b"one"), frame(b"two")].concat();
-    buffer.pop();
-    assert_eq!(take_frame(&mut buffer), Ok(Some(b"one".to_vec())));
-    assert_eq!(take_frame(&mut buffer), Ok(None));
-    buffer.push(b'o');
-    assert_eq!(take_frame(&mut buffer), Ok(Some(b"two".to_vec())));
-    assert_eq!(
-        take_frame(&mut vec![0x7f, 0, 0, 0]),
-        Err(TooLong(0x7f00_0000))
-    );
-}
-
-#[test]
 fn a_key_table_has_a_line_for_every_name_and_key() {
     let mut lab = Lab::new();
     let entries = lab.store.key_table_entries(lab.vs1);

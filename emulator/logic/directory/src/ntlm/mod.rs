@@ -10,10 +10,9 @@ pub use session::SessionSecurity;
 
 use hmac::{Hmac, Mac};
 use md5::Md5;
-use rc4::consts::U16;
-use rc4::{KeyInit, Rc4, StreamCipher};
 
 use crate::Entropy;
+use crate::crypto::arcfour::apply;
 use crate::moment::file_time;
 use base::WallTime;
 use session::{FROM_CLIENT, TO_CLIENT, Way};
@@ -395,12 +394,6 @@ fn digest(key: &[u8], pieces: &[&[u8]]) -> Digest16 {
     };
     pieces.iter().for_each(|piece| mac.update(piece));
     mac.finalize().into_bytes().into()
-}
-
-fn apply(key: &Digest16, message: &mut [u8]) {
-    if let Ok(mut cipher) = Rc4::<U16>::new_from_slice(key) {
-        cipher.apply_keystream(message);
-    }
 }
 
 #[cfg(test)]

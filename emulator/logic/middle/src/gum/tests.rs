@@ -1,15 +1,16 @@
 //! One order, all or nothing, one lock, whatever order the members' messages arrive in.
 
 use crate::settings::{NodeSettings, ReadWriteMode, Settings};
+use crate::test_context::{call, node};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use base::{Incarnation, Manager, NodeId, NodeSet, Now, Outbox, PaxosTag, Rng, Timestamp, ViewId};
+use base::{Incarnation, Manager, NodeId, NodeSet, PaxosTag, Rng, Timestamp, ViewId};
 
 use super::{Failure, Gum, Input, Message, Output, Ticket};
+use crate::Facts;
 use crate::database::{Change, HiveChange, Update, Value};
 use crate::membership::{MemberReport, View};
-use crate::{Context, Facts};
 
 mod claims;
 
@@ -29,10 +30,6 @@ struct Group {
     lines: BTreeMap<(NodeId, NodeId), VecDeque<Message>>,
     rng: Rng,
     now: Timestamp,
-}
-
-fn node(number: u8) -> NodeId {
-    NodeId::new(number).expect("a valid node")
 }
 
 /// The view whose lock the member has.
@@ -133,24 +130,8 @@ impl Group {
     }
 
     fn call(&mut self, id: NodeId, input: Option<Input>) {
-        let (mut out, bottom) = (Outbox::default(), bottom::Facts::default());
         let member = self.members.get_mut(&id).expect("a member");
-        let now = Now {
-            mono: self.now,
-            ..Now::default()
-        };
-        let mut cx = Context {
-            now,
-            bottom: &bottom,
-            facts: &member.facts,
-            rng: &mut self.rng,
-        };
-        match input {
-            Some(input) => member.gum.handle(&mut cx, input, &mut out),
-            None => member.gum.expire(&mut cx, &mut out),
-        }
-        member.gum.check(&cx);
-        for output in out.drain().collect::<Vec<_>>() {
+        for output in call(&mut member.gum, &member.facts, self.now, input) {
             self.route(id, output);
         }
     }

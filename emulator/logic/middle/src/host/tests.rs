@@ -2,13 +2,12 @@
 
 use std::sync::Arc;
 
-use base::{Manager, Outbox};
 use bottom::security::Secret;
 
 use super::*;
 use crate::Facts;
 use crate::settings::Settings;
-use crate::test_context::{blank_facts, configured, node, with_context};
+use crate::test_context::{blank_facts, call, configured, node};
 
 const LAN: NetworkId = NetworkId(0);
 
@@ -35,15 +34,7 @@ impl Bench {
     }
 
     fn call(&mut self, input: Option<Input>) -> Vec<Output> {
-        let (host, mut out) = (&mut self.host, Outbox::default());
-        with_context(&self.facts, self.now, |cx| {
-            match input {
-                Some(input) => host.handle(cx, input, &mut out),
-                None => host.expire(cx, &mut out),
-            }
-            host.check(cx);
-        });
-        out.drain().collect()
+        call(&mut self.host, &self.facts, self.now, input)
     }
 
     fn stranger(&mut self, peer: u8, incarnation: u64) -> Vec<Output> {

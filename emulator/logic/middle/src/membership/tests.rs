@@ -11,6 +11,7 @@ use base::{
 use super::{Input, Membership, Message, Output, View};
 use crate::settings::{NodeSettings, Settings};
 use crate::test_context::blank_facts;
+use crate::test_context::node;
 use crate::{Context, Facts};
 
 struct Member {
@@ -29,10 +30,6 @@ struct Mesh {
     rng: Rng,
     loss: u32,
     seen: BTreeMap<ViewId, NodeSet>,
-}
-
-fn node(number: u8) -> NodeId {
-    NodeId::new(number).expect("a valid node")
 }
 
 fn set(numbers: &[u8]) -> NodeSet {

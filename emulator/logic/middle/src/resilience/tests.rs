@@ -3,14 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use base::{Manager, NodeId, NodeStanding, Notice, Outbox, Timestamp};
+use base::{Manager, NodeId, NodeStanding, Notice, Timestamp};
 
 use super::{Input, Output, Resilience};
 use crate::Facts;
 use crate::database::{Change, Value};
 use crate::object::StateChange;
 use crate::settings::{NodeSettings, Settings};
-use crate::test_context::{blank_facts, node, nodes, view, with_context};
+use crate::test_context::{blank_facts, call, node, nodes, view};
 
 struct Rig {
     manager: Resilience,
@@ -52,16 +52,7 @@ impl Rig {
     }
 
     fn call(&mut self, input: Option<Input>) -> Vec<Output> {
-        let mut out = Outbox::default();
-        let manager = &mut self.manager;
-        with_context(&self.facts, self.now, |cx| {
-            match input {
-                Some(input) => manager.handle(cx, input, &mut out),
-                None => manager.expire(cx, &mut out),
-            }
-            manager.check(cx);
-        });
-        let emitted: Vec<Output> = out.drain().collect();
+        let emitted = call(&mut self.manager, &self.facts, self.now, input);
         for output in &emitted {
             if let Output::Publish { isolated } = output {
                 self.facts.isolated = isolated.clone();

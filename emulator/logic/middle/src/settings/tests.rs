@@ -1,6 +1,7 @@
 //! Which peers a node tries over which network, and how long it waits for them.
 
 use super::*;
+use crate::test_context::node;
 
 /// Two sites with a client network each and a storage network that both are on.
 fn stretched(generation: Generation) -> Settings {
@@ -35,10 +36,6 @@ fn stretched(generation: Generation) -> Settings {
         settings.nodes.insert(node(number), known);
     }
     settings
-}
-
-fn node(number: u8) -> NodeId {
-    NodeId::new(number).expect("a valid node")
 }
 
 #[test]

@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use base::{NodeId, Now, Rng};
+use base::NodeId;
 
 use super::*;
 use crate::testing;
@@ -31,18 +31,7 @@ impl Bench {
     }
 
     fn handle(&mut self, input: Input) -> Vec<Output> {
-        let mut out = Outbox::default();
-        let bottom = bottom::Facts::default();
-        let mut cx = Context {
-            now: Now::default(),
-            me: self.facts.me,
-            bottom: &bottom,
-            middle: &self.facts,
-            rng: &mut Rng::new(1, 1),
-        };
-        self.manager.handle(&mut cx, input, &mut out);
-        self.manager.check(&cx);
-        out.drain().collect()
+        testing::handle(&mut self.manager, &self.facts, input)
     }
 
     fn saved(&mut self, data: &[u8]) -> Vec<Output> {

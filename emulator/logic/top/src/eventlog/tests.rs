@@ -1,12 +1,9 @@
-use base::{GroupId, Incarnation, NodeId, NodeSet, Now, Rng, ViewId, WallTime};
+use base::{GroupId, Incarnation, NodeSet, ViewId, WallTime};
 use middle::membership::View;
 
 use super::*;
 use crate::testing;
-
-fn node(number: u8) -> NodeId {
-    NodeId::new(number).expect("1 to 64")
-}
+use crate::testing::node;
 
 struct Bench {
     manager: EventLog,
@@ -31,18 +28,7 @@ impl Bench {
     }
 
     fn handle(&mut self, input: Input) -> Vec<Output> {
-        let mut out = Outbox::default();
-        let bottom = bottom::Facts::default();
-        let mut cx = Context {
-            now: Now::default(),
-            me: self.facts.me,
-            bottom: &bottom,
-            middle: &self.facts,
-            rng: &mut Rng::new(1, 1),
-        };
-        self.manager.handle(&mut cx, input, &mut out);
-        self.manager.check(&cx);
-        out.drain().collect()
+        testing::handle(&mut self.manager, &self.facts, input)
     }
 
     fn limit(&mut self) -> Vec<Output> {

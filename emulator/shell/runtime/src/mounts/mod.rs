@@ -16,15 +16,16 @@ use std::collections::BTreeMap;
 use std::io;
 use std::net::Shutdown;
 use std::os::unix::net::UnixStream;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
-use std::sync::{Arc, Mutex};
 use std::thread;
 
 use base::{DiskId, Incarnation, IoId, NodeId, NodeSet};
 use bottom::clusdisk::FileSystemRequest;
 use fuser::{Config, Session, SessionACL};
 use node::Event;
+use parking_lot::Mutex;
 use rhs::frames;
 use rhs::launch::User;
 use shares::{Execute, Lun};
@@ -35,7 +36,7 @@ use crate::clock::Clock;
 use crate::disks::Ways;
 use crate::driver::Input;
 use crate::options::MountOptions;
-use crate::volumes::{Call, Message, Reply, Volumes, lock};
+use crate::volumes::{Call, Message, Reply, Volumes};
 use lease::Lease;
 use partition::Partition;
 use protocol::{Request, receive_descriptor};
@@ -112,9 +113,9 @@ impl Mounts {
         };
         let mount = self.mounted.get(&disk).filter(|it| it.lease.is_valid());
         if let Some((mount, members)) = mount.zip(self.volumes.served_by(self.node, disk))
-            && !lock(&mount.callers).contains(call.sender())
+            && !mount.callers.lock().contains(call.sender())
         {
-            lock(&mount.callers).insert(call.sender());
+            mount.callers.lock().insert(call.sender());
             let _sent = mount.requests.send(Job::Redirected(members, call));
         }
     }
@@ -215,7 +216,7 @@ impl Worker {
             }
             Job::Redirected(members, call) => {
                 let (caller, reply) = (call.sender(), self.serve(members, call));
-                lock(&self.callers).remove(caller);
+                self.callers.lock().remove(caller);
                 Some(Input::Volume(caller, Message::Reply(disk, reply?)))
             }
         }

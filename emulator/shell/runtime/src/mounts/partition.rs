@@ -4,14 +4,15 @@
 
 use std::io;
 use std::ops::Range;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 
 use fuser::{
     Errno, FileAttr, FileHandle, FileType, Filesystem, FopenFlags, INodeNo, LockOwner, OpenFlags,
     ReplyAttr, ReplyData, ReplyEmpty, ReplyOpen, ReplyWrite, Request, WriteFlags,
 };
+use parking_lot::Mutex;
 use shares::BlockDisk;
 use volume::{KIND_LINUX, Table};
 
@@ -50,7 +51,7 @@ impl<D: BlockDisk> Partition<D> {
     }
 
     fn with_disk<T>(&self, work: impl FnOnce(&mut D) -> io::Result<T>) -> io::Result<T> {
-        work(&mut self.disk.lock().unwrap_or_else(PoisonError::into_inner))
+        work(&mut self.disk.lock())
     }
 
     /// The blocks that hold a range of bytes: the first one's number, their content, and where the

@@ -4,7 +4,7 @@ use std::ffi::OsStr;
 use std::io;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use base::NodeId;
@@ -14,10 +14,10 @@ use fuser::{
     ReplyData, ReplyDirectory, ReplyEmpty, ReplyEntry, ReplyLock, ReplyOpen, ReplyStatfs,
     ReplyWrite, Request, RequestId, TimeOrNow, WriteFlags,
 };
+use parking_lot::Mutex;
 use rustix::fs::{FileType, OFlags};
 
 use super::attributes::{found, kind, nanos};
-use super::lock;
 use super::locking::{Locking, finish};
 use super::member::Member;
 use super::protocol::{self, Answer, Change, Entry, FileId, FileRequest, TRANSFER_MAX};
@@ -40,7 +40,7 @@ impl Folder {
     }
 
     fn ask(&self, request: FileRequest) -> Result<Answer, Errno> {
-        lock(&self.member).ask(&protocol::Request::File(request))
+        self.member.lock().ask(&protocol::Request::File(request))
     }
 
     fn make(&self, entry: Entry, mode: u32, by: Owner, target: &[u8]) -> Result<FileAttr, Errno> {
@@ -191,7 +191,7 @@ impl Filesystem for Folder {
         reply: ReplyCreate,
     ) {
         let made = self.make(entry(parent, name), mode, owner, &[]);
-        match made.and_then(|it| lock(&self.member).open(FileId(it.ino.0)).map(|()| it)) {
+        match made.and_then(|it| self.member.lock().open(FileId(it.ino.0)).map(|()| it)) {
             Ok(it) => reply.created(TTL, &it, Generation(0), FileHandle(0), UNCACHED),
             // Another node was first. This makes the kernel look the name up again.
             Err(errno) if errno.code() == Errno::EEXIST.code() && !has(flags, OFlags::EXCL) => {
@@ -233,7 +233,7 @@ impl Filesystem for Folder {
     }
 
     fn open(&self, _: &Request, ino: INodeNo, _: OpenFlags, _: bool, reply: ReplyOpen) {
-        match lock(&self.member).open(FileId(ino.0)) {
+        match self.member.lock().open(FileId(ino.0)) {
             Ok(()) => reply.opened(FileHandle(0), UNCACHED),
             Err(errno) => reply.error(errno),
         }
@@ -266,7 +266,7 @@ impl Filesystem for Folder {
         _: Option<LockOwner>,
         reply: ReplyWrite,
     ) {
-        let (mut member, file) = (lock(&self.member), FileId(ino.0));
+        let (mut member, file) = (self.member.lock(), FileId(ino.0));
         // Only the coordinator knows where the file ends.
         let offset = Some(offset).filter(|_| !has(flags.0, OFlags::APPEND));
         let mut written = member.write(file, offset, data);
@@ -280,7 +280,7 @@ impl Filesystem for Folder {
     }
 
     fn flush(&self, _: &Request, ino: INodeNo, _: FileHandle, by: LockOwner, reply: ReplyEmpty) {
-        finish(reply, lock(&self.member).unlock(FileId(ino.0), by.0));
+        finish(reply, self.member.lock().unlock(FileId(ino.0), by.0));
     }
 
     fn release(
@@ -293,13 +293,13 @@ impl Filesystem for Folder {
         _: bool,
         reply: ReplyEmpty,
     ) {
-        let (mut member, file) = (lock(&self.member), FileId(ino.0));
+        let (mut member, file) = (self.member.lock(), FileId(ino.0));
         let unlocked = owner.map_or(Ok(()), |it| member.unlock(file, it.0));
         finish(reply, unlocked.and(member.close(file)));
     }
 
     fn fsync(&self, _: &Request, ino: INodeNo, _: FileHandle, _: bool, reply: ReplyEmpty) {
-        finish(reply, lock(&self.member).sync(FileId(ino.0)));
+        finish(reply, self.member.lock().sync(FileId(ino.0)));
     }
 
     /// Every change of a directory is durable already.

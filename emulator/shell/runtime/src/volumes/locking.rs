@@ -1,14 +1,14 @@
 //! Lock requests of the kernel, which may wait for another node and be interrupted.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
 use base::NodeId;
 use fuser::{Errno, INodeNo, LockOwner, ReplyEmpty, ReplyLock, RequestId};
+use parking_lot::Mutex;
 
-use super::lock;
 use super::member::Member;
 use super::protocol::{Answer, FileId, Lock, LockKind, Request};
 
@@ -60,7 +60,7 @@ impl Locking {
 
     /// The holder's process may be on another node, so none is named.
     pub(super) fn test(&self, wanted: Lock, reply: ReplyLock) {
-        match lock(&self.member).ask(&Request::TestLock(wanted)) {
+        match self.member.lock().ask(&Request::TestLock(wanted)) {
             Ok(Answer::Conflict(it)) => {
                 let kind = if it.kind == LockKind::Shared {
                     F_RDLCK
@@ -80,11 +80,11 @@ impl Locking {
         match (self.try_set(wanted), waiter) {
             (Some(result), _) => finish(reply, result),
             (None, None) => reply.error(Errno::EAGAIN),
-            (None, Some(_)) if lock(&self.waiting).len() >= WAITING_MAX => {
+            (None, Some(_)) if self.waiting.lock().len() >= WAITING_MAX => {
                 reply.error(Errno::ENOLCK)
             }
             (None, Some(waiter)) => {
-                lock(&self.waiting).insert(waiter.0);
+                self.waiting.lock().insert(waiter.0);
                 let this = self.clone();
                 thread::spawn(move || finish(reply, this.wait(wanted, waiter)));
             }
@@ -92,11 +92,11 @@ impl Locking {
     }
 
     pub(super) fn stop_waiting(&self, waiter: RequestId) {
-        lock(&self.waiting).remove(&waiter.0);
+        self.waiting.lock().remove(&waiter.0);
     }
 
     fn wait(&self, wanted: Lock, waiter: RequestId) -> Result<(), Errno> {
-        while lock(&self.waiting).contains(&waiter.0) {
+        while self.waiting.lock().contains(&waiter.0) {
             thread::sleep(ASK_EVERY);
             if let Some(result) = self.try_set(wanted) {
                 self.stop_waiting(waiter);
@@ -107,7 +107,7 @@ impl Locking {
     }
 
     fn try_set(&self, wanted: Lock) -> Option<Result<(), Errno>> {
-        match lock(&self.member).ask(&Request::Lock(wanted)) {
+        match self.member.lock().ask(&Request::Lock(wanted)) {
             Ok(Answer::Conflict(_)) => None,
             other => Some(other.map(drop)),
         }

@@ -22,7 +22,7 @@ mod tests;
 use std::collections::BTreeMap;
 use std::os::unix::net::UnixStream;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 use std::{io, thread};
 
@@ -30,6 +30,7 @@ use base::{DiskId, Incarnation, NodeId, NodeSet, VolumeState};
 use bottom::csvfs::Phase;
 use fuser::{Config, Session, SessionACL};
 use node::{Node, NodeSnapshot};
+use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
 pub use coordinator::Coordinator;
@@ -112,7 +113,7 @@ impl Volumes {
             let (changed, changes) = sync_channel(1);
             thread::spawn(move || {
                 while changes.recv_timeout(PING_EVERY) != Err(RecvTimeoutError::Disconnected) {
-                    let _offline = lock(&member).ask(&Request::Ping);
+                    let _offline = member.lock().ask(&Request::Ping);
                 }
             });
             volumes.0.insert(
@@ -139,7 +140,7 @@ impl Volumes {
                 (None, Some(VolumeState::Paused { .. } | VolumeState::DiskFailed)) => Access::Waits,
                 (None, _) => Access::Fails,
             };
-            if std::mem::replace(&mut *lock(&volume.access), access) != access {
+            if std::mem::replace(&mut *volume.access.lock(), access) != access {
                 let _awake = volume.changed.try_send(());
             }
         }
@@ -147,7 +148,7 @@ impl Volumes {
 
     /// The members that `me` serves, if it is the coordinator.
     pub(crate) fn served_by(&self, me: NodeId, disk: DiskId) -> Option<NodeSet> {
-        match *lock(&self.0.get(&disk)?.access) {
+        match *self.0.get(&disk)?.access.lock() {
             Access::Via(coordinator, members) if coordinator == me => Some(members),
             _ => None,
         }
@@ -174,7 +175,7 @@ impl Link {
         self.last.number += 1;
         let (id, begun) = (self.last, Instant::now());
         while begun.elapsed() < REQUEST_TIMEOUT {
-            let access = *lock(&*self.access.upgrade()?);
+            let access = *self.access.upgrade()?.lock();
             match access {
                 Access::Via(to, members) if members.contains(id.node) => {
                     let call = Call {
@@ -195,8 +196,4 @@ impl Link {
         }
         None
     }
-}
-
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -68,7 +68,7 @@ impl Bench {
         );
         Member::new(Box::new(move |request| {
             id.number += 1;
-            let ((coordinator, members), request) = (&mut *lock(&served), request.clone());
+            let ((coordinator, members), request) = (&mut *served.lock(), request.clone());
             let call = Call { id, request };
             coordinator.serve(*members, &call);
             Some(coordinator.serve(*members, &call)?.answer)
@@ -80,7 +80,7 @@ impl Bench {
     }
 
     fn fail_over(&self) {
-        lock(&self.served).0 = Coordinator::open(self.folder.path()).unwrap();
+        self.served.lock().0 = Coordinator::open(self.folder.path()).unwrap();
     }
 }
 
@@ -156,9 +156,9 @@ fn a_node_that_was_no_member_loses_its_locks_and_cannot_sync() {
     assert!(locks(&mut members, 1, (0, 0), LockKind::Exclusive));
     members[0].write(FILE, Some(0), b"lost").unwrap();
     bench.fail_over();
-    lock(&bench.served).1.remove(node(1));
+    bench.served.lock().1.remove(node(1));
     assert!(locks(&mut members, 2, (0, 0), LockKind::Exclusive));
-    lock(&bench.served).1.insert(node(1));
+    bench.served.lock().1.insert(node(1));
     assert!(members[0].sync(FILE).is_err());
     members[0].close(FILE).unwrap();
     assert!(read(&mut members[0]).is_some());

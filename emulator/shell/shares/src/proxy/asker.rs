@@ -1,8 +1,9 @@
 //! Who asks: the library behind the proxy does not tell contents whose request it is, so requests
 //! that depend on it are let through one at a time, each with its user's name put up beside it.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tokio::sync::OwnedMutexGuard;
 
 /// The user whose request a virtual server works at.
@@ -22,14 +23,14 @@ impl Asker {
     /// Waits for the requests of others, then speaks for this user.
     pub(crate) async fn speaks_for(&self, user: Option<&str>) -> Turn {
         let guard = Arc::clone(&self.turn).lock_owned().await;
-        let mut named = self.user.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut named = self.user.lock();
         *named = user.map(str::to_lowercase);
         Turn { _guard: guard }
     }
 
     /// Who asks now, in small letters; nobody for a client without an account.
     pub(crate) fn user(&self) -> Option<String> {
-        let named = self.user.lock().unwrap_or_else(PoisonError::into_inner);
+        let named = self.user.lock();
         named.clone()
     }
 }

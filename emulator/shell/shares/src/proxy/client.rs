@@ -1,9 +1,9 @@
 //! The way back to the client, which the answers of all its sessions share.
 
 use std::io;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::io::AsyncWriteExt;
 use tokio::net::tcp::OwnedWriteHalf;
 use tokio::time::timeout;
@@ -43,14 +43,14 @@ impl ToClient {
 
     /// Takes the credits of a request; whether the client had them.
     pub(super) fn spend(&self, charge: u64) -> bool {
-        let mut held = self.credits.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut held = self.credits.lock();
         *held -= i64::try_from(charge.max(1)).unwrap_or(i64::MAX);
         *held >= 0
     }
 
     /// Grants what was asked for, as far as there is room; a client without credits gets one.
     pub(super) fn grant(&self, asked: u16) -> u16 {
-        let mut held = self.credits.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut held = self.credits.lock();
         let least = i64::from(*held <= 0);
         let room = (CREDITS_MAX - *held).max(least);
         let granted = i64::from(asked).clamp(least, room);

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use directory::Entropy;
 use directory::logon::{Client, Logon, Progress};
+use parking_lot::Mutex;
 use smb_server::wire::messages::{SessionSetupRequest, SessionSetupResponse};
 use tokio::net::TcpStream;
 use tokio::net::tcp::OwnedReadHalf;
@@ -63,10 +64,6 @@ struct SmbSession {
     link: Link,
 }
 
-fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 fn broken() -> io::Error {
     io::ErrorKind::InvalidData.into()
 }
@@ -118,7 +115,7 @@ impl Connection {
         if let Some(session) = sealed {
             let session = self.sessions.get(&session).ok_or_else(broken)?;
             let keys = session.keys.as_ref().ok_or_else(broken)?;
-            frame = lock(keys).open(&frame).ok_or_else(broken)?;
+            frame = keys.lock().open(&frame).ok_or_else(broken)?;
         }
         if self.negotiated.is_none()
             && !self.is_greeted
@@ -308,7 +305,7 @@ impl Connection {
         let body = setup_body(flags, client.token)?;
         let mut answer = reply(request, status::SUCCESS, self.granted(request), &body);
         if let Some(keys) = keys {
-            lock(keys).sign(&mut answer);
+            keys.lock().sign(&mut answer);
         }
         self.client.send(&answer).await
     }
@@ -325,7 +322,7 @@ impl Connection {
         if let (Some(answer), [waiting]) = (self.confirmation(&frame)?, waits.as_slice()) {
             let mut answer = reply(&frame, status::SUCCESS, self.granted(&frame), &answer);
             if let Some(keys) = session.keys.as_ref().filter(|_| waiting.is_signed) {
-                lock(keys).sign(&mut answer);
+                keys.lock().sign(&mut answer);
             }
             return self.client.send(&answer).await;
         }
@@ -370,7 +367,7 @@ impl SmbSession {
             let is_signed = flags & u64::from(FLAG_SIGNED) != 0 && !is_sealed;
             if let Some(keys) = self.keys.as_ref().filter(|_| !is_sealed)
                 && (is_signed || self.is_strict)
-                && !lock(keys).is_signed(message)
+                && !keys.lock().is_signed(message)
             {
                 return None;
             }

@@ -4,9 +4,10 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::sleep;
 
@@ -64,10 +65,6 @@ const OF_PROXY: u64 = 1 << 63;
 const ASYNC_ID: usize = 32;
 
 impl Cancelled {
-    fn all(&self) -> MutexGuard<'_, BTreeMap<u64, Arc<Notify>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Ends the lock that a CANCEL names; false for other requests.
     pub(super) fn hear(&self, request: &[u8]) -> bool {
         if Header::Command.read(request) != command::CANCEL {
@@ -77,7 +74,7 @@ impl Cancelled {
             0 => Header::MessageId.read(request),
             _ => number(request, ASYNC_ID, 8) ^ OF_PROXY,
         };
-        let waits = self.all().remove(&id);
+        let waits = self.0.lock().remove(&id);
         if let Some(waits) = &waits {
             waits.notify_one();
         }
@@ -146,7 +143,7 @@ impl Errand {
         }
         let id = self.waiting.message_id;
         let given_up = Arc::new(Notify::new());
-        self.cancelled.all().insert(id, Arc::clone(&given_up));
+        self.cancelled.0.lock().insert(id, Arc::clone(&given_up));
         self.answer_late(status::PENDING, ERROR).await?;
         let (status, body) = loop {
             tokio::select! {
@@ -160,7 +157,7 @@ impl Errand {
                 last => break last,
             }
         };
-        self.cancelled.all().remove(&id);
+        self.cancelled.0.lock().remove(&id);
         self.answer_late(status, &body).await
     }
 

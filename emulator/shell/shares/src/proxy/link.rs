@@ -4,8 +4,9 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
@@ -81,10 +82,6 @@ enum Asked {
 
 type Pending = Arc<Mutex<BTreeMap<u64, Asked>>>;
 
-fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 /// The way to the server on behalf of one session. Clones are the same one.
 #[derive(Clone, Debug)]
 pub(super) struct Way {
@@ -136,14 +133,14 @@ impl Way {
                 continue;
             }
             let id = writer.number(message);
-            lock(&self.pending).insert(id, Asked::Client(waiting));
+            self.pending.lock().insert(id, Asked::Client(waiting));
         }
         writer.write(&frame).await
     }
 
     /// The server's number of a client's request that is under way.
     fn number_of(&self, message_id: u64) -> Option<u64> {
-        let pending = lock(&self.pending);
+        let pending = self.pending.lock();
         let is_it = |asked: &Asked| match asked {
             Asked::Client(waiting) => waiting.message_id == message_id,
             Asked::Proxy(_) => false,
@@ -159,7 +156,7 @@ impl Way {
         {
             let mut writer = self.writer.lock().await;
             let id = writer.number(&mut request);
-            lock(&self.pending).insert(id, Asked::Proxy(sender));
+            self.pending.lock().insert(id, Asked::Proxy(sender));
             writer.write(&request).await?;
         }
         let gone = |_| io::ErrorKind::UnexpectedEof.into();
@@ -197,7 +194,7 @@ impl Destination {
     async fn send(&self, frame: Vec<u8>, is_sealed: bool) -> io::Result<()> {
         let keys = self.keys.as_ref().filter(|_| is_sealed);
         let frame = match keys {
-            Some(keys) => lock(keys).seal(self.session, frame),
+            Some(keys) => keys.lock().seal(self.session, frame),
             None => Some(frame),
         };
         let frame = frame.ok_or(io::ErrorKind::InvalidData)?;
@@ -212,7 +209,7 @@ impl Destination {
             .as_ref()
             .filter(|_| waiting.is_signed && !is_interim)
         {
-            lock(keys).sign(&mut answer);
+            keys.lock().sign(&mut answer);
         }
         self.send(answer, waiting.is_sealed).await
     }
@@ -300,7 +297,7 @@ fn restore(frame: &mut [u8], pending: &Pending, to: &Destination) -> Option<For>
         }
         let is_interim = Header::Status.read(message) == u64::from(status::PENDING)
             && Header::Flags.read(message) & u64::from(FLAG_ASYNC) != 0;
-        let mut waiting = match lock(pending).remove(&id)? {
+        let mut waiting = match pending.lock().remove(&id)? {
             Asked::Client(waiting) => waiting,
             Asked::Proxy(sender) => {
                 // An errand that has ended wants no answer.
@@ -317,11 +314,11 @@ fn restore(frame: &mut [u8], pending: &Pending, to: &Destination) -> Option<For>
             && !is_interim
             && let Some(keys) = &to.keys
         {
-            lock(keys).sign(message);
+            keys.lock().sign(message);
         }
         if is_interim {
             waiting.turn = None;
-            lock(pending).insert(id, Asked::Client(waiting));
+            pending.lock().insert(id, Asked::Client(waiting));
         }
     }
     Some(For::Client { is_sealed })

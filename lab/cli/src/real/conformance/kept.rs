@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use anyhow::Context;
 use base::Generation;
 use conformance::{Heard, Html, Kept, Report, Row, Verdict};
+use parking_lot::Mutex;
 
 use crate::output;
 use crate::results::{Journal, Work, replace};
@@ -32,7 +33,7 @@ impl KeptRuns {
 
     /// Runs that need not be repeated.
     pub(super) fn done(&self) -> anyhow::Result<BTreeSet<(String, Generation)>> {
-        let kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let kept = self.0.lock();
         Ok(kept.1.iter().map(Kept::run).collect::<Result<_, _>>()?)
     }
 
@@ -40,7 +41,7 @@ impl KeptRuns {
     pub(super) fn heard(&self) -> Heard {
         let kept = Arc::clone(&self.0);
         Arc::new(move |row: &Row| {
-            let mut kept = kept.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut kept = kept.lock();
             let (journal, runs) = &mut *kept;
             runs.push(Kept::from(row));
             // A shard that is restarted repeats what it has not written, and might then pass.
@@ -53,7 +54,7 @@ impl KeptRuns {
 
     /// The report of them all.
     pub(super) fn end(&self, subject: &str) -> anyhow::Result<Report> {
-        let kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let kept = self.0.lock();
         let (journal, runs) = &*kept;
         journal.finish(runs)?;
         Ok(Report::of_kept(subject, runs)?)

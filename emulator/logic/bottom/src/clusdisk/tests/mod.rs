@@ -9,12 +9,12 @@ use work::{answer_from, laid_out};
 
 use std::time::Duration;
 
-use base::{DiskId, Incarnation, IoId, Manager, NodeId, Notice, Now, Outbox, Rng, Timestamp};
+use base::{DiskId, Incarnation, IoId, Manager, Notice, Timestamp};
 use scsi::pr::{InAction, OutAction};
 use scsi::{Command, Outcome, Sense, asc};
 
 use super::{Clusdisk, FileSystemRequest, Input, Output, Report, Request, key_of};
-use crate::{Context, Facts};
+use crate::testing::{call, node};
 
 const DISK: DiskId = DiskId(1);
 /// What the online of a disk asks for.
@@ -48,23 +48,7 @@ impl Bench {
     }
 
     fn call(&mut self, input: Option<Input>) {
-        let (facts, mut rng, mut out) = (Facts::default(), Rng::new(1, 1), Outbox::default());
-        let now = Now {
-            mono: self.now,
-            ..Now::default()
-        };
-        let mut cx = Context {
-            now,
-            me: node(1),
-            facts: &facts,
-            rng: &mut rng,
-        };
-        match input {
-            Some(input) => self.driver.handle(&mut cx, input, &mut out),
-            None => self.driver.expire(&mut cx, &mut out),
-        }
-        self.driver.check(&cx);
-        for output in out.drain() {
+        for output in call(&mut self.driver, node(1), self.now, input) {
             match output {
                 Output::Scsi { io, command, .. } => self.flight = Some((io, command)),
                 Output::Reset { io, .. } => self.reset = Some(io),
@@ -113,10 +97,6 @@ impl Bench {
         self.answer(keys(1, &[own()]));
         assert_eq!(self.reports(), [Report::Held]);
     }
-}
-
-fn node(number: u8) -> NodeId {
-    NodeId::new(number).expect("a valid node")
 }
 
 fn own() -> u64 {

@@ -8,7 +8,7 @@ use middle::database::Value;
 use super::world::{Build, World, node, seconds};
 use crate::api::{AdminCommand, AdminReply, Object, code};
 
-fn get(world: &mut World, object: Object, name: &str) -> AdminReply {
+pub(super) fn get(world: &mut World, object: Object, name: &str) -> AdminReply {
     let name = name.to_owned();
     world.admin(1, AdminCommand::GetProperty { object, name })
 }
@@ -25,7 +25,7 @@ fn set(world: &mut World, object: Object, name: &str, value: Value) -> AdminRepl
     )
 }
 
-fn refusal(reply: &AdminReply) -> Option<u32> {
+pub(super) fn refusal(reply: &AdminReply) -> Option<u32> {
     match reply {
         AdminReply::Refused { code, .. } => Some(*code),
         _ => None,

@@ -5,6 +5,7 @@ use std::time::Duration;
 use base::{DiskId, Generation, GroupId, NodeId, Notice, ResourceId, ResourceState};
 use middle::database::Value;
 
+use super::objects::{get, refusal};
 use super::world::{Build, World, node, seconds};
 use crate::api::{AdminCommand, AdminReply, Object, code};
 use crate::rcm::model::{ColdStart, GroupDependency};
@@ -18,21 +19,9 @@ fn fail(world: &mut World, at: u8, resource: ResourceId) {
     world.run(seconds(2));
 }
 
-fn value(world: &mut World, object: Object, name: &str) -> AdminReply {
-    let name = name.to_owned();
-    world.admin(1, AdminCommand::GetProperty { object, name })
-}
-
 fn number(number: u32) -> AdminReply {
     AdminReply::Value {
         value: Value::Dword(number),
-    }
-}
-
-fn refusal(reply: &AdminReply) -> Option<u32> {
-    match reply {
-        AdminReply::Refused { code, .. } => Some(*code),
-        _ => None,
     }
 }
 
@@ -47,13 +36,13 @@ fn a_group_not_to_be_started_cold_waits_for_its_administrator_and_is_then_allowe
     assert_eq!(world.state(app), ResourceState::Offline);
     let object = Object::Group { group };
     assert_eq!(
-        value(&mut world, object.clone(), "StatusInformation"),
+        get(&mut world, object.clone(), "StatusInformation"),
         number(0x10)
     );
     world.admin(2, AdminCommand::OnlineGroup { group });
     world.run(seconds(2));
     assert_eq!(world.state(app), ResourceState::Online);
-    assert_eq!(value(&mut world, object, "ColdStartSetting"), number(2));
+    assert_eq!(get(&mut world, object, "ColdStartSetting"), number(2));
 }
 
 #[test]
@@ -65,7 +54,7 @@ fn an_allowed_group_starts_on_failover_and_no_more_after_the_next_cold_start() {
     let mut world = World::formed(2, build);
     let object = Object::Group { group };
     assert_eq!(world.state(app), ResourceState::Offline);
-    assert_eq!(value(&mut world, object, "ColdStartSetting"), number(1));
+    assert_eq!(get(&mut world, object, "ColdStartSetting"), number(1));
     world.admin(1, AdminCommand::OnlineGroup { group });
     world.run(seconds(2));
     world.lose(1);
@@ -153,7 +142,7 @@ fn enforced_anti_affinity_keeps_a_group_offline_until_a_node_is_free() {
     let told = |n: &Notice| matches!(n, Notice::AntiAffinityConflict { .. });
     assert_eq!(world.count(told), 1);
     let object = Object::Group { group: groups[1] };
-    let status = value(&mut world, object, "StatusInformation");
+    let status = get(&mut world, object, "StatusInformation");
     assert_eq!(status, number(0x40));
     world.boot(2);
     world.install(&[1, 2], false);
@@ -269,7 +258,7 @@ fn a_drain_is_completed_when_the_last_group_has_gone() {
     world.run(seconds(5));
     assert_eq!(world.owner(group), Some(2));
     let object = Object::Node { node: node(1) };
-    let status = |world: &mut World, name| value(world, object.clone(), name);
+    let status = |world: &mut World, name| get(world, object.clone(), name);
     assert_eq!(status(&mut world, "NodeDrainStatus"), number(2));
     assert_eq!(status(&mut world, "StatusInformation"), number(8));
     world.admin(
@@ -294,7 +283,7 @@ fn a_drain_fails_when_a_group_has_nowhere_to_go() {
     assert_eq!(world.owner(group), Some(1));
     assert_eq!(world.state(app), ResourceState::Online);
     let object = Object::Node { node: node(1) };
-    assert_eq!(value(&mut world, object, "NodeDrainStatus"), number(3));
+    assert_eq!(get(&mut world, object, "NodeDrainStatus"), number(3));
     let failed = |n: &Notice| matches!(n, Notice::DrainEnded { completed: false });
     assert_eq!(world.count(failed), 1);
     let told: Vec<u16> = world
@@ -312,7 +301,7 @@ fn the_default_owner_is_the_node_that_a_group_was_last_moved_to() {
     build.app(group, "");
     let mut world = World::formed(3, build);
     let object = Object::Group { group };
-    let owner = |world: &mut World| value(world, object.clone(), "DefaultOwner");
+    let owner = |world: &mut World| get(world, object.clone(), "DefaultOwner");
     assert_eq!(owner(&mut world), number(1));
     let to = Some(node(3));
     world.admin(1, AdminCommand::MoveGroup { group, to });
@@ -346,5 +335,5 @@ fn a_drain_to_a_node_sends_all_groups_there_or_fails() {
     assert_eq!(world.owner(groups[0]), Some(3));
     assert_eq!(world.owner(groups[1]), Some(1));
     let object = Object::Node { node: node(1) };
-    assert_eq!(value(&mut world, object, "NodeDrainStatus"), number(3));
+    assert_eq!(get(&mut world, object, "NodeDrainStatus"), number(3));
 }

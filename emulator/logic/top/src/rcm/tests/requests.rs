@@ -3,17 +3,10 @@
 use base::{Generation, GroupId, GroupState, NodeId, ResourceId, ResourceState};
 use middle::gum::Failure;
 
+use super::structure::fixture;
 use super::world::{Build, Work, World, node, nodes, seconds};
 use crate::api::{AdminCommand, AdminReply, code};
 use crate::rcm::Input;
-
-fn fixture() -> (World, GroupId, ResourceId, ResourceId) {
-    let mut build = Build::new(Generation::V2022);
-    let group = build.group();
-    let lower = build.app(group, "");
-    let upper = build.app(group, &format!("[{lower}]"));
-    (World::formed(3, build), group, lower, upper)
-}
 
 fn code_of(reply: &AdminReply) -> Option<(u32, bool)> {
     match reply {
@@ -24,7 +17,7 @@ fn code_of(reply: &AdminReply) -> Option<(u32, bool)> {
 
 #[test]
 fn any_member_takes_a_command_and_the_owner_carries_it_out() {
-    let (mut world, group, ..) = fixture();
+    let (mut world, group, ..) = fixture(3);
     assert_eq!(world.owner(group), Some(1));
     let to = Some(node(3));
     assert_eq!(
@@ -36,14 +29,14 @@ fn any_member_takes_a_command_and_the_owner_carries_it_out() {
 
 #[test]
 fn a_move_without_a_target_goes_to_the_best_possible_node() {
-    let (mut world, group, ..) = fixture();
+    let (mut world, group, ..) = fixture(3);
     world.admin(1, AdminCommand::MoveGroup { group, to: None });
     assert!(matches!(world.owner(group), Some(2 | 3)));
 }
 
 #[test]
 fn an_administrators_offline_lasts_over_a_failover() {
-    let (mut world, group, lower, _) = fixture();
+    let (mut world, group, lower, _) = fixture(3);
     world.admin(1, AdminCommand::OfflineGroup { group });
     assert_eq!(world.group_state(group), GroupState::Offline);
     assert_eq!(world.hive().dword("Groups\\1", "PersistentState"), Some(0));
@@ -59,7 +52,7 @@ fn an_administrators_offline_lasts_over_a_failover() {
 
 #[test]
 fn a_resource_taken_offline_takes_its_dependents_along_and_online_brings_its_providers() {
-    let (mut world, _, lower, upper) = fixture();
+    let (mut world, _, lower, upper) = fixture(3);
     let reply = world.admin(1, AdminCommand::OfflineResource { resource: lower });
     assert_eq!(reply, AdminReply::Done);
     assert_eq!(world.state(upper), ResourceState::Offline);
@@ -125,7 +118,7 @@ fn refusals_carry_the_products_numbers_and_have_no_effect() {
 
 #[test]
 fn a_resource_that_is_not_online_cannot_be_failed() {
-    let (mut world, group, lower, _) = fixture();
+    let (mut world, group, lower, _) = fixture(3);
     let fail = AdminCommand::FailResource { resource: lower };
     world.admin(1, AdminCommand::OfflineGroup { group });
     let reply = world.admin(1, fail.clone());
@@ -145,7 +138,7 @@ fn a_resource_that_is_not_online_cannot_be_failed() {
 
 #[test]
 fn a_moving_group_takes_no_further_commands() {
-    let (mut world, group, lower, _) = fixture();
+    let (mut world, group, lower, _) = fixture(3);
     world.script(lower, |script| script.offline = Work::Pending(seconds(30)));
     let to = Some(node(2));
     world.admin(1, AdminCommand::MoveGroup { group, to });
@@ -157,7 +150,7 @@ fn a_moving_group_takes_no_further_commands() {
 
 #[test]
 fn without_an_open_view_commands_are_refused_for_certain() {
-    let (mut world, group, ..) = fixture();
+    let (mut world, group, ..) = fixture(3);
     world.close();
     let reply = world.admin(1, AdminCommand::OfflineGroup { group });
     assert_eq!(code_of(&reply), Some((code::NO_QUORUM, true)));
@@ -165,7 +158,7 @@ fn without_an_open_view_commands_are_refused_for_certain() {
 
 #[test]
 fn a_proposal_that_a_view_change_cut_off_is_answered_as_uncertain() {
-    let (mut world, group, lower, _) = fixture();
+    let (mut world, group, lower, _) = fixture(3);
     world.gum_fails = Some(Failure::ViewChanged);
     let reply = world.admin(1, AdminCommand::OfflineGroup { group });
     assert_eq!(code_of(&reply), Some((code::NO_QUORUM, false)));
@@ -179,7 +172,7 @@ fn a_proposal_that_a_view_change_cut_off_is_answered_as_uncertain() {
 
 #[test]
 fn a_busy_update_manager_is_asked_again() {
-    let (mut world, group, lower, _) = fixture();
+    let (mut world, group, lower, _) = fixture(3);
     world.gum_fails = Some(Failure::Busy);
     let request = base::RequestId(1);
     let command = AdminCommand::OfflineGroup { group };
@@ -197,7 +190,7 @@ fn a_busy_update_manager_is_asked_again() {
 
 #[test]
 fn a_command_whose_owner_is_lost_on_the_way_is_answered_as_uncertain() {
-    let (mut world, group, ..) = fixture();
+    let (mut world, group, ..) = fixture(3);
     let request = base::RequestId(5);
     let command = AdminCommand::OfflineGroup { group };
     world.tell(node(2), Input::Command { request, command });
@@ -214,7 +207,7 @@ fn paused(world: &World) -> Vec<NodeId> {
 
 #[test]
 fn a_drained_node_gives_its_groups_away_and_gets_none_until_it_resumes() {
-    let (mut world, group, ..) = fixture();
+    let (mut world, group, ..) = fixture(3);
     let pause = AdminCommand::PauseNode {
         node: node(1),
         drain: true,
@@ -236,7 +229,7 @@ fn a_drained_node_gives_its_groups_away_and_gets_none_until_it_resumes() {
 
 #[test]
 fn settled_states_are_proposed_once_and_pending_ones_never() {
-    let (world, ..) = fixture();
+    let (world, ..) = fixture(3);
     let mut seen = Vec::new();
     for change in world.proposals.iter().flatten() {
         if let middle::database::Change::State(middle::object::StateChange::Resource {

@@ -35,13 +35,13 @@ fn refused(reply: &AdminReply) -> Option<u32> {
     }
 }
 
-/// Two nodes with a group of two applications, the upper on the lower.
-fn fixture() -> (World, GroupId, ResourceId, ResourceId) {
+/// Nodes with a group of two applications, the upper on the lower.
+pub(super) fn fixture(nodes: u8) -> (World, GroupId, ResourceId, ResourceId) {
     let mut build = Build::new(Generation::V2022);
     let group = build.group();
     let lower = build.app(group, "");
     let upper = build.app(group, &format!("[{lower}]"));
-    (World::formed(2, build), group, lower, upper)
+    (World::formed(nodes, build), group, lower, upper)
 }
 
 fn group_of(world: &World, name: &str) -> Option<GroupId> {
@@ -57,7 +57,7 @@ fn resource_of(world: &World, name: &str) -> ResourceId {
 
 #[test]
 fn a_new_group_is_offline_until_somebody_brings_it_online() {
-    let (mut world, ..) = fixture();
+    let (mut world, ..) = fixture(2);
     let mut upper = app("upper", GroupId(0));
     upper.dependencies = Dependencies(vec![vec![ResourceId(70)]]);
     let resources = [
@@ -83,7 +83,7 @@ fn a_new_group_is_offline_until_somebody_brings_it_online() {
 
 #[test]
 fn a_new_resource_waits_for_its_own_online_in_a_group_that_runs() {
-    let (mut world, group, lower, _) = fixture();
+    let (mut world, group, lower, _) = fixture(2);
     let mut settings = app("more", group);
     settings.dependencies = Dependencies(vec![vec![lower]]);
     assert_eq!(world.admin(2, new_resource(settings)), AdminReply::Done);
@@ -101,7 +101,7 @@ fn a_new_resource_waits_for_its_own_online_in_a_group_that_runs() {
 
 #[test]
 fn what_is_deleted_is_gone_from_database_tables_and_hosts() {
-    let (mut world, group, lower, upper) = fixture();
+    let (mut world, group, lower, upper) = fixture(2);
     world.admin(1, AdminCommand::OfflineGroup { group });
     for resource in [upper, lower] {
         let reply = world.admin(2, AdminCommand::DeleteResource { resource });
@@ -128,7 +128,7 @@ fn what_is_deleted_is_gone_from_database_tables_and_hosts() {
 
 #[test]
 fn a_number_is_never_given_twice() {
-    let (mut world, ..) = fixture();
+    let (mut world, ..) = fixture(2);
     world.admin(1, new_group("web", BTreeMap::new()));
     let first = group_of(&world, "web").expect("it was made");
     let delete = AdminCommand::DeleteGroup {
@@ -143,7 +143,7 @@ fn a_number_is_never_given_twice() {
 
 #[test]
 fn refusals_have_the_products_numbers_and_no_effect() {
-    let (mut world, group, lower, upper) = fixture();
+    let (mut world, group, lower, upper) = fixture(2);
     let delete = |resource| AdminCommand::DeleteResource { resource };
     let delete_group = |group, with_resources| AdminCommand::DeleteGroup {
         group,
@@ -190,7 +190,7 @@ fn refusals_have_the_products_numbers_and_no_effect() {
 
 #[test]
 fn a_request_that_is_sent_again_is_done_and_a_new_one_is_refused() {
-    let (mut world, ..) = fixture();
+    let (mut world, ..) = fixture(2);
     let create = new_group("web", BTreeMap::new());
     assert_eq!(world.admin(1, create.clone()), AdminReply::Done);
     let (_, request, _) = world.replies[0];
@@ -229,7 +229,7 @@ fn a_name_that_is_deleted_cleans_up_in_the_directory_before_it_closes() {
 
 #[test]
 fn a_group_that_is_offline_can_go_with_its_resources() {
-    let (mut world, group, lower, _) = fixture();
+    let (mut world, group, lower, _) = fixture(2);
     world.admin(1, AdminCommand::OfflineGroup { group });
     let delete = AdminCommand::DeleteGroup {
         group,
@@ -245,7 +245,7 @@ fn a_group_that_is_offline_can_go_with_its_resources() {
 
 #[test]
 fn a_resource_changes_its_group_with_all_that_it_is_tied_to() {
-    let (mut world, group, lower, upper) = fixture();
+    let (mut world, group, lower, upper) = fixture(2);
     world.admin(1, new_group("other", BTreeMap::new()));
     let other = group_of(&world, "other").expect("it was made");
     let change = |to| AdminCommand::ChangeResourceGroup {
@@ -273,7 +273,7 @@ fn a_resource_changes_its_group_with_all_that_it_is_tied_to() {
 
 #[test]
 fn a_new_name_is_refused_where_another_has_it() {
-    let (mut world, group, lower, _) = fixture();
+    let (mut world, group, lower, _) = fixture(2);
     world.admin(1, new_group("other", BTreeMap::new()));
     let rename = |object, name: &str| AdminCommand::SetProperty {
         object,
@@ -342,7 +342,7 @@ fn possible_owners_come_and_go_and_decide_where_a_group_goes() {
 
 #[test]
 fn dependencies_come_and_go_one_at_a_time() {
-    let (mut world, group, lower, upper) = fixture();
+    let (mut world, group, lower, upper) = fixture(2);
     world.admin(1, new_resource(app("third", group)));
     let third = resource_of(&world, "third");
     let add = |resource, provider| AdminCommand::AddDependency { resource, provider };

@@ -1,10 +1,7 @@
 use std::collections::BTreeSet;
 
 use super::*;
-
-fn node(number: u8) -> NodeId {
-    NodeId::new(number).expect("1 to 64")
-}
+use crate::testing::node;
 
 fn nodes(numbers: &[u8]) -> Vec<NodeId> {
     numbers.iter().copied().map(node).collect()

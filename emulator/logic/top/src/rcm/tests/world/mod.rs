@@ -31,6 +31,7 @@ use super::checker::Checker;
 use crate::api::{AdminCommand, AdminReply};
 use crate::rcm::model::Model;
 use crate::rcm::{HostReport, Input, Output, Rcm, ResourceParameters};
+pub(crate) use crate::testing::node;
 
 enum Event {
     Input(NodeId, Input),
@@ -105,10 +106,6 @@ fn lan() -> NetworkSettings {
         metric: role.automatic_metric(NetworkId(0)),
         auto_metric: true,
     }
-}
-
-pub(crate) fn node(number: u8) -> NodeId {
-    NodeId::new(number).expect("1 to 64")
 }
 
 pub(crate) fn nodes(numbers: &[u8]) -> NodeSet {
