@@ -111,6 +111,12 @@ impl Facts {
             .map_or(NodeSet::EMPTY, |view| view.members)
     }
 
+    /// What each of them has reported in its promise.
+    pub fn reports(&self) -> impl Iterator<Item = (NodeId, &membership::MemberReport)> {
+        let reports = self.view.iter().flat_map(|view| &view.reports);
+        reports.map(|(node, report)| (*node, report))
+    }
+
     /// Whether this node holds the witness that the settings name.
     #[must_use]
     pub fn holds_witness(&self) -> bool {

@@ -51,6 +51,12 @@ pub struct Hive {
 }
 
 impl HiveChange {
+    /// Sets a DWORD to 1 or 0.
+    pub(crate) fn flag(key: &str, name: &str, is_set: bool) -> Self {
+        let (key, name, value) = (key.into(), name.into(), Value::Dword(is_set.into()));
+        Self::Set { key, name, value }
+    }
+
     /// Whether it may change the cluster-wide settings.
     pub(crate) fn concerns_settings(&self) -> bool {
         let (Self::Create { key }

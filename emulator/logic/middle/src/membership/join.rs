@@ -287,7 +287,7 @@ impl Membership {
     /// The set of configured nodes may have changed: an evicted member leaves the view, and this
     /// node ends if it is the one.
     pub(super) fn reconfigured(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
-        let now: NodeSet = cx.facts.settings.nodes.keys().copied().collect();
+        let now = cx.facts.settings.configured();
         let evicted = std::mem::replace(&mut self.configured, now).difference(now);
         if !self.active || evicted.is_empty() {
             return;
@@ -374,7 +374,7 @@ impl Membership {
     /// Members that the newest replica of a view without quorum does not know: they were evicted
     /// and do not know it. They bring no vote, and keep out whoever does not know them either.
     fn useless(cx: &Context<'_>) -> NodeSet {
-        let configured: NodeSet = cx.facts.settings.nodes.keys().copied().collect();
+        let configured = cx.facts.settings.configured();
         let view = cx.facts.view.as_deref();
         let view = view.filter(|view| view.source(None) == cx.facts.me);
         view.map_or(NodeSet::EMPTY, |view| view.members.difference(configured))

@@ -215,7 +215,7 @@ impl Manager for Membership {
         match input {
             Input::Start => {
                 self.started = cx.now.mono;
-                self.configured = cx.facts.settings.nodes.keys().copied().collect();
+                self.configured = cx.facts.settings.configured();
                 self.ask_sponsors(cx, out);
                 self.open(cx, self.epoch + 1, out);
             }

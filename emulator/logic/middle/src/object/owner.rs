@@ -2,7 +2,7 @@
 
 use base::{GroupId, NetworkId, NodeId, ResourceId};
 
-use super::ObjectTable;
+use super::{CORE_GROUP, ObjectTable};
 
 /// A cluster object that messages can be about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -18,6 +18,12 @@ pub enum Object {
 }
 
 impl ObjectTable {
+    /// The owner of the core group, and so of the witness resource.
+    #[must_use]
+    pub fn core_owner(&self) -> Option<NodeId> {
+        self.owner(Object::Group(CORE_GROUP))
+    }
+
     /// The node that owns an object; nobody for a group that never had an owner, and for a
     /// resource of which nothing was heard yet.
     #[must_use]

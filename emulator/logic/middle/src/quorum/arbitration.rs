@@ -3,9 +3,7 @@
 
 use std::time::Duration;
 
-use base::{
-    Feature, HaltReason, NodeId, NodeSet, Notice, Outbox, QuorumModel, Timestamp, WitnessVerdict,
-};
+use base::{Feature, NodeId, NodeSet, Notice, Outbox, QuorumModel, Timestamp, WitnessVerdict};
 
 use super::{Configuration, Message, Output, Quorum, State, Tally, Timer};
 use crate::Context;
@@ -25,12 +23,8 @@ pub(super) enum Arbitration {
 
 /// When an arbitration that begins now has lasted QuorumArbitrationTimeMax.
 pub(super) fn deadline(cx: &Context<'_>) -> Timestamp {
-    cx.now.mono
-        + cx.facts
-            .settings
-            .generation
-            .defaults()
-            .quorum_arbitration_time_max
+    let defaults = cx.facts.settings.generation.defaults();
+    cx.now.mono + defaults.quorum_arbitration_time_max
 }
 
 /// Claims the witness for the current view.
@@ -81,16 +75,21 @@ impl Quorum {
         self.forced.is_none() && cx.facts.needs_witness()
     }
 
-    /// Whether the view has quorum by the vote of the witness, and nobody is known to hold that.
+    /// Whether the view has quorum by the vote of the witness.
+    fn rests_on_witness(&self, cx: &Context<'_>) -> bool {
+        self.state == State::Held && self.needs_witness(cx)
+    }
+
+    /// Whether it does, and nobody is known to hold the witness.
     pub(super) fn is_vacant(&self, cx: &Context<'_>) -> bool {
-        self.state == State::Held && self.holders.is_empty() && self.needs_witness(cx)
+        self.holders.is_empty() && self.rests_on_witness(cx)
     }
 
     /// Whether the open view is vacant, or an eviction has taken a vote that even the witness
     /// cannot make up for. The regroup that follows an eviction ends such a view.
     pub(super) fn is_in_doubt(&self, cx: &Context<'_>) -> bool {
         let is_lost = || !Configuration::of(&cx.facts.settings).may_survive(cx.facts.members());
-        self.is_vacant(cx) || self.state == State::Held && self.needs_witness(cx) && is_lost()
+        self.rests_on_witness(cx) && (self.holders.is_empty() || is_lost())
     }
 
     /// Whether the witness may be tried for its vote. A quorum disk that counts alone always is,
@@ -110,8 +109,8 @@ impl Quorum {
     /// announced that they stop.
     pub(super) fn note_challengers(&mut self, cx: &Context<'_>) {
         let settings = &cx.facts.settings;
-        let reports = Self::view(cx).into_iter().flat_map(|view| &view.reports);
-        let members = reports.map(|(node, report)| (*node, report.incarnation));
+        let reports = cx.facts.reports();
+        let members = reports.map(|(node, report)| (node, report.incarnation));
         let before = std::mem::replace(&mut self.members, members.collect());
         let challenges = |(node, incarnation)| {
             !self.members.contains_key(node)
@@ -182,13 +181,11 @@ impl Quorum {
             }
             Event::ReservationLost if was_held && self.ends_with_quorum_disk(cx) => {
                 out.push(Output::Notice(Notice::WitnessFailed));
-                out.push(Output::Halt {
-                    reason: HaltReason::QuorumLost,
-                });
+                out.push(Output::QuorumLost);
             }
             Event::ReservationLost | Event::Failed if was_held => {
                 Self::log_failure(cx, out);
-                if self.state == State::Held && self.needs_witness(cx) {
+                if self.rests_on_witness(cx) {
                     self.retry(cx, out);
                 }
                 self.publish(cx, out);
@@ -196,8 +193,7 @@ impl Quorum {
             Event::ReservationLost | Event::Failed => {}
             // If the view needs it, another member has it soon, or this one takes it again.
             Event::Released => {
-                if self.arbitration.is_some() || self.state == State::Held && self.needs_witness(cx)
-                {
+                if self.arbitration.is_some() || self.rests_on_witness(cx) {
                     self.await_holder(cx);
                 }
                 self.doubted = self.is_in_doubt(cx);
@@ -296,9 +292,5 @@ fn is_restart_due(cx: &Context<'_>) -> bool {
     let settings = &cx.facts.settings;
     let interval = settings.generation.defaults().witness_restart_interval;
     let not_awaited = cx.facts.members().union(settings.newcomers);
-    settings
-        .nodes
-        .keys()
-        .all(|node| not_awaited.contains(*node))
-        || cx.now.mono.since(cx.facts.view_at) >= interval
+    settings.configured().is_subset(not_awaited) || cx.now.mono.since(cx.facts.view_at) >= interval
 }

@@ -4,7 +4,7 @@
 //! When Windows gives up is unsourced. Here a node says so when it has waited for as long as an
 //! arbitration may take, once in each incarnation, and goes on looking for a cluster.
 
-use base::{NodeSet, Notice, Outbox, ServiceEvent, WitnessVerdict};
+use base::{Notice, Outbox, ServiceEvent, WitnessVerdict};
 
 use super::{Output, Quorum};
 use crate::Context;
@@ -20,8 +20,7 @@ impl Quorum {
 
     /// This node has waited in vain for a cluster, by itself or with those that it reaches.
     pub(super) fn tell_not_formed(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
-        let configured: NodeSet = cx.facts.settings.nodes.keys().copied().collect();
-        let others = configured.without(cx.facts.me);
+        let others = cx.facts.settings.configured().without(cx.facts.me);
         let reached = others.intersection(cx.bottom.reachable);
         if reached != others {
             let nobody = reached.is_empty();

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use base::{NodeId, NodeSet, Outbox};
+use base::{NodeSet, Outbox};
 
 use super::{Output, Quorum, Timer};
 use crate::Context;
@@ -29,12 +29,10 @@ impl Quorum {
     /// Members of the view that are neither about to leave it nor evicted. `NodeLeaving` of an
     /// earlier incarnation is ignored: the update that carries it may be completed only now.
     pub(super) fn staying(cx: &Context<'_>) -> NodeSet {
-        let leaving = &cx.facts.objects.leaving;
-        let reports = Self::view(cx).into_iter().flat_map(|view| &view.reports);
-        let known = |node: &NodeId| cx.facts.settings.nodes.contains_key(node);
-        let stays =
-            reports.filter(|(node, it)| known(node) && leaving.get(node) != Some(&it.incarnation));
-        stays.map(|(node, _)| *node).collect()
+        let (reports, leaving) = (cx.facts.reports(), &cx.facts.objects.leaving);
+        let stays = reports.filter(|(node, it)| leaving.get(node) != Some(&it.incarnation));
+        let staying: NodeSet = stays.map(|(node, _)| node).collect();
+        staying.intersection(cx.facts.settings.configured())
     }
 
     /// Nothing keeps a node that stops any more.

@@ -1,6 +1,6 @@
 //! What the quorum manager hears, says and tells the other members.
 
-use base::{HaltReason, NodeId, NodeSet, Notice, PaxosTag, QuorumState};
+use base::{NodeId, NodeSet, Notice, PaxosTag, QuorumState};
 
 use crate::database::Change;
 use crate::gum::Ticket;
@@ -61,10 +61,7 @@ pub enum Input {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// To the facts.
-    Publish {
-        state: QuorumState,
-        tally: Option<Tally>,
-    },
+    Publish { state: QuorumState },
     /// To membership: the view's decision waits for the witness.
     Arbitrating,
     /// To witness: exactly one vote is missing and this node is the arbiter, or the view has no
@@ -80,7 +77,7 @@ pub enum Output {
         forced: Option<NodeSet>,
     },
     /// To the node: an active member is in a view without quorum.
-    Halt { reason: HaltReason },
+    QuorumLost,
     /// To gum: an update is due. Answered by `Locked`.
     Claim { ticket: Ticket },
     /// To gum: what it changes, which may have come to nothing.

@@ -30,8 +30,8 @@ mod weights;
 use std::collections::{BTreeMap, BTreeSet};
 
 use base::{
-    Feature, HaltReason, Incarnation, Manager, NodeId, NodeSet, Notice, Outbox, PaxosTag,
-    QuorumState, ServiceEvent, Timers, Timestamp,
+    Feature, Incarnation, Manager, NodeId, NodeSet, Notice, Outbox, PaxosTag, QuorumState,
+    ServiceEvent, Timers, Timestamp,
 };
 
 pub use crate::settings::votes::{Configuration, Tally, Vote};
@@ -141,10 +141,7 @@ impl Quorum {
                 out.push(Output::Notice(self.counted(tally, true)));
             }
         }
-        out.push(Output::Publish {
-            state,
-            tally: self.tally,
-        });
+        out.push(Output::Publish { state });
     }
 
     /// Whether some member of the view holds the witness, as far as this node knows.
@@ -154,12 +151,11 @@ impl Quorum {
 
     fn view_installed(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let me = cx.facts.me;
-        let reports = Self::view(cx).into_iter().flat_map(|view| &view.reports);
-        let others = reports.filter(|(node, report)| **node != me && report.holds_witness);
-        self.holders = others
-            .map(|(node, _)| *node)
-            .chain(self.holds(cx).then_some(me))
-            .collect();
+        // This node may have gained or lost the witness since its promise.
+        let reports = cx.facts.reports();
+        let others = reports.filter(|(node, report)| *node != me && report.holds_witness);
+        let own = self.holds(cx).then_some(me);
+        self.holders = others.map(|(node, _)| node).chain(own).collect();
         self.note_challengers(cx);
         self.consider(cx, out);
     }
@@ -333,10 +329,7 @@ impl Quorum {
         self.state = State::Absent;
         self.publish(cx, out);
         if cx.facts.active {
-            out.push(Output::Halt {
-                reason: HaltReason::QuorumLost,
-            });
-            return;
+            return out.push(Output::QuorumLost);
         }
         self.tell_unformed(cx, tally, out);
         if self.holds(cx) {

@@ -372,7 +372,7 @@ fn who_holds_a_witness_is_known_although_the_change_to_it_comes_later() {
     facts.settings = settings(2, QuorumModel::DiskOnly, Witness::Disk(DiskId(0))).into();
     let emitted = tell(&mut quorum, &facts, Input::SettingsChanged);
     let state = emitted.iter().rev().find_map(|it| match it {
-        Output::Publish { state, .. } => Some(*state),
+        Output::Publish { state } => Some(*state),
         _ => None,
     });
     assert_eq!(state, Some(QuorumState::Held));
@@ -405,7 +405,7 @@ fn who_holds_the_witness_is_still_known_when_a_view_is_counted_anew() {
     tell(&mut quorum, &facts, Input::Message { from, message });
     let emitted = tell(&mut quorum, &facts, Input::SettingsChanged);
     let state = emitted.iter().rev().find_map(|it| match it {
-        Output::Publish { state, .. } => Some(*state),
+        Output::Publish { state } => Some(*state),
         _ => None,
     });
     assert_eq!(state, Some(QuorumState::Held));

@@ -7,7 +7,7 @@ use base::{NodeSet, Outbox, Rng};
 
 use super::{Output, Quorum, adjust, weights};
 use crate::Context;
-use crate::database::Change;
+use crate::database::{Change, HiveChange};
 use crate::gum::Ticket;
 use crate::membership::View;
 use crate::object::StateChange;
@@ -44,11 +44,12 @@ impl Quorum {
         let joined = settings.newcomers.intersection(staying);
         changes.extend(joined.iter().map(weights::welcome));
         let (failed, forced) = (self.witness_is_out, self.forced.is_some());
+        let flag = |key, name, is_set| Change::Hive(HiveChange::flag(key, name, is_set));
         if settings.witness_failed != failed {
-            changes.push(weights::set("Quorum", Witness::FAILED, failed.into()));
+            changes.push(flag("Quorum", Witness::FAILED, failed));
         }
         if settings.fix_quorum != forced {
-            changes.push(weights::set("", "FixQuorum", forced.into()));
+            changes.push(flag("", "FixQuorum", forced));
         }
         changes
     }

@@ -12,7 +12,7 @@
 use base::{NodeId, NodeSet, QuorumModel, Rng};
 
 use super::Vote;
-use crate::database::{Change, HiveChange, Value};
+use crate::database::{Change, HiveChange};
 use crate::settings::{NodeSettings, Settings, Witness};
 
 /// The changes that bring the weights in line with a view of these members, none if they are.
@@ -99,14 +99,5 @@ pub(super) fn welcome(node: NodeId) -> Change {
     Change::Hive(HiveChange::Unset {
         key: NodeSettings::key(node),
         name: NodeSettings::NEWCOMER.to_owned(),
-    })
-}
-
-/// Sets a number of the database.
-pub(super) fn set(key: &str, name: &str, weight: u32) -> Change {
-    Change::Hive(HiveChange::Set {
-        key: key.to_owned(),
-        name: name.to_owned(),
-        value: Value::Dword(weight),
     })
 }

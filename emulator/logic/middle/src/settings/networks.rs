@@ -124,6 +124,12 @@ impl CrossSubnetRoutes {
 }
 
 impl Settings {
+    /// The nodes of the cluster, whether they run or not.
+    #[must_use]
+    pub fn configured(&self) -> NodeSet {
+        self.nodes.keys().copied().collect()
+    }
+
     /// Whether two nodes have interfaces on one network that the cluster may use, as far as their
     /// interfaces are known.
     #[must_use]

@@ -4,7 +4,7 @@
 use base::{NodeId, NodeSet, QuorumModel};
 
 use super::{NodeSettings, ReadWriteMode, Settings, Witness};
-use crate::database::{HiveChange, Value};
+use crate::database::HiveChange;
 
 /// The outcome of one count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -191,14 +191,9 @@ impl Vote {
     /// else writes these values.
     #[must_use]
     pub fn set(self, given: bool) -> HiveChange {
-        let (key, name) = match self {
-            Self::Node(node) => (NodeSettings::key(node), "DynamicWeight"),
-            Self::Witness => (String::new(), "WitnessDynamicWeight"),
-        };
-        HiveChange::Set {
-            key,
-            name: name.to_owned(),
-            value: Value::Dword(given.into()),
+        match self {
+            Self::Node(node) => HiveChange::flag(&NodeSettings::key(node), "DynamicWeight", given),
+            Self::Witness => HiveChange::flag("", "WitnessDynamicWeight", given),
         }
     }
 }

@@ -164,8 +164,7 @@ impl WitnessManager {
 }
 
 fn owns_core_group(cx: &Context<'_>) -> bool {
-    let row = cx.facts.objects.groups.get(&CORE_GROUP);
-    row.is_some_and(|row| row.owner == cx.facts.me)
+    cx.facts.objects.core_owner() == Some(cx.facts.me)
 }
 
 /// Whether an update gives the core group to another member. One of an earlier view may name a node

@@ -28,7 +28,7 @@
 //! | quorum Witness | witness |
 //! | quorum Send | messaging |
 //! | quorum QuorumHeld | gum, membership |
-//! | quorum Halt, Left | node |
+//! | quorum QuorumLost, Left | node |
 //! | quorum Claim, Propose | gum |
 //! | quorum Notice | event log |
 //! | rcm Propose, Claim | gum |
@@ -273,7 +273,7 @@ impl Node {
 
     pub(super) fn carry_quorum(&mut self, output: quorum::Output) {
         match output {
-            quorum::Output::Publish { state, .. } => {
+            quorum::Output::Publish { state } => {
                 self.middle.quorum = state;
                 middle!(self, gum, handle, gum::Input::QuorumChanged);
                 top!(self, rcm, handle, rcm::Input::Quorum { state });
@@ -303,7 +303,7 @@ impl Node {
                     gum::Input::QuorumHeld { witness, forced }
                 );
             }
-            quorum::Output::Halt { reason } => self.halt(reason),
+            quorum::Output::QuorumLost => self.halt(HaltReason::QuorumLost),
             quorum::Output::Notice(notice) => self.notice(notice),
         }
     }

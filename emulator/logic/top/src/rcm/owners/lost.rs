@@ -71,11 +71,11 @@ impl LostNodes {
         formed: bool,
     ) -> bool {
         let (settings, present) = (&facts.settings, facts.members());
-        let configured: NodeSet = settings.nodes.keys().copied().collect();
+        let configured = settings.configured();
         // A node that joins knows of one that was just evicted only from the other members, or as
         // the owner of its groups.
-        let reports = facts.view.iter().flat_map(|view| view.reports.values());
-        let unheard = reports.flat_map(|report| report.silent.keys().copied());
+        let reports = facts.reports();
+        let unheard = reports.flat_map(|(_, report)| report.silent.keys().copied());
         let owners = facts.objects.groups.values().map(|row| row.owner);
         let hinted = unheard.chain(owners).filter(|_| !self.is_regrouping());
         let missing = configured
@@ -122,10 +122,7 @@ impl LostNodes {
     /// A cluster that forms with the witness may have taken it from a node whose service hangs.
     /// That node answers heartbeats until its watchdog acts, and its members go on for as long.
     fn allow_for_a_hang(&mut self, facts: &Facts) {
-        let is_forced = facts
-            .view
-            .as_ref()
-            .is_some_and(|view| view.reports.values().any(|report| report.forced.is_some()));
+        let is_forced = facts.reports().any(|(_, report)| report.forced.is_some());
         if !is_forced && facts.needs_witness() {
             let timeout = HangPolicy::read(&facts.hive, facts.settings.generation).timeout;
             self.without_hang = self.stopped_by.clone();
@@ -217,9 +214,7 @@ impl LostNodes {
     /// the others. A node that has just joined does not know by which settings they count.
     fn cannot_have_quorum(&self, settings: &Settings, missing: NodeSet) -> bool {
         let too_few = |settings: &Settings| {
-            let known = missing
-                .iter()
-                .all(|node| settings.nodes.contains_key(&node));
+            let known = missing.is_subset(settings.configured());
             known && !Configuration::of(settings).may_survive(missing)
         };
         self.last_settings.as_deref().is_some_and(too_few) && too_few(settings)
@@ -265,6 +260,6 @@ fn may_win_with_witness(settings: &Settings, nodes: NodeSet) -> bool {
         ..settings.clone()
     };
     let enough = |settings| Configuration::of(settings).has_quorum(nodes, true);
-    let evicted = nodes.iter().any(|node| !settings.nodes.contains_key(&node));
+    let evicted = !nodes.is_subset(settings.configured());
     evicted || settings.model == QuorumModel::DiskOnly || enough(settings) || enough(&configured)
 }

@@ -287,7 +287,7 @@ impl Rcm {
     /// Of the possible owners, up or not: the first preferred owner, else those at the preferred
     /// site.
     fn first_choice(&self, turn: &Turn<'_, '_>, group: GroupId) -> Option<NodeSet> {
-        let configured: NodeSet = turn.middle().settings.nodes.keys().copied().collect();
+        let configured = turn.middle().settings.configured();
         let possible = self.model.possible_owners(group, configured);
         let preferred = self.model.groups.get(&group)?.preferred_owners.iter();
         let choices = preferred.map(|it| NodeSet::one(*it));

@@ -34,7 +34,7 @@ impl Rcm {
             return Err(Refusal(code::INVALID_PARAMETER, reason));
         }
         let configured = to.is_none_or(|to| settings.nodes.contains_key(&to));
-        let all = settings.nodes.keys().copied().collect();
+        let all = settings.configured();
         let possible = self.model.possible_owners(group, all);
         let refused = match self.validate_move(turn, group, to) {
             Ok(changes) => return Ok(changes),

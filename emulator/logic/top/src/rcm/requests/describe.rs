@@ -9,7 +9,6 @@ use middle::database::Value;
 use crate::api::property::Property;
 use crate::api::{Described, Entry, Object};
 use crate::rcm::Rcm;
-use crate::rcm::model::CORE_GROUP;
 use crate::rcm::turn::Turn;
 use crate::restype::ResourceParameters;
 
@@ -36,7 +35,7 @@ impl Rcm {
 
     fn cluster_entry(&self, turn: &Turn<'_, '_>) -> Entry {
         let facts = turn.middle();
-        let owner = facts.objects.groups.get(&CORE_GROUP).map(|row| row.owner);
+        let owner = facts.objects.core_owner();
         let name = facts.hive.text("", "ClusterName").unwrap_or_default();
         Entry {
             object: Object::Cluster,

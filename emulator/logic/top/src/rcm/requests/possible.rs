@@ -5,7 +5,7 @@
 //! documented there; here it is where the resource runs on that node, so that nothing runs where it
 //! must not.
 
-use base::{NodeId, NodeSet, ResourceId, ResourceState};
+use base::{NodeId, ResourceId, ResourceState};
 use middle::database::{Change, Value};
 
 use super::commands::Refusal;
@@ -24,7 +24,7 @@ impl Rcm {
         adds: bool,
     ) -> Result<Vec<Change>, Refusal> {
         let settings = &turn.middle().settings;
-        let all: NodeSet = settings.nodes.keys().copied().collect();
+        let all = settings.configured();
         let known = self.model.resources.get(&resource);
         let mut owners = known.and_then(|it| it.possible_owners).unwrap_or(all);
         let (name, label) = (self.model.resource_name(resource), settings.node_name(node));

@@ -3,7 +3,6 @@
 
 use base::{Feature, NodeId, NodeSet, QuorumModel, ResourceId, ResourceState};
 use middle::settings::Witness;
-
 use middle::witness;
 
 use crate::rcm::model::{CORE_GROUP, Model};
@@ -74,7 +73,8 @@ impl Rcm {
     /// view while another member owns the core group has the group moved here.
     pub(crate) fn claim_core_group(&self, turn: &mut Turn<'_, '_>) {
         let others = members(turn).without(turn.me());
-        if let Some(owner) = core_owner(turn).filter(|owner| others.contains(*owner))
+        if let Some(owner) = turn.middle().objects.core_owner()
+            && others.contains(owner)
             && self.open
             && turn.middle().witness.is_kept_for_view()
         {
@@ -92,7 +92,7 @@ impl Rcm {
     /// waits until the view is open here, and while the table still names the claimant as owner: it
     /// may have overtaken the update that gives the group to this node.
     pub(crate) fn yield_core_group(&mut self, turn: &mut Turn<'_, '_>) {
-        let owner = core_owner(turn);
+        let owner = turn.middle().objects.core_owner();
         let to = self
             .witness
             .claimed_by
@@ -115,11 +115,6 @@ impl Rcm {
         }
         keeps
     }
-}
-
-fn core_owner(turn: &Turn<'_, '_>) -> Option<NodeId> {
-    let row = turn.middle().objects.groups.get(&CORE_GROUP);
-    row.map(|row| row.owner)
 }
 
 /// Whether the witness share is no resource of its own but a property of one that stays online: in
