@@ -21,6 +21,8 @@ type Chunk<K, V> = Arc<Vec<(K, V)>>;
 /// entries and the list of chunks.
 pub struct SharedMap<K, V> {
     chunks: Arc<Vec<Chunk<K, V>>>,
+    /// The lowest key that belongs in each chunk but the first, so that a search reads one chunk.
+    bounds: Arc<Vec<K>>,
     len: usize,
 }
 
@@ -100,8 +102,7 @@ impl<K: Ord, V> SharedMap<K, V> {
     {
         let is_same = Arc::ptr_eq(&self.chunks, &after.chunks);
         let (mut old, mut new) = (self.iter(), after.iter());
-        let pairs = std::iter::from_fn(move || next_pair(&mut old, &mut new).filter(|_| !is_same));
-        pairs.filter(|(_, before, after)| before != after)
+        std::iter::from_fn(move || (!is_same).then(|| next_difference(&mut old, &mut new))?)
     }
 
     /// The chunk and position of a key, or those at which it belongs.
@@ -109,9 +110,9 @@ impl<K: Ord, V> SharedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        let later = self.chunks.get(1..).ok_or((0, 0))?;
-        let chunk = later.partition_point(|it| it[0].0.borrow() <= key);
-        let found = self.chunks[chunk].binary_search_by(|it| it.0.borrow().cmp(key));
+        let chunk = self.bounds.partition_point(|bound| bound.borrow() <= key);
+        let entries = self.chunks.get(chunk).ok_or((0, 0))?;
+        let found = entries.binary_search_by(|it| it.0.borrow().cmp(key));
         found.map(|at| (chunk, at)).map_err(|at| (chunk, at))
     }
 }
@@ -142,6 +143,7 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
         entries.insert(at, (key, value));
         if entries.len() > CHUNK_MAX {
             let upper = entries.split_off(CHUNK_MAX / 2);
+            Arc::make_mut(&mut self.bounds).insert(chunk, upper[0].0.clone());
             Arc::make_mut(&mut self.chunks).insert(chunk + 1, Arc::new(upper));
         }
         None
@@ -157,6 +159,9 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
         self.len -= 1;
         if self.chunks[chunk].is_empty() {
             Arc::make_mut(&mut self.chunks).remove(chunk);
+            if !self.bounds.is_empty() {
+                Arc::make_mut(&mut self.bounds).remove(chunk.saturating_sub(1));
+            }
         }
         Some(value)
     }
@@ -166,13 +171,22 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
     }
 }
 
-/// The next key of either map outside their shared chunks, with its values.
-fn next_pair<'a, K: Ord, V>(
+/// The next key that only one map has, or both with different values.
+fn next_difference<'a, K: Ord, V: PartialEq>(
     old: &mut Iter<'a, K, V>,
     new: &mut Iter<'a, K, V>,
 ) -> Option<Difference<'a, K, V>> {
-    while !old.rest().is_empty() && std::ptr::eq(old.rest(), new.rest()) {
-        (old.entries, new.entries) = (&[], &[]);
+    loop {
+        let (before, after) = (old.rest(), new.rest());
+        let equal = if std::ptr::eq(before, after) {
+            before.len()
+        } else {
+            before.iter().zip(after).take_while(|(a, b)| a == b).count()
+        };
+        if equal == 0 {
+            break;
+        }
+        (old.entries, new.entries) = (&before[equal..], &after[equal..]);
     }
     let order = match (old.rest().first(), new.rest().first()) {
         (Some(before), Some(after)) => before.0.cmp(&after.0),
@@ -244,6 +258,7 @@ impl<K, V> Clone for SharedMap<K, V> {
     fn clone(&self) -> Self {
         Self {
             chunks: Arc::clone(&self.chunks),
+            bounds: Arc::clone(&self.bounds),
             len: self.len,
         }
     }
@@ -253,6 +268,7 @@ impl<K, V> Default for SharedMap<K, V> {
     fn default() -> Self {
         Self {
             chunks: Arc::default(),
+            bounds: Arc::default(),
             len: 0,
         }
     }
